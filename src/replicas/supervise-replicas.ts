@@ -20,7 +20,7 @@ import type { Logger } from '../lib/log.ts'
 import { backoffMs } from '../lib/wait.ts'
 import { waker } from '../lib/waker.ts'
 import { called, childOfReplica } from './child-of-replica.ts'
-import type { Images } from './images.ts'
+import { look } from './look.ts'
 import { createPortChecks } from './port-checks.ts'
 import type { Projects } from './project.ts'
 import { isReady, placesToCheck } from './ready.ts'
@@ -48,15 +48,6 @@ export type SuperviseReplicasOptions = {
   onSight(sight: Sight): void
   log: Logger
   signal: AbortSignal
-}
-
-const imagesOf = async (
-  docker: Pick<ChildDocker, 'inspectImage'>,
-  replicas: readonly Replica[],
-): Promise<Images> => {
-  const names = [...new Set(replicas.map(({ spec }) => spec.image))]
-  const found = await Promise.all(names.map((name) => docker.inspectImage(name)))
-  return new Map(names.flatMap((name, at) => (found[at] ? [[name, found[at].Id] as const] : [])))
 }
 
 /** The engine's events say all that matters; this is for those that were lost. */
@@ -130,23 +121,20 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
 
   const round = async (): Promise<number> => {
     const ended = tasks.ended()
-    const listed = await docker.listContainers({ all: true, labels: [LABEL.replica] })
-    const inspected = await Promise.all(
-      listed.map(({ Id }) => docker.inspectContainer(Id).catch(() => undefined)),
-    )
+    const projects = options.projects()
+    const { inspects, images } = await look(docker, projects)
     signal.throwIfAborted()
     // A step that ended meanwhile is not in what was seen: it would be planned a second time.
     if (tasks.ended() !== ended) return now()
-    const inspects = inspected.filter((one) => one !== undefined)
     const containers = inspects.map(seen)
-    const projects = options.projects()
     const isWell = (one: Seen): boolean => isReady(one, memory, now())
     const rolled = rollout(projects, {
       ...{ containers, draining, drainMs: options.drainMs, now: now(), isReady: isWell },
     })
     draining = rolled.draining
-    const ids = [...rolled.replicas.map(({ id }) => id), ...containers.map(({ child }) => child)]
-    forgetOthers(memory, new Set(ids))
+    const ids = new Set([...rolled.replicas.map(({ id }) => id), ...containers.map((c) => c.child)])
+    forgetOthers(memory, ids)
+    for (const id of logged.keys()) if (!ids.has(id)) logged.delete(id)
     for (const one of rolled.replicas) {
       const version = specOf.get(one.id)?.spec.version
       // What the version before it has failed with says nothing about this one.
@@ -155,7 +143,6 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     specOf.clear()
     for (const one of rolled.replicas) specOf.set(one.id, one)
     const taken = new Set(containers.map(({ name }) => name))
-    const images = await imagesOf(docker, rolled.replicas)
     const surroundings = { dns: options.dns, logConfig: options.logConfig(), taken, images }
     const world = match({
       ...{ containers, memory, now: now(), images: new Map(), hasRole: () => true },
