@@ -59,7 +59,10 @@ const JOINS_OF_ITSELF = 4
 export const stayJoined = async (options: JoinOptions): Promise<void> => {
   const { self, signal, random = Math.random, now = steadyNow } = options
   const { say, sayOnly } = createSayOnce(options)
-  const watching = watchChanges(options, sayOnly)
+  const served = new Set<string>()
+  const watching = watchChanges(options, sayOnly, served)
+  // A node that stops hides its service first.
+  const mayLeave = (member: Seen): boolean => served.has(member.id) && !isServing(member)
   const tried = new Map<string, number>()
   const jitter = (ms: number): number => ms * (0.85 + 0.3 * random())
   let exchanges = 0
@@ -85,7 +88,7 @@ export const stayJoined = async (options: JoinOptions): Promise<void> => {
     // Whoever wakes the joining has a new serf, or has seen somebody come.
     const isExchange = isWoken || now() >= exchangeAt
     const { alone, missing, targets, nextMs } = whomToJoin({
-      ...{ self, members: options.members(), seeds, lost: options.lost() },
+      ...{ self, members: options.members(), seeds, lost: options.lost(), mayLeave },
       ...{ triedAt: (address) => tried.get(address), now: now(), isExchange, random },
     })
     if (!alone) inVain.clear()
@@ -124,15 +127,24 @@ export const stayJoined = async (options: JoinOptions): Promise<void> => {
   await watching
 }
 
-/** A peer that joined us meanwhile is no problem any more, long before the next round. */
+const isServing = ({ tags }: Seen): boolean => tags?.['service'] !== undefined
+
+/**
+ * A peer that joined us meanwhile is no problem any more, long before the next round. `served` gets the
+ * live members that have shown a service.
+ */
 const watchChanges = async (
   { self, changes, members, signal }: JoinOptions,
   sayOnly: (holds: (about: string) => boolean) => void,
+  served: Set<string>,
 ): Promise<void> => {
   for await (const _ of changes(signal)) {
     const alive = members().filter(({ id, status }) => status === 'alive' && id !== self)
     const there = new Set(alive.map(addressOf))
     sayOnly((about) => !there.has(about))
+    const known = alive.filter((one) => served.has(one.id) || isServing(one))
+    served.clear()
+    for (const { id } of known) served.add(id)
   }
 }
 

@@ -2,7 +2,13 @@ import { joinHostPort } from '../lib/host-port.ts'
 import type { Seeds } from './seeds.ts'
 
 /** A member as joining needs it. */
-export type Seen = { id: string; addr: string; port: number; status: string }
+export type Seen = {
+  id: string
+  addr: string
+  port: number
+  status: string
+  tags?: Readonly<Record<string, string>>
+}
 
 /** A member that was there and is not; `lostAt` in ms of the clock that `now` has. */
 export type Lost = { addr: string; port: number; lostAt: number }
@@ -17,6 +23,8 @@ export type WhomInput = {
   now: number
   /** Whether it is time to join somebody who is there, for the exchange of the whole state. */
   isExchange: boolean
+  /** Members that may be about to leave; they begin their exchanges themselves. */
+  mayLeave?(member: Seen): boolean
   random(): number
 }
 
@@ -65,7 +73,9 @@ export const whomToJoin = (input: WhomInput): Whom => {
     ...recent.map(addressOf),
     ...(alone ? [...late.map(addressOf), ...seeds.remembered] : []),
   ])
-  const anyone = others[Math.floor(random() * others.length)]
+  // An exchange that overtakes a member's word that it leaves makes Serf list that member as failed.
+  const staying = others.filter((one) => !input.mayLeave?.(one))
+  const anyone = staying[Math.floor(random() * staying.length)]
   const lateDue = late.filter((one) => alone || dueInMs(one) === 0)
   // Whoever was tried longest ago first.
   const inTurn = absent([...recent, ...lateDue].map(addressOf))

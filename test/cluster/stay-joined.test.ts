@@ -80,6 +80,21 @@ describe('staying joined', () => {
     assert.deepEqual(waits, [3_000, 5_000, 30_000, 30_000, 30_000])
   })
 
+  test('leaves a member alone that has hidden its service, since it may be leaving', async () => {
+    let tags: Record<string, string> = { service: '10.0.0.2' }
+    const hidden = deferred()
+    const { joined } = await rounds(3, {
+      members: () => [member(1), { ...member(2), tags }],
+      changes: async function* () {
+        yield
+        tags = {}
+        hidden.resolve()
+      },
+      seeds: () => hidden.promise.then(seeds),
+    })
+    assert.deepEqual(joined, [])
+  })
+
   test('tries every few seconds while a member is lost, until it is back', async () => {
     const members = () => [member(1), member(2), member(3, 'failed')]
     const { waits, joined } = await rounds(2, { seeds, members, lost: lost(3) })
