@@ -1,10 +1,11 @@
+import { LABEL } from '../../src/children/labels.ts'
 import { pause } from '../../src/lib/wait.ts'
 import { type Docker, dockerLines } from '../setup/docker.ts'
 import type { Steps } from '../setup/steps.ts'
 import type { Demo } from './demo.ts'
 import { find } from './find.ts'
 
-const GONE_WITHIN_MS = 10_000
+const GONE_WITHIN_MS = 60_000
 
 /** Children of these nodes, those too whose node was removed by hand. */
 const childrenOf = async (docker: Docker, demo: Demo, names: string[]): Promise<string[]> => {
@@ -44,6 +45,16 @@ const removeContainers = async (docker: Docker, ids: string[]): Promise<void> =>
   }
 }
 
+/** A node with `--rm` leaves a helper that removes its children and their volumes. */
+const untilHelpersEnd = async (docker: Docker, nodes: string[]): Promise<void> => {
+  const deadline = Date.now() + GONE_WITHIN_MS
+  for (const id of nodes) {
+    const running = ['ps', '-q', '--filter', `label=${LABEL.after}=${id}`]
+    while ((await dockerLines(docker, running)).length > 0 && Date.now() < deadline)
+      await pause(200)
+  }
+}
+
 /** Stops and removes nodes with their children and anonymous volumes; nothing that is not ours. */
 export const removeNodes = async (docker: Docker, demo: Demo, names: string[]): Promise<number> => {
   const found = await Promise.all(
@@ -58,6 +69,7 @@ export const removeNodes = async (docker: Docker, demo: Demo, names: string[]): 
     docker(['stop', '-t', '15', id], { timeoutMs: 120_000 }).catch(() => undefined),
   )
   await Promise.all(stops)
+  await untilHelpersEnd(docker, nodes)
   const all = new Set([...(await childrenOf(docker, demo, free)), ...before, ...nodes])
   await removeContainers(docker, [...all])
   for (const name of volumes) await docker(['volume', 'rm', name]).catch(() => undefined) // gone with its node

@@ -11,9 +11,11 @@ export const FIRST: readonly string[] = [
 
 /**
  * Files that share what this machine has once. They run one after another: `npm run demo` is one, with its
- * names and published ports.
+ * names, its published ports and the node of the host.
  */
-const SHARED: [string, RegExp][] = [['demo', /\/the-(readme|demo|jobs|notebooks|notebooks-demo)\./]]
+const SHARED: [string, RegExp][] = [
+  ['demo', /e2e\/(the-(readme|demo|jobs|notebooks|notebooks-demo)|services)\./],
+]
 
 export const sharedBy = (file: string): string | undefined =>
   SHARED.find(([, files]) => files.test(file))?.[0]

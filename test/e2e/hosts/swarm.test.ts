@@ -170,11 +170,8 @@ describe('two hosts that are a swarm', { skip: noLab() }, () => {
 
   test('have nothing left of a service that is removed', async () => {
     await page('Taking it away')
-    const plain = lab.hosts.map(async (host) => {
-      const names = (await containers(host, '-a')).filter((name) => /(ea|we)st$/.test(name))
-      await host.docker('rm', '-fv', ...names)
-    })
-    await Promise.all(plain)
+    // Not `docker rm -fv` of node and child: if the node goes first, the volume that they share stays.
+    await Promise.all([h1.serfnode('rm', '-fv', 'east'), h2.serfnode('rm', '-fv', 'west')])
     for (const host of lab.hosts) {
       await eventually(
         async () => {
