@@ -27,8 +27,8 @@ const USAGE = `usage: npm run bench [-- SCENARIO... [options]]
   --render      makes these pages from the results that are kept, and measures nothing
   --strict      exit 1 when a target is missed
 scenarios: ${SCENARIOS.map(({ name }) => name).join(', ')}
-Those of several hosts (host-killed, cuts, forgotten, address, relay, shared, loss, deploy) need root and show how long
-they will take; all of them take about an hour, 12 hosts at a time at most.`
+Those of several hosts (host-killed, cuts, forgotten, takeover and others) need root; all of them
+take about an hour and a half, 12 hosts at a time at most.`
 
 const OPTIONS = {
   quick: { type: 'boolean', default: false },

@@ -18,9 +18,12 @@ const MAY_IMPORT: Record<string, string[]> = {
   reach: ['lib', 'docker'],
   cluster: ['lib', 'catalog', 'serf:types', 'peer:types'],
   replicas: ['lib', 'docker', 'catalog', 'children', 'config:types', 'ways:types'],
+  records: ['lib', 'catalog'],
+  placement: ['lib', 'replicas', 'records:types', 'children:types'],
   surfaces: [
     'lib',
-    'replicas:types',
+    'placement:types',
+    'records:types',
     'catalog',
     'ways',
     'children:types',
@@ -47,11 +50,11 @@ const MAY_IMPORT: Record<string, string[]> = {
       'handlers',
       'docker',
     ],
-    ...['children', 'config', 'replicas'],
+    ...['children', 'config', 'replicas', 'records', 'placement'],
   ],
   cli: [
     ...['lib', 'serf', 'catalog', 'cluster', 'events', 'handlers', 'client', 'docker', 'children'],
-    ...['config', 'compose', 'replicas'],
+    ...['config', 'compose', 'replicas', 'placement:types', 'records:types'],
   ],
 }
 
@@ -105,10 +108,11 @@ describe('the house', () => {
   test('has no circle of imports, types included', () => {
     // What is loaded only when it is called closes no circle, such as the commands of the CLI.
     const imports = sources.flatMap(importsOf).filter(({ text }) => !text.startsWith('import('))
+    const direct = new Map<string, string[]>()
+    for (const { from, to } of imports) direct.set(from, [...(direct.get(from) ?? []), to])
     /** All that a file imports, also through others. */
     const below = (file: string, seen = new Set<string>()): Set<string> => {
-      for (const { from, to } of imports)
-        if (from === file && !seen.has(to)) below(to, seen.add(to))
+      for (const to of direct.get(file) ?? []) if (!seen.has(to)) below(to, seen.add(to))
       return seen
     }
     const circles = imports.filter(({ from, to }) => below(to).has(from))

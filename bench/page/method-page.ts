@@ -37,7 +37,7 @@ of a run are in \`dist/bench.json\` afterwards; the results keep the statistics 
 
 ## What was left out
 
-- **Other tools**: Serfnode is compared with plain Docker, bare Serf agents and, for an unhealthy child, Docker
+- **Other tools**: Serfnode is compared with plain Docker, bare Serf agents, Docker Compose and Docker
   Swarm. Where a table names none of them, there is no comparison.
 - **arm64**: the image was never built there, for want of such a machine.
 - **Two machines with a real network between them**: the speed of the relay is limited by the processors that

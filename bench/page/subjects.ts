@@ -56,6 +56,12 @@ export const SUBJECTS: readonly Subject[] = [
       'Beside [`serfnode up`](compose.md), Docker Compose starts the same file. Both run on one host.',
   },
   {
+    title: 'Hosts that share the work',
+    scenarios: ['takeover', 'takeover-two', 'host-cost', 'hundred-hosts'],
+    about:
+      'Docker Swarm runs the same file as [Serfnode](hosts.md), on a second lab, with its default times and `endpoint_mode: dnsrr`. All hosts share the processors of one machine.',
+  },
+  {
     title: 'A service on another host',
     scenarios: ['relay', 'shared'],
     about:

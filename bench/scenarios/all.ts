@@ -10,6 +10,7 @@ import { dns } from './dns.ts'
 import { events } from './events.ts'
 import { forgotten } from './forgotten.ts'
 import { health } from './health.ts'
+import { hostCost, hundredHosts } from './host-cost.ts'
 import { hostKilled } from './host-killed.ts'
 import { http } from './http.ts'
 import { idle } from './idle.ts'
@@ -26,6 +27,7 @@ import { services } from './services.ts'
 import { shared } from './shared.ts'
 import { start } from './start.ts'
 import { stop } from './stop.ts'
+import { takeover, takeoverOfTwo } from './takeover.ts'
 
 /** In the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [
@@ -52,6 +54,10 @@ export const SCENARIOS: readonly Scenario[] = [
   forgotten,
   address,
   services,
+  takeover,
+  takeoverOfTwo,
+  hostCost,
+  hundredHosts,
   relay,
   shared,
   loss,

@@ -1,6 +1,7 @@
 /** The longest stories, which begin first: one that begins last has the machine for itself. */
 export const FIRST: readonly string[] = [
   'a-cluster-on-bare-hosts',
+  'three-hosts-share-the-work',
   'a-deploy-that-is-cut-short',
   'a-bare-host-gets-docker',
   'hosts-that-cannot-be-deployed-to',

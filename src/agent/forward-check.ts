@@ -2,6 +2,7 @@ import { joinHostPort } from '../lib/host-port.ts'
 import { tcpAnswers } from '../lib/tcp-answers.ts'
 import { pause } from '../lib/wait.ts'
 import type { Shown } from '../surfaces/surface.ts'
+import type { Forwarded } from '../ways/way.ts'
 import { endDead } from './forward-service.ts'
 
 const CHECK_MS = 10_000
@@ -9,6 +10,8 @@ const ANSWER_MS = 3_000
 
 export type ForwardCheckOptions = {
   names: { snapshot(): Shown }
+  /** Of Compose files. */
+  services(): readonly Forwarded[]
   /** Forwarders that do not answer; called when they are others. */
   onSilent(places: ReadonlySet<string>): void
   onProblem(topic: string, problem: string | undefined): void
@@ -22,7 +25,7 @@ export const checkForwarders = async (options: ForwardCheckOptions): Promise<voi
   let silent: ReadonlySet<string> = new Set()
   while (!signal.aborted) {
     await pause(CHECK_MS, signal)
-    const places = placesOf(names.snapshot())
+    const places = placesOf(names.snapshot(), options.services())
     const found = await Promise.all(
       [...places.keys()].map(async (at) => ((await answers(at)) ? [] : at)),
     )
@@ -48,13 +51,21 @@ const problemOf = (place: string, names: readonly string[] = []): string => {
 }
 
 /** Where forwarders of other nodes are, with the names that lead there. */
-const placesOf = ({ ways }: Shown): ReadonlyMap<string, readonly string[]> => {
+const placesOf = (
+  { ways }: Shown,
+  services: readonly Forwarded[],
+): ReadonlyMap<string, readonly string[]> => {
   const places = new Map<string, string[]>()
   for (const { name, isForwarded, targets } of ways?.values() ?? []) {
     for (const { ip, port = 0, isForwarder } of isForwarded ? targets : []) {
       const place = joinHostPort(ip, port)
       if (isForwarder) places.set(place, [...(places.get(place) ?? []), name])
     }
+  }
+  for (const { ip, port = 0, isForwarder } of services.flatMap(({ targets, service }) =>
+    service ? targets : [],
+  )) {
+    if (isForwarder) places.set(joinHostPort(ip, port), ['the names of services'])
   }
   return places
 }

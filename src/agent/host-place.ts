@@ -48,8 +48,8 @@ export const createHostPlace = (options: HostPlaceOptions) => {
 
   /** Connections that come with the address wait for the first look at the containers. */
   const expectConnections = async ({ node }: HostNet, taken: Promise<void>): Promise<void> => {
-    const { projects, addresses } = (await openStore(SERVICES_FILE)).current()
-    if (Object.keys(projects).length === 0) return
+    const { addresses } = (await openStore(SERVICES_FILE)).current()
+    if (Object.keys(addresses).length === 0) return
     await taken
     forward.serveServices({ address: node, ways: waitingWays(addresses) })
     const until = performance.now() + EXPECT_MS

@@ -29,6 +29,7 @@ export type NodeHttpOptions = {
   channelTo(id: string): ShownChannel['channel']
   trust: NodeApi['trust']
   projects: NodeApi['projects']
+  records: Pick<NodeApi, 'kv' | 'table'>
   /** Where the peer channel listens; port 0 when it does not. */
   peerPlace: { host: string; port: number }
   log: Logger
@@ -76,6 +77,8 @@ const nodeApi = (options: NodeHttpOptions): NodeApi => {
     drain: options.role.drain,
     trust: options.trust,
     projects: options.projects,
+    kv: options.records.kv,
+    table: options.records.table,
     peers: {
       get: channel.get,
       channels: () => {

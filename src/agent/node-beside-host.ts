@@ -23,6 +23,8 @@ export type BesideHostOptions = {
 }
 
 const LOOK_MS = 60_000
+/** No container starts here for a service that runs on other hosts only. */
+const BESIDE_MS = 10_000
 /** The host's node writes a new name a moment after its container is there. */
 const SETTLE_MS = 500
 
@@ -68,7 +70,7 @@ export const followHost = async ({
       if (signal.aborted) return
       log.debug({ error: describeError(error) }, 'could not look for the services of this host')
     })
-    await wake.next(LOOK_MS, signal)
+    await wake.next(written === '' ? LOOK_MS : BESIDE_MS, signal)
     await pause(SETTLE_MS, signal)
   }
   await ringing

@@ -13,14 +13,14 @@ import { writeAtomic } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
 import { waker } from '../lib/waker.ts'
 import { redirect } from '../reach/redirect.ts'
-import type { Forwarded, Forwarding } from '../surfaces/forward/backends.ts'
+import type { Forwarding } from '../surfaces/forward/backends.ts'
 import type { ShownCatalog } from '../surfaces/surface.ts'
 import { createFindPlaces } from '../ways/find-places.ts'
 import { createFindWays, directOnly, meanwhile } from '../ways/find-ways.ts'
 import { FORWARD_NET } from '../ways/loopback.ts'
 import { lostPorts } from '../ways/lost-ports.ts'
 import { nodeIps } from '../ways/node-ips.ts'
-import type { Way } from '../ways/way.ts'
+import type { Forwarded, Way } from '../ways/way.ts'
 import type { Boot } from './boot.ts'
 import { checkForwarders } from './forward-check.ts'
 import { isUp, runForwarder, stopForwarder } from './forward-service.ts'
@@ -212,7 +212,9 @@ export const createNodeForward = (options: NodeForwardOptions) => {
         silent = places
         wake.now()
       }
-      const checking = own && checkForwarders({ names, onSilent, onProblem, signal })
+      const checking =
+        own &&
+        checkForwarders({ names, services: () => ofHost?.ways ?? [], onSilent, onProblem, signal })
       await Promise.all([follow(), repeat(), checking])
     },
   }

@@ -26,6 +26,7 @@ import type { NodeForward } from './node-forward.ts'
 import type { NodeHandlers } from './node-handlers.ts'
 import type { NodeKeys } from './node-keys.ts'
 import type { NodeReach } from './node-reach.ts'
+import type { NodeRecords } from './node-records.ts'
 import type { NodeRole } from './node-role.ts'
 import type { NodeServices } from './node-services.ts'
 import type { NodeSplit } from './node-split.ts'
@@ -55,6 +56,7 @@ export type NodePartsOptions = {
   role: NodeRole
   templates: NodeTemplates
   services: NodeServices
+  records: NodeRecords
   status: StatusFile
   /** Serf answers for the first time. */
   up: Promise<void>
@@ -158,11 +160,13 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
         channel: options.channel,
         trust: options.keys,
         projects: options.services.api,
+        records: options.records,
         channelTo: (id) => split.probes.of(id).channel,
         peerPlace: { host: anyAddress(boot.serf_ip), port: boot.peer_bind },
         log,
         signal,
       }),
+    records: options.records.run,
     services: options.services.run,
     ...(engine &&
       options.dns.isWanted &&

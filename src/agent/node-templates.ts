@@ -8,6 +8,7 @@ import { untilJoined } from '../events/until-joined.ts'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/wait.ts'
+import type { Kv } from '../records/kv.ts'
 import { createTemplates, type Template } from '../surfaces/templates/templates.ts'
 import type { Boot } from './boot.ts'
 import type { NodeForward } from './node-forward.ts'
@@ -26,6 +27,7 @@ export type NodeTemplatesOptions = {
   boot: Boot
   engine: OwnEngine | undefined
   catalog: Catalog
+  kv: Kv
   forward: Pick<NodeForward, 'names' | 'ips'>
   /** What is wrong about `topic`; undefined: nothing any more. */
   onProblem(topic: string, problem: string | undefined): void
@@ -35,7 +37,7 @@ export type NodeTemplatesOptions = {
 
 /** The files of the children that are made from templates. */
 export const createNodeTemplates = (options: NodeTemplatesOptions) => {
-  const { settings, boot, engine, catalog, forward, onProblem, log, signal } = options
+  const { settings, boot, engine, catalog, kv, forward, onProblem, log, signal } = options
   const templates = settings.children.flatMap(({ name, templates }) =>
     templates.map((one): ChildTemplate => ({ ...one, child: name })),
   )
@@ -111,7 +113,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
     for await (const _ of changes) news.publish(['news'])
   }
   const known = {
-    snapshot: () => ({ ...catalog.snapshot(), ips: forward.ips() }),
+    snapshot: () => ({ ...catalog.snapshot(), ips: forward.ips(), kv: kv.list() }),
     changes: news.read,
   }
   const files = createTemplates({
@@ -128,7 +130,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
     },
     run: async (): Promise<void> => {
       if (templates.length === 0) return untilAborted(signal)
-      const others = [catalog.changes(signal), forward.names.changes(signal)].map(follow)
+      const others = [catalog, forward.names, kv].map((one) => follow(one.changes(signal)))
       await Promise.all([files.run(), ...others])
     },
   }

@@ -14,7 +14,10 @@ export const BODIES_DIR = `${RUN_DIR}/bodies`
 export const ENDS_FILE = `${STATE_DIR}/ends.json`
 /** Whether the node leads its role or is drained; kept when the container is started again. */
 export const ROLE_FILE = `${STATE_DIR}/role.json`
-/** The projects of a host, and the addresses of their services. */
+/** The records that hosts share, and those of the store for users. */
+export const WORK_FILE = `${STATE_DIR}/work.json`
+export const KV_FILE = `${STATE_DIR}/kv.json`
+/** The id of a host, and the addresses of services on it. */
 export const SERVICES_FILE = `${STATE_DIR}/services.json`
 /** Which replicas have ended for good. */
 export const SERVICE_ENDS_FILE = `${STATE_DIR}/service-ends.json`

@@ -82,7 +82,8 @@ export const reachParts = ({
       settings,
       engine,
       ports: settings.children.flatMap(({ ports }) => ports),
-      exposed: () => exposedPorts(settings.children, engine),
+      // The services of a host may have any port.
+      exposed: async () => (settings.host ? undefined : exposedPorts(settings.children, engine)),
       seeds: () => othersOf(settings, engine),
       // A node that cannot be looked at now is found when this one joins, which then reports the problem.
       beside: async (networks) => (await beside?.(networks).catch(() => [])) ?? [],

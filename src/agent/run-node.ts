@@ -21,6 +21,7 @@ import { createNodeHandlers } from './node-handlers.ts'
 import { createNodeKeys } from './node-keys.ts'
 import { nodeParts } from './node-parts.ts'
 import { createNodeReach } from './node-reach.ts'
+import { createNodeRecords } from './node-records.ts'
 import { createNodeRole } from './node-role.ts'
 import { createNodeServices } from './node-services.ts'
 import { createNodeSplit } from './node-split.ts'
@@ -218,48 +219,23 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     log.error({ error: describeError(error) }, 'DNS could not be started, trying again')
   })
 
-  const forward = createNodeForward({
-    boot,
-    engine,
-    catalog,
-    settings,
-    onProblem: (topic, problem) => status.about(topic, problem),
-    log,
-    signal,
+  const common = { settings, boot, engine, catalog, onProblem: status.about, log, signal }
+  const forward = createNodeForward(common)
+  const records = await createNodeRecords({
+    ...common,
+    channel,
+    onTables: (tables) => void retell(own.become({ tables })),
   })
-
-  const watched = { settings, boot, engine, catalog, log, signal }
-  const templates = createNodeTemplates({ ...watched, forward, onProblem: status.about })
+  const templates = createNodeTemplates({ ...common, forward, kv: records.kv })
   const children = createNodeChildren({ status, events, role, forward, own, membership, stop })
   const services = createNodeServices({
-    ...{ settings, boot, engine, forward, log, signal, stop },
+    ...{ ...common, forward, channel, records, probes: split.probes, stop },
     onChildren: children.showReplicas,
-    onProblem: status.about,
   })
   const running = nodeParts({
-    settings,
-    boot,
-    isAgentRestart,
-    engine,
-    childControl,
-    catalog,
-    membership,
-    reach,
-    split,
-    channel,
-    clock,
-    keys,
-    events,
-    handlers,
-    dns,
-    forward,
-    role,
-    templates,
-    services,
-    status,
+    ...{ ...common, isAgentRestart, childControl, membership, reach, split, channel, clock, keys },
+    ...{ events, handlers, dns, forward, role, templates, services, records, status },
     up: up.promise,
-    log,
-    signal,
   })
   const parts = Object.entries(running).map(([name, run]) =>
     keepRunning(name, run, { log, signal }),

@@ -33,6 +33,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
   let out: readonly string[] = []
   let lead = node.lead
   let isFounded = false
+  let tables: OwnFacts['tables']
   let isDrained = node.isDrained ?? false
   const fixed = {
     name: node.name,
@@ -52,6 +53,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
       : {}),
     ...(lead === undefined ? {} : { lead: `${lead}` }),
     ...(isFounded ? { founded: '1' } : {}),
+    ...(tables && { tables }),
     ...outOf(up ? out : []),
     ...(epoch === 0 ? {} : { epoch: `${epoch}` }),
     ...(up ? { service_ip } : {}),
@@ -71,6 +73,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
       /** The epoch of the claim to lead; 0: there is none. */
       lead?: number
       isFounded?: boolean
+      tables?: OwnFacts['tables']
       /** The service is hidden, even while the children run. */
       isDrained?: boolean
     }): OwnFacts => {
@@ -79,6 +82,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
       epoch = change.epoch ?? epoch
       timestamp = change.timestamp ?? timestamp
       isForwarded = change.isForwarded ?? isForwarded
+      tables = change.tables ?? tables
       out = change.out ?? out
       isFounded = change.isFounded ?? isFounded
       isDrained = change.isDrained ?? isDrained

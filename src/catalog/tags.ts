@@ -29,6 +29,8 @@ export type OwnFacts = Omit<NodeInfo, 'id' | 'service_ip'> & {
   founded?: string
   /** Of the gossip key that this node speaks with; absent: 0. */
   epoch?: string
+  /** A tag for each table of records that it shares. */
+  tables?: Readonly<Record<string, string>>
 }
 
 export type FittedTags = {
@@ -94,6 +96,7 @@ const tagsWithoutPorts = (facts: OwnFacts): Record<string, string> => ({
     ? {}
     : { peer_port: facts.peer_port }),
   ...(facts.forwarder_port === undefined ? {} : { fwd: facts.forwarder_port }),
+  ...facts.tables,
   ...(facts.founded === undefined ? {} : { founded: facts.founded }),
   ...(facts.lead === undefined ? {} : { lead: facts.lead }),
   ...(facts.out === undefined ? {} : { out: facts.out }),

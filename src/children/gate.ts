@@ -7,6 +7,7 @@ import { type ChildFacts, keeper, type World } from './world.ts'
 /** What a first start waits for: siblings, roles, then `held`, which comes before it in the list. */
 export const waitsFor = (child: ChildFacts, world: World, held?: string): string[] => {
   const { settings, history } = child
+  if (world.apart) return world.apart.waitsFor(settings.name)
   if (history.started) return []
   const givers = settings.volumes_from.filter((from) => !isDonor(from))
   const started = [...givers, ...settings.links.map((link) => link.child)]
@@ -23,7 +24,7 @@ const missing = ({ child: name, condition }: Dependency, world: World): string |
   const child = world.children.find(({ settings }) => settings.name === name)
   const container = child && keeper(child)
   const end = container && endOf(child, container, world)
-  const called = world.apart?.called(name) ?? `child ${name}`
+  const called = `child ${name}`
   switch (condition) {
     case 'service_started':
       return child?.history.started || end === 'done' ? undefined : called

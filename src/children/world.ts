@@ -48,9 +48,9 @@ export type World = {
   hasRole: (role: string) => boolean
   /**
    * Each has a network of its own, which the node's restart leaves alone, and starts as soon as it can.
-   * `called`: what people call it.
+   * `waitsFor`: what keeps it from being made or started now.
    */
-  apart?: { called(child: string): string } | undefined
+  apart?: { waitsFor(child: string): string[] } | undefined
   /** For what all children wait before their first start. */
   waitsFor?: string | undefined
 }

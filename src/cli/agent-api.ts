@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { ApiError } from '../client/api-error.ts'
 import type { AskOptions, Keys } from '../client/api-types.ts'
 import { connect } from '../client/connect.ts'
+import { createTransport } from '../client/transport.ts'
 import type { AskRecord } from '../events/types.ts'
 import { CliError, type CliErrorCode } from './cli-error.ts'
 import type { Context } from './command.ts'
@@ -141,6 +142,30 @@ export async function* askByAgent(
     yield* agent.ask(name, payload, { ...options, signal: context.signal })
   } catch (error) {
     throw asCliError(error, 'ask the members')
+  } finally {
+    agent.close()
+  }
+}
+
+/** Longer than a watch waits. */
+const CALL_MS = 60_000
+
+/** The answer of this node's agent to a GET, or to a POST of `body`. Rejects as `raiseByAgent` does. */
+export const callAgent = async (
+  deed: string,
+  path: string,
+  body: object | undefined,
+  { runDir, signal }: InNode,
+): Promise<string> => {
+  const agent = createTransport({ socketPath: join(runDir, 'control.sock') })
+  try {
+    return await agent.text(path, {
+      ...(body && { method: 'POST', body: JSON.stringify(body) }),
+      timeoutMs: CALL_MS,
+      signal,
+    })
+  } catch (error) {
+    throw asCliError(error, deed)
   } finally {
     agent.close()
   }

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import type { Writable } from 'node:stream'
 
 const STYLES = { bold: 1, dim: 2, red: 31, green: 32, yellow: 33, blue: 34, magenta: 35, cyan: 36 }
@@ -13,6 +14,8 @@ export type Screen = {
   /** Lines of the terminal, as it is now. */
   readonly rows: number | undefined
   write(text: string): void
+  /** Bytes as they are; resolves when the reader can take more. */
+  pass(bytes: Uint8Array): Promise<void>
   line(text?: string): void
   /** `text` in `style`, or as it is where colours are not wanted. */
   paint(style: Style | undefined, text: string): string
@@ -47,6 +50,9 @@ export const createScreen = (output: Output, env: NodeJS.ProcessEnv): Screen => 
       return output.rows || undefined
     },
     write: (text) => void output.write(text),
+    pass: async (bytes) => {
+      if (output.write(bytes) === false) await once(output, 'drain')
+    },
     line: (text = '') => void output.write(`${text}\n`),
     paint: (style, text) =>
       colours && style && text ? `\x1b[${STYLES[style]}m${text}\x1b[0m` : text,

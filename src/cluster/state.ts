@@ -49,3 +49,6 @@ export const saveSecret = async (kept: KeptSecret, dir = STATE_DIR): Promise<voi
   await mkdir(dir, { recursive: true, mode: 0o700 })
   await writeLasting(join(dir, SECRET_FILE), serializeSecret(kept), 0o600)
 }
+
+/** There in the node of a host that other hosts are to reach. */
+export const OPEN_FILE = `${STATE_DIR}/open`

@@ -136,7 +136,6 @@ const tmpfs = (value: Tree): Part => ({
 })
 
 const isOfAnother = (value: Tree): boolean => /^(service|container):/.test(textOf(value))
-const ONE_HOST = 'means something only where several hosts share the work'
 const works = (key: string, put?: Key['put']): Key => ({ key, is: 'works', ...(put && { put }) })
 const nothing = (key: string, note: string): Key => ({ key, is: 'nothing', note })
 const refused = (key: string, note: string, refuses?: Key['refuses']): Key => {
@@ -175,8 +174,14 @@ export const KEYS: readonly Key[] = [
   otherwise('depends_on', 'decides when a service starts first; `restart` in it does nothing'),
   nothing('deploy.endpoint_mode', 'each service has one address, and all replicas share it'),
   nothing('deploy.labels', 'a service is no object of the engine; use `labels`'),
-  refused('deploy.mode', 'use `deploy.replicas`', (value) => textOf(value) !== 'replicated'),
-  nothing('deploy.placement', ONE_HOST),
+  refused(
+    'deploy.mode',
+    'use `replicated` or `global`; a job is a service with `restart: "no"`',
+    (value) => !['replicated', 'global'].includes(textOf(value)),
+  ),
+  otherwise('deploy.placement.constraints', 'every host meets `node.role`'),
+  works('deploy.placement.max_replicas_per_node'),
+  refused('deploy.placement.preferences', 'leave it out: replicas are spread over the hosts'),
   works('deploy.replicas'),
   works(
     'deploy.resources.limits.cpus',
@@ -184,7 +189,7 @@ export const KEYS: readonly Key[] = [
   ),
   works('deploy.resources.limits.memory', host('Memory', numberOf)),
   works('deploy.resources.limits.pids', host('PidsLimit', numberOf)),
-  nothing('deploy.resources.reservations.cpus', ONE_HOST),
+  works('deploy.resources.reservations.cpus'),
   works('deploy.resources.reservations.devices', gpus),
   works('deploy.resources.reservations.memory', host('MemoryReservation', numberOf)),
   otherwise('deploy.restart_policy', '`condition` and `max_attempts`; the pauses are our own'),

@@ -2,6 +2,7 @@ import type { ContainerConfig, HostConfig, MountSpec } from '../docker/container
 import { hashOf } from '../lib/hash.ts'
 import type { GivenText, HostPort, ServiceNeed, ServiceSpec } from '../replicas/spec.ts'
 import { KEYS, numberOf } from './engine-words.ts'
+import { onCut, placementOf } from './placement.ts'
 import type { Project } from './project.ts'
 import { restartOf } from './restart-policy.ts'
 import { type Branch, below, entriesOf, isBranch, itemsOf, type Tree, textOf } from './tree.ts'
@@ -9,6 +10,10 @@ import { type Branch, below, entriesOf, isBranch, itemsOf, type Tree, textOf } f
 /** What the engine knows of a service's image. */
 export type ImageFacts = {
   id: string
+  mark: string
+  /** Absent: it is from no registry. */
+  digest?: string
+  arch: string
   /** Where the image asks for volumes. */
   volumes: readonly string[]
   /** `80/tcp`. */
@@ -52,10 +57,27 @@ export const serviceSpec = (
   const ports = itemsOf(service['ports'])
     .filter(isBranch)
     .filter((one) => !isDirect(one))
+  const hasUdp = direct.length > 0 || exposedByFile(container).some((one) => one.endsWith('/udp'))
+  // The files of a node at /serfnode are no data, and neither is what the file mounts something else over.
+  const covered = [
+    '/serfnode',
+    ...Object.keys(host.Tmpfs ?? {}),
+    ...itemsOf(service['volumes']).map((one) => textOf(below(one, 'target'))),
+  ]
+  const imageHasData = image.volumes.some((path) => !covered.includes(path))
   return {
     ...body,
     image_id: image.id,
-    version: hashOf([body, image.id]),
+    image_mark: image.mark,
+    ...(image.digest !== undefined && { image_digest: image.digest }),
+    version: hashOf([body, image.mark]),
+    placement: placementOf(project, name, {
+      volumes: (mounts.Mounts ?? []).flatMap(
+        ({ Type, Source }) => (Type === 'volume' && Source) || [],
+      ),
+      arch: image.digest === undefined ? image.arch : undefined,
+      ...{ networks: networks.map((one) => one.name), imageHasData, hasUdp },
+    }),
     replicas: replicasOf(service),
     listens: [
       ...new Set([
@@ -64,7 +86,7 @@ export const serviceSpec = (
       ]),
     ],
     exposes: tcpPorts(image.ports),
-    has_udp: direct.length > 0 || exposedByFile(container).some((one) => one.endsWith('/udp')),
+    has_udp: hasUdp,
     ports: ports.map(hostPort),
     networks,
     aliases: aliasesOf(project, name),
@@ -72,7 +94,8 @@ export const serviceSpec = (
     restart: restartOf(service),
     in_place:
       direct.length > 0 ||
-      image.volumes.length > 0 ||
+      imageHasData ||
+      onCut(project, service) === 'majority' ||
       host.NetworkMode !== undefined ||
       itemsOf(service['volumes']).some(mayWrite) ||
       itemsOf(service['volumes_from']).length > 0 ||

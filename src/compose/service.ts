@@ -137,6 +137,7 @@ const hosts: Form = (tree) => {
 
 /** The keys of a service, each with the form that Compose gives it. */
 export const SERVICE: Record<string, Form> = {
+  'x-serfnode': same,
   ...{ annotations: labels, attach: flag, blkio_config: same, build, cap_add: texts },
   ...{ cap_drop: texts, cgroup: text, cgroup_parent: text, command: words, configs: files('') },
   ...{ container_name: text, cpu_count: number, cpu_percent: number, cpu_period: number },

@@ -67,7 +67,7 @@ export const loadSettings = async (options: LoadOptions): Promise<Loaded> => {
   const peer_port = values.peer_port ?? freePort(PEER_PORT, values, taken)
   const forwarder_port = freePort(FORWARDER_PORT, values, [...taken, peer_port])
   const settings: Settings = {
-    role: values.role,
+    role: values.host && given.role === undefined && !file ? 'host' : values.role,
     ...(values.node_name === undefined ? {} : { node_name: values.node_name }),
     cluster: values.cluster,
     peers: values.peer,

@@ -1,4 +1,4 @@
-import type { Duplex } from 'node:stream'
+import { type Duplex, Readable } from 'node:stream'
 import { pause } from '../lib/wait.ts'
 import { type Connection, gather, type Opened } from './connection.ts'
 import { demux } from './demux.ts'
@@ -16,7 +16,7 @@ export type ExecStreamOptions = {
   /** `NAME=value`. */
   env?: string[]
   user?: string
-  stdin?: Uint8Array | string
+  stdin?: Uint8Array | string | Readable
   /** Without `stdin`: keeps it open until we disconnect, so that `cmd` can notice that. */
   holdsStdin?: boolean
   signal?: AbortSignal
@@ -156,6 +156,7 @@ const attach = async (
   if (stdin === undefined && !holdsStdin) return open(call)
   const opened = await upgrade(call)
   if (!opened.socket) throw new DockerError('malformed', `${deed}: no way to hand it its input`)
-  if (stdin !== undefined) opened.socket.end(stdin)
+  if (stdin instanceof Readable) stdin.on('close', () => opened.socket?.end()).pipe(opened.socket)
+  else if (stdin !== undefined) opened.socket.end(stdin)
   return opened
 }

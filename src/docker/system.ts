@@ -11,6 +11,8 @@ export type Info = {
   Architecture: string
   Driver: string
   NCPU: number
+  /** `key=value`. */
+  Labels?: string[] | null
   /** Bytes. */
   MemTotal: number
 }

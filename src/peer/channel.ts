@@ -79,6 +79,10 @@ export const createChannel = ({
       const { by, place } = reach(member)
       return by.open(place, call)
     },
+    tunnel: async (member: Member, call: PeerCall) => {
+      const { by, place } = reach(member)
+      return by.tunnel(place, call)
+    },
     /** The whole body of an answer with status 200; rejects with PeerError. */
     fetch: async (
       member: Member,

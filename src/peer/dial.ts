@@ -1,5 +1,7 @@
+import { once } from 'node:events'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
+import type { Duplex } from 'node:stream'
 import { MEMBER_HEADER } from '../catalog/member-header.ts'
 import { type Within, within } from '../lib/within.ts'
 import { PeerError, peerErrorOf } from './errors.ts'
@@ -33,6 +35,8 @@ export type Dial = {
     place: PeerPlace,
     call: PeerCall & { mostBytes: number },
   ): Promise<{ status: number; headers: IncomingHttpHeaders; body: Buffer }>
+  /** CONNECT: a bare connection to what `path` names there. */
+  tunnel(place: PeerPlace, call: PeerCall): Promise<Duplex>
   close(): void
 }
 
@@ -44,8 +48,9 @@ const TRIES = 3
 
 /** Connections to the channels of other nodes, kept for a while and used again. */
 export const createDial = (credentials: Credentials): Dial => {
+  const tls = clientTls(credentials)
   const agent = new Agent({
-    ...clientTls(credentials),
+    ...tls,
     keepAlive: true,
     keepAliveMsecs: ALIVE_MS,
     maxFreeSockets: 1,
@@ -73,6 +78,22 @@ export const createDial = (credentials: Credentials): Dial => {
         return { ...answer, body: await gather(body, place, mostBytes) }
       } finally {
         until.end()
+      }
+    },
+    tunnel: async (place, call) => {
+      const { signal, end } = within(call.signal, call.answerMs, () => timedOut(place, call))
+      try {
+        // Not on a kept connection, which may have ended.
+        const how = { agent: new Agent(tls), method: 'CONNECT', path: call.path, signal }
+        const [, socket] = await once(
+          request({ ...how, host: place.host, port: place.port }).end(),
+          'connect',
+        )
+        return socket.setKeepAlive(true, ALIVE_MS)
+      } catch (error) {
+        throw failureOf(place, error, signal)
+      } finally {
+        end()
       }
     },
     close: () => agent.destroy(),

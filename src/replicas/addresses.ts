@@ -1,3 +1,5 @@
+import { quickHash } from '../lib/hash.ts'
+
 /** The network of a host's replicas: the engine gives addresses of the lower half, services have the upper one. */
 export type HostNet = {
   subnet: string
@@ -31,14 +33,6 @@ export const divide = (subnet: string): HostNet | undefined => {
   }
 }
 
-/** FNV-1a, mixed so that the lower bits depend on each letter. */
-const hashOf = (name: string): number => {
-  let hash = 0x811c9dc5
-  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
-  return (hash ^ (hash >>> 13)) >>> 0
-}
-
 /**
  * An address of the upper half for each name. Programs may keep it, so a name that has one keeps it for ever,
  * even if nobody has the name for a while. Names for which there is no room are left out.
@@ -57,7 +51,7 @@ export const addressesFor = (
   for (const name of new Set(names)) {
     if (found[name] !== undefined) continue
     if (taken.size >= room) break
-    let place = hashOf(name) % room
+    let place = quickHash(name) % room
     while (taken.has(toIp(first + 1 + place))) place = (place + 1) % room
     const address = toIp(first + 1 + place)
     if (address === node) continue

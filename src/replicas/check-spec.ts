@@ -1,4 +1,5 @@
 import { SerfnodeError } from '../lib/errors.ts'
+import { hasFields, isFlag, isListOf, isMap, isNumber, isText, mayBe } from '../lib/is.ts'
 import type { ProjectSpec, ServiceSpec } from './spec.ts'
 
 /** In the codes of the HTTP API: the caller's mistake. */
@@ -11,15 +12,8 @@ const MOST_SERVICES = 500
 const NAME = /^[a-z0-9][a-z0-9_-]{0,62}$/
 const SERVICE = /^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$/
 
-const isMap = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-const isText = (value: unknown): boolean => typeof value === 'string'
 const isCount = (value: unknown): boolean =>
   Number.isInteger(value) && Number(value) >= 0 && Number(value) <= MOST_REPLICAS
-const isFlag = (value: unknown): boolean => typeof value === 'boolean'
-const isListOf = (is: (value: unknown) => boolean) => {
-  return (value: unknown): boolean => Array.isArray(value) && value.every(is)
-}
 
 /** What each field must be; whoever may send one may run any container, so more is the engine's to check. */
 const FIELDS: { readonly [K in keyof Required<ServiceSpec>]: (value: unknown) => boolean } = {
@@ -27,9 +21,16 @@ const FIELDS: { readonly [K in keyof Required<ServiceSpec>]: (value: unknown) =>
   replicas: isCount,
   image: isText,
   image_id: isText,
+  image_mark: isText,
+  image_digest: mayBe(isText),
+  placement: hasFields({
+    ...{ is_global: isFlag, is_once: isFlag, has_data: isFlag, memory: isNumber, cpus: isNumber },
+    ...{ volumes: isListOf(isText), of_home: isListOf(isText), most_per_host: mayBe(isNumber) },
+    constraints: isListOf(hasFields({ key: isText, is: isFlag, value: isText })),
+  }),
   container: isMap,
   host: isMap,
-  container_name: (value) => value === undefined || isText(value),
+  container_name: mayBe(isText),
   files: isListOf((one) => isMap(one) && isText(one['path']) && isText(one['content'])),
   listens: isListOf(Number.isInteger),
   exposes: isListOf(Number.isInteger),
@@ -40,6 +41,14 @@ const FIELDS: { readonly [K in keyof Required<ServiceSpec>]: (value: unknown) =>
   needs: isListOf((one) => isMap(one) && isText(one['service']) && isText(one['condition'])),
   restart: (value) => isMap(value) && isText(value['policy']),
   in_place: isFlag,
+}
+
+export const isSpec = hasFields(FIELDS)
+
+/** `shop/web`. */
+export const isServiceKey = (key: string): boolean => {
+  const [project = '', service = '', more] = key.split('/')
+  return NAME.test(project) && SERVICE.test(service) && more === undefined
 }
 
 export const checkProjectName = (name: string): string => {

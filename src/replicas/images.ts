@@ -1,13 +1,25 @@
+import type { Docker } from '../docker/client.ts'
+import { imageMark } from '../docker/image-mark.ts'
 import type { ServiceSpec } from './spec.ts'
 
-/** Ids of images by their names. */
+export type WantedImage = Pick<ServiceSpec, 'image' | 'image_id' | 'image_mark' | 'image_digest'>
+
+/** What this engine calls the image of each version of a service; absent: it does not have it. */
 export type Images = ReadonlyMap<string, string>
 
-/** The image as its name, unless that stands for another one by now, such as for an update that was taken back. */
-export const imageOf = (
-  { image, image_id }: Pick<ServiceSpec, 'image' | 'image_id'>,
-  images: Images,
-): string => {
-  const isMoved = image_id !== '' && images.has(image) && images.get(image) !== image_id
-  return isMoved ? image_id : image
+/**
+ * What an engine calls exactly this image: its name, unless that stands for another one there, such as after an
+ * update that was taken back. Undefined: the engine does not have it.
+ */
+export const findImage = async (
+  docker: Pick<Docker, 'inspectImage'>,
+  { image, image_id, image_mark, image_digest }: WantedImage,
+): Promise<string | undefined> => {
+  if (image_id === '') return image
+  const named = await docker.inspectImage(image)
+  if (named && imageMark(named) === image_mark) return image
+  for (const other of [image_id, image_digest]) {
+    if (other !== undefined && (await docker.inspectImage(other))) return other
+  }
+  return undefined
 }

@@ -1,7 +1,9 @@
+import { LABEL } from '../children/labels.ts'
 import { hashOf } from '../lib/hash.ts'
-import type { Projects } from './project.ts'
 import { NETWORK } from './replica-container.ts'
-import type { ServiceSpec } from './spec.ts'
+import type { Projects } from './share.ts'
+import type { Sight } from './sight.ts'
+import { ANYWHERE, type ServiceSpec } from './spec.ts'
 
 /** By which the container that opens the ports of a project is known among its services. */
 export const OPENER = ''
@@ -19,19 +21,61 @@ export const withOpenPorts = (
       const spec = openerOf(project, kept.services, { image, addressOf })
       return [
         project,
-        { ...kept, services: { ...kept.services, ...(spec && { [OPENER]: { spec } }) } },
+        {
+          ...kept,
+          services: { ...kept.services, ...(spec && { [OPENER]: { spec, numbers: [1] } }) },
+        },
       ]
     }),
   )
+
+/** Also of services without a replica: any change ends the connections to the others. */
+const portsOf = (services: Projects[string]['services']) =>
+  Object.entries(services).flatMap(([service, { spec, ends }]) =>
+    ends ? [] : spec.ports.map((port) => ({ service, ...port })),
+  )
+
+/** The ports of a project on this host. `of` is the same on all hosts that know the same ports. */
+export type OpenPorts = {
+  of: string
+  isOpen: boolean
+  trouble?: string
+  /** By service: each port with its place on the host. */
+  at: ReadonlyMap<string, readonly { port: number; at: string }[]>
+}
+
+/** What has come of `withOpenPorts`, by project. */
+export const openPorts = (projects: Projects, sight: Sight | undefined): Map<string, OpenPorts> => {
+  const found = new Map<string, OpenPorts>()
+  for (const [project, { services }] of Object.entries(projects)) {
+    const version = services[OPENER]?.spec.version
+    if (version === undefined) continue
+    const replica = sight?.rollout.replicas.find(({ spec }) => spec.version === version)
+    const { container, isReady = false, trouble } = sight?.replicas.get(replica?.id ?? '') ?? {}
+    const isOpen = isReady && container?.Config.Labels[LABEL.spec] === version
+    const ports = portsOf(services)
+    const at = new Map<string, { port: number; at: string }[]>()
+    for (const [index, { service, target: port }] of isOpen ? ports.entries() : []) {
+      const places = (container?.NetworkSettings.Ports[`${index + 1}/tcp`] ?? []).map(
+        ({ HostIp = '', HostPort = '' }) =>
+          ['', '0.0.0.0', '::'].includes(HostIp) ? HostPort : `${HostIp}:${HostPort}`,
+      )
+      at.set(service, [
+        ...(at.get(service) ?? []),
+        ...[...new Set(places)].map((at) => ({ port, at })),
+      ])
+    }
+    found.set(project, { of: hashOf(ports), isOpen, at, ...(!isOpen && trouble && { trouble }) })
+  }
+  return found
+}
 
 const openerOf = (
   project: string,
   services: Projects[string]['services'],
   { image, addressOf }: { image: string; addressOf(project: string, service: string): string },
 ): ServiceSpec | undefined => {
-  const ports = Object.entries(services).flatMap(([service, { spec }]) =>
-    spec.replicas === 0 ? [] : spec.ports.map((port) => ({ service, ...port })),
-  )
+  const ports = portsOf(services)
   if (ports.length === 0) return undefined
   // Two services may both have a port 80.
   const inside = (at: number): string => `${at + 1}/tcp`
@@ -65,6 +109,8 @@ const openerOf = (
     ...{
       image,
       image_id: '',
+      image_mark: '',
+      placement: ANYWHERE,
       container,
       host,
       replicas: 1,

@@ -1,7 +1,7 @@
 import { LABEL } from '../children/labels.ts'
 import type { Wanted } from '../children/wanted.ts'
 import type { ContainerConfig, HostConfig } from '../docker/container-types.ts'
-import { type Images, imageOf } from './images.ts'
+import type { Images } from './images.ts'
 import { type Place, type Replica, replicaId } from './rollout.ts'
 
 /** The network that all replicas of a host share. */
@@ -46,7 +46,7 @@ export const replicaContainer = (
   }
   const body: ContainerConfig & { HostConfig: HostConfig } = {
     ...container,
-    Image: imageOf(spec, images),
+    Image: images.get(spec.version) ?? spec.image,
     Labels: {
       ...container.Labels,
       // By these, editors and other tools know what belongs together.

@@ -1,9 +1,8 @@
-import type { Way } from '../ways/way.ts'
-import type { Forwarded } from './service-ways.ts'
+import type { Forwarded, Way } from '../ways/way.ts'
 
 type Ways = ReadonlyMap<string, Way>
 
-const roleKey = (name: string): string => `role ${name}`
+export const roleKey = (name: string): string => `role ${name}`
 /** A name that programs can ask for. */
 const NAME = /^[a-z0-9_]([a-z0-9_.-]{0,252}[a-z0-9_])?$/i
 

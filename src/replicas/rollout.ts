@@ -1,5 +1,5 @@
 import type { Seen } from '../children/types.ts'
-import type { KeptProject, Projects } from './project.ts'
+import type { Projects } from './share.ts'
 import type { ServiceSpec } from './spec.ts'
 
 /** Which of the replicas of a service a container is. */
@@ -21,8 +21,6 @@ export type Draining = ReadonlyMap<string, number>
 export type Rollout = {
   replicas: readonly Replica[]
   draining: Draining
-  /** Services of which all replicas are as wanted; see `settledKey`. */
-  settled: ReadonlySet<string>
   /** When time alone may change this. */
   wakeAt: number
 }
@@ -38,12 +36,9 @@ export const placeOf = (id: string): Place => {
   return { project, service, number: Number(number) }
 }
 
-/** Another one for each thing that a person may want of a service. */
-export const settledKey = (
-  project: string,
-  service: string,
-  { version, replicas }: Pick<ServiceSpec, 'version' | 'replicas'>,
-): string => [project, service, version, replicas].join('/')
+/** By what all hosts know a replica: `shop/web/2`. */
+export const replicaKey = ({ project, service, number }: Place): string =>
+  `${project}/${service}/${number}`
 
 export type RolloutFacts = {
   containers: readonly Seen[]
@@ -55,13 +50,9 @@ export type RolloutFacts = {
   now: number
 }
 
-/**
- * Which containers are to be there now. A service is updated replica by replica: the next one follows when all
- * before it run the new version and are ready.
- */
+/** Which containers are to be there now. A replica that is ready is updated when it is its turn. */
 export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
   const replicas: Replica[] = []
-  const settled = new Set<string>()
   const draining = new Map<string, number>()
   const drain = (container: Seen, spec: ServiceSpec, drainMs = facts.drainMs): void => {
     const since = facts.draining.get(container.id) ?? facts.now
@@ -72,29 +63,25 @@ export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
   }
 
   for (const [project, kept] of Object.entries(projects)) {
-    for (const [service, { spec }] of Object.entries(kept.services)) {
+    for (const [service, { spec, numbers, turn, ends }] of Object.entries(kept.services)) {
       const own = facts.containers.filter(({ child }) => {
         const place = placeOf(child)
         return place.project === project && place.service === service
       })
-      const count = kept.isGoing ? 0 : spec.replicas
-      const isWaitedFor =
-        kept.isGoing === true && isNeeded(service, kept, facts.containers, project)
-      let isDone = true
-      for (const number of numbersOf(own, count)) {
+      for (const number of numbersOf(own, numbers)) {
         const there = own.filter(({ child }) => placeOf(child).number === number)
-        if (number > count) {
+        if (!numbers.includes(number)) {
           for (const one of there) {
-            if (isWaitedFor) {
+            if (ends === 'later') {
               replicas.push({ project, service, number, id: one.child, spec, as: 'leave' })
-            } else drain(one, spec, kept.isGoing ? 0 : undefined)
+            } else drain(one, spec, ends ? 0 : undefined)
           }
-          isDone &&= there.length === 0
           continue
         }
         const id = replicaId({ project, service, number }, spec)
         const next = there.find((one) => one.child === id && one.spec === spec.version)
-        const mayBegin = next !== undefined || there.length === 0 || isDone
+        const mayBegin =
+          next !== undefined || number <= (turn ?? number) || !there.some(facts.isReady)
         const others = there.filter(({ child }) => child !== id)
         if (mayBegin) replicas.push({ project, service, number, id, spec, as: 'wanted' })
         const isReady = next !== undefined && facts.isReady(next)
@@ -103,33 +90,15 @@ export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
           if (isReady || facts.draining.has(one.id)) drain(one, spec)
           else replicas.push({ project, service, number, id: one.child, spec, as: 'leave' })
         }
-        isDone &&= isReady
       }
-      if (isDone) settled.add(settledKey(project, service, spec))
     }
   }
   const ends = [...draining.values()].map((since) => since + facts.drainMs)
-  return { replicas, draining, settled, wakeAt: Math.min(...ends, Number.POSITIVE_INFINITY) }
+  return { replicas, draining, wakeAt: Math.min(...ends, Number.POSITIVE_INFINITY) }
 }
 
-const numbersOf = (containers: readonly Seen[], count: number): number[] => {
+const numbersOf = (containers: readonly Seen[], wanted: readonly number[]): number[] => {
   const there = containers.map(({ child }) => placeOf(child).number)
-  const all = new Set([...Array.from({ length: count }, (_, at) => at + 1), ...there])
+  const all = new Set([...wanted, ...there])
   return [...all].sort((a, b) => a - b)
 }
-
-/** Whether some service that is still there needs this one, which then has to end later. */
-const isNeeded = (
-  service: string,
-  { services }: KeptProject,
-  containers: readonly Seen[],
-  project: string,
-): boolean =>
-  Object.entries(services).some(
-    ([other, { spec }]) =>
-      spec.needs.some((need) => need.service === service) &&
-      containers.some(({ child, status }) => {
-        const place = placeOf(child)
-        return place.project === project && place.service === other && status === 'running'
-      }),
-  )

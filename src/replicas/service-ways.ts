@@ -1,11 +1,12 @@
-import type { Target, Way } from '../ways/way.ts'
+import { hashOf } from '../lib/hash.ts'
+import type { Forwarded, Target } from '../ways/way.ts'
 import { OPENER } from './open-ports.ts'
-import type { Projects } from './project.ts'
 import { addressOf } from './ready.ts'
+import type { Projects } from './share.ts'
 import type { Sight } from './sight.ts'
 
-/** What the forwarder needs to know of a name; see `surfaces/forward`. */
-export type Forwarded = Pick<Way, 'own' | 'targets' | 'ports'> & { isHere?: true }
+/** The forwarder of another host on which a service runs, and how many replicas are ready there. */
+export type Elsewhere = { id: string; ip: string; port: number; ready: number }
 
 /** Nobody answers there: connections are kept for a while, until there is a container again. */
 const NOBODY: Target = { id: '', ip: '127.0.0.1', port: 1, isForwarder: false }
@@ -13,13 +14,17 @@ const NOBODY: Target = { id: '', ip: '127.0.0.1', port: 1, isForwarder: false }
 export const serviceKey = (project: string, service: string): string => `${service}.${project}`
 
 /**
- * Where the address of each service leads: to the replicas that are ready. While none is, to those that run, for
+ * Where the address of each service leads: to the replicas that are ready, on any host. While none is, to those that run, for
  * a program may answer before its health check says so.
  */
 export const serviceWays = (
   projects: Projects,
   addresses: Readonly<Record<string, string>>,
-  { sight, gateway }: { sight: Sight; gateway: string },
+  {
+    sight,
+    gateway,
+    elsewhere,
+  }: { sight: Sight; gateway: string; elsewhere: ReadonlyMap<string, readonly Elsewhere[]> },
 ): Forwarded[] =>
   Object.entries(projects).flatMap(([project, { services }]) =>
     Object.keys(services).flatMap((service) => {
@@ -33,17 +38,29 @@ export const serviceWays = (
         const target: Target = { id: replica.id, ip, isForwarder: false }
         return [{ target, isReady: seen.isReady && replica.as !== 'drain' }]
       })
-      const ready = found.filter(({ isReady }) => isReady)
-      const targets = (ready.length > 0 ? ready : found).map(({ target }) => target)
-      const some = targets.length > 0 ? targets : [NOBODY]
-      return [{ own, targets: some, ports: new Map(), isHere: true as const }]
+      const far = (elsewhere.get(`${project}/${service}`) ?? []).map(({ ready, ...place }) => ({
+        target: { ...place, isForwarder: true, weight: Math.max(1, ready) },
+        isReady: ready > 0,
+      }))
+      const served = { id: hashOf(serviceKey(project, service)), here: best(found) }
+      return [{ own, targets: best([...found, ...far]), ports: new Map(), service: served }]
     }),
   )
 
+const best = (all: readonly { target: Target; isReady: boolean }[]): Target[] => {
+  const ready = all.filter(({ isReady }) => isReady)
+  return all.length === 0 ? [NOBODY] : (ready.length > 0 ? ready : all).map(({ target }) => target)
+}
+
 /** For the time before anything is known: connections to all addresses wait. */
 export const waitingWays = (addresses: Readonly<Record<string, string>>): Forwarded[] =>
-  Object.values(addresses).map((own) => {
-    return { own, targets: [NOBODY], ports: new Map(), isHere: true }
+  Object.entries(addresses).map(([key, own]) => {
+    return {
+      own,
+      targets: [NOBODY],
+      ports: new Map(),
+      service: { id: hashOf(key), here: [NOBODY] },
+    }
   })
 
 /** Lines of a hosts file with the names of services, as replicas ask for them. */

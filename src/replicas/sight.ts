@@ -6,6 +6,8 @@ export type SeenReplica = {
   status: ChildStatus
   /** It may get connections, or has done its work. */
   isReady: boolean
+  /** Its container has run since this agent started. */
+  hasRun: boolean
   /** Why it does not get on by itself. */
   trouble?: string
   container?: ContainerInspect
@@ -16,6 +18,6 @@ export type Sight = {
   rollout: Rollout
   /** By their ids. */
   replicas: ReadonlyMap<string, SeenReplica>
-  /** Projects that have a container. */
-  left: ReadonlySet<string>
+  /** Images that are on their way. */
+  fetching: readonly string[]
 }

@@ -24,6 +24,30 @@ export type ServiceNeed = {
   condition: 'service_started' | 'service_healthy' | 'service_completed_successfully'
 }
 
+/** `node.labels.disk == ssd`. */
+export type Constraint = { key: string; is: boolean; value: string }
+
+/** What decides on which hosts a service runs. */
+export type Placement = {
+  /** One replica on each host. */
+  is_global: boolean
+  /** During a cut it runs only where most hosts are. */
+  is_once: boolean
+  constraints: readonly Constraint[]
+  most_per_host?: number
+  /** What each replica reserves: bytes and processors. */
+  memory: number
+  cpus: number
+  /** The only processor for which its image is to be had. */
+  arch?: string
+  /** Its named volumes. */
+  volumes: readonly string[]
+  /** Its replicas stay on their hosts. */
+  has_data: boolean
+  /** What it uses of the host on which it was started: `path /srv/shop/conf`. */
+  of_home: readonly string[]
+}
+
 /** A service as every host knows it: what its containers are like, in the engine's words. */
 export type ServiceSpec = {
   /** Another one when, and only when, its containers have to be made anew. */
@@ -32,6 +56,11 @@ export type ServiceSpec = {
   image: string
   /** What that name stood for when it was asked for; it may be another image by now. */
   image_id: string
+  /** The same on every engine that has this image; see `docker/image-mark`. */
+  image_mark: string
+  /** `name@sha256:...`, if a registry has it. */
+  image_digest?: string
+  placement: Placement
   container: ContainerConfig
   host: HostConfig
   /** The container's name in place of `project-service-1`. */
@@ -56,3 +85,9 @@ export type ServiceSpec = {
 
 /** What a person wants to run, by the names of its services. */
 export type ProjectSpec = { services: Readonly<Record<string, ServiceSpec>> }
+
+/** Of a service that may run on any host. */
+export const ANYWHERE: Placement = {
+  ...{ is_global: false, is_once: false, constraints: [], memory: 0, cpus: 0 },
+  ...{ volumes: [], has_data: false, of_home: [] },
+}

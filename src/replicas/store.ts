@@ -1,12 +1,10 @@
-import { createFeed } from '../catalog/feed.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { readIfThere, writeLasting } from '../lib/files.ts'
 import { inTurn } from '../lib/in-turn.ts'
-import type { Projects } from './project.ts'
 
-/** What a host keeps: its projects, and the address of each service. */
+/** What a host keeps for itself: by what the others know it, and the address of each service. */
 export type Kept = {
-  projects: Projects
+  id?: string
   addresses: Readonly<Record<string, string>>
 }
 
@@ -14,28 +12,24 @@ type File = Kept & { format: 1 }
 
 export class StoreError extends SerfnodeError<'newer' | 'unavailable'> {}
 
-/** Opens the file at `path`; a host without one has no projects. */
+/** Opens the file at `path`; a host without one has nothing yet. */
 export const openStore = async (path: string) => {
   const text = await readIfThere(path)
   const found = text === undefined ? undefined : (JSON.parse(text) as File)
   if (found && found.format !== 1) {
     throw new StoreError('newer', `${path} was written by a newer version of Serfnode; install it`)
   }
-  let kept: Kept = { projects: found?.projects ?? {}, addresses: found?.addresses ?? {} }
-  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  let kept: Kept = found ?? { addresses: {} }
   const takeTurn = inTurn()
   return {
     current: (): Kept => kept,
-    changes: feed.read,
-    /** Resolves when it is on the disk. */
-    change: (by: (kept: Kept) => Kept): Promise<void> =>
-      takeTurn(async () => {
-        const next = by(kept)
-        if (next === kept) return
-        await writeLasting(path, JSON.stringify({ format: 1, ...next } satisfies File), 0o600)
-        kept = next
-        feed.publish(['news'])
-      }),
+    /** Holds at once; resolves when it is on the disk. */
+    change: (next: Partial<Kept>): Promise<void> => {
+      kept = { ...kept, ...next }
+      return takeTurn(() =>
+        writeLasting(path, JSON.stringify({ format: 1, ...kept } satisfies File), 0o600),
+      )
+    },
   }
 }
 

@@ -19,24 +19,26 @@ import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs } from '../lib/wait.ts'
 import { waker } from '../lib/waker.ts'
-import { called, childOfReplica } from './child-of-replica.ts'
-import { look } from './look.ts'
+import { childOfReplica } from './child-of-replica.ts'
+import { createImageFetcher, type FetchImagesOptions } from './fetch-images.ts'
+import { lookAtContainers, lookAtData, lookAtImages, needingImages } from './look.ts'
 import { createPortChecks } from './port-checks.ts'
-import type { Projects } from './project.ts'
 import { isReady, placesToCheck } from './ready.ts'
 import { nameOfReplica, replicaContainer } from './replica-container.ts'
 import { type Draining, placeOf, type Replica, rollout } from './rollout.ts'
+import type { Projects } from './share.ts'
 import type { SeenReplica, Sight } from './sight.ts'
 import { troubleOf } from './trouble.ts'
 
 export type SuperviseReplicasOptions = {
-  docker: ChildDocker
+  docker: ChildDocker & FetchImagesOptions['docker']
+  others: FetchImagesOptions['others']
   /** The host's node. */
   own: ContainerInspect
   /** Before this, in Unix ms, containers ended because the engine did. */
   engineDownUntil: number
-  projects(): Projects
-  changes(signal: AbortSignal): AsyncIterable<unknown>
+  /** What is to run here, given the containers and the data that are here. */
+  projects(containers: readonly Seen[], data: readonly string[]): Projects
   /** Where replicas ask for names. */
   dns: string
   /** The address of the host on the network of the replicas. */
@@ -84,6 +86,8 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   })
   const ports = createPortChecks({ answers: options.answers, onReady: onChecked, signal })
 
+  const fetcher = createImageFetcher({ ...options, onChange: wake.now })
+
   const statusOf = (replica: Replica, child: ChildFacts, decision: Decision): ChildStatus => {
     const before = logged.get(replica.id)
     const found = childStatus(child, decision, {
@@ -121,12 +125,28 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
 
   const round = async (): Promise<number> => {
     const ended = tasks.ended()
-    const projects = options.projects()
-    const { inspects, images } = await look(docker, projects)
+    const inspects = await lookAtContainers(docker)
+    const all = inspects.map(seen)
+    // After the containers: one that is gone has left a note about its data by then.
+    const projects = options.projects(all, await lookAtData(docker))
+    const images = await lookAtImages(docker, projects)
     signal.throwIfAborted()
     // A step that ended meanwhile is not in what was seen: it would be planned a second time.
     if (tasks.ended() !== ended) return now()
-    const containers = inspects.map(seen)
+    const containers = all.filter(({ child }) => Object.hasOwn(projects, placeOf(child).project))
+    const specs = needingImages(projects).map(({ spec }) => spec)
+    const fetching = fetcher.want(specs.filter(({ version }) => !images.has(version)))
+    const waitsFor = (id: string): string[] => {
+      const replica = specOf.get(id)
+      // What ran before an update is started again whatever its successor waits for.
+      if (replica?.as !== 'wanted') return []
+      const { project, service, number, spec } = replica
+      const image = fetching.get(spec.image_id)
+      return [
+        ...(image ? [image.doing] : []),
+        ...(projects[project]?.services[service]?.waits?.[number] ?? []),
+      ]
+    }
     const isWell = (one: Seen): boolean => isReady(one, memory, now())
     const rolled = rollout(projects, {
       ...{ containers, draining, drainMs: options.drainMs, now: now(), isReady: isWell },
@@ -146,9 +166,9 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     const surroundings = { dns: options.dns, logConfig: options.logConfig(), taken, images }
     const world = match({
       ...{ containers, memory, now: now(), images: new Map(), hasRole: () => true },
-      children: rolled.replicas.map((one) => childOfReplica(one, rolled.replicas, images)),
+      children: rolled.replicas.map((one) => childOfReplica(one, images)),
       nodeStartedAt: options.engineDownUntil,
-      apart: { called },
+      apart: { waitsFor },
       wantedOf: ({ name }) => {
         const replica = specOf.get(name)
         return replica?.as === 'wanted' ? { wanted: replicaContainer(replica, surroundings) } : {}
@@ -169,19 +189,23 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     // First: what goes must get no connections any more.
     options.onSight({
       rollout: rolled,
-      left: new Set(containers.map(({ child }) => placeOf(child).project)),
+      fetching: [...fetching.values()].map(({ doing }) => doing),
       replicas: new Map(
         world.children.flatMap((child): [string, SeenReplica][] => {
           const id = child.settings.name
           const [replica, decision] = [specOf.get(id), decisions.get(id)]
           if (!replica || !decision) return []
-          const trouble = troubleOf(child, decision)
+          const image = fetching.get(replica.spec.image_id)
+          const trouble = image?.isStuck
+            ? `could not get ${image.doing}`
+            : troubleOf(child, decision)
           const container = inspectOf.get(decision.container?.id ?? '')
           return [
             [
               id,
               {
                 status: statusOf(replica, child, decision),
+                hasRun: child.history.started && decision.container?.status !== 'created',
                 isReady: container !== undefined && ready.includes(container.Id),
                 ...(trouble !== undefined && { trouble }),
                 ...(container && { container }),
@@ -230,14 +254,11 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
       log,
       signal,
     })
-  const follow = async (): Promise<void> => {
-    for await (const _ of options.changes(signal)) wake.now()
-  }
 
   return {
     wake: wake.now,
     run: async (): Promise<void> => {
-      await Promise.all([run(), watching(), follow()])
+      await Promise.all([run(), watching()])
       await tasks.settled()
     },
   }

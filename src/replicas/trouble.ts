@@ -6,7 +6,7 @@ const FAILURES = 3
 
 /** Why a replica does not get on by itself; undefined: it runs, or may do so soon. */
 export const troubleOf = (
-  { history }: Pick<ChildFacts, 'history'>,
+  { history, wanted }: Pick<ChildFacts, 'history' | 'wanted'>,
   decision: Pick<Decision, 'state' | 'container'> | undefined,
 ): string | undefined => {
   const { state, container } = decision ?? {}
@@ -17,6 +17,8 @@ export const troubleOf = (
   if (failures > 0 && /port is already allocated|address already in use/i.test(reason ?? '')) {
     return reason
   }
+  // The illness of a container that is about to be replaced says nothing about the next one.
+  if (container?.spec !== wanted?.spec) return undefined
   if (state !== 'running' || container?.health?.status !== 'unhealthy') return undefined
   const output = container.health.output.split('\n').at(-1)
   return `is unhealthy${output ? `: ${output}` : ''}`

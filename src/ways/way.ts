@@ -6,6 +6,8 @@ export type Target = {
   port?: number
   /** To the forwarder of that node, which knows its own ports. */
   isForwarder: boolean
+  /** For how many replicas it gets connections; absent: one. */
+  weight?: number
 }
 
 /** A name of the cluster, and where it leads from this node. */
@@ -24,6 +26,12 @@ export type Way = {
   targets: readonly Target[]
   /** Ports for which the targets are others. */
   ports: ReadonlyMap<number, readonly Target[]>
+}
+
+/** What the forwarder needs to know of a name. */
+export type Forwarded = Pick<Way, 'own' | 'targets' | 'ports'> & {
+  /** Of a Compose file: by what hosts ask each other for it, and where that leads on this one. */
+  service?: { id: string; here: readonly Target[] }
 }
 
 /** What this node knows of a member besides its service. */

@@ -6,7 +6,13 @@ import { refusals } from '../../src/compose/refusals.ts'
 import { type ImageFacts, serviceSpec } from '../../src/compose/service-spec.ts'
 import { createFindings } from '../../src/config/config-error.ts'
 
-const IMAGE: ImageFacts = { id: 'sha256:1', volumes: [], ports: ['80/tcp'] }
+const IMAGE: ImageFacts = {
+  id: 'sha256:1',
+  mark: 'mark',
+  arch: 'amd64',
+  volumes: [],
+  ports: ['80/tcp'],
+}
 
 const projectOf = async (text: string): Promise<Project> => {
   const findings = createFindings()
@@ -43,7 +49,7 @@ describe('a service of a Compose file', () => {
     const more = await specOf('{image: app, scale: 3, ports: ["8080:80"], restart: always}')
     assert.equal(more.version, version)
     assert.notEqual((await specOf('{image: app, user: me}')).version, version)
-    const image = { ...IMAGE, id: 'sha256:2' }
+    const image = { ...IMAGE, id: 'sha256:2', mark: 'other' }
     assert.notEqual((await specOf('{image: app}', { image })).version, version)
   })
 
@@ -55,6 +61,36 @@ describe('a service of a Compose file', () => {
     assert.equal(await inPlace('{image: app, volumes: ["./a:/a"]}'), true)
     assert.equal(await inPlace('{image: app, ports: ["53:53/udp"]}'), true)
     assert.equal(await inPlace('{image: app}', { ...IMAGE, volumes: ['/data'] }), true)
+  })
+
+  test('says what binds it to a host', async () => {
+    const of = async (keys: string, image = IMAGE) => {
+      const { placement } = await specOf(`{image: app, ${keys}}`, {
+        image,
+        more: 'volumes: {data: }',
+      })
+      return [placement.has_data, ...placement.volumes, ...placement.of_home]
+    }
+    const cache = { ...IMAGE, volumes: ['/data'] }
+    assert.deepEqual(await of('volumes: ["data:/a"]'), [true, 'shop_data'])
+    assert.deepEqual(await of('volumes: ["./a:/a:ro"]'), [false, 'path /shop/a'])
+    assert.deepEqual(await of('volumes: ["/etc/localtime:/etc/localtime"]'), [false])
+    assert.deepEqual([await of('', cache), await of('tmpfs: /data', cache)], [[true], [false]])
+  })
+
+  test('has the constraints and reservations of Swarm, and its own word on cuts', async () => {
+    const deploy =
+      '{mode: global, placement: {constraints: ["node.labels.a!=b"]}, resources: {reservations: {memory: 1M, cpus: "0.5"}}}'
+    const { placement } = await specOf(
+      `{image: app, deploy: ${deploy}, x-serfnode: {on_cut: majority}}`,
+    )
+    const { is_global, is_once, memory, cpus, constraints } = placement
+    assert.deepEqual([is_global, is_once, memory, cpus], [true, true, 1_048_576, 0.5])
+    assert.deepEqual(constraints, [{ key: 'node.labels.a', is: false, value: 'b' }])
+    const wrong = await projectOf(
+      'x-serfnode: {on_cut: most}\nservices: {a: {image: x, deploy: {placement: {constraints: [a=b]}}}}',
+    )
+    assert.match(refusals(wrong).join(), /"a=b" is not like.*expected both or majority/)
   })
 
   test('names its volumes as Compose does, so that the data is the same', async () => {

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Seen } from '../../src/children/types.ts'
-import type { KeptProject } from '../../src/replicas/project.ts'
 import { type RolloutFacts, rollout } from '../../src/replicas/rollout.ts'
+import type { ServiceShare } from '../../src/replicas/share.ts'
 import { container, spec } from './spec.ts'
 
 const DRAIN_MS = 1_000
 
 /** What is to be there, as `id as`, when all of `ready` may get connections. */
 const decide = (
-  web: KeptProject['services'][string],
+  web: Omit<ServiceShare, 'numbers'>,
   containers: readonly Seen[],
   {
     ready = [],
@@ -17,7 +17,7 @@ const decide = (
   }: Partial<Omit<RolloutFacts, 'isReady'>> & { ready?: readonly Seen[] } = {},
 ) => {
   const found = rollout(
-    { shop: { services: { web } } },
+    { shop: { services: { web: { ...web, numbers: [1, 2].slice(0, web.spec.replicas) } } } },
     {
       ...{ containers, draining: new Map(), drainMs: DRAIN_MS, now: 0 },
       ...facts,
@@ -36,25 +36,29 @@ const next = spec({ version: 'bbbbbbbb', replicas: 2 })
 
 describe('the replicas of a service', () => {
   test('begin all at once', () => {
-    const { shown, settled } = decide({ spec: spec({ replicas: 2 }) }, [])
+    const { shown } = decide({ spec: spec({ replicas: 2 }) }, [])
     assert.deepEqual(shown, ['shop/web/1/aaaaaaaa wanted', 'shop/web/2/aaaaaaaa wanted'])
-    assert.equal(settled.size, 0)
   })
 
-  test('are settled when each of them is ready', () => {
-    const service = { spec: spec({ replicas: 2 }) }
-    assert.equal(decide(service, [one, two], { ready: [one] }).settled.size, 0)
-    assert.equal(decide(service, [one, two], { ready: [one, two] }).settled.size, 1)
+  test('do not wait for their turn if they are not ready anyway', () => {
+    const { shown } = decide({ spec: next, turn: 0 }, [one, two], { ready: [one] })
+    assert.deepEqual(shown, [
+      'shop/web/1/aaaaaaaa leave',
+      'shop/web/2/bbbbbbbb wanted',
+      'shop/web/2/aaaaaaaa leave',
+    ])
   })
 
   test('are updated one after the other, each beside the old one until it is ready', () => {
-    const first = decide({ spec: next }, [one, two], { ready: [one, two] })
+    const first = decide({ spec: next, turn: 1 }, [one, two], { ready: [one, two] })
     assert.deepEqual(first.shown, [
       ...['shop/web/1/bbbbbbbb wanted', 'shop/web/1/aaaaaaaa leave'],
       'shop/web/2/aaaaaaaa leave',
     ])
     assert.ok(newOne && newTwo)
-    const second = decide({ spec: next }, [one, two, newOne], { ready: [one, two, newOne] })
+    const second = decide({ spec: next, turn: 2 }, [one, two, newOne], {
+      ready: [one, two, newOne],
+    })
     assert.deepEqual(second.shown, [
       ...['shop/web/1/bbbbbbbb wanted', 'shop/web/1/aaaaaaaa drain'],
       ...['shop/web/2/bbbbbbbb wanted', 'shop/web/2/aaaaaaaa leave'],
@@ -78,7 +82,7 @@ describe('the replicas of a service', () => {
   test('do not come back when they were replaced once, though the next version fails', () => {
     assert.ok(newOne)
     const draining = new Map([[one.id, 0]])
-    const third = { spec: spec({ version: 'cccccccc' }), before: { ...next, replicas: 1 } }
+    const third = { spec: spec({ version: 'cccccccc' }) }
     const { shown } = decide(third, [one, newOne], { ready: [one, newOne], draining })
     assert.deepEqual(shown, [
       ...['shop/web/1/cccccccc wanted', 'shop/web/1/aaaaaaaa drain', 'shop/web/1/bbbbbbbb leave'],
@@ -87,7 +91,7 @@ describe('the replicas of a service', () => {
 
   test('with data are updated in their place, and others wait for their turn', () => {
     const old = [container('shop/web/1'), container('shop/web/2')]
-    const service = { spec: { ...next, in_place: true } }
+    const service = { spec: { ...next, in_place: true }, turn: 1 }
     assert.deepEqual(decide(service, old, { ready: old }).shown, [
       ...['shop/web/1 wanted', 'shop/web/2 leave'],
     ])
@@ -99,21 +103,10 @@ describe('the replicas of a service', () => {
   })
 })
 
-describe('a project that ends', () => {
-  const services = {
-    db: { spec: spec() },
-    web: { spec: spec({ needs: [{ service: 'db', condition: 'service_started' }] }) },
-  }
-  const facts = { draining: new Map(), drainMs: DRAIN_MS, now: 0, isReady: () => true }
-  const db = container('shop/db/1/aaaaaaaa')
-
-  test('keeps what others need until these are gone', () => {
-    const projects = { shop: { services, isGoing: true } }
-    const first = rollout(projects, { ...facts, containers: [db, one] })
-    assert.deepEqual(
-      first.replicas.map(({ id }) => id),
-      ['shop/db/1/aaaaaaaa'],
-    )
-    assert.deepEqual(rollout(projects, { ...facts, containers: [db] }).replicas, [])
+describe('a service that ends', () => {
+  test('goes at once, unless others still need it', () => {
+    const left = (ends: 'now' | 'later') =>
+      decide({ spec: spec({ replicas: 0 }), ends }, [one]).shown
+    assert.deepEqual([left('later'), left('now')], [['shop/web/1/aaaaaaaa leave'], []])
   })
 })

@@ -1,5 +1,5 @@
 import type { Seen } from '../../src/children/types.ts'
-import type { ServiceSpec } from '../../src/replicas/spec.ts'
+import { ANYWHERE, type Placement, type ServiceSpec } from '../../src/replicas/spec.ts'
 
 /** A service with an image alone; `changes` are on top. */
 export const spec = (changes: Partial<ServiceSpec> = {}): ServiceSpec => ({
@@ -7,6 +7,8 @@ export const spec = (changes: Partial<ServiceSpec> = {}): ServiceSpec => ({
   ...{
     container: { Image: 'app' },
     host: {},
+    image_mark: 'mark',
+    placement: ANYWHERE,
     files: [],
     listens: [80],
     exposes: [],
@@ -22,6 +24,11 @@ export const spec = (changes: Partial<ServiceSpec> = {}): ServiceSpec => ({
   },
   ...changes,
 })
+
+export const placed = (
+  placement: Partial<Placement>,
+  changes: Partial<ServiceSpec> = {},
+): ServiceSpec => spec({ ...changes, placement: { ...ANYWHERE, ...placement } })
 
 /** A container that runs, of the replica `child` in this version. */
 export const container = (

@@ -7,13 +7,16 @@ import { isDockerError } from '../../docker/errors.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, type Context, defineCommand, listOption, option } from '../command.ts'
 import { deploy as deployNode, type NodeOptions } from '../deploy/deploy.ts'
+import { deployHost, stopHost } from '../deploy/deploy-host.ts'
 import { installDocker } from '../deploy/install-docker.ts'
-import { imageToDeploy } from '../deploy/own-image.ts'
+import { imageToDeploy, ownImageName } from '../deploy/own-image.ts'
 import { deployedNode } from '../deploy/put-node.ts'
 import { parseDuration } from '../duration.ts'
+import { isOwnImage } from '../image/own-image.ts'
 import { FAR_MS, ownLogins } from '../open-engine.ts'
 import { createProgress } from '../progress.ts'
 import { projectName } from '../project-name.ts'
+import { findHostNode } from '../services/host-node.ts'
 import { graceOf } from './stop.ts'
 
 type Options = NodeOptions & {
@@ -79,7 +82,23 @@ const onHost = async <T>(
   }
 }
 
+/** Without an image of one's own, the other machine is to share the services of this one. */
+const isForServices = async (
+  { image, name, role, peer, tokenFile }: Options,
+  context: Context,
+): Promise<boolean> => {
+  if ((image ?? name ?? role) !== undefined) return false
+  const here = await context.docker()
+  const own = await ownImageName(here)
+  if (own === undefined && (peer ?? tokenFile) !== undefined) return true
+  return (own === undefined || isOwnImage(own)) && (await findHostNode(here)) !== undefined
+}
+
 const stopNode = async (options: Options, context: Context): Promise<void> => {
+  if (await isForServices(options, context)) {
+    const was = await onHost(options, context, ({ docker }) => stopHost(docker, context))
+    return context.err.line(`${options.ip} ${was ? 'is no host any more' : 'runs no services'}`)
+  }
   const image = async () => (await imageToDeploy(await context.docker(), undefined)).name
   const name = options.name ?? projectName(options.image ?? (await image()))
   await onHost(options, context, async ({ docker, host }) => {
@@ -98,7 +117,12 @@ export const deploy = defineCommand<Options>({
   summary: 'copy an image to another host and start a node there',
   description:
     'Works over ssh and needs no registry. Copies the image and the images of its children from this Docker engine to the other host, unless they are there already. The node joins the cluster of the nodes here, and its address is printed. If nothing has changed, a second run does nothing. Without this command, the image does the same: docker run --rm -v /var/run/docker.sock:/var/run/docker.sock IMAGE --deploy --ip HOST',
-  arguments: [argument('[image]', 'the image; default: the one this command runs from')],
+  arguments: [
+    argument(
+      '[image]',
+      'the image; default: the one this command runs from, or a node that shares the services of this host',
+    ),
+  ],
   options: [
     option('--ip <host>', 'the host, HOST[:PORT]').makeOptionMandatory(),
     option('--user <user>', 'the user to log in as').default('root'),
@@ -123,6 +147,7 @@ export const deploy = defineCommand<Options>({
       .default(60_000, '60s'),
   ],
   examples: [
+    ['serfnode deploy --ip 10.0.0.5', 'after serfnode up: that machine shares the work'],
     ['serfnode deploy my_web --ip 10.0.0.5 --role web', 'start a node on that host'],
     [
       'serfnode deploy my_web --ip 10.0.0.5 --user ops --docker --deploy',
@@ -142,9 +167,10 @@ export const deploy = defineCommand<Options>({
       if (!options.deploy) return 0
     }
     const here = await context.docker()
+    const isHost = await isForServices(options, context)
     // Logs in again: the first login does not have the rights of the new group `docker` yet.
     const address = await onHost(options, context, (place) =>
-      deployNode(place, here, options, context),
+      isHost ? deployHost(place, options, context) : deployNode(place, here, options, context),
     )
     context.out.line(address)
     return 0

@@ -2,12 +2,14 @@ import { leftVolumes } from '../../children/left-volumes.ts'
 import { removeVolumeIfFree } from '../../children/remove-volume.ts'
 import type { Docker } from '../../docker/client.ts'
 import { defineCommand, option } from '../command.ts'
+import { printable } from '../printable.ts'
 import { createProgress } from '../progress.ts'
-import { callHost } from '../services/call-host.ts'
+import { hostAt } from '../services/call-host.ts'
+import { isUp, otherEngines } from '../services/engines.ts'
 import { followProject } from '../services/follow-project.ts'
-import { findHostNode } from '../services/host-node.ts'
+import { BY_UP, findHostNode } from '../services/host-node.ts'
 import { needProject, type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { removeHost } from '../services/remove-host.ts'
+import { isIdle, removeHost, removeReplicas } from '../services/remove-host.ts'
 
 type Options = ProjectOptions & { volumes?: boolean }
 
@@ -26,7 +28,7 @@ const removeVolumes = async (docker: Docker, project: string): Promise<void> => 
 export const down = defineCommand<Options>({
   summary: 'stop and remove the services of a Compose file',
   description:
-    'Removes the containers of the project in this folder, those first that others do not need. Its volumes stay, unless --volumes is given. When no project is left, the node that looked after them goes, too.',
+    'Removes the containers of the project in this folder from all hosts, those first that others do not need. Its volumes stay, unless --volumes is given. When no project and no other host is left, the node that looked after them goes, too.',
   arguments: [],
   options: [
     ...projectOptions(),
@@ -44,18 +46,27 @@ export const down = defineCommand<Options>({
     const name = options.projectName ?? (await needProject(options, context, 'down')).name
     const docker = await context.docker()
     const node = await findHostNode(docker)
-    if (node?.State.Running) {
-      const progress = createProgress(err)
-      const path = `/v1/projects/${name}/down`
+    // It would bring the services back at its next start.
+    if (node && !node.State.Running) await docker.startContainer(node.Id)
+    const host = node && hostAt(docker, node.Id, signal)
+    if (host) {
       await followProject(
-        callHost(docker, node.Id, { method: 'POST', path, signal }),
-        progress,
+        host.follow(`/v1/projects/${encodeURIComponent(name)}/down`),
+        createProgress(err),
         context,
       )
-      progress.done()
+      for (const away of (await host.hosts()).hosts.filter((one) => !isUp(one))) {
+        const data = volumes ? '; to remove its volumes, run this again then' : ''
+        err.line(
+          printable(`${away.name} is not up, and removes its containers when it is back${data}`),
+        )
+      }
     }
-    if (volumes) await removeVolumes(docker, name)
-    if (node) await removeHost(docker, node, signal)
+    // Those that no node knows any more.
+    await removeReplicas(docker, node, name)
+    for (const engine of volumes ? [docker, ...(await otherEngines(host))] : [])
+      await removeVolumes(engine, name)
+    if (host && node.Config.Labels[BY_UP] && (await isIdle(host))) await removeHost(docker, node)
     return 0
   },
 })

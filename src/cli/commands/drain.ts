@@ -2,15 +2,37 @@ import { drainByAgent } from '../agent-api.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, type Command, type Context, defineCommand } from '../command.ts'
 import { isHere } from '../far/far-node.ts'
+import { findNodes, isOnEngine, nodeCalled } from '../nodes.ts'
 import { runInNode } from '../run-in-node.ts'
+import { followMoves, hostPath } from '../services/follow-moves.ts'
+import { findHost, isHostNode } from '../services/host-node.ts'
 
 type Options = { node?: string }
 type Verb = 'drain' | 'undrain'
 
-/** The same command runs inside the node, whose agent does it. */
+/** The host of services that is meant, if it is no other node of this engine. */
+const hostMeant = async (name: string | undefined, context: Context) => {
+  if (context.inNode && !isHostNode(context.env)) return undefined
+  const host = await findHost(context)
+  if (!host) return undefined
+  const nodes = await findNodes(host.docker)
+  if (name !== undefined && !isOnEngine(nodes, name)) return { host, name }
+  const isOwn =
+    name === undefined
+      ? context.inNode || nodes.length === 1
+      : nodeCalled(nodes, name).containerId === host.id
+  return isOwn ? { host, name: (await host.hosts()).self } : undefined
+}
+
+/** For a node, the same command runs inside the node, whose agent does it. */
 const run =
   (verb: Verb) =>
   async ({ node }: Options, context: Context): Promise<number> => {
+    const meant = await hostMeant(node, context)
+    if (meant) {
+      await followMoves(meant.host, hostPath(meant.name), { drained: verb === 'drain' }, context)
+      return 0
+    }
     if (!context.inNode) return runInNode([verb], { node, stdin: false }, context)
     if (!(await isHere(node, context))) {
       throw new CliError('usage', `this is not ${node}`, {
@@ -21,12 +43,13 @@ const run =
     return 0
   }
 
-const node = () => argument('[node]', 'container name, id or node name; the only one if absent')
+const node = () =>
+  argument('[node]', 'container name, id or node name, or a host; the only one if absent')
 
 export const drain: Command = defineCommand<Options>({
-  summary: 'take a node out of use: its names go first, then its children stop',
+  summary: 'take a node or a host out of use',
   description:
-    'Other nodes stop using the service at once. Its children are stopped after SERFNODE_DRAIN, so that requests that are on their way still get their answer. The node itself stays in the cluster.',
+    'Other nodes stop using the service at once. Its children are stopped after SERFNODE_DRAIN, so that requests that are on their way still get their answer. The node itself stays in the cluster. Of a host, the replicas move to other hosts, but for those with data.',
   arguments: [node()],
   options: [],
   examples: [['serfnode drain web', 'before work on its host; then: serfnode undrain web']],
@@ -35,7 +58,7 @@ export const drain: Command = defineCommand<Options>({
 })
 
 export const undrain: Command = defineCommand<Options>({
-  summary: 'use a drained node again',
+  summary: 'use a drained node or host again',
   arguments: [node()],
   options: [],
   examples: [['serfnode undrain web', 'starts its children; others find it when all run']],

@@ -1,9 +1,9 @@
+import { Readable } from 'node:stream'
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, type Context, defineCommand, listOption, option } from '../command.ts'
-import { readStdin } from '../read-stdin.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { needReplicas } from '../services/replicas.ts'
+import { chosenReplicas } from '../services/replicas.ts'
 
 type Options = ProjectOptions & {
   service: string
@@ -37,8 +37,7 @@ const inTerminal = async (
   try {
     fit()
     void typing()
-    const decoder = new TextDecoder()
-    for await (const data of output) out.write(decoder.decode(data, { stream: true }))
+    for await (const data of output) await out.pass(data)
   } finally {
     stdin.setRawMode?.(false)
     process.stdout.off('resize', fit)
@@ -54,21 +53,20 @@ const plain = async (
 ): Promise<number> => {
   const { output, exitCode } = await docker.execStream(id, {
     ...run,
-    ...(stdin.isTTY ? {} : { stdin: await readStdin(stdin) }),
+    ...(stdin.isTTY ? {} : { stdin: Readable.from(stdin) }),
   })
-  const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() }
-  for await (const { stream, data } of output) {
-    const screen = stream === 'stdout' ? out : err
-    screen.write(decoders[stream].decode(data, { stream: true }))
-  }
+  for await (const { stream, data } of output) await (stream === 'stdout' ? out : err).pass(data)
   return exitCode()
 }
 
 export const exec = defineCommand<Options>({
   summary: 'run a command in a container of a service',
-  description: 'It runs in the first replica that is up. On a terminal it has one, too.',
+  description: 'It runs in a replica that is up, on any host. On a terminal it has one, too.',
   arguments: [
-    argument('<service>', 'a service, PROJECT/SERVICE, or the name of a container'),
+    argument(
+      '<service>',
+      'a service, PROJECT/SERVICE, a replica such as web.2, or the name of a container',
+    ),
     argument('<command...>', 'the command with its arguments'),
   ],
   options: [
@@ -84,8 +82,7 @@ export const exec = defineCommand<Options>({
   place: 'anywhere',
   passesOn: true,
   run: async ({ service, command, env = [], user, tty, ...options }, context) => {
-    const docker = await context.docker()
-    const found = await needReplicas(docker, service, options, context)
+    const found = await chosenReplicas([service], options, context)
     const replica = found.find(({ isUp }) => isUp)
     if (!replica) {
       throw new CliError('conflict', `no container of ${service} runs`, {
@@ -95,6 +92,6 @@ export const exec = defineCommand<Options>({
     const { signal, stdin, out } = context
     const run: Run = { cmd: command, env, ...(user !== undefined && { user }), signal }
     const isTerminal = tty && stdin.isTTY === true && out.isTty
-    return (isTerminal ? inTerminal : plain)(docker, replica.containerId, run, context)
+    return (isTerminal ? inTerminal : plain)(replica.docker, replica.containerId, run, context)
   },
 })

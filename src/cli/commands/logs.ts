@@ -15,10 +15,9 @@ import { printFarLogs } from '../far/far-logs.ts'
 import { isHere, openFarNode } from '../far/far-node.ts'
 import { mergeOrdered } from '../logs/merge.ts'
 import { createPrinter, type Line } from '../logs/printer.ts'
-import { findSources, type LogSource } from '../logs/sources.ts'
+import { type LogPlace, type LogSource, logPlaces } from '../logs/sources.ts'
 import { findNodes, isOnEngine } from '../nodes.ts'
 import { runInNode } from '../run-in-node.ts'
-import { projectHere } from '../services/replicas.ts'
 
 type Options = {
   target?: string
@@ -62,8 +61,8 @@ async function* linesOf(
 
 /** Follows the containers that are there and those that are started later. */
 const follow = async (
-  docker: Docker,
-  { target, tail, project }: Options & { project?: string },
+  { docker, find }: LogPlace,
+  { tail }: Options,
   context: Context,
   printer: ReturnType<typeof createPrinter>,
 ): Promise<void> => {
@@ -110,12 +109,12 @@ const follow = async (
   const events = docker.events({ filters: { type: ['container'], event: ['start'] }, signal })
   await events.opened
   const from = tail === undefined ? {} : { tail }
-  for (const source of await findSources(docker, target, project)) void read(source, from)
+  for (const source of await find()) void read(source, from)
   for await (const { Actor } of events) {
     const labels = Object.keys(Actor.Attributes)
     if (!labels.some((label) => label.startsWith('io.serfnode.'))) continue
     // The target itself may be gone by now; it may come again.
-    const sources = await findSources(docker, target, project).catch(() => [])
+    const sources = await find().catch(() => [])
     const started = sources.find(({ containerId }) => containerId === Actor.ID)
     if (started) void read(started)
   }
@@ -154,7 +153,7 @@ const targetOf = ({ node, target }: Options): string | undefined => {
 export const logs = defineCommand<Options>({
   summary: 'print the logs of nodes, children and services',
   description:
-    'Prints the logs of all nodes and services on this Docker engine, of one node and its children, of one child, or of one service.',
+    'Prints the logs of all nodes and services on this Docker engine, of one node and its children, of one child, or of one service on all hosts.',
   arguments: [
     argument('[target]', 'NODE, NODE/CHILD or a service; default: all. With --node: CHILD'),
   ],
@@ -178,19 +177,20 @@ export const logs = defineCommand<Options>({
     if (code !== undefined) return code
     const target = targetOf(given)
     const options = { ...given, ...(target !== undefined && { target }) }
-    const docker = await context.docker()
-    const project = target === undefined ? undefined : await projectHere({}, context)
-    const sources = await findSources(docker, target, project)
+    const places = await logPlaces(target, context)
+    const found = places.map(async ({ docker, find }) =>
+      (await find()).map((source) => ({ docker, source })),
+    )
+    const sources = (await Promise.all(found)).flat()
     const printer = createPrinter(context, options, /\/./.test(target ?? ''))
     if (options.follow) {
-      const how = { ...options, ...(project !== undefined && { project }) }
-      await follow(docker, how, context, printer)
+      await Promise.all(places.map((place) => follow(place, options, context, printer)))
       return context.signal.aborted ? 130 : 0
     }
-    for (const source of sources) printer.announce(source)
+    for (const { source } of sources) printer.announce(source)
     const { tail } = options
     const { signal } = context
-    const readers = sources.map((source) =>
+    const readers = sources.map(({ docker, source }) =>
       linesOf(docker, source, { signal, ...(tail !== undefined && { tail }) }),
     )
     for await (const line of mergeOrdered(readers, (a, b) => a.time < b.time)) printer.print(line)

@@ -8,7 +8,7 @@ import { NO_NODE, renderNodes } from '../node-table.ts'
 import { findNodes, isOnEngine, nodeCalled } from '../nodes.ts'
 import { runInNode } from '../run-in-node.ts'
 
-type Options = { node?: string; cluster?: boolean; json?: boolean }
+type Options = { node?: string; cluster?: boolean; services?: boolean; json?: boolean }
 
 /** What a node without a Docker socket knows about itself. */
 const fromFiles = async ({ runDir }: Context): Promise<ShownNode[]> => {
@@ -98,11 +98,12 @@ const psOfCluster = async (
 export const ps = defineCommand<Options>({
   summary: 'list the nodes of this engine and their children',
   description:
-    'Lists stopped nodes and children that are not created yet, too. Inside a node, lists only that node. With --node, lists one node on any host of the cluster. With --cluster, lists all nodes of the cluster on all hosts, with the ports that they advertise; a node that does not answer within 5 s is listed with the reason.',
+    'Lists stopped nodes and children that are not created yet, too. Where hosts share the services of Compose files, lists their replicas on all hosts. Inside a node, lists only that node. With --node, lists one node on any host of the cluster. With --cluster, lists all nodes of the cluster on all hosts, with the ports that they advertise; a node that does not answer within 5 s is listed with the reason.',
   arguments: [],
   options: [
     anyNodeOption(),
     option('--cluster', 'list the whole cluster, on all hosts'),
+    option('--services', 'list only the hosts and the replicas of Compose files'),
     jsonOption(),
   ],
   examples: [
@@ -115,7 +116,8 @@ export const ps = defineCommand<Options>({
   ],
   place: 'anywhere',
   asksOthers: true,
-  run: async ({ node, cluster, json }, context) => {
+  run: async ({ node, cluster, services, json }, context) => {
+    if (services) return (await import('../services/ps-services.ts')).psOfServices(json, context)
     if (cluster) return psOfCluster({ ...(node !== undefined && { node }), json }, context)
     const nodes = await nodesToShow(node, context)
     if (nodes === undefined) {
@@ -123,7 +125,12 @@ export const ps = defineCommand<Options>({
     }
     if (json) context.out.line(JSON.stringify(nodes, null, 2))
     else if (nodes.length === 0) context.err.line(NO_NODE)
-    else context.out.write(renderNodes(nodes, context.out, Date.now()))
+    else if (
+      node === undefined &&
+      nodes.some(({ role, phase }) => role === 'host' && phase === 'up')
+    ) {
+      await (await import('../services/ps-services.ts')).psOfHost(nodes, context)
+    } else context.out.write(renderNodes(nodes, context.out, Date.now()))
     return 0
   },
 })

@@ -1,5 +1,6 @@
 import { argument, defineCommand } from '../command.ts'
 import { createProgress } from '../progress.ts'
+import { needHost } from '../services/host-node.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
 import { chosenReplicas } from '../services/replicas.ts'
 import { restartReplicas } from '../services/stop-start.ts'
@@ -17,11 +18,11 @@ export const restart = defineCommand<Options>({
   examples: [['serfnode restart web', 'all replicas of web']],
   place: 'anywhere',
   run: async ({ services, ...options }, context) => {
-    const docker = await context.docker()
+    const host = await needHost(context)
     const progress = createProgress(context.err)
-    const replicas = await chosenReplicas(docker, services, options, context)
+    const replicas = await chosenReplicas(services, options, context)
     progress.say(`restarting ${replicas.map(({ container }) => container).join(', ')}`)
-    await restartReplicas(docker, replicas, context.signal)
+    await restartReplicas(host, replicas)
     progress.done()
     for (const { container } of replicas) context.out.line(container)
     return 0

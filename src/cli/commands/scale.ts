@@ -1,12 +1,11 @@
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand } from '../command.ts'
 import { createProgress } from '../progress.ts'
-import { callHost } from '../services/call-host.ts'
 import { failureOf } from '../services/explain-services.ts'
 import { doing, followProject } from '../services/follow-project.ts'
-import { needHostNode } from '../services/host-node.ts'
+import { needHost } from '../services/host-node.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { needReplicas } from '../services/replicas.ts'
+import { needCalled, projectHere } from '../services/replicas.ts'
 
 type Options = ProjectOptions & { services: string[] }
 
@@ -26,24 +25,25 @@ export const scale = defineCommand<Options>({
   place: 'anywhere',
   run: async ({ services, ...options }, context) => {
     const wanted = services.map(read)
-    const docker = await context.docker()
-    const { Id } = await needHostNode(docker)
-    const [first] = wanted
-    const [one] = await needReplicas(docker, first?.[0] ?? '', options, context)
-    const project = one?.project ?? ''
-    const progress = createProgress(context.err)
-    const { signal } = context
-    const states = callHost(docker, Id, {
-      method: 'POST',
-      path: `/v1/projects/${project}/scale`,
-      body: { replicas: Object.fromEntries(wanted) },
-      signal,
-    })
-    const found = await followProject(states, progress, context)
-    const own = found.filter(({ name }) => wanted.some(([service]) => service === name))
-    const failure = failureOf(own, new Map(own.map(({ name, version }) => [name, version])))
-    if (failure) throw failure
-    for (const each of own) context.out.line(`${each.name}  ${doing(each)}`)
+    const host = await needHost(context)
+    const [all, here] = await Promise.all([host.services(), projectHere(options, context)])
+    const known = all
+      .filter(({ project }) => project === (options.projectName ?? project))
+      .map(({ project, name }) => ({ project, service: name }))
+    const projects = new Map<string, Record<string, number>>()
+    for (const [name, count] of wanted) {
+      for (const { project, service } of needCalled(known, name, here)) {
+        projects.set(project, { ...projects.get(project), [service]: count })
+      }
+    }
+    for (const [project, replicas] of projects) {
+      const states = host.follow(`/v1/projects/${project}/scale`, { replicas })
+      const found = await followProject(states, createProgress(context.err), context)
+      const own = found.filter(({ name }) => Object.hasOwn(replicas, name))
+      const failure = failureOf(own, new Map(own.map(({ name, version }) => [name, version])))
+      if (failure) throw failure
+      for (const each of own) context.out.line(`${each.name}  ${doing(each)}`)
+    }
     return 0
   },
 })

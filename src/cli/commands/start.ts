@@ -1,4 +1,5 @@
 import { argument, defineCommand } from '../command.ts'
+import { needHost } from '../services/host-node.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
 import { chosenReplicas } from '../services/replicas.ts'
 import { startReplicas } from '../services/stop-start.ts'
@@ -14,9 +15,9 @@ export const start = defineCommand<Options>({
   examples: [['serfnode start web', 'after serfnode stop web']],
   place: 'anywhere',
   run: async ({ services, ...options }, context) => {
-    const docker = await context.docker()
-    const replicas = await chosenReplicas(docker, services, options, context)
-    await startReplicas(docker, replicas)
+    const host = await needHost(context)
+    const replicas = await chosenReplicas(services, options, context)
+    await startReplicas(host, replicas)
     for (const { container } of replicas) context.out.line(container)
     return 0
   },

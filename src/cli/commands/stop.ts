@@ -47,13 +47,13 @@ export const stop = defineCommand<Options>({
     const docker = await context.docker()
     const nodes = await findNodes(docker)
     const services = wanted.filter((name) => !isOnEngine(nodes, name))
-    const replicas = await servicesCalled(docker, services, context)
+    const replicas = await servicesCalled(services, context)
     const ofNodes = wanted.filter((name) => !replicas.has(name))
     const chosen = [...new Set(ofNodes.map((name) => nodeCalled(nodes, name)))]
     const progress = createProgress(context.err)
     const containers = [...chosen, ...[...replicas.values()].flat()]
     progress.say(`stopping ${containers.map(({ container }) => container).join(', ')}`)
-    await stopReplicas(docker, [...replicas.values()].flat())
+    await stopReplicas([...replicas.values()].flat())
     for (const { container } of [...replicas.values()].flat()) context.out.line(container)
     const stopped = await Promise.allSettled(
       chosen.map(async (node) => {

@@ -11,6 +11,7 @@ import { type Context, defineCommand, jsonOption, nodeOption, option } from '../
 import { parseStatus } from '../node-status.ts'
 import { openSerf, readOwnBoot } from '../open-serf.ts'
 import { seedsHere } from '../seeds-here.ts'
+import { openToHosts } from '../services/open-to-hosts.ts'
 
 type Options = { json?: boolean; new?: boolean }
 
@@ -113,6 +114,7 @@ export const token = defineCommand<Options>({
       return 0
     }
     await untilReady(context)
+    await openToHosts(context)
     const found = await readToken(context)
     if (!found) {
       throw new CliError('failed', 'print the join token: this node has no secret yet', {

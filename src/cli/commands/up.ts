@@ -8,13 +8,15 @@ import { CliError } from '../cli-error.ts'
 import { argument, type Context, defineCommand, jsonOption, option } from '../command.ts'
 import { confirm } from '../confirm.ts'
 import { createProgress, type Progress } from '../progress.ts'
-import { callHost } from '../services/call-host.ts'
+import { hostAt } from '../services/call-host.ts'
 import { failureOf, placesOf } from '../services/explain-services.ts'
 import { followProject } from '../services/follow-project.ts'
 import { givenFiles } from '../services/given-files.ts'
 import { ensureHostNode } from '../services/host-node.ts'
 import { type ImageOptions, projectImages } from '../services/project-images.ts'
 import { needProject, type ProjectOptions, projectOptions } from '../services/project-options.ts'
+import { chosenReplicas } from '../services/replicas.ts'
+import { startReplicas } from '../services/stop-start.ts'
 
 type Options = ProjectOptions &
   ImageOptions & { services: string[]; removeOrphans?: boolean; detach?: boolean; json?: boolean }
@@ -92,8 +94,23 @@ const specsOf = async (
   return Object.fromEntries(specs)
 }
 
+/** Services that run and are not in the file, in whatever profile. */
+const orphansOf = async (
+  running: readonly { name: string }[],
+  project: Project,
+  options: ProjectOptions,
+  context: Context,
+): Promise<string[]> => {
+  const others = running
+    .map(({ name }) => name)
+    .filter((name) => !Object.hasOwn(project.services, name))
+  if (others.length === 0) return []
+  const { services } = await needProject({ ...options, profile: ['*'] }, context, 'up')
+  return others.filter((name) => !Object.hasOwn(services, name))
+}
+
 export const up = defineCommand<Options>({
-  summary: 'run the services of a Compose file on this host',
+  summary: 'run the services of a Compose file',
   description:
     'Starts what the compose.yaml of this folder says, or changes what has changed since, and waits until it is ready. Services find each other by their names. An update replaces one replica after the other, so that no connection is lost, and is taken back if it does not work. The first time, it also starts the node that looks after the services of this host. See docs/compose.md.',
   arguments: [argument('[services...]', 'only these, and what they need')],
@@ -129,20 +146,25 @@ export const up = defineCommand<Options>({
       ensureHostNode(docker, context, progress),
       specsOf(project, wanted, images, working),
     ])
-    const send = (others: 'stay' | 'go') =>
-      callHost(docker, node.Id, {
-        method: 'POST',
-        path: `/v1/projects/${project.name}/up`,
-        body: { services: specs, others },
-        signal,
-      })
-    let found = await followProject(send(removeOrphans ? 'go' : 'stay'), progress, context)
-    const orphans = found.filter(({ name }) => project.services[name] === undefined)
-    if (names.length === 0 && orphans.length > 0) {
-      const which = orphans.map(({ name }) => name).join(', ')
-      const answer = await confirm(`${which}: no longer in the file. Remove?`, context)
-      if (answer) found = await followProject(send('go'), progress, context)
-      else
+    const host = hostAt(docker, node.Id, signal)
+    const send = (verb: string, body?: object) =>
+      followProject(host.follow(`/v1/projects/${project.name}/${verb}`, body), progress, context)
+    let found = await send('up', { services: specs })
+    const stopped = found.filter(
+      ({ name, replicas }) =>
+        wanted.includes(name) && replicas.some(({ state }) => state === 'stopped'),
+    )
+    if (stopped.length > 0) {
+      const keys = stopped.map(({ name }) => `${project.name}/${name}`)
+      await startReplicas(host, await chosenReplicas(keys, {}, context))
+      found = await send('up', { services: {} })
+    }
+    const orphans = await orphansOf(found, project, options, context)
+    if (orphans.length > 0) {
+      const which = orphans.join(', ')
+      if (removeOrphans || (await confirm(`${which}: no longer in the file. Remove?`, context))) {
+        await send(`down?only=${orphans.join()}`)
+      } else
         err.line(`still here, though no longer in the file: ${which}; to remove: --remove-orphans`)
     }
     const asked = new Map(Object.entries(specs).map(([name, { version }]) => [name, version]))

@@ -6,7 +6,8 @@ import { CliError } from '../cli-error.ts'
 import { type EngineNode, findNodes, nodeToAsk } from '../nodes.ts'
 
 const TOKEN = /^SN\d-/
-const ASK_MS = 25_000
+/** The node of a host opens its ports first. */
+const ASK_MS = 120_000
 
 /** Which cluster a node is to join: its token, name and public id, and an address that was named. */
 export type Membership = { token?: string; name?: string; id?: string; peer?: string }

@@ -1,7 +1,7 @@
 import type { ChildSettings } from '../../config/types.ts'
 import type { Docker, ImageInspect } from '../../docker/client.ts'
+import { imageMark } from '../../docker/image-mark.ts'
 import type { Progress } from '../progress.ts'
-import { imageMark } from './image-mark.ts'
 import type { LocalImage } from './own-image.ts'
 
 type Engines = {

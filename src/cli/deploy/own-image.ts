@@ -14,7 +14,7 @@ export const imageToDeploy = async (
   const name = wanted ?? (await ownImageName(docker))
   if (name === undefined) {
     throw new CliError('usage', 'deploy: no image given', {
-      hint: 'serfnode deploy IMAGE --ip HOST, or docker run ... IMAGE --deploy --ip HOST',
+      hint: 'serfnode deploy IMAGE --ip HOST, or docker run ... IMAGE --deploy --ip HOST\nto share the services of a Compose file, start them here first: serfnode up',
     })
   }
   const image = await docker.inspectImage(name)
@@ -27,7 +27,8 @@ export const imageToDeploy = async (
   return { name, image }
 }
 
-const ownImageName = async (
+/** Undefined: the command runs in no container. */
+export const ownImageName = async (
   docker: Pick<Docker, 'inspectContainer' | 'listContainers'>,
 ): Promise<string | undefined> => {
   const id = await ownContainerId(docker).catch(() => undefined)

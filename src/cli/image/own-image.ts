@@ -1,7 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { LABEL } from '../../children/labels.ts'
 import type { Docker } from '../../docker/client.ts'
+import { VERSION } from '../../lib/version.ts'
 import { CliError } from '../cli-error.ts'
 import type { Context } from '../command.ts'
 import { ownFile } from '../own-files.ts'
@@ -29,12 +31,18 @@ type Making = Pick<Context, 'env' | 'err' | 'signal'>
 export const ensureOwnImage = async (
   docker: Docker,
   { env, err, signal }: Making,
+  wanted: 'any' | 'of this version' = 'any',
 ): Promise<void> => {
   const dockerfile = ownFile('image/Dockerfile')
-  if (dockerfile === undefined || (await docker.inspectImage(OWN_IMAGE)) !== undefined) return
-  err.line(
-    `This engine has no image ${OWN_IMAGE} yet. It is made once, which takes a minute or two.`,
-  )
+  if (dockerfile === undefined) return
+  const found = await docker.inspectImage(OWN_IMAGE)
+  const version = found?.Config.Labels[LABEL.image] ?? ''
+  // An older command on another laptop must not take a host back.
+  const isOlder = () =>
+    version !== VERSION && version.localeCompare(VERSION, 'en', { numeric: true }) < 0
+  if (found && (wanted === 'any' || !isOlder())) return
+  const name = found ? `${OWN_IMAGE} of version ${VERSION}` : OWN_IMAGE
+  err.line(`This engine has no image ${name} yet. It is made once, which takes a minute or two.`)
   const progress = createProgress(err)
   const folder = await mkdtemp(join(tmpdir(), 'serfnode-image-'))
   try {

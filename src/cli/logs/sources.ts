@@ -1,8 +1,16 @@
 import { LABEL } from '../../children/labels.ts'
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
+import type { Context } from '../command.ts'
 import { findNodes, isOnEngine, nodeCalled } from '../nodes.ts'
-import { listReplicas, type ReplicaContainer, replicasCalled } from '../services/replicas.ts'
+import { otherEngines } from '../services/engines.ts'
+import { findHost } from '../services/host-node.ts'
+import {
+  listReplicas,
+  projectHere,
+  type ReplicaContainer,
+  replicasCalled,
+} from '../services/replicas.ts'
 
 /** A container whose log is read. */
 export type LogSource = {
@@ -14,18 +22,13 @@ export type LogSource = {
 
 /**
  * The containers that `target` names: all nodes and children, `NODE` with its children, or
- * `NODE/CHILD`, or a service, of `project` first. Throws CliError `no-node` or `not-found`.
+ * `NODE/CHILD`. Throws CliError `no-node` or `not-found`.
  */
 export const findSources = async (
-  docker: Pick<Docker, 'listContainers' | 'readText'>,
+  docker: Docker,
   target: string | undefined,
-  project?: string,
 ): Promise<LogSource[]> => {
   const nodes = await findNodes(docker)
-  const replicas = await listReplicas(docker)
-  const isOfNode = target !== undefined && isOnEngine(nodes, target.split('/')[0] ?? '')
-  const called = target === undefined || isOfNode ? [] : replicasCalled(replicas, target, project)
-  if (called.length > 0) return called.map(sourceOf)
   const [wanted, child] = split(target)
   const chosen = wanted === undefined ? nodes : [nodeCalled(nodes, wanted)]
   const children = await docker.listContainers({ all: true, labels: [LABEL.child] })
@@ -39,7 +42,7 @@ export const findSources = async (
         child: Labels[LABEL.child] ?? '',
       })),
   ])
-  if (target === undefined) return [...sources, ...replicas.map(sourceOf)]
+  if (target === undefined) return [...sources, ...(await listReplicas(docker)).map(sourceOf)]
   if (child === undefined) return sources
   const only = sources.filter((source) => source.child === child)
   if (only.length > 0) return only
@@ -47,6 +50,16 @@ export const findSources = async (
   throw new CliError('not-found', `node ${wanted} has no container of a child ${child}`, {
     hint: known.length > 0 ? `its children: ${known.join(', ')}` : 'see why with: serfnode ps',
   })
+}
+
+/** The same for a service alone; none if this engine has no container of it. */
+const serviceSources = async (
+  docker: Docker,
+  target: string,
+  project: string,
+): Promise<LogSource[]> => {
+  const own = (await listReplicas(docker)).filter((one) => one.project === project)
+  return replicasCalled(own, target, project).map(sourceOf)
 }
 
 const sourceOf = ({ containerId, project, service, number }: ReplicaContainer): LogSource => ({
@@ -60,4 +73,24 @@ const split = (target: string | undefined): [string | undefined, string | undefi
   return at < 0 || target === undefined
     ? [target, undefined]
     : [target.slice(0, at), target.slice(at + 1)]
+}
+
+/** An engine, and how to find the containers there whose logs are wanted. */
+export type LogPlace = { docker: Docker; find(): Promise<LogSource[]> }
+
+/** This engine for nodes, and those of all hosts for a service. */
+export const logPlaces = async (
+  target: string | undefined,
+  context: Context,
+): Promise<LogPlace[]> => {
+  const here = await context.docker()
+  const ofNodes = [{ docker: here, find: () => findSources(here, target) }]
+  if (target === undefined || isOnEngine(await findNodes(here), target.split('/')[0] ?? ''))
+    return ofNodes
+  const engines = [here, ...(await otherEngines(await findHost(context)))]
+  const all = (await Promise.all(engines.map(listReplicas))).flat()
+  const [one] = replicasCalled(all, target, await projectHere({}, context))
+  return one
+    ? engines.map((docker) => ({ docker, find: () => serviceSources(docker, target, one.project) }))
+    : ofNodes
 }

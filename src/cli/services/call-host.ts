@@ -1,5 +1,6 @@
 import type { Docker } from '../../docker/client.ts'
-import type { ShownService } from '../../replicas/shown.ts'
+import type { ShownService } from '../../placement/shown.ts'
+import type { ShownHosts } from '../../placement/shown-hosts.ts'
 import { CliError } from '../cli-error.ts'
 
 const CALL = '/usr/lib/serfnode/call'
@@ -8,7 +9,7 @@ const CALL = '/usr/lib/serfnode/call'
 export type ProjectState = { services: readonly ShownService[]; over: boolean }
 
 /** Calls the API of the node `id` with all rights, and gives each line of its answer. */
-export async function* callHost<Line = ProjectState>(
+async function* callHost<Line = ProjectState>(
   docker: Docker,
   id: string,
   {
@@ -35,8 +36,9 @@ export async function* callHost<Line = ProjectState>(
     text = lines.pop() ?? ''
     for (const line of lines) yield JSON.parse(line) as Line
   }
-  if (signal.aborted || (await exitCode()) === 0) return
-  throw new CliError('failed', `ask the node of this host: ${detailOf(problem)}`)
+  signal.throwIfAborted()
+  if ((await exitCode()) === 0) return
+  throw new CliError('failed', detailOf(problem))
 }
 
 /** Of a refusal of the API its words, and of anything else all of it. */
@@ -44,6 +46,28 @@ const detailOf = (problem: string): string => {
   try {
     return String((JSON.parse(problem) as { detail: unknown }).detail)
   } catch {
-    return problem.trim() || 'it ended without an answer'
+    return `ask the node of this host: ${problem.trim() || 'it ended without an answer'}`
   }
 }
+
+/** The node of a host in the container `id`, and through it all hosts. */
+export const hostAt = (docker: Docker, id: string, signal: AbortSignal) => {
+  const get = async <Answer>(path: string): Promise<Answer> => {
+    for await (const line of callHost<Answer>(docker, id, { method: 'GET', path, signal }))
+      return line
+    throw new CliError('failed', detailOf(''))
+  }
+  const follow = (path: string, body?: object) =>
+    callHost(docker, id, { method: 'POST', path, ...(body && { body }), signal })
+  return {
+    ...{ docker, id, signal, get, follow },
+    post: async (path: string, body?: object): Promise<void> => {
+      for await (const _ of follow(path, body));
+    },
+    services: async () => (await get<Pick<ProjectState, 'services'>>('/v1/projects')).services,
+    hosts: (query: { watch?: string; without?: string } = {}) =>
+      get<ShownHosts & { index: string }>(`/v1/hosts?${new URLSearchParams(query)}`),
+  }
+}
+
+export type Host = ReturnType<typeof hostAt>

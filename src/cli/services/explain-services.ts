@@ -1,4 +1,4 @@
-import type { ShownService } from '../../replicas/shown.ts'
+import type { ShownService } from '../../placement/shown.ts'
 import { CliError } from '../cli-error.ts'
 
 /**

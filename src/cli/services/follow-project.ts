@@ -1,4 +1,4 @@
-import type { ShownService } from '../../replicas/shown.ts'
+import type { ShownService } from '../../placement/shown.ts'
 import type { Context } from '../command.ts'
 import { printable } from '../printable.ts'
 import type { Progress } from '../progress.ts'

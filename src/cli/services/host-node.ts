@@ -1,4 +1,6 @@
+import { unlessGone } from '../../children/clear.ts'
 import { LABEL } from '../../children/labels.ts'
+import { STATE_DIR } from '../../cluster/state.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
 import { resolveEngine } from '../../docker/endpoint/resolve.ts'
 import { isDockerError } from '../../docker/errors.ts'
@@ -11,30 +13,44 @@ import { isNode } from '../nodes.ts'
 import type { Progress } from '../progress.ts'
 import { SOCKET, socketOnHost } from '../run/host-path.ts'
 import { usualSocket } from '../usual-socket.ts'
+import { type Host, hostAt } from './call-host.ts'
 import { replaceHostNode } from './replace-host.ts'
 
 /** The container that `up` starts, and the volume with what it keeps. */
 export const HOST_NODE = 'serfnode-host'
-const STATE_DIR = '/var/lib/serfnode'
+export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
+export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 
 /** On the node that `up` has started, which `down` removes again. */
 export const BY_UP = 'io.serfnode.by-up'
 
-const takesServices = ({ Config }: Pick<ContainerInspect, 'Config'>): boolean =>
-  Config.Env.some((one) => /^SERFNODE_HOST=(1|true|yes|on)$/i.test(one))
+const isHostSetting = (variable: string): boolean =>
+  /^SERFNODE_HOST=(1|true|yes|on)$/i.test(variable)
+
+/** Inside a node: whether it is that of a host. */
+export const isHostNode = (env: NodeJS.ProcessEnv): boolean =>
+  isHostSetting(`SERFNODE_HOST=${env['SERFNODE_HOST']}`)
 
 /** The node of this engine that runs its services, whoever has started it. */
 export const findHostNode = async (docker: Docker): Promise<ContainerInspect | undefined> => {
   const all = await docker.listContainers({ all: true, labels: [LABEL.image] })
   const nodes = await Promise.all(all.filter(isNode).map(({ Id }) => inspectIfThere(docker, Id)))
-  const found = nodes.filter((one) => one !== undefined && takesServices(one))
+  const found = nodes.filter((one) => one?.Config.Env.some(isHostSetting))
   return found.find((one) => one?.State.Running) ?? found[0]
 }
 
-/** The same; throws CliError `no-node` if it does not run. */
-export const needHostNode = async (docker: Docker): Promise<ContainerInspect> => {
+/** The same, to be asked; undefined if it does not run. */
+export const findHost = async (context: Context): Promise<Host | undefined> => {
+  const docker = await context.docker()
   const found = await findHostNode(docker)
-  if (found?.State.Running) return found
+  return found?.State.Running ? hostAt(docker, found.Id, context.signal) : undefined
+}
+
+/** The same; throws CliError `no-node` if it does not run. */
+export const needHost = async (context: Context): Promise<Host> => {
+  const host = await findHost(context)
+  if (host) return host
+  const found = await findHostNode(await context.docker())
   throw new CliError('no-node', 'no node runs services on this host', {
     hint: found ? `start it: docker start ${found.Name.slice(1)}` : 'start some with: serfnode up',
   })
@@ -49,7 +65,7 @@ export const ensureHostNode = async (
   const found = await findHostNode(docker)
   if (found?.Config.Labels[BY_UP] !== undefined && (await isOutdated(docker, found, context))) {
     progress.say('replacing the node of this host by the new version')
-    const next = await createHostNode(docker, context, `${HOST_NODE}_new`)
+    const next = await createHostNode(docker, context, found)
     await replaceHostNode(docker, { before: found, next, name: HOST_NODE }, context.signal)
     return docker.inspectContainer(next)
   }
@@ -67,30 +83,36 @@ const isOutdated = async (
   { Image }: ContainerInspect,
   context: Context,
 ): Promise<boolean> => {
-  await ensureOwnImage(docker, context)
+  await ensureOwnImage(docker, context, 'of this version')
   const image = await docker.inspectImage(OWN_IMAGE)
   return image !== undefined && image.Id !== Image
 }
 
 /** Which cluster it belongs to, as for any node. */
 const given = (env: NodeJS.ProcessEnv): string[] =>
-  ['SERFNODE_CLUSTER', 'PEER'].flatMap((name) => (env[name] ? `${name}=${env[name]}` : []))
+  ['SERFNODE_CLUSTER', 'PEER', 'SERF_IP'].flatMap((name) =>
+    env[name] ? `${name}=${env[name]}` : [],
+  )
 
 const createHostNode = async (
   docker: Docker,
   context: Context,
-  name = HOST_NODE,
+  before?: ContainerInspect,
 ): Promise<string> => {
-  await ensureOwnImage(docker, context)
+  const name = before ? `${HOST_NODE}_new` : HOST_NODE
+  // What a replacement that was interrupted has left.
+  if (before && before.Name !== `/${name}`)
+    await unlessGone(docker.removeContainer(name, { force: true, volumes: true }))
+  await ensureOwnImage(docker, context, 'of this version')
   const { address } = await resolveEngine(context.engine, context.env, () =>
     usualSocket(context.env),
   )
   const body = {
     Image: OWN_IMAGE,
-    Env: ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}', ...given(context.env)],
+    Env: before?.Config.Env ?? [...HOST_ENV, ...given(context.env)],
     Labels: { [BY_UP]: '1' },
     HostConfig: {
-      Binds: [`${await socketOnHost(docker, address)}:${SOCKET}`, `${HOST_NODE}:${STATE_DIR}`],
+      Binds: [`${await socketOnHost(docker, address)}:${SOCKET}`, HOST_VOLUME],
       RestartPolicy: { Name: 'unless-stopped' },
     },
   }
@@ -100,7 +122,7 @@ const createHostNode = async (
     if (!isDockerError(error, 'conflict')) throw error
     // Another `up` makes it at the same moment.
     const other = await findHostNode(docker)
-    if (other) return other.Id
+    if (other && !before) return other.Id
     throw new CliError(
       'exists',
       `start the node of this host: another container is called ${name}`,

@@ -1,8 +1,9 @@
 import { resolve } from 'node:path'
 import type { Project } from '../../compose/project.ts'
 import type { ImageFacts } from '../../compose/service-spec.ts'
-import { below, entriesOf, isBranch, itemsOf, textOf } from '../../compose/tree.ts'
+import { below, entriesOf, itemsOf, textOf } from '../../compose/tree.ts'
 import type { Docker, ImageInspect } from '../../docker/client.ts'
+import { imageMark } from '../../docker/image-mark.ts'
 import { readIfThere } from '../../lib/files.ts'
 import { buildFailure } from '../build/build-failure.ts'
 import { buildContext } from '../build/context.ts'
@@ -12,6 +13,8 @@ import { CliError } from '../cli-error.ts'
 import type { Context } from '../command.ts'
 import { buildImage } from '../image/build-image.ts'
 import type { Progress } from '../progress.ts'
+import { otherEngines } from './engines.ts'
+import { findHost } from './host-node.ts'
 
 export type ImageOptions = {
   /** Build those that are there, too. */
@@ -24,11 +27,25 @@ type Working = { docker: Docker; progress: Progress; context: Context }
 
 type Platform = { platform: string | undefined }
 
-const factsOf = ({ Id, Config }: ImageInspect): ImageFacts => ({
-  id: Id,
-  volumes: Object.keys(Config.Volumes),
-  ports: Object.keys(Config.ExposedPorts),
+const factsOf = (image: ImageInspect, isBuilt: boolean): ImageFacts => ({
+  ...{ id: image.Id, mark: imageMark(image), arch: image.Architecture },
+  ...(!isBuilt && image.RepoDigests[0] !== undefined && { digest: image.RepoDigests[0] }),
+  volumes: Object.keys(image.Config.Volumes),
+  ports: Object.keys(image.Config.ExposedPorts),
 })
+
+/** The image of this name on another host, which has built or pulled it before. */
+const findElsewhere = async (
+  ref: string,
+  engines: Promise<Docker[]>,
+): Promise<ImageInspect | undefined> => {
+  const found = await Promise.all(
+    (await engines).map((one) => one.inspectImage(ref).catch(() => undefined)),
+  )
+  return found
+    .filter((one) => one !== undefined)
+    .sort((a, b) => Date.parse(b.Created) - Date.parse(a.Created))[0]
+}
 
 /** The images of these services, which are pulled or built where that is needed, by service. */
 export const projectImages = async (
@@ -38,13 +55,19 @@ export const projectImages = async (
   working: Working,
 ): Promise<Map<string, ImageFacts>> => {
   const found = new Map<string, ImageFacts>()
+  let engines: Promise<Docker[]> | undefined
+  // A node that is just being replaced knows no others.
+  const others = () =>
+    (engines ??= findHost(working.context)
+      .then(otherEngines)
+      .catch(() => []))
   for (const name of names) {
     const service = project.services[name]
     const ref = textOf(below(service, 'image')) || `${project.name}-${name}`
     const build = below(service, 'build')
     const platform = textOf(below(service, 'platform')) || undefined
     const policy = options.pull ?? textOf(below(service, 'pull_policy'))
-    const there = await working.docker.inspectImage(ref)
+    const there = (await working.docker.inspectImage(ref)) ?? (await findElsewhere(ref, others()))
     if (build !== undefined && (options.build || policy === 'build' || !there)) {
       await buildOne(ref, build, { ...working, platform })
     } else if (build === undefined && (policy === 'always' || !there)) {
@@ -55,9 +78,9 @@ export const projectImages = async (
       }
       await pullOne(name, ref, there !== undefined, { ...working, platform })
     }
-    const image = await working.docker.inspectImage(ref)
+    const image = (await working.docker.inspectImage(ref)) ?? there
     if (!image) throw new CliError('failed', `${name}: image ${ref} is not here any more`)
-    found.set(name, factsOf(image))
+    found.set(name, factsOf(image, build !== undefined))
   }
   return found
 }
@@ -135,6 +158,3 @@ const buildOne = async (
     show.done()
   }
 }
-
-export const hasBuild = (project: Project, name: string): boolean =>
-  isBranch(below(project.services[name], 'build'))

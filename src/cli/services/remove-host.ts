@@ -1,37 +1,49 @@
+import { clearContainer } from '../../children/clear.ts'
 import { LABEL } from '../../children/labels.ts'
+import { homeOfNode } from '../../children/own-volumes.ts'
+import { removeNode } from '../../children/remove-node.ts'
 import { removeVolumeIfFree } from '../../children/remove-volume.ts'
-import { stopInTime } from '../../children/stop-in-time.ts'
+import { seen } from '../../children/types.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
 import { isDockerError } from '../../docker/errors.ts'
+import { lookAtContainers } from '../../replicas/look.ts'
 import { NETWORK } from '../../replicas/replica-container.ts'
-import type { ShownService } from '../../replicas/shown.ts'
-import { callHost } from './call-host.ts'
-import { BY_UP, HOST_NODE } from './host-node.ts'
+import { placeOf } from '../../replicas/rollout.ts'
+import type { Host } from './call-host.ts'
+import { HOST_NODE } from './host-node.ts'
 
-const GRACE_S = 10
+/** Whether the node has nothing that would be lost with it: no service, no other host, no stored value. */
+export const isIdle = async (host: Host): Promise<boolean> => {
+  const [services, { hosts }, { items }, left] = await Promise.all([
+    host.services(),
+    host.hosts(),
+    host.get<{ items: unknown[] }>('/v1/kv'),
+    host.docker.listContainers({ all: true, labels: [LABEL.replica] }),
+  ])
+  return hosts.length === 1 && services.length + items.length + left.length === 0
+}
 
-/** Removes the node that `up` has started, and all that it has made, if no service needs it any more. */
-export const removeHost = async (
+/** Removes the containers of a project from an engine, or those of all projects. Their volumes stay. */
+export const removeReplicas = async (
   docker: Docker,
-  { Id, Config, State }: ContainerInspect,
-  signal: AbortSignal,
+  node: ContainerInspect | undefined,
+  project?: string,
 ): Promise<void> => {
-  if (Config.Labels[BY_UP] === undefined) return
-  const left = await docker.listContainers({ all: true, labels: [LABEL.replica] })
-  if (left.length > 0) return
-  if (State.Running) {
-    const how = { method: 'GET' as const, path: '/v1/projects', signal }
-    for await (const { services } of callHost<{ services: ShownService[] }>(docker, Id, how)) {
-      if (services.length > 0) return
-    }
-    await stopInTime(docker, Id, GRACE_S)
-  }
-  await docker.removeContainer(Id, { force: true, volumes: true })
+  const home = node ? homeOfNode(node) : HOST_NODE
+  const all = (await lookAtContainers(docker)).map(seen)
+  const own = all.filter(({ child }) => project === undefined || placeOf(child).project === project)
+  await Promise.all(own.map((one) => clearContainer(docker, one, { home })))
+}
+
+/** Removes the node of a host and all that it has made, but for the data of services. */
+export const removeHost = async (docker: Docker, node: ContainerInspect): Promise<void> => {
+  await removeNode(docker, node.Id, { volumes: false })
+  await removeReplicas(docker, node)
   await removeVolumeIfFree(docker, HOST_NODE)
   const [network] = await docker.listNetworks({ names: [NETWORK] })
   if (network?.Labels[LABEL.helper] === undefined) return
   await docker.removeNetwork(network.Id).catch((error: unknown) => {
-    // Somebody has put a container of his own there.
+    // Another container has been put there.
     if (!isDockerError(error)) throw error
   })
 }

@@ -1,8 +1,11 @@
+import { removeHelpers } from '../../children/remove-node.ts'
 import { stopInTime } from '../../children/stop-in-time.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
 import { isDockerError } from '../../docker/errors.ts'
 import { NETWORK } from '../../replicas/replica-container.ts'
-import { callHost } from './call-host.ts'
+import { parseStatus } from '../node-status.ts'
+import { readOf } from '../nodes.ts'
+import { hostAt } from './call-host.ts'
 
 const GRACE_S = 10
 /** Resolves when it has ended, after 2 s at most. */
@@ -17,9 +20,14 @@ export const replaceHostNode = async (
   { before, next, name }: { before: ContainerInspect; next: string; name: string },
   signal: AbortSignal,
 ): Promise<void> => {
+  const old = parseStatus(await readOf(docker, before.Id, 'status.json'))
+  // The new one needs the ports at which other hosts reach the old one.
+  if (old?.reach === 'hosts') {
+    await stopInTime(docker, before.Id, GRACE_S)
+    await removeHelpers(docker, before.Id)
+  }
   await docker.startContainer(next)
-  const how = { method: 'GET' as const, path: '/v1/projects', signal }
-  for await (const _ of callHost(docker, next, how));
+  await hostAt(docker, next, signal).services()
   // Whoever has a connection through it learns at once that it has ended.
   await docker.exec(before.Id, { cmd: END_CONNECTIONS }).catch(() => {
     // It does not run.

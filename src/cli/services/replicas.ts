@@ -5,10 +5,14 @@ import { placeOf } from '../../replicas/rollout.ts'
 import { CliError } from '../cli-error.ts'
 import type { Context } from '../command.ts'
 import { containerNameOf } from '../nodes.ts'
+import { otherEngines } from './engines.ts'
+import { findHost } from './host-node.ts'
 import { findProject, type ProjectOptions } from './project-options.ts'
 
 /** A container of a service. */
 export type ReplicaContainer = {
+  /** Of its host. */
+  docker: Docker
   containerId: string
   container: string
   project: string
@@ -18,12 +22,11 @@ export type ReplicaContainer = {
 }
 
 /** All containers of services on this engine, in the order of their names. */
-export const listReplicas = async (
-  docker: Pick<Docker, 'listContainers'>,
-): Promise<ReplicaContainer[]> => {
+export const listReplicas = async (docker: Docker): Promise<ReplicaContainer[]> => {
   const all = await docker.listContainers({ all: true, labels: [LABEL.replica] })
   return all
     .map((one) => ({
+      docker,
       containerId: one.Id,
       container: containerNameOf(one),
       ...placeOf(one.Labels[LABEL.replica] ?? ''),
@@ -33,13 +36,21 @@ export const listReplicas = async (
     .sort((a, b) => (a.container < b.container ? -1 : 1))
 }
 
-/** Those called `wanted`: a service, `project/service`, a project, or a container. */
-export const replicasCalled = (
-  all: readonly ReplicaContainer[],
+/** The same on all hosts that are up, those of this one first. */
+const allReplicas = async (context: Context): Promise<ReplicaContainer[]> => {
+  const engines = [await context.docker(), ...(await otherEngines(await findHost(context)))]
+  return (await Promise.all(engines.map(listReplicas))).flat()
+}
+
+type Named = { project: string; service: string; number?: number; container?: string }
+
+/** Those called `wanted`: a service, `project/service`, a project, a container, or a replica such as `web.2`. */
+export const replicasCalled = <One extends Named>(
+  all: readonly One[],
   wanted: string,
   project: string | undefined,
-): ReplicaContainer[] => {
-  const ways: ((one: ReplicaContainer) => boolean)[] = [
+): One[] => {
+  const ways: ((one: One) => boolean)[] = [
     (one) => one.service === wanted && one.project === project,
     (one) => one.service === wanted,
     (one) => `${one.project}/${one.service}` === wanted,
@@ -56,7 +67,10 @@ export const replicasCalled = (
     }
     if (found.length > 0) return found
   }
-  return []
+  const [, service, number] = /^(.+)\.(\d+)$/.exec(wanted) ?? []
+  return service
+    ? replicasCalled(all, service, project).filter((one) => one.number === Number(number))
+    : []
 }
 
 /** The name of the project in this folder, if there is one that can be read. */
@@ -72,47 +86,41 @@ export const projectHere = async (
 }
 
 /** The same as `replicasCalled`; throws CliError `not-found` if there is none. */
-export const needReplicas = async (
-  docker: Pick<Docker, 'listContainers'>,
+export const needCalled = <One extends Named>(
+  all: readonly One[],
   wanted: string,
-  options: ProjectOptions,
-  context: Context,
-): Promise<ReplicaContainer[]> => {
-  const all = await listReplicas(docker)
-  const found = replicasCalled(all, wanted, await projectHere(options, context))
+  here: string | undefined,
+): One[] => {
+  const found = replicasCalled(all, wanted, here)
   if (found.length > 0) return found
   const known = [...new Set(all.map(({ project, service }) => `${project}/${service}`))]
-  throw new CliError('not-found', `no service ${wanted} runs on this host`, {
+  throw new CliError('not-found', `no service ${wanted} runs`, {
     hint: known.length > 0 ? `there are: ${known.join(', ')}` : 'start some with: serfnode up',
   })
 }
 
-/** The containers of these services; without names, all of the project in this folder. */
+/** The containers of these services on all hosts; without names, all of the project in this folder. */
 export const chosenReplicas = async (
-  docker: Pick<Docker, 'listContainers'>,
   names: readonly string[],
   options: ProjectOptions,
   context: Context,
 ): Promise<ReplicaContainer[]> => {
-  if (names.length > 0) {
-    const needed = names.map((name) => needReplicas(docker, name, options, context))
-    return (await Promise.all(needed)).flat()
-  }
-  const here = await projectHere(options, context)
-  const found = (await listReplicas(docker)).filter(({ project }) => project === here)
-  if (found.length > 0) return found
-  throw new CliError('not-found', `no service of ${here ?? 'this folder'} runs on this host`, {
+  const [all, here] = await Promise.all([allReplicas(context), projectHere(options, context)])
+  const own = all.filter(({ project }) => project === here)
+  if (names.length > 0)
+    return names.flatMap((name) => needCalled(options.projectName ? own : all, name, here))
+  if (own.length > 0) return own
+  throw new CliError('not-found', `no service of ${here ?? 'this folder'} runs`, {
     hint: 'start some with: serfnode up',
   })
 }
 
 /** The containers of those names that are services, by name; others are left out. */
 export const servicesCalled = async (
-  docker: Pick<Docker, 'listContainers'>,
   names: readonly string[],
   context: Context,
 ): Promise<Map<string, ReplicaContainer[]>> => {
-  const all = names.length > 0 ? await listReplicas(docker) : []
+  const all = names.length > 0 ? await allReplicas(context) : []
   const here = all.length > 0 ? await projectHere({}, context) : undefined
   const found = names.map((name) => [name, replicasCalled(all, name, here)] as const)
   return new Map(found.filter(([, replicas]) => replicas.length > 0))

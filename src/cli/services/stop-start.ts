@@ -1,68 +1,60 @@
 import { DEFAULT_GRACE_S } from '../../children/clear.ts'
-import type { Docker } from '../../docker/client.ts'
-import { pause } from '../../lib/wait.ts'
-import type { ShownService } from '../../replicas/shown.ts'
+import type { ShownReplica } from '../../placement/shown-hosts.ts'
 import { CliError } from '../cli-error.ts'
-import { callHost } from './call-host.ts'
-import { needHostNode } from './host-node.ts'
+import type { Host } from './call-host.ts'
 import type { ReplicaContainer } from './replicas.ts'
 
 const READY_MS = 120_000
-const LOOK_MS = 200
 
-const graceOf = async (docker: Docker, id: string): Promise<{ timeoutS: number }> => {
-  const { Config } = await docker.inspectContainer(id)
+const graceOf = async ({
+  docker,
+  containerId,
+}: ReplicaContainer): Promise<{ timeoutS: number }> => {
+  const { Config } = await docker.inspectContainer(containerId)
   return { timeoutS: Config.StopTimeout ?? DEFAULT_GRACE_S }
 }
 
 /** As with `docker stop`: they stay stopped until somebody starts them. */
-export const stopReplicas = async (
-  docker: Docker,
-  replicas: readonly ReplicaContainer[],
-): Promise<void> => {
+export const stopReplicas = async (replicas: readonly ReplicaContainer[]): Promise<void> => {
   await Promise.all(
-    replicas.map(async ({ containerId }) =>
-      docker.stopContainer(containerId, await graceOf(docker, containerId)),
-    ),
+    replicas.map(async (one) => one.docker.stopContainer(one.containerId, await graceOf(one))),
   )
 }
 
+/** Resolves when the hosts have seen it. */
 export const startReplicas = async (
-  docker: Docker,
+  host: Host,
   replicas: readonly ReplicaContainer[],
 ): Promise<void> => {
-  await Promise.all(replicas.map(({ containerId }) => docker.startContainer(containerId)))
+  await Promise.all(replicas.map(({ docker, containerId }) => docker.startContainer(containerId)))
+  for (const one of replicas) await until(host, one, ({ status }) => status?.state !== 'stopped')
 }
 
 /** One after the other, so that the others take the connections meanwhile. */
 export const restartReplicas = async (
-  docker: Docker,
+  host: Host,
   replicas: readonly ReplicaContainer[],
-  signal: AbortSignal,
 ): Promise<void> => {
-  const { Id } = await needHostNode(docker)
-  for (const replica of replicas) {
-    await docker.restartContainer(replica.containerId, await graceOf(docker, replica.containerId))
-    await untilReady(docker, Id, replica, signal)
+  for (const one of replicas) {
+    await one.docker.restartContainer(one.containerId, await graceOf(one))
+    await until(host, one, ({ ready }) => ready)
   }
 }
 
-const untilReady = async (
-  docker: Docker,
-  node: string,
-  { project, service, container }: ReplicaContainer,
-  signal: AbortSignal,
+const until = async (
+  host: Host,
+  { container, project, service, number }: ReplicaContainer,
+  is: (one: ShownReplica) => boolean,
 ): Promise<void> => {
-  for (const until = performance.now() + READY_MS; ; await pause(LOOK_MS, signal)) {
-    const how = { method: 'GET' as const, path: '/v1/projects', signal }
-    for await (const { services } of callHost<{ services: ShownService[] }>(docker, node, how)) {
-      const own = services.find((one) => one.project === project && one.name === service)
-      if (own?.state === 'ready') return
-      if (own?.state !== 'failed' && performance.now() < until) continue
-      throw new CliError('failed', `${container} was restarted and is not ready`, {
-        hint: `see why with: serfnode logs ${container}`,
-      })
-    }
-    signal.throwIfAborted()
+  const end = performance.now() + READY_MS
+  for (let now = await host.hosts(); ; now = await host.hosts({ watch: now.index })) {
+    const own = now.replicas.filter(
+      (one) => one.project === project && one.service === service && one.number === number,
+    )
+    if (own.every(is)) return
+    if (performance.now() < end && own.every(({ status }) => status?.state !== 'failed')) continue
+    throw new CliError('failed', `${container} was started and is not ready`, {
+      hint: `see why with: serfnode logs ${container}`,
+    })
   }
 }

@@ -7,3 +7,11 @@ import type { Duplex } from 'node:stream'
  */
 export const agentOf = (open: () => Duplex, options: AgentOptions = {}): Agent =>
   Object.assign(new Agent(options), { createConnection: open })
+
+/** The same for connections that take a while to be made. */
+export const lateAgentOf = (open: () => Promise<Duplex>, options: AgentOptions = {}): Agent =>
+  Object.assign(new Agent(options), {
+    createConnection: (_: unknown, done: (error: unknown, socket?: Duplex) => void): undefined => {
+      open().then((socket) => done(null, socket), done)
+    },
+  })

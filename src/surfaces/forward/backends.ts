@@ -1,9 +1,6 @@
 import { createHash } from 'node:crypto'
 import { joinHostPort } from '../../lib/host-port.ts'
-import type { Target, Way } from '../../ways/way.ts'
-
-/** What the forwarder needs to know of a name. `isHere`: its targets are containers of this host. */
-export type Forwarded = Pick<Way, 'own' | 'targets' | 'ports'> & { isHere?: true }
+import type { Forwarded, Target } from '../../ways/way.ts'
 
 /** What the forwarder of a node does. */
 export type Forwarding = {
@@ -31,10 +28,10 @@ export type Forwarding = {
 /** Where connections of one kind go. Its servers change while the forwarder runs, the rest does not. */
 export type Backend = {
   name: string
-  /** It gets the connections to this address, and port. */
-  to: { ip: string; port?: number }
-  /** A container answers at once, or is being replaced: then a connection waits for the next one. */
-  isHere?: true
+  /** It gets the connections to this address, and port; absent: those from other hosts. */
+  to?: { ip: string; port?: number }
+  /** Connections wait for a container that is being replaced. `near`: all that may answer do so at once. */
+  waits?: 'near' | 'far'
   /** What HAProxy is told of each server, by a name that is made of that. */
   servers: ReadonlyMap<string, string>
 }
@@ -47,8 +44,8 @@ export const tlsOf = (certificate: string): string =>
   `ssl crt ${certificate} ca-file ${certificate} verify required`
 
 /** A backend for each name, and before it one for each port that has targets of its own. */
-export const nameBackends = ({ ways, certificate, silent }: Forwarding): Backend[] =>
-  ways.flatMap(({ own, targets, ports, isHere }) => [
+export const nameBackends = ({ ways, certificate, silent, served }: Forwarding): Backend[] =>
+  ways.flatMap(({ own, targets, ports, service }) => [
     ...[...ports].map(([port, moved]) => ({
       name: `${own}_${port}`,
       to: { ip: own, port },
@@ -57,9 +54,18 @@ export const nameBackends = ({ ways, certificate, silent }: Forwarding): Backend
     {
       name: own,
       to: { ip: own },
-      ...(isHere && { isHere }),
-      servers: serversOf(audible(targets, silent), certificate),
+      ...(service && { waits: served ? ('far' as const) : ('near' as const) }),
+      servers: serversOf(audible(targets, silent), certificate, service ? `-${service.id}` : ''),
     },
+    ...(service && served
+      ? [
+          {
+            name: `here-${service.id}`,
+            waits: 'near' as const,
+            servers: serversOf(service.here, certificate),
+          },
+        ]
+      : []),
   ])
 
 const audible = (
@@ -70,17 +76,21 @@ const audible = (
   return found.length > 0 ? found : targets
 }
 
+const MOST_WEIGHT = 256
+
 const serversOf = (
   targets: readonly Target[],
   certificate: string | undefined,
+  service = '',
 ): ReadonlyMap<string, string> =>
   new Map(
-    targets.flatMap(({ ip, port, isForwarder }): [string, string][] => {
+    targets.flatMap(({ ip, port, isForwarder, weight = 1 }): [string, string][] => {
       const host = ip.includes(':') ? `[${ip}]` : ip
       const place = port === undefined ? host : `${host}:${port}`
       if (!isForwarder) return [named(place)]
-      const tls = certificate && `${tlsOf(certificate)} sni dst_port,concat(${SERVED})`
-      return tls ? [named(`${place} ${tls}`)] : []
+      const tls = certificate && `${tlsOf(certificate)} sni dst_port,concat(${service}${SERVED})`
+      const share = weight > 1 ? ` weight ${Math.min(weight, MOST_WEIGHT)}` : ''
+      return tls ? [named(`${place} ${tls}${share}`)] : []
     }),
   )
 

@@ -12,6 +12,7 @@ const HEAD = `defaults
   srvtcpka-idle 10s
   srvtcpka-intvl 5s
   srvtcpka-cnt 4
+  option splice-auto
   retries 3
   option redispatch 1
   balance roundrobin
@@ -30,7 +31,8 @@ export const forwarderConfig = (forwarding: Forwarding, control: string): Forwar
     'frontend names',
     `  bind 127.0.0.1:${forwarding.port}`,
     ...(forwarding.alsoAt ? [`  bind ${forwarding.alsoAt}:${forwarding.port}`] : []),
-    ...backends.map(({ name, to }) => {
+    ...backends.flatMap(({ name, to }) => {
+      if (!to) return []
       const port = to.port === undefined ? '' : ` { dst_port ${to.port} }`
       return `  use_backend ${name} if { dst ${to.ip} }${port}`
     }),
@@ -54,22 +56,29 @@ export const forwarderConfig = (forwarding: Forwarding, control: string): Forwar
 const lines = (all: readonly string[]): string => all.map((line) => `${line}\n`).join('')
 
 /** Ten seconds in all. */
-const PATIENCE = ['  timeout connect 250ms', '  retries 40']
+const PATIENCE = { near: ['  timeout connect 250ms', '  retries 40'], far: ['  retries 10'] }
 
-const backendLines = ({ name, servers, isHere }: Backend): string[] => [
+const backendLines = ({ name, servers, waits }: Backend): string[] => [
   `backend ${name}`,
-  ...(isHere ? PATIENCE : []),
+  ...(waits ? PATIENCE[waits] : []),
   ...[...servers].map(([id, server]) => `  server ${id} ${server}`),
 ]
 
-const servedLines = ({ served, certificate }: Forwarding): string[] => {
-  if (!served || !certificate || served.ports.length === 0) return []
+/** Another host asks for `PORT-SERVICE.port.serfnode`. */
+const FOR_SERVICES = [
+  '  tcp-request session set-dst-port ssl_fc_sni,field(1,-.)',
+  '  use_backend here-%[ssl_fc_sni,field(2,-.)]',
+]
+
+const servedLines = ({ served, certificate, alsoAt }: Forwarding): string[] => {
+  if (!served || !certificate || (served.ports.length === 0 && !alsoAt)) return []
   const { host, port, address, ports } = served
   const place = host.includes(':') ? `${host}:${port} v4v6` : `${host}:${port}`
   return [
     'frontend hosts',
     `  bind ${place} ${tlsOf(certificate)} ssl-min-ver TLSv1.3`,
     ...ports.map((one) => `  use_backend own_${one} if { ssl_fc_sni ${one}${SERVED} }`),
+    ...(alsoAt ? FOR_SERVICES : []),
     ...ports.flatMap((one) => [`backend own_${one}`, `  server s ${address}:${one}`]),
   ]
 }

@@ -89,7 +89,7 @@ export const createDispatch = (
     let waits = false
     const answer = await handle(request, gone.signal, (route) => {
       path = route.path
-      waits = request.url?.includes('watch=') ?? false
+      waits = /watch=|^\/v1\/records\//.test(request.url ?? '')
     }).catch((error: unknown) => refusal(error, request))
     // Whoever asked the address of one node must not take the answer of another.
     if (isNode(right)) answer.headers = { ...answer.headers, [MEMBER_HEADER]: ownId() }

@@ -1,7 +1,8 @@
 import { lstatSync, unlinkSync } from 'node:fs'
-import { createServer, type RequestListener, type Server } from 'node:http'
+import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https'
 import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import type { TlsOptions } from 'node:tls'
 import { createConnectionLimit } from './connection-limit.ts'
 import { createHandshakes } from './handshakes.ts'
@@ -35,6 +36,7 @@ export type ListenerOptions = {
   secure?: Secure | undefined
   limits: Limits
   onRequest: RequestListener
+  onConnect(request: IncomingMessage, socket: Duplex): void
   signal: AbortSignal
   /** It listens now. */
   onListening(): void
@@ -60,8 +62,7 @@ export const listen = async (options: ListenerOptions): Promise<void> => {
     : createServer(how, onRequest)
   server.maxHeadersCount = 64
   server.on('connection', createConnectionLimit(limits))
-  // A connection to somewhere else is not ours to make.
-  server.on('connect', (_request, socket) => socket.destroy())
+  server.on('connect', options.onConnect)
   const handshakes = createHandshakes(HANDSHAKES)
   if (secure) {
     server.on('connection', handshakes.began)

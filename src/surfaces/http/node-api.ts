@@ -5,7 +5,9 @@ import type { Partition } from '../../cluster/split/partition.ts'
 import type { Ask, EventHistory, Raise } from '../../events/types.ts'
 import type { HandlerReport } from '../../handlers/types.ts'
 import type { PeerAnswer, PeerCall } from '../../peer/dial.ts'
-import type { ShownService } from '../../replicas/shown.ts'
+import type { Kv } from '../../records/kv.ts'
+import type { Table } from '../../records/table.ts'
+import type { ProjectsApi } from './projects-api.ts'
 
 /** This node as its status tells it; no `service_ip`: the service is hidden. */
 export type ShownNode = {
@@ -119,16 +121,10 @@ export type NodeApi = {
   /** Takes this node out of use, and back. */
   drain: { drain(): Promise<void>; undrain(): Promise<void> }
   /** Services of Compose files; absent: this node takes none. */
-  projects:
-    | {
-        list(): readonly ShownService[]
-        changes(signal: AbortSignal): AsyncIterable<unknown>
-        /** The services as somebody sent them; each fails with SerfnodeError `name` or `payload`. */
-        up(project: string, services: unknown, others: 'stay' | 'go'): Promise<void>
-        scale(project: string, replicas: unknown): Promise<void>
-        down(project: string): Promise<void>
-      }
-    | undefined
+  projects: ProjectsApi | undefined
+  kv: Kv
+  /** A table that this node shares with others. */
+  table(name: string): Table | undefined
   handlers(): readonly HandlerReport[]
   names(): readonly ShownName[]
 }

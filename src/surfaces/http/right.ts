@@ -19,7 +19,7 @@ const INCLUDED: Readonly<Record<Exclude<Right, 'gossip'>, readonly Need[]>> = {
 type Asked = { right: Need; isForGossip?: true }
 
 export const allows = (given: Right, { right, isForGossip }: Asked): boolean =>
-  given === 'gossip' ? isForGossip === true : INCLUDED[given].includes(right)
+  (isNode(given) && isForGossip === true) || (given !== 'gossip' && INCLUDED[given].includes(right))
 
 /** Whether the callers are other nodes. */
 export const isNode = (given: Right): boolean => given === 'peer' || given === 'gossip'

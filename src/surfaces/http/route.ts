@@ -43,7 +43,7 @@ export type Route = {
   /** The last part of the path is all that is left of it, not decoded, and the query is not read. */
   takesRest?: true
   right: Need
-  /** Gossip needs it of other nodes: they have it where the API is off, too. */
+  /** Nodes need it of each other: they have it whatever its right, and where the API is off, too. */
   isForGossip?: true
   summary: string
   query?: Readonly<Record<string, Param>>

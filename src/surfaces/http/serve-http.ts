@@ -10,6 +10,7 @@ import { openApi } from './openapi/document.ts'
 import type { Right } from './right.ts'
 import { createRouter } from './router.ts'
 import { createRoutes } from './routes/routes.ts'
+import { createTunnel } from './tunnel.ts'
 
 /** One place where the API is served. */
 export type Listen = {
@@ -86,6 +87,7 @@ export const serveHttp = async (options: ServeHttpOptions): Promise<void> => {
           limits,
           signal,
           onRequest: (request, response) => void dispatch(request, response),
+          onConnect: createTunnel(api, right),
           onListening: () => {
             failures = 0
             tell(undefined)

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { within } from '../../lib/within.ts'
 import { HttpError } from './http-error.ts'
 import type { Watched } from './live.ts'
 import { type Answer, type Call, JSON_TYPE, type Param } from './route.ts'
@@ -40,10 +41,53 @@ export const watched = async (
   if (what === 'catalog') await firstList(call)
   const index = call.live.index(what)
   const bytes = of === 'body' ? bytesOf(body(index)) : undefined
-  const etag = bytes === undefined ? `"${index}"` : `"${digest(bytes)}"`
-  const headers = { etag, 'cache-control': 'no-cache' }
-  if (isKnown(call.header('if-none-match'), etag)) return { status: 304, headers }
-  return { type: JSON_TYPE, headers, body: bytes ?? bytesOf(body(index)) }
+  return answer(
+    call,
+    bytes === undefined ? index : digest(bytes),
+    () => bytes ?? bytesOf(body(index)),
+  )
+}
+
+type Source = { changes(signal: AbortSignal): AsyncIterable<unknown> }
+
+/** Looks after each change of `source` until `isOther`, for `ms` at most. */
+export const untilOther = async (
+  source: Source,
+  isOther: () => boolean | Promise<boolean>,
+  ms: number,
+  signal: AbortSignal,
+): Promise<void> => {
+  const until = within(signal, ms, () => 'late')
+  // Its reader ends with the request.
+  const changes = source.changes(until.signal)
+  try {
+    if (await isOther()) return
+    for await (const _ of changes) if (await isOther()) return
+  } finally {
+    until.began()
+  }
+}
+
+/** As `watched`, for a value whose index is made of the value itself. Such an index holds on every node. */
+export const watchedValue = async (
+  call: Call,
+  source: Source,
+  look: () => object | Promise<object>,
+): Promise<Answer> => {
+  let found = { index: '' }
+  const isOther = async (): Promise<boolean> => {
+    const value = await look()
+    found = { index: digest(bytesOf(value)), ...value }
+    return found.index !== call.query['watch']
+  }
+  await untilOther(source, isOther, waitMs(call.query['wait']), call.signal)
+  return answer(call, found.index, () => bytesOf(found))
+}
+
+const answer = (call: Call, tag: string, body: () => string | Buffer): Answer => {
+  const headers = { etag: `"${tag}"`, 'cache-control': 'no-cache' }
+  if (isKnown(call.header('if-none-match'), headers.etag)) return { status: 304, headers }
+  return { type: JSON_TYPE, headers, body: body() }
 }
 
 /** How long a caller is kept while a new agent has not read Serf's list. */

@@ -21,12 +21,17 @@ export type TemplateData = {
   roles: Readonly<Record<string, readonly ShownMember[]>>
   /** Who leads each role. */
   leaders: Readonly<Record<string, ShownMember>>
+  /** The values of the store, by key. */
+  kv: Readonly<Record<string, string>>
   /** This node. */
   self: Readonly<{ name: string; role: string; address: string; host: string }>
 }
 
 /** `ips`: where this node reaches each port of a member under its own number; absent: at its service. */
-export type Known = Pick<Snapshot, 'services' | 'members'> & { ips?: ReadonlyMap<string, string> }
+export type Known = Pick<Snapshot, 'services' | 'members'> & {
+  ips?: ReadonlyMap<string, string>
+  kv?: readonly { key: string; value: string }[]
+}
 
 export const templateData = (snapshot: Known, self: TemplateData['self']): TemplateData => {
   const tags = new Map(snapshot.members.map((member) => [member.id, member.tags]))
@@ -45,6 +50,7 @@ export const templateData = (snapshot: Known, self: TemplateData['self']): Templ
   return {
     roles: Object.fromEntries(roles.map(([role, list]) => [role, list.map(shown)])),
     leaders: Object.fromEntries([...leading].map(([role, service]) => [role, shown(service)])),
+    kv: Object.fromEntries((snapshot.kv ?? []).map(({ key, value }) => [key, value])),
     self,
   }
 }

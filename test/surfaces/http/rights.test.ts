@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { request } from 'node:http'
 import { describe, test } from 'node:test'
 import type { Right } from '../../../src/surfaces/http/right.ts'
 import { get, open } from './ask.ts'
@@ -36,6 +38,12 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/keys/rotate': 'control',
   'POST /v1/lead': 'events control',
   'POST /v1/queries': 'events control',
+  'GET /v1/hosts': 'read events control peer',
+  'GET /v1/kv': 'read events control peer',
+  'POST /v1/kv': 'events control',
+  'GET /v1/records/{table}': 'run peer gossip',
+  'POST /v1/hosts/{host}': 'run',
+  'POST /v1/rebalance': 'run',
   // Whoever may run any container is root on the host.
   'POST /v1/projects/{project}/down': 'run',
   'POST /v1/projects/{project}/scale': 'run',
@@ -88,4 +96,18 @@ describe('of all routes', () => {
       }
     })
   }
+})
+
+describe('the engine of a host', () => {
+  test('is reached by the control socket and by other nodes, and by no child', async () => {
+    const reached: Right[] = []
+    for (const right of RIGHTS) {
+      await using served = await serving(smallNode(), [], { right })
+      const asked = request({ socketPath: served.socketPath, method: 'CONNECT', path: 'h1' }).end()
+      const [, socket] = await once(asked, 'connect').catch(() => [])
+      if (socket) reached.push(right)
+      socket?.destroy()
+    }
+    assert.deepEqual(reached, ['run', 'peer', 'gossip'])
+  })
 })

@@ -8,6 +8,8 @@ import type { ChildStatus } from '../../../src/children/status.ts'
 import { checkFilter } from '../../../src/events/addressees.ts'
 import type { AskRecord, AskRequest, EventRecord } from '../../../src/events/types.ts'
 import type { PeerAnswer, PeerCall } from '../../../src/peer/dial.ts'
+import { createKv } from '../../../src/records/kv.ts'
+import { createTable } from '../../../src/records/table.ts'
 import type {
   NodeApi,
   ShownKeys,
@@ -18,6 +20,7 @@ import { type Listen, serveHttp } from '../../../src/surfaces/http/serve-http.ts
 import { listed } from '../../catalog/random.ts'
 import { eventually } from '../../support/eventually.ts'
 import { keptLog } from '../../support/kept-log.ts'
+import { smallProjects } from './small-projects.ts'
 
 export const child = (name: string, change: Partial<ChildStatus> = {}): ChildStatus => ({
   name,
@@ -88,6 +91,8 @@ export const smallNode = (life = 'life1') => {
     if (failure) throw failure
     done.push(`${verb} ${name}`)
   }
+  const table = createTable({ by: 'web-1', life: 'a', now: Date.now })
+  table.put('banner', 'Sale')
   const api: NodeApi & { life: string } = {
     life,
     catalog,
@@ -147,24 +152,9 @@ export const smallNode = (life = 'life1') => {
       drain: async () => void done.push('drain'),
       undrain: async () => void done.push('undrain'),
     },
-    projects: {
-      list: () => [
-        {
-          ...{ project: 'shop', name: 'web', image: 'app', version: 'aaaaaaaa', state: 'ready' },
-          ...{
-            wanted: 1,
-            ready: 1,
-            open_at: [{ port: 80, at: '8080' }],
-            replicas: [child('shop-web-1')],
-          },
-          trouble: { version: 'bbbbbbbb', reason: 'exited with code 3', lines: ['no config'] },
-        },
-      ],
-      changes: (signal) => changed.read(signal),
-      up: async (project) => void done.push(`up ${project}`),
-      scale: async (project) => void done.push(`scale ${project}`),
-      down: async (project) => void done.push(`down ${project}`),
-    },
+    projects: smallProjects(done, changed.read),
+    kv: createKv({ ...table, save: async () => {} }),
+    table: () => table,
     handlers: () => [
       {
         name: 'all.sh',

@@ -1,8 +1,8 @@
-import { count, flag, list, map, object, oneOf, text, to } from './shapes.ts'
+import { count, flag, index, list, map, object, oneOf, text, time, to } from './shapes.ts'
 
 const anything = { type: 'object' }
 
-/** Services of Compose files. */
+/** Services of Compose files, their hosts, and the store. */
 export const projectSchemas = {
   ProjectService: object({
     project: text(),
@@ -19,6 +19,7 @@ export const projectSchemas = {
     open_at: list(
       object({ port: count, at: text('Where the host has it: `8080`, `127.0.0.1:8080`.') }),
     ),
+    needs: list(text('A service on which it depends.')),
     replicas: list(to('Child')),
   }),
   Projects: object({ services: list(to('ProjectService')) }),
@@ -28,7 +29,43 @@ export const projectSchemas = {
   ),
   ProjectUp: object({
     services: { ...map(anything), description: 'As `serfnode up` makes them of a Compose file.' },
-    'others?': oneOf('stay', 'go'),
+  }),
+  Host: object({
+    ...{ id: text(), name: text(), member: text('The id of its node.') },
+    state: oneOf('up', 'starting', 'drained', 'missing', 'gone'),
+    ...{ labels: map(text()), replicas: count, warnings: list(text()) },
+    fetching: list(text('An image that is on its way to it.')),
+  }),
+  Replica: object({
+    ...{ project: text(), service: text(), number: count, ready: flag, moving: flag },
+    'host?': text('The id of its host.'),
+    'why?': text('Which rule put it there.'),
+    'since?': time,
+    'stuck?': text('Why it runs nowhere, or cannot leave its host.'),
+    unfit: map(text('Why the host with this id cannot have it.')),
+    'status?': to('Child'),
+  }),
+  Hosts: object({
+    index,
+    self: text('The id of this host.'),
+    hosts: list(to('Host')),
+    replicas: list(to('Replica')),
+    notices: list(object({ text: text(), time })),
+  }),
+  HostOrder: object({
+    'drained?': flag,
+    'labels?': map(text('An empty one is removed.')),
+    'forget?': flag,
+  }),
+  Kv: object({
+    index,
+    items: list(
+      object({ key: text(), value: text(), epoch: count, by: text('The node that wrote it.') }),
+    ),
+  }),
+  KvPut: object({
+    key: text(),
+    value: { type: ['string', 'null'], description: 'Null removes the key.' },
   }),
   ProjectScale: object({ replicas: map(count) }),
 }

@@ -1,6 +1,6 @@
 import { fieldsOf } from '../body.ts'
-import { HttpError } from '../http-error.ts'
 import { ref } from '../openapi/schemas.ts'
+import { type ProjectsApi, projectsOf } from '../projects-api.ts'
 import { type Answer, type Call, JSON_TYPE, json, NDJSON_TYPE, type Route } from '../route.ts'
 
 const PROJECT = '/v1/projects/{project}'
@@ -9,13 +9,6 @@ const LIMIT = 16 * 1024 * 1024
 
 /** Nothing more happens by itself. */
 const OVER: ReadonlySet<string> = new Set(['ready', 'stopped', 'failed'])
-
-type Projects = NonNullable<Call['api']['projects']>
-
-const projectsOf = ({ api }: Call): Projects => {
-  if (api.projects) return api.projects
-  throw new HttpError('no-route', 'this node runs no services; start one with SERFNODE_HOST=1')
-}
 
 /** A line whenever something about the project changes, until nothing more is to be expected. */
 async function* followed(call: Call, project: string): AsyncGenerator<string> {
@@ -29,8 +22,9 @@ async function* followed(call: Call, project: string): AsyncGenerator<string> {
     return { text: `${JSON.stringify({ services, over: isOver })}\n`, isOver }
   }
   try {
-    for (let now = line(); ; now = line()) {
-      yield now.text
+    for (let now = line(), sent = ''; ; now = line()) {
+      if (now.text !== sent) yield now.text
+      sent = now.text
       if (now.isOver || (await changes.next()).done) return
     }
   } finally {
@@ -43,15 +37,17 @@ const acting = (
   {
     summary,
     takes,
+    query,
     act,
-  }: Pick<Route, 'summary' | 'takes'> & {
-    act(projects: Projects, project: string, call: Call): Promise<void>
+  }: Pick<Route, 'summary' | 'takes' | 'query'> & {
+    act(projects: ProjectsApi, project: string, call: Call): Promise<void>
   },
 ): Route => ({
   method: 'POST',
   path: `${PROJECT}/${verb}`,
   right: 'run',
   summary,
+  ...(query && { query }),
   ...(takes && { takes, bodyLimit: LIMIT }),
   gives: { [NDJSON_TYPE]: ref('ProjectState') },
   also: { 404: 'This node runs no services.' },
@@ -67,7 +63,7 @@ export const projectRoutes: readonly Route[] = [
     method: 'GET',
     path: '/v1/projects',
     right: 'read',
-    summary: 'The services of Compose files that this node runs on its host.',
+    summary: 'The services of Compose files on all hosts; empty if this node takes none.',
     gives: { [JSON_TYPE]: ref('Projects') },
     handle: ({ api }) => json({ services: api.projects?.list() ?? [] }),
   },
@@ -76,8 +72,7 @@ export const projectRoutes: readonly Route[] = [
       'Runs services. A line follows whenever something changes, the last one when all are ready or have failed.',
     takes: ref('ProjectUp'),
     act: async (projects, project, { body }) => {
-      const { services, others } = fieldsOf(body, ['services', 'others'])
-      await projects.up(project, services, others === 'go' ? 'go' : 'stay')
+      await projects.up(project, fieldsOf(body, ['services'])['services'])
     },
   }),
   acting('scale', {
@@ -89,6 +84,9 @@ export const projectRoutes: readonly Route[] = [
   }),
   acting('down', {
     summary: 'Ends and removes all containers of a project.',
-    act: (projects, project) => projects.down(project),
+    query: {
+      only: { pattern: /^[\w.,-]+$/, meaning: 'Only these services, with commas between them.' },
+    },
+    act: (projects, project, { query }) => projects.down(project, query['only']?.split(',')),
   }),
 ]

@@ -6,11 +6,13 @@ import { catalogRoutes } from './catalog.ts'
 import { eventRoutes } from './events.ts'
 import { handlersRoute } from './handlers.ts'
 import { healthRoutes } from './health.ts'
+import { hostRoutes } from './hosts.ts'
 import { keysRoutes } from './keys.ts'
 import { metricsRoute } from './metrics.ts'
 import { nodeRoutes } from './node.ts'
 import { channelsRoute, nodesRoute } from './peers.ts'
 import { projectRoutes } from './projects.ts'
+import { recordRoutes } from './records.ts'
 import { streamRoute } from './stream.ts'
 
 /** All routes, once: requests, the metrics' labels and the OpenAPI description come from here. */
@@ -28,6 +30,8 @@ export const createRoutes = ({
   ...nodeRoutes,
   ...eventRoutes,
   ...projectRoutes,
+  ...hostRoutes,
+  ...recordRoutes,
   streamRoute,
   handlersRoute,
   channelsRoute,

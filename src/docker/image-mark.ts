@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { ImageInspect } from '../../docker/client.ts'
+import type { ImageInspect } from './client.ts'
 
 /**
  * What two equal images have in common: layers, date and settings. Their ids may differ, since engines that

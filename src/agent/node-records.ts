@@ -1,0 +1,84 @@
+import type { Catalog } from '../catalog/catalog.ts'
+import { atEachChange } from '../lib/at-each-change.ts'
+import { describeError } from '../lib/errors.ts'
+import { followPeers, peersToFollow } from '../records/follow-peers.ts'
+import { createKv } from '../records/kv.ts'
+import { type KeptTable, openTable } from '../records/table-file.ts'
+import type { Boot } from './boot.ts'
+import { KV_FILE } from './paths.ts'
+import type { PeerChannel } from './peer-channel.ts'
+
+export type NodeRecordsOptions = {
+  boot: Boot
+  catalog: Catalog
+  channel: Pick<PeerChannel, 'fetch'>
+  /** The tags by which others know which tables this node has. */
+  onTables(tags: Readonly<Record<string, string>>): void
+  onProblem(topic: string, problem: string | undefined): void
+  signal: AbortSignal
+}
+
+const MOST_BYTES = 128 * 1024 * 1024
+
+/** The tables that this node shares with others. One that nobody has written to costs nothing. */
+export const createNodeRecords = async (options: NodeRecordsOptions) => {
+  const { boot, catalog, channel, onProblem } = options
+  const tables = new Map<string, KeptTable>()
+  let tags: Record<string, string> = {}
+
+  /** Shares a table with all members that have the tag `name`, and keeps it on the disk, until the signal aborts. */
+  const share = async (
+    name: string,
+    table: KeptTable,
+    tag: string,
+    signal: AbortSignal,
+  ): Promise<void> => {
+    tables.set(name, table)
+    const peers = () =>
+      catalog
+        .snapshot()
+        .members.filter(
+          ({ id, status, tags }) => tags[name] && status === 'alive' && id !== boot.id,
+        )
+    const follow = followPeers({
+      ask: async (peer, index, until) => {
+        const member = peers().find(({ id }) => id === peer)
+        if (!member) throw new Error('it is gone')
+        const path = `/v1/records/${name}${index ? `?since=${encodeURIComponent(index)}` : ''}`
+        return JSON.parse(String(await channel.fetch(member, path, MOST_BYTES, until)))
+      },
+      onProblem: (peer, problem) =>
+        onProblem(
+          `${name} ${peer}`,
+          problem && `no records come from ${peer}: ${problem}; let that TCP port through`,
+        ),
+      ...{ table, signal },
+    })
+    const keep = async (): Promise<void> => {
+      if (tags[name] === undefined && table.all().length > 0) {
+        tags = { ...tags, [name]: tag }
+        options.onTables(tags)
+      }
+      const problem = await table.save().then(() => undefined, describeError)
+      onProblem(name, problem && `records cannot be saved: ${problem}`)
+    }
+    const choose = (): void => {
+      const ids = peers().map(({ id }) => id)
+      follow(peersToFollow(boot.id, ids))
+    }
+    await Promise.all([
+      atEachChange(table.changes(signal), keep),
+      atEachChange(catalog.changes(signal), choose),
+    ])
+  }
+
+  const kv = await openTable(KV_FILE, boot.name)
+  return {
+    kv: createKv(kv),
+    table: (name: string): KeptTable | undefined => tables.get(name),
+    share,
+    run: (): Promise<void> => share('kv', kv, '1', options.signal),
+  }
+}
+
+export type NodeRecords = Awaited<ReturnType<typeof createNodeRecords>>

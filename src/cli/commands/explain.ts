@@ -1,0 +1,41 @@
+import { CliError } from '../cli-error.ts'
+import { argument, defineCommand, jsonOption } from '../command.ts'
+import { showSpan } from '../duration.ts'
+import { printable } from '../printable.ts'
+import { needHost } from '../services/host-node.ts'
+import { hostOf, replicaName, replicaReason, replicaState } from '../services/replica-table.ts'
+import { projectHere, replicasCalled } from '../services/replicas.ts'
+
+type Options = { replica: string; json?: boolean }
+
+export const explain = defineCommand<Options>({
+  summary: 'show why a replica runs where it does',
+  arguments: [argument('<replica>', 'SERVICE.NUMBER, or a service for all of its replicas')],
+  options: [jsonOption()],
+  examples: [
+    ['serfnode explain web.2', 'the rule that chose its host, and hosts that cannot have it'],
+  ],
+  place: 'anywhere',
+  run: async ({ replica, json }, context) => {
+    const shown = await (await needHost(context)).hosts()
+    const found = replicasCalled(shown.replicas, replica, await projectHere({}, context))
+    if (found.length === 0) {
+      throw new CliError('not-found', `there is no replica ${replica}`, {
+        hint: 'to list them: serfnode ps --services',
+      })
+    }
+    if (json) context.out.line(JSON.stringify(found, null, 2))
+    for (const one of json ? [] : found) {
+      const since = one.since ? `, placed ${showSpan(Date.now() - Date.parse(one.since))} ago` : ''
+      const lines = [
+        one.why && `why there: ${one.why}`,
+        replicaReason(one),
+        ...shown.hosts.map(({ id, name }) => one.unfit[id] && `${name} ${one.unfit[id]}`),
+      ]
+      const where = one.host ? ` on ${hostOf(shown, one)}` : ''
+      context.out.line(printable(`${replicaName(one)}: ${replicaState(one)}${where}${since}`))
+      for (const line of lines) if (line) context.out.line(`  ${printable(line)}`)
+    }
+    return 0
+  },
+})

@@ -1,0 +1,121 @@
+import type { Docker } from '../../docker/client.ts'
+import { CliError } from '../cli-error.ts'
+import type { Context } from '../command.ts'
+import { ensureOwnImage, OWN_IMAGE } from '../image/own-image.ts'
+import { findNodes } from '../nodes.ts'
+import { printable } from '../printable.ts'
+import { createProgress } from '../progress.ts'
+import { type Host, hostAt } from '../services/call-host.ts'
+import { isUp } from '../services/engines.ts'
+import { followMoves, hostPath } from '../services/follow-moves.ts'
+import {
+  findHost,
+  findHostNode,
+  HOST_ENV,
+  HOST_NODE,
+  HOST_VOLUME,
+  needHost,
+} from '../services/host-node.ts'
+import { removeHost } from '../services/remove-host.ts'
+import { replicaName } from '../services/replica-table.ts'
+import { askToken } from './cluster-token.ts'
+import { deploy, type NodeOptions } from './deploy.ts'
+
+const JOIN_MS = 60_000
+
+/** Makes another machine a host that shares the services of this one. Resolves to its node's `ip:port`. */
+export const deployHost = async (
+  place: Parameters<typeof deploy>[0],
+  options: NodeOptions,
+  context: Context,
+): Promise<string> => {
+  const here = await context.docker()
+  const isGiven = options.peer !== undefined || options.tokenFile !== undefined
+  const own = isGiven ? undefined : await needHost(context)
+  const there = await findHostNode(place.docker)
+  if (there && there.Name !== `/${HOST_NODE}`) {
+    throw new CliError(
+      'exists',
+      `${place.host.at} is a host already, by its node ${there.Name.slice(1)}`,
+    )
+  }
+  const progress = createProgress(context.err)
+  progress.say('getting the token of this cluster')
+  const peer = own && (await askToken(here, own.id)).stdout.trim()
+  progress.done()
+  if (peer === '')
+    throw new CliError('failed', 'the node of this host has no token', {
+      hint: 'see why with: serfnode token',
+    })
+  const cluster = (await findNodes(here)).find(({ containerId }) => containerId === own?.id)?.boot
+    ?.cluster
+  await ensureOwnImage(here, context)
+  const wanted = {
+    ...{
+      name: HOST_NODE,
+      ...(cluster && { cluster }),
+      ...options,
+      ...(peer && { peer }),
+      image: OWN_IMAGE,
+    },
+    env: [...HOST_ENV, ...(options.env ?? [])],
+    volume: [HOST_VOLUME, ...(options.volume ?? [])],
+  }
+  const address = await deploy(place, here, wanted, context)
+  const added = hostAt(place.docker, HOST_NODE, context.signal)
+  if (own) await untilHelps(own, (await added.hosts()).self, context)
+  return address
+}
+
+/** Waits until the new host is known here, and has the images that it needs to take over. */
+const untilHelps = async (own: Host, id: string, { err }: Context): Promise<void> => {
+  const progress = createProgress(err)
+  let [until, last] = [performance.now() + JOIN_MS, '']
+  for (let now = await own.hosts(); ; now = await own.hosts({ watch: now.index })) {
+    const host = now.hosts.find((one) => one.id === id && isUp(one) && one.state !== 'starting')
+    const doing = host?.fetching.join(', ') ?? ''
+    if (doing !== last) [until, last] = [performance.now() + JOIN_MS, doing]
+    if ((!host || doing) && performance.now() < until) {
+      progress.say(host ? printable(`${host.name} gets ${doing}`) : 'waiting for it to join')
+      continue
+    }
+    progress.done()
+    if (host)
+      return err.line(
+        printable(`${host.name} shares the work; to move replicas there: serfnode rebalance`),
+      )
+    throw new CliError('failed', 'the node runs there, but this host does not hear from it', {
+      hint: 'open the ports 7946 (TCP and UDP), 7947 and 7840 between the hosts',
+    })
+  }
+}
+
+/** Moves the replicas of a host to the others, and removes it from the cluster. False: it is no host. */
+export const stopHost = async (there: Docker, context: Context): Promise<boolean> => {
+  const node = await findHostNode(there)
+  if (!node) return false
+  await there.startContainer(node.Id)
+  const leaving = hostAt(there, node.Id, context.signal)
+  const { self } = await leaving.hosts()
+  const { replicas } = await followMoves(leaving, hostPath(self), { drained: true }, context)
+  const bound = replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
+  if (bound.length > 0) {
+    throw new CliError(
+      'conflict',
+      `${bound.map(replicaName).join(', ')} cannot leave that host, so it stays, drained`,
+      {
+        hint: 'see "Moving data" in docs/hosts.md',
+      },
+    )
+  }
+  await removeHost(there, node)
+  const own = await findHost(context)
+  const until = performance.now() + JOIN_MS
+  for (let now = await own?.hosts(); own && now; now = await own.hosts({ watch: now.index })) {
+    const host = now.hosts.find(({ id }) => id === self)
+    if (host && isUp(host) && performance.now() < until) continue
+    if (host) await own.post(hostPath(self), { forget: true })
+    break
+  }
+  return true
+}

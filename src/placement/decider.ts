@@ -1,0 +1,87 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { Table } from '../records/table.ts'
+import { followUp } from './follow-up.ts'
+import { afterStart, type Claims, type Local, ownClaims, withLocal } from './own-claims.ts'
+import { place } from './place.ts'
+import { createPresence, type SeenMember } from './presence.ts'
+import { createReadWork } from './read-work.ts'
+import type { View } from './view.ts'
+import { overruled } from './wishes.ts'
+import type { HostFacts, Work } from './work.ts'
+
+/** Long enough for a claim to reach all hosts. */
+const SETTLE_MS = 600
+/** A claim is made, and held; its service is settled. */
+const MOST_ROUNDS = 5
+
+export type Look = {
+  facts: HostFacts
+  local: Local
+  members: readonly SeenMember[]
+  /** Ms of a clock that nobody sets. */
+  now: number
+  /** Unix ms. */
+  clock: number
+}
+
+/**
+ * All that the host `self` decides, for one life of its agent. It reads and writes the table and touches nothing
+ * else. The result is to be called after every change, and at `wakeAt`.
+ */
+export const createDecider = ({
+  self,
+  table,
+  hasPeer,
+}: {
+  self: string
+  table: Table
+  hasPeer: boolean
+}) => {
+  const readWork = createReadWork()
+  const findPresence = createPresence(self, hasPeer, table.hasHeard)
+  const newSince = new Map<string, number>()
+  let known: Work = readWork(table.all())
+  const kept = known.hosts.get(self)?.claims ?? {}
+  let claims: Claims | undefined
+
+  const round = ({ facts, local, members, now, clock }: Look) => {
+    const notice = (key: string, text: string) => table.put(`notice/${key}`, { text, at: clock })
+    const read = readWork(table.all())
+    for (const { name, text } of overruled(known, read)) notice(`overruled/${name}`, text)
+    known = read
+    const seen = withLocal(claims ?? afterStart(kept, local), local, read)
+    const own = { ...facts, isWaking: true, claims: seen }
+    const work = { ...read, hosts: new Map(read.hosts).set(self, own) }
+    const { presence, isWaking, wakeAt } = findPresence(work, members, now)
+    own.isWaking = isWaking
+    const view: View = { self, work, presence, slots: place(work, presence) }
+
+    for (const key of newSince.keys()) if (seen[key]?.phase !== 'new') newSince.delete(key)
+    claims = ownClaims(view, {
+      clock,
+      hasWaited: (key) => {
+        const since = newSince.get(key) ?? now
+        newSince.set(key, since)
+        return now >= since + SETTLE_MS
+      },
+      onTwice: ({ name }, other) =>
+        notice(
+          `twice/${name}`,
+          `${name} ran twice, on ${other} and ${facts.name}, while they were apart`,
+        ),
+    })
+    const amendments = isWaking ? [] : followUp(view)
+    for (const { name, value, weight } of amendments) table.amend(`service/${name}`, value, weight)
+    const ends = [...newSince.values()].map((since) => since + SETTLE_MS).filter((at) => at > now)
+    const isOver = amendments.length === 0 && isDeepStrictEqual(claims, seen)
+    return { view, own, isOver, wakeAt: isOver ? Math.min(wakeAt, ...ends) : now }
+  }
+
+  return (look: Look): { view: View; wakeAt: number } => {
+    let found = round(look)
+    for (let rounds = 1; !found.isOver && rounds < MOST_ROUNDS; rounds++) found = round(look)
+    const key = `host/${self}`
+    if (!isDeepStrictEqual(table.get(key)?.value, found.own)) table.put(key, found.own)
+    return found
+  }
+}

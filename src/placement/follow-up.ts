@@ -1,0 +1,44 @@
+import type { Trouble } from '../replicas/copies.ts'
+import { servicesLeft } from './own-share.ts'
+import { byService, isSettled } from './slots.ts'
+import type { View } from './view.ts'
+import { namesOf, type Service } from './work.ts'
+
+/** A change that any host may make to the record of a service. A failure weighs more than a success. */
+export type Amendment = { name: string; value: Service | Pick<Service, 'wishes'>; weight: 1 | 2 }
+
+/** Updates that are done, or have failed and go back; services that have ended. */
+export const followUp = (view: View): Amendment[] => {
+  const { services } = view.work
+  const slots = byService(view.slots)
+
+  const troubleOf = (name: string, { spec: { version, needs } }: Service): Trouble | undefined => {
+    const troubles = (slots.get(name) ?? []).map(({ owner }) => owner?.claim.copy?.trouble)
+    // A new version must not start on the success of the old version of its migration.
+    const job = needs.find(
+      ({ service, condition }) =>
+        condition === 'service_completed_successfully' &&
+        services.get(`${namesOf(name)[0]}/${service}`)?.refused,
+    )
+    if (job) return { version, reason: `${job.service} has failed`, lines: [] }
+    return troubles.find((one) => one?.version === version)
+  }
+
+  return [...services].flatMap(([name, service]): Amendment | [] => {
+    if (service.isGoing) {
+      return servicesLeft(view).has(name)
+        ? []
+        : { name, value: { wishes: service.wishes }, weight: 2 }
+    }
+    if (service.isProven) return []
+    const { before, ...rest } = service
+    const all = slots.get(name) ?? []
+    if (all.every(isSettled) && (all.length > 0 || before)) {
+      return { name, value: { ...rest, isProven: true }, weight: 1 }
+    }
+    const refused = before && troubleOf(name, service)
+    if (!before || !refused) return []
+    const spec = { ...before, replicas: service.spec.replicas }
+    return { name, value: { ...rest, spec, isProven: true, refused }, weight: 2 }
+  })
+}

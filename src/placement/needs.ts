@@ -1,0 +1,35 @@
+import type { ServiceNeed } from '../replicas/spec.ts'
+import type { Presence } from './presence.ts'
+import type { Slot } from './slots.ts'
+import { namesOf, type Service } from './work.ts'
+
+const WORDS = {
+  service_started: '',
+  service_healthy: ' to be healthy',
+  service_completed_successfully: ' to succeed',
+}
+
+const meets = ({ owner, service }: Slot, { condition }: ServiceNeed): boolean => {
+  const copy = owner?.claim.copy
+  if (copy?.version !== service.spec.version) return false
+  if (condition === 'service_started') return copy.hasRun || copy.isReady
+  return condition === 'service_healthy' ? copy.isReady : copy.status.state === 'done'
+}
+
+/** What a service waits for before it starts, on any host: each other service with the words for it. */
+export const unmetNeeds = (
+  name: string,
+  { spec, isProven }: Service,
+  slots: ReadonlyMap<string, readonly Slot[]>,
+  presence: Presence,
+): { name: string; text: string }[] =>
+  spec.needs.flatMap((need) => {
+    const other = `${namesOf(name)[0]}/${need.service}`
+    const all = slots.get(other) ?? []
+    const isMet = (slot: Slot): boolean => meets(slot, need)
+    const isLost = ({ owner, stuck }: Slot): boolean =>
+      owner ? presence.get(owner.host) !== 'here' : stuck !== undefined
+    // What ran before starts again without a host that is gone.
+    const isEnough = all.every(isMet) || (isProven && (all.some(isMet) || all.every(isLost)))
+    return isEnough ? [] : { name: other, text: `${need.service}${WORDS[need.condition]}` }
+  })

@@ -1,0 +1,50 @@
+import { hasFields, isFlag, isLike, isMapOf, mayBe } from '../lib/is.ts'
+import type { Table } from '../records/table.ts'
+import type { View } from './view.ts'
+import { WishError } from './wishes.ts'
+
+/** The id of the host with this name or id. Throws WishError. */
+export const hostCalled = ({ work: { hosts } }: View, wanted: string): string => {
+  const [found, second] = [...hosts].filter(([id, { name }]) => id === wanted || name === wanted)
+  if (found && second) {
+    throw new WishError(
+      'conflict',
+      `several hosts are called ${wanted}; give an id: ${found[0]}, ${second[0]}`,
+    )
+  }
+  if (found) return found[0]
+  const names = [...hosts.values()].map(({ name }) => name).join(', ')
+  throw new WishError('not-found', `there is no host ${wanted.slice(0, 70)}; there are: ${names}`)
+}
+
+/** A label with an empty text is removed. */
+type Given = { drained?: boolean; labels?: Record<string, string>; forget?: boolean }
+
+const isGiven = hasFields({
+  ...{ drained: mayBe(isFlag), forget: mayBe(isFlag) },
+  labels: mayBe(isMapOf(isLike(/^\P{C}{0,255}$/u))),
+}) as (value: unknown) => value is Given
+
+/** Writes what a person wants of a host. Throws WishError. */
+export const order = (table: Table, view: View, host: string, given: unknown): void => {
+  if (!isGiven(given)) {
+    throw new WishError(
+      'payload',
+      'drained and forget are true or false, and labels are short texts',
+    )
+  }
+  const id = hostCalled(view, host)
+  if (given.forget) {
+    if (view.presence.get(id) === 'here') {
+      throw new WishError('conflict', `${host} is up; drain it and remove its node first`)
+    }
+    for (const kind of ['host', 'order']) table.put(`${kind}/${id}`, undefined)
+    return
+  }
+  const before = view.work.orders.get(id)
+  const labels = Object.entries({ ...before?.labels, ...given.labels }).filter(
+    ([, text]) => text !== '',
+  )
+  const isDrained = given.drained ?? before?.isDrained ?? false
+  table.put(`order/${id}`, { ...before, isDrained, labels: Object.fromEntries(labels) })
+}

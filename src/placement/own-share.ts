@@ -1,0 +1,68 @@
+import type { Projects, ServiceShare } from '../replicas/share.ts'
+import { misfit } from './fit.ts'
+import { unmetNeeds } from './needs.ts'
+import { byService, isSettled } from './slots.ts'
+import type { View } from './view.ts'
+import { namesOf, type Service, serviceOf } from './work.ts'
+
+/** The services of which a host that is here has a replica, or only one that is about to go. */
+export const servicesLeft = ({ work, presence }: View, phase?: 'going'): Set<string> => {
+  const left = new Set<string>()
+  for (const [id, { claims }] of work.hosts) {
+    if (presence.get(id) !== 'here') continue
+    for (const [key, claim] of Object.entries(claims)) {
+      if (phase === undefined || claim.phase === phase) left.add(serviceOf(key))
+    }
+  }
+  return left
+}
+
+/** What this host is to run now. */
+export const ownShare = (view: View): Projects => {
+  const { self, work, presence } = view
+  const slots = byService(view.slots)
+
+  const isNeeded = (name: string): boolean =>
+    [...servicesLeft(view)].some((other) => {
+      const { isGoing, spec } = work.services.get(other) ?? {}
+      return (
+        isGoing && spec?.needs.some(({ service }) => `${namesOf(other)[0]}/${service}` === name)
+      )
+    })
+
+  const shareOf = (name: string, service: Service): ServiceShare => {
+    const { spec } = service
+    if (service.isGoing) return { spec, numbers: [], ends: isNeeded(name) ? 'later' : 'now' }
+    const all = slots.get(name) ?? []
+    const waits: Record<number, string[]> = {}
+    for (const { number, holders } of all) {
+      const claim = holders.find(({ host }) => host === self)?.claim
+      if (claim?.phase === 'asleep') waits[number] = ['news from the other hosts']
+      if (claim?.phase !== 'held') continue
+      const hasRun = claim.copy?.version === spec.version && claim.copy.hasRun
+      waits[number] = hasRun
+        ? []
+        : unmetNeeds(name, service, slots, presence).map(({ text }) => text)
+    }
+    const numbers = Object.keys(waits).map(Number)
+    // No process drives an update: it is the turn of the first replica that is not done and whose host is here.
+    const first = all.find(
+      (one) => !isSettled(one) && presence.get(one.owner?.host ?? '') === 'here',
+    )
+    return {
+      ...{ spec, numbers, waits },
+      ...(first &&
+        numbers.length > 0 && { turn: (first.only ?? self) === self ? first.number : 0 }),
+      mayCome: all.length > 0 && !spec.placement.has_data && !misfit(service, self, work),
+    }
+  }
+
+  const projects = new Map(
+    [...work.projects].map((name) => [name, { services: {} as Record<string, ServiceShare> }]),
+  )
+  for (const [key, service] of work.services) {
+    const [project, name] = namesOf(key)
+    Object.assign(projects.get(project)?.services ?? {}, { [name]: shareOf(key, service) })
+  }
+  return Object.fromEntries(projects)
+}

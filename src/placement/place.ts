@@ -1,0 +1,105 @@
+import { quickHash } from '../lib/hash.ts'
+import { addLoad, type Load, misfit, noLoad, noRoom } from './fit.ts'
+import { isGone, majorityOf, type Presence } from './presence.ts'
+import { type Slot, slotsOf } from './slots.ts'
+import { hostName, type Work } from './work.ts'
+
+/** What each host has, of the replicas that stay where they are. */
+export const loadsOf = (slots: readonly Slot[]): ((host: string) => Load) => {
+  const loads = new Map<string, Load>()
+  const loadOf = (host: string): Load => {
+    const load = loads.get(host) ?? noLoad()
+    loads.set(host, load)
+    return load
+  }
+  for (const { owner, name, service } of slots) {
+    if (owner && owner.leaves === undefined) addLoad(loadOf(owner.host), name, service)
+  }
+  return loadOf
+}
+
+/** The hosts that have a replica's data: first those on which it is in use. None: it has no data yet. */
+const withData = ({ key, service, only }: Slot, slots: readonly Slot[], work: Work): string[] => {
+  const { volumes, has_data } = service.spec.placement
+  if (!has_data || only !== undefined) return []
+  const users = slots.flatMap((other) => {
+    const isShared = other.service.spec.placement.volumes.some((one) => volumes.includes(one))
+    return isShared && !other.only ? (other.owner?.host ?? other.next?.host ?? []) : []
+  })
+  if (users.length > 0) return [...new Set(users)]
+  return [...work.hosts].flatMap(([id, { data, claims }]) =>
+    claims[key]?.copy || data.some((one) => one === key || volumes.includes(one)) ? id : [],
+  )
+}
+
+/**
+ * The rule. Every host applies it to the same records, so nobody has to be asked. A replica stays where it is. One
+ * without a host goes to its data, else to the host with the fewest replicas of its service, then the fewest in all.
+ */
+export const place = (work: Work, presence: Presence): Slot[] => {
+  const slots = slotsOf(work, presence)
+  const loadOf = loadsOf(slots)
+  const called = (id: string): string => hostName(work, id)
+  const hasMajority = majorityOf(presence) > 0
+
+  const choose = (slot: Slot): Pick<Slot, 'next' | 'stuck'> => {
+    const { key, name, service, only, owner } = slot
+    const { volumes, is_once, of_home } = service.spec.placement
+    if (is_once && !only && !hasMajority) {
+      return { stuck: 'waits until more than half of the hosts are there (on_cut: majority)' }
+    }
+    const data = withData(slot, slots, work)
+    const among = only ? [only] : data.length > 0 ? data : [...work.hosts.keys()]
+    const whyNot = (id: string): string | undefined => {
+      const host = work.hosts.get(id)
+      if (!host || isGone(presence.get(id))) return 'is gone'
+      if (id === owner?.host) return owner.leaves
+      return misfit(service, id, work) ?? noRoom(name, service, host, loadOf(id))
+    }
+    const fitting = among.filter((id) => whyNot(id) === undefined)
+    if (fitting.length === 0) {
+      const reasons = among.slice(0, 5).map((id) => `${called(id)} ${whyNot(id)}`)
+      return {
+        stuck: `${data.length > 0 ? 'waits for its data' : 'no host fits'}: ${reasons.join(', ')}`,
+      }
+    }
+    // New volumes are made on one host that all agree on, also during a cut.
+    const { home } = service
+    const isForHome = volumes.length > 0 && among.includes(home) && !misfit(service, home, work)
+    if (isForHome && isGone(presence.get(home))) {
+      return { stuck: `waits for ${called(home)}, which may have its data` }
+    }
+    const wished = isForHome ? home : owner && work.moves.get(key)?.to
+    const same = (id: string): number => loadOf(id).of.get(name) ?? 0
+    const [best, second] = (wished && fitting.includes(wished) ? [wished] : fitting)
+      .filter((id) => presence.get(id) === 'here' && !work.hosts.get(id)?.isWaking)
+      .map((id) => ({ id, same: same(id), all: loadOf(id).count, lot: quickHash(`${key} ${id}`) }))
+      .sort((a, b) => a.same - b.same || a.all - b.all || a.lot - b.lot)
+    if (!best) return {}
+    const rule = (): string => {
+      if (only) return 'one for each host'
+      if (data.length > 0) return 'its data is there'
+      if (isForHome && best.id === home) return 'its data stays where serfnode up was called'
+      if (best.id === wished) return 'serfnode rebalance'
+      if (!second && best.id === home && of_home[0]) return `the ${of_home[0]} is there`
+      if (!second) return 'the only host that could take it'
+      if (best.same < second.same) return 'fewest replicas of this service'
+      return best.all < second.all ? 'fewest replicas in all' : 'by lot among equal hosts'
+    }
+    const former = owner ?? slot.holders.find(({ claim }) => claim.phase !== 'going')
+    const cause = former ? `${called(former.host)} ${owner?.leaves ?? 'was gone'}; ` : ''
+    return { next: { host: best.id, why: `${cause}${rule()}` } }
+  }
+
+  // Those with less choice first: others may have to follow them to a volume.
+  const choice = ({ only, service: { spec } }: Slot): number =>
+    only || spec.placement.constraints.length > 0 ? 0 : spec.placement.has_data ? 1 : 2
+  const vacant = slots.filter(
+    ({ owner }) => !owner || (owner.leaves !== undefined && presence.get(owner.host) === 'here'),
+  )
+  for (const slot of vacant.sort((a, b) => choice(a) - choice(b))) {
+    Object.assign(slot, choose(slot))
+    if (slot.next) addLoad(loadOf(slot.next.host), slot.name, slot.service)
+  }
+  return slots
+}

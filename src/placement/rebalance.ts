@@ -1,0 +1,36 @@
+import { addLoad, misfit, noRoom } from './fit.ts'
+import { loadsOf } from './place.ts'
+import { isAtRest, type Slot } from './slots.ts'
+import type { View } from './view.ts'
+import type { Move } from './work.ts'
+
+/** The moves that spread each service over the hosts, and then even out the hosts. Data stays where it is. */
+export const rebalance = ({ work, presence, slots }: View): Map<string, Move> => {
+  const loadOf = loadsOf(slots)
+  const hosts = [...work.hosts].filter(([id]) => presence.get(id) === 'here')
+  const moves = new Map<string, Move>()
+
+  const tryToMove = ({ key, name, service, owner, only }: Slot, isForLoad: boolean): void => {
+    if (!owner || only || moves.has(key) || owner.leaves !== undefined) return
+    if (service.spec.placement.has_data || isAtRest(owner.claim, service)) return
+    const same = (id: string): number => loadOf(id).of.get(name) ?? 0
+    const [to] = hosts
+      .filter(
+        ([id, host]) => !misfit(service, id, work) && !noRoom(name, service, host, loadOf(id)),
+      )
+      .map(([id]) => id)
+      .sort((a, b) => same(a) - same(b) || loadOf(a).count - loadOf(b).count)
+    if (to === undefined) return
+    const more = same(owner.host) - same(to)
+    const isUneven = isForLoad && loadOf(owner.host).count - loadOf(to).count > 1
+    if (more < (isUneven ? 1 : 2)) return
+    addLoad(loadOf(owner.host), name, service, -1)
+    addLoad(loadOf(to), name, service)
+    moves.set(key, { born: owner.claim.born, to })
+  }
+
+  for (const isForLoad of [false, true]) {
+    for (const slot of slots.toReversed()) tryToMove(slot, isForLoad)
+  }
+  return moves
+}

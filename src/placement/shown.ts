@@ -1,0 +1,106 @@
+import type { ChildStatus } from '../children/status.ts'
+import type { Trouble } from '../replicas/copies.ts'
+import type { OpenPorts } from '../replicas/open-ports.ts'
+import { unmetNeeds } from './needs.ts'
+import { servicesLeft } from './own-share.ts'
+import { byService, isSettled } from './slots.ts'
+import type { View } from './view.ts'
+import { namesOf, type Service } from './work.ts'
+
+/** A service as `serfnode up` and the HTTP API show it. */
+export type ShownService = {
+  project: string
+  name: string
+  image: string
+  version: string
+  /** `updating`: some replicas are not as wanted yet; `stopped`: by hand; `failed`: it does not get on by itself. */
+  state: 'ready' | 'starting' | 'updating' | 'stopping' | 'stopped' | 'failed'
+  /** How many replicas are wanted, and how many get connections. */
+  wanted: number
+  ready: number
+  /** Why it failed, or why its last update was taken back. */
+  trouble?: Trouble
+  /** Its ports that this host has open, each with the place there: `8080`, `127.0.0.1:8080`. */
+  open_at: readonly { port: number; at: string }[]
+  /** The services of its project on which it depends. */
+  needs: readonly string[]
+  replicas: readonly ChildStatus[]
+}
+
+type Verdict = Pick<ShownService, 'state' | 'trouble'>
+
+/** All services, on all hosts. `ports`: what this host has opened for each project. */
+export const shownServices = (
+  view: View,
+  ports: ReadonlyMap<string, OpenPorts>,
+): ShownService[] => {
+  const { work, presence } = view
+  const slots = byService(view.slots)
+  const going = servicesLeft(view, 'going')
+  const here = [...work.hosts].filter(([id]) => presence.get(id) === 'here')
+  const verdicts = new Map<string, Verdict>()
+
+  const judge = (name: string, service: Service): Verdict => {
+    if (service.isGoing) return { state: 'stopping' }
+    const { version } = service.spec
+    const failed = (reason: string): Verdict => ({
+      state: 'failed',
+      trouble: { version, reason, lines: [] },
+    })
+    const all = slots.get(name) ?? []
+    const stuck = all.find(({ stuck, owner }) => stuck !== undefined && owner?.leaves === undefined)
+    if (stuck?.stuck) return failed(stuck.stuck)
+    const open = all.filter(
+      (one) =>
+        !isSettled(one) ||
+        one.next ||
+        (presence.get(one.owner?.host ?? '') !== 'here' && one.owner?.claim.copy?.serves),
+    )
+    for (const need of open.length > 0 ? unmetNeeds(name, service, slots, presence) : []) {
+      const { state } = verdictOf(need.name)
+      if (state === 'failed' || state === 'stopped')
+        return failed(`waits for ${need.text}, which has ${state}`)
+    }
+    const copies = open.flatMap(({ owner }) => owner?.claim.copy ?? [])
+    if (copies.some((one) => one.version === version && one.status.state === 'stopped'))
+      return { state: 'stopped' }
+    // Until it is settled, a failure of the next version would go back to the one before this.
+    if (service.before) return { state: 'updating' }
+    const trouble = copies.find((one) => one.trouble?.version === version)?.trouble
+    if (trouble) return { state: 'failed', trouble }
+    const [project] = namesOf(name)
+    const own = service.spec.ports.length > 0 ? ports.get(project) : undefined
+    if (own?.trouble !== undefined) return failed(own.trouble)
+    const isOpen = !own || here.every(([, host]) => host.ports[project]?.of === own.of)
+    return {
+      state: open.length > 0 || !isOpen ? 'starting' : going.has(name) ? 'updating' : 'ready',
+    }
+  }
+  const verdictOf = (name: string): Verdict => {
+    const service = work.services.get(name)
+    if (service && !verdicts.has(name)) {
+      // Services of two files may wait for each other.
+      verdicts.set(name, { state: 'starting' })
+      verdicts.set(name, judge(name, service))
+    }
+    return verdicts.get(name) ?? { state: 'stopped' }
+  }
+
+  return [...work.services].map(([key, { spec, refused }]) => {
+    const [project, name] = namesOf(key)
+    const all = slots.get(key) ?? []
+    const copies = all.flatMap(({ owner }) => {
+      const copy = owner?.claim.copy
+      return copy && (presence.get(owner.host) === 'here' || !copy.serves) ? copy : []
+    })
+    return {
+      ...{ project, name, image: spec.image, version: spec.version, wanted: all.length },
+      ...(refused && { trouble: refused }),
+      ...verdictOf(key),
+      ready: copies.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
+      open_at: ports.get(project)?.at.get(name) ?? [],
+      needs: spec.needs.map(({ service }) => service),
+      replicas: copies.map(({ status }) => status),
+    }
+  })
+}

@@ -1,0 +1,129 @@
+import { isDeepStrictEqual } from 'node:util'
+import { SerfnodeError } from '../lib/errors.ts'
+import type { Table } from '../records/table.ts'
+import type { ProjectSpec, ServiceSpec } from '../replicas/spec.ts'
+import type { View } from './view.ts'
+import { hostName, namesOf, type Service, type Wishes, type Work } from './work.ts'
+
+/** In the codes of the HTTP API. */
+export class WishError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
+
+type Wanted = Omit<Service, 'wishes'>
+type Known = Pick<View, 'self' | 'work'>
+
+/** Writes what a person wants of services, by their names. */
+const wish = (table: Table, self: string, all: readonly (readonly [string, Wanted])[]): void => {
+  for (const [name, wanted] of all) {
+    const { wishes = {} } = (table.get(`service/${name}`)?.value ?? {}) as { wishes?: Wishes }
+    table.put(`service/${name}`, {
+      ...wanted,
+      wishes: { ...wishes, [self]: (wishes[self] ?? 0) + 1 },
+    })
+  }
+}
+
+/** Services that are not named stay. Throws WishError, and then changes nothing. */
+export const wishUp = (
+  table: Table,
+  known: Known,
+  project: string,
+  { services }: ProjectSpec,
+): void => {
+  const all = Object.entries(services).map(
+    ([name, spec]) => [`${project}/${name}`, updated(`${project}/${name}`, spec, known)] as const,
+  )
+  wish(table, known.self, all)
+}
+
+export const wishScale = (
+  table: Table,
+  { self, work }: Known,
+  project: string,
+  replicas: Readonly<Record<string, number>>,
+): void => {
+  const all = Object.entries(replicas).map(
+    ([name, count]) => [`${project}/${name}`, scaled(`${project}/${name}`, count, work)] as const,
+  )
+  wish(table, self, all)
+}
+
+export const wishDown = (
+  table: Table,
+  { self, work }: Known,
+  project: string,
+  only?: readonly string[],
+): void => {
+  const all = [...work.services].flatMap(([key, service]) => {
+    const [of, name] = namesOf(key)
+    return of === project && (only?.includes(name) ?? true)
+      ? [[key, { ...service, isGoing: true }] as const]
+      : []
+  })
+  wish(table, self, all)
+}
+
+/** A service after `up`. Throws WishError. */
+const updated = (name: string, given: ServiceSpec, known: Known): Wanted => {
+  const kept = known.work.services.get(name)
+  if (!kept || kept.isGoing) return { spec: given, home: known.self }
+  const isScaled = kept.inFile === given.replicas && whyOne(given) === undefined
+  const spec = isScaled ? { ...given, replicas: kept.spec.replicas } : given
+  const same = {
+    spec,
+    home: homeOf(name, kept, given, known),
+    ...(isScaled && { inFile: given.replicas }),
+  }
+  // An update of an update goes back to what ran well before both.
+  const before = kept.isProven ? kept.spec : kept.before
+  if (before?.version === spec.version) return { ...same, isProven: true }
+  return { ...same, ...(before && { before }) }
+}
+
+/** Paths mean something on one host only: with those of another, a service would start on empty folders. */
+const homeOf = (
+  name: string,
+  kept: Service,
+  { placement }: ServiceSpec,
+  { self, work }: Known,
+): string => {
+  const { of_home, has_data } = kept.spec.placement
+  if (kept.home === self || !work.hosts.has(kept.home)) return self
+  const added = placement.of_home.find((one) => !of_home.includes(one))
+  if (added === undefined) return kept.home
+  if (!has_data) return self
+  const there = hostName(work, kept.home)
+  const why = `${name} has data and was started on ${there}, but the ${added} is on this host`
+  throw new WishError('conflict', `${why}; run serfnode up on ${there}`)
+}
+
+const whyOne = ({ placement, container_name, host }: ServiceSpec): string | undefined => {
+  if (placement.is_global) return 'mode: global'
+  if (container_name !== undefined) return 'a container_name'
+  return host.PortBindings ? 'a UDP port' : undefined
+}
+
+/** A service with another number of replicas. Throws WishError. */
+const scaled = (name: string, replicas: number, work: Work): Wanted => {
+  const kept = work.services.get(name)
+  if (!kept || kept.isGoing) throw new WishError('not-found', `there is no service ${name}`)
+  const why = whyOne(kept.spec)
+  if (why && (replicas > 1 || kept.spec.placement.is_global)) {
+    throw new WishError('conflict', `${name} cannot be scaled, because it has ${why}`)
+  }
+  return { ...kept, spec: { ...kept.spec, replicas }, inFile: kept.inFile ?? kept.spec.replicas }
+}
+
+/** Services whose record has lost to another change that did not know of it. */
+export const overruled = (before: Work, after: Work): { name: string; text: string }[] =>
+  [...after.services].flatMap(([name, next]) => {
+    const lost = before.services.get(name)
+    if (!lost || lost === next) return []
+    const ahead = (a: Wishes, b: Wishes) => Object.keys(a).find((id) => (a[id] ?? 0) > (b[id] ?? 0))
+    const [loser, winner] = [ahead(lost.wishes, next.wishes), ahead(next.wishes, lost.wishes)]
+    if (!loser || !winner || isDeepStrictEqual(lost.spec, next.spec)) return []
+    const [a, b] = [hostName(after, loser), hostName(after, winner)]
+    return {
+      name,
+      text: `${name} was changed on ${a} and on ${b} at once; the later change, on ${b}, is kept`,
+    }
+  })

@@ -1,0 +1,44 @@
+import { LABEL } from '../children/labels.ts'
+import type { ChildStatus } from '../children/status.ts'
+import { replicaKey } from './rollout.ts'
+import type { Sight } from './sight.ts'
+
+/** Why a version does not run. */
+export type Trouble = { version: string; reason: string; lines: readonly string[] }
+
+/** How a replica is on one host, where it may have two containers during an update. */
+export type Copy = {
+  /** Of its newest container, which the next three are about; empty while it has none. */
+  version: string
+  hasRun: boolean
+  /** It may get connections, or has done its work. */
+  isReady: boolean
+  status: ChildStatus
+  /** The best that any of its containers does for connections. */
+  serves?: 'ready' | 'runs'
+  trouble?: Trouble
+}
+
+/** The replicas that were seen, by their keys. */
+export const copiesOf = ({ rollout, replicas }: Sight): Map<string, Copy> => {
+  const copies = new Map<string, Copy>()
+  // The wanted container of a replica comes first.
+  for (const replica of rollout.replicas) {
+    const seen = replicas.get(replica.id)
+    if (!seen) continue
+    const { status, container, isReady, hasRun, trouble } = seen
+    const lines = status.last_lines ?? []
+    const copy = copies.get(replicaKey(replica)) ?? {
+      ...{ version: container?.Config.Labels[LABEL.spec] ?? '', hasRun, isReady, status },
+      ...(replica.as === 'wanted' &&
+        trouble !== undefined && {
+          trouble: { version: replica.spec.version, reason: trouble, lines },
+        }),
+    }
+    if (container?.State.Running && replica.as !== 'drain' && copy.serves !== 'ready') {
+      copy.serves = isReady ? 'ready' : 'runs'
+    }
+    copies.set(replicaKey(replica), copy)
+  }
+  return copies
+}

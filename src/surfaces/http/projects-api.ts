@@ -1,0 +1,29 @@
+import type { Duplex } from 'node:stream'
+import type { ShownService } from '../../placement/shown.ts'
+import type { ShownHosts } from '../../placement/shown-hosts.ts'
+import { HttpError } from './http-error.ts'
+
+/** What HTTP needs of a node that runs services. It checks what callers have sent, and fails with SerfnodeError. */
+export type ProjectsApi = {
+  list(): readonly ShownService[]
+  changes(signal: AbortSignal): AsyncIterable<unknown>
+  up(project: string, services: unknown): Promise<void>
+  scale(project: string, replicas: unknown): Promise<void>
+  /** Without `only`, all of its services. */
+  down(project: string, only?: readonly string[]): Promise<void>
+  /** As it is, or as it would be if the hosts `dead` were. */
+  hosts(dead: readonly string[]): Promise<ShownHosts>
+  order(host: string, given: unknown): Promise<void>
+  rebalance(): Promise<void>
+  /** A connection to the Docker engine of the host with this id. */
+  engine(host: string, mayHandOn: boolean): Promise<Duplex>
+}
+
+export const projectsOf = ({
+  api,
+}: {
+  api: { projects: ProjectsApi | undefined }
+}): ProjectsApi => {
+  if (api.projects) return api.projects
+  throw new HttpError('no-route', 'this node runs no services; start one with SERFNODE_HOST=1')
+}

@@ -1,0 +1,59 @@
+import { fieldsOf } from '../body.ts'
+import { ref } from '../openapi/schemas.ts'
+import { projectsOf } from '../projects-api.ts'
+import { JSON_TYPE, type Route } from '../route.ts'
+import { WATCH, watchedValue } from '../watch.ts'
+
+const NO_HOST = { 404: 'This node runs no services, or there is no such host.' }
+
+export const hostRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/v1/hosts',
+    right: 'read',
+    summary: 'The hosts that share the services, and which replica runs where and why.',
+    query: {
+      ...WATCH,
+      without: {
+        pattern: /^[\w.,-]{1,1000}$/,
+        meaning: 'Hosts, with commas between them: the answer is what would be if they were dead.',
+      },
+    },
+    gives: { [JSON_TYPE]: ref('Hosts') },
+    also: NO_HOST,
+    handle: (call) => {
+      const projects = projectsOf(call)
+      return watchedValue(call, projects, () =>
+        projects.hosts(call.query['without']?.split(',') ?? []),
+      )
+    },
+  },
+  {
+    method: 'POST',
+    path: '/v1/hosts/{host}',
+    right: 'run',
+    summary: 'Drains a host or uses it again, sets its labels, or forgets one that is gone.',
+    takes: ref('HostOrder'),
+    gives: {},
+    also: { 204: 'The hosts are at it.', ...NO_HOST },
+    handle: async (call) => {
+      await projectsOf(call).order(
+        call.params['host'] ?? '',
+        fieldsOf(call.body, ['drained', 'labels', 'forget']),
+      )
+      return { status: 204 }
+    },
+  },
+  {
+    method: 'POST',
+    path: '/v1/rebalance',
+    right: 'run',
+    summary: 'Spreads the replicas evenly over the hosts.',
+    gives: {},
+    also: { 204: 'The hosts are at it.' },
+    handle: async (call) => {
+      await projectsOf(call).rebalance()
+      return { status: 204 }
+    },
+  },
+]

@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
+import { noLab } from '../../support/lab/check.ts'
+import type { LabHost } from '../../support/lab/host.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import {
+  joinHosts,
+  lost,
+  page,
+  replicasOn,
+  run,
+  serving,
+  untilSettled,
+  up,
+  whileAsking,
+} from '../../support/lab/shop.ts'
+
+const shop = (text: string) => ({
+  services: {
+    web: { ...serving(text), ports: ['8080:80'], depends_on: ['db'] },
+    db: { ...serving('data'), volumes: ['data:/data'] },
+  },
+  volumes: { data: {} },
+})
+
+describe('three hosts that share a Compose file', { skip: noLab() }, () => {
+  let lab: Lab
+  let h1: LabHost
+  let h2: LabHost
+  let h3: LabHost
+  const webHosts = async (hosts = lab.hosts): Promise<string> =>
+    (await replicasOn(hosts))
+      .flatMap((line) => (line.includes('-web-') ? line.slice(0, 2) : []))
+      .join()
+
+  before(async () => {
+    lab = await openLab({ hosts: 3 })
+    ;[h1, h2, h3] = [lab.host('h1'), lab.host('h2'), lab.host('h3')]
+    await up(h1, shop('one'))
+    await joinHosts(h1, [h2, h3])
+  })
+  after(() => lab?.close())
+
+  test('spread its replicas, and each host leads to all of them and to the database', async () => {
+    assert.equal(await run(h3, 'scale', 'web=3'), 'web  ready (3)')
+    assert.equal(await webHosts(), 'h1,h2,h3')
+    for (const host of lab.hosts) {
+      const answers = new Set<string>()
+      await untilEqual(async () => answers.add(await page(host)).size, 3)
+      for (const _ of answers) assert.match(await page(host, '/db'), /^data /)
+    }
+    const ports = (await h2.docker('ps', '--format', '{{.Ports}}')).match(
+      /(?<=0\.0\.0\.0:)[\d-]+(?=->)/g,
+    )
+    assert.deepEqual(
+      new Set(ports?.flatMap((one) => one.split('-'))),
+      new Set(['7840', '7946', '7947', '8080']),
+    )
+  })
+
+  test('say where a replica runs and why, and what a death would do', async () => {
+    assert.match(
+      await run(h2, 'ps'),
+      /shop\/db\.1 +h1 +running +its data stays where serfnode up was called/,
+    )
+    assert.match(await run(h2, 'explain', 'web.3'), /running on h[23].*\n +why there: \w/)
+    assert.match(
+      await run(h2, 'what-if', '--kill', 'h1'),
+      /^shop\/db\.1 +waits for h1, which has its data\nshop\/web\.1 +h1 -> h[23]$/,
+    )
+  })
+
+  test('lose no request in an update, in one that is taken back, and while a host is drained', async () => {
+    const asked = await whileAsking(h3, async () => {
+      await up(h2, shop('two'))
+      await assert.rejects(
+        up(h1, shop('')),
+        /web was not updated and runs as before: exited with code \d+\n +no text/,
+      )
+      assert.match(await run(h1, 'drain', 'h2'), /^shop\/web\.\d +h2 -> h3$/)
+      assert.equal(await webHosts([h2]), '')
+      await run(h1, 'undrain', 'h2')
+      assert.match(await run(h1, 'rebalance'), /h3 -> h2/)
+    })
+    assert.deepEqual(lost(asked), [])
+    assert.match(asked.at(-1)?.text ?? '', /^two /)
+    await untilEqual(webHosts, 'h1,h2,h3')
+  })
+
+  for (const how of ['link', 'input', 'output'] as const) {
+    test(`serve on both sides of a cut (${how}), and are as before when it is healed`, async () => {
+      const before = await replicasOn(lab.hosts)
+      let cutAt = 0
+      const asked = await whileAsking(h1, async () => {
+        await lab.cut({ host: 'h3', how })
+        cutAt = Date.now()
+        await untilMatch(webHosts, /^h1,h[12],h2,h3,h3,h3$/)
+        assert.match(await page(h3), /^two /)
+        await lab.heal()
+        await untilEqual(() => replicasOn(lab.hosts), before)
+      })
+      assert.deepEqual(lost(asked, cutAt), [])
+    })
+  }
+
+  test('have all back after a power cut of all, each replica once and the data too', async () => {
+    await run(h1, 'exec', 'db', 'sh', '-c', 'echo kept >/data/note')
+    await Promise.all(lab.hosts.map(({ name }) => lab.kill(name)))
+    await Promise.all(lab.hosts.map(({ name }) => lab.boot(name)))
+    await untilSettled(h2, 3)
+    await eventually(async () => {
+      const names = (await replicasOn(lab.hosts)).map((line) => line.split(' ')[1])
+      assert.deepEqual(names.sort(), ['shop-db-1', 'shop-web-1', 'shop-web-2', 'shop-web-3'])
+    })
+    for (const host of lab.hosts) await untilMatch(() => page(host, '/db'), /^data /)
+    assert.equal(await run(h2, 'exec', 'db', 'cat', '/data/note'), 'kept')
+  })
+
+  test('take over from a dead host, but for the database, which waits for it', async () => {
+    await run(h2, 'rebalance')
+    let diedAt = 0
+    const asked = await whileAsking(h2, async () => {
+      await lab.kill('h1')
+      diedAt = Date.now()
+      await untilSettled(h2, 2, 'web')
+    })
+    assert.deepEqual(lost(asked, diedAt), [])
+    assert.match(await run(h2, 'ps'), /shop\/db\.1 +h1 +waiting .*waits for h1, which has its data/)
+    await untilEqual(async () => (await replicasOn([h2, h3])).length, 3)
+  })
+})

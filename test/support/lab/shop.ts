@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict'
+import type { ShownHosts } from '../../../src/placement/shown-hosts.ts'
+import { eventually } from '../eventually.ts'
+import { IMAGE, SOCKET } from '../images.ts'
+import { commandOn } from './command.ts'
+import type { LabHost } from './host.ts'
+
+export const SHOP_FILE = '/srv/shop/compose.yaml'
+
+/** Answers at port 80 with its text and container; `/db` is the answer of the service `db`. */
+export const SERVER = `
+use IO::Socket;
+$| = 1; $SIG{CHLD} = 'IGNORE'; $SIG{TERM} = sub { exit 0 };
+die "no text\\n" unless $ENV{TEXT};
+my $server = IO::Socket::INET->new(LocalPort => 80, Listen => 128, ReuseAddr => 1) or die $!;
+print "serving $ENV{TEXT}\\n";
+while (1) {
+  my $client = $server->accept or next;
+  next if fork;
+  my $line = my $first = <$client>;
+  $line = <$client> while $line =~ /\\S/;
+  my $text = "$ENV{TEXT} $ENV{HOSTNAME}";
+  if ($first =~ m{/(\\w+) }) {
+    my $other = IO::Socket::INET->new(PeerAddr => $1, PeerPort => 80) or exit;
+    print $other "GET / HTTP/1.0\\r\\n\\r\\n";
+    local $/;
+    ($text) = <$other> =~ /\\r\\n\\r\\n(.*)/s or exit;
+  }
+  print $client "HTTP/1.1 200 OK\\r\\nConnection: close\\r\\nContent-Length: " . length($text) . "\\r\\n\\r\\n$text";
+  exit;
+}`
+
+/** A service of a Compose file that answers with this text, and fails without one. */
+export const serving = (text: string) => ({
+  ...{ image: IMAGE, entrypoint: ['perl', '-e', SERVER.replaceAll('$', '$$$$')] },
+  ...{ environment: { TEXT: text }, expose: ['80'], tmpfs: ['/serfnode'] },
+})
+
+/** What `serfnode` prints on a host; it has to succeed. */
+export const run = async (host: LabHost, ...argv: string[]): Promise<string> => {
+  const { code, stdout, stderr } = await commandOn(host, argv, {
+    HOME: '/srv/home/root',
+    TMPDIR: '/srv',
+  })
+  assert.equal(code, 0, `serfnode ${argv.join(' ')} on ${host.name}: ${stderr}`)
+  return stdout.trim()
+}
+
+export const up = async (host: LabHost, file: object): Promise<string> => {
+  await host.write(SHOP_FILE, JSON.stringify(file))
+  return run(host, 'up', '-f', SHOP_FILE)
+}
+
+/** Waits until a host sees so many hosts up, and these replicas ready; without a name, all. */
+export const untilSettled = (host: LabHost, count: number, service?: string): Promise<ShownHosts> =>
+  eventually(
+    async () => {
+      const shown: ShownHosts = JSON.parse(await run(host, 'ps', '--services', '--json'))
+      const there = shown.hosts.filter(
+        ({ state, fetching }) => state === 'up' && fetching.length === 0,
+      )
+      const open = shown.replicas.filter(
+        (one) => one.service === (service ?? one.service) && (!one.ready || one.moving),
+      )
+      assert.deepEqual([there.length, open], [count, []], JSON.stringify([shown.hosts, open]))
+      return shown
+    },
+    { every: 1_000 },
+  )
+
+/** Has other hosts share the work of the first, by Docker alone. */
+export const joinHosts = async (first: LabHost, others: readonly LabHost[]): Promise<void> => {
+  const token = await run(first, 'token')
+  const options = ['--name', 'serfnode-host', '--restart', 'unless-stopped', ...SOCKET]
+  await Promise.all(
+    others.map((host) =>
+      host.docker('run', '-d', ...options, '-e', 'SERFNODE_HOST=1', '-e', `PEER=${token}`, IMAGE),
+    ),
+  )
+  for (const host of [...others, first]) await untilSettled(host, others.length + 1)
+}
+
+/** The replicas that run, as the engines have them: `h1 shop-web-1 <id> <start>`. */
+export const replicasOn = async (hosts: readonly LabHost[]): Promise<string[]> => {
+  const script = `docker ps -q --filter name=^/shop- | xargs -r docker inspect -f '{{slice .Name 1}} {{.Config.Hostname}} {{.State.StartedAt}}'`
+  const found = hosts.map(async (host) =>
+    (await host.exec(['sh', '-c', script]))
+      .split('\n')
+      .filter(Boolean)
+      .map((line) => `${host.name} ${line}`),
+  )
+  return (await Promise.all(found)).flat().sort()
+}
+
+export const page = (host: LabHost, path = '/'): Promise<string> =>
+  host.exec(['curl', '-sS', '--noproxy', '*', '-m', '30', `http://127.0.0.1:8080${path}`])
+
+/** A request: when it began and ended in Unix ms, and its answer if it got one. */
+export type Asked = { at: number; end: number; text?: string }
+
+/** Asks for a URL every 50 ms, without waiting for earlier answers, until a file is there or ten minutes are over. */
+export const CLIENT = `
+const [url, file, ms] = process.argv.slice(1), until = Date.now() + 6e5
+const timer = setInterval(() => {
+  if (require('fs').existsSync(file) || Date.now() > until) return clearInterval(timer)
+  let at = Date.now(), text
+  require('http').get(url, { agent: false, signal: AbortSignal.timeout(+ms) }, (answer) => answer.on('data', (part) => { text = String(part) }))
+    .on('error', () => {}).on('close', () => console.log(JSON.stringify({ at, end: Date.now(), text })))
+}, 50)`
+
+/** The requests of a client on this host while `work` goes on. */
+export const whileAsking = async (
+  host: LabHost,
+  work: () => Promise<unknown>,
+): Promise<Asked[]> => {
+  const file = `/run/asked-${Date.now()}`
+  const asking = host.exec(['node', '-e', CLIENT, 'http://127.0.0.1:8080', file, '30000'], {
+    timeoutMs: 700_000,
+  })
+  await work().finally(() => host.exec(['touch', file]))
+  return (await asking).split('\n').map((line) => JSON.parse(line))
+}
+
+/** Those without an answer, of the requests that began after a time. */
+export const lost = (asked: readonly Asked[], after = 0): Asked[] =>
+  asked.filter(({ at, text }) => at > after && text === undefined)

@@ -1,0 +1,26 @@
+import { PassThrough } from 'node:stream'
+import { shownServices } from '../../../src/placement/shown.ts'
+import { shownHosts } from '../../../src/placement/shown-hosts.ts'
+import type { ProjectsApi } from '../../../src/surfaces/http/projects-api.ts'
+import { simulation } from '../../placement/simulation.ts'
+import { placed, spec } from '../../replicas/spec.ts'
+
+const view = () => {
+  const sim = simulation(2)
+  sim.up('h1', { web: spec(), large: placed({ memory: 1e12 }) })
+  sim.run(3_000)
+  return sim.host('h1').view!
+}
+
+/** Two simulated hosts, whose engines echo. What is asked of them is noted in `done`. */
+export const smallProjects = (done: string[], changes: ProjectsApi['changes']): ProjectsApi => ({
+  list: () => shownServices(view(), new Map()),
+  hosts: async () => shownHosts(view(), 0),
+  changes,
+  up: async (project) => void done.push(`up ${project}`),
+  scale: async (project) => void done.push(`scale ${project}`),
+  down: async (project) => void done.push(`down ${project}`),
+  order: async (host) => void done.push(`order ${host}`),
+  rebalance: async () => void done.push('rebalance'),
+  engine: async () => new PassThrough(),
+})
