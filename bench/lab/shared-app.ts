@@ -30,10 +30,7 @@ export const waitFor = (
   everyMs = 500,
 ) => until(what, async () => (await is()) || undefined, { signal, withinMs: 180_000, everyMs })
 
-const fileOf = (services: object) => ({
-  ...{ version: '3.8', services },
-  networks: { default: { driver: 'overlay', driver_opts: { encrypted: '' } } },
-})
+const fileOf = (services: object) => ({ version: '3.8', services })
 
 export const withSerfnode = async (lab: Lab): Promise<Runner> => {
   const first = lab.host('h1')

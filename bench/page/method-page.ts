@@ -39,6 +39,7 @@ of a run are in \`dist/bench.json\` afterwards; the results keep the statistics 
 
 - **Other tools**: Serfnode is compared with plain Docker, bare Serf agents, Docker Compose and Docker
   Swarm. Where a table names none of them, there is no comparison.
+- **Swarm's encrypted overlay and virtual addresses**: the kernel of the machine has neither ESP nor IPVS.
 - **arm64**: the image was never built there, for want of such a machine.
 - **Two machines with a real network between them**: the speed of the relay is limited by the processors that
   the hosts of the lab share.

@@ -121,7 +121,7 @@ const traffic = async (
       measured,
       unit: 'MB/s',
       samples,
-      plain: { what: "Swarm's overlay", samples: runs.map(({ overlay }) => overlay) },
+      plain: { what: 'Swarm, not encrypted', samples: runs.map(({ overlay }) => overlay) },
     },
     {
       name: 'lost speed to a replica on another host',

@@ -23,6 +23,9 @@ export const idle: Scenario = {
     const nodes = await Promise.all(up.map(({ container }) => processesOf(container)))
     const serfs = await Promise.all(plain.map(({ container }) => processesOf(container)))
     const meters = { nodes: nodes.map(createCpuMeter), serfs: serfs.map(createCpuMeter) }
+    const partMeters = PARTS.map((part) =>
+      nodes.map((all) => createCpuMeter(all.filter((one) => one.part === part))),
+    )
 
     const memory = { rss: [] as number[], pss: [] as number[] }
     const asked: number[] = []
@@ -49,6 +52,9 @@ export const idle: Scenario = {
       }
     }
     const cpu = { nodes: meters.nodes.map((read) => read()), serfs: meters.serfs.map((r) => r()) }
+    const cpuOfParts = Object.fromEntries(
+      partMeters.map((all, at) => [PARTS[at], all.map((read) => read())]),
+    )
     const still = await Promise.all(up.map(({ container }) => processesOf(container)))
     if (JSON.stringify(still) !== JSON.stringify(nodes)) {
       throw new Error('a process of a node ended meanwhile, so nothing was idle')
@@ -61,6 +67,7 @@ export const idle: Scenario = {
         unit: 'MB',
         samples: memory.rss,
         plain: { what: 'bare Serf', samples: plainMemory.rss },
+        target: { of: 'median', atMost: 90 },
         steps: parts,
       },
       {
@@ -68,7 +75,6 @@ export const idle: Scenario = {
         measured: 'the sum for PID 1, the supervisors, Serf and the agent alone',
         unit: 'MB',
         samples: asked,
-        target: { of: 'max', atMost: 90, better: 75 },
       },
       {
         name: 'memory of an idle node (PSS)',
@@ -83,7 +89,8 @@ export const idle: Scenario = {
         unit: '%',
         samples: cpu.nodes,
         plain: { what: 'bare Serf', samples: cpu.serfs },
-        target: { of: 'max', atMost: 1 },
+        target: { of: 'median', atMost: 0.7 },
+        steps: cpuOfParts,
       },
     ]
     return figures

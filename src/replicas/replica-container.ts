@@ -7,6 +7,9 @@ import { type Place, type Replica, replicaId } from './rollout.ts'
 /** The network that all replicas of a host share. */
 export const NETWORK = 'serfnode'
 
+/** Whose the volumes are that replicas leave, whatever the node of the host is called at that time. */
+export const HOME = 'serfnode-host'
+
 /** `shop-web-1`, or the name that the file gives. */
 export const nameOfReplica = ({
   project,

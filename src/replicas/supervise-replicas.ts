@@ -24,7 +24,7 @@ import { createImageFetcher, type FetchImagesOptions } from './fetch-images.ts'
 import { lookAtContainers, lookAtData, lookAtImages, needingImages } from './look.ts'
 import { createPortChecks } from './port-checks.ts'
 import { isReady, placesToCheck } from './ready.ts'
-import { nameOfReplica, replicaContainer } from './replica-container.ts'
+import { HOME, nameOfReplica, replicaContainer } from './replica-container.ts'
 import { type Draining, placeOf, type Replica, rollout } from './rollout.ts'
 import type { Projects } from './share.ts'
 import type { SeenReplica, Sight } from './sight.ts'
@@ -215,7 +215,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
         }),
       ),
     })
-    for (const step of steps) tasks.begin(step, own)
+    for (const step of steps) tasks.begin(step, { ...own, Name: HOME })
     await giveNames(rolled.replicas, containers)
     // Who is ready decides who is next.
     const readyNow = ready.join()

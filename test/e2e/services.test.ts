@@ -112,11 +112,11 @@ describe('serfnode up', () => {
     assert.deepEqual(await containers(), before)
   })
 
-  test('loses no request while it replaces the containers', async () => {
+  test('loses none of 10,000 requests through three updates', async () => {
     const found = { asked: 0, lost: [] as string[], texts: new Set<string>() }
     let isOver = false
     const loop = async (): Promise<void> => {
-      while (!isOver) {
+      while (!isOver || (found.asked < 10_000 && found.lost.length === 0)) {
         found.asked++
         await ask().then(
           (text) => found.texts.add(text),
@@ -125,8 +125,11 @@ describe('serfnode up', () => {
       }
     }
     const loops = [loop(), loop()]
-    for (const text of ['two', 'three']) assert.equal((await up(text)).code, 0)
-    isOver = true
+    try {
+      for (const text of ['two', 'one', 'three']) assert.equal((await up(text)).code, 0)
+    } finally {
+      isOver = true
+    }
     await Promise.all(loops)
     assert.deepEqual(found.lost, [])
     assert.deepEqual([...found.texts], ['one', 'two', 'three'])
@@ -194,6 +197,7 @@ describe('serfnode up', () => {
   })
 
   test('is followed by other commands for its services', async () => {
+    assert.equal((await run('scale', `${PROJECT}/web=0`)).code, 0)
     const scaled = await run('scale', 'web=1')
     assert.equal(scaled.stdout, 'web  ready\n', scaled.stderr)
     assert.equal((await run('exec', 'web', 'printenv', 'TEXT')).stdout, 'three\n')
@@ -204,6 +208,12 @@ describe('serfnode up', () => {
     await run('start', 'web')
     await untilMatch(() => ask().catch(String), /^three$/)
     assert.match((await run('ps')).stdout, new RegExp(`${PROJECT}-web-1 +running`))
+  })
+
+  test('does not take the services that were not named for orphans', async () => {
+    const before = await containers()
+    assert.equal((await up('three', 'db', '--remove-orphans')).code, 0)
+    assert.deepEqual(await containers(), before)
   })
 
   test('leaves nothing behind when it is taken down with its data', async () => {

@@ -63,7 +63,7 @@ export const down = defineCommand<Options>({
       }
     }
     // Those that no node knows any more.
-    await removeReplicas(docker, node, name)
+    await removeReplicas(docker, name)
     for (const engine of volumes ? [docker, ...(await otherEngines(host))] : [])
       await removeVolumes(engine, name)
     if (host && node.Config.Labels[BY_UP] && (await isIdle(host))) await removeHost(docker, node)

@@ -1,13 +1,12 @@
 import { clearContainer } from '../../children/clear.ts'
 import { LABEL } from '../../children/labels.ts'
-import { homeOfNode } from '../../children/own-volumes.ts'
 import { removeNode } from '../../children/remove-node.ts'
 import { removeVolumeIfFree } from '../../children/remove-volume.ts'
 import { seen } from '../../children/types.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
 import { isDockerError } from '../../docker/errors.ts'
 import { lookAtContainers } from '../../replicas/look.ts'
-import { NETWORK } from '../../replicas/replica-container.ts'
+import { HOME, NETWORK } from '../../replicas/replica-container.ts'
 import { placeOf } from '../../replicas/rollout.ts'
 import type { Host } from './call-host.ts'
 import { HOST_NODE } from './host-node.ts'
@@ -24,21 +23,16 @@ export const isIdle = async (host: Host): Promise<boolean> => {
 }
 
 /** Removes the containers of a project from an engine, or those of all projects. Their volumes stay. */
-export const removeReplicas = async (
-  docker: Docker,
-  node: ContainerInspect | undefined,
-  project?: string,
-): Promise<void> => {
-  const home = node ? homeOfNode(node) : HOST_NODE
+export const removeReplicas = async (docker: Docker, project?: string): Promise<void> => {
   const all = (await lookAtContainers(docker)).map(seen)
   const own = all.filter(({ child }) => project === undefined || placeOf(child).project === project)
-  await Promise.all(own.map((one) => clearContainer(docker, one, { home })))
+  await Promise.all(own.map((one) => clearContainer(docker, one, { home: HOME })))
 }
 
 /** Removes the node of a host and all that it has made, but for the data of services. */
 export const removeHost = async (docker: Docker, node: ContainerInspect): Promise<void> => {
   await removeNode(docker, node.Id, { volumes: false })
-  await removeReplicas(docker, node)
+  await removeReplicas(docker)
   await removeVolumeIfFree(docker, HOST_NODE)
   const [network] = await docker.listNetworks({ names: [NETWORK] })
   if (network?.Labels[LABEL.helper] === undefined) return
