@@ -110,6 +110,11 @@ describe('the way to a role', () => {
     assert.equal(all(meanwhile(findWays(others, placesOf(others, {})), before, others)), undefined)
   })
 
+  test('of a new role is not there before the name of all its members is', () => {
+    const both = [db(1), db(2)]
+    assert.deepEqual(meanwhile(findWays(both, placesOf(both, {})), new Map(), both), [])
+  })
+
   test('is the same object until something about it changes', () => {
     const [one, other] = [db(1), db(2, '', 'web')]
     const places = placesOf([one, other], {})

@@ -12,7 +12,8 @@ export const replaceNames = async (
   text: string,
   hosts = 'hosts',
 ): Promise<void> => {
-  const beside = join(folder, `${hosts}.new`)
+  // Other files may be replaced at the same moment.
+  const beside = join(folder, `${hosts}-${file}.new`)
   await writeFile(beside, text, { mode: 0o644 })
   await rename(beside, join(folder, hosts, file))
 }
