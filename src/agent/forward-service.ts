@@ -9,6 +9,7 @@ import {
   liveChange,
   readRunning,
   readSessions,
+  readUsed,
   readWorkers,
 } from '../surfaces/forward/live-change.ts'
 import { FORWARD_DIR } from './paths.ts'
@@ -114,6 +115,10 @@ export const endDead = async (
     }
   }
 }
+
+/** A forwarder that does not answer has none. */
+export const usedAddresses = async (): Promise<Set<string>> =>
+  readUsed(await ask(['show stat -1 4 -1']).catch(() => ''))
 
 export const stopForwarder = async (): Promise<void> => {
   if (await isUp()) await control(SERVICE, ['-d'])

@@ -24,6 +24,7 @@ import type { Sight } from '../replicas/sight.ts'
 import { openStore } from '../replicas/store.ts'
 import { superviseReplicas } from '../replicas/supervise-replicas.ts'
 import type { Boot } from './boot.ts'
+import { usedAddresses } from './forward-service.ts'
 import { createHostEngines } from './host-engines.ts'
 import { fixedFacts, localContainers, portFacts, seenMembers, WORK } from './host-facts.ts'
 import { createHostNames } from './host-names.ts'
@@ -101,6 +102,7 @@ export const openHostWork = async (options: HostWorkOptions) => {
   const replicas = superviseReplicas({
     ...{ docker, own: inspect, dns: net.node, gateway: net.gateway, log, signal },
     ...{ drainMs: settings.drain, endsFile: SERVICE_ENDS_FILE, answers: tcpAnswers },
+    usedAddresses,
     engineDownUntil: engineDownUntil(inspect),
     logConfig: () => usualLogs(inspect),
     others: () => (view ? engines.others(view) : []),

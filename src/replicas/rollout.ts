@@ -44,21 +44,30 @@ export type RolloutFacts = {
   containers: readonly Seen[]
   /** Whether the container may get connections, or has done its work. */
   isReady(container: Seen): boolean
+  /** Whether connections still go to the container. */
+  isUsed(container: Seen): boolean
   draining: Draining
   /** How long others may go on using a container that is about to go. */
   drainMs: number
   now: number
 }
 
+/** How long a container that is about to go waits for its last connections; those of a pool never end. */
+const USED_MS = 10_000
+const LOOK_MS = 500
+
 /** Which containers are to be there now. A replica that is ready is updated when it is its turn. */
 export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
   const replicas: Replica[] = []
   const draining = new Map<string, number>()
+  let wakeAt = Number.POSITIVE_INFINITY
   const drain = (container: Seen, spec: ServiceSpec, drainMs = facts.drainMs): void => {
     const since = facts.draining.get(container.id) ?? facts.now
-    const isOver = facts.now - since >= drainMs || container.status !== 'running'
-    if (isOver) return
     draining.set(container.id, since)
+    const ms = facts.now - since
+    const isWaitedFor = drainMs > 0 && ms < USED_MS && facts.isUsed(container)
+    if (container.status !== 'running' || (ms >= drainMs && !isWaitedFor)) return
+    wakeAt = Math.min(wakeAt, ms < drainMs ? since + drainMs : facts.now + LOOK_MS)
     replicas.push({ ...placeOf(container.child), id: container.child, spec, as: 'drain' })
   }
 
@@ -93,8 +102,7 @@ export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
       }
     }
   }
-  const ends = [...draining.values()].map((since) => since + facts.drainMs)
-  return { replicas, draining, wakeAt: Math.min(...ends, Number.POSITIVE_INFINITY) }
+  return { replicas, draining, wakeAt }
 }
 
 const numbersOf = (containers: readonly Seen[], wanted: readonly number[]): number[] => {

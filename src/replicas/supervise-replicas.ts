@@ -23,7 +23,7 @@ import { childOfReplica } from './child-of-replica.ts'
 import { createImageFetcher, type FetchImagesOptions } from './fetch-images.ts'
 import { lookAtContainers, lookAtData, lookAtImages, needingImages } from './look.ts'
 import { createPortChecks } from './port-checks.ts'
-import { isReady, placesToCheck } from './ready.ts'
+import { addressOf, isReady, placesToCheck } from './ready.ts'
 import { HOME, nameOfReplica, replicaContainer } from './replica-container.ts'
 import { type Draining, placeOf, type Replica, rollout } from './rollout.ts'
 import type { Projects } from './share.ts'
@@ -45,6 +45,8 @@ export type SuperviseReplicasOptions = {
   gateway: string
   logConfig(): HostConfig['LogConfig']
   drainMs: number
+  /** The addresses to which the forwarder has connections, or has just made some. */
+  usedAddresses(): Promise<ReadonlySet<string>>
   endsFile: string
   answers(place: string, ms: number, signal: AbortSignal): Promise<boolean>
   onSight(sight: Sight): void
@@ -130,6 +132,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     // After the containers: one that is gone has left a note about its data by then.
     const projects = options.projects(all, await lookAtData(docker))
     const images = await lookAtImages(docker, projects)
+    const used = draining.size > 0 ? await options.usedAddresses() : undefined
     signal.throwIfAborted()
     // A step that ended meanwhile is not in what was seen: it would be planned a second time.
     if (tasks.ended() !== ended) return now()
@@ -150,6 +153,8 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     const isWell = (one: Seen): boolean => isReady(one, memory, now())
     const rolled = rollout(projects, {
       ...{ containers, draining, drainMs: options.drainMs, now: now(), isReady: isWell },
+      isUsed: ({ id }) =>
+        inspects.some((one) => one.Id === id && used?.has(addressOf(one, options.gateway) ?? '')),
     })
     draining = rolled.draining
     const ids = new Set([...rolled.replicas.map(({ id }) => id), ...containers.map((c) => c.child)])

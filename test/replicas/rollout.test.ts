@@ -19,7 +19,7 @@ const decide = (
   const found = rollout(
     { shop: { services: { web: { ...web, numbers: [1, 2].slice(0, web.spec.replicas) } } } },
     {
-      ...{ containers, draining: new Map(), drainMs: DRAIN_MS, now: 0 },
+      ...{ containers, draining: new Map(), drainMs: DRAIN_MS, now: 0, isUsed: () => false },
       ...facts,
       isReady: (one) => ready.includes(one),
     },
@@ -77,6 +77,13 @@ describe('the replicas of a service', () => {
     assert.deepEqual([before.shown.length, before.wakeAt], [2, DRAIN_MS])
     const after = decide(service, [one, newOne], { ...facts, now: DRAIN_MS })
     assert.deepEqual(after.shown, ['shop/web/1/bbbbbbbb wanted'])
+  })
+
+  test('wait for their last connections, but not for ever', () => {
+    const facts = { draining: new Map([[two.id, 0]]), isUsed: () => true }
+    const count = (now: number) =>
+      decide({ spec: spec() }, [one, two], { ...facts, now }).shown.length
+    assert.deepEqual([count(9_999), count(10_000)], [2, 1])
   })
 
   test('do not come back when they were replaced once, though the next version fails', () => {

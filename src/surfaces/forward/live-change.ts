@@ -28,6 +28,16 @@ export const readRunning = (answer: string): Running => {
 export const readWorkers = (answer: string): string[] =>
   answer.split('\n').flatMap((line) => /^(\d+)\s+worker\b/.exec(line)?.[1] ?? [])
 
+/** Reads in what HAProxy answers to `show stat` which addresses have connections, or got one in the last second. */
+export const readUsed = (answer: string): Set<string> => {
+  const [titles = [], ...rows] = answer.split('\n').map((line) => line.split(','))
+  const field = (row: string[], title: string): string => row[titles.indexOf(title)] ?? ''
+  const used = rows.filter(
+    (row) => Number(field(row, 'scur')) > 0 || ['0', '1'].includes(field(row, 'lastsess')),
+  )
+  return new Set(used.map((row) => field(row, 'addr').replace(/:\d+$/, '')))
+}
+
 /** Reads the connections in what HAProxy answers to `show sess`. */
 export const readSessions = (answer: string): { id: string; backend: string; server: string }[] =>
   answer.split('\n').flatMap((line) => {

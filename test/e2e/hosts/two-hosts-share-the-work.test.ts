@@ -18,7 +18,7 @@ import {
   up,
   whileAsking,
 } from '../../support/lab/shop.ts'
-import { openSsh } from '../../support/lab/ssh.ts'
+import { openSsh, type SshAccess, startSshd } from '../../support/lab/ssh.ts'
 
 const shop = (text: string) => {
   const build = { dockerfile_inline: `FROM ${BASE}\nRUN date >/built` }
@@ -27,6 +27,7 @@ const shop = (text: string) => {
 
 describe('two hosts that share a Compose file', { skip: noLab() }, () => {
   let lab: Lab
+  let access: SshAccess
   let h1: LabHost
   let h2: LabHost
   const deploy = (...more: string[]) => run(h1, 'deploy', '--ip', h2.address, ...more)
@@ -34,7 +35,8 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
   before(async () => {
     lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
-    const { key, knownHosts } = await openSsh(lab)
+    access = await openSsh(lab)
+    const { key, knownHosts } = access
     const ssh = '/srv/home/root/.ssh'
     await h1.exec([
       'sh',
@@ -104,6 +106,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     assert.match(await page(h2), /^later /)
     const before = await replicasOn([h2])
     await lab.boot('h1')
+    await startSshd(h1, access)
     await untilSettled(h1, 2)
     await untilEqual(() => replicasOn(lab.hosts), before)
   })
