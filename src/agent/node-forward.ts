@@ -69,6 +69,7 @@ export const createNodeForward = (options: NodeForwardOptions) => {
   const own = address && (isUser || settings.host) ? engine : undefined
   const near = own && createNearMembers({ own, boot, log, signal })
   let shown: Shown = { services: [], ways: new Map() }
+  let led: readonly NodeInfo[] = []
   let served: readonly number[] = []
   let ofHost: ForServices | undefined
   let hasCertificate = false
@@ -156,6 +157,8 @@ export const createNodeForward = (options: NodeForwardOptions) => {
     const others = isLate ? meanwhile(ways, shown.ways, services) : directOnly(services, ways)
     const usable = isUsable ? ways : others
     publish(services, usable)
+    if (areNamed && led !== services) feed.publish(['news'])
+    led = services
     if (isUser) report(lostPorts(services, usable, places))
     first.resolve()
   }
@@ -184,6 +187,8 @@ export const createNodeForward = (options: NodeForwardOptions) => {
     /** Where each port of a node, by member name, has its own number; for nodes that are called by name. */
     ips: (): ReadonlyMap<string, string> =>
       nodeIps(shown.ways).set(boot.id, address || boot.serf_ip),
+    /** The services to which the forwarder has been given a way, where they need one. */
+    led: (): readonly NodeInfo[] => led,
     /** Resolves when `names` is known. */
     ready: first.promise,
     /** Ports of this node that other hosts reach by the forwarder alone. */

@@ -7,7 +7,7 @@ import type { FileToWrite } from '../docker/archive.ts'
 import { untilJoined } from '../events/until-joined.ts'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { untilAborted } from '../lib/wait.ts'
+import { pause, untilAborted } from '../lib/wait.ts'
 import type { Kv } from '../records/kv.ts'
 import { createTemplates, type Template } from '../surfaces/templates/templates.ts'
 import type { Boot } from './boot.ts'
@@ -28,7 +28,7 @@ export type NodeTemplatesOptions = {
   engine: OwnEngine | undefined
   catalog: Catalog
   kv: Kv
-  forward: Pick<NodeForward, 'names' | 'ips'>
+  forward: Pick<NodeForward, 'names' | 'ips' | 'led'>
   /** What is wrong about `topic`; undefined: nothing any more. */
   onProblem(topic: string, problem: string | undefined): void
   log: Logger
@@ -112,8 +112,23 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
   const follow = async (changes: AsyncIterable<unknown>): Promise<void> => {
     for await (const _ of changes) news.publish(['news'])
   }
+  /** A member that has just come has no address that works before the forwarder knows it. */
+  const reached = () => {
+    const led = new Set(forward.led().map(({ id }) => id))
+    return catalog.snapshot().services.filter(({ id }) => led.has(id))
+  }
+  const untilReached = async (): Promise<void> => {
+    const until = performance.now() + COMMAND_MS
+    while (reached().length < catalog.snapshot().services.length && performance.now() < until)
+      await pause(50)
+  }
   const known = {
-    snapshot: () => ({ ...catalog.snapshot(), ips: forward.ips(), kv: kv.list() }),
+    snapshot: () => ({
+      ...catalog.snapshot(),
+      services: reached(),
+      ips: forward.ips(),
+      kv: kv.list(),
+    }),
     changes: news.read,
   }
   const files = createTemplates({
@@ -123,7 +138,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
   return {
     /** What a child gets before it starts. */
     filesOf: async (child: string): Promise<FileToWrite[]> => {
-      await joined
+      await joined?.then(untilReached)
       return (await files.filesOf(child)).map(({ template, text }) =>
         fileOf(template, text, template.path),
       )

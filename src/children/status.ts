@@ -1,3 +1,4 @@
+import { exitReason } from './exit-reason.ts'
 import type { HealthStatus } from './health.ts'
 import type { Decision } from './plan.ts'
 import { containerName } from './wanted.ts'
@@ -40,7 +41,12 @@ export const childStatus = (
 ): ChildStatus => {
   const { now, before } = context
   const imageReason = history.image.reason
-  const reason = context.stoppedByHand ? 'stopped by hand' : (imageReason ?? history.reason)
+  // What ended before this agent started is known to the engine alone.
+  const ended =
+    decision.state === 'done' || decision.state === 'failed' ? decision.container : undefined
+  const reason = context.stoppedByHand
+    ? 'stopped by hand'
+    : (imageReason ?? history.reason ?? (ended && exitReason(ended)))
   return {
     name: settings.name,
     container: decision.container?.name ?? containerName(settings.name, context.nodeContainer),

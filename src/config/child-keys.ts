@@ -134,7 +134,7 @@ export const childKeys: Fields<WrittenChild> = {
   volumes: {
     shape: listOf(at(volume)),
     meaning:
-      "Mounts: `name:/path`, `/host/path:/path`, `/path` (anonymous), with `:ro` for read-only; or maps of type, source, target, read_only. Docker's socket is mounted only if it is written here, with a warning.",
+      "Mounts: `name:/path`, `/host/path:/path`, `/path` (anonymous), with `:ro` for read-only and `:z` or `:Z` for SELinux; or maps of type (also `tmpfs`), source, target, read_only. Docker's socket is mounted only if it is written here, with a warning.",
   },
   volumes_from: {
     shape: listOf(at(volumesFrom), { orOne: true }),

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { device, extraHosts, gpus, logging, options, ulimits } from './host-shapes.ts'
 import type { HostSettings } from './host-types.ts'
-import { bytes, line, matching } from './scalars.ts'
+import { line, matching, size } from './scalars.ts'
 import { type At, at, type Fields, listOf, parsed } from './shape.ts'
 
 /** As written; what `security_opt` names may be a file. */
@@ -16,7 +16,7 @@ const address = parsed({
 
 /** Keys of a child that give it something of its host, each as in Compose. */
 export const hostKeys: Fields<WrittenHost> = {
-  shm_size: { shape: bytes, meaning: 'The size of `/dev/shm`, such as `256m`.' },
+  shm_size: { shape: size, meaning: 'The size of `/dev/shm`, such as `256m`.' },
   ulimits: {
     shape: ulimits,
     meaning: 'Limits: `{nofile: 65535}`, or `{nofile: {soft: 1024, hard: 65535}}`.',

@@ -112,16 +112,21 @@ export const duration: Shape<number> = parsed({
 
 const MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
 
-/** Bytes from `256m`; Docker takes no less than 6 MiB. */
-export const bytes: Shape<number> = parsed({
-  expected: 'an amount of memory such as 256m, 6m at least',
-  schema: { type: ['string', 'integer'], pattern: '^\\d+(\\.\\d+)? ?([kKmMgG]?i?[bB]?)?$' },
-  parse: (found) => {
-    const [, many, unit] = /^(\d{1,16}(?:\.\d+)?) ?([kmg]?)i?b?$/i.exec(found) ?? []
-    const total = Math.round(Number(many) * (BYTES[(unit || 'b').toLowerCase()] ?? 1))
-    return total >= 6 * BYTES.m! && Number.isSafeInteger(total) ? total : undefined
-  },
-})
+/** Bytes from `256m`. */
+const bytesFrom = (least: number, expected: string): Shape<number> =>
+  parsed({
+    expected,
+    schema: { type: ['string', 'integer'], pattern: '^\\d+(\\.\\d+)? ?([kKmMgG]?i?[bB]?)?$' },
+    parse: (found) => {
+      const [, many, unit] = /^(\d{1,16}(?:\.\d+)?) ?([kmg]?)i?b?$/i.exec(found) ?? []
+      const total = Math.round(Number(many) * (BYTES[(unit || 'b').toLowerCase()] ?? 1))
+      return total >= least && Number.isSafeInteger(total) ? total : undefined
+    },
+  })
+
+/** Docker takes no less than 6 MiB as the limit of a container. */
+export const bytes = bytesFrom(6 * 1024 ** 2, 'an amount of memory such as 256m, 6m at least')
+export const size = bytesFrom(1, 'an amount of memory such as 64m')
 
 const BYTES: Record<string, number> = { b: 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3 }
 

@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
 import { NOT_REPLACED } from './dollars.ts'
-import { bytes, flag, oneOf } from './scalars.ts'
+import { flag, oneOf, size } from './scalars.ts'
 import {
   Advice,
   type Fields,
@@ -49,7 +49,7 @@ const volumeFields: Fields<{ nocopy: boolean }> = {
 }
 
 const tmpfsFields: Fields<{ size: number; mode: number }> = {
-  size: { shape: bytes, meaning: 'The most it may hold, such as 64m.' },
+  size: { shape: size, meaning: 'The most it may hold, such as 64m.' },
   mode: {
     shape: parsed({
       expected: 'a mode such as 01777',

@@ -167,13 +167,16 @@ export const meanwhile = (
   services: readonly NodeInfo[],
 ): Way[] => {
   const there = new Set(services.map(({ id }) => id))
+  const isRunning = [...before.values()].some(({ isForwarded }) => isForwarded)
   const forwarded = new Set(ways.flatMap(({ name, isForwarded }) => (isForwarded ? name : [])))
   return ways.flatMap((way) => {
     const old = before.get(way.name)
     // The names of a new role come together: a child that `needs` it may use any of them at once.
     if (!old && forwarded.has(allOf(way.name))) return []
     if (!way.isForwarded || old?.isForwarded) return [way]
-    return old?.members.every((id) => there.has(id)) ? [old] : []
+    if (old?.members.every((id) => there.has(id))) return [old]
+    // A forwarder that runs has had this name all along.
+    return old && isRunning ? [way] : []
   })
 }
 

@@ -110,6 +110,16 @@ describe('the way to a role', () => {
     assert.equal(all(meanwhile(findWays(others, placesOf(others, {})), before, others)), undefined)
   })
 
+  test('has no gap when it moves from a member that is reached directly to one that is not', () => {
+    const [both, left] = [[db(1), db(2, '5432t32770')], [db(2, '5432t32770')]]
+    const before = new Map(findWays(both, placesOf(both, {})).map((way) => [way.name, way]))
+    const [next] = meanwhile(findWays(left, placesOf(left, {})), before, left)
+    assert.deepEqual(
+      [before.get('db')?.isForwarded, next?.name, next?.isForwarded],
+      [false, 'db', true],
+    )
+  })
+
   test('of a new role is not there before the name of all its members is', () => {
     const both = [db(1), db(2)]
     assert.deepEqual(meanwhile(findWays(both, placesOf(both, {})), new Map(), both), [])

@@ -96,6 +96,16 @@ const nodeNumbers = ({ node, events }: NodeApi, { gauge, total }: Kinds): void =
       if (health) is(health.status === 'healthy' ? 1 : 0, { child: name })
     }
   })
+  gauge(
+    'child_health_since_seconds',
+    'The Unix time at which its health last changed.',
+    ['child'],
+    (is) => {
+      for (const { name, health } of node.status().children) {
+        if (health) is(Date.parse(health.since) / 1000, { child: name })
+      }
+    },
+  )
   total('child_restarts', 'Restarts of a child by this agent.', ['child'], (is) => {
     for (const { name, restarts } of node.status().children) is(restarts, { child: name })
   })
