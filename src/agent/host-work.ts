@@ -11,7 +11,7 @@ import { createDecider } from '../placement/decider.ts'
 import { elsewhere } from '../placement/elsewhere.ts'
 import type { Local } from '../placement/own-claims.ts'
 import { ownShare } from '../placement/own-share.ts'
-import { type ShownService, shownServices } from '../placement/shown.ts'
+import { type ShownService, shownServices, withoutNews } from '../placement/shown.ts'
 import type { View } from '../placement/view.ts'
 import { openTable } from '../records/table-file.ts'
 import type { HostNet } from '../replicas/addresses.ts'
@@ -42,7 +42,7 @@ export type HostWorkOptions = {
   catalog: Catalog
   probes: Probes
   channel: Pick<PeerChannel, 'tunnel'>
-  records: Pick<NodeRecords, 'share'>
+  records: Pick<NodeRecords, 'share' | 'silence'>
   /** Where the names of other nodes lead, and who carries connections to services. */
   forward: Pick<NodeForward, 'names' | 'serveServices'>
   onView(view: View, services: readonly ShownService[]): void
@@ -95,7 +95,9 @@ export const openHostWork = async (options: HostWorkOptions) => {
     const next = withOpenPorts(share, { image: inspect.Config.Image, addressOf: names.addressOf })
     if (!isDeepStrictEqual(next, projects)) replicas.wake()
     projects = next
-    if (sight) options.onView(view, shownServices(view, openPorts(projects, sight)))
+    const services = shownServices(view, openPorts(projects, sight))
+    const silence = options.records.silence(WORK)
+    if (sight) options.onView(view, silence ? withoutNews(services, silence) : services)
     return decided.wakeAt
   }
 

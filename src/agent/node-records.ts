@@ -24,6 +24,7 @@ const MOST_BYTES = 128 * 1024 * 1024
 export const createNodeRecords = async (options: NodeRecordsOptions) => {
   const { boot, catalog, channel, onProblem } = options
   const tables = new Map<string, KeptTable>()
+  const silences = new Map<string, string>()
   let tags: Record<string, string> = {}
 
   /** Shares a table with all members that have the tag `name`, and keeps it on the disk, until the signal aborts. */
@@ -47,11 +48,13 @@ export const createNodeRecords = async (options: NodeRecordsOptions) => {
         const path = `/v1/records/${name}${index ? `?since=${encodeURIComponent(index)}` : ''}`
         return JSON.parse(String(await channel.fetch(member, path, MOST_BYTES, until)))
       },
-      onProblem: (peer, problem) =>
-        onProblem(
-          `${name} ${peer}`,
-          problem && `no records come from ${peer}: ${problem}; let that TCP port through`,
-        ),
+      onProblem: (peer, problem) => {
+        const text =
+          problem && `no records come from ${peer}: ${problem}; let that TCP port through`
+        if (text) silences.set(`${name} ${peer}`, text)
+        else silences.delete(`${name} ${peer}`)
+        onProblem(`${name} ${peer}`, text)
+      },
       ...{ table, signal },
     })
     const keep = async (): Promise<void> => {
@@ -77,6 +80,9 @@ export const createNodeRecords = async (options: NodeRecordsOptions) => {
     kv: createKv(kv),
     table: (name: string): KeptTable | undefined => tables.get(name),
     share,
+    /** Why a table lacks the news of a live member. */
+    silence: (name: string): string | undefined =>
+      [...silences].find(([key]) => key.startsWith(`${name} `))?.[1],
     run: (): Promise<void> => share('kv', kv, '1', options.signal),
   }
 }

@@ -47,6 +47,7 @@ export const placementOf = (project: Project, name: string, facts: Facts): Place
   const hasDevices = ['devices', 'gpus', 'deploy.resources.reservations.devices'].some(
     (key) => below(service, key) !== undefined,
   )
+  const has_folder = binds.some(({ read_only }) => read_only !== true)
   const most = amount('placement.max_replicas_per_node')
   return {
     is_global: textOf(below(service, 'deploy.mode')) === 'global',
@@ -59,10 +60,8 @@ export const placementOf = (project: Project, name: string, facts: Facts): Place
     cpus: amount('resources.reservations.cpus'),
     ...(facts.arch !== undefined && { arch: facts.arch }),
     volumes: facts.volumes,
-    has_data:
-      facts.imageHasData ||
-      mounts.some(({ type }) => type === 'volume') ||
-      binds.some(({ read_only }) => read_only !== true),
+    has_data: facts.imageHasData || mounts.some(({ type }) => type === 'volume') || has_folder,
+    has_folder,
     of_home: [
       ...binds.map(({ source }) => `path ${textOf(source)}`),
       ...facts.networks.map((network) => `network ${network}`),

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../records/table.ts'
+import { usedAfter } from './data.ts'
 import { followUp } from './follow-up.ts'
 import { afterStart, type Claims, type Local, ownClaims, withLocal } from './own-claims.ts'
 import { place } from './place.ts'
@@ -42,6 +43,7 @@ export const createDecider = ({
   const newSince = new Map<string, number>()
   let known: Work = readWork(table.all())
   const kept = known.hosts.get(self)?.claims ?? {}
+  let used = known.hosts.get(self)?.used ?? {}
   let claims: Claims | undefined
 
   const round = ({ facts, local, members, now, clock }: Look) => {
@@ -50,7 +52,7 @@ export const createDecider = ({
     for (const { name, text } of overruled(known, read)) notice(`overruled/${name}`, text)
     known = read
     const seen = withLocal(claims ?? afterStart(kept, local), local, read)
-    const own = { ...facts, isWaking: true, claims: seen }
+    const own = { ...facts, isWaking: true, used, claims: seen }
     const work = { ...read, hosts: new Map(read.hosts).set(self, own) }
     const { presence, isWaking, wakeAt } = findPresence(work, members, now)
     own.isWaking = isWaking
@@ -70,6 +72,10 @@ export const createDecider = ({
           `${name} ran twice, on ${other} and ${facts.name}, while they were apart`,
         ),
     })
+    const begun = view.slots.filter(
+      ({ key }) => seen[key]?.phase === 'new' && claims?.[key]?.phase === 'held',
+    )
+    used = usedAfter(used, begun, work, clock)
     const amendments = isWaking ? [] : followUp(view)
     for (const { name, value, weight } of amendments) table.amend(`service/${name}`, value, weight)
     const ends = [...newSince.values()].map((since) => since + SETTLE_MS).filter((at) => at > now)

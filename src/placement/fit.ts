@@ -1,6 +1,8 @@
 import type { Constraint } from '../replicas/spec.ts'
 import { type Host, hostName, type Service, type Work } from './work.ts'
 
+export const DRAINED = 'is drained'
+
 const ARCHS: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' }
 
 const holds = ({ key, is, value }: Constraint, id: string, host: Host, work: Work): boolean => {
@@ -16,10 +18,14 @@ const holds = ({ key, is, value }: Constraint, id: string, host: Host, work: Wor
 }
 
 /** Why a service cannot run on a host, whatever else runs there; undefined: it can. */
-export const misfit = ({ spec, home }: Service, id: string, work: Work): string | undefined => {
+export const misfit = (
+  { spec, home }: Pick<Service, 'spec' | 'home'>,
+  id: string,
+  work: Work,
+): string | undefined => {
   const host = work.hosts.get(id)
   if (!host) return 'is not known'
-  if (work.orders.get(id)?.isDrained) return 'is drained'
+  if (work.orders.get(id)?.isDrained) return DRAINED
   const { constraints, of_home, arch, is_global } = spec.placement
   const broken = constraints.find((one) => !holds(one, id, host, work))
   if (broken) return `does not meet ${broken.key} ${broken.is ? '==' : '!='} ${broken.value}`

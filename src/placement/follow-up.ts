@@ -31,7 +31,7 @@ export const followUp = (view: View): Amendment[] => {
         : { name, value: { wishes: service.wishes }, weight: 2 }
     }
     if (service.isProven) return []
-    const { before, ...rest } = service
+    const { before, homeBefore: home = service.home, ...rest } = service
     const all = slots.get(name) ?? []
     if (all.every(isSettled) && (all.length > 0 || before)) {
       return { name, value: { ...rest, isProven: true }, weight: 1 }
@@ -39,6 +39,6 @@ export const followUp = (view: View): Amendment[] => {
     const refused = before && troubleOf(name, service)
     if (!before || !refused) return []
     const spec = { ...before, replicas: service.spec.replicas }
-    return { name, value: { ...rest, spec, isProven: true, refused }, weight: 2 }
+    return { name, value: { ...rest, spec, home, isProven: true, refused }, weight: 2 }
   })
 }

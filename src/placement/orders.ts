@@ -38,7 +38,9 @@ export const order = (table: Table, view: View, host: string, given: unknown): v
     if (view.presence.get(id) === 'here') {
       throw new WishError('conflict', `${host} is up; drain it and remove its node first`)
     }
-    for (const kind of ['host', 'order']) table.put(`${kind}/${id}`, undefined)
+    const births = Object.values(view.work.hosts.get(id)?.claims ?? {}).map(({ born }) => born)
+    table.put(`order/${id}`, { forgotten: Math.max(0, ...births) })
+    table.put(`host/${id}`, undefined)
     return
   }
   const before = view.work.orders.get(id)

@@ -1,6 +1,6 @@
 import type { Copy } from '../replicas/copies.ts'
 import { isGone, majorityOf } from './presence.ts'
-import type { Slot } from './slots.ts'
+import { isAtRest, type Slot } from './slots.ts'
 import type { View } from './view.ts'
 import { type Claim, hostName, namesOf, serviceOf, type Work, wishOf } from './work.ts'
 
@@ -75,7 +75,7 @@ export const ownClaims = ({ self, work, presence, slots }: View, moment: Moment)
       if (runs && owner.claim.copy?.serves) moment.onTwice(slot, hostName(work, owner.host))
       return undefined
     }
-    const isGuarded = is_once && !isBound
+    const isGuarded = is_once && !isBound && !isAtRest(claim, service)
     if (isGuarded && majority < 0) return undefined
     if (claim.phase === 'held') return claim
     if (claim.phase === 'asleep') {

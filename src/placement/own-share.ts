@@ -1,5 +1,5 @@
 import type { Projects, ServiceShare } from '../replicas/share.ts'
-import { misfit } from './fit.ts'
+import { DRAINED, misfit } from './fit.ts'
 import { unmetNeeds } from './needs.ts'
 import { byService, isSettled } from './slots.ts'
 import type { View } from './view.ts'
@@ -35,14 +35,16 @@ export const ownShare = (view: View): Projects => {
     if (service.isGoing) return { spec, numbers: [], ends: isNeeded(name) ? 'later' : 'now' }
     const all = slots.get(name) ?? []
     const waits: Record<number, string[]> = {}
-    for (const { number, holders } of all) {
-      const claim = holders.find(({ host }) => host === self)?.claim
+    for (const { number, holders, stuck } of all) {
+      const { claim, leaves } = holders.find(({ host }) => host === self) ?? {}
       if (claim?.phase === 'asleep') waits[number] = ['news from the other hosts']
       if (claim?.phase !== 'held') continue
       const hasRun = claim.copy?.version === spec.version && claim.copy.hasRun
-      waits[number] = hasRun
-        ? []
-        : unmetNeeds(name, service, slots, presence).map(({ text }) => text)
+      // A new version starts where it is going to stay.
+      const isLeaving = leaves !== undefined && !(leaves === DRAINED && stuck)
+      if (hasRun) waits[number] = []
+      else if (isLeaving) waits[number] = ['another host']
+      else waits[number] = unmetNeeds(name, service, slots, presence).map(({ text }) => text)
     }
     const numbers = Object.keys(waits).map(Number)
     // No process drives an update: it is the turn of the first replica that is not done and whose host is here.

@@ -1,8 +1,11 @@
 import { quickHash } from '../lib/hash.ts'
+import { dataOf } from './data.ts'
 import { addLoad, type Load, misfit, noLoad, noRoom } from './fit.ts'
 import { isGone, majorityOf, type Presence } from './presence.ts'
 import { type Slot, slotsOf } from './slots.ts'
 import { hostName, type Work } from './work.ts'
+
+const MOVING = 'see "Moving data" in docs/hosts.md'
 
 /** What each host has, of the replicas that stay where they are. */
 export const loadsOf = (slots: readonly Slot[]): ((host: string) => Load) => {
@@ -16,20 +19,6 @@ export const loadsOf = (slots: readonly Slot[]): ((host: string) => Load) => {
     if (owner && owner.leaves === undefined) addLoad(loadOf(owner.host), name, service)
   }
   return loadOf
-}
-
-/** The hosts that have a replica's data: first those on which it is in use. None: it has no data yet. */
-const withData = ({ key, service, only }: Slot, slots: readonly Slot[], work: Work): string[] => {
-  const { volumes, has_data } = service.spec.placement
-  if (!has_data || only !== undefined) return []
-  const users = slots.flatMap((other) => {
-    const isShared = other.service.spec.placement.volumes.some((one) => volumes.includes(one))
-    return isShared && !other.only ? (other.owner?.host ?? other.next?.host ?? []) : []
-  })
-  if (users.length > 0) return [...new Set(users)]
-  return [...work.hosts].flatMap(([id, { data, claims }]) =>
-    claims[key]?.copy || data.some((one) => one === key || volumes.includes(one)) ? id : [],
-  )
 }
 
 /**
@@ -48,7 +37,13 @@ export const place = (work: Work, presence: Presence): Slot[] => {
     if (is_once && !only && !hasMajority) {
       return { stuck: 'waits until more than half of the hosts are there (on_cut: majority)' }
     }
-    const data = withData(slot, slots, work)
+    const parts = dataOf(slot, { work, slots })
+    const data = parts[0]?.filter((id) => parts.every((hosts) => hosts.includes(id))) ?? []
+    if (parts.length > 0 && data.length === 0) {
+      return {
+        stuck: `parts of its data are on ${[...new Set(parts.flat())].map(called).join(' and ')}; ${MOVING}`,
+      }
+    }
     const among = only ? [only] : data.length > 0 ? data : [...work.hosts.keys()]
     const whyNot = (id: string): string | undefined => {
       const host = work.hosts.get(id)
@@ -59,8 +54,9 @@ export const place = (work: Work, presence: Presence): Slot[] => {
     const fitting = among.filter((id) => whyNot(id) === undefined)
     if (fitting.length === 0) {
       const reasons = among.slice(0, 5).map((id) => `${called(id)} ${whyNot(id)}`)
+      if (data.length === 0) return { stuck: `no host fits: ${reasons.join(', ')}` }
       return {
-        stuck: `${data.length > 0 ? 'waits for its data' : 'no host fits'}: ${reasons.join(', ')}`,
+        stuck: `its data is on ${data.map(called).join(', ')}, but ${reasons.join(', ')}; ${MOVING}`,
       }
     }
     // New volumes are made on one host that all agree on, also during a cut.
@@ -87,7 +83,9 @@ export const place = (work: Work, presence: Presence): Slot[] => {
       return best.all < second.all ? 'fewest replicas in all' : 'by lot among equal hosts'
     }
     const former = owner ?? slot.holders.find(({ claim }) => claim.phase !== 'going')
-    const cause = former ? `${called(former.host)} ${owner?.leaves ?? 'was gone'}; ` : ''
+    const cause = former
+      ? `${called(former.host)} ${owner?.leaves?.replace(/^is /, 'was ') ?? 'was gone'}; `
+      : ''
     return { next: { host: best.id, why: `${cause}${rule()}` } }
   }
 

@@ -35,6 +35,7 @@ const KINDS = {
     ...{ name: isText, member: isText, forwarder: mayBe(isPort), arch: isText, memory: isNumber },
     ...{ cpus: isNumber, engineLabels: isMapOf(isText), data: texts, fetching: texts },
     ports: isMapOf(hasFields({ of: isText, trouble: mayBe(isText) })),
+    used: isMapOf(isNumber),
     claims: isMapOf(isClaim),
   }),
   order: hasFields({ isDrained: mayBe(isFlag), labels: mayBe(isMapOf(isText)) }),

@@ -1,6 +1,7 @@
 import type { ChildStatus } from '../children/status.ts'
 import type { Trouble } from '../replicas/copies.ts'
 import type { OpenPorts } from '../replicas/open-ports.ts'
+import { DRAINED, misfit } from './fit.ts'
 import { unmetNeeds } from './needs.ts'
 import { servicesLeft } from './own-share.ts'
 import { byService, isSettled } from './slots.ts'
@@ -48,7 +49,12 @@ export const shownServices = (
       trouble: { version, reason, lines: [] },
     })
     const all = slots.get(name) ?? []
-    const stuck = all.find(({ stuck, owner }) => stuck !== undefined && owner?.leaves === undefined)
+    if (all.length === 0 && service.spec.placement.is_global) {
+      return failed(
+        `no host fits: ${here.map(([id, host]) => `${host.name} ${misfit(service, id, work)}`).join(', ')}`,
+      )
+    }
+    const stuck = all.find(({ stuck, owner }) => stuck !== undefined && owner?.leaves !== DRAINED)
     if (stuck?.stuck) return failed(stuck.stuck)
     const open = all.filter(
       (one) =>
@@ -104,3 +110,11 @@ export const shownServices = (
     }
   })
 }
+
+/** The services while no news come from a host that is alive: what is not done would never be seen to end. */
+export const withoutNews = (services: readonly ShownService[], reason: string): ShownService[] =>
+  services.map((one) =>
+    ['starting', 'updating', 'stopping'].includes(one.state)
+      ? { ...one, state: 'failed', trouble: { version: one.version, reason, lines: [] } }
+      : one,
+  )

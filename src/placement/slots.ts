@@ -47,7 +47,10 @@ export const slotsOf = (work: Work, presence: Presence): Slot[] => {
   const claimed = holdersOf(work)
   const hasMajority = majorityOf(presence) > 0
   const isHere = ({ host }: Holder): boolean => presence.get(host) === 'here'
+  const isForgotten = ({ host, claim }: Holder): boolean =>
+    claim.born <= (work.orders.get(host)?.forgotten ?? 0)
   const better = (a: Holder, b: Holder): number =>
+    Number(isForgotten(a)) - Number(isForgotten(b)) ||
     Number(isHere(b)) - Number(isHere(a)) ||
     Number(a.leaves !== undefined) - Number(b.leaves !== undefined) ||
     PHASES[a.claim.phase] - PHASES[b.claim.phase] ||

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { SerfnodeError } from '../lib/errors.ts'
 import type { Table } from '../records/table.ts'
 import type { ProjectSpec, ServiceSpec } from '../replicas/spec.ts'
+import { whyEmpty } from './data.ts'
 import type { View } from './view.ts'
 import { hostName, namesOf, type Service, type Wishes, type Work } from './work.ts'
 
@@ -9,7 +10,7 @@ import { hostName, namesOf, type Service, type Wishes, type Work } from './work.
 export class WishError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
 
 type Wanted = Omit<Service, 'wishes'>
-type Known = Pick<View, 'self' | 'work'>
+type Known = Pick<View, 'self' | 'work' | 'slots'>
 
 /** Writes what a person wants of services, by their names. */
 const wish = (table: Table, self: string, all: readonly (readonly [string, Wanted])[]): void => {
@@ -32,7 +33,29 @@ export const wishUp = (
   const all = Object.entries(services).map(
     ([name, spec]) => [`${project}/${name}`, updated(`${project}/${name}`, spec, known)] as const,
   )
+  checkPorts(new Map<string, Wanted>([...known.work.services, ...all]), project)
   wish(table, known.self, all)
+}
+
+/** A port is open on every host, so only one service of the cluster can have it. */
+const checkPorts = (services: ReadonlyMap<string, Wanted>, project: string): void => {
+  const owners = new Map<string, string>()
+  for (const [name, { spec, isGoing }] of services) {
+    for (const { published = '', address = '' } of isGoing ? [] : spec.ports) {
+      const other = owners.get(`${address}:${published}`)
+      owners.set(`${address}:${published}`, name)
+      if (
+        !other ||
+        !/^[1-9]\d*$/.test(published) ||
+        ![name, other].some((one) => namesOf(one)[0] === project)
+      )
+        continue
+      throw new WishError(
+        'conflict',
+        `${name} and ${other} both want port ${published}; give one of them another`,
+      )
+    }
+  }
 }
 
 export const wishScale = (
@@ -73,10 +96,13 @@ const updated = (name: string, given: ServiceSpec, known: Known): Wanted => {
     home: homeOf(name, kept, given, known),
     ...(isScaled && { inFile: given.replicas }),
   }
+  const why = whyEmpty(name, same, known)
+  if (why)
+    throw new WishError('conflict', `${why}; to place it anew: serfnode down, then serfnode up`)
   // An update of an update goes back to what ran well before both.
   const before = kept.isProven ? kept.spec : kept.before
   if (before?.version === spec.version) return { ...same, isProven: true }
-  return { ...same, ...(before && { before }) }
+  return { ...same, ...(before && { before, homeBefore: kept.homeBefore ?? kept.home }) }
 }
 
 /** Paths mean something on one host only: with those of another, a service would start on empty folders. */

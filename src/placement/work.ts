@@ -16,6 +16,7 @@ export type Service = {
   isProven?: boolean
   /** What ran well until now; there as long as an update goes on. */
   before?: ServiceSpec
+  homeBefore?: string
   /** Why the last update was taken back. */
   refused?: Trouble
   isGoing?: boolean
@@ -59,11 +60,18 @@ export type HostFacts = {
 export type Host = HostFacts & {
   /** It has just started, and takes nothing yet. */
   isWaking: boolean
+  /** When it began to use a volume, or the data of a replica; later than any other host before it. */
+  used: Readonly<Record<string, number>>
   claims: Readonly<Record<string, Claim>>
 }
 
 /** The record `order/ID`: what people want of a host. */
-export type Order = { isDrained?: boolean; labels?: Readonly<Record<string, string>> }
+export type Order = {
+  isDrained?: boolean
+  labels?: Readonly<Record<string, string>>
+  /** It was given up: should it come back, its claims up to this birth lose to all others. */
+  forgotten?: number
+}
 
 /** The record `move/PROJECT/SERVICE/NUMBER`: the claim of this birth is to give way. */
 export type Move = { born: number; to: string }

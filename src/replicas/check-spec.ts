@@ -26,6 +26,7 @@ const FIELDS: { readonly [K in keyof Required<ServiceSpec>]: (value: unknown) =>
   placement: hasFields({
     ...{ is_global: isFlag, is_once: isFlag, has_data: isFlag, memory: isNumber, cpus: isNumber },
     ...{ volumes: isListOf(isText), of_home: isListOf(isText), most_per_host: mayBe(isNumber) },
+    has_folder: isFlag,
     constraints: isListOf(hasFields({ key: isText, is: isFlag, value: isText })),
   }),
   container: isMap,

@@ -56,7 +56,7 @@ export type RolloutFacts = {
 const USED_MS = 10_000
 const LOOK_MS = 500
 
-/** Which containers are to be there now. A replica that is ready is updated when it is its turn. */
+/** Which containers are to be there now. A replica that runs is updated when it is its turn. */
 export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
   const replicas: Replica[] = []
   const draining = new Map<string, number>()
@@ -90,7 +90,9 @@ export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
         const id = replicaId({ project, service, number }, spec)
         const next = there.find((one) => one.child === id && one.spec === spec.version)
         const mayBegin =
-          next !== undefined || number <= (turn ?? number) || !there.some(facts.isReady)
+          next !== undefined ||
+          number <= (turn ?? number) ||
+          !there.some(({ status }) => status === 'running')
         const others = there.filter(({ child }) => child !== id)
         if (mayBegin) replicas.push({ project, service, number, id, spec, as: 'wanted' })
         const isReady = next !== undefined && facts.isReady(next)

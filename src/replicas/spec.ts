@@ -44,6 +44,8 @@ export type Placement = {
   volumes: readonly string[]
   /** Its replicas stay on their hosts. */
   has_data: boolean
+  /** Some of that is in a folder of the host. */
+  has_folder: boolean
   /** What it uses of the host on which it was started: `path /srv/shop/conf`. */
   of_home: readonly string[]
 }
@@ -89,5 +91,5 @@ export type ProjectSpec = { services: Readonly<Record<string, ServiceSpec>> }
 /** Of a service that may run on any host. */
 export const ANYWHERE: Placement = {
   ...{ is_global: false, is_once: false, constraints: [], memory: 0, cpus: 0 },
-  ...{ volumes: [], has_data: false, of_home: [] },
+  ...{ volumes: [], has_data: false, has_folder: false, of_home: [] },
 }

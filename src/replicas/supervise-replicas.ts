@@ -160,10 +160,11 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     const ids = new Set([...rolled.replicas.map(({ id }) => id), ...containers.map((c) => c.child)])
     forgetOthers(memory, ids)
     for (const id of logged.keys()) if (!ids.has(id)) logged.delete(id)
-    for (const one of rolled.replicas) {
-      const version = specOf.get(one.id)?.spec.version
+    for (const { id, as, spec } of rolled.replicas) {
+      const before = specOf.get(id)
+      const isNext = before && (before.as !== 'wanted' || before.spec.version !== spec.version)
       // What the version before it has failed with says nothing about this one.
-      if (version !== undefined && version !== one.spec.version) memory.histories.delete(one.id)
+      if (as === 'wanted' && spec.in_place && isNext) memory.histories.delete(id)
     }
     specOf.clear()
     for (const one of rolled.replicas) specOf.set(one.id, one)

@@ -81,6 +81,20 @@ describe('replicas', () => {
     assert.equal(sim.starts.length, 1)
   })
 
+  test('of a job run once in each version, through a cut and a drain', () => {
+    const job = (version: string) => ({ job: placed({ is_once: true }, { image: 'job', version }) })
+    const sim = running(job('aaaaaaaa'))
+    const side = sim.where('job')
+    sim.cut({ side })
+    sim.run(15_000)
+    sim.cut({ side: [] })
+    sim.run(5_000)
+    give(sim, `${side}`, { drained: true })
+    sim.up('h1', job('bbbbbbbb'))
+    sim.run(5_000)
+    assert.equal(sim.starts.length, 2)
+  })
+
   test('with on_cut: majority move to the larger side, and never run twice', () => {
     const sim = running({ cron: placed({ is_once: true }) })
     const side = sim.where('cron')
@@ -117,6 +131,36 @@ describe('a volume', () => {
     const on = [{ key: 'node.hostname', is: true, value: 'h3' }]
     const sim = running({ backup: db, db: placed({ ...db.placement, constraints: on }) })
     assert.deepEqual([sim.where('backup'), sim.where('db')], [['h3'], ['h3']])
+  })
+
+  test('is not mistaken for an older one of its name, nor a folder for that of another host', () => {
+    const folder = placed({ has_data: true, has_folder: true, of_home: ['path /files'] })
+    const sim = running({ db, folder })
+    sim.host('h3').data.add('data')
+    sim.on('h1', (table, view) => wishDown(table, view, 'shop'))
+    sim.run(3_000)
+    sim.up('h3', { db, folder })
+    sim.run(5_000)
+    assert.deepEqual([sim.where('db'), sim.where('folder')], [['h2'], []])
+    assert.match(`${stuck(sim)}`, /^its data is on h2, but/)
+  })
+
+  test('is not given to replicas on other hosts', () => {
+    const sim = running({ db, web: spec({ replicas: 3 }) })
+    assert.throws(
+      () => sim.up('h2', { web: { ...db, replicas: 3 } }),
+      /does not have the volume data/,
+    )
+  })
+
+  test('of a host that was given up does not come back into use', () => {
+    const sim = running({ db })
+    sim.cut({ side: ['h2'] })
+    sim.run(15_000)
+    give(sim, 'h2', { forget: true })
+    sim.cut({ side: [] })
+    sim.run(5_000)
+    assert.match(`${sim.where('db')}`, /^h[13]$/)
   })
 
   test('is waited for until its host is given up', () => {

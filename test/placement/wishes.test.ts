@@ -104,6 +104,21 @@ describe('a service', () => {
     assert.deepEqual([shown(sim)?.state, sim.where('web')], ['failed', []])
   })
 
+  test('has failed if no host fits, though it runs or is global', () => {
+    const constraints = [{ key: 'node.hostname', is: true, value: 'none' }]
+    const sim = running()
+    sim.up('h2', { web: placed({ constraints }), all: placed({ constraints, is_global: true }) })
+    assert.deepEqual([shown(sim)?.state, shown(sim, 'all')?.state], ['failed', 'failed'])
+  })
+
+  test('is refused a port that another one has', () => {
+    const open = spec({ ports: [{ target: 80, published: '8080' }] })
+    assert.throws(
+      () => running({ web: open }).up('h2', { blog: open }),
+      /shop\/blog and shop\/web both want port 8080/,
+    )
+  })
+
   test('stays scaled until its file has another number', () => {
     const sim = running()
     sim.on('h2', (table, view) => wishScale(table, view, 'shop', { web: 5 }))

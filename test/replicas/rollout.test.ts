@@ -40,8 +40,8 @@ describe('the replicas of a service', () => {
     assert.deepEqual(shown, ['shop/web/1/aaaaaaaa wanted', 'shop/web/2/aaaaaaaa wanted'])
   })
 
-  test('do not wait for their turn if they are not ready anyway', () => {
-    const { shown } = decide({ spec: next, turn: 0 }, [one, two], { ready: [one] })
+  test('do not wait for their turn if they do not run anyway', () => {
+    const { shown } = decide({ spec: next, turn: 0 }, [one, { ...two, status: 'exited' }])
     assert.deepEqual(shown, [
       'shop/web/1/aaaaaaaa leave',
       'shop/web/2/bbbbbbbb wanted',

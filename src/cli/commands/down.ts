@@ -1,6 +1,7 @@
 import { leftVolumes } from '../../children/left-volumes.ts'
 import { removeVolumeIfFree } from '../../children/remove-volume.ts'
 import type { Docker } from '../../docker/client.ts'
+import { CliError } from '../cli-error.ts'
 import { defineCommand, option } from '../command.ts'
 import { printable } from '../printable.ts'
 import { createProgress } from '../progress.ts'
@@ -50,11 +51,16 @@ export const down = defineCommand<Options>({
     if (node && !node.State.Running) await docker.startContainer(node.Id)
     const host = node && hostAt(docker, node.Id, signal)
     if (host) {
-      await followProject(
+      const [left] = await followProject(
         host.follow(`/v1/projects/${encodeURIComponent(name)}/down`),
         createProgress(err),
         context,
       )
+      if (left)
+        throw new CliError(
+          'failed',
+          `${left.name} has not ended: ${left.trouble?.reason ?? 'it was started again'}`,
+        )
       for (const away of (await host.hosts()).hosts.filter((one) => !isUp(one))) {
         const data = volumes ? '; to remove its volumes, run this again then' : ''
         err.line(

@@ -4,6 +4,7 @@ import { confirm } from '../confirm.ts'
 import { isUp } from '../services/engines.ts'
 import { followMoves, hostPath } from '../services/follow-moves.ts'
 import { needHost } from '../services/host-node.ts'
+import { replicaName } from '../services/replica-table.ts'
 
 type Options = { name: string; yes?: boolean }
 
@@ -16,11 +17,11 @@ export const forget = defineCommand<Options>({
   place: 'anywhere',
   run: async ({ name, yes }, context) => {
     const host = await needHost(context)
-    const isGone = (await host.hosts()).hosts.some(
-      (one) => [one.id, one.name].includes(name) && !isUp(one),
-    )
-    const loss = `services with data on ${name} will start elsewhere with empty volumes`
-    if (isGone && !yes && !(await confirm(`${loss}. Go on?`, context))) {
+    const { hosts, replicas } = await host.hosts()
+    const gone = hosts.find((one) => [one.id, one.name].includes(name) && !isUp(one))
+    const bound = replicas.filter((one) => one.host === gone?.id && one.stuck).map(replicaName)
+    const loss = `${bound.join(', ') || `services with data on ${name}`} will start elsewhere with empty volumes`
+    if (gone && !yes && !(await confirm(`${loss}. Go on?`, context))) {
       throw new CliError('usage', loss, { hint: `if that is right: serfnode forget ${name} --yes` })
     }
     await followMoves(host, hostPath(name), { forget: true }, context)

@@ -3,6 +3,7 @@ import { refusals } from '../../compose/refusals.ts'
 import { serviceSpec } from '../../compose/service-spec.ts'
 import { below, entriesOf, isBranch, textOf } from '../../compose/tree.ts'
 import type { Docker } from '../../docker/client.ts'
+import { resolveEngine } from '../../docker/endpoint/resolve.ts'
 import type { ServiceSpec } from '../../replicas/spec.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, type Context, defineCommand, jsonOption, option } from '../command.ts'
@@ -17,6 +18,7 @@ import { type ImageOptions, projectImages } from '../services/project-images.ts'
 import { needProject, type ProjectOptions, projectOptions } from '../services/project-options.ts'
 import { chosenReplicas } from '../services/replicas.ts'
 import { startReplicas } from '../services/stop-start.ts'
+import { usualSocket } from '../usual-socket.ts'
 
 type Options = ProjectOptions &
   ImageOptions & { services: string[]; removeOrphans?: boolean; detach?: boolean; json?: boolean }
@@ -142,13 +144,28 @@ export const up = defineCommand<Options>({
     const working = { docker, progress, context }
     const wanted = chosen(project, names)
     const images: ImageOptions = { ...(build && { build }), ...(pull !== undefined && { pull }) }
-    const [node, specs] = await Promise.all([
-      ensureHostNode(docker, context, progress),
+    const openHost = async () => {
+      const host = hostAt(docker, (await ensureHostNode(docker, context, progress)).Id, signal)
+      return {
+        host,
+        running: (await host.services()).filter((one) => one.project === project.name),
+      }
+    }
+    const [{ host, running }, specs] = await Promise.all([
+      openHost(),
       specsOf(project, wanted, images, working),
     ])
-    const host = hostAt(docker, node.Id, signal)
     const send = (verb: string, body?: object) =>
       followProject(host.follow(`/v1/projects/${project.name}/${verb}`, body), progress, context)
+    // First: a service that was renamed has the port and the volumes of its old self.
+    const orphans = await orphansOf(running, project, options, context)
+    if (orphans.length > 0) {
+      const which = orphans.join(', ')
+      if (removeOrphans || (await confirm(`${which}: no longer in the file. Remove?`, context))) {
+        await send(`down?only=${orphans.join()}`)
+      } else
+        err.line(`still here, though no longer in the file: ${which}; to remove: --remove-orphans`)
+    }
     let found = await send('up', { services: specs })
     const stopped = found.filter(
       ({ name, replicas }) =>
@@ -159,21 +176,18 @@ export const up = defineCommand<Options>({
       await startReplicas(host, await chosenReplicas(keys, {}, context))
       found = await send('up', { services: {} })
     }
-    const orphans = await orphansOf(found, project, options, context)
-    if (orphans.length > 0) {
-      const which = orphans.join(', ')
-      if (removeOrphans || (await confirm(`${which}: no longer in the file. Remove?`, context))) {
-        await send(`down?only=${orphans.join()}`)
-      } else
-        err.line(`still here, though no longer in the file: ${which}; to remove: --remove-orphans`)
-    }
     const asked = new Map(Object.entries(specs).map(([name, { version }]) => [name, version]))
     const failure = failureOf(found, asked)
     if (failure) throw failure
     const own = found.filter(({ name }) => asked.has(name))
     if (json) out.line(JSON.stringify(own, null, 2))
     else {
-      for (const one of own) for (const place of placesOf(one)) out.line(`${one.name}  ${place}`)
+      const { address } = await resolveEngine(context.engine, context.env, () =>
+        usualSocket(context.env),
+      )
+      const machine = 'host' in address ? address.host : 'localhost'
+      for (const one of own)
+        for (const place of placesOf(one, machine)) out.line(`${one.name}  ${place}`)
       if (own.every(({ open_at }) => open_at.length === 0)) out.line(`${project.name} runs`)
     }
     return 0

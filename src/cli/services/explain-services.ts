@@ -1,3 +1,4 @@
+import { joinHostPort } from '../../lib/host-port.ts'
 import type { ShownService } from '../../placement/shown.ts'
 import { CliError } from '../cli-error.ts'
 
@@ -13,7 +14,7 @@ export const failureOf = (
     ({ name, state, trouble }) =>
       asked.has(name) && (state === 'failed' || trouble?.version === asked.get(name)),
   )
-  const [first] = failed
+  const first = failed.find(({ trouble }) => !trouble?.reason.startsWith('waits for')) ?? failed[0]
   if (!first) return undefined
   const lines = failed.map(({ name, state, trouble }) => {
     const what = state === 'failed' ? 'does not run' : 'was not updated and runs as before'
@@ -21,7 +22,7 @@ export const failureOf = (
     return `${name} ${what}: ${trouble?.reason ?? 'for no reason that is known'}${last}`
   })
   return new CliError('failed', lines.join('\n'), {
-    hint: `to see more: serfnode logs ${first.name}`,
+    hint: `to see more: serfnode ${first.replicas.length > 0 ? 'logs' : 'explain'} ${first.name}`,
   })
 }
 
@@ -32,9 +33,9 @@ const NOT_WEB = new Set([
 ])
 
 /** Where a service is on this host; a page as an address that a terminal makes a link of. */
-export const placesOf = ({ open_at }: Pick<ShownService, 'open_at'>): string[] =>
+export const placesOf = ({ open_at }: Pick<ShownService, 'open_at'>, host: string): string[] =>
   open_at.map(({ port, at }) => {
-    const place = at.includes(':') ? at : `localhost:${at}`
+    const place = at.includes(':') ? at : joinHostPort(host, Number(at))
     if (NOT_WEB.has(port)) return place
     return `${port === 443 || port === 8443 ? 'https' : 'http'}://${place}`
   })

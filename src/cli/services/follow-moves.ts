@@ -15,7 +15,10 @@ export const movesOf = (before: ShownHosts, after: ShownHosts) =>
   after.replicas.flatMap((replica) => {
     const all = before.replicas.filter(isSame(replica))
     const stays = all.some(({ host, stuck }) => host === replica.host && (stuck || !replica.stuck))
-    return stays ? [] : { replica, from: all[0] && all.length === 1 ? hostOf(before, all[0]) : '-' }
+    const isNew = all.every(({ host, stuck }) => host === undefined && stuck === undefined)
+    return stays || isNew
+      ? []
+      : { replica, from: all[0] && all.length === 1 ? hostOf(before, all[0]) : '-' }
   })
 
 export const printMoves = (
@@ -46,9 +49,10 @@ export const followMoves = async (
   const progress = createProgress(context.err)
   const until = performance.now() + MOVE_MS
   for (let now = await host.hosts(); ; now = await host.hosts({ watch: now.index })) {
-    const open = movesOf(before, now)
-      .map(({ replica }) => replica)
-      .filter(({ moving, ready, stuck }) => stuck === undefined && (moving || !ready))
+    const moved = new Set(movesOf(before, now).map(({ replica }) => replica))
+    const open = now.replicas.filter(
+      (one) => one.stuck === undefined && (one.moving || (moved.has(one) && !one.ready)),
+    )
     const [first] = open
     const failing = open.find(
       ({ status }) => status?.state === 'failed' || (status?.restarts ?? 0) > 2,

@@ -5,7 +5,7 @@ import type { Progress } from '../progress.ts'
 import type { ProjectState } from './call-host.ts'
 
 /** What a service is doing, in a few words. */
-export const doing = ({ state, ready, wanted, replicas }: ShownService): string => {
+export const doing = ({ state, ready, wanted, replicas, trouble }: ShownService): string => {
   if (state === 'ready') {
     const done = replicas.length > 0 && replicas.every((one) => one.state === 'done')
     return done ? 'done' : wanted === 1 ? 'ready' : `ready (${wanted})`
@@ -13,8 +13,7 @@ export const doing = ({ state, ready, wanted, replicas }: ShownService): string 
   if (['stopping', 'stopped', 'failed'].includes(state)) return state
   const waiting = replicas.find((one) => one.waiting_for)?.waiting_for ?? []
   if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
-  const pulling = replicas.some((one) => one.state === 'pulling')
-  return `${pulling ? 'pulling' : state}${wanted > 1 ? ` (${ready} of ${wanted} ready)` : ''}`
+  return `${trouble ? 'going back' : state}${wanted > 1 ? ` (${ready} of ${wanted} ready)` : ''}`
 }
 
 /** Shows each change on its way, and gives how it was at the end. */

@@ -22,5 +22,6 @@ export const smallProjects = (done: string[], changes: ProjectsApi['changes']): 
   down: async (project) => void done.push(`down ${project}`),
   order: async (host) => void done.push(`order ${host}`),
   rebalance: async () => void done.push('rebalance'),
-  engine: async () => new PassThrough(),
+  engine: async (host) =>
+    host === 'h1' ? new PassThrough() : Promise.reject(new Error('no such host')),
 })
