@@ -83,7 +83,7 @@ export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
           for (const one of there) {
             if (ends === 'later') {
               replicas.push({ project, service, number, id: one.child, spec, as: 'leave' })
-            } else drain(one, spec, ends ? 0 : undefined)
+            } else drain(one, spec, ends || spec.placement.is_once ? 0 : undefined)
           }
           continue
         }
