@@ -13,6 +13,7 @@ import type { Local } from '../placement/own-claims.ts'
 import { ownShare } from '../placement/own-share.ts'
 import { type ShownService, shownServices, withoutNews } from '../placement/shown.ts'
 import type { View } from '../placement/view.ts'
+import { ringOn } from '../reach/ring-on.ts'
 import { openTable } from '../records/table-file.ts'
 import type { HostNet } from '../replicas/addresses.ts'
 import { copiesOf } from '../replicas/copies.ts'
@@ -131,6 +132,7 @@ export const openHostWork = async (options: HostWorkOptions) => {
     const following = [table, catalog, probes, forward.names].map(follow)
     await Promise.all([
       replicas.run(),
+      ringOn({ docker, event: 'volume', wake: { now: replicas.onVolume }, log, signal }),
       repeat(),
       options.records.share(WORK, table, self, signal),
       ...following,

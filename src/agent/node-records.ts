@@ -1,6 +1,7 @@
 import type { Catalog } from '../catalog/catalog.ts'
 import { atEachChange } from '../lib/at-each-change.ts'
 import { describeError } from '../lib/errors.ts'
+import { pause } from '../lib/wait.ts'
 import { followPeers, peersToFollow } from '../records/follow-peers.ts'
 import { createKv } from '../records/kv.ts'
 import { type KeptTable, openTable } from '../records/table-file.ts'
@@ -18,6 +19,8 @@ export type NodeRecordsOptions = {
   signal: AbortSignal
 }
 
+/** Each write holds up the engine, which has the same disk. What a person asks for is saved at once. */
+const SAVE_MS = 1_000
 const MOST_BYTES = 128 * 1024 * 1024
 
 /** The tables that this node shares with others. One that nobody has written to costs nothing. */
@@ -64,6 +67,7 @@ export const createNodeRecords = async (options: NodeRecordsOptions) => {
       }
       const problem = await table.save().then(() => undefined, describeError)
       onProblem(name, problem && `records cannot be saved: ${problem}`)
+      if (tags[name] !== undefined) await pause(SAVE_MS, signal)
     }
     const choose = (): void => {
       const ids = peers().map(({ id }) => id)

@@ -52,7 +52,7 @@ const checkPorts = (services: ReadonlyMap<string, Wanted>, project: string): voi
         continue
       throw new WishError(
         'conflict',
-        `${name} and ${other} both want port ${published}; give one of them another`,
+        `${name} and ${other} both want port ${published}; give one of them another, or add --remove-orphans if one is no longer in the file`,
       )
     }
   }

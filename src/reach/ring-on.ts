@@ -5,9 +5,9 @@ import { backoffMs, pause } from '../lib/wait.ts'
 
 export type RingOnOptions = {
   docker: Pick<Docker, 'events'>
-  /** The events of containers that ring. */
-  event: 'start' | 'die'
-  label: string
+  /** Of containers with `label`; `volume`: one is made or removed. */
+  event: 'start' | 'die' | 'volume'
+  label?: string
   wake: { now(): void }
   log: Logger
   signal: AbortSignal
@@ -15,8 +15,11 @@ export type RingOnOptions = {
 
 /** Rings at each such event of the engine, until the signal aborts. */
 export const ringOn = async (options: RingOnOptions): Promise<void> => {
-  const { docker, event, label, wake, log, signal } = options
-  const filters = { type: ['container'], label: [label], event: [event] }
+  const { docker, event, label = '', wake, log, signal } = options
+  const filters: Record<string, string[]> =
+    event === 'volume'
+      ? { type: ['volume'], event: ['create', 'destroy'] }
+      : { type: ['container'], label: [label], event: [event] }
   for (let failures = 0; !signal.aborted; failures++) {
     try {
       for await (const _ of docker.events({ filters, signal })) {

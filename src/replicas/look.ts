@@ -17,7 +17,7 @@ export const lookAtContainers = async (
 }
 
 /** The data on this engine: names of volumes, and keys of replicas that have left a volume without a name. */
-export const lookAtData = async (docker: Pick<ChildDocker, 'listVolumes'>): Promise<string[]> => {
+const lookAtData = async (docker: Pick<ChildDocker, 'listVolumes'>): Promise<string[]> => {
   const all = await docker.listVolumes()
   const named = all.filter(({ Name, Labels }) => !isAnonymous(Name) && !Labels[LABEL.left])
   const left = leftVolumes(all).flatMap(({ child }) =>
@@ -32,7 +32,7 @@ export const needingImages = (projects: Projects) =>
     .flatMap(({ services }) => Object.values(services))
     .filter(({ numbers, mayCome }) => numbers.length > 0 || mayCome)
 
-export const lookAtImages = async (
+const lookAtImages = async (
   docker: Pick<ChildDocker, 'inspectImage'>,
   projects: Projects,
 ): Promise<Images> => {
@@ -44,4 +44,33 @@ export const lookAtImages = async (
     return name === undefined ? [] : [[spec.version, name] as const]
   })
   return new Map((await Promise.all(found)).flat())
+}
+
+/** While containers start, the engine is looked at many times a second. */
+const FRESH_MS = 1_000
+
+/** Looks at volumes and images, once a second at most unless a container has gone or an image is missing. */
+export const createLooks = (docker: Pick<ChildDocker, 'listVolumes' | 'inspectImage'>) => {
+  let data: { at: number; ids: readonly string[]; found: string[] } | undefined
+  let images: { at: number; found: Images } | undefined
+  let changedAt = 0
+  const isFresh = ({ at }: { at: number }): boolean => performance.now() - at < FRESH_MS
+  return {
+    /** `ids`: the containers that were just seen. One that is gone has left a note about its data. */
+    data: async (ids: readonly string[]): Promise<string[]> => {
+      if (data && isFresh(data) && data.at > changedAt && data.ids.every((id) => ids.includes(id)))
+        data.ids = ids
+      else data = { at: performance.now(), ids, found: await lookAtData(docker) }
+      return data.found
+    },
+    forgetData: (): void => {
+      changedAt = performance.now()
+    },
+    images: async (projects: Projects): Promise<Images> => {
+      const hasAll = needingImages(projects).every(({ spec }) => images?.found.has(spec.version))
+      if (!images || !hasAll || !isFresh(images))
+        images = { at: performance.now(), found: await lookAtImages(docker, projects) }
+      return images.found
+    },
+  }
 }

@@ -21,7 +21,7 @@ import { backoffMs } from '../lib/wait.ts'
 import { waker } from '../lib/waker.ts'
 import { childOfReplica } from './child-of-replica.ts'
 import { createImageFetcher, type FetchImagesOptions } from './fetch-images.ts'
-import { lookAtContainers, lookAtData, lookAtImages, needingImages } from './look.ts'
+import { createLooks, lookAtContainers, needingImages } from './look.ts'
 import { createPortChecks } from './port-checks.ts'
 import { addressOf, isReady, placesToCheck } from './ready.ts'
 import { HOME, nameOfReplica, replicaContainer } from './replica-container.ts'
@@ -88,6 +88,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   })
   const ports = createPortChecks({ answers: options.answers, onReady: onChecked, signal })
 
+  const looks = createLooks(docker)
   const fetcher = createImageFetcher({ ...options, onChange: wake.now })
 
   const statusOf = (replica: Replica, child: ChildFacts, decision: Decision): ChildStatus => {
@@ -129,9 +130,8 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     const ended = tasks.ended()
     const inspects = await lookAtContainers(docker)
     const all = inspects.map(seen)
-    // After the containers: one that is gone has left a note about its data by then.
-    const projects = options.projects(all, await lookAtData(docker))
-    const images = await lookAtImages(docker, projects)
+    const projects = options.projects(all, await looks.data(all.map(({ id }) => id)))
+    const images = await looks.images(projects)
     const used = draining.size > 0 ? await options.usedAddresses() : undefined
     signal.throwIfAborted()
     // A step that ended meanwhile is not in what was seen: it would be planned a second time.
@@ -263,6 +263,11 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
 
   return {
     wake: wake.now,
+    /** A volume was made or removed. */
+    onVolume: (): void => {
+      looks.forgetData()
+      wake.now()
+    },
     run: async (): Promise<void> => {
       await Promise.all([run(), watching()])
       await tasks.settled()

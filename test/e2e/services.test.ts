@@ -216,6 +216,17 @@ describe('serfnode up', () => {
     assert.deepEqual(await containers(), before)
   })
 
+  test('removes a service that is gone from the file, when it is told to', async () => {
+    const file = JSON.parse(composeFile('three'))
+    await writeFile(
+      join(cwd, 'compose.yaml'),
+      JSON.stringify({ ...file, services: { db: file.services.db } }),
+    )
+    assert.match((await run('up')).stderr, /no longer in the file: web/)
+    assert.equal((await run('up', '--remove-orphans')).code, 0)
+    await untilEqual(async () => (await containers()).length, 1)
+  })
+
   test('leaves nothing behind when it is taken down with its data', async () => {
     const { code, stderr } = await run('down', '-v')
     assert.equal(code, 0, stderr)

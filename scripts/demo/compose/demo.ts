@@ -42,13 +42,14 @@ const show = async (docker: Docker, { step }: Steps): Promise<string> => {
     await docker(['kill', one])
     await pause(WATCH_MS)
   })
-  const { asked, lost } = await requests.end()
+  const { asked, repeated, lost } = await requests.end()
+  const again = repeated > 0 ? ` ${repeated} of the requests broke off and were sent again.` : ''
   const all = await serfnode(docker, ['ps'])
   return `
 The page
     ${page}
 
-Meanwhile it was asked for ${asked} times, and ${lost.length === 0 ? 'always answered' : `${lost.length} times it did not answer: ${lost[0]}`}.
+Meanwhile it was asked for ${asked} times, and ${lost.length === 0 ? 'always answered' : `${lost.length} times it did not answer: ${lost[0]}`}.${again}
 
 What runs
 ${indent(all)}

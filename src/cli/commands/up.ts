@@ -7,16 +7,16 @@ import { resolveEngine } from '../../docker/endpoint/resolve.ts'
 import type { ServiceSpec } from '../../replicas/spec.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, type Context, defineCommand, jsonOption, option } from '../command.ts'
-import { confirm } from '../confirm.ts'
 import { createProgress, type Progress } from '../progress.ts'
 import { hostAt } from '../services/call-host.ts'
 import { failureOf, placesOf } from '../services/explain-services.ts'
 import { followProject } from '../services/follow-project.ts'
 import { givenFiles } from '../services/given-files.ts'
 import { ensureHostNode } from '../services/host-node.ts'
+import { createClearOrphans } from '../services/orphans.ts'
 import { type ImageOptions, projectImages } from '../services/project-images.ts'
 import { needProject, type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { chosenReplicas } from '../services/replicas.ts'
+import { chosenReplicas, listReplicas } from '../services/replicas.ts'
 import { startReplicas } from '../services/stop-start.ts'
 import { usualSocket } from '../usual-socket.ts'
 
@@ -96,21 +96,6 @@ const specsOf = async (
   return Object.fromEntries(specs)
 }
 
-/** Services that run and are not in the file, in whatever profile. */
-const orphansOf = async (
-  running: readonly { name: string }[],
-  project: Project,
-  options: ProjectOptions,
-  context: Context,
-): Promise<string[]> => {
-  const others = running
-    .map(({ name }) => name)
-    .filter((name) => !Object.hasOwn(project.services, name))
-  if (others.length === 0) return []
-  const { services } = await needProject({ ...options, profile: ['*'] }, context, 'up')
-  return others.filter((name) => !Object.hasOwn(services, name))
-}
-
 export const up = defineCommand<Options>({
   summary: 'run the services of a Compose file',
   description:
@@ -144,28 +129,20 @@ export const up = defineCommand<Options>({
     const working = { docker, progress, context }
     const wanted = chosen(project, names)
     const images: ImageOptions = { ...(build && { build }), ...(pull !== undefined && { pull }) }
-    const openHost = async () => {
-      const host = hostAt(docker, (await ensureHostNode(docker, context, progress)).Id, signal)
-      return {
-        host,
-        running: (await host.services()).filter((one) => one.project === project.name),
-      }
-    }
-    const [{ host, running }, specs] = await Promise.all([
-      openHost(),
+    const [node, specs, here] = await Promise.all([
+      ensureHostNode(docker, context, progress),
       specsOf(project, wanted, images, working),
+      listReplicas(docker),
     ])
+    const host = hostAt(docker, node.Id, signal)
     const send = (verb: string, body?: object) =>
       followProject(host.follow(`/v1/projects/${project.name}/${verb}`, body), progress, context)
-    // First: a service that was renamed has the port and the volumes of its old self.
-    const orphans = await orphansOf(running, project, options, context)
-    if (orphans.length > 0) {
-      const which = orphans.join(', ')
-      if (removeOrphans || (await confirm(`${which}: no longer in the file. Remove?`, context))) {
-        await send(`down?only=${orphans.join()}`)
-      } else
-        err.line(`still here, though no longer in the file: ${which}; to remove: --remove-orphans`)
-    }
+    const remove = (names: string[]) => send(`down?only=${names.join()}`)
+    const clear = createClearOrphans(project, { ...options, removeOrphans, remove }, context)
+    // First: a service that was renamed has the port and the volumes of its old self. To ask all hosts takes time.
+    await clear(
+      removeOrphans ? await host.services() : here.map((one) => ({ ...one, name: one.service })),
+    )
     let found = await send('up', { services: specs })
     const stopped = found.filter(
       ({ name, replicas }) =>
@@ -176,6 +153,7 @@ export const up = defineCommand<Options>({
       await startReplicas(host, await chosenReplicas(keys, {}, context))
       found = await send('up', { services: {} })
     }
+    await clear(found)
     const asked = new Map(Object.entries(specs).map(([name, { version }]) => [name, version]))
     const failure = failureOf(found, asked)
     if (failure) throw failure

@@ -8,7 +8,7 @@ import type { LabHost } from './host.ts'
 export const SHOP_FILE = '/srv/shop/compose.yaml'
 
 /** Answers at port 80 with its text and container; `/db` is the answer of the service `db`. */
-export const SERVER = `
+const SERVER = `
 use IO::Socket;
 $| = 1; $SIG{CHLD} = 'IGNORE'; $SIG{TERM} = sub { exit 0 };
 die "no text\\n" unless $ENV{TEXT};
