@@ -107,11 +107,17 @@ export const endDead = async (
   for (const worker of readWorkers(await ask(['show proc'], MASTER))) {
     const tell = (command: string) => ask([`@!${worker} ${command}`], MASTER)
     const servers = readRunning(await tell('show servers state'))
-    for (const { id, backend, server } of readSessions(await tell('show sess'))) {
-      const place = servers.get(backend)?.get(server)?.place
-      // With port 0 it is a container of this engine, whose end the kernel reports.
-      if (place === undefined || place.endsWith(':0') || isAlive(place)) continue
-      if (await isDead(place)) await tell(`shutdown session ${id}`)
+    const open = async () =>
+      readSessions(await tell('show sess')).flatMap(({ id, backend, server }) => {
+        const place = servers.get(backend)?.get(server)?.place
+        // With port 0 it is a container of this engine, whose end the kernel reports.
+        return place === undefined || place.endsWith(':0') || isAlive(place) ? [] : { id, place }
+      })
+    for (const place of new Set((await open()).map((one) => one.place))) {
+      if (!(await isDead(place))) continue
+      // Listed again: that took seconds, and the id of a connection that has ended goes to the next one.
+      for (const one of await open())
+        if (one.place === place) await tell(`shutdown session ${one.id}`)
     }
   }
 }

@@ -38,11 +38,14 @@ export const readUsed = (answer: string): Set<string> => {
   return new Set(used.map((row) => field(row, 'addr').replace(/:\d+$/, '')))
 }
 
-/** Reads the connections in what HAProxy answers to `show sess`. */
+/** States of the side of the server before it is connected; such a connection goes on to another server by itself. */
+const CONNECTING = /\bscb=\[[0-7],/
+
+/** Reads the established connections in what HAProxy answers to `show sess`. */
 export const readSessions = (answer: string): { id: string; backend: string; server: string }[] =>
   answer.split('\n').flatMap((line) => {
     const [, id, backend, server] = /^(0x[0-9a-f]+): .*\bbe=(\S+) srv=(\S+)/.exec(line) ?? []
-    return id && backend && server ? [{ id, backend, server }] : []
+    return id && backend && server && !CONNECTING.test(line) ? [{ id, backend, server }] : []
   })
 
 /**

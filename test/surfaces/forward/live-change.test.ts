@@ -55,6 +55,15 @@ describe('a running forwarder', () => {
     })
   })
 
+  test('leaves out connections that still look for a server', () => {
+    const line = (id: string, state: number) =>
+      `${id}: proto=tcpv4 fe=names be=b srv=s ts=00 scf=[8,0h,fd=20] scb=[${state},1h,fd=15]\n`
+    assert.deepEqual(
+      readSessions(line('0x1', 5) + line('0x2', 8)).map(({ id }) => id),
+      ['0x2'],
+    )
+  })
+
   test('needs nothing when it has all servers', () => {
     assert.deepEqual(liveChange(backendsOf(way()), runningWith(way())), [])
   })
