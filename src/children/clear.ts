@@ -43,6 +43,8 @@ export const clearContainer = async (
   const shared = sharedVolume(child)
   const going = [
     ...borrowed.filter((name) => volumes === 'remove' || name === shared),
+    // A service whose image is built on that of a node has one for itself.
+    ...(shared && labels[LABEL.replica] ? [shared] : []),
     ...(volumes === 'remove' ? inherited : []),
   ]
   for (const name of going) await removeVolumeIfFree(docker, name)

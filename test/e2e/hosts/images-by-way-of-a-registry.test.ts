@@ -7,6 +7,7 @@ import { eventually, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { joinHosts, serving, up } from '../../support/lab/shop.ts'
 import { openSsh } from '../../support/lab/ssh.ts'
 
 const REGISTRY = `${DESK_ADDRESS}:5000`
@@ -55,5 +56,22 @@ describe('images by way of a registry', { skip: noLab() }, () => {
     const { code, stderr } = await deploy()
     assert.equal(code, 0, stderr.slice(-3000))
     assert.deepEqual(changes(stderr), { h1: 0, h2: 0 })
+  })
+
+  test('are pulled for a service by their digest, though the name has moved on', async () => {
+    const [h1, h2, image] = [lab.host('h1'), lab.host('h2'), `${REGISTRY}/web`]
+    const push = (mark: string) =>
+      h1.exec(['sh', '-ec', `docker build -q -t ${image} -; docker push ${image}`], {
+        input: `FROM ${IMAGE}\nLABEL mark=${mark}`,
+      })
+    await push('first')
+    await up(h1, { services: { web: { ...serving('one'), image } } })
+    await push('second')
+    await joinHosts(h1, [h2])
+    // An image that comes from another host has no digest.
+    await untilMatch(
+      () => h2.docker('inspect', '-f', '{{.Config.Labels.mark}} {{.RepoDigests}}', image),
+      /^first .*@sha256:/,
+    )
   })
 })
