@@ -98,6 +98,8 @@ describe('a node whose ports have no room in the tags', () => {
   })
 
   test('is asked again by an agent that was restarted, while the files stay as they are', async () => {
+    const count = ['grep', '-c', '/udp', '/serfnode/serfnodes_by_id.json']
+    await eventually(async () => assert.equal(await inside(app, ...count), '200'))
     const look =
       'for at in $(seq 150); do grep -c /udp /serfnode/serfnodes_by_id.json; sleep 0.02; done'
     const looks = inside(cluster.child('app', 'app'), 'sh', '-c', look)
