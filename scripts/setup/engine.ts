@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { pause } from '../../src/lib/wait.ts'
+import { otherRun } from '../test/lock.ts'
 import { aptInstall, hasApt } from './apt.ts'
 import { createDocker, type Docker, dockerLines, hasClient } from './docker.ts'
 import { findEngineHost, probeEngine } from './engine-socket.ts'
@@ -135,6 +136,10 @@ export const stopEngineIfOurs = async (
 ): Promise<void> => {
   const own = ownEngine(purpose)
   if ((await ownEnginePid(own)) === undefined) return
+  if ((await otherRun()) !== undefined) {
+    say('     the Docker engine runs on: npm test or npm run bench needs it')
+    return
+  }
   const others = await dockerLines(docker, ['ps', '-q'])
   if (others.length > 0) {
     say(`     the Docker engine runs on: ${others.length} other containers need it`)

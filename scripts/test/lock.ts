@@ -16,13 +16,19 @@ const isTestRun = async (pid: number): Promise<boolean> => {
   return PROGRAMS.test(commandLine)
 }
 
+/** The process of another run that uses the engine. */
+export const otherRun = async (): Promise<number | undefined> => {
+  const pid = Number(await readIfThere(FILE))
+  return (await isTestRun(pid)) ? pid : undefined
+}
+
 /**
  * For runs that use the engine: two would sweep each other's containers away, and build each other's image.
  * Returns what gives the place free.
  */
 export const lockTests = async (): Promise<() => Promise<void>> => {
-  const other = Number(await readIfThere(FILE))
-  if (await isTestRun(other)) {
+  const other = await otherRun()
+  if (other !== undefined) {
     const text = `npm test or npm run bench has the engine already, as process ${other}`
     throw new SetupError('not_ready', `${text}; npm run check needs none`)
   }
