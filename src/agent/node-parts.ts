@@ -2,6 +2,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import type { ChildControl } from '../children/child-control.ts'
 import { clearAfterTask } from '../children/clear-after-task.ts'
 import { extraHosts } from '../children/extra-hosts.ts'
+import { removeLeftHelpers } from '../children/left-helpers.ts'
 import { noticeNames } from '../cluster/name-notice.ts'
 import { anyAddress } from '../cluster/serf-config.ts'
 import type { Settings } from '../config/types.ts'
@@ -97,6 +98,10 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
     clock: options.clock.run,
     ...options.reach.parts,
     ...(engine && {
+      'left helpers': async () => {
+        await removeLeftHelpers(engine.docker, { cluster: boot.cluster }, log)
+        await untilAborted(signal)
+      },
       deaths: () =>
         watchDeaths({
           docker: engine.docker,

@@ -65,3 +65,5 @@ export const FORWARD_DIR = `${RUN_DIR}/forward`
 export const CONTROL_SOCKET = `${RUN_DIR}/control.sock`
 /** Serf's uid and gid: high, so that it is never a group of the host. */
 export const SERF_UID = 60_000
+/** There in a task of Docker Swarm: PID 1 then waits until the agent has removed the children. */
+export const TASK_FILE = `${RUN_DIR}/task`

@@ -9,6 +9,7 @@ import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/wait.ts'
 import type { OnTime } from '../peer/probe.ts'
+import { untilNoHelper } from '../reach/run-helper.ts'
 import { nodesOn } from './engine-nodes.ts'
 import { keepRunning } from './keep-running.ts'
 import { createMembership } from './membership.ts'
@@ -268,6 +269,6 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     await stopNode({ events, handlers, membership, own, status, supervision, drainMs, log })
   }
   await status.flushed()
-  if (!signal.aborted) return
-  await Promise.all(parts)
+  if (signal.aborted) await Promise.all(parts)
+  await untilNoHelper()
 }

@@ -1,5 +1,6 @@
 import { GIVEN_FILE } from '../children/stop-in-time.ts'
 import { type Supervisor, superviseChildren } from '../children/supervise.ts'
+import { isTask } from '../children/swarm-task.ts'
 import type { ChildrenView } from '../children/view.ts'
 import type { Settings } from '../config/types.ts'
 import type { PortMap } from '../docker/container-types.ts'
@@ -11,7 +12,7 @@ import type { Boot } from './boot.ts'
 import { createNodeFiles } from './node-files.ts'
 import type { NodeTemplates } from './node-templates.ts'
 import { NO_SOCKET, type OwnEngine } from './own-node.ts'
-import { ENDS_FILE } from './paths.ts'
+import { ENDS_FILE, TASK_FILE } from './paths.ts'
 
 /** Docker's own time between SIGTERM and SIGKILL, in seconds. */
 const DOCKER_STOP_S = 10
@@ -126,7 +127,9 @@ export const supervise = async (options: SupervisionOptions): Promise<Supervisio
   })
   const ownMs = (engine.inspect.Config.StopTimeout ?? DOCKER_STOP_S) * 1000
   // PID 1 reads it, and whoever gives more time writes it.
-  await writeAtomic(GIVEN_FILE, `${ownMs}\n`).catch((error: unknown) => {
+  const given = writeAtomic(GIVEN_FILE, `${ownMs}\n`)
+  const task = isTask(engine.inspect.Config.Labels) && writeAtomic(TASK_FILE, '')
+  await Promise.all([given, task]).catch((error: unknown) => {
     log.warn({ error: describeError(error) }, 'could not save how long the node has to stop')
   })
   return {

@@ -2,13 +2,13 @@ import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { type Clearing, clearContainer } from './clear.ts'
 import type { ChildDocker } from './docker.ts'
+import { removeLeftHelpers } from './left-helpers.ts'
 import { childrenOf } from './observe.ts'
 import { findOrphans, removeOrphans } from './orphans.ts'
-import { isTask } from './swarm-task.ts'
-import { seen } from './types.ts'
+import { type NodeFacts, seen } from './types.ts'
 
 /**
- * Removes the children that tasks of Docker Swarm have left of this cluster, now that the container
+ * Removes the children and helpers that tasks of Docker Swarm have left of this cluster, now that the container
  * `task` has ended. Never rejects; what cannot be removed waits for the next node that starts.
  */
 export const clearAfterTask = async (
@@ -20,6 +20,7 @@ export const clearAfterTask = async (
     const orphans = await findOrphans(docker, task)
     const left = orphans.filter((one) => one.isOfTask && one.cluster === cluster)
     await removeOrphans(docker, left, log)
+    await removeLeftHelpers(docker, { cluster, ended: task }, log)
   } catch (error) {
     log.warn(
       { error: describeError(error) },
@@ -29,17 +30,15 @@ export const clearAfterTask = async (
 }
 
 /**
- * Removes the stopped children of a task of Docker Swarm, which starts none twice. Their volumes stay for
+ * Removes the children of a task of Docker Swarm, which starts none twice. Their volumes stay for
  * the next task in its place. One that cannot be removed is left to the next node of the cluster.
  */
 export const removeWithTask = async (
   docker: Clearing,
-  ownId: string,
+  { containerId: ownId, cluster }: Pick<NodeFacts, 'containerId' | 'cluster'>,
   log: Logger,
 ): Promise<void> => {
   try {
-    const { Config } = await docker.inspectContainer(ownId)
-    if (!isTask(Config.Labels)) return
     const children = (await childrenOf(docker, ownId)).map(seen)
     // They have had their grace.
     const removing = children.map((one) => clearContainer(docker, { ...one, stopTimeoutS: 0 }))
@@ -49,4 +48,6 @@ export const removeWithTask = async (
   } catch (error) {
     log.warn({ error: describeError(error) }, 'could not remove the children with their node')
   }
+  // This may be the last node on its host.
+  await clearAfterTask(docker, { task: ownId, cluster }, log)
 }

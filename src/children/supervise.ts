@@ -23,6 +23,7 @@ import { homeOfNode } from './own-volumes.ts'
 import { type Plan, plan } from './plan.ts'
 import { historyOf, type Memory, newMemory, takeStock } from './roster.ts'
 import { atMost, RETRY_MS, stopInReverse } from './stop.ts'
+import { isTask } from './swarm-task.ts'
 import { createTasks, type FilesOf } from './tasks.ts'
 import { engineTime, isUp, type NodeFacts, seen } from './types.ts'
 import { type ChildrenView, createViews } from './view.ts'
@@ -222,17 +223,20 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
     )
     try {
       await stopUntilNoneIsUp(until)
+      views.stopped()
+      log.info({ ms: Math.round(now() - until + deadlineMs) }, 'the children are stopped')
     } catch (error) {
       if (isEngineOff(error)) {
         log.info({}, 'the Docker engine is shutting down and stops the children itself')
         return
       }
       log.error({ error: describeError(error) }, 'could not stop the children')
-      return
     }
-    views.stopped()
-    log.info({ ms: Math.round(now() - until + deadlineMs) }, 'the children are stopped')
-    await atMost(Promise.all([helped, removeWithTask(docker, own.containerId, log)]), until - now())
+    if (helped) await atMost(helped, until - now())
+    if (!isTask(own.inspect.Config.Labels)) return
+    // Beyond the deadline, too: Swarm does not say how long it waits, and nobody may come after this node.
+    await Promise.allSettled([done])
+    await removeWithTask(docker, own, log)
   }
 
   const stopUntilNoneIsUp = async (until: number): Promise<void> => {

@@ -18,11 +18,24 @@ export type Helper = {
 
 const WITHIN_MS = 10_000
 
+const underWay = new Set<Promise<unknown>>()
+
+/** Resolves when this process has no helper. If it ended before, the helper's container would stay. */
+export const untilNoHelper = async (): Promise<void> => {
+  while (underWay.size > 0) await Promise.allSettled(underWay)
+}
+
 /**
  * Runs a short-lived container of the node's image as root and without capabilities, unless `body` adds
  * some; gives the first line that it prints. `what` is a part of its name.
  */
-export const runHelper = async (
+export const runHelper: typeof runOnce = (...args) => {
+  const running = runOnce(...args).finally(() => underWay.delete(running))
+  underWay.add(running)
+  return running
+}
+
+const runOnce = async (
   { docker, node, labels, signal }: Helper,
   what: string,
   { HostConfig, ...body }: Pick<ContainerCreate, 'Entrypoint' | 'Cmd' | 'HostConfig'>,

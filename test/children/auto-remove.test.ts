@@ -111,11 +111,10 @@ describe('the helper of a node with `--rm`', () => {
 test('the children of a task of Docker Swarm go with it, without their data', async () => {
   const engine = engineWithImages()
   const task = { 'com.docker.swarm.task.id': 'x', 'com.docker.swarm.task.name': 'web.1.x' }
-  for (const [name, labels] of [['kept', {}] as const, ['web.1.x', task] as const]) {
-    const node = await startNodeOn(engine, name, labels)
-    const volume = engine.volumeAt(await node.run('db'), '/data') ?? ''
-    await removeWithTask(engine.docker, node.id, keptLog())
-    assert.ok(engine.volumes().includes(volume))
-  }
+  await (await startNodeOn(engine, 'kept')).run('db')
+  const node = await startNodeOn(engine, 'web.1.x', task)
+  const volume = engine.volumeAt(await node.run('db'), '/data') ?? ''
+  await removeWithTask(engine.docker, { containerId: node.id, cluster: 'default' }, keptLog())
+  assert.ok(engine.volumes().includes(volume))
   assert.deepEqual(engine.containers(), ['db_app_kept', 'kept', 'web.1.x'])
 })
