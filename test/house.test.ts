@@ -20,8 +20,11 @@ const MAY_IMPORT: Record<string, string[]> = {
   replicas: ['lib', 'docker', 'catalog', 'children', 'config:types', 'ways:types'],
   records: ['lib', 'catalog'],
   placement: ['lib', 'replicas', 'records:types', 'children:types'],
+  past: ['placement'],
+  page: ['lib', 'catalog', 'client', 'past', 'placement:types', 'surfaces'],
   surfaces: [
     'lib',
+    'past:types',
     'placement:types',
     'records:types',
     'catalog',
@@ -50,11 +53,11 @@ const MAY_IMPORT: Record<string, string[]> = {
       'handlers',
       'docker',
     ],
-    ...['children', 'config', 'replicas', 'records', 'placement'],
+    ...['children', 'config', 'replicas', 'records', 'placement', 'past'],
   ],
   cli: [
     ...['lib', 'serf', 'catalog', 'cluster', 'events', 'handlers', 'client', 'docker', 'children'],
-    ...['config', 'compose', 'replicas', 'placement:types', 'records:types'],
+    ...['config', 'compose', 'replicas', 'placement:types', 'records:types', 'peer', 'page'],
   ],
 }
 
@@ -84,7 +87,7 @@ const importsOf = (file: string): Import[] => {
 const folderOf = (path: string): string => path.split('/')[0] ?? ''
 
 describe('the house', () => {
-  const sources = filesBelow(join(root, 'src'), '.ts')
+  const sources = ['.ts', '.tsx'].flatMap((ending) => filesBelow(join(root, 'src'), ending))
 
   test('has only folders that the import table knows', () => {
     const folders = new Set(sources.map((file) => folderOf(relative(join(root, 'src'), file))))

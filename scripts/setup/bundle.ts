@@ -1,5 +1,5 @@
 import { mkdir, rename, stat, writeFile } from 'node:fs/promises'
-import { join, relative } from 'node:path'
+import { basename, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build, type Plugin } from 'esbuild'
 import { BUNDLES } from '../../src/cli/image/bundles.ts'
@@ -25,6 +25,35 @@ const noteTimes = (times: Times): Plugin => ({
     })
   },
 })
+
+/** Others may be reading the file of before, or making it anew too. */
+const replace = async (file: string, contents: Uint8Array, times: Times): Promise<void> => {
+  const beside = join(DIST, `${basename(file)}.${process.pid}`)
+  await writeFile(beside, contents)
+  times[relative(ROOT, file)] = await timeOf(beside)
+  await rename(beside, file)
+}
+
+/** What `serfnode open` sends to the browser, in dist/page. */
+const bundlePage = async (times: Times): Promise<void> => {
+  const outdir = join(DIST, 'page')
+  await mkdir(outdir, { recursive: true })
+  const { outputFiles } = await build({
+    entryPoints: ['index.html', 'main.tsx', 'style.css'].map((name) =>
+      join(ROOT, 'src/page/browser', name),
+    ),
+    outdir,
+    write: false,
+    bundle: true,
+    minify: true,
+    format: 'esm',
+    loader: { '.html': 'copy' },
+    banner: { js: '/*! Includes Preact: MIT License, Copyright (c) 2015-present Jason Miller */' },
+    plugins: [noteTimes(times)],
+    logLevel: 'silent',
+  })
+  for (const { path, contents } of outputFiles) await replace(path, contents, times)
+}
 
 /**
  * Bundles each, dependencies included, into one file: dist/agent.cjs, dist/cli.cjs and so on. Beside
@@ -63,11 +92,8 @@ export const bundle = async (names = Object.keys(BUNDLES) as Name[]): Promise<vo
       plugins: [noteTimes(times)],
       logLevel: 'silent',
     })
-    // Others may be running the one of before, or making it anew too.
-    const beside = `${outfile}.${process.pid}`
-    await writeFile(beside, outputFiles[0]?.contents ?? '')
-    times[relative(ROOT, outfile)] = await timeOf(beside)
-    await rename(beside, outfile)
+    if (name === 'cli') await bundlePage(times)
+    for (const { contents } of outputFiles) await replace(outfile, contents, times)
     await writeFile(join(DIST, `${name}.sources`), JSON.stringify(times))
   }
 }

@@ -9,6 +9,7 @@ type Check = { name: string; program: string; args: string[] }
 export const CHECKS: Check[] = [
   { name: 'format and lint', program: 'biome', args: ['ci', '--colors=off', '.'] },
   { name: 'types', program: 'tsc', args: ['--noEmit'] },
+  { name: 'types of the page', program: 'tsc', args: ['-p', 'src/page/browser'] },
 ]
 
 export const runCheck = async (

@@ -7,6 +7,7 @@ import type { Backend, Forwarding } from '../surfaces/forward/backends.ts'
 import { forwarderConfig } from '../surfaces/forward/forwarder-config.ts'
 import {
   liveChange,
+  readCounts,
   readRunning,
   readSessions,
   readUsed,
@@ -123,8 +124,11 @@ export const endDead = async (
 }
 
 /** A forwarder that does not answer has none. */
-export const usedAddresses = async (): Promise<Set<string>> =>
-  readUsed(await ask(['show stat -1 4 -1']).catch(() => ''))
+const servers = (): Promise<string> => ask(['show stat -1 4 -1']).catch(() => '')
+
+export const usedAddresses = async (): Promise<Set<string>> => readUsed(await servers())
+
+export const countedConnections = async () => readCounts(await servers())
 
 export const stopForwarder = async (): Promise<void> => {
   if (await isUp()) await control(SERVICE, ['-d'])

@@ -29,6 +29,7 @@ export type NodeHttpOptions = {
   channelTo(id: string): ShownChannel['channel']
   trust: NodeApi['trust']
   projects: NodeApi['projects']
+  usage: NodeApi['usage']
   records: Pick<NodeApi, 'kv' | 'table'>
   /** Where the peer channel listens; port 0 when it does not. */
   peerPlace: { host: string; port: number }
@@ -77,6 +78,7 @@ const nodeApi = (options: NodeHttpOptions): NodeApi => {
     drain: options.role.drain,
     trust: options.trust,
     projects: options.projects,
+    usage: options.usage,
     kv: options.records.kv,
     table: options.records.table,
     peers: {

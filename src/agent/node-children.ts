@@ -31,6 +31,7 @@ export const createNodeChildren = (options: NodeChildrenOptions) => {
       replicas = now
       show()
     },
+    replicaOf: (child: string) => replicas.find(({ name }) => name === child)?.container,
     show: (view: SeenChildren): void => {
       children = view.children
       show()

@@ -32,6 +32,7 @@ import type { NodeRole } from './node-role.ts'
 import type { NodeServices } from './node-services.ts'
 import type { NodeSplit } from './node-split.ts'
 import type { NodeTemplates } from './node-templates.ts'
+import { createNodeUsage } from './node-usage.ts'
 import { type OwnEngine, ownNode } from './own-node.ts'
 import { DNS_DIR, HOSTS_FILE, SHARED_DIR } from './paths.ts'
 import type { PeerChannel } from './peer-channel.ts'
@@ -88,6 +89,7 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
     onFirst: options.role.onNamed,
   }
   const sight = firstSight({ catalog, isAgentRestart: options.isAgentRestart, signal })
+  const usage = createNodeUsage({ engine, isHost: settings.host, log, signal })
   return {
     serf: membership.parts.serf,
     join: membership.parts.join,
@@ -166,11 +168,13 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
         trust: options.keys,
         projects: options.services.api,
         records: options.records,
+        usage: usage.show,
         channelTo: (id) => split.probes.of(id).channel,
         peerPlace: { host: anyAddress(boot.serf_ip), port: boot.peer_bind },
         log,
         signal,
       }),
+    usage: usage.run,
     records: options.records.run,
     services: options.services.run,
     ...(engine &&

@@ -2,12 +2,15 @@ import { createFeed } from '../catalog/feed.ts'
 import type { ChildStatus } from '../children/status.ts'
 import type { Settings } from '../config/types.ts'
 import { pause, untilAborted } from '../lib/wait.ts'
-import { hostCalled, order } from '../placement/orders.ts'
+import { createMoments } from '../past/moments.ts'
+import { workStatements } from '../past/work-statements.ts'
+import { order } from '../placement/orders.ts'
 import { rebalance } from '../placement/rebalance.ts'
 import type { ShownService } from '../placement/shown.ts'
-import { shownHosts, shownNotices, without } from '../placement/shown-hosts.ts'
+import { shownHosts, shownNotices } from '../placement/shown-hosts.ts'
+import { suppose } from '../placement/suppose.ts'
 import type { View } from '../placement/view.ts'
-import { WishError, wishDown, wishScale, wishUp } from '../placement/wishes.ts'
+import { WishError, wishBack, wishDown, wishScale, wishUp } from '../placement/wishes.ts'
 import type { Table } from '../records/table.ts'
 import { checkProject, checkProjectName, checkReplicas } from '../replicas/check-spec.ts'
 import { StoreError } from '../replicas/store.ts'
@@ -32,6 +35,7 @@ const OPEN_MS = 60_000
 export const createNodeServices = (options: NodeServicesOptions) => {
   const { settings, engine } = options
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const moments = createMoments()
   let host: HostWork | undefined
   let view: View | undefined
   let shown: readonly ShownService[] = []
@@ -46,6 +50,8 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     )
     const notices = shownNotices(next, Date.now()).map(({ text }) => text)
     options.onProblem('notices', notices.join('; ') || undefined)
+    // What it hears while it wakes has happened long before.
+    if (!next.work.hosts.get(next.self)?.isWaking) moments.look(workStatements(next), Date.now())
     feed.publish(['news'])
   }
 
@@ -97,11 +103,10 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     scale: (project, replicas) =>
       change((table, view) => wishScale(table, view, project, checkReplicas(replicas))),
     down: (project, only) => change((table, view) => wishDown(table, view, project, only)),
-    hosts: async (dead) => {
-      const { view } = await open()
-      const ids = dead.map((name) => hostCalled(view, name))
-      return shownHosts(ids.length > 0 ? without(view, ids) : view, Date.now())
-    },
+    rollback: (project, service) =>
+      change((table, view) => wishBack(table, view, `${project}/${service}`)),
+    hosts: async (supposed) => shownHosts(suppose((await open()).view, supposed), Date.now()),
+    moments: moments.list,
     order: (name, given) => change((table, view) => order(table, view, name, given)),
     rebalance: () =>
       change((table, view) => {

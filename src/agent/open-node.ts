@@ -42,6 +42,7 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
   })
   const kept = await readKeptRole()
   const own = createOwnFacts(settings, { ...boot, ...kept })
+  const needs = [...new Set(settings.children.flatMap((one) => [...one.needs, ...one.wants]))]
   const status = createStatusFile(
     {
       ...own.facts(),
@@ -51,6 +52,7 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
       version: VERSION,
       reach: boot.reach,
       ...(engine && boot.relay && { relay: relayName(reachEngine(engine, boot)) }),
+      ...(needs.length > 0 && { needs }),
       phase: 'joining',
       warnings: [...warnings, ...(engine ? [] : [NO_SOCKET])],
       children: [],

@@ -65,7 +65,11 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const channel = createPeerChannel({ boot, onTime, log, signal })
   const nodes = nodesOn(engine, { boot, catalog, log })
   const up = deferred()
-  const childControl = createChildControl({ docker: engine?.docker, owner: engine?.inspect.Id })
+  const childControl = createChildControl({
+    docker: engine?.docker,
+    owner: engine?.inspect.Id,
+    replicaOf: (child) => children.replicaOf(child),
+  })
   const handlers = await createNodeHandlers({
     settings,
     boot,

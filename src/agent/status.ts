@@ -29,6 +29,8 @@ export type NodeStatus = OwnFacts & {
   relay?: string
   /** `waiting`: for the cluster's secret; `joining`: serf is not up yet; `drained`: up, but out of use. */
   phase: 'waiting' | 'joining' | 'up' | 'drained' | 'stopping'
+  /** The roles that its children need or want; absent: none. */
+  needs?: readonly string[]
   warnings: string[]
   /** Absent until the node has looked. */
   partition?: Partition

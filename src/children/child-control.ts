@@ -20,6 +20,7 @@ export type ChildControl = ReturnType<typeof createChildControl>
 export const createChildControl = ({
   docker,
   owner,
+  replicaOf,
 }: {
   docker:
     | Pick<
@@ -34,6 +35,8 @@ export const createChildControl = ({
     | undefined
   /** Id of the node's container. */
   owner: string | undefined
+  /** On a host, whose replicas are shown as children: the name of that one's container. */
+  replicaOf?: (child: string) => string | undefined
 }) => {
   const engine = () => {
     if (docker) return docker
@@ -44,6 +47,11 @@ export const createChildControl = ({
   const containerOf = async (child: string): Promise<string> => {
     const labels = [`${LABEL.owner}=${owner}`, `${LABEL.child}=${child}`]
     const found = await engine().listContainers({ all: true, labels })
+    const name = found.length === 0 && replicaOf?.(child)
+    if (name)
+      found.push(
+        ...(await engine().listContainers({ all: true, labels: [LABEL.replica], names: [name] })),
+      )
     const best = found.find(({ State }) => State === 'running') ?? found[0]
     if (best) return best.Id
     throw new ChildControlError('conflict', `child ${child} has no container now`)

@@ -96,6 +96,8 @@ export type NodeStatus = {
   readonly reach: 'engine' | 'hosts'
   /** The container that publishes the ports that the node has not published itself. */
   readonly relay?: string
+  /** The roles that its children need or want; absent: none. */
+  readonly needs?: readonly string[]
   readonly phase: 'waiting' | 'joining' | 'up' | 'drained' | 'stopping'
   readonly ports: Readonly<Record<string, readonly string[]>>
   readonly serf_ip: string

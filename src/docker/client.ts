@@ -12,6 +12,7 @@ import { type Logs, logs } from './logs.ts'
 import { type Networks, networks } from './networks.ts'
 import { type Pull, pull } from './pull.ts'
 import { type ReadText, readText } from './read-text.ts'
+import { type Stats, stats } from './stats.ts'
 import { type System, system } from './system.ts'
 import { type Volumes, volumes } from './volumes.ts'
 
@@ -33,6 +34,7 @@ export type { Volume } from './volumes.ts'
 export type Docker = System &
   Containers &
   Logs &
+  Stats &
   Exec &
   Archives &
   ReadText &
@@ -63,6 +65,7 @@ export const connectDocker = ({
     ...system(engine),
     ...containers(engine),
     ...logs(engine),
+    ...stats(engine),
     ...inside,
     ...readText(inside),
     ...images(engine),

@@ -34,7 +34,8 @@ export const followUp = (view: View): Amendment[] => {
     const { before, homeBefore: home = service.home, ...rest } = service
     const all = slots.get(name) ?? []
     if (all.every(isSettled) && (all.length > 0 || before)) {
-      return { name, value: { ...rest, isProven: true }, weight: 1 }
+      const previous = before && { previous: { spec: before, home } }
+      return { name, value: { ...rest, ...previous, isProven: true }, weight: 1 }
     }
     const refused = before && troubleOf(name, service)
     if (!before || !refused) return []

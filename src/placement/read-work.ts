@@ -30,6 +30,7 @@ const KINDS = {
   service: hasFields({
     ...{ spec: isSpec, wishes: isMapOf(isNumber), home: isText },
     ...{ before: mayBe(isSpec), refused: mayBe(isTrouble) },
+    previous: mayBe(hasFields({ spec: isSpec, home: isText })),
   }),
   host: hasFields({
     ...{ name: isText, member: isText, forwarder: mayBe(isPort), arch: isText, memory: isNumber },

@@ -1,6 +1,5 @@
 import type { ChildStatus } from '../children/status.ts'
 import { misfit } from './fit.ts'
-import { place } from './place.ts'
 import { isGone } from './presence.ts'
 import type { Slot } from './slots.ts'
 import type { View } from './view.ts'
@@ -26,6 +25,8 @@ export type ShownReplica = {
   number: number
   /** The id of its host, or of the one that it is about to go to. */
   host?: string
+  /** Of a global service: the id of the host that it is for. */
+  only?: string
   ready: boolean
   /** It is on its way to a host. */
   moving: boolean
@@ -77,6 +78,7 @@ const shownReplica = (slot: Slot, { work, presence }: View): ShownReplica => {
     stuck === undefined && (owner?.claim.phase !== 'held' || owner.leaves !== undefined)
   return {
     ...{ project, service: called, number, unfit },
+    ...(slot.only && { only: slot.only }),
     ...(next ??
       (owner && {
         host: owner.host,
@@ -112,11 +114,4 @@ export const shownHosts = (view: View, clock: number): ShownHosts => {
     replicas: slots.map((slot) => shownReplica(slot, view)),
     notices: shownNotices(view, clock),
   }
-}
-
-/** The cluster as it would be if these hosts were dead. */
-export const without = (view: View, hosts: readonly string[]): View => {
-  const presence = new Map(view.presence)
-  for (const id of hosts) presence.set(id, 'fenced')
-  return { ...view, presence, slots: place(view.work, presence) }
 }

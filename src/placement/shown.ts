@@ -6,7 +6,7 @@ import { unmetNeeds } from './needs.ts'
 import { servicesLeft } from './own-share.ts'
 import { byService, isSettled } from './slots.ts'
 import type { View } from './view.ts'
-import { namesOf, type Service } from './work.ts'
+import { namesOf, previousOf, type Service } from './work.ts'
 
 /** A service as `serfnode up` and the HTTP API show it. */
 export type ShownService = {
@@ -14,6 +14,8 @@ export type ShownService = {
   name: string
   image: string
   version: string
+  /** What a rollback goes to. */
+  previous?: { image: string; version: string; in_place: boolean }
   /** `updating`: some replicas are not as wanted yet; `stopped`: by hand; `failed`: it does not get on by itself. */
   state: 'ready' | 'starting' | 'updating' | 'stopping' | 'stopped' | 'failed'
   /** How many replicas are wanted, and how many get connections. */
@@ -92,7 +94,9 @@ export const shownServices = (
     return verdicts.get(name) ?? { state: 'stopped' }
   }
 
-  return [...work.services].map(([key, { spec, refused }]) => {
+  return [...work.services].map(([key, service]) => {
+    const { spec, refused } = service
+    const back = previousOf(service)?.spec
     const [project, name] = namesOf(key)
     const all = slots.get(key) ?? []
     const copies = all.flatMap(({ owner }) => {
@@ -101,6 +105,9 @@ export const shownServices = (
     })
     return {
       ...{ project, name, image: spec.image, version: spec.version, wanted: all.length },
+      ...(back && {
+        previous: { image: back.image, version: back.version, in_place: back.in_place },
+      }),
       ...(refused && { trouble: refused }),
       ...verdictOf(key),
       ready: copies.filter(({ isReady, serves }) => isReady || serves === 'ready').length,

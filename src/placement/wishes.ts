@@ -4,7 +4,7 @@ import type { Table } from '../records/table.ts'
 import type { ProjectSpec, ServiceSpec } from '../replicas/spec.ts'
 import { whyEmpty } from './data.ts'
 import type { View } from './view.ts'
-import { hostName, namesOf, type Service, type Wishes, type Work } from './work.ts'
+import { hostName, namesOf, previousOf, type Service, type Wishes, type Work } from './work.ts'
 
 /** In the codes of the HTTP API. */
 export class WishError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
@@ -70,6 +70,20 @@ export const wishScale = (
   wish(table, self, all)
 }
 
+/** An update to the version before, with as many replicas as there are. Throws WishError. */
+export const wishBack = (table: Table, known: Known, name: string): void => {
+  const kept = needService(name, known.work)
+  const { spec, home } = previousOf(kept) ?? {}
+  if (!spec || !home) throw new WishError('conflict', `${name} has no earlier version`)
+  const replicas = whyOne(spec) ? spec.replicas : kept.spec.replicas
+  // Its paths are those of the host on which it was started then.
+  const wanted = updated(name, { ...spec, replicas }, { ...known, self: home })
+  checkPorts(new Map<string, Wanted>([...known.work.services, [name, wanted]]), namesOf(name)[0])
+  wish(table, known.self, [
+    [name, { ...wanted, ...(kept.inFile !== undefined && { inFile: kept.inFile }) }],
+  ])
+}
+
 export const wishDown = (
   table: Table,
   { self, work }: Known,
@@ -95,6 +109,7 @@ const updated = (name: string, given: ServiceSpec, known: Known): Wanted => {
     spec,
     home: homeOf(name, kept, given, known),
     ...(isScaled && { inFile: given.replicas }),
+    ...(kept.previous && { previous: kept.previous }),
   }
   const why = whyEmpty(name, same, known)
   if (why)
@@ -128,10 +143,15 @@ const whyOne = ({ placement, container_name, host }: ServiceSpec): string | unde
   return host.PortBindings ? 'a UDP port' : undefined
 }
 
-/** A service with another number of replicas. Throws WishError. */
-const scaled = (name: string, replicas: number, work: Work): Wanted => {
-  const kept = work.services.get(name)
+const needService = (name: string, { services }: Work): Service => {
+  const kept = services.get(name)
   if (!kept || kept.isGoing) throw new WishError('not-found', `there is no service ${name}`)
+  return kept
+}
+
+/** A service with another number of replicas. Throws WishError. */
+export const scaled = (name: string, replicas: number, work: Work): Service => {
+  const kept = needService(name, work)
   const why = whyOne(kept.spec)
   if (why && (replicas > 1 || kept.spec.placement.is_global)) {
     throw new WishError('conflict', `${name} cannot be scaled, because it has ${why}`)

@@ -17,6 +17,8 @@ export type Service = {
   /** What ran well until now; there as long as an update goes on. */
   before?: ServiceSpec
   homeBefore?: string
+  /** What ran well before the last update that succeeded. */
+  previous?: { spec: ServiceSpec; home: string }
   /** Why the last update was taken back. */
   refused?: Trouble
   isGoing?: boolean
@@ -92,6 +94,10 @@ export type Work = {
 
 export const wishOf = ({ wishes }: Pick<Service, 'wishes'>): number =>
   Object.values(wishes).reduce((sum, count) => sum + count, 0)
+
+/** What a person goes back to; undefined: there was no other version. */
+export const previousOf = ({ before, homeBefore, home, previous }: Service): Service['previous'] =>
+  before ? { spec: before, home: homeBefore ?? home } : previous
 
 export const hostName = ({ hosts }: Pick<Work, 'hosts'>, id: string): string =>
   hosts.get(id)?.name ?? id

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { order } from '../../src/placement/orders.ts'
 import { rebalance } from '../../src/placement/rebalance.ts'
-import { shownHosts, without } from '../../src/placement/shown-hosts.ts'
+import { shownHosts } from '../../src/placement/shown-hosts.ts'
+import { suppose } from '../../src/placement/suppose.ts'
 import { wishDown } from '../../src/placement/wishes.ts'
 import type { ServiceSpec } from '../../src/replicas/spec.ts'
 import { placed, spec } from '../replicas/spec.ts'
@@ -68,7 +69,7 @@ describe('replicas', () => {
 
   test('go where what-if has said', () => {
     const sim = running({ web: spec({ replicas: 4 }) }, 4)
-    const { replicas } = shownHosts(without(sim.host('h1').view!, ['h3']), 0)
+    const { replicas } = shownHosts(suppose(sim.host('h1').view!, { dead: ['h3'] }), 0)
     sim.host('h3').kill()
     sim.run(15_000)
     for (const { number, host } of replicas) assert.deepEqual(sim.where(`web/${number}`), [host])

@@ -5,7 +5,7 @@ import { failureOf } from '../services/explain-services.ts'
 import { doing, followProject } from '../services/follow-project.ts'
 import { needHost } from '../services/host-node.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { needCalled, projectHere } from '../services/replicas.ts'
+import { needService } from '../services/replicas.ts'
 
 type Options = ProjectOptions & { services: string[] }
 
@@ -26,13 +26,10 @@ export const scale = defineCommand<Options>({
   run: async ({ services, ...options }, context) => {
     const wanted = services.map(read)
     const host = await needHost(context)
-    const [all, here] = await Promise.all([host.services(), projectHere(options, context)])
-    const known = all
-      .filter(({ project }) => project === (options.projectName ?? project))
-      .map(({ project, name }) => ({ project, service: name }))
+    const called = await needService(host, options, context)
     const projects = new Map<string, Record<string, number>>()
     for (const [name, count] of wanted) {
-      for (const { project, service } of needCalled(known, name, here)) {
+      for (const { project, service } of called(name)) {
         projects.set(project, { ...projects.get(project), [service]: count })
       }
     }

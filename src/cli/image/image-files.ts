@@ -9,7 +9,8 @@ import { BUNDLES } from './bundles.ts'
 /** A file of the build context: where it is, and its name and mode in the context. */
 export type ImageFile = { path: string; name: string; mode: number }
 
-const isPlain = (name: string): boolean => /\/down$|\.cjs$|Dockerfile$|\/templates\//.test(name)
+const isPlain = (name: string): boolean =>
+  /\/down$|\.cjs$|Dockerfile$|\/(templates|page)\//.test(name)
 
 const filesBelow = async (folder: string): Promise<string[]> => {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true })
@@ -24,6 +25,7 @@ const filesBelow = async (folder: string): Promise<string[]> => {
 export const imageFiles = async (root: string): Promise<ImageFile[]> => {
   const folders: [from: string, to: string][] = [
     ['image/rootfs', 'rootfs'],
+    ['dist/page', 'rootfs/usr/lib/serfnode/dist/page'],
     ['templates', 'rootfs/usr/lib/serfnode/templates'],
   ]
   const below = folders.map(async ([from, to]) => {

@@ -1,6 +1,7 @@
-import { Duplex, PassThrough, Readable } from 'node:stream'
+import type { Duplex } from 'node:stream'
 import { connectDocker, type Docker } from '../../docker/client.ts'
 import { lateAgentOf } from '../../docker/endpoint/agent.ts'
+import { execSocket } from '../../docker/exec-socket.ts'
 import type { ShownHost } from '../../placement/shown-hosts.ts'
 import { FAR_MS } from '../open-engine.ts'
 import type { Host } from './call-host.ts'
@@ -9,19 +10,16 @@ const DIAL = '/usr/lib/serfnode/dial'
 
 export const isUp = ({ state }: ShownHost): boolean => state !== 'gone' && state !== 'missing'
 
-const dial = async ({ docker, id, signal }: Host, to: ShownHost): Promise<Duplex> => {
-  const input = new PassThrough()
-  const { output } = await docker.execStream(id, { cmd: [DIAL, to.id], stdin: input, signal })
-  const bytes = async function* () {
-    for await (const { stream, data } of output) {
-      if (stream === 'stderr') throw new Error(`the host ${to.name} does not answer`)
-      yield data
-    }
-  }
-  const socket = Duplex.from({
-    writable: input,
-    readable: Readable.from(bytes(), { objectMode: false }),
-  })
+type From = Pick<Host, 'docker' | 'id' | 'signal'>
+type To = Pick<ShownHost, 'id' | 'name'>
+
+const dial = async ({ docker, id, signal }: From, to: To): Promise<Duplex> => {
+  const socket = await execSocket(
+    docker,
+    id,
+    { cmd: [DIAL, to.id], signal },
+    () => `the host ${to.name} does not answer`,
+  )
   // What node:http asks of a connection besides.
   const same = () => socket
   return Object.assign(socket, {
@@ -34,7 +32,7 @@ const dial = async ({ docker, id, signal }: Host, to: ShownHost): Promise<Duplex
 }
 
 /** The Docker engine of another host, through the node of this one. Each connection is a program in that node. */
-export const engineOf = (host: Host, to: ShownHost): Docker => {
+export const engineOf = (host: From, to: To): Docker => {
   const agent = lateAgentOf(() => dial(host, to), { keepAlive: true })
   return connectDocker({ endpoint: { at: to.name, opening: { agent } }, timeoutMs: FAR_MS })
 }

@@ -5,6 +5,7 @@ import { placeOf } from '../../replicas/rollout.ts'
 import { CliError } from '../cli-error.ts'
 import type { Context } from '../command.ts'
 import { containerNameOf } from '../nodes.ts'
+import type { Host } from './call-host.ts'
 import { otherEngines } from './engines.ts'
 import { findHost } from './host-node.ts'
 import { findProject, type ProjectOptions } from './project-options.ts'
@@ -97,6 +98,15 @@ export const needCalled = <One extends Named>(
   throw new CliError('not-found', `no service ${wanted} runs`, {
     hint: known.length > 0 ? `there are: ${known.join(', ')}` : 'start some with: serfnode up',
   })
+}
+
+/** Finds services of the cluster by name, as `needCalled` does. */
+export const needService = async (host: Host, options: ProjectOptions, context: Context) => {
+  const [all, here] = await Promise.all([host.services(), projectHere(options, context)])
+  const known = all
+    .filter(({ project }) => project === (options.projectName ?? project))
+    .map((one) => ({ ...one, service: one.name }))
+  return (wanted: string) => needCalled(known, wanted, here)
 }
 
 /** The containers of these services on all hosts; without names, all of the project in this folder. */

@@ -28,15 +28,33 @@ export const readRunning = (answer: string): Running => {
 export const readWorkers = (answer: string): string[] =>
   answer.split('\n').flatMap((line) => /^(\d+)\s+worker\b/.exec(line)?.[1] ?? [])
 
-/** Reads in what HAProxy answers to `show stat` which addresses have connections, or got one in the last second. */
-export const readUsed = (answer: string): Set<string> => {
-  const [titles = [], ...rows] = answer.split('\n').map((line) => line.split(','))
-  const field = (row: string[], title: string): string => row[titles.indexOf(title)] ?? ''
-  const used = rows.filter(
-    (row) => Number(field(row, 'scur')) > 0 || ['0', '1'].includes(field(row, 'lastsess')),
-  )
-  return new Set(used.map((row) => field(row, 'addr').replace(/:\d+$/, '')))
+/** The servers in what HAProxy answers to `show stat`. */
+const readServers = (answer: string) => {
+  const [titles = [], ...rows] = answer
+    .trim()
+    .split('\n')
+    .map((line) => line.split(','))
+  return rows.map((row) => {
+    const field = (title: string): string => row[titles.indexOf(title)] ?? ''
+    return { field, ip: field('addr').replace(/:\d+$/, '') }
+  })
 }
+
+/** Of those, the addresses that have connections, or got one in the last second. */
+export const readUsed = (answer: string): Set<string> => {
+  const used = readServers(answer).filter(
+    ({ field }) => Number(field('scur')) > 0 || ['0', '1'].includes(field('lastsess')),
+  )
+  return new Set(used.map(({ ip }) => ip))
+}
+
+/** How many connections each of them has had. */
+export const readCounts = (answer: string): { counter: string; ip: string; count: number }[] =>
+  readServers(answer).map(({ field, ip }) => ({
+    counter: `${field('# pxname')}/${field('svname')}`,
+    ip,
+    count: Number(field('stot')),
+  }))
 
 /** States of the side of the server before it is connected; such a connection goes on to another server by itself. */
 const CONNECTING = /\bscb=\[[0-7],/

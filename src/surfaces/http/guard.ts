@@ -8,6 +8,7 @@ export type GuardOptions = {
   hosts?: readonly string[]
   /** Who calls must bring it; absent: nobody has to. */
   token?: string
+  scheme?: 'http' | 'https'
 }
 
 /**
@@ -15,7 +16,7 @@ export type GuardOptions = {
  * (DNS rebinding) still sends that name as Host, so only addresses and known names pass; and a page
  * has no business here at all, so no foreign Origin passes. Throws HttpError.
  */
-export const createGuard = ({ hosts, token }: GuardOptions) => {
+export const createGuard = ({ hosts, token, scheme = 'http' }: GuardOptions) => {
   const known = new Set(['localhost', ...(hosts ?? [])].map((name) => name.toLowerCase()))
   const expected = token === undefined ? undefined : digest(token)
   return (headers: IncomingHttpHeaders): void => {
@@ -28,7 +29,7 @@ export const createGuard = ({ hosts, token }: GuardOptions) => {
       )
     }
     const site = headers['sec-fetch-site']
-    const isForeign = origin !== undefined && origin !== `http://${host}`
+    const isForeign = origin !== undefined && origin !== `${scheme}://${host}`
     if (isForeign || site === 'cross-site' || site === 'same-site') {
       throw new HttpError('origin', 'pages of other origins may not call this API')
     }

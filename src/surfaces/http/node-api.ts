@@ -4,6 +4,7 @@ import type { ChildStatus } from '../../children/status.ts'
 import type { Partition } from '../../cluster/split/partition.ts'
 import type { Ask, EventHistory, Raise } from '../../events/types.ts'
 import type { HandlerReport } from '../../handlers/types.ts'
+import type { Usage } from '../../past/usage.ts'
 import type { PeerAnswer, PeerCall } from '../../peer/dial.ts'
 import type { Kv } from '../../records/kv.ts'
 import type { Table } from '../../records/table.ts'
@@ -21,6 +22,8 @@ export type ShownNode = {
   /** From where it is reached, and its relay, if it has one; see docs/reach.md. */
   reach: 'engine' | 'hosts'
   relay?: string
+  /** The roles that its children need or want; absent: none. */
+  needs?: readonly string[]
   phase: string
   ports: Readonly<Record<string, readonly string[]>>
   serf_ip: string
@@ -122,6 +125,7 @@ export type NodeApi = {
   drain: { drain(): Promise<void>; undrain(): Promise<void> }
   /** Services of Compose files; absent: this node takes none. */
   projects: ProjectsApi | undefined
+  usage(): Promise<Usage>
   kv: Kv
   /** A table that this node shares with others. */
   table(name: string): Table | undefined

@@ -1,6 +1,8 @@
 import type { Duplex } from 'node:stream'
+import type { Moment } from '../../past/moments.ts'
 import type { ShownService } from '../../placement/shown.ts'
 import type { ShownHosts } from '../../placement/shown-hosts.ts'
+import type { Supposed } from '../../placement/suppose.ts'
 import { HttpError } from './http-error.ts'
 
 /** What HTTP needs of a node that runs services. It checks what callers have sent, and fails with SerfnodeError. */
@@ -11,8 +13,9 @@ export type ProjectsApi = {
   scale(project: string, replicas: unknown): Promise<void>
   /** Without `only`, all of its services. */
   down(project: string, only?: readonly string[]): Promise<void>
-  /** As it is, or as it would be if the hosts `dead` were. */
-  hosts(dead: readonly string[]): Promise<ShownHosts>
+  rollback(project: string, service: string): Promise<void>
+  hosts(supposed: Supposed): Promise<ShownHosts>
+  moments(): readonly Moment[]
   order(host: string, given: unknown): Promise<void>
   rebalance(): Promise<void>
   /** A connection to the Docker engine of the host with this id. */

@@ -96,6 +96,15 @@ const CASES: Record<string, { path: string; asking?: Asking; status?: number; ty
     },
   ],
   post_projects_project_down: [{ path: '/v1/projects/shop/down', type: 'application/x-ndjson' }],
+  post_projects_project_rollback: [
+    {
+      path: '/v1/projects/shop/rollback',
+      type: 'application/x-ndjson',
+      asking: { body: { service: 'web' } },
+    },
+  ],
+  get_moments: [{ path: '/v1/moments' }],
+  get_usage: [{ path: '/v1/usage' }],
   get_hosts: [{ path: '/v1/hosts' }],
   post_hosts_host: [{ path: '/v1/hosts/h1', status: 204, asking: { body: { drained: true } } }],
   post_rebalance: [{ path: '/v1/rebalance', status: 204 }],

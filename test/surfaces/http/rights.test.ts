@@ -39,6 +39,8 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/lead': 'events control',
   'POST /v1/queries': 'events control',
   'GET /v1/hosts': 'read events control peer',
+  'GET /v1/moments': 'read events control peer',
+  'GET /v1/usage': 'read events control peer',
   'GET /v1/kv': 'read events control peer',
   'POST /v1/kv': 'events control',
   'GET /v1/records/{table}': 'run peer gossip',
@@ -46,6 +48,7 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/rebalance': 'run',
   // Whoever may run any container is root on the host.
   'POST /v1/projects/{project}/down': 'run',
+  'POST /v1/projects/{project}/rollback': 'run',
   'POST /v1/projects/{project}/scale': 'run',
   'POST /v1/projects/{project}/up': 'run',
 }

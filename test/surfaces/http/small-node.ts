@@ -146,6 +146,7 @@ export const smallNode = (life = 'life1') => {
       ],
       refused: () => 0,
     },
+    usage: async () => ({ db: [{ at: 60_000, cpu: 0.5, memory: 1e6, connections: 3 }] }),
     names: () => [{ name: 'db', ip: '127.77.0.5', forwarded: true, members: ['db-1.0000b1'] }],
     lead: async () => ({ role: 'web', epoch: 7 }),
     drain: {

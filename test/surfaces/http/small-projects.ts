@@ -1,4 +1,6 @@
 import { PassThrough } from 'node:stream'
+import { createMoments } from '../../../src/past/moments.ts'
+import { workStatements } from '../../../src/past/work-statements.ts'
 import { shownServices } from '../../../src/placement/shown.ts'
 import { shownHosts } from '../../../src/placement/shown-hosts.ts'
 import type { ProjectsApi } from '../../../src/surfaces/http/projects-api.ts'
@@ -16,7 +18,13 @@ const view = () => {
 export const smallProjects = (done: string[], changes: ProjectsApi['changes']): ProjectsApi => ({
   list: () => shownServices(view(), new Map()),
   hosts: async () => shownHosts(view(), 0),
+  moments: () => {
+    const moments = createMoments()
+    moments.look(workStatements(view()), 0)
+    return moments.list()
+  },
   changes,
+  rollback: async (project) => void done.push(`rollback ${project}`),
   up: async (project) => void done.push(`up ${project}`),
   scale: async (project) => void done.push(`scale ${project}`),
   down: async (project) => void done.push(`down ${project}`),

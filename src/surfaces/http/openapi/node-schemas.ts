@@ -127,6 +127,7 @@ export const nodeSchemas = {
       description:
         'From where the node can be reached: only from its own Docker engine, or from every host of the cluster.',
     },
+    'needs?': list(text('A role that its children need or want.')),
     'relay?': text(
       'The container that publishes the ports that the node has not published itself.',
     ),

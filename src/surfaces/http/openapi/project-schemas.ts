@@ -9,6 +9,10 @@ export const projectSchemas = {
     name: text(),
     image: text(),
     version: text('Another one when the containers have to be made anew.'),
+    'previous?': object(
+      { image: text(), version: text(), in_place: flag },
+      'What a rollback goes to.',
+    ),
     state: oneOf('ready', 'starting', 'updating', 'stopping', 'stopped', 'failed'),
     wanted: { ...count, description: 'How many replicas there should be.' },
     ready: { ...count, description: 'How many replicas get connections.' },
@@ -22,7 +26,7 @@ export const projectSchemas = {
     needs: list(text('A service on which it depends.')),
     replicas: list(to('Child')),
   }),
-  Projects: object({ services: list(to('ProjectService')) }),
+  Projects: object({ index, services: list(to('ProjectService')) }),
   ProjectState: object(
     { services: list(to('ProjectService')), over: { ...flag, description: 'The last line.' } },
     'One line of NDJSON.',
@@ -39,6 +43,7 @@ export const projectSchemas = {
   Replica: object({
     ...{ project: text(), service: text(), number: count, ready: flag, moving: flag },
     'host?': text('The id of its host.'),
+    'only?': text('Of a global service: the id of the host that it is for.'),
     'why?': text('Which rule put it there.'),
     'since?': time,
     'stuck?': text('Why it runs nowhere, or cannot leave its host.'),
@@ -67,5 +72,27 @@ export const projectSchemas = {
     key: text(),
     value: { type: ['string', 'null'], description: 'Null removes the key.' },
   }),
+  Moments: object({
+    index,
+    moments: list(
+      object({
+        time,
+        level: oneOf('down', 'warn', 'busy', 'ok', 'off'),
+        text: text(),
+        about: list(text()),
+      }),
+    ),
+  }),
+  Usage: object({
+    usage: map(
+      list(
+        object(
+          { at: count, cpu: { type: 'number' }, memory: count, connections: count },
+          'One minute: its start in Unix ms, percent of a core, bytes, and new connections through the forwarder.',
+        ),
+      ),
+    ),
+  }),
+  ProjectRollback: object({ service: text() }),
   ProjectScale: object({ replicas: map(count) }),
 }

@@ -18,13 +18,28 @@ export const hostRoutes: readonly Route[] = [
         pattern: /^[\w.,-]{1,1000}$/,
         meaning: 'Hosts, with commas between them: the answer is what would be if they were dead.',
       },
+      drained: {
+        pattern: /^[\w.-]{1,255}$/,
+        meaning: 'A host: the answer is what would be if it were drained.',
+      },
+      scale: {
+        pattern: /^[\w.-]+\/[\w.-]+=(\d{1,3}|1000)$/,
+        meaning:
+          '`PROJECT/SERVICE=NUMBER`, up to 1000: the answer is what would be with so many replicas.',
+      },
     },
     gives: { [JSON_TYPE]: ref('Hosts') },
     also: NO_HOST,
     handle: (call) => {
       const projects = projectsOf(call)
+      const { without, drained, scale } = call.query
+      const [service, count] = scale?.split('=') ?? []
       return watchedValue(call, projects, () =>
-        projects.hosts(call.query['without']?.split(',') ?? []),
+        projects.hosts({
+          dead: without?.split(','),
+          drained,
+          scale: service ? [service, Number(count)] : undefined,
+        }),
       )
     },
   },

@@ -1,7 +1,8 @@
-import { fieldsOf } from '../body.ts'
+import { fieldsOf, neededText } from '../body.ts'
 import { ref } from '../openapi/schemas.ts'
 import { type ProjectsApi, projectsOf } from '../projects-api.ts'
-import { type Answer, type Call, JSON_TYPE, json, NDJSON_TYPE, type Route } from '../route.ts'
+import { type Answer, type Call, JSON_TYPE, NDJSON_TYPE, type Route } from '../route.ts'
+import { WATCH, watchedValue } from '../watch.ts'
 
 const PROJECT = '/v1/projects/{project}'
 /** Files of configs and secrets come along. */
@@ -65,7 +66,11 @@ export const projectRoutes: readonly Route[] = [
     right: 'read',
     summary: 'The services of Compose files on all hosts; empty if this node takes none.',
     gives: { [JSON_TYPE]: ref('Projects') },
-    handle: ({ api }) => json({ services: api.projects?.list() ?? [] }),
+    query: WATCH,
+    handle: (call) => {
+      const { projects, node } = call.api
+      return watchedValue(call, projects ?? node, () => ({ services: projects?.list() ?? [] }))
+    },
   },
   acting('up', {
     summary:
@@ -81,6 +86,12 @@ export const projectRoutes: readonly Route[] = [
     act: async (projects, project, { body }) => {
       await projects.scale(project, fieldsOf(body, ['replicas'])['replicas'])
     },
+  }),
+  acting('rollback', {
+    summary: 'Takes a service back to the version that ran well before.',
+    takes: ref('ProjectRollback'),
+    act: (projects, project, { body }) =>
+      projects.rollback(project, neededText(fieldsOf(body, ['service']), 'service')),
   }),
   acting('down', {
     summary: 'Ends and removes all containers of a project.',

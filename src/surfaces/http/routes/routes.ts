@@ -10,6 +10,7 @@ import { hostRoutes } from './hosts.ts'
 import { keysRoutes } from './keys.ts'
 import { metricsRoute } from './metrics.ts'
 import { nodeRoutes } from './node.ts'
+import { pastRoutes } from './past.ts'
 import { channelsRoute, nodesRoute } from './peers.ts'
 import { projectRoutes } from './projects.ts'
 import { recordRoutes } from './records.ts'
@@ -31,6 +32,7 @@ export const createRoutes = ({
   ...eventRoutes,
   ...projectRoutes,
   ...hostRoutes,
+  ...pastRoutes,
   ...recordRoutes,
   streamRoute,
   handlersRoute,

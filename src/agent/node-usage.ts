@@ -1,0 +1,90 @@
+import { LABEL } from '../children/labels.ts'
+import type { ContainerSummary } from '../docker/container-types.ts'
+import { describeError } from '../lib/errors.ts'
+import { inTurn } from '../lib/in-turn.ts'
+import type { Logger } from '../lib/log.ts'
+import { pause } from '../lib/wait.ts'
+import { createUsage, MINUTE_MS, MOST_NAMES, type Reading, type Usage } from '../past/usage.ts'
+import { OPENER } from '../replicas/open-ports.ts'
+import { placeOf, replicaKey } from '../replicas/rollout.ts'
+import { countedConnections } from './forward-service.ts'
+import type { OwnEngine } from './own-node.ts'
+
+export type NodeUsageOptions = {
+  engine: OwnEngine | undefined
+  isHost: boolean
+  log: Logger
+  signal: AbortSignal
+}
+
+/** However many callers ask, the engine is not asked more often. */
+const FRESH_MS = 5_000
+
+const nameOf = ({ Labels }: ContainerSummary): string | undefined => {
+  const replica = Labels[LABEL.replica]
+  if (replica === undefined) return Labels[LABEL.child]
+  const place = placeOf(replica)
+  return place.service === OPENER ? undefined : replicaKey(place)
+}
+
+/** Reads what the node and its containers use: once a minute, and for a caller. */
+export const createNodeUsage = ({ engine, isHost, log, signal }: NodeUsageOptions) => {
+  const usage = createUsage()
+  const takeTurn = inTurn()
+  let readAt = Number.NEGATIVE_INFINITY
+
+  const read = async ({ docker, inspect }: OwnEngine): Promise<Reading[]> => {
+    const labels = [isHost ? LABEL.replica : `${LABEL.owner}=${inspect.Id}`]
+    const [listed, counted] = await Promise.all([
+      docker.listContainers({ labels }),
+      countedConnections(),
+    ])
+    const readOne = async (
+      id: string,
+      name: string,
+      counters: typeof counted,
+    ): Promise<Reading> => {
+      const connections = new Map(counters.map(({ counter, count }) => [counter, count]))
+      return { id, name, connections, ...(await docker.stats(id)) }
+    }
+    const others = listed.slice(0, MOST_NAMES - 1).flatMap((one) => {
+      const name = nameOf(one)
+      const ips = Object.values(one.NetworkSettings.Networks).map(({ IPAddress }) => IPAddress)
+      return name
+        ? readOne(
+            one.Id,
+            name,
+            counted.filter(({ ip }) => ips.includes(ip)),
+          )
+        : []
+    })
+    return Promise.all([readOne(inspect.Id, '', counted), ...others])
+  }
+
+  const look = (): Promise<void> =>
+    takeTurn(async () => {
+      if (!engine || performance.now() - readAt < FRESH_MS) return
+      try {
+        usage.add(await read(engine), Date.now())
+      } catch (error) {
+        // The next reading covers this time, too.
+        log.debug({ error: describeError(error) }, 'could not read what the containers use')
+      }
+      readAt = performance.now()
+    })
+
+  return {
+    show: async (): Promise<Usage> => {
+      await look()
+      return usage.show()
+    },
+    run: async (): Promise<void> => {
+      for (;;) {
+        // Shortly before a minute ends, so that nearly all that is counted belongs to it.
+        await pause(MINUTE_MS - ((Date.now() + FRESH_MS) % MINUTE_MS), signal)
+        if (signal.aborted) return
+        await look()
+      }
+    },
+  }
+}

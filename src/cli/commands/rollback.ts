@@ -1,0 +1,32 @@
+import { argument, defineCommand } from '../command.ts'
+import { createProgress } from '../progress.ts'
+import { failureOf } from '../services/explain-services.ts'
+import { doing, followProject } from '../services/follow-project.ts'
+import { needHost } from '../services/host-node.ts'
+import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
+import { needService } from '../services/replicas.ts'
+
+type Options = ProjectOptions & { service: string }
+
+export const rollback = defineCommand<Options>({
+  summary: 'take a service back to the version that ran well before',
+  description:
+    'Data is not taken back. The Compose file stays as it is, so the next serfnode up updates the service again.',
+  arguments: [argument('<service>', 'SERVICE or PROJECT/SERVICE')],
+  options: projectOptions(),
+  examples: [['serfnode rollback web', 'image and settings as before the last update']],
+  place: 'anywhere',
+  run: async ({ service, ...options }, context) => {
+    const host = await needHost(context)
+    const called = await needService(host, options, context)
+    for (const { project, name, previous } of called(service)) {
+      const states = host.follow(`/v1/projects/${project}/rollback`, { service: name })
+      const found = await followProject(states, createProgress(context.err), context)
+      const own = found.filter((one) => one.name === name)
+      const failure = failureOf(own, new Map([[name, previous?.version ?? '']]))
+      if (failure) throw failure
+      for (const each of own) context.out.line(`${each.name}  ${doing(each)}`)
+    }
+    return 0
+  },
+})

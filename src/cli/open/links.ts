@@ -1,0 +1,123 @@
+import { isIP } from 'node:net'
+import type { Member } from '../../client/api-types.ts'
+import { channelKey, clusterId } from '../../cluster/secret.ts'
+import { parseSecret, SECRET_FILE, STATE_DIR } from '../../cluster/state.ts'
+import { connectDocker, type Docker } from '../../docker/client.ts'
+import { lateAgentOf } from '../../docker/endpoint/agent.ts'
+import { hostIdOf } from '../../page/known.ts'
+import { type Link, type Links, PageError } from '../../page/link.ts'
+import type { PortLink } from '../../page/wire.ts'
+import { createDial } from '../../peer/dial.ts'
+import { peerPlace } from '../../peer/place.ts'
+import { identityOf } from '../../peer/tls.ts'
+import { type EngineNode, findNodes } from '../nodes.ts'
+import { FAR_MS } from '../open-engine.ts'
+import { engineOf } from '../services/engines.ts'
+import { findHostNode } from '../services/host-node.ts'
+import { openBridge } from './bridge.ts'
+
+/** Longer than a watch waits; callers have deadlines of their own. */
+const ANSWER_MS = 60_000
+/** Gossip, the peer channel and the forwarder are nothing for a browser. */
+const OWN_PORTS = [7946, 7947, 7840]
+
+/** The ways to the cluster of `first`: by the engine, and with that node's secret to other hosts. */
+export const openLinks = async (
+  docker: Docker,
+  first: EngineNode,
+  machine: string | undefined,
+): Promise<Links> => {
+  const kept = await docker.readText(first.containerId, `${STATE_DIR}/${SECRET_FILE}`)
+  const secret = kept === undefined ? undefined : parseSecret(kept, first.container).secret
+  const dial =
+    secret &&
+    createDial({ key: channelKey(secret), identity: identityOf(clusterId(secret), 'page') })
+  const published = new Map<string, readonly PortLink[]>()
+
+  const channelOf = (member: Member) => {
+    const place =
+      !member.refused && isIP(member.addr) && peerPlace({ ...member, refused: undefined })
+    if (dial && place) return { dial, place }
+    throw new PageError('refused', `${member.name} has no peer channel`)
+  }
+  const running = async (engine: Docker) =>
+    (await findNodes(engine)).filter(({ state }) => state === 'running')
+  const find = async (engine: Docker, id: string) => {
+    const node = (await running(engine)).find(({ boot }) => boot?.id === id)
+    if (node) return { engine, containerId: node.containerId }
+    throw new PageError('not-found', `${id} is not on this engine`)
+  }
+
+  /** The engine of a host: through the host of this engine, and directly. */
+  const enginesOf = (host: Member, signal: AbortSignal): Promise<Docker>[] => {
+    const to = { id: hostIdOf(host) ?? '', name: host.name }
+    const agent = lateAgentOf(async () => {
+      const { dial, place } = channelOf(host)
+      return dial.tunnel(place, { path: to.id, answerMs: FAR_MS, signal })
+    })
+    return [
+      findHostNode(docker).then((own) =>
+        own ? engineOf({ docker, id: own.Id, signal }, to) : docker,
+      ),
+      Promise.resolve(
+        connectDocker({ endpoint: { at: to.name, opening: { agent } }, timeoutMs: FAR_MS }),
+      ),
+    ]
+  }
+
+  const readPublished = async (member: string): Promise<void> => {
+    const { NetworkSettings } = await docker.inspectContainer(
+      (await find(docker, member)).containerId,
+    )
+    const ports = Object.entries(NetworkSettings.Ports).flatMap(([name, places]) => {
+      const [port, { HostIp = '', HostPort } = {}] = [Number.parseInt(name, 10), places?.[0]]
+      if (!HostPort || !name.endsWith('/tcp') || OWN_PORTS.includes(port)) return []
+      return {
+        label: `port ${port}`,
+        host: ['', '0.0.0.0', '::'].includes(HostIp) ? machine : HostIp,
+        port: Number(HostPort),
+      }
+    })
+    published.set(member, ports)
+  }
+
+  return {
+    machine,
+    near: async (lost, signal) => {
+      const rank = ({ boot, container }: EngineNode): number =>
+        boot?.id === lost ? 2 : container === first.container ? 0 : 1
+      const [node] = (await running(docker))
+        .filter(
+          ({ boot, container }) =>
+            container === first.container || boot?.cluster === first.boot?.cluster,
+        )
+        .sort((a, b) => rank(a) - rank(b))
+      if (!node) throw new PageError('no-answer', 'no node of this cluster runs on the engine')
+      return openBridge(docker, node.containerId, signal)
+    },
+    far:
+      async (member): Promise<Link> =>
+      async (path, { of = member, signal }) => {
+        const { dial, place } = channelOf(of)
+        return dial.open(place, { path: `/v1${path}`, answerMs: ANSWER_MS, signal })
+      },
+    control: async (member, host, signal) => {
+      const engines = [docker, ...(host ? enginesOf(host, signal) : [])]
+      const found = await Promise.any(
+        engines.map(async (engine) => find(await engine, member.id)),
+      ).catch(() => {
+        const how = `serfnode --host ssh://root@${member.addr} open --control`
+        throw new PageError(
+          'conflict',
+          `${member.name} takes orders only through the Docker engine of its host: ${how}`,
+        )
+      })
+      return openBridge(found.engine, found.containerId, signal)
+    },
+    published: async (member) => {
+      // Of a node on another engine, what it advertises is shown.
+      if (!published.has(member)) await readPublished(member).catch(() => published.set(member, []))
+      return published.get(member) ?? []
+    },
+  }
+}

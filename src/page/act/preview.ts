@@ -1,0 +1,106 @@
+import type { ShownHosts, ShownReplica } from '../../placement/shown-hosts.ts'
+import { isHosts } from '../gather/checks.ts'
+import type { Cluster } from '../gather/cluster.ts'
+import { hostToAsk } from '../known.ts'
+import { read } from '../link.ts'
+import { createAffected } from '../picture/picture.ts'
+import { replicaId, replicaName } from '../picture/services.ts'
+import type { Deed, Item } from '../wire.ts'
+
+/** What happens to each replica on the way from one placement to another. */
+export const changesOf = (before: ShownHosts, after: ShownHosts): string[] => {
+  const on = ({ host }: ShownReplica): string =>
+    after.hosts.find(({ id }) => id === host)?.name ?? 'no host'
+  const old = new Map(before.replicas.map((one) => [replicaId(one), one]))
+  const changes = after.replicas.flatMap((next) => {
+    const was = old.get(replicaId(next))
+    old.delete(replicaId(next))
+    const name = replicaName(next)
+    if (next.stuck && next.stuck !== was?.stuck)
+      return `${name} ${next.host ? `remains on ${on(next)}` : 'cannot start'}: ${next.stuck}.`
+    if (!was) return `${name} starts on ${on(next)}.`
+    return was.host === next.host ? [] : `${name} moves from ${on(was)} to ${on(next)}.`
+  })
+  const ends = [...old.values()].map(
+    (one) => `${replicaName(one)} ends on ${on(one)}. Its volumes are kept.`,
+  )
+  return changes.length + ends.length > 0
+    ? [...changes, ...ends]
+    : ['No replica starts, moves or ends.']
+}
+
+/** Who answers to the name of an item's service or role while the item does not. */
+const meanwhile = (item: Item, cluster: Cluster): string[] => {
+  const own = item.kind === 'child' ? cluster.item(item.parents?.[0] ?? '') : item
+  const whole = cluster.item(own.parents?.[0] ?? '')
+  const others = whole.names?.at(-1)?.to.filter((id) => id !== own.id).length
+  if (others === undefined) return []
+  if (others > 0)
+    return [`Its open connections end. ${others} more of ${whole.name} can take new ones.`]
+  const users = createAffected(cluster.now().picture?.items ?? new Map())(whole).map(
+    (id) => cluster.item(id).name,
+  )
+  return [
+    `${whole.name} does not answer meanwhile.`,
+    ...(users.length > 0 ? [`This affects ${users.join(', ')}.`] : []),
+  ]
+}
+
+/** The containers that a restart is about, in their order. */
+export const restarted = (item: Item, cluster: Cluster): Item[] =>
+  (item.parts?.map(cluster.item) ?? [item]).filter(({ source }) => source)
+
+const ofRestart = (item: Item, cluster: Cluster): string[] => {
+  const all = restarted(item, cluster)
+  if (!all[0]) return ['No replica has a container, so nothing happens.']
+  return [
+    ...all.map(
+      ({ name, where, level }) =>
+        `${name} on ${where} ${level === 'off' ? 'runs once more' : 'is stopped and started again'}.`,
+    ),
+    ...(all.length > 1 ? ['Each waits until the one before it is ready.'] : []),
+    ...meanwhile(all[0], cluster),
+  ]
+}
+
+const ofRollback = (item: Item, { known }: Cluster): string[] => {
+  const { previous } =
+    known.services?.find(({ project, name }) => `${project}/${name}` === item.name) ?? {}
+  return [
+    `${item.name} goes back to ${previous?.image}, version ${previous?.version.slice(0, 6)}, with the settings that it had then.`,
+    previous?.in_place
+      ? 'Each replica stops before its replacement starts, so there is a gap.'
+      : 'One replica after the other is replaced, the new one first.',
+    'Data is not taken back.',
+    'The Compose file stays as it is, so the next serfnode up updates it again.',
+  ]
+}
+
+/** What a deed will do. Where replicas go is asked of the rule that places them. */
+export const stepsOf = async (
+  { verb, id, replicas }: Deed,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<string[]> => {
+  const item = cluster.item(id)
+  if (verb === 'restart') return ofRestart(item, cluster)
+  if (verb === 'rollback') return ofRollback(item, cluster)
+  if (item.kind === 'node') {
+    return verb === 'drain'
+      ? [`${item.name} gives up its names, then stops its children.`, ...meanwhile(item, cluster)]
+      : [`${item.name} starts its children, and gets connections when all run.`]
+  }
+  if (verb === 'undrain')
+    return [`${item.name} takes new replicas again. To move others back: serfnode rebalance`]
+  const ask = (query: Record<string, string>) =>
+    read<ShownHosts>(cluster.link(), `/hosts?${new URLSearchParams(query)}`, isHosts, {
+      of: hostToAsk(cluster.known),
+      signal,
+    })
+  const supposed = ask(
+    verb === 'scale'
+      ? { scale: `${item.name}=${replicas}` }
+      : { drained: id.slice('host/'.length) },
+  )
+  return changesOf(...(await Promise.all([ask({}), supposed])))
+}

@@ -1,0 +1,107 @@
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type { Deed, Item, Preview, Verb } from '../wire.ts'
+import { ask } from './ask.ts'
+
+const WORDS: Record<Verb, string> = {
+  restart: 'Restart',
+  scale: 'Scale',
+  rollback: 'Roll back',
+  drain: 'Drain',
+  undrain: 'Undrain',
+}
+
+type Asking = { item: Item; verb: Verb; onEnd(deed?: Deed): void }
+
+/** Shows what will happen, and asks. */
+const Question = ({ item: { id, name, parts }, verb, onEnd }: Asking) => {
+  const dialog = useRef<HTMLDialogElement>(null)
+  const [count, setCount] = useState(`${parts?.length}`)
+  const [found, setFound] = useState<Preview & { count: string }>()
+  const deed: Deed = {
+    verb,
+    id,
+    ...(verb === 'scale' && count !== '' && { replicas: Number(count) }),
+  }
+  const preview = found?.count === count ? found : undefined
+
+  useLayoutEffect(() => dialog.current?.showModal(), [])
+  useEffect(() => {
+    const end = new AbortController()
+    void ask<Preview>('/preview', deed, end.signal)
+      .catch(({ message }: Error) => ({ steps: [], refusal: message }))
+      .then((answer) => end.signal.aborted || setFound({ ...answer, count }))
+    return () => end.abort()
+  }, [count])
+
+  return (
+    <dialog
+      ref={dialog}
+      aria-labelledby="question"
+      onClose={() => onEnd(dialog.current?.returnValue ? deed : undefined)}
+    >
+      <h2 id="question">
+        {WORDS[verb]} {name}
+      </h2>
+      {verb === 'scale' && (
+        <label class="row">
+          Replicas
+          <input
+            type="number"
+            min={0}
+            max={1000}
+            value={count}
+            onInput={(event) => setCount(event.currentTarget.value)}
+          />
+        </label>
+      )}
+      <div aria-live="polite">
+        {!preview && <p class="quiet">Finding out what will happen</p>}
+        <ul>
+          {preview?.steps.map((step) => (
+            <li key={step}>{step}</li>
+          ))}
+        </ul>
+        {preview?.refusal && <p class="card warn">{preview.refusal}</p>}
+      </div>
+      <div class="row">
+        <button type="button" onClick={() => dialog.current?.close()}>
+          Cancel
+        </button>
+        <button
+          type="button"
+          class="main"
+          disabled={!preview || preview.refusal !== undefined}
+          onClick={() => dialog.current?.close('yes')}
+        >
+          {WORDS[verb]}
+        </button>
+      </div>
+    </dialog>
+  )
+}
+
+export const Deeds = ({ item }: { item: Item }) => {
+  const [verb, setVerb] = useState<Verb>()
+  const [outcome, setOutcome] = useState('')
+  const onEnd = (deed?: Deed): void => {
+    setVerb(undefined)
+    if (!deed) return
+    const say = (text: string) => setOutcome(`${WORDS[deed.verb]}: ${text}`)
+    say('under way')
+    ask('/act', deed).then(
+      () => say('the cluster has taken the order'),
+      ({ message }: Error) => say(`failed: ${message}`),
+    )
+  }
+  return (
+    <div class="row">
+      {item.verbs?.map((one) => (
+        <button key={one} type="button" onClick={() => setVerb(one)}>
+          {WORDS[one]}…
+        </button>
+      ))}
+      <span aria-live="polite">{outcome}</span>
+      {verb && <Question item={item} verb={verb} onEnd={onEnd} />}
+    </div>
+  )
+}

@@ -1,0 +1,137 @@
+import { isTrouble, type Level } from '../../past/moments.ts'
+import type { Item } from '../wire.ts'
+import { Chip, counted, hrefOf, Mark, useMore, When } from './bits.tsx'
+import { byUrgency, type Items, itemsOf, type Shown } from './cluster.ts'
+
+/** What users notice comes first. Replicas, children and roles are in the trouble of one of these. */
+const WHOLES: readonly Item['kind'][] = ['service', 'node', 'host']
+
+export type Verdict = { level: Level; text: string; more?: string; troubles: readonly Item[] }
+
+export const verdictOf = ({ phase, lost, items }: Shown): Verdict => {
+  const only = (level: Level, text: string, more = ''): Verdict => ({
+    level,
+    text,
+    more,
+    troubles: [],
+  })
+  if (phase === 'asking') return only('busy', 'Asking the cluster')
+  if (phase === 'refused')
+    return only(
+      'warn',
+      'This address has expired',
+      'Each works once and for a minute. For a new one, press Enter where serfnode open runs.',
+    )
+  if (phase === 'ended')
+    return only(
+      'warn',
+      'Not connected',
+      'serfnode open has ended or cannot be reached. What you see below is out of date.',
+    )
+  if (lost)
+    return only(
+      'warn',
+      'Looking for a node that answers',
+      `What you see below is out of date: ${lost}.`,
+    )
+  const all = [...items.values()]
+  const wholes = all.filter(({ kind }) => WHOLES.includes(kind))
+  const troubles = wholes
+    .filter(isTrouble)
+    .sort(
+      (a, b) =>
+        (a.level === b.level && WHOLES.indexOf(a.kind) - WHOLES.indexOf(b.kind)) || byUrgency(a, b),
+    )
+  const first = troubles[0] ?? wholes.find(({ level }) => level === 'busy')
+  if (first && troubles.length > 0) {
+    const others =
+      troubles.length > 1 ? `, and ${counted(troubles.length - 1, 'more problem')}` : ''
+    return { level: first.level, text: `${first.name} ${first.state}${others}`, troubles }
+  }
+  const counts = (['host', 'service', 'replica', 'node'] as const).flatMap((kind) => {
+    const { length } = all.filter((one) => one.kind === kind)
+    return length > 0 ? counted(length, kind) : []
+  })
+  return only(
+    first ? 'busy' : 'ok',
+    first ? `${first.name} ${first.state}` : 'All is well',
+    counts.join(' · '),
+  )
+}
+
+/** Why, since when, who else, and what to do. */
+export const Why = ({
+  item: { reason, since, affects, advice },
+  items,
+}: {
+  item: Item
+  items: Items
+}) => {
+  const [affected, more] = useMore(itemsOf(items, affects), 5)
+  return (
+    <dl>
+      {reason && (
+        <>
+          <dt>Why</dt>
+          <dd class="reason">{reason}</dd>
+        </>
+      )}
+      {since && (
+        <>
+          <dt>Since</dt>
+          <dd>
+            <When time={since} />
+          </dd>
+        </>
+      )}
+      {affected.length > 0 && (
+        <>
+          <dt>Affects</dt>
+          <dd class="chips">
+            {affected.map((one) => (
+              <Chip key={one.id} item={one} />
+            ))}
+            {more}
+          </dd>
+        </>
+      )}
+      {advice && (
+        <>
+          <dt>To do</dt>
+          <dd>{advice}</dd>
+        </>
+      )}
+    </dl>
+  )
+}
+
+export const FirstLook = ({ verdict, shown }: { verdict: Verdict; shown: Shown }) => {
+  const [troubles, more] = useMore(verdict.troubles, 3)
+  const last = verdict.level === 'ok' && shown.moments.findLast(isTrouble)
+  return (
+    <section class={`verdict ${verdict.level}`} aria-label="Summary">
+      <h1 tabIndex={-1}>
+        <Mark level={verdict.level} />
+        {verdict.text}
+      </h1>
+      {verdict.more && <p>{verdict.more}</p>}
+      {last && (
+        <p class="quiet">
+          Last trouble: {last.text}, <When time={last.time} />
+        </p>
+      )}
+      <div class="troubles">
+        {troubles.map((item) => (
+          <article key={item.id}>
+            <h2>
+              <Mark level={item.level} />
+              <a href={hrefOf(item.id)}>{item.name}</a> {item.state}
+            </h2>
+            <Why item={item} items={shown.items} />
+          </article>
+        ))}
+      </div>
+      {more}
+    </section>
+  )
+}

@@ -1,0 +1,97 @@
+import { createFeed } from '../../catalog/feed.ts'
+import type { Member } from '../../client/api-types.ts'
+import { pause } from '../../lib/wait.ts'
+import { waker } from '../../lib/waker.ts'
+import { hostToAsk, isAlive, nothingKnown } from '../known.ts'
+import { type Link, type Links, PageError } from '../link.ts'
+import { type Picture, pictureOf } from '../picture/picture.ts'
+import type { Item, News } from '../wire.ts'
+import { gather } from './gather.ts'
+import { keepLink } from './keep-link.ts'
+import { below } from './watch.ts'
+
+/** Answers about one change come within this time, and make one picture. */
+const SETTLE_MS = 100
+/** For a page that is reloaded. */
+const LINGER_MS = 3_000
+const IDLE_MS = 60_000
+
+/** The cluster as the page shows it. Nodes are asked only while somebody looks. */
+export const followCluster = (links: Links, signal: AbortSignal) => {
+  const known = nothingKnown()
+  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  let picture: Picture | undefined
+  let link: Link | undefined
+  let lost: News['lost']
+  let viewers = 0
+  let running: AbortController | undefined
+
+  /** Half of it might look as if all were well. */
+  const isWhole = (): boolean =>
+    known.nodes.has(known.self) &&
+    Boolean(!hostToAsk(known) || known.workProblem || (known.hosts && known.services))
+
+  const use = async (next: Link, until: AbortSignal): Promise<void> => {
+    const wake = waker()
+    link = next
+    const draw = async (): Promise<void> => {
+      for (;;) {
+        await wake.next(IDLE_MS, until)
+        await pause(SETTLE_MS, until)
+        if (until.aborted) return
+        if (!isWhole()) continue
+        picture = pictureOf(known, links.machine)
+        lost = undefined
+        feed.publish(['news'])
+      }
+    }
+    await Promise.all([draw(), gather({ link, known, onChange: wake.now, signal: until })])
+  }
+
+  const onLost = (reason: string): void => {
+    link = undefined
+    lost = reason
+    feed.publish(['news'])
+  }
+
+  const leave = async (): Promise<void> => {
+    await pause(LINGER_MS, signal)
+    if (--viewers > 0) return
+    running?.abort()
+    running = picture = link = lost = known.hosts = known.services = undefined
+  }
+
+  return {
+    links,
+    known,
+    now: () => ({ picture, lost }),
+    /** Somebody looks until `until` aborts; gives an item at each change. */
+    look: (until: AbortSignal): AsyncIterable<unknown> => {
+      until.throwIfAborted()
+      viewers++
+      until.addEventListener('abort', leave, { once: true })
+      if (!running) {
+        running = below(signal)
+        void keepLink({ links, known, use, onLost, signal: running.signal })
+      }
+      return feed.read(until)
+    },
+    /** These three throw PageError. */
+    link: (): Link => {
+      if (link) return link
+      throw new PageError('no-answer', 'no node answers')
+    },
+    item: (id: string): Item => {
+      const found = picture?.items.get(id)
+      if (found) return found
+      throw new PageError('not-found', 'this is no longer in the cluster')
+    },
+    memberOf: ({ source, name }: Item): Member => {
+      const found = known.members.find((one) => one.id === source?.member && isAlive(one))
+      if (found) return found
+      throw new PageError('conflict', `${name} is on no host that answers`)
+    },
+  }
+}
+
+export type Cluster = ReturnType<typeof followCluster>

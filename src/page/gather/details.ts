@@ -1,0 +1,54 @@
+import type { Minute, Usage } from '../../past/usage.ts'
+import { isAlive } from '../known.ts'
+import { read } from '../link.ts'
+import type { Details, Item } from '../wire.ts'
+import { isUsage } from './checks.ts'
+import type { Cluster } from './cluster.ts'
+
+const AT_ONCE = 8
+
+/** An item with all that is below it. */
+const wholeOf = (item: Item, cluster: Cluster): Item[] => [
+  item,
+  ...(item.parts ?? []).flatMap((id) => wholeOf(cluster.item(id), cluster)),
+]
+
+/** The figures of an item and its parts together, as far as their nodes answer. */
+export const detailsOf = async (
+  cluster: Cluster,
+  id: string,
+  signal: AbortSignal,
+): Promise<Details> => {
+  const item = cluster.item(id)
+  const sources = wholeOf(item, cluster).flatMap(({ source }) => source ?? [])
+  const ids = new Set(sources.map(({ member }) => member))
+  const members = cluster.known.members.filter((one) => ids.has(one.id) && isAlive(one)).values()
+  const sums = new Map<number, Minute>()
+
+  const ask = async (): Promise<void> => {
+    for (const of of members) {
+      // Older nodes keep none.
+      const found = await read<{ usage: Usage }>(cluster.link(), '/usage', isUsage, {
+        of,
+        signal,
+      }).catch(() => undefined)
+      const names = new Set(sources.flatMap(({ member, usage }) => (member === of.id ? usage : [])))
+      for (const [name, minutes] of Object.entries(found?.usage ?? {})) {
+        for (const { at, cpu, memory, connections } of names.has(name) ? minutes : []) {
+          const sum = sums.get(at) ?? { at, cpu: 0, memory: 0, connections: 0 }
+          sum.cpu += cpu
+          sum.memory += memory
+          // Those of a node include those of its replicas.
+          if (name === '' || !names.has('')) sum.connections += connections
+          sums.set(at, sum)
+        }
+      }
+    }
+  }
+  await Promise.all(Array.from({ length: AT_ONCE }, ask))
+  const node = ['node', 'child'].includes(item.kind) && item.source?.member
+  return {
+    minutes: [...sums.values()].sort((a, b) => a.at - b.at),
+    ports: node ? await cluster.links.published(node) : [],
+  }
+}

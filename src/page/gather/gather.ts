@@ -1,0 +1,102 @@
+import type { EventRecord, Member, Members, Services } from '../../client/api-types.ts'
+import { describeError } from '../../lib/errors.ts'
+import { MOST_MOMENTS, type Moment } from '../../past/moments.ts'
+import type { ShownService } from '../../placement/shown.ts'
+import type { ShownHosts } from '../../placement/shown-hosts.ts'
+import { hostMembers, hostToAsk, startOf } from '../known.ts'
+import { read } from '../link.ts'
+import { childEventOf } from '../picture/event-moments.ts'
+import { isEvents, isHosts, isMembers, isMoments, isServices, isServing } from './checks.ts'
+import { gatherNodes } from './nodes.ts'
+import { forEachMember, type Gathering, watch } from './watch.ts'
+
+type Moments = { moments: readonly Moment[] }
+
+/** What a host has seen, and before its own start what the oldest one has. */
+const gatherMoments = async (of: Member, gathering: Gathering): Promise<void> => {
+  const { link, known, onChange, signal } = gathering
+  let [earlier, own] = [known.moments, [] as readonly Moment[]]
+  const merge = (): void => {
+    const start = Math.min(startOf(of), ...own.slice(0, 1).map(({ time }) => Date.parse(time)))
+    known.moments = [...earlier.filter(({ time }) => Date.parse(time) < start), ...own].slice(
+      -MOST_MOMENTS,
+    )
+  }
+  const watching = watch<Moments>(gathering, '/moments', isMoments, {
+    of,
+    take: ({ moments }) => {
+      own = moments
+      merge()
+    },
+  })
+  const [oldest = of] = hostMembers(known)
+  // Without its answer the line of time is only shorter.
+  const found =
+    oldest.id !== of.id &&
+    (await read<Moments>(link, '/moments', isMoments, { of: oldest, signal }).catch(
+      () => undefined,
+    ))
+  if (found) {
+    earlier = found.moments
+    merge()
+    onChange()
+  }
+  await watching
+}
+
+const gatherWork = (of: Member, gathering: Gathering) => {
+  const keep = (part: Partial<Gathering['known']>) => void Object.assign(gathering.known, part)
+  return Promise.all([
+    watch<ShownHosts>(gathering, '/hosts', isHosts, {
+      of,
+      take: (hosts) => keep({ hosts, workProblem: undefined }),
+      onError: (error) => keep({ workProblem: describeError(error) }),
+    }),
+    watch<{ services: ShownService[] }>(gathering, '/projects', isServices, {
+      of,
+      take: ({ services }) => keep({ services }),
+    }),
+    gatherMoments(of, gathering),
+  ])
+}
+
+/** Keeps all that is known up to date over one link, until the signal aborts. */
+export const gather = async (given: Gathering): Promise<void> => {
+  const { known } = given
+  const onChange = (): void => {
+    const host = hostToAsk(known)
+    if (!host)
+      Object.assign(known, { hosts: undefined, services: undefined, workProblem: undefined })
+    followWork(host ? [host] : [])
+    given.onChange()
+  }
+  const gathering = { ...given, onChange }
+  const followWork = forEachMember(given, gatherWork)
+  const nodes = gatherNodes(gathering)
+  let events: readonly EventRecord[] = []
+  await Promise.all([
+    nodes.run(),
+    watch<Members>(gathering, '/members', isMembers, {
+      take: ({ self, members }) => {
+        Object.assign(known, { self, members })
+        nodes.onMembers()
+      },
+    }),
+    watch<Services>(given, '/services', isServing, {
+      take: ({ services }) => {
+        known.serving = services
+      },
+    }),
+    watch<{ events: EventRecord[] }>(given, '/events', isEvents, {
+      take: ({ events: news }) => {
+        for (const one of news) nodes.askSoon(childEventOf(one)?.node ?? '')
+        events = [...events, ...news].slice(-MOST_MOMENTS)
+        known.events = events
+      },
+      // The next answer has them all again.
+      onError: () => {
+        events = []
+      },
+    }),
+  ])
+}

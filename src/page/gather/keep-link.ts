@@ -1,0 +1,82 @@
+import { describeError } from '../../lib/errors.ts'
+import { pause } from '../../lib/wait.ts'
+import { isAlive, type Known, machineOf } from '../known.ts'
+import { inTime, type Link, type Links, read } from '../link.ts'
+import { isNodeStatus } from './checks.ts'
+import { below } from './watch.ts'
+
+const BEAT_MS = 1_000
+const SILENT_MS = 3_000
+const OPEN_MS = 20_000
+/** Several nodes are tried side by side, each so much later than the one before. */
+const STAGGER_MS = 400
+const TRIED = 8
+
+export type KeepLinkOptions = {
+  links: Links
+  known: Known
+  /** Uses the link until its signal aborts. */
+  use(link: Link, signal: AbortSignal): Promise<void>
+  onLost(reason: string): void
+  signal: AbortSignal
+}
+
+/** The first link that answers. `round` moves on through the members. */
+const openAny = async (
+  { links, known, signal }: KeepLinkOptions,
+  lost: string | undefined,
+  round: number,
+) => {
+  const all = known.members
+    .filter((one) => one.status !== 'left' && machineOf(one, known) === one.addr)
+    .sort((a, b) => Number(isAlive(b) && b.id !== lost) - Number(isAlive(a) && a.id !== lost))
+  const from = (round % Math.ceil(all.length / TRIED)) * TRIED
+  const ways = [
+    (until: AbortSignal) => links.near(lost, until),
+    ...all.slice(from, from + TRIED).map((one) => (until: AbortSignal) => links.far(one, until)),
+  ].map((open) => ({ open, end: below(signal) }))
+  const tries = ways.map(({ open, end }, at) =>
+    inTime(end.signal, OPEN_MS, async (until) => {
+      // While nothing is wrong, the node that was chosen has time to be the first.
+      await pause(at * STAGGER_MS + (at > 0 && !lost ? SILENT_MS : 0), until)
+      const link = await open(end.signal)
+      await read(link, '/node', isNodeStatus, { signal: until })
+      return { link, end }
+    }),
+  )
+  let found: Awaited<(typeof tries)[number]> | undefined
+  try {
+    found = await Promise.any(tries)
+    return found
+  } catch (error) {
+    throw (error as AggregateError).errors[0]
+  } finally {
+    for (const { end } of ways) if (end !== found?.end) end.abort()
+  }
+}
+
+/** Rejects when the node no longer answers. */
+const beat = async (link: Link, signal: AbortSignal): Promise<never> => {
+  for (;;) {
+    await pause(BEAT_MS, signal)
+    await read(link, '/node', isNodeStatus, { signal, ms: SILENT_MS })
+  }
+}
+
+/** Has a link to some node in use until the signal aborts. */
+export const keepLink = async (options: KeepLinkOptions): Promise<void> => {
+  const { known, use, onLost, signal } = options
+  let lost: string | undefined
+  for (let failures = 0; !signal.aborted; ) {
+    try {
+      const { link, end } = await openAny(options, lost, failures++)
+      failures = 0
+      await Promise.all([use(link, end.signal), beat(link, end.signal)]).finally(() => end.abort())
+    } catch (error) {
+      if (signal.aborted) return
+      lost = known.self
+      onLost(describeError(error))
+      if (failures > 0) await pause(BEAT_MS, signal)
+    }
+  }
+}

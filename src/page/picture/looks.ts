@@ -1,0 +1,160 @@
+import type { Child, Member } from '../../client/api-types.ts'
+import { isTrouble, type Level } from '../../past/moments.ts'
+import { hostToAsk, isAlive, type Known } from '../known.ts'
+import type { Item } from '../wire.ts'
+
+/** How something is. */
+export type Look = Pick<Item, 'level' | 'state' | 'reason' | 'since' | 'advice'>
+
+/** By item: when its trouble began, if it has not been well again. */
+export type Troubled = ReadonlyMap<string, string>
+
+export const joined = (parts: readonly (string | false | undefined)[]): string | undefined =>
+  [...new Set(parts.filter(Boolean))].join('; ') || undefined
+
+export const factsOf = (facts: Record<string, string | false | undefined>): [string, string][] =>
+  Object.entries(facts).flatMap(([label, text]): [string, string][] =>
+    text ? [[label, text]] : [],
+  )
+
+export const groupBy = <T>(
+  all: readonly T[],
+  keys: (one: T) => readonly string[],
+): Map<string, T[]> => {
+  const found = new Map<string, T[]>()
+  for (const one of all) {
+    for (const key of keys(one)) if (!found.get(key)?.push(one)) found.set(key, [one])
+  }
+  return found
+}
+
+/** The part that has been in trouble longest. */
+export const worstOf = (parts: readonly Item[]): Item | undefined =>
+  parts.filter(isTrouble).sort((a, b) => ((a.since ?? '~') < (b.since ?? '~') ? -1 : 1))[0]
+
+/** Of a whole, from its part in trouble. */
+export const becauseOf = ({ name, state, reason, since, advice }: Item) => ({
+  reason: `${name} ${state}${reason ? `: ${reason}` : ''}`,
+  since,
+  advice,
+})
+
+const STATES = new Map<string, [Level, string, string?]>([
+  ['running', ['ok', 'runs']],
+  ['done', ['off', 'has finished']],
+  ['backoff', ['down', 'keeps failing', 'Read its log. It is tried again by itself.']],
+  ['failed', ['down', 'has failed', 'Read its log, then restart it. It is not tried again.']],
+  ['stopped', ['warn', 'is stopped', 'Restart it, unless this is intended.']],
+  ['paused', ['warn', 'is paused', 'On its host, run docker unpause.']],
+])
+
+/** Of a child or a replica. */
+export const containerLook = (child: Child, troubledSince: string | undefined): Look => {
+  const { state, since, health, waiting_for = [], last_reason, last_lines } = child
+  if (health?.status === 'unhealthy') {
+    const advice = 'Read its log. It gets no connections while others are healthy.'
+    return {
+      level: 'down',
+      state: 'is unhealthy',
+      reason: health.output,
+      since: health.since,
+      advice,
+    }
+  }
+  if (waiting_for.length > 0) {
+    const isForRole = waiting_for.some((one) => one.startsWith('role '))
+    const advice = isForRole
+      ? 'Start a node with that role, or look at the one that has it.'
+      : undefined
+    return {
+      level: isForRole ? 'warn' : 'busy',
+      state: `waits for ${waiting_for.join(', ')}`,
+      since,
+      advice,
+    }
+  }
+  // Between two failures it starts, and may even run.
+  const isLooping =
+    troubledSince !== undefined && child.restarts > 1 && ['starting', 'running'].includes(state)
+  const [level, text, advice] = STATES.get(isLooping ? 'backoff' : state) ?? ['busy', `is ${state}`]
+  if (level === 'ok' || level === 'off') return { level, state: text, since }
+  const last = level === 'down' && last_lines?.at(-1)
+  return {
+    level,
+    state: text,
+    advice,
+    since: (level !== 'busy' && troubledSince) || since,
+    reason: joined([last_reason, last && `“${last}”`]),
+  }
+}
+
+export const containerFacts = ({ container, restarts, last_reason, health, warnings }: Child) => ({
+  Container: container,
+  Restarts: `${restarts}`,
+  'Last end': last_reason,
+  Health: health?.status,
+  Warnings: joined(warnings),
+})
+
+export const CHECK_MACHINE = 'Check that its machine is on, on the network, and runs Docker.'
+
+/** What is wrong with a member itself, whatever it runs. */
+export const memberTrouble = (member: Member, known: Known): Look | undefined => {
+  const { self, nodes, workProblem } = known
+  const { partition } = nodes.get(self)?.status ?? {}
+  const { state, since } = partition?.missing.find(({ id }) => id === member.id) ?? {}
+  if (member.id === self && partition?.isolated) {
+    const advice = 'Check its network. The others may be well: run serfnode open on one of them.'
+    return {
+      level: 'down',
+      state: 'is cut off',
+      reason: 'it reaches no other node',
+      since: partition.missing[0]?.since,
+      advice,
+    }
+  }
+  if (state === 'no gossip') {
+    const advice = `Let port ${Number(member.port)} through, for UDP and TCP.`
+    return {
+      level: 'down',
+      state: 'is cut off',
+      reason: 'it runs, but no gossip reaches it',
+      since,
+      advice,
+    }
+  }
+  if (member.status === 'failed') {
+    return {
+      level: 'down',
+      state: 'is missing',
+      reason: 'it is dead or cut off',
+      since,
+      advice: CHECK_MACHINE,
+    }
+  }
+  if (member.refused) {
+    return {
+      level: 'warn',
+      state: 'is refused',
+      reason: `it advertises an invalid ${member.refused}`,
+      advice: 'Correct that setting, and start it again.',
+    }
+  }
+  const { problem } = nodes.get(member.id) ?? {}
+  if (!problem && workProblem && hostToAsk(known)?.id === member.id) {
+    return { level: 'warn', state: 'does not show the services', reason: workProblem }
+  }
+  if (!isAlive(member) || !(problem || state)) return undefined
+  return {
+    level: 'warn',
+    state: 'does not answer',
+    reason: problem,
+    since,
+    advice: 'If this lasts, check its machine, and that TCP port 7947 is let through.',
+  }
+}
+
+export const warningLook = (warnings: readonly string[]): Look | undefined =>
+  warnings.length > 0
+    ? { level: 'warn', state: 'has a warning', reason: joined(warnings) }
+    : undefined

@@ -1,0 +1,165 @@
+import type { Member, Service } from '../../client/api-types.ts'
+import { hostIdOf, isAlive, type Known, startOf } from '../known.ts'
+import type { Item, PortLink } from '../wire.ts'
+import {
+  becauseOf,
+  containerFacts,
+  containerLook,
+  factsOf,
+  groupBy,
+  type Look,
+  memberTrouble,
+  type Troubled,
+  warningLook,
+  worstOf,
+} from './looks.ts'
+
+const MOST_PORTS = 20
+
+/** The members that are shown as nodes. One that failed and is back under its name is one node. */
+export const shownMembers = ({ self, members, nodes, hosts }: Known): Member[] => {
+  const listed = new Set(members.map(({ id }) => id))
+  // Serf may have forgotten those that the node still misses.
+  const missed = (nodes.get(self)?.status?.partition?.missing ?? [])
+    .filter(({ id }) => !listed.has(id) && !hosts?.hosts.some(({ member }) => member === id))
+    .map(
+      ({ id, name, role }): Member => ({
+        id,
+        name,
+        role,
+        addr: '',
+        port: 0,
+        status: 'failed',
+        tags: {},
+      }),
+    )
+  return [...groupBy([...members, ...missed], ({ name }) => [name]).values()]
+    .flatMap((same) =>
+      same.some(isAlive)
+        ? same.filter(isAlive)
+        : same.sort((a, b) => startOf(b) - startOf(a)).slice(0, 1),
+    )
+    .filter((one) => one.status !== 'left' && !(hosts && hostIdOf(one)))
+}
+
+const nodeLook = (member: Member, known: Known, children: readonly Item[]): Look => {
+  const { phase = 'up', warnings = [] } = known.nodes.get(member.id)?.status ?? {}
+  const worst = worstOf(children)
+  if (member.status === 'leaving') return { level: 'busy', state: 'is leaving' }
+  if (phase !== 'up') return { level: phase === 'drained' ? 'off' : 'busy', state: `is ${phase}` }
+  if (worst)
+    return {
+      level: worst.level,
+      state: member.tags['service'] ? 'works in part' : 'does not serve',
+      ...becauseOf(worst),
+    }
+  if (children.some(({ level }) => level === 'busy')) return { level: 'busy', state: 'is starting' }
+  return (
+    warningLook(warnings) ?? {
+      level: 'ok',
+      state: 'is up',
+      since: new Date(startOf(member)).toJSON() ?? undefined,
+    }
+  )
+}
+
+const portsOf = ({ ports, service_ip }: Service): PortLink[] =>
+  Object.entries(ports)
+    .flatMap(([port, [at]]) =>
+      port.endsWith('/tcp') && at
+        ? { label: `port ${Number.parseInt(port, 10)}`, host: service_ip, port: Number(at) }
+        : [],
+    )
+    .slice(0, MOST_PORTS)
+
+const roleItem = (role: string, nodes: readonly Item[], serving: readonly string[]): Item => {
+  const worst = worstOf(nodes)
+  const level = serving.length > 0 ? (worst ? 'warn' : 'ok') : worst ? 'down' : 'off'
+  return {
+    ...{ id: `role/${role}`, kind: 'role', name: role, level, ...(worst && becauseOf(worst)) },
+    state: nodes.length > 0 ? `has ${serving.length} of ${nodes.length} ready` : 'has no node',
+    parts: nodes.map(({ id }) => id),
+    needs: [...new Set(nodes.flatMap(({ needs = [] }) => needs))],
+    names: [
+      { name: role, to: serving.slice(0, 1) },
+      { name: `all.${role}`, to: serving },
+    ],
+  }
+}
+
+/** Nodes with their children, and their roles. */
+export const nodeItems = (
+  known: Known,
+  troubled: Troubled,
+  hostOf: (member: Member) => Pick<Item, 'id' | 'name'>,
+): Item[] => {
+  const services = new Map(known.serving.map((one) => [one.id, one]))
+  const [ids, taken] = [new Map<string, string>(), new Set<string>()]
+  const items = shownMembers(known).flatMap((member): Item[] => {
+    // By name, so that its page stays when it is restarted.
+    const key = taken.has(member.name) ? member.id : member.name
+    const id = `node/${key}`
+    taken.add(key)
+    ids.set(member.id, id)
+    const { status } = known.nodes.get(member.id) ?? {}
+    const [host, service, trouble] = [
+      hostOf(member),
+      services.get(member.id),
+      memberTrouble(member, known),
+    ]
+    const isThere = status !== undefined && isAlive(member)
+    const shared = { where: host.name, ports: service ? portsOf(service) : [] }
+    const children = (status?.children ?? []).map(
+      (child): Item => ({
+        ...{
+          id: `child/${key}/${child.name}`,
+          kind: 'child',
+          name: child.name,
+          parents: [id],
+          ...shared,
+        },
+        ...(isThere
+          ? containerLook(child, troubled.get(`child/${key}/${child.name}`))
+          : { level: 'off', state: 'cannot be seen' }),
+        facts: factsOf({ Image: child.image, ...containerFacts(child) }),
+        lines: child.last_lines,
+        ...(isThere && {
+          verbs: ['restart'],
+          source: { member: member.id, child: child.name, usage: child.name },
+        }),
+      }),
+    )
+    const node: Item = {
+      ...{ id, kind: 'node', name: member.name, parts: children.map((one) => one.id), ...shared },
+      ...(trouble
+        ? { ...trouble, since: trouble.since ?? troubled.get(id) }
+        : nodeLook(member, known, children)),
+      parents: [...(member.role === 'no_role' ? [] : [`role/${member.role}`]), host.id],
+      needs: (status?.needs ?? []).map((role) => `role/${role}`),
+      facts: factsOf({
+        Member: member.id,
+        Address: member.addr,
+        Serfnode: status?.version,
+        Warnings: status?.warnings.join('; '),
+      }),
+      ...(isThere && {
+        verbs: [status.phase === 'drained' ? 'undrain' : 'drain'],
+        source: { member: member.id, usage: '' },
+      }),
+    }
+    return [node, ...children]
+  })
+  const ofRole = groupBy(items, ({ parents = [] }) =>
+    parents.filter((id) => id.startsWith('role/')),
+  )
+  const serving = groupBy(known.serving, ({ role }) => [`role/${role}`])
+  const roles = [...new Set([...ofRole.keys(), ...items.flatMap(({ needs = [] }) => needs)])].map(
+    (id) =>
+      roleItem(
+        id.slice('role/'.length),
+        ofRole.get(id) ?? [],
+        (serving.get(id) ?? []).flatMap((one) => ids.get(one.id) ?? []),
+      ),
+  )
+  return [...items, ...roles]
+}

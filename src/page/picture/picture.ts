@@ -1,0 +1,67 @@
+import { isTrouble, MOST_MOMENTS, type Moment } from '../../past/moments.ts'
+import type { Known } from '../known.ts'
+import type { Item } from '../wire.ts'
+import { eventMoments } from './event-moments.ts'
+import { hostItems } from './hosts.ts'
+import { groupBy, type Troubled } from './looks.ts'
+import { nodeItems } from './nodes.ts'
+import { serviceItems } from './services.ts'
+
+export type Picture = {
+  cluster: string
+  via: string
+  items: ReadonlyMap<string, Item>
+  /** Oldest first. */
+  moments: readonly Moment[]
+}
+
+const troubledOf = (moments: readonly Moment[]): Troubled => {
+  const found = new Map<string, string>()
+  for (const {
+    level,
+    time,
+    about: [id = ''],
+  } of moments) {
+    if (level === 'ok' || level === 'off') found.delete(id)
+    else if (isTrouble({ level }) && !found.has(id)) found.set(id, time)
+  }
+  return found
+}
+
+/** Finds the services and roles that have an item, or that need those, also through others. */
+export const createAffected = (items: ReadonlyMap<string, Item>) => {
+  const isNamed = ({ names }: Item): boolean => names !== undefined
+  const users = groupBy([...items.values()].filter(isNamed), ({ needs = [] }) => needs)
+  const above = (id: string): string[] => {
+    const item = items.get(id)
+    return !item ? [] : isNamed(item) ? [id] : (item.parents ?? []).flatMap(above)
+  }
+  return ({ id, kind, parts = [] }: Item): string[] => {
+    const found = new Set((kind === 'host' ? parts : [id]).flatMap(above))
+    for (const one of found) for (const user of users.get(one) ?? []) found.add(user.id)
+    return [...found].filter((other) => other !== id)
+  }
+}
+
+/** All that the page shows, of what the nodes have answered. `machine`: where the engine is. */
+export const pictureOf = (known: Known, machine?: string): Picture => {
+  const notices = (known.hosts?.notices ?? []).map(
+    ({ time, text }): Moment => ({ time, text, level: 'warn', about: [] }),
+  )
+  const moments = [...eventMoments(known).slice(-MOST_MOMENTS), ...known.moments, ...notices].sort(
+    (a, b) => Date.parse(a.time) - Date.parse(b.time),
+  )
+  const troubled = troubledOf(moments)
+  const hosts = hostItems(known, troubled, machine)
+  const others = [
+    ...serviceItems(known, troubled, machine),
+    ...nodeItems(known, troubled, hosts.hostOf),
+  ]
+  const parts = groupBy(others, ({ parents = [] }) => parents)
+  for (const host of hosts.items) host.parts = (parts.get(host.id) ?? []).map(({ id }) => id)
+  const items = new Map([...hosts.items, ...others].map((one) => [one.id, one]))
+  const affected = createAffected(items)
+  for (const item of items.values()) if (item.level === 'down') item.affects = affected(item)
+  const { cluster = '', name: via = '' } = known.nodes.get(known.self)?.status ?? {}
+  return { cluster, via, items, moments }
+}

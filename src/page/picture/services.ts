@@ -1,0 +1,154 @@
+import { splitHostPort } from '../../lib/host-port.ts'
+import type { ShownService } from '../../placement/shown.ts'
+import type { ShownHost, ShownReplica } from '../../placement/shown-hosts.ts'
+import { type Known, machineOf } from '../known.ts'
+import type { Item, PortLink } from '../wire.ts'
+import {
+  becauseOf,
+  CHECK_MACHINE,
+  containerFacts,
+  containerLook,
+  factsOf,
+  groupBy,
+  type Look,
+  type Troubled,
+  worstOf,
+} from './looks.ts'
+
+export const isAway = (host: ShownHost | undefined): boolean =>
+  host?.state === 'gone' || host?.state === 'missing'
+
+export const replicaId = ({ project, service, number, only }: ShownReplica): string =>
+  `replica/${project}/${service}/${number}${only ? `/${only}` : ''}`
+
+export const replicaName = ({ project, service, number }: ShownReplica): string =>
+  `${project}/${service}.${number}`
+
+const replicaLook = (
+  replica: ShownReplica,
+  host: ShownHost | undefined,
+  troubled: Troubled,
+): Look => {
+  const { status, stuck, ready } = replica
+  const since = troubled.get(replicaId(replica))
+  if (host && isAway(host) && status?.state !== 'done') {
+    const advice = stuck
+      ? `Bring ${host.name} back. If it is lost with its data: serfnode forget ${host.name}`
+      : CHECK_MACHINE
+    return {
+      level: 'down',
+      state: stuck ?? `was on ${host.name}, which is missing`,
+      since: troubled.get(`host/${host.id}`) ?? since,
+      advice,
+    }
+  }
+  if (status)
+    return containerLook(
+      status.state === 'running' && !ready ? { ...status, state: 'starting' } : status,
+      since,
+    )
+  if (!stuck) return { level: 'busy', state: 'is on its way' }
+  return {
+    level: 'down',
+    state: 'runs nowhere',
+    reason: stuck,
+    since,
+    advice: 'Add or undrain a host that fits, or change the Compose file.',
+  }
+}
+
+const serviceLook = (
+  { state, trouble, version }: ShownService,
+  replicas: readonly Item[],
+  ready: number,
+): Look => {
+  if (state === 'stopping') return { level: 'busy', state: 'is being removed' }
+  const worst = worstOf(replicas)
+  const some = `has ${ready} of ${replicas.length} ready`
+  if (worst && state === 'stopped')
+    return { ...becauseOf(worst), level: 'warn', state: ready > 0 ? some : 'is stopped' }
+  if (worst || state === 'failed') {
+    const why = worst ? becauseOf(worst) : { reason: trouble?.reason, since: replicas[0]?.since }
+    return ready > 0
+      ? { level: 'warn', state: some, ...why }
+      : { level: 'down', state: 'is down', ...why }
+  }
+  if (trouble && trouble.version !== version) {
+    const advice = 'The version before it runs. Correct the Compose file, then: serfnode up'
+    return { level: 'warn', state: 'could not be updated', reason: trouble.reason, advice }
+  }
+  if (state === 'updating') return { level: 'busy', state: 'is being updated' }
+  if (replicas.length === 0) return { level: 'off', state: 'is scaled to 0' }
+  if (replicas.every(({ level }) => level === 'off')) return { level: 'off', state: 'has finished' }
+  return { level: state === 'ready' ? 'ok' : 'busy', state: some }
+}
+
+const portsOf = ({ open_at }: ShownService, machine: string | undefined): PortLink[] =>
+  open_at.map(({ port, at }) => ({
+    label: `port ${port}`,
+    ...(at.includes(':') ? splitHostPort(at) : { host: machine, port: Number(at) }),
+  }))
+
+const versionOf = ({ image, version }: Pick<ShownService, 'image' | 'version'>): string =>
+  `${image}, version ${version.slice(0, 6)}`
+
+/** Services of Compose files and their replicas. `machine`: where the engine is. */
+export const serviceItems = (
+  known: Known,
+  troubled: Troubled,
+  machine: string | undefined,
+): Item[] => {
+  const hosts = new Map(known.hosts?.hosts.map((one) => [one.id, one]))
+  const asked = known.members.find(({ id }) => id === hosts.get(known.hosts?.self ?? '')?.member)
+  const byService = groupBy(known.hosts?.replicas ?? [], ({ project, service }) => [
+    `${project}/${service}`,
+  ])
+
+  return (known.services ?? []).flatMap((service) => {
+    const { project, previous } = service
+    const name = `${project}/${service.name}`
+    const ports = portsOf(service, (asked && machineOf(asked, known)) || machine)
+    const all = byService.get(name) ?? []
+    const replicas = all.map((replica): Item => {
+      const { status, why, stuck, unfit, number } = replica
+      const host = hosts.get(replica.host ?? '')
+      const source =
+        host && status && !isAway(host)
+          ? { member: host.member, child: status.name, usage: `${name}/${number}` }
+          : undefined
+      const others = Object.entries(unfit)
+        .slice(0, 5)
+        .map(([id, text]) => `${hosts.get(id)?.name} ${text}`)
+      return {
+        ...{ id: replicaId(replica), kind: 'replica', name: replicaName(replica), ports, source },
+        ...replicaLook(replica, host, troubled),
+        where: host?.name,
+        parents: [`service/${name}`, ...(host ? [`host/${host.id}`] : [])],
+        facts: factsOf({
+          'Why there': why,
+          Stays: status && stuck,
+          'Not elsewhere': others.join('; '),
+          ...(status && containerFacts(status)),
+        }),
+        lines: status?.last_lines,
+        verbs: source ? ['restart'] : [],
+      }
+    })
+    const ready = all.filter((one) => one.ready)
+    const whole: Item = {
+      ...{ id: `service/${name}`, kind: 'service', name, ports, lines: service.trouble?.lines },
+      ...serviceLook(service, replicas, ready.length),
+      parts: replicas.map(({ id }) => id),
+      needs: service.needs.map((other) => `service/${project}/${other}`),
+      names: [
+        {
+          name: `${service.name}.${project}.serf`,
+          to: ready.filter(({ status }) => status?.state !== 'done').map(replicaId),
+        },
+      ],
+      facts: factsOf({ Image: versionOf(service), Before: previous && versionOf(previous) }),
+      verbs: ['restart', 'scale', ...(previous ? (['rollback'] as const) : [])],
+    }
+    return [whole, ...replicas]
+  })
+}

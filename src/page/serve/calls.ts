@@ -1,0 +1,87 @@
+import { describeError } from '../../lib/errors.ts'
+import { fieldsOf, neededText, numberField, textField } from '../../surfaces/http/body.ts'
+import { HttpError } from '../../surfaces/http/http-error.ts'
+import { type Answer, json, NDJSON_TYPE } from '../../surfaces/http/route.ts'
+import { act, checkWay } from '../act/act.ts'
+import { stepsOf } from '../act/preview.ts'
+import type { Cluster } from '../gather/cluster.ts'
+import { detailsOf } from '../gather/details.ts'
+import { followLog } from '../gather/log.ts'
+import { below } from '../gather/watch.ts'
+import type { Deed, Preview } from '../wire.ts'
+import { followNews } from './news.ts'
+
+export type CallsOptions = {
+  cluster: Cluster
+  mayControl: boolean
+  /** Somebody has given an order, such as `restart shop/web`. */
+  onDeed(text: string): void
+  signal: AbortSignal
+}
+
+type Call = (body: unknown, gone: AbortSignal) => Answer | Promise<Answer>
+
+const ONLY_READ = 'This page may only look. To act, run: serfnode open --control'
+
+const stream = (values: AsyncIterable<unknown>): Answer => {
+  const lines = async function* () {
+    for await (const value of values) yield `${JSON.stringify(value)}\n`
+  }
+  return { type: NDJSON_TYPE, body: lines() }
+}
+
+/** What a browser with a session may ask, by path. */
+export const createCalls = ({
+  cluster,
+  mayControl,
+  onDeed,
+  signal,
+}: CallsOptions): ReadonlyMap<string, Call> => {
+  const deedOf = (body: unknown): Deed => {
+    const fields = fieldsOf(body, ['verb', 'id', 'replicas'])
+    const { id, name, verbs } = cluster.item(neededText(fields, 'id'))
+    const verb = verbs?.find((one) => one === fields['verb'])
+    if (!verb) throw new HttpError('json', `that cannot be done with ${name} at the moment`)
+    if (verb !== 'scale') return { verb, id }
+    const replicas = numberField(fields, 'replicas', { least: 0, most: 1_000 })
+    if (replicas === undefined) throw new HttpError('json', 'replicas is missing')
+    return { verb, id, replicas }
+  }
+
+  const calls: Record<string, Call> = {
+    '/news': (_, gone) => stream(followNews(cluster, mayControl, gone)),
+    '/details': async (body, gone) =>
+      json(await detailsOf(cluster, neededText(fieldsOf(body, ['id']), 'id'), gone)),
+    '/log': (body, gone) => {
+      const fields = fieldsOf(body, ['id', 'search'])
+      return stream(
+        followLog(
+          cluster,
+          { id: neededText(fields, 'id'), search: textField(fields, 'search') ?? '' },
+          gone,
+        ),
+      )
+    },
+    '/preview': async (body, gone) => {
+      const deed = deedOf(body)
+      const steps = await stepsOf(deed, cluster, gone)
+      const refusal = mayControl
+        ? await checkWay(cluster.item(deed.id), cluster, gone).then(() => undefined, describeError)
+        : ONLY_READ
+      return json({ steps, refusal } satisfies Preview)
+    },
+    '/act': async (body) => {
+      if (!mayControl) throw new HttpError('forbidden', ONLY_READ)
+      const deed = deedOf(body)
+      onDeed(
+        `${deed.verb} ${cluster.item(deed.id).name}${deed.replicas === undefined ? '' : `=${deed.replicas}`}`,
+      )
+      // It goes on when the browser is closed.
+      const done = below(signal)
+      cluster.look(done.signal)
+      await act(deed, cluster, done.signal).finally(() => done.abort())
+      return json({})
+    },
+  }
+  return new Map(Object.entries(calls))
+}

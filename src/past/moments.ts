@@ -1,0 +1,39 @@
+/** `busy`: on its way to `ok`; `warn`: it works in part; `off`: at rest, as was wanted. */
+export const LEVELS = ['down', 'warn', 'busy', 'ok', 'off'] as const
+export type Level = (typeof LEVELS)[number]
+
+/** Something that is so. `about`: `host/ID`, `service/PROJECT/NAME`, `replica/...`; the first is its subject. */
+export type Statement = { level: Level; text: string; about: readonly string[] }
+
+/** When it became so, ISO 8601. */
+export type Moment = Statement & { time: string }
+
+/** By topic. Undefined: nothing worth saying, so what was said last still counts. */
+export type Statements = ReadonlyMap<string, Statement | undefined>
+
+export const MOST_MOMENTS = 500
+const LONGEST = 300
+
+export const isTrouble = ({ level }: { level: Level }): boolean =>
+  level === 'down' || level === 'warn'
+
+/** The last changes, oldest first. Of what is so at the first look, only trouble is news. */
+export const createMoments = () => {
+  let said: ReadonlyMap<string, string | undefined> | undefined
+  let moments: readonly Moment[] = []
+  return {
+    /** `clock` in Unix ms. */
+    look: (now: Statements, clock: number): void => {
+      const next = new Map<string, string | undefined>()
+      const news: Moment[] = []
+      for (const [topic, one] of now) {
+        next.set(topic, one?.text ?? said?.get(topic))
+        if (!one || (said ? said.get(topic) === one.text : !isTrouble(one))) continue
+        news.push({ ...one, text: one.text.slice(0, LONGEST), time: new Date(clock).toISOString() })
+      }
+      said = next
+      if (news.length > 0) moments = [...moments, ...news].slice(-MOST_MOMENTS)
+    },
+    list: (): readonly Moment[] => moments,
+  }
+}

@@ -1,0 +1,69 @@
+import { isGone } from '../placement/presence.ts'
+import { byService, type Slot } from '../placement/slots.ts'
+import type { View } from '../placement/view.ts'
+import { hostName, type Service } from '../placement/work.ts'
+import type { Level, Statement, Statements } from './moments.ts'
+
+type Said = [Level, string] | undefined
+
+const ofHost = (id: string, { work, presence }: View): Said => {
+  if (isGone(presence.get(id))) return ['down', 'is gone']
+  if (presence.get(id) !== 'here') return undefined
+  return work.orders.get(id)?.isDrained ? ['off', 'is drained'] : ['ok', 'is up']
+}
+
+const ofVersion = ({ spec, before, refused, isGoing }: Service): Said => {
+  const version = `${spec.image}, version ${spec.version.slice(0, 6)}`
+  if (isGoing) return ['off', 'is removed']
+  if (refused)
+    return ['off', `goes back to ${version}, because its update failed: ${refused.reason}`]
+  return before ? ['busy', `is being updated to ${version}`] : ['off', `uses ${version}`]
+}
+
+const ofReplica = ({ owner, stuck }: Slot, { work, presence }: View): Said => {
+  const copy = presence.get(owner?.host ?? '') === 'here' ? owner?.claim.copy : undefined
+  if (!owner || !copy) return stuck === undefined ? undefined : ['down', `runs nowhere: ${stuck}`]
+  const { state, health, last_reason = '' } = copy.status
+  const on = `on ${hostName(work, owner.host)}`
+  if (state === 'done') return ['off', `has finished ${on}`]
+  if (state === 'stopped') return ['warn', `was stopped by hand ${on}`]
+  if (state === 'backoff' || state === 'failed') return ['down', `failed ${on}: ${last_reason}`]
+  if (health?.status === 'unhealthy') return ['down', `is unhealthy ${on}`]
+  // One that fails again and again is ready for a moment in between.
+  return copy.isReady && !copy.trouble ? ['ok', `is ready ${on}`] : undefined
+}
+
+/** What is worth remembering about hosts, services and replicas whenever it changes. */
+export const workStatements = (view: View): Statements => {
+  const { work } = view
+  const all = new Map<string, Statement | undefined>()
+  const about =
+    (name: string, ...ids: string[]) =>
+    (topic: string, said: Said) =>
+      all.set(
+        `${ids[0]} ${topic}`,
+        said && { level: said[0], text: `${name} ${said[1]}`, about: ids },
+      )
+
+  for (const [id, { name }] of work.hosts) about(name, `host/${id}`)('state', ofHost(id, view))
+  const slots = byService(view.slots)
+  for (const [name, service] of work.services) {
+    const { replicas, placement } = service.spec
+    const say = about(name, `service/${name}`)
+    say('version', ofVersion(service))
+    if (!placement.is_global)
+      say('count', ['off', `is set to ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`])
+    for (const slot of slots.get(name) ?? []) {
+      const { key, number, only, owner } = slot
+      const ids = [`replica/${key}${only ? `/${only}` : ''}`, `service/${name}`]
+      const say = about(`${name}.${number}`, ...ids, ...(owner ? [`host/${owner.host}`] : []))
+      const isHeld = owner?.claim.phase === 'held' && view.presence.get(owner.host) === 'here'
+      say(
+        'place',
+        isHeld ? ['busy', `goes to ${hostName(work, owner.host)}: ${owner.claim.why}`] : undefined,
+      )
+      say('state', ofReplica(slot, view))
+    }
+  }
+  return all
+}
