@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline'
 import { build } from 'esbuild'
 import { ROOT } from '../../scripts/setup/paths.ts'
 import { type Deferred, deferred } from '../../src/lib/deferred.ts'
+import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import type { Answer, Order } from '../fake-serf/control.ts'
 import type { Context } from './context.ts'
 import { hostsFileOf } from './hosts-file.ts'
@@ -34,6 +35,28 @@ export const bundleProgram = async (entry: string, outfile: string): Promise<str
   return outfile
 }
 
+/** Has the addresses of all made-up members, so that the node takes them for neighbours and no probe leaves the machine. */
+const ensureNetwork = async (name: string): Promise<void> => {
+  if (await docker('network', 'ls', '-q', '--filter', `name=^${name}$`)) return
+  const range = [
+    '--subnet',
+    '10.98.0.0/15',
+    '--ip-range',
+    '10.99.255.0/24',
+    '--gateway',
+    '10.99.255.1',
+  ]
+  await docker(
+    'network',
+    'create',
+    '--internal',
+    ...range,
+    '--label',
+    `${TEST_LABEL}=${name}`,
+    name,
+  )
+}
+
 /** A real node whose serf is the fake: the agent and its supervisor do not know. */
 export const startFakeNode = async (
   { cluster, signal }: Context,
@@ -47,7 +70,12 @@ export const startFakeNode = async (
   const mounts = ['-v', `${program}:/usr/bin/serf:ro`, '-v', `${folder}:/bench`]
   // A cluster each: nodes of one cluster on an engine would try to join each other.
   const env = { SERFNODE_CLUSTER: `${cluster.cluster}-${role}` }
-  const container = await cluster.start(role, { role, args: mounts, env })
+  await ensureNetwork(cluster.cluster)
+  const container = await cluster.start(role, {
+    role,
+    args: [...mounts, '--network', cluster.cluster],
+    env,
+  })
   const open = () => openControl(join(folder, 'control.sock')).catch(() => undefined /* not yet */)
   const control = await until(`the fake serf of ${role} takes orders`, open, {
     signal,

@@ -67,6 +67,11 @@ export const SUBJECTS: readonly Subject[] = [
     about:
       'The [forwarder](reach.md#names-and-ports) leads to ports that no host publishes, encrypted. The [relay](reach.md#the-relay) publishes the ports of a node that runs already. Both are compared with a port that Docker publishes. `all.ROLE` shares connections over all members of a role.',
   },
+  {
+    title: 'The page',
+    scenarios: ['page'],
+    about: 'It is what [`serfnode open`](page.md) shows. At 60 frames a second, one takes 17 ms.',
+  },
   { title: 'Rotating the gossip key', scenarios: ['keys'] },
   {
     title: 'Deploying',

@@ -19,6 +19,7 @@ import { join } from './join.ts'
 import { keys } from './keys.ts'
 import { loss } from './loss.ts'
 import { many } from './many.ts'
+import { page } from './page.ts'
 import { query } from './query.ts'
 import { reads } from './reads.ts'
 import { relay } from './relay.ts'
@@ -58,6 +59,7 @@ export const SCENARIOS: readonly Scenario[] = [
   takeoverOfTwo,
   hostCost,
   hundredHosts,
+  page,
   relay,
   shared,
   loss,

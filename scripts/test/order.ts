@@ -6,6 +6,7 @@ export const FIRST: readonly string[] = [
   'a-bare-host-gets-docker',
   'hosts-that-cannot-be-deployed-to',
   'five-hosts',
+  'seen-in-a-browser',
   'images-by-way-of-a-registry',
   'a-play-of-ones-own',
 ].map((story) => `test/e2e/hosts/${story}.test.ts`)

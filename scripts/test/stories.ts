@@ -1,4 +1,5 @@
 import { describeError } from '../../src/lib/errors.ts'
+import { ensureChromium } from '../setup/chromium.ts'
 import { createSteps } from '../setup/steps.ts'
 import type { Compiled } from './compile.ts'
 import { kindOf, makeImages } from './late-images.ts'
@@ -29,6 +30,8 @@ export const runStories = async (
     const images = await setUp(steps, signal, (made) => {
       engine = made
     })
+    if (files.some((file) => compiled.importsOf(file).has('test/support/browser.ts')))
+      await ensureChromium(steps, signal)
     const kinds = new Map(files.map((file) => [file, kindOf(file, compiled.importsOf(file))]))
     const made = makeImages(new Set(kinds.values()), images, signal)
     // A story without its image says itself what it lacks; why it is not there comes at the end.

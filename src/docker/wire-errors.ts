@@ -25,7 +25,8 @@ export const wireError = (
 ): unknown => {
   if (error instanceof DockerError) return error
   if (signal?.aborted) return signal.reason
-  const errno = (error as NodeJS.ErrnoException).code ?? ''
+  // That of an abort is a number.
+  const errno = String((error as NodeJS.ErrnoException).code ?? '')
   const options = { cause: error, facts: { at } }
   const known = BY_ERRNO[errno]
   if (known) return new DockerError(known[0], `${deed}: ${known[1]} (${at})`, options)

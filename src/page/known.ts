@@ -53,3 +53,7 @@ export const machineOf = ({ id, addr }: Member, { self, nodes }: Known): string 
   if ((nodes.get(id)?.status ?? own)?.reach === 'hosts') return addr
   return own?.reach === 'hosts' ? own.serf_ip : ''
 }
+
+/** The node of a host goes by the host's name. */
+export const nameOf = (member: Member, { hosts }: Known): string =>
+  hosts?.hosts.find(({ id }) => id === hostIdOf(member))?.name ?? member.name

@@ -1,7 +1,7 @@
 import type { EventRecord } from '../../client/api-types.ts'
 import { hasFields, isText } from '../../lib/is.ts'
 import type { Level, Moment } from '../../past/moments.ts'
-import { hostIdOf, type Known } from '../known.ts'
+import { hostIdOf, type Known, nameOf } from '../known.ts'
 
 type ChildEvent = { eventname: string; processname: string; node: string; expected?: unknown }
 
@@ -30,7 +30,8 @@ const SAID = new Map<string, [Level, string]>([
 ])
 
 /** Joins, deaths, children and users' events. */
-export const eventMoments = ({ events, members }: Known): Moment[] => {
+export const eventMoments = (known: Known): Moment[] => {
+  const { events, members } = known
   const byId = new Map(members.map((one) => [one.id, one]))
   return events.flatMap((event): Moment | Moment[] => {
     const { time, type, name, payload } = event
@@ -56,7 +57,7 @@ export const eventMoments = ({ events, members }: Known): Moment[] => {
       return {
         time,
         level,
-        text: `node ${name} ${what}`,
+        text: `${host ? `the node of ${nameOf(member, known)}` : name} ${what}`,
         about: [host ? `host/${host}` : `node/${name}`],
       }
     })

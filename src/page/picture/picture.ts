@@ -1,5 +1,5 @@
 import { isTrouble, MOST_MOMENTS, type Moment } from '../../past/moments.ts'
-import type { Known } from '../known.ts'
+import { type Known, nameOf } from '../known.ts'
 import type { Item } from '../wire.ts'
 import { eventMoments } from './event-moments.ts'
 import { hostItems } from './hosts.ts'
@@ -62,6 +62,7 @@ export const pictureOf = (known: Known, machine?: string): Picture => {
   const items = new Map([...hosts.items, ...others].map((one) => [one.id, one]))
   const affected = createAffected(items)
   for (const item of items.values()) if (item.level === 'down') item.affects = affected(item)
-  const { cluster = '', name: via = '' } = known.nodes.get(known.self)?.status ?? {}
-  return { cluster, via, items, moments }
+  const { cluster = '' } = known.nodes.get(known.self)?.status ?? {}
+  const asked = known.members.find(({ id }) => id === known.self)
+  return { cluster, via: asked ? nameOf(asked, known) : '', items, moments }
 }

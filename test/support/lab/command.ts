@@ -1,9 +1,11 @@
+import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { DIST } from '../../../scripts/setup/paths.ts'
 import type { Ran } from '../../../scripts/setup/run.ts'
 import { programOnTerminal } from '../terminal.ts'
 import { intoHost } from './engine.ts'
 import type { LabHost } from './host.ts'
+import { hostEnv } from './programs.ts'
 
 const lineOf = (argv: readonly string[], env: Record<string, string>): string[] => {
   const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
@@ -17,6 +19,16 @@ export const commandOn = (
   argv: readonly string[],
   env: Record<string, string> = {},
 ): Promise<Ran> => host.tryExec(lineOf(argv, env))
+
+/** The same for one that runs until its host is off. */
+export const spawnCommand = async (
+  host: LabHost,
+  argv: readonly string[],
+  env: Record<string, string>,
+) =>
+  spawn('nsenter', [...intoHost(await host.pid()), ...lineOf(argv, env)], {
+    env: { ...process.env, ...hostEnv() },
+  })
 
 /** The same on a terminal there. */
 export const commandOnTerminal = (

@@ -1,0 +1,193 @@
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
+import { ensureChromium } from '../../scripts/setup/chromium.ts'
+import { DIST } from '../../scripts/setup/paths.ts'
+import { createSteps } from '../../scripts/setup/steps.ts'
+import { pause } from '../../src/lib/wait.ts'
+import { servePage } from '../../src/page/serve/serve-page.ts'
+import { child, madeUpCluster, member } from '../../test/page/made-up.ts'
+import { openBrowser } from '../../test/support/browser.ts'
+import { openDesk } from '../../test/support/lab/desk.ts'
+import type { Context, Scenario } from '../kit/context.ts'
+import type { Figure } from '../kit/figure.ts'
+import { withLab } from '../lab/with-lab.ts'
+
+/** Unix ms at which the first heading matches. */
+const whenShown = (page: Page, text: RegExp): Promise<number> =>
+  page.evaluate(`new Promise((resolve, reject) => {
+    const look = () => ${text}.test(document.querySelector('h1')?.textContent) ? resolve(Date.now()) : setTimeout(look, 10)
+    setTimeout(() => reject(new Error('not shown: ' + ${text})), 60000)
+    look()
+  })`)
+
+const live = (context: Context): Promise<Figure[]> =>
+  withLab(context, 3, async (lab) => {
+    const { browser, open } = await openDesk(lab)
+    const [changes, switches]: [number[], number[]] = [[], []]
+    try {
+      const [page, h2] = [await browser.window(), lab.host('h2')]
+      await page.goto(await (await open())())
+      for (let run = 0; run < context.runs(20); run++) {
+        await whenShown(page, /All is well/)
+        await pause(1_000)
+        const [at] = await Promise.all([
+          whenShown(page, /shop.db is (stopped|down)/),
+          h2.docker('stop', 'shop-db-1'),
+        ])
+        changes.push(
+          (at -
+            Date.parse(await h2.docker('inspect', '-f', '{{.State.FinishedAt}}', 'shop-db-1'))) /
+            1000,
+        )
+        await h2.docker('start', 'shop-db-1')
+      }
+      for (let run = 0; run < context.runs(5); run++) {
+        await whenShown(page, /All is well/)
+        const asked = (await page.getByRole('banner').innerText()).includes('as h1 sees')
+          ? 'h1'
+          : 'h2'
+        const began = Date.now()
+        await lab.kill(asked)
+        await whenShown(page, /Looking for a node/)
+        switches.push(((await whenShown(page, /^(?!Looking)/)) - began) / 1000)
+        await whenShown(page, /problem|missing/)
+        await lab.boot(asked)
+      }
+    } finally {
+      await browser.close()
+    }
+    return [
+      {
+        name: 'a replica ends: until the page says so',
+        measured:
+          'from the end of its process on one host to the headline in Chromium, which asks the other host over ssh',
+        ...{ unit: 's', samples: changes, target: { of: 'p95', atMost: 1 } },
+      },
+      {
+        name: 'the host that is asked dies: until the page goes on',
+        measured: 'from the power cut until the page shows what the other host sees',
+        ...{ unit: 's', samples: switches },
+      },
+    ]
+  })
+
+const times = <T>(length: number, make: (at: number) => T): T[] =>
+  Array.from({ length }, (_, at) => make(at))
+
+const largeCluster = () => {
+  const members = times(1_000, (at) =>
+    member(`n${at}`, {
+      role: `role${at % 50}`,
+      addr: `10.0.0.${at % 100}`,
+      tags: { timestamp: '1', ...(at < 100 && { work: `h${at}` }) },
+    }),
+  )
+  const hosts = times(100, (at) => ({
+    id: `h${at}`,
+    name: `h${at}`,
+    member: `n${at}.1`,
+    state: 'up',
+    labels: {},
+    fetching: [],
+    warnings: [],
+  }))
+  const services = times(200, (at) => ({
+    project: 'shop',
+    name: `s${at}`,
+    image: 'app',
+    version: 'a',
+    state: 'ready',
+    needs: [],
+    open_at: [],
+  }))
+  let turn = 0
+  const replica = (at: number) => ({
+    ...{
+      project: 'shop',
+      service: `s${at % 200}`,
+      number: 1 + Math.floor(at / 200),
+      host: `h${Math.floor(at / 20)}`,
+    },
+    ...{ ready: at !== turn, unfit: {}, status: child(`r${at}`) },
+  })
+  const { links, changed } = madeUpCluster(members, {
+    '/hosts': () => ({ self: 'h0', hosts, replicas: times(2_000, replica), notices: [] }),
+    '/projects': () => ({ services }),
+    '/moments': () => ({ moments: [] }),
+  })
+  return {
+    links,
+    change: () => {
+      turn++
+      changed()
+    },
+  }
+}
+
+const SCROLL = `(async () => {
+  const frames = [], next = () => new Promise(requestAnimationFrame)
+  scrollTo(0, 0)
+  for (let last = await next(); scrollY + innerHeight < document.body.scrollHeight - 1; ) {
+    scrollBy(0, 100)
+    const now = await next()
+    frames.push(now - last)
+    last = now
+  }
+  return frames
+})()`
+
+const large = async ({ runs }: Context): Promise<Figure[]> => {
+  const [end, browser, { links, change }] = [
+    new AbortController(),
+    await openBrowser(),
+    largeCluster(),
+  ]
+  const changing = setInterval(change, 1_000)
+  try {
+    const place = { host: '127.0.0.1', port: 0 }
+    const served = await servePage({
+      links,
+      place,
+      folder: join(DIST, 'page'),
+      mayControl: false,
+      onDeed: () => {},
+      signal: end.signal,
+    })
+    const [loads, frames]: [number[], number[]] = [[], []]
+    for (let run = 0; run < runs(3); run++) {
+      const [page, began] = [await browser.window(), Date.now()]
+      await page.goto(served.invite())
+      loads.push(((await whenShown(page, /All is well/)) - began) / 1000)
+      frames.push(...(await page.evaluate<number[]>(SCROLL)).map(Math.round))
+      await page.close()
+    }
+    const measured =
+      'Chromium without a graphics card; a stand-in answers for 1,000 members and 2,000 replicas, of which one changes each second'
+    return [
+      {
+        name: '1,000 members, 2,000 replicas: the page opens',
+        measured,
+        unit: 's',
+        samples: loads,
+      },
+      {
+        name: '1,000 members, 2,000 replicas: a frame while scrolling',
+        measured: `${measured}; 100 pixels a frame from top to bottom`,
+        ...{ unit: 'ms', samples: frames, target: { of: 'p95', atMost: 34 } },
+      },
+    ]
+  } finally {
+    clearInterval(changing)
+    end.abort()
+    await browser.close()
+  }
+}
+
+export const page: Scenario = {
+  name: 'page',
+  title: 'the page in a browser',
+  run: async (context) => {
+    await ensureChromium(createSteps(), context.signal)
+    return [...(await large(context)), ...(await live(context))]
+  },
+}

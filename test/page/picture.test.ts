@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { Member, NodeStatus } from '../../src/client/api-types.ts'
+import { nothingKnown } from '../../src/page/known.ts'
+import { pictureOf } from '../../src/page/picture/picture.ts'
+import { child, member, SINCE, statusOf } from './made-up.ts'
+
+const itemsOf = (members: Member[], status: Record<string, Partial<NodeStatus>> = {}) =>
+  pictureOf({
+    ...{ ...nothingKnown(), self: members[0]!.id, members },
+    nodes: new Map(members.map((one) => [one.id, { status: statusOf(one, status[one.name]) }])),
+  }).items
+
+describe('the picture of nodes', () => {
+  const failed = member('db', { role: 'db', addr: '10.0.0.2', status: 'failed' })
+
+  test('has a missing one with its time, its machine, and all who need it, also in a circle', () => {
+    const missing = [{ ...failed, state: 'cut or dead', since: SINCE } as const]
+    const items = itemsOf(
+      [member('web', { role: 'web' }), member('api', { role: 'api' }), failed],
+      {
+        web: {
+          needs: ['api'],
+          partition: { split: true, isolated: false, seen: 2, known: 3, missing },
+        },
+        api: { needs: ['db', 'web'] },
+      },
+    )
+    const { state, since, affects } = items.get('node/db') ?? {}
+    assert.deepEqual(
+      [state, since, affects],
+      ['is missing', SINCE, ['role/db', 'role/api', 'role/web']],
+    )
+    assert.deepEqual(
+      ['host/@10.0.0.1', 'host/@10.0.0.2', 'child/db/app'].map((id) => items.get(id)?.state),
+      ['is up', 'is missing', 'cannot be seen'],
+    )
+  })
+
+  test('has one that is back under its name once, and none that has left', () => {
+    const items = itemsOf([
+      { ...failed, id: 'db.2', status: 'alive' },
+      failed,
+      member('old', { status: 'left' }),
+    ])
+    assert.deepEqual(
+      [...items.values()].flatMap(({ kind, name, state }) =>
+        kind === 'node' ? `${name} ${state}` : [],
+      ),
+      ['db is up'],
+    )
+  })
+
+  test('has a finished job as no trouble, and an unhealthy child with what its check printed', () => {
+    const health = { status: 'unhealthy', since: SINCE, output: 'disk full' } as const
+    const items = itemsOf([member('a'), member('b')], {
+      a: { children: [child('job', { state: 'done' })] },
+      b: { children: [child('db', { health })] },
+    })
+    assert.equal(items.get('node/a')?.level, 'ok')
+    assert.equal(items.get('node/b')?.reason, 'db is unhealthy: disk full')
+  })
+})

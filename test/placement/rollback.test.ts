@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { wishBack } from '../../src/placement/wishes.ts'
+import type { ServiceSpec } from '../../src/replicas/spec.ts'
+import { placed, spec } from '../replicas/spec.ts'
+import { simulation } from './simulation.ts'
+
+/** What runs after these versions were started on h1, and a rollback was asked of h2. */
+const afterRollback = (...versions: ServiceSpec[]): string[] => {
+  const sim = simulation(2)
+  for (const web of versions) {
+    sim.up('h1', { web })
+    sim.run(10_000)
+  }
+  sim.on('h2', (table, view) => wishBack(table, view, 'shop/web'))
+  sim.run(10_000)
+  return sim.hosts.flatMap(({ id, containers }) =>
+    [...containers.values()].map((one) => `${id} ${one.spec.version[0]}`),
+  )
+}
+
+describe('a rollback', () => {
+  const second = spec({ version: 'bbbbbbbb', replicas: 2 })
+
+  test('goes to the last other version that ran well, and keeps the number of replicas', () => {
+    const bad = { ...second, version: 'cccccccc', image: 'bad' }
+    assert.deepEqual(afterRollback(spec(), second, second, bad), ['h1 a', 'h2 a'])
+  })
+
+  test('finds the folders of that version on their host', () => {
+    assert.deepEqual(afterRollback(placed({ of_home: ['path /srv/conf'] }), second), [
+      'h1 a',
+      'h1 a',
+    ])
+  })
+
+  test('is refused for a first version', () => {
+    assert.throws(() => afterRollback(spec()), /shop\/web has no earlier version/)
+  })
+})

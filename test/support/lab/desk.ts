@@ -1,0 +1,62 @@
+import { openBrowser } from '../browser.ts'
+import { untilMatch } from '../eventually.ts'
+import { spawnCommand } from './command.ts'
+import type { LabHost } from './host.ts'
+import type { Lab } from './lab.ts'
+import { joinHosts, serving, untilSettled, up } from './shop.ts'
+import { openSsh } from './ssh.ts'
+
+/** A page before an API before a database, whose data is on h2. */
+export const threeTiers = (version: string) => ({
+  services: {
+    web: { ...serving(version), ports: ['8080:80'], scale: 2, depends_on: ['api'] },
+    api: { ...serving('api'), depends_on: ['db'] },
+    db: {
+      ...serving('db'),
+      volumes: ['data:/data'],
+      deploy: { placement: { constraints: ['node.hostname == h2'] } },
+    },
+  },
+  volumes: { data: {} },
+})
+
+/** Has all hosts but the last run `threeTiers`. The last is somebody's desk, with a browser and ssh to h1. */
+export const openDesk = async (lab: Lab) => {
+  const [h1, desk] = [lab.host('h1'), lab.hosts.at(-1) as LabHost]
+  const { key, knownHosts } = await openSsh(lab)
+  const ssh = '/srv/home/root/.ssh'
+  await desk.exec([
+    'sh',
+    '-ec',
+    `mkdir -m 700 ${ssh}; cp ${key} ${ssh}/id_ed25519; cp ${knownHosts} ${ssh}`,
+  ])
+  await up(h1, { services: { api: serving('api') } })
+  await joinHosts(h1, lab.hosts.slice(1, -1))
+  await up(h1, threeTiers('one'))
+  await untilSettled(h1, lab.hosts.length - 1)
+  const browser = await openBrowser(await desk.pid())
+
+  /** Runs `serfnode open` until the lab ends; gives what presses Enter there and reads the new address. */
+  const open = async (...flags: string[]): Promise<() => Promise<string>> => {
+    const argv = ['--host', `ssh://root@${h1.address}`, 'open', '--no-browser', ...flags]
+    const { stdin, stdout, stderr } = await spawnCommand(desk, argv, {
+      HOME: '/srv/home/root',
+      TMPDIR: '/srv',
+    })
+    let said = ''
+    for (const stream of [stdout, stderr])
+      stream.on('data', (text) => {
+        said += text
+      })
+    stderr.pipe(process.stderr)
+    const next = () =>
+      untilMatch(() => said, /^http\S+\n/m).then((text) => /^http\S+/m.exec(text)![0])
+    await next()
+    return () => {
+      said = ''
+      stdin.write('\n')
+      return next()
+    }
+  }
+  return { desk, browser, open }
+}
