@@ -50,7 +50,7 @@ const live = (context: Context): Promise<Figure[]> =>
         await lab.kill(asked)
         await whenShown(page, /Looking for a node/)
         switches.push(((await whenShown(page, /^(?!Looking)/)) - began) / 1000)
-        await whenShown(page, /problem|missing/)
+        await whenShown(page, /down|missing/)
         await lab.boot(asked)
       }
     } finally {

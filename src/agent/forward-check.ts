@@ -1,6 +1,6 @@
 import { joinHostPort } from '../lib/host-port.ts'
 import { tcpAnswers } from '../lib/tcp-answers.ts'
-import { pause } from '../lib/wait.ts'
+import { pause, together } from '../lib/wait.ts'
 import type { Shown } from '../surfaces/surface.ts'
 import type { Forwarded } from '../ways/way.ts'
 import { endDead } from './forward-service.ts'
@@ -24,7 +24,7 @@ export const checkForwarders = async (options: ForwardCheckOptions): Promise<voi
   const answers = (place: string) => tcpAnswers(place, ANSWER_MS, signal)
   let silent: ReadonlySet<string> = new Set()
   while (!signal.aborted) {
-    await pause(CHECK_MS, signal)
+    await pause(together(CHECK_MS), signal)
     const places = placesOf(names.snapshot(), options.services())
     const found = await Promise.all(
       [...places.keys()].map(async (at) => ((await answers(at)) ? [] : at)),
@@ -40,7 +40,7 @@ export const checkForwarders = async (options: ForwardCheckOptions): Promise<voi
     if (now.size !== silent.size || [...now].some((place) => !silent.has(place))) onSilent(now)
     silent = now
     await endDead((place) => places.has(place), answers).catch(() => {
-      // A forwarder that is just starting or stopping is asked next time.
+      // A forwarder that does not run at the moment is asked next time.
     })
   }
 }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -98,7 +99,8 @@ export const endDead = async (
   isAlive: (place: string) => boolean,
   answers: (place: string) => Promise<boolean>,
 ): Promise<void> => {
-  if (!(await isUp())) return
+  // It has never run; asking its supervisor would start a program.
+  if (!existsSync(MASTER)) return
   const dead = new Map<string, Promise<boolean>>()
   const isDead = (place: string): Promise<boolean> => {
     const found = dead.get(place) ?? answers(place).then((is) => !is)

@@ -1,6 +1,6 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { backoffMs, pause, untilAborted } from '../lib/wait.ts'
+import { backoffMs, pause, together, untilAborted } from '../lib/wait.ts'
 
 export type FollowAddressOptions = {
   /** What is told to others, and whose address it is. */
@@ -43,7 +43,7 @@ export const followAddress = async (options: FollowAddressOptions): Promise<void
   let misses = 0
   let failures = 0
   while (!signal.aborted) {
-    await pause(everyMs, signal)
+    await pause(together(everyMs), signal)
     if (signal.aborted) return
     const now = await look()
     misses = now === told.serf_ip ? 0 : misses + 1

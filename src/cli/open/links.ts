@@ -97,9 +97,13 @@ export const openLinks = async (
     },
     far:
       async (member): Promise<Link> =>
-      async (path, { of = member, signal }) => {
-        const { dial, place } = channelOf(of)
-        return dial.open(place, { path: `/v1${path}`, answerMs: ANSWER_MS, signal })
+      async (path, { of, signal }) => {
+        const { dial, place } = channelOf(of ?? member)
+        // After a restart another member of the cluster is at that place, and will do.
+        return dial.open(
+          { ...place, id: of?.id },
+          { path: `/v1${path}`, answerMs: ANSWER_MS, signal },
+        )
       },
     control: async (member, host, signal) => {
       const engines = [docker, ...(host ? enginesOf(host, signal) : [])]

@@ -30,6 +30,7 @@ export const followRing = (options: FollowRingOptions) => {
   let kept = JSON.stringify(ring)
   let isForeign = false
   let said = ''
+  let recognised = ''
 
   /** When saving fails, the node goes on following the cluster and tries again at the next look. */
   const keep = async (epochs: Epochs): Promise<void> => {
@@ -61,13 +62,19 @@ export const followRing = (options: FollowRingOptions) => {
       const keys = await options.readKeys()
       if (keys === undefined) return
       const known = [...ring.epochs, ...learned]
-      const found = ringOf(secret, keys, known) ?? ringOf(secret, keys, [...known, ...told()])
+      // Deriving keys at every look would be a twentieth of an idle agent's work.
+      const seen = JSON.stringify([keys, known, told()])
+      const found =
+        seen === recognised
+          ? ring
+          : (ringOf(secret, keys, known) ?? ringOf(secret, keys, [...known, ...told()]))
       if (found === undefined) {
         if (!isForeign) log.warn({}, FOREIGN)
         isForeign = true
         return
       }
       isForeign = false
+      recognised = seen
       ring = found
       if (JSON.stringify(found) !== kept) await keep(found)
     },

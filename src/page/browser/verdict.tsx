@@ -44,9 +44,8 @@ export const verdictOf = ({ phase, lost, items }: Shown): Verdict => {
     )
   const first = troubles[0] ?? wholes.find(({ level }) => level === 'busy')
   if (first && troubles.length > 0) {
-    const others =
-      troubles.length > 1 ? `, and ${counted(troubles.length - 1, 'more problem')}` : ''
-    return { level: first.level, text: `${first.name} ${first.state}${others}`, troubles }
+    const more = troubles.length > 1 ? `and ${counted(troubles.length - 1, 'more problem')}` : ''
+    return { level: first.level, text: `${first.name} ${first.state}`, more, troubles }
   }
   const counts = (['host', 'service', 'replica', 'node'] as const).flatMap((kind) => {
     const { length } = all.filter((one) => one.kind === kind)

@@ -33,7 +33,7 @@ const hostLook = (host: ShownHost, member: Member | undefined, known: Known): Lo
   }
   const warnings = [...host.warnings, ...(known.nodes.get(host.member)?.status?.warnings ?? [])]
   const level = host.state === 'up' ? 'ok' : host.state === 'drained' ? 'off' : 'busy'
-  return trouble ?? warningLook(warnings) ?? { level, state: `is ${host.state}` }
+  return trouble ?? warningLook(warnings, known) ?? { level, state: `is ${host.state}` }
 }
 
 /** The hosts that share services, and the machines of other nodes; without their parts. */

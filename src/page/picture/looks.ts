@@ -1,4 +1,5 @@
 import type { Child, Member } from '../../client/api-types.ts'
+import { joinHostPort } from '../../lib/host-port.ts'
 import { isTrouble, type Level } from '../../past/moments.ts'
 import { hostToAsk, isAlive, type Known } from '../known.ts'
 import type { Item } from '../wire.ts'
@@ -154,7 +155,14 @@ export const memberTrouble = (member: Member, known: Known): Look | undefined =>
   }
 }
 
-export const warningLook = (warnings: readonly string[]): Look | undefined =>
-  warnings.length > 0
-    ? { level: 'warn', state: 'has a warning', reason: joined(warnings) }
-    : undefined
+/** Not for what is over and stands in the line of time, nor for the address of a member that is shown as missing. */
+export const warningLook = (
+  warnings: readonly string[],
+  { hosts, members }: Known,
+): Look | undefined => {
+  const isShown = (text: string): boolean =>
+    hosts?.notices.some((one) => text.includes(one.text)) ||
+    members.some((one) => !isAlive(one) && text.startsWith(`${joinHostPort(one.addr, one.port)} `))
+  const reason = joined(warnings.filter((text) => !isShown(text)))
+  return reason ? { level: 'warn', state: 'has a warning', reason } : undefined
+}

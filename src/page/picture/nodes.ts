@@ -3,6 +3,7 @@ import { hostIdOf, isAlive, type Known, startOf } from '../known.ts'
 import type { Item, PortLink } from '../wire.ts'
 import {
   becauseOf,
+  CHECK_MACHINE,
   containerFacts,
   containerLook,
   factsOf,
@@ -55,7 +56,7 @@ const nodeLook = (member: Member, known: Known, children: readonly Item[]): Look
     }
   if (children.some(({ level }) => level === 'busy')) return { level: 'busy', state: 'is starting' }
   return (
-    warningLook(warnings) ?? {
+    warningLook(warnings, known) ?? {
       level: 'ok',
       state: 'is up',
       since: new Date(startOf(member)).toJSON() ?? undefined,
@@ -91,7 +92,7 @@ const roleItem = (role: string, nodes: readonly Item[], serving: readonly string
 export const nodeItems = (
   known: Known,
   troubled: Troubled,
-  hostOf: (member: Member) => Pick<Item, 'id' | 'name'>,
+  hostOf: (member: Member) => Item,
 ): Item[] => {
   const services = new Map(known.serving.map((one) => [one.id, one]))
   const [ids, taken] = [new Map<string, string>(), new Set<string>()]
@@ -134,6 +135,10 @@ export const nodeItems = (
       ...(trouble
         ? { ...trouble, since: trouble.since ?? troubled.get(id) }
         : nodeLook(member, known, children)),
+      ...(trouble?.advice === CHECK_MACHINE &&
+        host.level !== 'down' && {
+          advice: `Start its container again. If it is gone for good, run in any node: serf force-leave ${member.id}`,
+        }),
       parents: [...(member.role === 'no_role' ? [] : [`role/${member.role}`]), host.id],
       needs: (status?.needs ?? []).map((role) => `role/${role}`),
       facts: factsOf({

@@ -3,7 +3,7 @@ import { type Known, nameOf } from '../known.ts'
 import type { Item } from '../wire.ts'
 import { eventMoments } from './event-moments.ts'
 import { hostItems } from './hosts.ts'
-import { groupBy, type Troubled } from './looks.ts'
+import { groupBy } from './looks.ts'
 import { nodeItems } from './nodes.ts'
 import { serviceItems } from './services.ts'
 
@@ -15,7 +15,7 @@ export type Picture = {
   moments: readonly Moment[]
 }
 
-const troubledOf = (moments: readonly Moment[]): Troubled => {
+const troubledOf = (moments: readonly Moment[]): Map<string, string> => {
   const found = new Map<string, string>()
   for (const {
     level,
@@ -53,6 +53,8 @@ export const pictureOf = (known: Known, machine?: string): Picture => {
   )
   const troubled = troubledOf(moments)
   const hosts = hostItems(known, troubled, machine)
+  // Its replicas have been away since its last answer, not since that was noticed.
+  for (const { id, since } of hosts.items) if (since) troubled.set(id, since)
   const others = [
     ...serviceItems(known, troubled, machine),
     ...nodeItems(known, troubled, hosts.hostOf),

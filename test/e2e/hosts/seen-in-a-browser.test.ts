@@ -190,7 +190,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
     await overview(/^All is well/)
   })
 
-  test('show a node whose child keeps failing, with the reason', async () => {
+  test('show a node whose child keeps failing, with the reason, and how to get rid of it', async () => {
     const children = {
       mailer: { image: IMAGE, entrypoint: ['sh', '-c', 'echo no password; exit 3'] },
     }
@@ -204,6 +204,9 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
     await visit('Nodes', /^mailer /)
     await sees('Log of mailer', /no password/)
     await run(h2, 'rm', '-f', 'mail')
+    const [advised = ''] =
+      /serf force-leave \S+/.exec(await overview(/^post is missing.*force-leave/)) ?? []
+    await h1.docker('exec', 'serfnode-host', ...advised.split(' '))
     await overview(/^All is well/)
   })
 
@@ -242,7 +245,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
 
   test('go on through the other host when the one that is asked dies, and still take orders', async () => {
     await lab.kill('h1')
-    await sees('Summary', /^h1 is missing h1 is missing Why it is dead or cut off/)
+    await sees('Summary', /^h1 is missing .*h1 is missing Why it is dead or cut off/)
     assert.match(await page.getByRole('banner').innerText(), /as h2 sees it/)
     await visit('Services', 'shop/web')
     await sees('History', /web\.\d goes to h2: h1 was gone/)
