@@ -103,8 +103,8 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     scale: (project, replicas) =>
       change((table, view) => wishScale(table, view, project, checkReplicas(replicas))),
     down: (project, only) => change((table, view) => wishDown(table, view, project, only)),
-    rollback: (project, service) =>
-      change((table, view) => wishBack(table, view, `${project}/${service}`)),
+    rollback: (project, service, version) =>
+      change((table, view) => wishBack(table, view, `${project}/${service}`, version)),
     hosts: async (supposed) => shownHosts(suppose((await open()).view, supposed), Date.now()),
     moments: moments.list,
     order: (name, given) => change((table, view) => order(table, view, name, given)),

@@ -1,3 +1,4 @@
+import { PEER_PORT } from '../catalog/tags.ts'
 import type { EventRecord, Member, NodeStatus, Service } from '../client/api-types.ts'
 import type { Moment } from '../past/moments.ts'
 import type { ShownService } from '../placement/shown.ts'
@@ -57,3 +58,9 @@ export const machineOf = ({ id, addr }: Member, { self, nodes }: Known): string 
 /** The node of a host goes by the host's name. */
 export const nameOf = (member: Member, { hosts }: Known): string =>
   hosts?.hosts.find(({ id }) => id === hostIdOf(member))?.name ?? member.name
+
+export const peerPortOf = ({ tags }: Member): number => Number(tags['peer_port'] ?? PEER_PORT)
+
+/** Gossip, the peer channel and the forwarder are nothing for a browser. */
+export const isOwnPort = (member: Member, port: number): boolean =>
+  [member.port, peerPortOf(member), Number(member.tags['fwd'])].includes(port)

@@ -33,6 +33,8 @@ export type Item = {
   lines?: readonly string[] | undefined
   ports?: readonly PortLink[]
   verbs?: readonly Verb[]
+  /** The version to which a rollback goes. */
+  previous?: string | undefined
   /** The member that has its log and figures, and what it is called in each. */
   source?: { member: string; child?: string | undefined; usage: string } | undefined
 }
@@ -55,7 +57,7 @@ export type Details = { minutes: readonly Minute[]; ports: readonly PortLink[] }
 /** `note`: no output, but a word about it. */
 export type LogLine = { time: string; stream: 'stdout' | 'stderr' | 'note'; line: string }
 
-export type Deed = { verb: Verb; id: string; replicas?: number }
+export type Deed = { verb: Verb; id: string; replicas?: number; version?: string | undefined }
 
 /** What will happen; `refusal`: why it cannot be done from here. */
 export type Preview = { steps: readonly string[]; refusal?: string | undefined }

@@ -2,11 +2,11 @@
 export const LEVELS = ['down', 'warn', 'busy', 'ok', 'off'] as const
 export type Level = (typeof LEVELS)[number]
 
-/** Something that is so. `about`: `host/ID`, `service/PROJECT/NAME`, `replica/...`; the first is its subject. */
-export type Statement = { level: Level; text: string; about: readonly string[] }
+/** A change, with its time in ISO 8601. `about`: `host/ID`, `service/PROJECT/NAME`, `replica/...`; the first is its subject. */
+export type Moment = { time: string; level: Level; text: string; about: readonly string[] }
 
-/** When it became so, ISO 8601. */
-export type Moment = Statement & { time: string }
+/** Something that is so. It is news when its `gist` changes; without one, its text. */
+export type Statement = Omit<Moment, 'time'> & { gist?: string | undefined }
 
 /** By topic. Undefined: nothing worth saying, so what was said last still counts. */
 export type Statements = ReadonlyMap<string, Statement | undefined>
@@ -27,9 +27,15 @@ export const createMoments = () => {
       const next = new Map<string, string | undefined>()
       const news: Moment[] = []
       for (const [topic, one] of now) {
-        next.set(topic, one?.text ?? said?.get(topic))
-        if (!one || (said ? said.get(topic) === one.text : !isTrouble(one))) continue
-        news.push({ ...one, text: one.text.slice(0, LONGEST), time: new Date(clock).toISOString() })
+        next.set(topic, one?.gist ?? one?.text ?? said?.get(topic))
+        if (!one || (said ? said.get(topic) === next.get(topic) : !isTrouble(one))) continue
+        const { level, text, about } = one
+        news.push({
+          time: new Date(clock).toISOString(),
+          level,
+          text: text.slice(0, LONGEST),
+          about,
+        })
       }
       said = next
       if (news.length > 0) moments = [...moments, ...news].slice(-MOST_MOMENTS)

@@ -4,7 +4,7 @@ import type { View } from '../placement/view.ts'
 import { hostName, type Service } from '../placement/work.ts'
 import type { Level, Statement, Statements } from './moments.ts'
 
-type Said = [Level, string] | undefined
+type Said = [level: Level, text: string, gist?: string] | undefined
 
 const ofHost = (id: string, { work, presence }: View): Said => {
   if (isGone(presence.get(id))) return ['down', 'is gone']
@@ -12,12 +12,25 @@ const ofHost = (id: string, { work, presence }: View): Said => {
   return work.orders.get(id)?.isDrained ? ['off', 'is drained'] : ['ok', 'is up']
 }
 
-const ofVersion = ({ spec, before, refused, isGoing }: Service): Said => {
+const ofVersion = ({ spec, before, refused, isGoing, isBack }: Service): Said => {
   const version = `${spec.image}, version ${spec.version.slice(0, 6)}`
   if (isGoing) return ['off', 'is removed']
   if (refused)
-    return ['off', `goes back to ${version}, because its update failed: ${refused.reason}`]
-  return before ? ['busy', `is being updated to ${version}`] : ['off', `uses ${version}`]
+    return ['warn', `goes back to ${version}, because its update failed: ${refused.reason}`]
+  return before
+    ? ['busy', `is being ${isBack ? 'rolled back' : 'updated'} to ${version}`]
+    : ['off', `uses ${version}`]
+}
+
+const ofPlace = ({ owner }: Slot, { work, presence }: View): Said => {
+  if (owner?.claim.phase !== 'held' || presence.get(owner.host) !== 'here') return undefined
+  const host = hostName(work, owner.host)
+  // One that is ready at once has run there all along, as through a cut; its reason is of long ago.
+  return [
+    'busy',
+    owner.claim.copy?.isReady ? `is kept on ${host}` : `goes to ${host}: ${owner.claim.why}`,
+    owner.host,
+  ]
 }
 
 const ofReplica = ({ owner, stuck }: Slot, { work, presence }: View): Said => {
@@ -26,7 +39,7 @@ const ofReplica = ({ owner, stuck }: Slot, { work, presence }: View): Said => {
   const { state, health, last_reason = '' } = copy.status
   const on = `on ${hostName(work, owner.host)}`
   if (state === 'done') return ['off', `has finished ${on}`]
-  if (state === 'stopped') return ['warn', `was stopped by hand ${on}`]
+  if (state === 'stopped') return ['warn', `was stopped or restarted by hand ${on}`]
   if (state === 'backoff' || state === 'failed') return ['down', `failed ${on}: ${last_reason}`]
   if (health?.status === 'unhealthy') return ['down', `is unhealthy ${on}`]
   // One that fails again and again is ready for a moment in between.
@@ -42,7 +55,7 @@ export const workStatements = (view: View): Statements => {
     (topic: string, said: Said) =>
       all.set(
         `${ids[0]} ${topic}`,
-        said && { level: said[0], text: `${name} ${said[1]}`, about: ids },
+        said && { level: said[0], text: `${name} ${said[1]}`, about: ids, gist: said[2] },
       )
 
   for (const [id, { name }] of work.hosts) about(name, `host/${id}`)('state', ofHost(id, view))
@@ -57,11 +70,7 @@ export const workStatements = (view: View): Statements => {
       const { key, number, only, owner } = slot
       const ids = [`replica/${key}${only ? `/${only}` : ''}`, `service/${name}`]
       const say = about(`${name}.${number}`, ...ids, ...(owner ? [`host/${owner.host}`] : []))
-      const isHeld = owner?.claim.phase === 'held' && view.presence.get(owner.host) === 'here'
-      say(
-        'place',
-        isHeld ? ['busy', `goes to ${hostName(work, owner.host)}: ${owner.claim.why}`] : undefined,
-      )
+      say('place', ofPlace(slot, view))
       say('state', ofReplica(slot, view))
     }
   }

@@ -5,6 +5,8 @@ import { type Host, hostName, type Service, type Work } from './work.ts'
 
 type Known = Pick<View, 'work' | 'slots'>
 
+const folderOf = (replica: string): string => `${replica}/folder`
+
 /** Of the hosts that have some data, the one that used it last; all of them if none ever did. */
 const lastUsers = (work: Work, datum: string, has: (host: Host) => boolean): string[] => {
   const all = [...work.hosts].filter(([, host]) => has(host))
@@ -32,7 +34,7 @@ export const dataOf = ({ key, service, only }: Slot, known: Known): string[][] =
   const hasOwn = ({ data, claims, used }: Host): boolean =>
     data.includes(key) ||
     claims[key]?.copy !== undefined ||
-    (has_folder && !isNamed && used[key] !== undefined)
+    (has_folder && !isNamed && used[folderOf(key)] !== undefined)
   return [
     ...volumes.map((one) => withVolume(one, known)),
     lastUsers(known.work, key, hasOwn),
@@ -47,7 +49,9 @@ export const usedAfter = (
   clock: number,
 ): Host['used'] => {
   const data = begun.flatMap(({ key, service: { spec } }) =>
-    spec.placement.has_data ? [key, ...spec.placement.volumes] : [],
+    spec.placement.has_data
+      ? [key, ...spec.placement.volumes, ...(spec.placement.has_folder ? [folderOf(key)] : [])]
+      : [],
   )
   const stampOf = (datum: string): number =>
     Math.max(clock, ...[...work.hosts.values()].map((host) => (host.used[datum] ?? 0) + 1))

@@ -12,7 +12,10 @@ export const followUp = (view: View): Amendment[] => {
   const { services } = view.work
   const slots = byService(view.slots)
 
-  const troubleOf = (name: string, { spec: { version, needs } }: Service): Trouble | undefined => {
+  const troubleOf = (
+    name: string,
+    { spec: { version, needs }, isBack }: Service,
+  ): Trouble | undefined => {
     const troubles = (slots.get(name) ?? []).map(({ owner }) => owner?.claim.copy?.trouble)
     // A new version must not start on the success of the old version of its migration.
     const job = needs.find(
@@ -20,7 +23,7 @@ export const followUp = (view: View): Amendment[] => {
         condition === 'service_completed_successfully' &&
         services.get(`${namesOf(name)[0]}/${service}`)?.refused,
     )
-    if (job) return { version, reason: `${job.service} has failed`, lines: [] }
+    if (job && !isBack) return { version, reason: `${job.service} has failed`, lines: [] }
     return troubles.find((one) => one?.version === version)
   }
 

@@ -1,5 +1,6 @@
 import type { ChildStatus } from '../children/status.ts'
 import type { Trouble } from '../replicas/copies.ts'
+import { differences } from '../replicas/differences.ts'
 import type { OpenPorts } from '../replicas/open-ports.ts'
 import { DRAINED, misfit } from './fit.ts'
 import { unmetNeeds } from './needs.ts'
@@ -15,7 +16,7 @@ export type ShownService = {
   image: string
   version: string
   /** What a rollback goes to. */
-  previous?: { image: string; version: string; in_place: boolean }
+  previous?: { image: string; version: string; in_place: boolean; differs: readonly string[] }
   /** `updating`: some replicas are not as wanted yet; `stopped`: by hand; `failed`: it does not get on by itself. */
   state: 'ready' | 'starting' | 'updating' | 'stopping' | 'stopped' | 'failed'
   /** How many replicas are wanted, and how many get connections. */
@@ -106,7 +107,12 @@ export const shownServices = (
     return {
       ...{ project, name, image: spec.image, version: spec.version, wanted: all.length },
       ...(back && {
-        previous: { image: back.image, version: back.version, in_place: back.in_place },
+        previous: {
+          image: back.image,
+          version: back.version,
+          in_place: back.in_place,
+          differs: differences(spec, back),
+        },
       }),
       ...(refused && { trouble: refused }),
       ...verdictOf(key),

@@ -70,17 +70,19 @@ export const wishScale = (
   wish(table, self, all)
 }
 
-/** An update to the version before, with as many replicas as there are. Throws WishError. */
-export const wishBack = (table: Table, known: Known, name: string): void => {
+/** An update to the version before, if that is `version`, with as many replicas as there are. Throws WishError. */
+export const wishBack = (table: Table, known: Known, name: string, version?: string): void => {
   const kept = needService(name, known.work)
   const { spec, home } = previousOf(kept) ?? {}
   if (!spec || !home) throw new WishError('conflict', `${name} has no earlier version`)
+  if (spec.version !== (version ?? spec.version))
+    throw new WishError('conflict', `${name} has changed meanwhile; look at it again`)
   const replicas = whyOne(spec) ? spec.replicas : kept.spec.replicas
   // Its paths are those of the host on which it was started then.
   const wanted = updated(name, { ...spec, replicas }, { ...known, self: home })
   checkPorts(new Map<string, Wanted>([...known.work.services, [name, wanted]]), namesOf(name)[0])
   wish(table, known.self, [
-    [name, { ...wanted, ...(kept.inFile !== undefined && { inFile: kept.inFile }) }],
+    [name, { ...wanted, isBack: true, ...(kept.inFile !== undefined && { inFile: kept.inFile }) }],
   ])
 }
 

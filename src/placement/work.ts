@@ -19,6 +19,8 @@ export type Service = {
   homeBefore?: string
   /** What ran well before the last update that succeeded. */
   previous?: { spec: ServiceSpec; home: string }
+  /** This version was asked for by a rollback. */
+  isBack?: boolean
   /** Why the last update was taken back. */
   refused?: Trouble
   isGoing?: boolean

@@ -6,10 +6,13 @@ import { pictureOf } from '../../src/page/picture/picture.ts'
 import { child, member, SINCE, statusOf } from './made-up.ts'
 
 const itemsOf = (members: Member[], status: Record<string, Partial<NodeStatus>> = {}) =>
-  pictureOf({
-    ...{ ...nothingKnown(), self: members[0]!.id, members },
-    nodes: new Map(members.map((one) => [one.id, { status: statusOf(one, status[one.name]) }])),
-  }).items
+  pictureOf(
+    {
+      ...{ ...nothingKnown(), self: members[0]!.id, members },
+      nodes: new Map(members.map((one) => [one.id, { status: statusOf(one, status[one.name]) }])),
+    },
+    Date.parse(SINCE),
+  ).items
 
 describe('the picture of nodes', () => {
   const failed = member('db', { role: 'db', addr: '10.0.0.2', status: 'failed' })

@@ -120,7 +120,7 @@ describe('the page', () => {
     )
     const { items } = await page.look()
     await untilEqual(() => [...items.values()].filter(({ kind }) => kind === 'child').length, 20)
-    assert.equal(items.get('node/n3')?.level, 'warn')
+    await untilEqual(() => items.get('node/n3')?.level, 'warn')
   })
 
   test('is encrypted beyond this machine, and never on all addresses', () => {

@@ -38,3 +38,30 @@ describe('a rollback', () => {
     assert.throws(() => afterRollback(spec()), /shop\/web has no earlier version/)
   })
 })
+
+test('a rollback that is ordered twice does not bring the newer version back', () => {
+  const sim = simulation(1)
+  for (const version of ['aaaaaaaa', 'bbbbbbbb']) {
+    sim.up('h1', { web: spec({ version }) })
+    sim.run(5_000)
+  }
+  const back = () => sim.on('h1', (table, view) => wishBack(table, view, 'shop/web', 'aaaaaaaa'))
+  back()
+  assert.throws(back, /has changed meanwhile/)
+})
+
+test('a failed migration does not undo the rollback of a service that needs it', () => {
+  const sim = simulation(1)
+  const needs = [{ service: 'job', condition: 'service_completed_successfully' } as const]
+  for (const [version, image] of [
+    ['aaaaaaaa', 'job'],
+    ['bbbbbbbb', 'job'],
+    ['cccccccc', 'bad'],
+  ]) {
+    sim.up('h1', { job: spec({ version, image }), web: spec({ version, needs }) })
+    sim.run(10_000)
+  }
+  sim.on('h1', (table, view) => wishBack(table, view, 'shop/web'))
+  sim.run(10_000)
+  assert.equal(sim.host('h1').containers.get('shop/web/1')?.spec.version, 'aaaaaaaa')
+})

@@ -174,3 +174,15 @@ describe('a volume', () => {
     assert.equal(sim.where('db').length, 1)
   })
 })
+
+test('a service whose volume was removed may start on a folder of another host', () => {
+  const sim = simulation(2)
+  sim.up('h2', { db: placed({ has_data: true, volumes: ['data'] }) })
+  sim.run(5_000)
+  sim.on('h2', (table, view) => wishDown(table, view, 'shop'))
+  sim.host('h2').data.clear()
+  sim.run(5_000)
+  sim.up('h1', { db: placed({ has_data: true, has_folder: true, of_home: ['path /srv/data'] }) })
+  sim.run(5_000)
+  assert.deepEqual(sim.where('db'), ['h1'])
+})

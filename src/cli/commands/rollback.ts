@@ -1,4 +1,5 @@
 import { argument, defineCommand } from '../command.ts'
+import { printable } from '../printable.ts'
 import { createProgress } from '../progress.ts'
 import { failureOf } from '../services/explain-services.ts'
 import { doing, followProject } from '../services/follow-project.ts'
@@ -11,7 +12,7 @@ type Options = ProjectOptions & { service: string }
 export const rollback = defineCommand<Options>({
   summary: 'take a service back to the version that ran well before',
   description:
-    'Data is not taken back. The Compose file stays as it is, so the next serfnode up updates the service again.',
+    'Data is not taken back. A second rollback undoes the first. The Compose file stays as it is, so the next serfnode up updates the service again.',
   arguments: [argument('<service>', 'SERVICE or PROJECT/SERVICE')],
   options: projectOptions(),
   examples: [['serfnode rollback web', 'image and settings as before the last update']],
@@ -20,7 +21,16 @@ export const rollback = defineCommand<Options>({
     const host = await needHost(context)
     const called = await needService(host, options, context)
     for (const { project, name, previous } of called(service)) {
-      const states = host.follow(`/v1/projects/${project}/rollback`, { service: name })
+      if (previous)
+        context.err.line(
+          printable(
+            `${name} goes back to ${previous.image}, version ${previous.version.slice(0, 6)}`,
+          ),
+        )
+      const states = host.follow(`/v1/projects/${project}/rollback`, {
+        service: name,
+        version: previous?.version,
+      })
       const found = await followProject(states, createProgress(context.err), context)
       const own = found.filter((one) => one.name === name)
       const failure = failureOf(own, new Map([[name, previous?.version ?? '']]))

@@ -18,8 +18,6 @@ import { openBridge } from './bridge.ts'
 
 /** Longer than a watch waits; callers have deadlines of their own. */
 const ANSWER_MS = 60_000
-/** Gossip, the peer channel and the forwarder are nothing for a browser. */
-const OWN_PORTS = [7946, 7947, 7840]
 
 /** The ways to the cluster of `first`: by the engine, and with that node's secret to other hosts. */
 export const openLinks = async (
@@ -71,7 +69,7 @@ export const openLinks = async (
     )
     const ports = Object.entries(NetworkSettings.Ports).flatMap(([name, places]) => {
       const [port, { HostIp = '', HostPort } = {}] = [Number.parseInt(name, 10), places?.[0]]
-      if (!HostPort || !name.endsWith('/tcp') || OWN_PORTS.includes(port)) return []
+      if (!HostPort || !name.endsWith('/tcp')) return []
       return {
         label: `port ${port}`,
         host: ['', '0.0.0.0', '::'].includes(HostIp) ? machine : HostIp,

@@ -6,6 +6,7 @@ import { resolveEngine } from '../../docker/endpoint/resolve.ts'
 import { isDockerError } from '../../docker/errors.ts'
 import { inspectIfThere } from '../../docker/inspect-if-there.ts'
 import { ensureHostNetwork } from '../../replicas/host-network.ts'
+import { HOME } from '../../replicas/replica-container.ts'
 import { CliError } from '../cli-error.ts'
 import type { Context } from '../command.ts'
 import { ensureOwnImage, OWN_IMAGE } from '../image/own-image.ts'
@@ -17,7 +18,7 @@ import { type Host, hostAt } from './call-host.ts'
 import { replaceHostNode } from './replace-host.ts'
 
 /** The container that `up` starts, and the volume with what it keeps. */
-export const HOST_NODE = 'serfnode-host'
+export const HOST_NODE = HOME
 export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
 export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 

@@ -31,7 +31,8 @@ const untilWell = async (before: Item, cluster: Cluster, signal: AbortSignal): P
   for (const end = performance.now() + STEP_MS; performance.now() < end; await pause(100, signal)) {
     signal.throwIfAborted()
     const { level, since } = cluster.item(before.id)
-    if (since !== before.since && (level === 'ok' || level === 'off')) return
+    if (since !== before.since && (level === 'ok' || (level === 'off' && before.level !== 'ok')))
+      return
   }
   throw new PageError(
     'conflict',
@@ -41,7 +42,7 @@ const untilWell = async (before: Item, cluster: Cluster, signal: AbortSignal): P
 
 /** Resolves when the nodes have taken the order. */
 export const act = async (
-  { verb, id, replicas }: Deed,
+  { verb, id, replicas, version }: Deed,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> => {
@@ -71,6 +72,6 @@ export const act = async (
   const [, first = '', service = ''] = id.split('/')
   if (item.kind === 'host')
     return post(host, `/hosts/${encodeURIComponent(first)}`, { drained: verb === 'drain' })
-  const body = verb === 'scale' ? { replicas: { [service]: replicas } } : { service }
+  const body = verb === 'scale' ? { replicas: { [service]: replicas } } : { service, version }
   return post(host, `/projects/${encodeURIComponent(first)}/${verb}`, body)
 }

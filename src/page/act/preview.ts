@@ -1,8 +1,9 @@
+import { isTrouble } from '../../past/moments.ts'
 import type { ShownHosts, ShownReplica } from '../../placement/shown-hosts.ts'
 import { isHosts } from '../gather/checks.ts'
 import type { Cluster } from '../gather/cluster.ts'
 import { hostToAsk } from '../known.ts'
-import { read } from '../link.ts'
+import { PageError, read } from '../link.ts'
 import { createAffected } from '../picture/picture.ts'
 import { replicaId, replicaName } from '../picture/services.ts'
 import type { Deed, Item } from '../wire.ts'
@@ -46,9 +47,11 @@ const meanwhile = (item: Item, cluster: Cluster): string[] => {
   ]
 }
 
-/** The containers that a restart is about, in their order. */
+/** The containers that a restart is about. Those in trouble first: the last good one may not come back either. */
 export const restarted = (item: Item, cluster: Cluster): Item[] =>
-  (item.parts?.map(cluster.item) ?? [item]).filter(({ source }) => source)
+  (item.parts?.map(cluster.item) ?? [item])
+    .filter(({ source }) => source)
+    .sort((a, b) => Number(isTrouble(b)) - Number(isTrouble(a)))
 
 const ofRestart = (item: Item, cluster: Cluster): string[] => {
   const all = restarted(item, cluster)
@@ -64,13 +67,21 @@ const ofRestart = (item: Item, cluster: Cluster): string[] => {
 }
 
 const ofRollback = (item: Item, { known }: Cluster): string[] => {
-  const { previous } =
+  const { previous, trouble, version } =
     known.services?.find(({ project, name }) => `${project}/${name}` === item.name) ?? {}
+  if (!previous) throw new PageError('no-answer', 'its earlier version is not known at the moment')
   return [
-    `${item.name} goes back to ${previous?.image}, version ${previous?.version.slice(0, 6)}, with the settings that it had then.`,
-    previous?.in_place
+    ...(trouble && trouble.version !== version
+      ? ['The failed update was taken back already. This goes back one version more.']
+      : []),
+    `${item.name} goes back to ${previous.image}, version ${previous.version.slice(0, 6)}, with the settings and volumes that it had then.`,
+    ...(previous.differs.length > 0 ? [`It differs in: ${previous.differs.join(', ')}.`] : []),
+    previous.in_place
       ? 'Each replica stops before its replacement starts, so there is a gap.'
       : 'One replica after the other is replaced, the new one first.',
+    ...(item.level === 'off' && item.parts?.length
+      ? ['It is a job, and runs once more in that version.']
+      : []),
     'Data is not taken back.',
     'The Compose file stays as it is, so the next serfnode up updates it again.',
   ]

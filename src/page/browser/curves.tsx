@@ -7,11 +7,12 @@ const KINDS = [
   ['connections', 'Forwarded connections', (value: number) => `${value} this minute`],
 ] as const
 
-export const Curves = ({ minutes }: { minutes: readonly Minute[] }) => {
+export const Curves = ({ minutes: given }: { minutes: readonly Minute[] | undefined }) => {
+  const minutes = given ?? []
   const last = minutes.at(-1)
   return (
     <Section title="Last hour">
-      {!last && <p class="quiet">No figures yet.</p>}
+      {!last && <p class="quiet">{given ? 'No figures yet.' : 'Asking the nodes'}</p>}
       <div class="curves">
         {last &&
           KINDS.map(([key, title, show]) => {

@@ -1,6 +1,6 @@
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Deed, Item, Preview, Verb } from '../wire.ts'
-import { ask } from './ask.ts'
+import { ask, useRepeated } from './ask.ts'
 
 const WORDS: Record<Verb, string> = {
   restart: 'Restart',
@@ -13,11 +13,14 @@ const WORDS: Record<Verb, string> = {
 type Asking = { item: Item; verb: Verb; onEnd(deed?: Deed): void }
 
 /** Shows what will happen, and asks. */
-const Question = ({ item: { id, name, parts }, verb, onEnd }: Asking) => {
+const Question = ({ item: { id, name, parts, previous }, verb, onEnd }: Asking) => {
   const dialog = useRef<HTMLDialogElement>(null)
   const [count, setCount] = useState(`${parts?.length}`)
   const [found, setFound] = useState<Preview & { count: string }>()
+  // As it was when the question was asked.
+  const [version] = useState(previous)
   const deed: Deed = {
+    version,
     verb,
     id,
     ...(verb === 'scale' && count !== '' && { replicas: Number(count) }),
@@ -25,13 +28,18 @@ const Question = ({ item: { id, name, parts }, verb, onEnd }: Asking) => {
   const preview = found?.count === count ? found : undefined
 
   useLayoutEffect(() => dialog.current?.showModal(), [])
-  useEffect(() => {
-    const end = new AbortController()
-    void ask<Preview>('/preview', deed, end.signal)
-      .catch(({ message }: Error) => ({ steps: [], refusal: message }))
-      .then((answer) => end.signal.aborted || setFound({ ...answer, count }))
-    return () => end.abort()
-  }, [count])
+  // The cluster may change while somebody thinks.
+  useRepeated(
+    3_000,
+    async (signal) => {
+      const answer = await ask<Preview>('/preview', deed, signal).catch(({ message }: Error) => ({
+        steps: [],
+        refusal: message,
+      }))
+      if (!signal.aborted) setFound({ ...answer, count })
+    },
+    [count],
+  )
 
   return (
     <dialog

@@ -52,13 +52,15 @@ const Parts = ({ of, parts }: { of: Item; parts: readonly Item[] }) => {
 
 export const ItemPage = ({ item, shown: { items, moments } }: { item: Item; shown: Shown }) => {
   const { id, kind, level, name, state, facts = [], lines = [] } = item
-  const [details, setDetails] = useState<Details>({ minutes: [], ports: [] })
+  const [details, setDetails] = useState<Details>()
   useRepeated(5_000, async (signal) => setDetails(await ask('/details', { id }, signal)), [id])
   const [parents, parts] = [
     itemsOf(items, item.parents),
     itemsOf(items, item.parts).sort(byUrgency),
   ]
-  const ports = new Map([...(item.ports ?? []), ...details.ports].map((one) => [one.label, one]))
+  const ports = new Map(
+    [...(item.ports ?? []), ...(details?.ports ?? [])].map((one) => [one.label, one]),
+  )
   const named = [item, ...parents].find(({ names }) => names)
   // The part in trouble, chosen once: a log must not change while it is read.
   const chosen = useRef('')
@@ -69,12 +71,14 @@ export const ItemPage = ({ item, shown: { items, moments } }: { item: Item; show
   const ids = new Set([id, ...(kind === 'role' ? (item.parts ?? []) : [])])
   return (
     <>
-      <section class={`verdict small ${level}`} aria-label="Summary">
+      <section class={`verdict small ${level}`} aria-label={`Summary of ${name}`}>
         <p class="chips quiet">
           {kind}
-          {parents.length > 0 && ' of'}
           {parents.map((one) => (
-            <Chip key={one.id} item={one} />
+            <Fragment key={one.id}>
+              {one.kind === 'host' ? ' on' : ' of'}
+              <Chip item={one} />
+            </Fragment>
           ))}
         </p>
         <h1 tabIndex={-1}>
@@ -88,9 +92,9 @@ export const ItemPage = ({ item, shown: { items, moments } }: { item: Item; show
         <div>
           {parts.length > 0 && <Parts of={item} parts={parts} />}
           {named && <Relations item={named} items={items} />}
-          <Curves minutes={details.minutes} />
+          <Curves minutes={details?.minutes} />
           {lines.length > 0 && (
-            <Section title="Last lines before it failed">
+            <Section title="Last lines before its last end">
               <pre class="card">{lines.join('\n')}</pre>
             </Section>
           )}

@@ -36,8 +36,11 @@ export const verdictOf = ({ phase, lost, items }: Shown): Verdict => {
     )
   const all = [...items.values()]
   const wholes = all.filter(({ kind }) => WHOLES.includes(kind))
+  const isOnLostHost = ({ parents, source }: Item): boolean =>
+    !source &&
+    itemsOf(items, parents).some(({ kind, level }) => kind === 'host' && level === 'down')
   const troubles = wholes
-    .filter(isTrouble)
+    .filter((one) => isTrouble(one) && !isOnLostHost(one))
     .sort(
       (a, b) =>
         (a.level === b.level && WHOLES.indexOf(a.kind) - WHOLES.indexOf(b.kind)) || byUrgency(a, b),

@@ -83,7 +83,7 @@ export const isServices = watched({
   services: listOf({
     ...{ project: isText, name: isText, image: isText, version: isText, state: isText },
     ...{ needs: texts, open_at: listOf({ port: isNumber, at: isText }) },
-    previous: mayBe(hasFields({ image: isText, version: isText })),
+    previous: mayBe(hasFields({ image: isText, version: isText, differs: texts })),
     trouble: mayBe(hasFields({ version: isText, reason: isText, lines: texts })),
   }),
 })

@@ -14,7 +14,7 @@ import { below } from './watch.ts'
 const SETTLE_MS = 100
 /** For a page that is reloaded. */
 const LINGER_MS = 3_000
-const IDLE_MS = 60_000
+const IDLE_MS = 10_000
 
 /** The cluster as the page shows it. Nodes are asked only while somebody looks. */
 export const followCluster = (links: Links, signal: AbortSignal) => {
@@ -26,13 +26,20 @@ export const followCluster = (links: Links, signal: AbortSignal) => {
   let viewers = 0
   let running: AbortController | undefined
 
-  /** Half of it might look as if all were well. */
-  const isWhole = (): boolean =>
-    known.nodes.has(known.self) &&
-    Boolean(!hostToAsk(known) || known.workProblem || (known.hosts && known.services))
-
   const use = async (next: Link, until: AbortSignal): Promise<void> => {
     const wake = waker()
+    const old = new Set<unknown>([
+      undefined,
+      known.members,
+      known.hosts,
+      known.services,
+      ...known.nodes.values(),
+    ])
+    /** Half of the answers, or those of an earlier link, might look as if all were well. */
+    const isWhole = (): boolean => {
+      const work = hostToAsk(known) && !known.workProblem ? [known.hosts, known.services] : []
+      return ![known.members, known.nodes.get(known.self), ...work].some((one) => old.has(one))
+    }
     link = next
     const draw = async (): Promise<void> => {
       for (;;) {
@@ -40,7 +47,7 @@ export const followCluster = (links: Links, signal: AbortSignal) => {
         await pause(SETTLE_MS, until)
         if (until.aborted) return
         if (!isWhole()) continue
-        picture = pictureOf(known, links.machine)
+        picture = pictureOf(known, Date.now(), links.machine)
         lost = undefined
         feed.publish(['news'])
       }
@@ -58,7 +65,7 @@ export const followCluster = (links: Links, signal: AbortSignal) => {
     await pause(LINGER_MS, signal)
     if (--viewers > 0) return
     running?.abort()
-    running = picture = link = lost = known.hosts = known.services = undefined
+    running = picture = link = lost = undefined
   }
 
   return {

@@ -1,5 +1,5 @@
 import type { Minute, Usage } from '../../past/usage.ts'
-import { isAlive } from '../known.ts'
+import { isAlive, isOwnPort } from '../known.ts'
 import { read } from '../link.ts'
 import type { Details, Item } from '../wire.ts'
 import { isUsage } from './checks.ts'
@@ -46,9 +46,11 @@ export const detailsOf = async (
     }
   }
   await Promise.all(Array.from({ length: AT_ONCE }, ask))
-  const node = ['node', 'child'].includes(item.kind) && item.source?.member
+  const node = ['node', 'child'].includes(item.kind) && item.source && cluster.memberOf(item)
   return {
     minutes: [...sums.values()].sort((a, b) => a.at - b.at),
-    ports: node ? await cluster.links.published(node) : [],
+    ports: node
+      ? (await cluster.links.published(node.id)).filter(({ port }) => !isOwnPort(node, port))
+      : [],
   }
 }

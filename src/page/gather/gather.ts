@@ -1,9 +1,10 @@
 import type { EventRecord, Member, Members, Services } from '../../client/api-types.ts'
 import { describeError } from '../../lib/errors.ts'
+import type { Is } from '../../lib/is.ts'
 import { MOST_MOMENTS, type Moment } from '../../past/moments.ts'
 import type { ShownService } from '../../placement/shown.ts'
 import type { ShownHosts } from '../../placement/shown-hosts.ts'
-import { hostMembers, hostToAsk, startOf } from '../known.ts'
+import { hostMembers, hostToAsk, type Known, startOf } from '../known.ts'
 import { read } from '../link.ts'
 import { childEventOf } from '../picture/event-moments.ts'
 import { isEvents, isHosts, isMembers, isMoments, isServices, isServing } from './checks.ts'
@@ -45,22 +46,28 @@ const gatherMoments = async (of: Member, gathering: Gathering): Promise<void> =>
 }
 
 const gatherWork = (of: Member, gathering: Gathering) => {
-  const keep = (part: Partial<Gathering['known']>) => void Object.assign(gathering.known, part)
+  const { known } = gathering
+  const problems = new Map<string, string>()
+  const follow = <T>(path: string, is: Is, partOf: (value: T) => Partial<Known>) =>
+    watch<T>(gathering, path, is, {
+      of,
+      take: (value) => {
+        problems.delete(path)
+        Object.assign(known, partOf(value), { workProblem: [...problems.values()][0] })
+      },
+      onError: (error) => {
+        known.workProblem = describeError(error)
+        problems.set(path, known.workProblem)
+      },
+    })
   return Promise.all([
-    watch<ShownHosts>(gathering, '/hosts', isHosts, {
-      of,
-      take: (hosts) => keep({ hosts, workProblem: undefined }),
-      onError: (error) => keep({ workProblem: describeError(error) }),
-    }),
-    watch<{ services: ShownService[] }>(gathering, '/projects', isServices, {
-      of,
-      take: ({ services }) => keep({ services }),
-    }),
+    follow<ShownHosts>('/hosts', isHosts, (hosts) => ({ hosts })),
+    follow<{ services: ShownService[] }>('/projects', isServices, ({ services }) => ({ services })),
     gatherMoments(of, gathering),
   ])
 }
 
-/** Keeps all that is known up to date over one link, until the signal aborts. */
+/** Keeps all that is known up to date over one link, until the signal aborts. Rejects if it gives no members. */
 export const gather = async (given: Gathering): Promise<void> => {
   const { known } = given
   const onChange = (): void => {
@@ -80,6 +87,9 @@ export const gather = async (given: Gathering): Promise<void> => {
       take: ({ self, members }) => {
         Object.assign(known, { self, members })
         nodes.onMembers()
+      },
+      onError: (error) => {
+        throw error
       },
     }),
     watch<Services>(given, '/services', isServing, {

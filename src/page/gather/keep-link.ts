@@ -1,3 +1,4 @@
+import type { NodeStatus } from '../../client/api-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/wait.ts'
 import { isAlive, type Known, machineOf } from '../known.ts'
@@ -11,6 +12,7 @@ const OPEN_MS = 20_000
 /** Several nodes are tried side by side, each so much later than the one before. */
 const STAGGER_MS = 400
 const TRIED = 8
+const BACK_MS = 10_000
 
 export type KeepLinkOptions = {
   links: Links
@@ -41,7 +43,7 @@ const openAny = async (
       await pause(at * STAGGER_MS + (at > 0 && !lost ? SILENT_MS : 0), until)
       const link = await open(end.signal)
       await read(link, '/node', isNodeStatus, { signal: until })
-      return { link, end }
+      return { link, end, isFar: at > 0 }
     }),
   )
   let found: Awaited<(typeof tries)[number]> | undefined
@@ -63,15 +65,33 @@ const beat = async (link: Link, signal: AbortSignal): Promise<never> => {
   }
 }
 
+/** Resolves when a node of the engine answers again, and sees no less than the one that is asked in its place. */
+const untilBack = async ({ links, known }: KeepLinkOptions, signal: AbortSignal): Promise<void> => {
+  const seenBy = (status: NodeStatus | undefined): number => status?.partition?.seen ?? 0
+  while (!signal.aborted) {
+    await pause(BACK_MS, signal)
+    const status = await inTime(signal, OPEN_MS, async (until) =>
+      read<NodeStatus>(await links.near(undefined, until), '/node', isNodeStatus, {
+        signal: until,
+      }),
+    ).catch(() => undefined)
+    if (status && seenBy(status) >= seenBy(known.nodes.get(known.self)?.status)) return
+  }
+}
+
 /** Has a link to some node in use until the signal aborts. */
 export const keepLink = async (options: KeepLinkOptions): Promise<void> => {
   const { known, use, onLost, signal } = options
   let lost: string | undefined
   for (let failures = 0; !signal.aborted; ) {
     try {
-      const { link, end } = await openAny(options, lost, failures++)
+      const { link, end, isFar } = await openAny(options, lost, failures++)
       failures = 0
-      await Promise.all([use(link, end.signal), beat(link, end.signal)]).finally(() => end.abort())
+      const back = isFar ? [untilBack(options, end.signal)] : []
+      await Promise.race([use(link, end.signal), beat(link, end.signal), ...back]).finally(() =>
+        end.abort(),
+      )
+      lost = undefined
     } catch (error) {
       if (signal.aborted) return
       lost = known.self

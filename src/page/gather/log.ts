@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { split } from '../../client/lines.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/wait.ts'
-import { begin, decoded } from '../link.ts'
+import { begin, decoded, PageError } from '../link.ts'
 import type { LogLine } from '../wire.ts'
 import { isLogLine } from './checks.ts'
 import type { Cluster } from './cluster.ts'
@@ -16,7 +16,18 @@ const AGAIN_MS = 1_000
 const SEND_MS = 200
 const LONGEST = 2_000
 
-export const LEFT_OUT = `More than ${FLOOD} lines a second: some are left out here. serfnode logs has all.`
+const LEFT_OUT = `More than ${FLOOD} lines a second: some are left out here. serfnode logs has all.`
+
+/** An agent writes JSON with the message last; other programs of a node write text. */
+const inWords = (line: string): string => {
+  try {
+    const { level, msg, time: _, ...rest } = JSON.parse(line)
+    const facts = Object.entries(rest).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
+    return msg ? [level, msg, ...facts].join('  ') : line
+  } catch {
+    return line
+  }
+}
 
 /** The output of an item in portions, also across restarts and moves. With `search`, only the lines that have it. */
 export async function* followLog(
@@ -53,7 +64,7 @@ export async function* followLog(
       if (++all > tail && count > FLOOD) return note(LEFT_OUT)
       if (one.time <= before) continue
       own.last = one.time
-      const line = stripVTControlCharacters(one.line)
+      const line = stripVTControlCharacters(child ? one.line : inWords(one.line))
       if (!line.toLowerCase().includes(search.toLowerCase())) continue
       lastNote = ''
       waiting.push({ time: one.time, stream: one.stream, line: line.slice(0, LONGEST) })
@@ -62,7 +73,11 @@ export async function* followLog(
 
   const repeat = async (): Promise<void> => {
     for (; !signal.aborted; await pause(AGAIN_MS, signal)) {
-      await readOnce().catch((error) => note(`No log at the moment: ${describeError(error)}`))
+      await readOnce().catch((error: unknown) => {
+        // A lost link is shown at the top of the page.
+        if (error instanceof PageError && cluster.now().lost === undefined)
+          note(`No log at this time: ${describeError(error)}`)
+      })
       reading?.end.abort()
     }
   }

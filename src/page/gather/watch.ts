@@ -47,8 +47,11 @@ export const watch = async <T>(
 export const below = (signal: AbortSignal): AbortController => {
   const own = new AbortController()
   setMaxListeners(0, own.signal)
-  if (signal.aborted) own.abort()
-  signal.addEventListener('abort', () => own.abort(), { signal: own.signal })
+  const end = (): void => own.abort()
+  if (signal.aborted) end()
+  else signal.addEventListener('abort', end)
+  // Not by the option `signal`, which Node 20 forgets at a garbage collection.
+  own.signal.addEventListener('abort', () => signal.removeEventListener('abort', end))
   return own
 }
 

@@ -1,7 +1,7 @@
 import type { Child, Member } from '../../client/api-types.ts'
 import { joinHostPort } from '../../lib/host-port.ts'
 import { isTrouble, type Level } from '../../past/moments.ts'
-import { hostToAsk, isAlive, type Known } from '../known.ts'
+import { hostToAsk, isAlive, type Known, peerPortOf } from '../known.ts'
 import type { Item } from '../wire.ts'
 
 /** How something is. */
@@ -9,6 +9,12 @@ export type Look = Pick<Item, 'level' | 'state' | 'reason' | 'since' | 'advice'>
 
 /** By item: when its trouble began, if it has not been well again. */
 export type Troubled = ReadonlyMap<string, string>
+
+/** `clock` in Unix ms. */
+export type Times = { troubled: Troubled; clock: number }
+
+/** What has run for so long is well, even if the news of that was lost. */
+const STEADY_MS = 30_000
 
 export const joined = (parts: readonly (string | false | undefined)[]): string | undefined =>
   [...new Set(parts.filter(Boolean))].join('; ') || undefined
@@ -50,10 +56,14 @@ const STATES = new Map<string, [Level, string, string?]>([
 ])
 
 /** Of a child or a replica. */
-export const containerLook = (child: Child, troubledSince: string | undefined): Look => {
+export const containerLook = (
+  child: Child,
+  troubledSince: string | undefined,
+  clock: number,
+): Look => {
   const { state, since, health, waiting_for = [], last_reason, last_lines } = child
   if (health?.status === 'unhealthy') {
-    const advice = 'Read its log. It gets no connections while others are healthy.'
+    const advice = 'Read its log, and what its health check printed.'
     return {
       level: 'down',
       state: 'is unhealthy',
@@ -76,7 +86,9 @@ export const containerLook = (child: Child, troubledSince: string | undefined): 
   }
   // Between two failures it starts, and may even run.
   const isLooping =
-    troubledSince !== undefined && child.restarts > 1 && ['starting', 'running'].includes(state)
+    troubledSince !== undefined &&
+    child.restarts > 1 &&
+    (state === 'starting' || (state === 'running' && clock - Date.parse(since) < STEADY_MS))
   const [level, text, advice] = STATES.get(isLooping ? 'backoff' : state) ?? ['busy', `is ${state}`]
   if (level === 'ok' || level === 'off') return { level, state: text, since }
   const last = level === 'down' && last_lines?.at(-1)
@@ -151,7 +163,7 @@ export const memberTrouble = (member: Member, known: Known): Look | undefined =>
     state: 'does not answer',
     reason: problem,
     since,
-    advice: 'If this lasts, check its machine, and that TCP port 7947 is let through.',
+    advice: `If this lasts, check its machine, and that TCP port ${peerPortOf(member)} is let through.`,
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Member, Service } from '../../client/api-types.ts'
-import { hostIdOf, isAlive, type Known, startOf } from '../known.ts'
+import { hostIdOf, isAlive, isOwnPort, type Known, startOf } from '../known.ts'
 import type { Item, PortLink } from '../wire.ts'
 import {
   becauseOf,
@@ -10,7 +10,7 @@ import {
   groupBy,
   type Look,
   memberTrouble,
-  type Troubled,
+  type Times,
   warningLook,
   worstOf,
 } from './looks.ts'
@@ -91,7 +91,7 @@ const roleItem = (role: string, nodes: readonly Item[], serving: readonly string
 /** Nodes with their children, and their roles. */
 export const nodeItems = (
   known: Known,
-  troubled: Troubled,
+  { troubled, clock }: Times,
   hostOf: (member: Member) => Item,
 ): Item[] => {
   const services = new Map(known.serving.map((one) => [one.id, one]))
@@ -109,7 +109,10 @@ export const nodeItems = (
       memberTrouble(member, known),
     ]
     const isThere = status !== undefined && isAlive(member)
-    const shared = { where: host.name, ports: service ? portsOf(service) : [] }
+    const shared = {
+      where: host.name,
+      ports: service ? portsOf(service).filter(({ port }) => !isOwnPort(member, port)) : [],
+    }
     const children = (status?.children ?? []).map(
       (child): Item => ({
         ...{
@@ -120,7 +123,7 @@ export const nodeItems = (
           ...shared,
         },
         ...(isThere
-          ? containerLook(child, troubled.get(`child/${key}/${child.name}`))
+          ? containerLook(child, troubled.get(`child/${key}/${child.name}`), clock)
           : { level: 'off', state: 'cannot be seen' }),
         facts: factsOf({ Image: child.image, ...containerFacts(child) }),
         lines: child.last_lines,
@@ -137,7 +140,7 @@ export const nodeItems = (
         : nodeLook(member, known, children)),
       ...(trouble?.advice === CHECK_MACHINE &&
         host.level !== 'down' && {
-          advice: `Start its container again. If it is gone for good, run in any node: serf force-leave ${member.id}`,
+          advice: `Start its container on ${host.name} again; serfnode ps names it. If it is gone for good, run in any node: serf force-leave ${member.id}`,
         }),
       parents: [...(member.role === 'no_role' ? [] : [`role/${member.role}`]), host.id],
       needs: (status?.needs ?? []).map((role) => `role/${role}`),

@@ -44,7 +44,7 @@ export const createAffected = (items: ReadonlyMap<string, Item>) => {
 }
 
 /** All that the page shows, of what the nodes have answered. `machine`: where the engine is. */
-export const pictureOf = (known: Known, machine?: string): Picture => {
+export const pictureOf = (known: Known, clock: number, machine?: string): Picture => {
   const notices = (known.hosts?.notices ?? []).map(
     ({ time, text }): Moment => ({ time, text, level: 'warn', about: [] }),
   )
@@ -56,8 +56,8 @@ export const pictureOf = (known: Known, machine?: string): Picture => {
   // Its replicas have been away since its last answer, not since that was noticed.
   for (const { id, since } of hosts.items) if (since) troubled.set(id, since)
   const others = [
-    ...serviceItems(known, troubled, machine),
-    ...nodeItems(known, troubled, hosts.hostOf),
+    ...serviceItems(known, { troubled, clock }, machine),
+    ...nodeItems(known, { troubled, clock }, hosts.hostOf),
   ]
   const parts = groupBy(others, ({ parents = [] }) => parents)
   for (const host of hosts.items) host.parts = (parts.get(host.id) ?? []).map(({ id }) => id)

@@ -10,8 +10,9 @@ import {
   containerLook,
   factsOf,
   groupBy,
+  joined,
   type Look,
-  type Troubled,
+  type Times,
   worstOf,
 } from './looks.ts'
 
@@ -27,7 +28,7 @@ export const replicaName = ({ project, service, number }: ShownReplica): string 
 const replicaLook = (
   replica: ShownReplica,
   host: ShownHost | undefined,
-  troubled: Troubled,
+  { troubled, clock }: Times,
 ): Look => {
   const { status, stuck, ready } = replica
   const since = troubled.get(replicaId(replica))
@@ -46,6 +47,7 @@ const replicaLook = (
     return containerLook(
       status.state === 'running' && !ready ? { ...status, state: 'starting' } : status,
       since,
+      clock,
     )
   if (!stuck) return { level: 'busy', state: 'is on its way' }
   return {
@@ -60,7 +62,7 @@ const replicaLook = (
 const serviceLook = (
   { state, trouble, version }: ShownService,
   replicas: readonly Item[],
-  ready: number,
+  { ready, isMoving, since }: { ready: number; isMoving: boolean; since: string | undefined },
 ): Look => {
   if (state === 'stopping') return { level: 'busy', state: 'is being removed' }
   const worst = worstOf(replicas)
@@ -74,10 +76,17 @@ const serviceLook = (
       : { level: 'down', state: 'is down', ...why }
   }
   if (trouble && trouble.version !== version) {
-    const advice = 'The version before it runs. Correct the Compose file, then: serfnode up'
-    return { level: 'warn', state: 'could not be updated', reason: trouble.reason, advice }
+    const advice = 'It was taken back already. Correct the Compose file, then: serfnode up'
+    return {
+      level: 'warn',
+      state: 'could not be updated',
+      reason: joined([trouble.reason, ...trouble.lines.slice(-1).map((line) => `“${line}”`)]),
+      since,
+      advice,
+    }
   }
   if (state === 'updating') return { level: 'busy', state: 'is being updated' }
+  if (isMoving) return { level: 'busy', state: 'has replicas on their way' }
   if (replicas.length === 0) return { level: 'off', state: 'is scaled to 0' }
   if (replicas.every(({ level }) => level === 'off')) return { level: 'off', state: 'has finished' }
   return { level: state === 'ready' ? 'ok' : 'busy', state: some }
@@ -93,11 +102,7 @@ const versionOf = ({ image, version }: Pick<ShownService, 'image' | 'version'>):
   `${image}, version ${version.slice(0, 6)}`
 
 /** Services of Compose files and their replicas. `machine`: where the engine is. */
-export const serviceItems = (
-  known: Known,
-  troubled: Troubled,
-  machine: string | undefined,
-): Item[] => {
+export const serviceItems = (known: Known, times: Times, machine: string | undefined): Item[] => {
   const hosts = new Map(known.hosts?.hosts.map((one) => [one.id, one]))
   const asked = known.members.find(({ id }) => id === hosts.get(known.hosts?.self ?? '')?.member)
   const byService = groupBy(known.hosts?.replicas ?? [], ({ project, service }) => [
@@ -121,7 +126,7 @@ export const serviceItems = (
         .map(([id, text]) => `${hosts.get(id)?.name} ${text}`)
       return {
         ...{ id: replicaId(replica), kind: 'replica', name: replicaName(replica), ports, source },
-        ...replicaLook(replica, host, troubled),
+        ...replicaLook(replica, host, times),
         where: host?.name,
         parents: [`service/${name}`, ...(host ? [`host/${host.id}`] : [])],
         facts: factsOf({
@@ -137,7 +142,11 @@ export const serviceItems = (
     const ready = all.filter((one) => one.ready)
     const whole: Item = {
       ...{ id: `service/${name}`, kind: 'service', name, ports, lines: service.trouble?.lines },
-      ...serviceLook(service, replicas, ready.length),
+      ...serviceLook(service, replicas, {
+        ready: ready.length,
+        isMoving: all.some(({ moving }) => moving),
+        since: times.troubled.get(`service/${name}`),
+      }),
       parts: replicas.map(({ id }) => id),
       needs: service.needs.map((other) => `service/${project}/${other}`),
       names: [
@@ -146,8 +155,13 @@ export const serviceItems = (
           to: ready.filter(({ status }) => status?.state !== 'done').map(replicaId),
         },
       ],
-      facts: factsOf({ Image: versionOf(service), Before: previous && versionOf(previous) }),
-      verbs: ['restart', 'scale', ...(previous ? (['rollback'] as const) : [])],
+      facts: factsOf({ Image: versionOf(service), 'Rollback to': previous && versionOf(previous) }),
+      previous: previous?.version,
+      verbs: [
+        'restart',
+        ...(all[0]?.only ? [] : (['scale'] as const)),
+        ...(previous ? (['rollback'] as const) : []),
+      ],
     }
     return [whole, ...replicas]
   })

@@ -38,11 +38,11 @@ export const createCalls = ({
   signal,
 }: CallsOptions): ReadonlyMap<string, Call> => {
   const deedOf = (body: unknown): Deed => {
-    const fields = fieldsOf(body, ['verb', 'id', 'replicas'])
+    const fields = fieldsOf(body, ['verb', 'id', 'replicas', 'version'])
     const { id, name, verbs } = cluster.item(neededText(fields, 'id'))
     const verb = verbs?.find((one) => one === fields['verb'])
     if (!verb) throw new HttpError('json', `that cannot be done with ${name} at the moment`)
-    if (verb !== 'scale') return { verb, id }
+    if (verb !== 'scale') return { verb, id, version: textField(fields, 'version') }
     const replicas = numberField(fields, 'replicas', { least: 0, most: 1_000 })
     if (replicas === undefined) throw new HttpError('json', 'replicas is missing')
     return { verb, id, replicas }
@@ -73,8 +73,9 @@ export const createCalls = ({
     '/act': async (body) => {
       if (!mayControl) throw new HttpError('forbidden', ONLY_READ)
       const deed = deedOf(body)
+      const { kind, name } = cluster.item(deed.id)
       onDeed(
-        `${deed.verb} ${cluster.item(deed.id).name}${deed.replicas === undefined ? '' : `=${deed.replicas}`}`,
+        `${deed.verb} ${kind === 'child' ? deed.id.slice('child/'.length) : name}${deed.replicas === undefined ? '' : `=${deed.replicas}`}`,
       )
       // It goes on when the browser is closed.
       const done = below(signal)

@@ -106,6 +106,18 @@ const nodeNumbers = ({ node, events }: NodeApi, { gauge, total }: Kinds): void =
       }
     },
   )
+  // Only while it is unhealthy, and short: each other text is another series.
+  gauge(
+    'child_illness_info',
+    'What the check of an unhealthy child has printed.',
+    ['child', 'output'],
+    (is) => {
+      for (const { name, health } of node.status().children) {
+        if (health?.output)
+          is(1, { child: name, output: health.output.replace(/[^ -~]+/g, ' ').slice(0, 80) })
+      }
+    },
+  )
   total('child_restarts', 'Restarts of a child by this agent.', ['child'], (is) => {
     for (const { name, restarts } of node.status().children) is(restarts, { child: name })
   })

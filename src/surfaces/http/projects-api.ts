@@ -13,7 +13,7 @@ export type ProjectsApi = {
   scale(project: string, replicas: unknown): Promise<void>
   /** Without `only`, all of its services. */
   down(project: string, only?: readonly string[]): Promise<void>
-  rollback(project: string, service: string): Promise<void>
+  rollback(project: string, service: string, version?: string): Promise<void>
   hosts(supposed: Supposed): Promise<ShownHosts>
   moments(): readonly Moment[]
   order(host: string, given: unknown): Promise<void>

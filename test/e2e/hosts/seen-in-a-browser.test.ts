@@ -179,10 +179,13 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
       [],
     )
     await up(h1, threeTiers('two'))
-    await order('Roll back', /Data is not taken back/)
-    await sees('History', /being updated.*being updated/)
+    await sees('History', /uses .*being updated/)
+    await order('Roll back', /It differs in: \$TEXT\./)
+    await sees('History', /uses .*being rolled back/)
     await sees('Summary', /has 2 of 2 ready/)
     await untilMatch(() => answerOf(h1), /^one /)
+    await run(h2, 'rollback', 'web')
+    await untilMatch(() => answerOf(h1), /^two /)
     await visit('Hosts', 'h2')
     await order('Drain', /db\.1 remains on h2[\s\S]*web\.\d moves from h2 to h1/)
     await sees('Runs here', /^Runs here shop\/db\.1 runs$/)
@@ -241,6 +244,15 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
     await lab.heal()
     await sees('Summary', /^All is well.* Last trouble/)
     await sees('Lately', /h2 is up.* h2 is gone/)
+  })
+
+  test('go on through the other host while the one that is asked is cut off, and come back', async () => {
+    const banner = () => page.getByRole('banner').innerText()
+    await lab.cut({ host: 'h1', how: 'input' })
+    await untilMatch(banner, /as h2 sees it/)
+    await sees('Summary', /h1 is missing/)
+    await lab.heal()
+    await untilMatch(banner, /All is well\s+cluster default, as h1 sees it/)
   })
 
   test('go on through the other host when the one that is asked dies, and still take orders', async () => {

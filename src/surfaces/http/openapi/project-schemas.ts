@@ -10,7 +10,7 @@ export const projectSchemas = {
     image: text(),
     version: text('Another one when the containers have to be made anew.'),
     'previous?': object(
-      { image: text(), version: text(), in_place: flag },
+      { image: text(), version: text(), in_place: flag, differs: list(text()) },
       'What a rollback goes to.',
     ),
     state: oneOf('ready', 'starting', 'updating', 'stopping', 'stopped', 'failed'),
@@ -93,6 +93,9 @@ export const projectSchemas = {
       ),
     ),
   }),
-  ProjectRollback: object({ service: text() }),
+  ProjectRollback: object({
+    service: text(),
+    'version?': text('It is refused if it would go to another version.'),
+  }),
   ProjectScale: object({ replicas: map(count) }),
 }

@@ -1,4 +1,4 @@
-import { fieldsOf, neededText } from '../body.ts'
+import { fieldsOf, neededText, textField } from '../body.ts'
 import { ref } from '../openapi/schemas.ts'
 import { type ProjectsApi, projectsOf } from '../projects-api.ts'
 import { type Answer, type Call, JSON_TYPE, NDJSON_TYPE, type Route } from '../route.ts'
@@ -90,8 +90,10 @@ export const projectRoutes: readonly Route[] = [
   acting('rollback', {
     summary: 'Takes a service back to the version that ran well before.',
     takes: ref('ProjectRollback'),
-    act: (projects, project, { body }) =>
-      projects.rollback(project, neededText(fieldsOf(body, ['service']), 'service')),
+    act: (projects, project, { body }) => {
+      const fields = fieldsOf(body, ['service', 'version'])
+      return projects.rollback(project, neededText(fields, 'service'), textField(fields, 'version'))
+    },
   }),
   acting('down', {
     summary: 'Ends and removes all containers of a project.',
