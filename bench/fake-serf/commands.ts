@@ -36,6 +36,16 @@ const COMMANDS: Record<string, (body: Body, world: World) => Uint8Array | undefi
   join: ({ Existing }) => encode({ Num: (Existing as string[]).length }),
   stats: (_, { config }) => encode({ agent: { name: config.node_name } }),
   event: () => undefined,
+  // The only one that the agent asks is whether others reach it.
+  query: ({ FilterNodes }, { client, seq }) => {
+    const send = (Type: string, From: string) =>
+      client.answer(seq, encode({ Type, From, Payload: Buffer.from('yes') }))
+    setImmediate(() => {
+      for (const name of FilterNodes as string[]) send('response', name)
+      send('done', '')
+    })
+    return undefined
+  },
   respond: () => undefined,
   stop: () => undefined,
   leave: () => undefined,

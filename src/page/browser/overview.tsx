@@ -1,3 +1,4 @@
+import type { VNode } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Item } from '../wire.ts'
 import { Chip, hrefOf, Mark, Section } from './bits.tsx'
@@ -11,43 +12,50 @@ const GROUPS = [
 ] as const
 
 const MOST_CHIPS = 12
-/** The browser lays out only those blocks of cards that can be seen. Any number of columns divides it. */
-const BLOCK = 60
+/** The browser lays out only those blocks of cards that can be seen. It fills one to four columns. */
+const BLOCK = 12
 
-const Card = ({ item, items }: { item: Item; items: Items }) => {
+const Card = ({ item, all }: { item: Item; all: readonly Item[] }) => {
   const { id, kind, level, name, state, where } = item
-  const all = itemsOf(items, item.parts).sort(byUrgency)
-  const parts = all.slice(0, MOST_CHIPS)
+  const parts = all.toSorted(byUrgency).slice(0, MOST_CHIPS)
   const labelOf = (part: Item): string =>
     kind === 'service'
       ? `${part.name.split('/').at(-1)}${part.where ? ` on ${part.where}` : ''}`
       : part.name
-  return useMemo(
-    () => (
-      <article class={`card ${level}`}>
-        <h3>
-          <Mark level={level} />
-          <a href={hrefOf(id)}>{name}</a>
-        </h3>
-        <p class="quiet">
-          {kind === 'role' && 'role, '}
-          {state}
-          {where && ` · ${where}`}
-        </p>
-        <div class="chips">
-          {parts.map((part) => (
-            <Chip key={part.id} item={part} label={labelOf(part)} />
-          ))}
-          {all.length > parts.length && (
-            <a class="chip" href={hrefOf(id)}>
-              {all.length - parts.length} more
-            </a>
-          )}
-        </div>
-      </article>
-    ),
-    [item, ...parts],
+  return (
+    <article class={`card ${level}`}>
+      <h3>
+        <Mark level={level} />
+        <a href={hrefOf(id)}>{name}</a>
+      </h3>
+      <p class="quiet">
+        {kind === 'role' && 'role, '}
+        {state}
+        {where && ` · ${where}`}
+      </p>
+      <div class="chips">
+        {parts.map((part) => (
+          <Chip key={part.id} item={part} label={labelOf(part)} />
+        ))}
+        {all.length > parts.length && (
+          <a class="chip" href={hrefOf(id)}>
+            {all.length - parts.length} more
+          </a>
+        )}
+      </div>
+    </article>
   )
+}
+
+const drawn = new WeakMap<Item, { all: readonly Item[]; card: VNode }>()
+
+/** The same element as long as nothing on it changes, which Preact then passes over. */
+const cardOf = (item: Item, items: Items): VNode => {
+  const [all, before] = [itemsOf(items, item.parts), drawn.get(item)]
+  if (before && all.every((one, at) => one === before.all[at])) return before.card
+  const card = <Card key={item.id} item={item} all={all} />
+  drawn.set(item, { all, card })
+  return card
 }
 
 const Groups = ({ items, filter }: { items: Items; filter: string }) => {
@@ -67,9 +75,7 @@ const Groups = ({ items, filter }: { items: Items; filter: string }) => {
       <Section key={title} title={title}>
         {starts.map((start) => (
           <div key={start} class={start > 0 ? 'cards later' : 'cards'}>
-            {all.slice(start, start + BLOCK).map((item) => (
-              <Card key={item.id} item={item} items={items} />
-            ))}
+            {all.slice(start, start + BLOCK).map((item) => cardOf(item, items))}
           </div>
         ))}
       </Section>

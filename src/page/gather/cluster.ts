@@ -12,6 +12,7 @@ import { below } from './watch.ts'
 
 /** Answers about one change come within this time, and make one picture. */
 const SETTLE_MS = 100
+const MOST_REST_MS = 400
 /** For a page that is reloaded. */
 const LINGER_MS = 3_000
 const IDLE_MS = 10_000
@@ -47,9 +48,12 @@ export const followCluster = (links: Links, signal: AbortSignal) => {
         await pause(SETTLE_MS, until)
         if (until.aborted) return
         if (!isWhole()) continue
+        const began = performance.now()
         picture = pictureOf(known, Date.now(), links.machine)
         lost = undefined
         feed.publish(['news'])
+        // A large cluster always has news, and the browser needs the processor, too.
+        await pause(Math.min(MOST_REST_MS, 10 * (performance.now() - began)), until)
       }
     }
     await Promise.all([draw(), gather({ link, known, onChange: wake.now, signal: until })])

@@ -167,6 +167,14 @@ describe('serving', () => {
     const channels = node.api.peers.channels()
     const unknown = { id: 'd.1', name: 'd', channel: 'unknown' } as const
     node.api.peers.channels = () => [...channels, unknown]
+    const status = node.api.node.status()
+    const health = {
+      status: 'unhealthy',
+      since: '2027-01-15T08:00:00Z',
+      output: 'disk\n"a" full',
+    } as const
+    const ill = { ...status, children: status.children.map((one) => ({ ...one, health })) }
+    node.api.node.status = () => ill
     await using served = await serving(node)
     await ask(served, '/v1/children/db')
     await ask(served, '/v1/made-up-by-a-caller')
@@ -179,6 +187,7 @@ describe('serving', () => {
       'serfnode_peer_channels{state="unknown"} 1',
       'serfnode_children{state="running"} 2',
       'serfnode_child_restarts_total{child="db"} 2',
+      'serfnode_child_illness_info{child="db",output="disk \\"a\\" full"} 1',
       'serfnode_handler_runs_total{handler="all.sh"} 3',
       'serfnode_handler_seconds{handler="all.sh",quantile="0.95"} 0.02',
       'serfnode_http_requests_total{route="/v1/children/{child}",status="200"} 1',
