@@ -1,3 +1,4 @@
+import { onceEach } from '../lib/once-each.ts'
 import type { NodeInfo } from './node-info.ts'
 
 /** All our names in DNS end with it; nothing below it is ever asked of anybody else. */
@@ -12,24 +13,25 @@ export const nodeName = (name: string): string | undefined =>
 
 export const isNodeName = (name: string): boolean => name.endsWith(`.node.${ZONE}`)
 
+const ownName = onceEach(({ name }: NodeInfo) => nodeName(name))
+
 /**
  * The names of each service's node in DNS. The first one leads to it alone, and is what its address is
  * called: that of its member name where two nodes have one name.
  */
-export const nodeNames = (
-  services: readonly NodeInfo[],
-): ReadonlyMap<NodeInfo, readonly string[]> => {
-  const times = new Map<string | undefined, number>()
-  for (const { name } of services) {
-    const node = nodeName(name)
-    times.set(node, (times.get(node) ?? 0) + 1)
-  }
-  return new Map(
-    services.map((service) => {
-      const node = nodeName(service.name)
-      const isAlone = node !== undefined && times.get(node) === 1
-      const names = isAlone ? [node] : [nodeName(service.id), node]
-      return [service, [...new Set(names.filter((name) => name !== undefined))]]
-    }),
-  )
-}
+export const nodeNames = onceEach(
+  (services: readonly NodeInfo[]): ReadonlyMap<NodeInfo, readonly string[]> => {
+    const times = new Map<string | undefined, number>()
+    for (const node of services.map(ownName)) times.set(node, (times.get(node) ?? 0) + 1)
+    return new Map(
+      services.map((service) => {
+        const node = ownName(service)
+        if (node !== undefined && times.get(node) === 1) return [service, [node]]
+        return [
+          service,
+          [...new Set([nodeName(service.id), node].filter((name) => name !== undefined))],
+        ]
+      }),
+    )
+  },
+)

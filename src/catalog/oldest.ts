@@ -1,3 +1,4 @@
+import { onceEach } from '../lib/once-each.ts'
 import type { NodeInfo } from './node-info.ts'
 
 /**
@@ -14,9 +15,7 @@ export type Roles = ReadonlyMap<string, readonly NodeInfo[]>
  * which a later one has the name: a node that is started again is there before Serf has found out
  * that its former life is over.
  */
-export const byRole = (services: readonly NodeInfo[]): Roles => {
-  const kept = sorted.get(services)
-  if (kept) return kept
+export const byRole = onceEach((services: readonly NodeInfo[]): Roles => {
   const roles = new Map<string, NodeInfo[]>()
   for (const service of [...services].sort(byRoleAndAge)) {
     const list = roles.get(service.role)
@@ -24,18 +23,15 @@ export const byRole = (services: readonly NodeInfo[]): Roles => {
     else roles.set(service.role, [service])
   }
   for (const [role, list] of roles) {
+    if (list.length === 1) continue
     const newest = new Map(list.map((service) => [service.name, service]))
     const isLatest = (service: NodeInfo) => newest.get(service.name) === service
     if (newest.size === list.length) continue
     const replaced = list.filter((service) => !isLatest(service)).reverse()
     roles.set(role, [...list.filter(isLatest), ...replaced])
   }
-  if (Object.isFrozen(services)) sorted.set(services, roles)
   return roles
-}
-
-// Several surfaces ask for the same snapshot's, and sorting a thousand is most of their work.
-const sorted = new WeakMap<readonly NodeInfo[], Roles>()
+})
 
 // As numbers: '9' is older than '10'. By code unit: every node must come to the same order.
 const byAge = (a: NodeInfo, b: NodeInfo): number =>

@@ -39,8 +39,9 @@ export const renderNames = (
         : namesOfWay(way).filter(([name]) => !ofNodes.has(name)),
     ),
   )
+  const led = { services: [], ...(ways && { ways }) }
   for (const { service, node, names } of services) {
-    const shown = hasWay({ services: [], ...(ways && { ways }) }, service.role) ? names : node
+    const shown = hasWay(led, service.role) ? names : node
     const ownName = own && service.id === own.id ? nodeName(own.name) : undefined
     add(
       service.service_ip,

@@ -1,13 +1,21 @@
 import type { NodeInfo } from '../../catalog/node-info.ts'
 import { byRole } from '../../catalog/oldest.ts'
+import { onceEach } from '../../lib/once-each.ts'
 
 /** The text of `serfnodes_by_id.json`: member name to node info. */
 export const renderById = (services: readonly NodeInfo[]): string =>
-  json(sorted(services.map((service) => [service.id, inOrder(service)])))
+  json(sorted(services.map((service) => [service.id, inObject(service)])))
 
 /** The text of `serfnodes_by_role.json`: role to its node infos, oldest first. */
 export const renderByRole = (services: readonly NodeInfo[]): string =>
-  json(sorted([...byRole(services)].map(([role, list]) => [role, list.map(inOrder)])))
+  json(
+    sorted(
+      [...byRole(services)].map(([role, list]) => [
+        role,
+        `[\n    ${list.map(inList).join(',\n    ')}\n  ]`,
+      ]),
+    ),
+  )
 
 // No prototype: a role `__proto__` is a key like any other.
 const sorted = <T>(entries: [string, T][]): Record<string, T> => {
@@ -29,4 +37,14 @@ const inOrder = (service: NodeInfo): NodeInfo => ({
   timestamp: service.timestamp,
 })
 
-const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`
+const indented = (by: string) =>
+  onceEach((service: NodeInfo) =>
+    JSON.stringify(inOrder(service), null, 2).replaceAll('\n', `\n${by}`),
+  )
+const [inObject, inList] = [indented('  '), indented('    ')]
+
+/** As `JSON.stringify` with two spaces, of values that are rendered already. */
+const json = (texts: Record<string, string>): string => {
+  const lines = Object.keys(texts).map((key) => `  ${JSON.stringify(key)}: ${texts[key]}`)
+  return lines.length === 0 ? '{}\n' : `{\n${lines.join(',\n')}\n}\n`
+}
