@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { mkdtemp, rm, symlink } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -25,6 +25,8 @@ export const makeReleasedImage = async (name: string): Promise<void> => {
     await run('bash', ['-o', 'pipefail', '-ec', SOURCES, root], ROOT)
     await symlink(join(ROOT, 'node_modules'), join(root, 'node_modules'))
     await run(process.execPath, ['--import', 'tsx', '-e', BUNDLE], root)
+    // That version has no page.
+    await mkdir(join(root, 'dist/page'))
     const signal = AbortSignal.timeout(STEP_MS)
     const control = { note: () => {}, signal }
     const arch = OWN_ARCH
