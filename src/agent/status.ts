@@ -86,7 +86,7 @@ export const createStatusFile = (first: NodeStatus, log: Logger, path = STATUS_F
       set({ warnings: [...first.warnings, ...new Set(topics.values())] })
     },
     /** What is told to others now. */
-    told: ({ tables: _tables, ...facts }: OwnFacts): void => {
+    told: ({ tables: _tables, stopping: _stopping, ...facts }: OwnFacts): void => {
       const { service_ip: _, ...rest } = current
       become({ ...rest, ...facts })
       set({})

@@ -39,7 +39,7 @@ export const stopNode = async (options: StopNodeOptions): Promise<void> => {
   log.info({}, 'stopping')
   status.set({ phase: 'stopping' })
   events.stop()
-  const facts = own.become({ up: false, ports: {} })
+  const facts = own.become({ up: false, ports: {}, isStopping: true })
   status.told(facts)
   const told = membership.tell(facts)
   // Not longer, because a serf that hangs must not use up the children's time.

@@ -33,6 +33,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
   let out: readonly string[] = []
   let lead = node.lead
   let isFounded = false
+  let isStopping = false
   let tables: OwnFacts['tables']
   let isDrained = node.isDrained ?? false
   const fixed = {
@@ -53,6 +54,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
       : {}),
     ...(lead === undefined ? {} : { lead: `${lead}` }),
     ...(isFounded ? { founded: '1' } : {}),
+    ...(isStopping && { stopping: '1' }),
     ...(tables && { tables }),
     ...outOf(up ? out : []),
     ...(epoch === 0 ? {} : { epoch: `${epoch}` }),
@@ -73,6 +75,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
       /** The epoch of the claim to lead; 0: there is none. */
       lead?: number
       isFounded?: boolean
+      isStopping?: boolean
       tables?: OwnFacts['tables']
       /** The service is hidden, even while the children run. */
       isDrained?: boolean
@@ -85,6 +88,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
       tables = change.tables ?? tables
       out = change.out ?? out
       isFounded = change.isFounded ?? isFounded
+      isStopping = change.isStopping ?? isStopping
       isDrained = change.isDrained ?? isDrained
       lead = change.lead === undefined ? lead : change.lead || undefined
       return facts()

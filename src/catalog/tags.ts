@@ -27,6 +27,8 @@ export type OwnFacts = Omit<NodeInfo, 'id' | 'service_ip'> & {
   lead?: string
   /** `1`: it founds what its role is, or belongs to that; see `cluster/founding`. */
   founded?: string
+  /** `1`: it is about to leave the cluster. */
+  stopping?: string
   /** Of the gossip key that this node speaks with; absent: 0. */
   epoch?: string
   /** A tag for each table of records that it shares. */
@@ -98,6 +100,7 @@ const tagsWithoutPorts = (facts: OwnFacts): Record<string, string> => ({
   ...(facts.forwarder_port === undefined ? {} : { fwd: facts.forwarder_port }),
   ...facts.tables,
   ...(facts.founded === undefined ? {} : { founded: facts.founded }),
+  ...(facts.stopping === undefined ? {} : { stopping: facts.stopping }),
   ...(facts.lead === undefined ? {} : { lead: facts.lead }),
   ...(facts.out === undefined ? {} : { out: facts.out }),
   ...(facts.epoch === undefined ? {} : { epoch: facts.epoch }),

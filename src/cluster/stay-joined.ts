@@ -61,8 +61,9 @@ export const stayJoined = async (options: JoinOptions): Promise<void> => {
   const { say, sayOnly } = createSayOnce(options)
   const served = new Set<string>()
   const watching = watchChanges(options, sayOnly, served)
-  // A node that stops hides its service first.
-  const mayLeave = (member: Seen): boolean => served.has(member.id) && !isServing(member)
+  // A node of an older version has no tag for it, but hides its service before it stops.
+  const mayLeave = (member: Seen): boolean =>
+    member.tags?.['stopping'] !== undefined || (served.has(member.id) && !isServing(member))
   const tried = new Map<string, number>()
   const jitter = (ms: number): number => ms * (0.85 + 0.3 * random())
   let exchanges = 0

@@ -95,6 +95,12 @@ describe('staying joined', () => {
     assert.deepEqual(joined, [])
   })
 
+  test('leaves a member alone that stops before it has shown a service', async () => {
+    const members = () => [member(1), { ...member(2), tags: { stopping: '1' } }]
+    const { joined } = await rounds(3, { members, seeds })
+    assert.deepEqual(joined, [])
+  })
+
   test('tries every few seconds while a member is lost, until it is back', async () => {
     const members = () => [member(1), member(2), member(3, 'failed')]
     const { waits, joined } = await rounds(2, { seeds, members, lost: lost(3) })

@@ -36,6 +36,7 @@ describe('a node whose children take long to stop', () => {
     const node = await startWith('deaf', { one: deaf, two: deaf, three: deaf })
     await docker('stop', '-t', '9', node)
     await untilLeft('deaf')
+    assert.match(await inside(watcher, 'serf', 'members', '-tag', 'stopping=1'), /^deaf-/)
   })
 
   test('gives them all the time that `serfnode stop` gives it', async () => {
