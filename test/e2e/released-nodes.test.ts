@@ -1,14 +1,18 @@
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { DIST } from '../../scripts/setup/paths.ts'
+import { openBrowser, regionOf, textOf } from '../support/browser.ts'
 import { addressOf, testCluster, untilMembers, untilResolved } from '../support/cluster.ts'
 import { docker, inspect, TEST_LABEL, tryDocker } from '../support/docker.ts'
-import { untilEqual } from '../support/eventually.ts'
+import { untilEqual, untilMatch } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
 import { untilChild } from '../support/node.ts'
 import { makeReleasedImage } from '../support/released.ts'
 
-const WRITE = 'echo row >> /data/rows; echo row >> /named/rows; exec sleep 1d'
+const WRITE = 'echo row >> /data/rows; echo row >> /named/rows; echo written; exec sleep 1d'
 
 describe('nodes of the released version', () => {
   const cluster = testCluster('released')
@@ -54,6 +58,29 @@ describe('nodes of the released version', () => {
     const answers = await inside(web, 'serfnode', ...asked)
     assert.match(answers, /"role":"api"/)
   })
+
+  for (const [asked, which] of Object.entries({ web: 'one of them', api: 'a node of this one' }))
+    test(`are on the page with their children's logs, when ${which} is asked`, async (t) => {
+      const argv = ['open', '--no-browser', '--node', cluster.container(asked)]
+      const command = spawn(process.execPath, [join(DIST, 'cli.cjs'), ...argv])
+      t.after(() => command.kill())
+      let said = ''
+      for (const stream of [command.stdout, command.stderr])
+        stream.on('data', (text) => {
+          said += text
+        })
+      const browser = await openBrowser()
+      t.after(browser.close)
+      const page = await browser.window()
+      await untilMatch(() => said, /^http\S+\n/m)
+      await page.goto(/^http\S+/m.exec(said)![0])
+      await untilMatch(textOf(page, 'Summary'), /^All is well .*3 nodes/)
+      await regionOf(page, 'Nodes')
+        .getByRole('link', { name: /^db( |$)/ })
+        .click()
+      await untilMatch(textOf(page, 'Log of db'), /written/)
+      await untilMatch(textOf(page, 'Last hour'), /No figures/)
+    })
 
   test('are followed by nodes of this one, whose children go on with the data', async () => {
     const untilRows = (wanted: number) =>
