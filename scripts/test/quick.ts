@@ -27,7 +27,10 @@ export const runQuick = async (
   const tests: Job[] = files.map((file) => ({
     file,
     run: () =>
-      runTestFile({ file, program: compiled.programOf(file) }, { timeoutMs: TIMEOUT_MS, signal }),
+      runTestFile(
+        { file, program: compiled.programOf(file) },
+        { timeoutMs: TIMEOUT_MS, signal, isOffline: true },
+      ),
   }))
   const places = PLACES
   return runAll([...(checks ? checked : []), ...tests], { places, signal })

@@ -64,13 +64,15 @@ const failureOf = (result: FileResult, ended: string | undefined): Failure | und
 /** Runs a test file in a process of its own and gathers what became of its tests. */
 export const runTestFile = async (
   { file, program }: { file: string; program: string },
-  { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal },
+  { timeoutMs, signal, isOffline }: { timeoutMs: number; signal: AbortSignal; isOffline?: boolean },
 ): Promise<FileResult> => {
   const started = performance.now()
   const result = { file, passed: 0, skipped: [], failures: [], output: '', ms: 0, waitedMs: 0 }
   const reporter = [`--test-reporter=${REPORTER}`, '--test-reporter-destination=stdout']
   // Set where a test of the runner runs this; node:test would then report in another way.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env
+  // Node reads these certificates at each start, which takes longer than most test files.
+  if (isOffline) delete env['NODE_EXTRA_CA_CERTS']
   const child = spawn(process.execPath, ['--enable-source-maps', ...reporter, program], {
     cwd: ROOT,
     env,

@@ -9,8 +9,9 @@ import { hostEnv } from './programs.ts'
 
 const lineOf = (argv: readonly string[], env: Record<string, string>): string[] => {
   const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
-  // The one that the lab sets would hide contexts.
-  return ['env', '-u', 'DOCKER_HOST', ...variables, 'node', join(DIST, 'cli.cjs'), ...argv]
+  // The lab's DOCKER_HOST would hide contexts, and this machine's certificates only slow the start.
+  const unset = ['-u', 'DOCKER_HOST', '-u', 'NODE_EXTRA_CA_CERTS']
+  return ['env', ...unset, ...variables, 'node', join(DIST, 'cli.cjs'), ...argv]
 }
 
 /** The command on a host, as the image has it: without the second that a checkout's takes to start. */
