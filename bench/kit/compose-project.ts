@@ -70,15 +70,7 @@ export const composeProject = (
   return {
     name,
     port,
-    // Where the variable is set, every Node program first reads all of those certificates.
-    serfnode: (...argv) =>
-      inFolder('env', [
-        '-u',
-        'NODE_EXTRA_CA_CERTS',
-        process.execPath,
-        join(ROOT, 'bin/serfnode.mjs'),
-        ...argv,
-      ]),
+    serfnode: (...argv) => inFolder(process.execPath, [join(ROOT, 'bin/serfnode.mjs'), ...argv]),
     compose: (...argv) =>
       inFolder('docker-compose', argv).catch((cause: Error & { code?: unknown }) => {
         if (cause.code !== 'ENOENT') throw cause

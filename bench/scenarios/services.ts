@@ -57,8 +57,7 @@ const starts = async (
     surplus(onHost, 'extra time where the node runs', { of: 'median', atMost: 0.3 }),
     {
       name: '`serfnode up` with nothing to do',
-      measured:
-        'the whole command, when all runs as the file says. Every `serfnode up` here runs without `NODE_EXTRA_CA_CERTS`, which can add 0.2 s to the start of Node',
+      measured: 'the whole command, when all runs as the file says',
       unit: 's',
       samples: again,
       target: { of: 'median', atMost: 0.6 },
