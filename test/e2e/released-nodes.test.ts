@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { DIST } from '../../scripts/setup/paths.ts'
@@ -11,6 +10,7 @@ import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
 import { untilChild } from '../support/node.ts'
 import { makeReleasedImage } from '../support/released.ts'
+import { begin } from '../support/running.ts'
 
 const WRITE = 'echo row >> /data/rows; echo row >> /named/rows; echo written; exec sleep 1d'
 
@@ -62,18 +62,13 @@ describe('nodes of the released version', () => {
   for (const [asked, which] of Object.entries({ web: 'one of them', api: 'a node of this one' }))
     test(`are on the page with their children's logs, when ${which} is asked`, async (t) => {
       const argv = ['open', '--no-browser', '--node', cluster.container(asked)]
-      const command = spawn(process.execPath, [join(DIST, 'cli.cjs'), ...argv])
-      t.after(() => command.kill())
-      let said = ''
-      for (const stream of [command.stdout, command.stderr])
-        stream.on('data', (text) => {
-          said += text
-        })
+      const command = begin(process.execPath, [join(DIST, 'cli.cjs'), ...argv])
+      t.after(command.kill)
       const browser = await openBrowser()
       t.after(browser.close)
       const page = await browser.window()
-      await untilMatch(() => said, /^http\S+\n/m)
-      await page.goto(/^http\S+/m.exec(said)![0])
+      await untilMatch(command.said, /^http\S+\n/m)
+      await page.goto(/^http\S+/m.exec(command.said())![0])
       await untilMatch(textOf(page, 'Summary'), /^All is well .*3 nodes/)
       await regionOf(page, 'Nodes')
         .getByRole('link', { name: /^db( |$)/ })

@@ -6,6 +6,7 @@ import { ROOT } from './readme.ts'
 export type Running = {
   said: () => string
   type: (keys: string) => void
+  kill: () => void
   /** Resolves to the exit code. */
   ended: Promise<number>
 }
@@ -27,7 +28,12 @@ export const begin = (
     child.on('error', reject)
     child.on('close', (code) => resolve(code ?? 1))
   })
-  return { said: () => text, type: (keys) => child.stdin.write(keys), ended }
+  return {
+    said: () => text,
+    type: (keys) => child.stdin.write(keys),
+    kill: () => child.kill(),
+    ended,
+  }
 }
 
 /** A line as typed at a terminal: with a pty of its own. */
