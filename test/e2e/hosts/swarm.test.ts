@@ -149,16 +149,23 @@ describe('two hosts that are a swarm', { skip: noLab() }, () => {
 
   test('have fewer of them, and then others of a new image', async () => {
     await page('Changing it')
+    // An old task that is stopping still has its child, and its name leads to the new one already.
+    const state = ['service', 'inspect', '--format', '{{json .UpdateStatus}}', 'web']
+    await eventually(async () => assert.match(await h1.docker(...state), /"State":"completed"/), {
+      within: WHOLE_MS,
+      every: 200,
+    })
     await untilWhole(2, 'two')
   })
 
   test('keep right names without a manager, and are whole again when it is back', async () => {
     const left = (await tasksOn(h2)).length
+    assert.notEqual(left, 0, 'Swarm has put all tasks on the manager')
     await lab.kill('h1')
     await eventually(
       async () => {
         const [node] = await tasksOn(h2)
-        assert.ok(node)
+        assert.ok(node, 'the task on h2 has ended')
         assert.equal((await aliveOn(node)).length, left)
         assert.equal(await heard(node, 'web'), 'two')
       },
