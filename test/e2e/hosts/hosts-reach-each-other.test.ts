@@ -56,6 +56,12 @@ const untilHeard = (node: LabNode, role: string) =>
     every: 300,
   })
 
+/** The same at the port on which the service itself listens. */
+const untilForwarded = (node: LabNode, role: string) => {
+  const ask = `fetch('http://${role}').then((answer) => answer.text()).then(console.log)`
+  return untilEqual(() => node.inside('node', '-e', ask), `hello from ${role}`)
+}
+
 describe('hosts that have only Docker, and one token', { skip: noLab() }, () => {
   let lab: Lab
   let one: LabNode
@@ -93,9 +99,7 @@ describe('hosts that have only Docker, and one token', { skip: noLab() }, () => 
   test('reach the services of each other, by name, and no port was given to docker run', async () => {
     await untilHeard(one, 'foo')
     await untilHeard(foo, 'one')
-    // At the port on which the service itself listens, too.
-    const ask = "fetch('http://one').then((answer) => answer.text()).then(console.log)"
-    await untilEqual(() => foo.inside('node', '-e', ask), 'hello from one')
+    await untilForwarded(foo, 'one')
   })
 
   test('say on both sides that they reach each other', async () => {
@@ -173,6 +177,8 @@ describe('hosts that have only Docker, and one token', { skip: noLab() }, () => 
     await host.docker('start', 'foo')
     await foo.inside('/me')
     await untilHeard(one, 'foo')
+    // Until then a short-lived container sets up its forwarder; a kill leaves that one to `serfnode gc`.
+    await untilForwarded(foo, 'one')
     await host.docker('rm', '-f', 'foo')
     await untilEqual(() => containers(host), ['hello_app_foo'])
   })
