@@ -42,7 +42,7 @@ describe('two web servers that are replaced in turn', () => {
   const yml = join(cluster.folder, 'web.yml')
   const image = { image: IMAGE, command: [], init: true }
 
-  const run = async (name: string, ...more: string[]): Promise<void> => {
+  const run = async (name: string, ...more: string[]): Promise<string> => {
     const { code, stderr } = await serfnode([
       ...['run', IMAGE, '--name', name, '--role', 'web', '--cluster', cluster.cluster, '--wait'],
       // On a busy machine a second is not enough for all to hear that the names are gone.
@@ -50,6 +50,7 @@ describe('two web servers that are replaced in turn', () => {
       ...['--label', `${TEST_LABEL}=${cluster.cluster}`, '-v', `${yml}:/serfnode.yml:ro`, ...more],
     ])
     assert.equal(code, 0, stderr)
+    return stderr
   }
 
   before(async () => {
@@ -78,5 +79,14 @@ describe('two web servers that are replaced in turn', () => {
     const found = await eventually(async () => JSON.parse(await inside(client, 'cat', '/found')))
     assert.deepEqual(found.lost, [])
     assert.ok(found.asked >= 10_000, `${found.asked} requests`)
+  })
+
+  test('are replaced with a warning if an option is left out, or if the old one was drained', async () => {
+    const [one = ''] = nodes
+    assert.doesNotMatch(await run(one, '--replace', '-e', 'MODE=live'), /warning: .*old node/)
+    await inside(one, 'serfnode', 'drain')
+    const said = await run(one, '--replace')
+    assert.match(said, /warning: only the old node had the options -e MODE; /)
+    assert.match(said, /warning: the old node was drained, and the new one is not/)
   })
 })

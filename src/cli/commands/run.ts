@@ -91,7 +91,7 @@ export const run = defineCommand<Options>({
     option('--wait', 'wait until all children are up too, and fail if they are not in time'),
     option(
       '--replace',
-      'replace the node with the same --name. If the new node does not come up in time, the old one is started again. If all children of the old node were up, those of the new one must come up too',
+      'replace the node with the same --name; give its other options again. If the new node does not come up in time, the old one is started again. If all children of the old node were up, those of the new one must come up too',
     ),
     jsonOption(),
   ],

@@ -1,6 +1,6 @@
 import { removeNode } from '../../children/remove-node.ts'
 import type { Settings } from '../../config/types.ts'
-import type { Docker } from '../../docker/client.ts'
+import type { ContainerInspect, Docker } from '../../docker/client.ts'
 import { inspectIfThere } from '../../docker/inspect-if-there.ts'
 import { describeError } from '../../lib/errors.ts'
 import { CliError } from '../cli-error.ts'
@@ -14,6 +14,7 @@ import { explainStart } from '../run/explain-start.ts'
 import { startNode } from '../run/start-node.ts'
 import { waitUp } from '../run/wait-up.ts'
 import { areUp, statusOf } from '../run/watch-children.ts'
+import { lostOptions } from './lost-options.ts'
 import { withOldName } from './old-name.ts'
 import { withOldToken } from './old-token.ts'
 import { withOldVolumes } from './old-volumes.ts'
@@ -41,6 +42,23 @@ type Wanted = {
 const isWhole = async (docker: Docker, id: string): Promise<boolean> =>
   (await inspectIfThere(docker, id))?.State.Running === true && areUp(await statusOf(docker, id))
 
+/** Nobody should find out by an empty database that a node is not as its predecessor was. */
+const differences = async (
+  docker: Docker,
+  { old, wasDrained }: { old: ContainerInspect; wasDrained: boolean },
+  node: NodeContainer & { name: string },
+  settings: Settings,
+): Promise<string[]> => {
+  const imageEnv = (await docker.inspectImage(old.Image))?.Config.Env ?? []
+  const lost = lostOptions({ ...old, imageEnv }, node, settings).join(', ')
+  const again = 'if the new one needs them, add them and run this command again'
+  const drained = `the old node was drained, and the new one is not; to drain it: serfnode drain ${node.name}`
+  return [
+    ...(lost === '' ? [] : [`only the old node had the options ${lost}; ${again}`]),
+    ...(wasDrained ? [drained] : []),
+  ]
+}
+
 /**
  * Starts a node in place of the one of before, which is removed when the new one is up, and which
  * `undo` brings back when it is not. If all children of the old one were up, those of the new one must
@@ -54,14 +72,19 @@ export const replaceNode = async (
 ): Promise<{ id: string; address: string }> => {
   const { name } = node
   const needsAll = wait || (before !== undefined && (await isWhole(docker, before)))
+  const warn = (text: string): void =>
+    context.err.line(`${context.err.paint('yellow', 'warning:')} ${printable(text)}`)
   let whole = node
+  let replaced: { old: ContainerInspect; wasDrained: boolean } | undefined
   let removeOld: (() => Promise<void>) | undefined
   if (before !== undefined) {
     // It can be asked only while it runs.
     const old = (await findNodes(docker)).find(({ containerId }) => containerId === before)
     whole = await withOldToken(docker, withOldName(node, { settings, old }), { settings, old })
+    const wasDrained = (await statusOf(docker, before))?.phase === 'drained'
     removeOld = await setAside(docker, { id: before, name }, undo)
-    whole = withOldVolumes(whole, await docker.inspectContainer(before))
+    replaced = { old: await docker.inspectContainer(before), wasDrained }
+    whole = withOldVolumes(whole, replaced.old)
   }
   const { id, node: made } = await startNode(docker, whole, settings, before)
   undo.add(`node ${name}`, async () => {
@@ -69,6 +92,9 @@ export const replaceNode = async (
     if (await inspectIfThere(docker, id)) await removeNode(docker, id, { volumes: false })
   })
   context.err.line(dockerRunLine({ ...made, name }))
+  if (replaced) {
+    for (const text of await differences(docker, replaced, { ...made, name }, settings)) warn(text)
+  }
   const { signal } = context
   const started = performance.now()
   const result = await waitUp(docker, id, { timeoutMs, progress, signal })
@@ -86,10 +112,7 @@ export const replaceNode = async (
   await checkChildren(docker, { id, name }, children, context)
   await removeOld?.().catch((error: unknown) => {
     // The new one is up and stays; the next run finds what is left of the old one.
-    const why = printable(describeError(error))
-    context.err.line(
-      `${context.err.paint('yellow', 'warning:')} the old node could not be removed: ${why}`,
-    )
+    warn(`the old node could not be removed: ${describeError(error)}`)
   })
   return { id, address: result.address }
 }
