@@ -1,5 +1,6 @@
 import { exitReason } from './exit-reason.ts'
 import type { HealthStatus } from './health.ts'
+import { isWell } from './illness.ts'
 import type { Decision } from './plan.ts'
 import { containerName } from './wanted.ts'
 import type { ChildFacts, ChildState } from './world.ts'
@@ -65,10 +66,12 @@ export const childStatus = (
 
 const healthOf = (
   { state, container }: Decision,
-  { health }: ChildFacts['history'],
+  history: ChildFacts['history'],
 ): Pick<ChildStatus, 'health'> => {
-  if (state !== 'running' || !container?.health || !health) return {}
-  const { status, since } = health
+  if (state !== 'running' || !container?.health || !history.health) return {}
+  const { since } = history.health
+  // It gets connections after a check of our own, while the engine still says `starting`.
+  const status = isWell(container, history) ? 'healthy' : history.health.status
   // What a check prints while all is well is no news.
   const output = status === 'unhealthy' ? container.health.output : ''
   return { health: { status, since: iso(since), ...(output !== '' && { output }) } }

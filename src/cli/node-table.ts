@@ -36,9 +36,9 @@ export const styleOf = (state: string): Style => STYLES[state] ?? 'dim'
 export const stateOf = ({ node, child }: NodeRow<Shown>): string =>
   child ? childState(child) : (node.phase ?? node.state)
 
-/** One word for a child: of one that runs and is not well, that it is unhealthy. */
+/** One word for a child. One that runs but gets no connections is `starting` or `unhealthy`. */
 export const childState = ({ state, health }: Pick<ShownChild, 'state' | 'health'>): string =>
-  state === 'running' && health?.status === 'unhealthy' ? health.status : state
+  state === 'running' && health && health.status !== 'healthy' ? health.status : state
 
 // Docker names an image by its id when the name has moved on to another.
 export const showImage = (image: string): string => image.replace(/^sha256:([0-9a-f]{12}).*/, '$1')
@@ -53,14 +53,16 @@ export const reasonOf = (child: ShownChild, nowMs: number): string => {
     // A child that runs and never ended has nothing to explain.
     state !== 'running' ? reason : restarts > 0 && reason ? `before: ${reason}` : '',
     health?.status === 'unhealthy' ? illnessOf(health, nowMs) : '',
+    health?.status === 'starting' ? 'its health check has not succeeded yet' : '',
     next > 0 ? `next try in ${showSpan(next)}` : '',
     ...warnings,
   ]
   return parts.filter(Boolean).join('; ')
 }
 
-const withLastLine = ({ last_reason = '', last_lines = [] }: ShownChild): string => {
-  const last = last_lines.at(-1)
+const withLastLine = ({ state, last_reason = '', last_lines = [] }: ShownChild): string => {
+  // What a child wrote does not explain why somebody stopped it.
+  const last = state === 'stopped' ? undefined : last_lines.at(-1)
   return last_reason === '' || last === undefined ? last_reason : `${last_reason}: "${last}"`
 }
 

@@ -102,7 +102,10 @@ const whyNoFile =
     const hidden = inMemory.find(isIn)
     if (hidden !== undefined) return `the folder in memory at ${hidden} would hide it`
     if (!read_only || volumes.some(({ is }) => isIn(is.target))) return undefined
-    return `the child is read_only; mount a volume at ${posix.dirname(path)} for it`
+    const folder = posix.dirname(path)
+    return folder === '/'
+      ? 'the child is read_only; give the file a target in a volume'
+      : `the child is read_only; mount a volume at ${folder} for it`
   }
 
 const values = <T>(list: readonly At<T>[] = []): T[] => list.map(({ is }) => is)

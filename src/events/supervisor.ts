@@ -65,7 +65,7 @@ export const createSupervisorEvents = (options: SupervisorOptions) => {
     if (leftOut === 0) return
     log.info(
       { events: leftOut },
-      'skipped some events "supervisor", because the children have a newer state',
+      'children changed quickly, so the event "supervisor" reports only their latest state',
     )
     leftOut = 0
   }

@@ -66,6 +66,7 @@ describe('configs and secrets', () => {
       /\/run\/secrets\/key: the folder in memory at \/run would hide/,
     ],
     ['secrets: [key], read_only: true', /read_only; mount a volume at \/run\/secrets/],
+    ['secrets: [{source: key, target: /key}], read_only: true', /a target in a volume/],
   ]
   for (const [child, expected] of bad) {
     test(`are refused with ${child}`, async () => {

@@ -22,7 +22,13 @@ const columns = (nowMs: number): Column<ShownChild>[] => [
     rank: 1,
     cut: 'never',
   },
-  { title: 'SINCE', value: ({ since }) => span(since, nowMs), rank: 3, cut: 'never' },
+  {
+    title: 'SINCE',
+    value: ({ since, health }) =>
+      span(health?.status === 'unhealthy' ? health.since : since, nowMs),
+    rank: 3,
+    cut: 'never',
+  },
   { title: 'RESTARTS', value: ({ restarts }) => String(restarts), rank: 2, cut: 'never' },
   { title: 'CONTAINER', value: ({ container }) => container, rank: 5, least: 16 },
   { title: 'IMAGE', value: ({ image }) => showImage(image), rank: 6, least: 16 },
