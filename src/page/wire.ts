@@ -20,6 +20,8 @@ export type Item = {
   reason?: string | undefined
   since?: string | undefined
   advice?: string | undefined
+  /** Its trouble explains all others, so it is shown first. */
+  isCause?: boolean
   /** The name of its host. */
   where?: string | undefined
   parents?: readonly string[]

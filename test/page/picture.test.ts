@@ -40,6 +40,18 @@ describe('the picture of nodes', () => {
     )
   })
 
+  test('has the node that is asked as the cause when it misses all others, on several machines', () => {
+    const causes = (addrs: string[]) => {
+      const others = addrs.map((addr, at) => member(`db${at}`, { addr, status: 'failed' }))
+      const missing = others.map((one) => ({ ...one, state: 'cut or dead' as const, since: SINCE }))
+      const partition = { split: true, isolated: true, seen: 1, known: addrs.length + 1, missing }
+      const items = itemsOf([member('web'), ...others], { web: { partition } })
+      return [...items.values()].flatMap(({ id, isCause }) => (isCause ? id : []))
+    }
+    assert.deepEqual(causes(['10.0.0.2', '10.0.0.3']), ['node/web'])
+    assert.deepEqual(causes(['10.0.0.2', '10.0.0.2']), [])
+  })
+
   test('has one that is back under its name once, and none that has left', () => {
     const items = itemsOf([
       { ...failed, id: 'db.2', status: 'alive' },

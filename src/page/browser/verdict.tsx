@@ -43,7 +43,9 @@ export const verdictOf = ({ phase, lost, items }: Shown): Verdict => {
     .filter((one) => isTrouble(one) && !isOnLostHost(one))
     .sort(
       (a, b) =>
-        (a.level === b.level && WHOLES.indexOf(a.kind) - WHOLES.indexOf(b.kind)) || byUrgency(a, b),
+        Number(b.isCause ?? false) - Number(a.isCause ?? false) ||
+        (a.level === b.level && WHOLES.indexOf(a.kind) - WHOLES.indexOf(b.kind)) ||
+        byUrgency(a, b),
     )
   const first = troubles[0] ?? wholes.find(({ level }) => level === 'busy')
   if (first && troubles.length > 0) {

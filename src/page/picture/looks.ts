@@ -5,7 +5,7 @@ import { hostToAsk, isAlive, type Known, peerPortOf } from '../known.ts'
 import type { Item } from '../wire.ts'
 
 /** How something is. */
-export type Look = Pick<Item, 'level' | 'state' | 'reason' | 'since' | 'advice'>
+export type Look = Pick<Item, 'level' | 'state' | 'reason' | 'since' | 'advice' | 'isCause'>
 
 /** By item: when its trouble began, if it has not been well again. */
 export type Troubled = ReadonlyMap<string, string>
@@ -109,7 +109,8 @@ export const containerFacts = ({ container, restarts, last_reason, health, warni
   Warnings: joined(warnings),
 })
 
-export const CHECK_MACHINE = 'Check that its machine is on, on the network, and runs Docker.'
+export const CHECK_MACHINE =
+  'Check that its machine is on and connected, and that Docker and its node run there.'
 
 /** What is wrong with a member itself, whatever it runs. */
 export const memberTrouble = (member: Member, known: Known): Look | undefined => {
@@ -118,12 +119,15 @@ export const memberTrouble = (member: Member, known: Known): Look | undefined =>
   const { state, since } = partition?.missing.find(({ id }) => id === member.id) ?? {}
   if (member.id === self && partition?.isolated) {
     const advice = 'Check its network. The others may be well: run serfnode open on one of them.'
+    const others = known.members.filter(({ status }) => status === 'failed')
     return {
       level: 'down',
       state: 'is cut off',
       reason: 'it reaches no other node',
       since: partition.missing[0]?.since,
       advice,
+      // If only one other machine is missing, that one may as well be dead.
+      isCause: new Set(others.map(({ addr }) => addr)).size > 1,
     }
   }
   if (state === 'no gossip') {
