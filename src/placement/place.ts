@@ -76,9 +76,9 @@ export const place = (work: Work, presence: Presence): Slot[] => {
       if (only) return 'one for each host'
       if (data.length > 0) return 'its data is there'
       if (isForHome && best.id === home) return 'its data stays where serfnode up was called'
-      if (best.id === wished) return 'serfnode rebalance'
+      if (best.id === wished) return 'moved by rebalance'
       if (!second && best.id === home && of_home[0]) return `the ${of_home[0]} is there`
-      if (!second) return 'the only host that could take it'
+      if (!second) return 'the only host that could take it then'
       if (best.same < second.same) return 'fewest replicas of this service'
       return best.all < second.all ? 'fewest replicas in all' : 'by lot among equal hosts'
     }

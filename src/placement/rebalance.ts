@@ -29,8 +29,11 @@ export const rebalance = ({ work, presence, slots }: View): Map<string, Move> =>
     moves.set(key, { born: owner.claim.born, to })
   }
 
+  // Those of the fullest host first: one move may then spread a service and even out the hosts.
+  const fullness = ({ owner }: Slot): number => (owner ? loadOf(owner.host).count : 0)
+  const inOrder = slots.toReversed().sort((a, b) => fullness(b) - fullness(a))
   for (const isForLoad of [false, true]) {
-    for (const slot of slots.toReversed()) tryToMove(slot, isForLoad)
+    for (const slot of inOrder) tryToMove(slot, isForLoad)
   }
   return moves
 }

@@ -67,6 +67,19 @@ describe('replicas', () => {
     assert.deepEqual([sim.where('web'), sim.starts.length], [['h1', 'h2', 'h3'], 1])
   })
 
+  test('are taken from the fullest host by rebalance, so that one move is enough', () => {
+    const sim = simulation(3)
+    sim.run(5_000)
+    give(sim, 'h3', { drained: true })
+    sim.up('h2', { web: spec({ replicas: 4 }) })
+    sim.run(5_000)
+    const [full = ''] = ['h1', 'h2'].filter((host) => !sim.where('web/4').includes(host))
+    sim.up(full, { db, cache: db })
+    sim.run(5_000)
+    give(sim, 'h3', { drained: false })
+    assert.equal(rebalance(sim.host('h1').view!).size, 1)
+  })
+
   test('go where what-if has said', () => {
     const sim = running({ web: spec({ replicas: 4 }) }, 4)
     const { replicas } = shownHosts(suppose(sim.host('h1').view!, { dead: ['h3'] }), 0)
