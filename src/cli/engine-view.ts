@@ -31,6 +31,7 @@ type Asked = Pick<Docker, 'listContainers' | 'readText' | 'logs'>
 export const viewEngine = async (docker: Asked): Promise<ShownNode[]> => {
   const all = await docker.listContainers({ all: true })
   const children = all.filter(({ Labels }) => Labels[LABEL.child] !== undefined)
+  const replicas = all.filter(({ Labels }) => Labels[LABEL.replica] !== undefined)
   const readStatus = async ({ Id }: ContainerSummary) =>
     [Id, parseStatus(await readOf(docker, Id, 'status.json'))] as const
   const statuses = new Map(await Promise.all(all.filter(isNode).map(readStatus)))
@@ -39,7 +40,7 @@ export const viewEngine = async (docker: Asked): Promise<ShownNode[]> => {
   const show = async (node: EngineNode): Promise<ShownNode> => {
     const own = children.filter(({ Labels }) => Labels[LABEL.owner] === node.containerId)
     const ports = portsOf(all.find(({ Id }) => Id === node.containerId))
-    const shown = showNode(node, ports, own, statuses.get(node.containerId))
+    const shown = showNode(node, ports, { own, replicas }, statuses.get(node.containerId))
     // A mistake in its settings ends it again and again, before it can report anything.
     const trouble = node.boot ? undefined : await startTrouble(docker, node.containerId)
     return trouble === undefined ? shown : { ...shown, warnings: [...shown.warnings, trouble] }
@@ -53,13 +54,16 @@ export const viewEngine = async (docker: Asked): Promise<ShownNode[]> => {
 const showNode = (
   node: EngineNode,
   ports: string[],
-  containers: ContainerSummary[],
+  { own, replicas }: Record<'own' | 'replicas', ContainerSummary[]>,
   status: NodeStatus | undefined,
 ): ShownNode => {
   const running = node.state === 'running'
   const told = status?.children ?? []
-  const ofContainer = (name: string) => containers.find((one) => one.Labels[LABEL.child] === name)
-  const untold = containers.filter((one) => !told.some(({ name }) => name === childName(one)))
+  // Replicas outlive the node of their host, so no label binds them to it.
+  const containerOf = ({ name, container }: ShownChild) =>
+    own.find((one) => childName(one) === name) ??
+    replicas.find((one) => containerNameOf(one) === container)
+  const untold = own.filter((one) => !told.some(({ name }) => name === childName(one)))
   const { role, cluster } = status ?? node.boot ?? {}
   return {
     ...(node.boot && { id: node.boot.id }),
@@ -74,9 +78,7 @@ const showNode = (
     // The last warnings of a stopped node no longer apply.
     warnings: running ? (status?.warnings ?? []) : [],
     children: [
-      ...told.map((child) =>
-        running ? withoutSince(child) : stopped(child, ofContainer(child.name)),
-      ),
+      ...told.map((child) => (running ? withoutSince(child) : stopped(child, containerOf(child)))),
       ...untold.map(childOfContainer),
     ],
   }

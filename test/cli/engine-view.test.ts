@@ -87,6 +87,13 @@ describe('the view of an engine', () => {
     )
   })
 
+  test('shows the replicas that go on while the node of their host is stopped', async () => {
+    const Labels = { 'io.serfnode.replica': 'shop/app/1' }
+    const replica = container({ Id: id('b'), Names: ['/app_app_a'], Command: 'run', Labels })
+    const [shown] = await viewEngine(engine([container({ State: 'exited' }), replica], files))
+    assert.equal(shown?.children[0]?.state, 'running')
+  })
+
   test('shows children whose node is gone', async () => {
     const [shown, ...more] = await viewEngine(engine([childOf(id('f'), 'app')], {}))
     assert.deepEqual([shown?.node, shown?.state, more.length], ['gone-1', 'gone', 0])
