@@ -16,6 +16,7 @@ export const COMMANDS: Record<string, () => Promise<Command>> = {
   'what-if': async () => (await import('./commands/what-if.ts')).whatIf,
   rebalance: async () => (await import('./commands/rebalance.ts')).rebalance,
   label: async () => (await import('./commands/label.ts')).label,
+  leave: async () => (await import('./commands/leave.ts')).leave,
   forget: async () => (await import('./commands/forget.ts')).forget,
   build: async () => (await import('./commands/build.ts')).build,
   run: async () => (await import('./commands/run.ts')).run,

@@ -36,7 +36,7 @@ export const order = (table: Table, view: View, host: string, given: unknown): v
   const id = hostCalled(view, host)
   if (given.forget) {
     if (view.presence.get(id) === 'here') {
-      throw new WishError('conflict', `${host} is up; drain it and remove its node first`)
+      throw new WishError('conflict', `${host} is up; first run there: serfnode leave`)
     }
     const births = Object.values(view.work.hosts.get(id)?.claims ?? {}).map(({ born }) => born)
     table.put(`order/${id}`, { forgotten: Math.max(0, ...births) })

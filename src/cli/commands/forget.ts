@@ -20,7 +20,11 @@ export const forget = defineCommand<Options>({
     const { hosts, replicas } = await host.hosts()
     const gone = hosts.find((one) => [one.id, one.name].includes(name) && !isUp(one))
     const bound = replicas.filter((one) => one.host === gone?.id && one.stuck).map(replicaName)
-    const loss = `${bound.join(', ') || `services with data on ${name}`} will start elsewhere with empty volumes`
+    // Nothing waits yet for a host that has only just gone missing.
+    const whose = bound.join(', ') || (gone?.state === 'missing' && `services with data on ${name}`)
+    const loss = whose
+      ? `${whose} will start elsewhere with empty volumes`
+      : `${name} will be given up; no service waits for its data`
     if (gone && !yes && !(await confirm(`${loss}. Go on?`, context))) {
       throw new CliError('usage', loss, { hint: `if that is right: serfnode forget ${name} --yes` })
     }

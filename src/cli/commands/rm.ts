@@ -4,9 +4,12 @@ import { CliError } from '../cli-error.ts'
 import { argument, defineCommand, option } from '../command.ts'
 import { type EngineNode, findNodes, nodeCalled } from '../nodes.ts'
 import { createProgress } from '../progress.ts'
+import { findHostNode, HOST_NODE } from '../services/host-node.ts'
 import { graceOf } from './stop.ts'
 
 type Options = { nodes: string[]; volumes?: boolean; force?: boolean }
+
+const REMEMBERED = `the volume ${HOST_NODE} keeps the services and the other hosts of this machine, and serfnode up goes on with them; to forget them: docker volume rm ${HOST_NODE}`
 
 /** It would end with the node, before anything is removed. */
 const inItself = ({ container }: EngineNode): CliError =>
@@ -46,6 +49,10 @@ export const rm = defineCommand<Options>({
     }
     const own = context.inNode ? await ownContainerId(docker) : undefined
     for (const node of chosen) if (node.containerId === own) throw inItself(node)
+    const hostNode = await findHostNode(docker)
+    const hasMemory =
+      [...chosen].some(({ containerId }) => containerId === hostNode?.Id) &&
+      hostNode?.Mounts.some(({ Name }) => Name === HOST_NODE)
     const progress = createProgress(context.err)
     // One after the other, since nodes may share volumes.
     for (const node of chosen) {
@@ -60,6 +67,7 @@ export const rm = defineCommand<Options>({
       })
     }
     progress.done()
+    if (hasMemory) context.err.line(REMEMBERED)
     return 0
   },
 })

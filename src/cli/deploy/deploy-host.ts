@@ -7,7 +7,7 @@ import { printable } from '../printable.ts'
 import { createProgress } from '../progress.ts'
 import { type Host, hostAt } from '../services/call-host.ts'
 import { isUp } from '../services/engines.ts'
-import { followMoves, hostPath } from '../services/follow-moves.ts'
+import { hostPath } from '../services/follow-moves.ts'
 import {
   findHost,
   findHostNode,
@@ -16,8 +16,7 @@ import {
   HOST_VOLUME,
   needHost,
 } from '../services/host-node.ts'
-import { removeHost } from '../services/remove-host.ts'
-import { replicaName } from '../services/replica-table.ts'
+import { takeOut } from '../services/take-out.ts'
 import { askToken } from './cluster-token.ts'
 import { deploy, type NodeOptions } from './deploy.ts'
 
@@ -92,23 +91,8 @@ const untilHelps = async (own: Host, id: string, { err }: Context): Promise<void
 
 /** Moves the replicas of a host to the others, and removes it from the cluster. False: it is no host. */
 export const stopHost = async (there: Docker, context: Context): Promise<boolean> => {
-  const node = await findHostNode(there)
-  if (!node) return false
-  await there.startContainer(node.Id)
-  const leaving = hostAt(there, node.Id, context.signal)
-  const { self } = await leaving.hosts()
-  const { replicas } = await followMoves(leaving, hostPath(self), { drained: true }, context)
-  const bound = replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
-  if (bound.length > 0) {
-    throw new CliError(
-      'conflict',
-      `${bound.map(replicaName).join(', ')} cannot leave that host, so it stays, drained`,
-      {
-        hint: 'see "Moving data" in docs/hosts.md',
-      },
-    )
-  }
-  await removeHost(there, node)
+  const self = await takeOut(there, context)
+  if (self === undefined) return false
   const own = await findHost(context)
   const until = performance.now() + JOIN_MS
   for (let now = await own?.hosts(); own && now; now = await own.hosts({ watch: now.index })) {

@@ -9,6 +9,7 @@ import {
   listReplicas,
   projectHere,
   type ReplicaContainer,
+  refuseWaiting,
   replicasCalled,
 } from '../services/replicas.ts'
 
@@ -89,8 +90,12 @@ export const logPlaces = async (
     return ofNodes
   const engines = [here, ...(await otherEngines(await findHost(context)))]
   const all = (await Promise.all(engines.map(listReplicas))).flat()
-  const [one] = replicasCalled(all, target, await projectHere({}, context))
-  return one
-    ? engines.map((docker) => ({ docker, find: () => serviceSources(docker, target, one.project) }))
-    : ofNodes
+  const project = await projectHere({}, context)
+  const [one] = replicasCalled(all, target, project)
+  if (one) {
+    const find = (docker: Docker) => serviceSources(docker, target, one.project)
+    return engines.map((docker) => ({ docker, find: () => find(docker) }))
+  }
+  await refuseWaiting(target, project, context)
+  return ofNodes
 }

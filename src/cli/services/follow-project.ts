@@ -16,13 +16,18 @@ export const doing = ({ state, ready, wanted, replicas, trouble }: ShownService)
   return `${trouble ? 'going back' : state}${wanted > 1 ? ` (${ready} of ${wanted} ready)` : ''}`
 }
 
+/** Between two lines that only count the megabytes of an image. */
+const COUNT_MS = 5_000
+
+const stepOf = (text: string): string => text.replace(/\d+ of \d+ MB/g, '')
+
 /** Shows each change on its way, and gives how it was at the end. */
 export const followProject = async (
   states: AsyncIterable<ProjectState>,
   progress: Progress,
   { signal }: Pick<Context, 'signal'>,
 ): Promise<readonly ShownService[]> => {
-  const said = new Map<string, string>()
+  const said = new Map<string, { text: string; at: number }>()
   let last: readonly ShownService[] = []
   for await (const { services } of states) {
     last = services
@@ -33,8 +38,12 @@ export const followProject = async (
     }
     for (const one of services) {
       const now = doing(one)
-      if (said.get(one.name) !== now) progress.say(printable(`${one.name}: ${now}`))
-      said.set(one.name, now)
+      const before = said.get(one.name)
+      const at = performance.now()
+      const isNews = before === undefined || stepOf(before.text) !== stepOf(now)
+      if (!isNews && (before.text === now || at - before.at < COUNT_MS)) continue
+      progress.say(printable(`${one.name}: ${now}`))
+      said.set(one.name, { text: now, at })
     }
   }
   progress.done()

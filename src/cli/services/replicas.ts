@@ -9,6 +9,7 @@ import type { Host } from './call-host.ts'
 import { otherEngines } from './engines.ts'
 import { findHost } from './host-node.ts'
 import { findProject, type ProjectOptions } from './project-options.ts'
+import { replicaName, replicaReason } from './replica-table.ts'
 
 /** A container of a service. */
 export type ReplicaContainer = {
@@ -100,6 +101,22 @@ export const needCalled = <One extends Named>(
   })
 }
 
+/** For a name without a container: throws CliError `not-found` with the reason, if a service of that name waits. */
+export const refuseWaiting = async (
+  wanted: string,
+  here: string | undefined,
+  context: Context,
+): Promise<void> => {
+  const { replicas = [] } = (await (await findHost(context))?.hosts()) ?? {}
+  const waiting = replicasCalled(replicas, wanted, here).find((one) => replicaReason(one) !== '')
+  if (!waiting) return
+  throw new CliError(
+    'not-found',
+    `${replicaName(waiting)} has no container on a host that is up: ${replicaReason(waiting)}`,
+    { hint: `to see more: serfnode explain ${replicaName(waiting)}` },
+  )
+}
+
 /** Finds services of the cluster by name, as `needCalled` does. */
 export const needService = async (host: Host, options: ProjectOptions, context: Context) => {
   const [all, here] = await Promise.all([host.services(), projectHere(options, context)])
@@ -117,8 +134,11 @@ export const chosenReplicas = async (
 ): Promise<ReplicaContainer[]> => {
   const [all, here] = await Promise.all([allReplicas(context), projectHere(options, context)])
   const own = all.filter(({ project }) => project === here)
-  if (names.length > 0)
-    return names.flatMap((name) => needCalled(options.projectName ? own : all, name, here))
+  const among = options.projectName ? own : all
+  for (const name of names) {
+    if (replicasCalled(among, name, here).length === 0) await refuseWaiting(name, here, context)
+  }
+  if (names.length > 0) return names.flatMap((name) => needCalled(among, name, here))
   if (own.length > 0) return own
   throw new CliError('not-found', `no service of ${here ?? 'this folder'} runs`, {
     hint: 'start some with: serfnode up',

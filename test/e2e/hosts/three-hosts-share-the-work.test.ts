@@ -129,4 +129,22 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     assert.match(await run(h2, 'ps'), /shop\/db\.1 +h1 +waiting .*waits for h1, which has its data/)
     await untilEqual(async () => (await replicasOn([h2, h3])).length, 3)
   })
+
+  test('say for whom a service waits when somebody asks for its log or restarts it', async () => {
+    for (const command of ['logs', 'restart']) {
+      await assert.rejects(run(h2, command, 'db'), /shop\/db\.1 has no container .*: waits for h1/)
+    }
+  })
+
+  test('let a host leave without ssh, which keeps nothing, but not the last one', async () => {
+    assert.match(await run(h3, 'leave'), /shop\/web\.\d +h3 -> h2/)
+    const left =
+      'docker ps -a --format {{.Names}}; docker volume ls -q; docker network ls -q -f name=serfnode'
+    await untilEqual(() => h3.exec(['sh', '-ec', left]), '')
+    await untilSettled(h2, 1, 'web')
+    await eventually(() => assert.rejects(run(h2, 'forget', 'h3'), /no service waits for its data/))
+    await run(h2, 'forget', 'h3', '--yes')
+    await assert.rejects(run(h2, 'leave'), /no other host is up/)
+    assert.match(await page(h2), /^two /)
+  })
 })
