@@ -19,9 +19,10 @@ export const forget = defineCommand<Options>({
     const host = await needHost(context)
     const { hosts, replicas } = await host.hosts()
     const gone = hosts.find((one) => [one.id, one.name].includes(name) && !isUp(one))
-    const bound = replicas.filter((one) => one.host === gone?.id && one.stuck).map(replicaName)
-    // Nothing waits yet for a host that has only just gone missing.
-    const whose = bound.join(', ') || (gone?.state === 'missing' && `services with data on ${name}`)
+    const there = replicas.filter((one) => one.host === gone?.id)
+    const bound = there.filter((one) => one.stuck).map(replicaName)
+    // A stopped replica, or one whose host has only just gone missing, may have data and not wait.
+    const whose = bound.join(', ') || (there.length > 0 && `services with data on ${name}`)
     const loss = whose
       ? `${whose} will start elsewhere with empty volumes`
       : `${name} will be given up; no service waits for its data`
