@@ -9,7 +9,8 @@ import { graceOf } from './stop.ts'
 
 type Options = { nodes: string[]; volumes?: boolean; force?: boolean }
 
-const REMEMBERED = `the volume ${HOST_NODE} keeps the services and the other hosts of this machine, and serfnode up goes on with them; to forget them: docker volume rm ${HOST_NODE}`
+const REMEMBERED = `the services of this host keep running; to remove those of a project: serfnode down
+the volume ${HOST_NODE} remembers them and the other hosts for the next serfnode up; to forget them: docker volume rm ${HOST_NODE}`
 
 /** It would end with the node, before anything is removed. */
 const inItself = ({ container }: EngineNode): CliError =>
