@@ -16,6 +16,7 @@ import { buildImage } from '../image/build-image.ts'
 import { ensureOwnImage, isOwnImage } from '../image/own-image.ts'
 import { printable } from '../printable.ts'
 import { projectName } from '../project-name.ts'
+import { warn } from '../warn.ts'
 
 type Options = {
   dir?: string
@@ -125,7 +126,7 @@ export const build = defineCommand<Options>({
     const planned = await plan(dir, options.from)
     const { err, out } = context
     for (const warning of planned.warnings) {
-      err.line(`${err.paint('yellow', 'warning:')} ${printable(warning)}`)
+      warn(err, printable(warning))
     }
     const docker = await context.docker()
     if (basesOf(planned.replaced.Dockerfile).some(isOwnImage)) await ensureOwnImage(docker, context)

@@ -5,6 +5,7 @@ import { defineCommand, jsonOption } from '../command.ts'
 import { printable } from '../printable.ts'
 import { type Column, renderTable } from '../table.ts'
 import { usualSocket } from '../usual-socket.ts'
+import { warn } from '../warn.ts'
 
 type Options = { json?: boolean }
 
@@ -43,7 +44,7 @@ export const hosts = defineCommand<Options>({
     if (json) out.line(JSON.stringify(shown))
     else out.write(renderTable(COLUMNS, shown, out))
     for (const problem of problems) {
-      err.line(`${err.paint('yellow', 'warning:')} ${printable(describeError(problem))}`)
+      warn(err, printable(describeError(problem)))
     }
     return 0
   },

@@ -1,10 +1,11 @@
 import { removeNode } from '../../children/remove-node.ts'
+import { inspectIfThere } from '../../docker/inspect-if-there.ts'
 import { ownContainerId } from '../../docker/own-container.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand, option } from '../command.ts'
 import { type EngineNode, findNodes, nodeCalled } from '../nodes.ts'
 import { createProgress } from '../progress.ts'
-import { findHostNode, HOST_NODE } from '../services/host-node.ts'
+import { HOST_NODE, runsServices } from '../services/host-node.ts'
 import { graceOf } from './stop.ts'
 
 type Options = { nodes: string[]; volumes?: boolean; force?: boolean }
@@ -50,10 +51,12 @@ export const rm = defineCommand<Options>({
     }
     const own = context.inNode ? await ownContainerId(docker) : undefined
     for (const node of chosen) if (node.containerId === own) throw inItself(node)
-    const hostNode = await findHostNode(docker)
-    const hasMemory =
-      [...chosen].some(({ containerId }) => containerId === hostNode?.Id) &&
-      hostNode?.Mounts.some(({ Name }) => Name === HOST_NODE)
+    const containers = await Promise.all(
+      [...chosen].map(({ containerId }) => inspectIfThere(docker, containerId)),
+    )
+    const hasMemory = containers.some(
+      (one) => one && runsServices(one) && one.Mounts.some(({ Name }) => Name === HOST_NODE),
+    )
     const progress = createProgress(context.err)
     // One after the other, since nodes may share volumes.
     for (const node of chosen) {

@@ -23,6 +23,7 @@ import { startNode } from '../run/start-node.ts'
 import { waitUp } from '../run/wait-up.ts'
 import { type RunOptions, wantedNode } from '../run/wanted-node.ts'
 import { usualSocket } from '../usual-socket.ts'
+import { warn } from '../warn.ts'
 
 type Options = RunOptions & {
   timeout: number
@@ -112,7 +113,7 @@ export const run = defineCommand<Options>({
     const image = await requireImage(docker, given.image, progress, signal)
     const { settings, warnings } = await checkNode(docker, given, image.Config.Env)
     for (const warning of warnings) {
-      err.line(`${err.paint('yellow', 'warning:')} ${printable(warning)}`)
+      warn(err, printable(warning))
     }
     const wanted = await withoutOwnPaths(given, options.volume ?? [], address)
     const mounts = [`${await socketOnHost(docker, address)}:${SOCKET}`, ...wanted.volumes]

@@ -12,6 +12,7 @@ import { parseStatus } from '../node-status.ts'
 import { openSerf, readOwnBoot } from '../open-serf.ts'
 import { seedsHere } from '../seeds-here.ts'
 import { openToHosts } from '../services/open-to-hosts.ts'
+import { warn } from '../warn.ts'
 
 type Options = { json?: boolean; new?: boolean }
 
@@ -123,7 +124,7 @@ export const token = defineCommand<Options>({
     }
     const { text, problem } = found
     const { err } = context
-    if (problem !== undefined) err.line(`${err.paint('yellow', 'warning:')} ${problem}`)
+    if (problem !== undefined) warn(err, problem)
     print(text)
     return 0
   },

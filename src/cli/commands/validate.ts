@@ -5,6 +5,7 @@ import { type Project, readProject, readProjectFile } from '../../config/project
 import { projectHandlers } from '../build/project-handlers.ts'
 import { argument, defineCommand, jsonOption } from '../command.ts'
 import { printable } from '../printable.ts'
+import { warn } from '../warn.ts'
 
 type Options = { path?: string; json?: boolean }
 
@@ -48,7 +49,7 @@ export const validate = defineCommand<Options>({
         const found = { ok: true, file, role, children: names, images, expose, warnings }
         out.line(JSON.stringify(found, null, 2))
       } else {
-        for (const warning of warnings) err.line(`${err.paint('yellow', 'warning:')} ${warning}`)
+        for (const warning of warnings) warn(err, warning)
         const what = names.length > 0 ? `children ${names.join(', ')}` : 'no children'
         out.line(`${out.paint('green', 'OK')} ${printable(`${file}: role ${role}, ${what}`)}`)
       }

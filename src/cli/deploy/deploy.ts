@@ -10,6 +10,7 @@ import { checkNode } from '../run/check-node.ts'
 import { SOCKET } from '../run/host-path.ts'
 import { withoutOwnPaths } from '../run/own-paths.ts'
 import { type RunOptions, wantedNode } from '../run/wanted-node.ts'
+import { warn } from '../warn.ts'
 import { carryImages } from './carry-images.ts'
 import { membership } from './cluster-token.ts'
 import { imagesToRun, lackingImages } from './lacking-images.ts'
@@ -65,7 +66,7 @@ export const deploy = async (
   }
   const { settings, warnings } = await checkNode(here, node, own.image.Config.Env)
   for (const warning of warnings) {
-    err.line(`${err.paint('yellow', 'warning:')} ${printable(warning)}`)
+    warn(err, printable(warning))
   }
   if (!member.token)
     err.line('no node is running on this Docker engine, so the new node starts a new cluster')

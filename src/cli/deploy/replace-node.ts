@@ -5,6 +5,7 @@ import { inspectIfThere } from '../../docker/inspect-if-there.ts'
 import { describeError } from '../../lib/errors.ts'
 import { CliError } from '../cli-error.ts'
 import type { Context } from '../command.ts'
+import type { NodeStatus } from '../node-status.ts'
 import { findNodes } from '../nodes.ts'
 import { printable } from '../printable.ts'
 import type { Progress } from '../progress.ts'
@@ -14,6 +15,7 @@ import { explainStart } from '../run/explain-start.ts'
 import { startNode } from '../run/start-node.ts'
 import { waitUp } from '../run/wait-up.ts'
 import { areUp, statusOf } from '../run/watch-children.ts'
+import { warn } from '../warn.ts'
 import { lostOptions } from './lost-options.ts'
 import { withOldName } from './old-name.ts'
 import { withOldToken } from './old-token.ts'
@@ -39,8 +41,8 @@ type Wanted = {
 }
 
 /** Whether a node runs with all its children. */
-const isWhole = async (docker: Docker, id: string): Promise<boolean> =>
-  (await inspectIfThere(docker, id))?.State.Running === true && areUp(await statusOf(docker, id))
+const isWhole = async (docker: Docker, id: string, status?: NodeStatus): Promise<boolean> =>
+  areUp(status) && (await inspectIfThere(docker, id))?.State.Running === true
 
 /** Nobody should find out by an empty database that a node is not as its predecessor was. */
 const differences = async (
@@ -71,9 +73,8 @@ export const replaceNode = async (
   context: Pick<Context, 'err' | 'signal'>,
 ): Promise<{ id: string; address: string }> => {
   const { name } = node
-  const needsAll = wait || (before !== undefined && (await isWhole(docker, before)))
-  const warn = (text: string): void =>
-    context.err.line(`${context.err.paint('yellow', 'warning:')} ${printable(text)}`)
+  const status = before === undefined ? undefined : await statusOf(docker, before)
+  const needsAll = wait || (before !== undefined && (await isWhole(docker, before, status)))
   let whole = node
   let replaced: { old: ContainerInspect; wasDrained: boolean } | undefined
   let removeOld: (() => Promise<void>) | undefined
@@ -81,9 +82,11 @@ export const replaceNode = async (
     // It can be asked only while it runs.
     const old = (await findNodes(docker)).find(({ containerId }) => containerId === before)
     whole = await withOldToken(docker, withOldName(node, { settings, old }), { settings, old })
-    const wasDrained = (await statusOf(docker, before))?.phase === 'drained'
     removeOld = await setAside(docker, { id: before, name }, undo)
-    replaced = { old: await docker.inspectContainer(before), wasDrained }
+    replaced = {
+      old: await docker.inspectContainer(before),
+      wasDrained: status?.phase === 'drained',
+    }
     whole = withOldVolumes(whole, replaced.old)
   }
   const { id, node: made } = await startNode(docker, whole, settings, before)
@@ -93,7 +96,9 @@ export const replaceNode = async (
   })
   context.err.line(dockerRunLine({ ...made, name }))
   if (replaced) {
-    for (const text of await differences(docker, replaced, { ...made, name }, settings)) warn(text)
+    for (const text of await differences(docker, replaced, { ...made, name }, settings)) {
+      warn(context.err, printable(text))
+    }
   }
   const { signal } = context
   const started = performance.now()
@@ -112,7 +117,7 @@ export const replaceNode = async (
   await checkChildren(docker, { id, name }, children, context)
   await removeOld?.().catch((error: unknown) => {
     // The new one is up and stays; the next run finds what is left of the old one.
-    warn(`the old node could not be removed: ${describeError(error)}`)
+    warn(context.err, `the old node could not be removed: ${printable(describeError(error))}`)
   })
   return { id, address: result.address }
 }

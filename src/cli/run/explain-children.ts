@@ -5,6 +5,7 @@ import { createProgramText } from '../logs/program-text.ts'
 import type { ShownChild } from '../node-status.ts'
 import { reasonOf } from '../node-table.ts'
 import { printable } from '../printable.ts'
+import { warn } from '../warn.ts'
 import { showTail } from './show-tail.ts'
 import { hasFailed } from './watch-children.ts'
 
@@ -25,7 +26,7 @@ export const explainChildren = async (
       err.line(`not up yet: ${troubleOf(child)}`)
       continue
     }
-    err.line(`${err.paint('yellow', 'warning:')} ${troubleOf(child)}`)
+    warn(err, troubleOf(child))
     const render = createProgramText(err.colours)
     await showTail(docker, child.container, { err, lines: LINES, render }).catch((error) => {
       // Without an image there is no container, and so no log.

@@ -32,11 +32,15 @@ const isHostSetting = (variable: string): boolean =>
 export const isHostNode = (env: NodeJS.ProcessEnv): boolean =>
   isHostSetting(`SERFNODE_HOST=${env['SERFNODE_HOST']}`)
 
+/** Whether a node's container is that of a host. */
+export const runsServices = ({ Config }: ContainerInspect): boolean =>
+  Config.Env.some(isHostSetting)
+
 /** The node of this engine that runs its services, whoever has started it. */
 export const findHostNode = async (docker: Docker): Promise<ContainerInspect | undefined> => {
   const all = await docker.listContainers({ all: true, labels: [LABEL.image] })
   const nodes = await Promise.all(all.filter(isNode).map(({ Id }) => inspectIfThere(docker, Id)))
-  const found = nodes.filter((one) => one?.Config.Env.some(isHostSetting))
+  const found = nodes.filter((one) => one && runsServices(one))
   return found.find((one) => one?.State.Running) ?? found[0]
 }
 

@@ -13,6 +13,7 @@ import { CliError } from '../cli-error.ts'
 import type { Context } from '../command.ts'
 import { buildImage } from '../image/build-image.ts'
 import type { Progress } from '../progress.ts'
+import { warn } from '../warn.ts'
 import { otherEngines } from './engines.ts'
 import { findHost } from './host-node.ts'
 
@@ -101,9 +102,7 @@ const pullOne = async (
       signal.throwIfAborted()
       if (!isThere) throw new CliError('failed', `${name}: pull ${ref}`, { cause })
       progress.done()
-      err.line(
-        `${err.paint('yellow', 'warning:')} ${name}: could not pull ${ref}; the one here is used`,
-      )
+      warn(err, `${name}: could not pull ${ref}; the one here is used`)
     })
 }
 

@@ -5,6 +5,7 @@ import { createFindings } from '../../config/config-error.ts'
 import { readTextFile } from '../../config/text-file.ts'
 import { CliError } from '../cli-error.ts'
 import { type Context, listOption, option } from '../command.ts'
+import { warn } from '../warn.ts'
 
 export type ProjectOptions = {
   file?: string[]
@@ -42,7 +43,7 @@ export const findProject = async (
     ...{ env, home: env['HOME'] ?? homedir(), readFile: readIfThere, findings },
   })
   for (const warning of findings.warnings()) {
-    err.line(`${err.paint('yellow', 'warning:')} ${warning}`)
+    warn(err, warning)
   }
   findings.throwIfAny()
   return project
