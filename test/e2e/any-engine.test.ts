@@ -78,11 +78,11 @@ for (const name of wanted) {
     test('has nodes that find each other by name, with their children', async () => {
       await untilUp()
       await untilResolved(cluster.child('db', 'web'), 'api', await addressOf(api))
-      const listed = (await serfnode('ps')).split('\n').map((line) => line.split(/\s+/)[0])
-      assert.deepEqual(
-        listed.filter((one) => one?.startsWith('api') || one?.startsWith('db')).length,
-        4,
-      )
+      const lines = (await serfnode('ps')).split('\n')
+      for (const container of [api, db, cluster.child('db', 'db'), cluster.child('db', 'web')]) {
+        const rows = lines.filter((line) => line.split(/\s+/).includes(container))
+        assert.equal(rows.length, 1, `${container} in:\n${lines.join('\n')}`)
+      }
     })
 
     test('loses the name of a node that is killed, and gets it back', async () => {
@@ -130,7 +130,7 @@ for (const name of wanted) {
       await serfnode('rm', one, two)
       await eventually(async () => {
         const { stdout } = await tryDocker(['ps', '-a', '--format', '{{.Names}}'])
-        assert.doesNotMatch(stdout, /-(one|two)/)
+        assert.doesNotMatch(stdout, new RegExp(`${one}|${two}`))
       })
     })
   })
