@@ -72,7 +72,8 @@ export const down = defineCommand<Options>({
     await removeReplicas(docker, name)
     for (const engine of volumes ? [docker, ...(await otherEngines(host))] : [])
       await removeVolumes(engine, name)
-    if (host && node.Config.Labels[BY_UP] && (await isIdle(host))) await removeHost(docker, node)
+    if (host && node.Config.Labels[BY_UP] && (await isIdle(host)))
+      await removeHost(docker, node, context)
     return 0
   },
 })

@@ -4,12 +4,13 @@ import { removeNode } from '../../children/remove-node.ts'
 import { removeVolumeIfFree } from '../../children/remove-volume.ts'
 import { seen } from '../../children/types.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
-import { isDockerError } from '../../docker/errors.ts'
 import { lookAtContainers } from '../../replicas/look.ts'
-import { HOME, NETWORK } from '../../replicas/replica-container.ts'
+import { HOME } from '../../replicas/replica-container.ts'
 import { placeOf } from '../../replicas/rollout.ts'
+import type { Context } from '../command.ts'
 import type { Host } from './call-host.ts'
 import { HOST_NODE } from './host-node.ts'
+import { removeNetwork } from './remove-network.ts'
 
 /** Whether the node has nothing that would be lost with it: no service, no other host, no stored value. */
 export const isIdle = async (host: Host): Promise<boolean> => {
@@ -30,14 +31,13 @@ export const removeReplicas = async (docker: Docker, project?: string): Promise<
 }
 
 /** Removes the node of a host and all that it has made, but for the data of services. */
-export const removeHost = async (docker: Docker, node: ContainerInspect): Promise<void> => {
+export const removeHost = async (
+  docker: Docker,
+  node: ContainerInspect,
+  { err }: Pick<Context, 'err'>,
+): Promise<void> => {
   await removeNode(docker, node.Id, { volumes: false })
   await removeReplicas(docker)
   await removeVolumeIfFree(docker, HOST_NODE)
-  const [network] = await docker.listNetworks({ names: [NETWORK] })
-  if (network?.Labels[LABEL.helper] === undefined) return
-  await docker.removeNetwork(network.Id).catch((error: unknown) => {
-    // Another container has been put there.
-    if (!isDockerError(error)) throw error
-  })
+  await removeNetwork(docker, err)
 }

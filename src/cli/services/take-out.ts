@@ -26,6 +26,6 @@ export const takeOut = async (docker: Docker, context: Context): Promise<string 
       { hint: 'see "Moving data" in docs/hosts.md' },
     )
   }
-  await removeHost(docker, node)
+  await removeHost(docker, node, context)
   return self
 }

@@ -15,6 +15,7 @@ import {
   up,
   whileAsking,
 } from '../../support/lab/shop.ts'
+import { leftNetwork } from '../../support/left-network.ts'
 
 const shop = (text: string) => ({
   services: {
@@ -138,9 +139,9 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
 
   test('let a host leave without ssh, which keeps nothing, but not the last one', async () => {
     assert.match(await run(h3, 'leave'), /shop\/web\.\d +h3 -> h2/)
-    const left =
-      'docker ps -a --format {{.Names}}; docker volume ls -q; docker network ls -q -f name=serfnode'
+    const left = 'docker ps -a --format {{.Names}}; docker volume ls -q'
     await untilEqual(() => h3.exec(['sh', '-ec', left]), '')
+    assert.equal(await leftNetwork(h3.docker), '')
     await untilSettled(h2, 1, 'web')
     await eventually(() => assert.rejects(run(h2, 'forget', 'h3'), /no service waits for its data/))
     await run(h2, 'forget', 'h3', '--yes')

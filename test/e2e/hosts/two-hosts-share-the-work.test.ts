@@ -19,6 +19,7 @@ import {
   whileAsking,
 } from '../../support/lab/shop.ts'
 import { openSsh, type SshAccess, startSshd } from '../../support/lab/ssh.ts'
+import { leftNetwork } from '../../support/left-network.ts'
 
 const shop = (text: string) => {
   const build = { dockerfile_inline: `FROM ${BASE}\nRUN date >/built` }
@@ -114,8 +115,10 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
   test('are left clean by deploy --stop and down', async () => {
     assert.match(await deploy('--stop'), /shop\/web\.1 +h2 -> h1/)
     await run(h1, 'down', '-v', '-p', 'shop')
-    const left =
-      'docker ps -a --format {{.Names}}; docker volume ls -q; docker network ls -q -f name=serfnode'
-    for (const host of lab.hosts) await untilEqual(() => host.exec(['sh', '-ec', left]), '')
+    const left = 'docker ps -a --format {{.Names}}; docker volume ls -q'
+    for (const host of lab.hosts) {
+      await untilEqual(() => host.exec(['sh', '-ec', left]), '')
+      assert.equal(await leftNetwork(host.docker), '')
+    }
   })
 })
