@@ -35,7 +35,9 @@ const lines = (args: string[]): string[] =>
  */
 export const sweep = (cluster?: string): void => {
   removeContainers(cluster)
-  const ours = ['volume', 'ls', '--filter', `name=^${cluster ?? TEST_PREFIX}`, '--format']
+  // The volumes of `founding` are not those of `found`.
+  const name = cluster ? `${cluster}([^a-z]|$)` : TEST_PREFIX
+  const ours = ['volume', 'ls', '--filter', `name=^${name}`, '--format']
   // Some are notes about an anonymous volume.
   const volumes = lines([...ours, '{{.Name}}\n{{.Label "io.serfnode.left"}}'])
   if (volumes.length > 0) {
