@@ -1,5 +1,16 @@
-/** The longest stories, which begin first: one that begins last has the machine for itself. */
-export const FIRST: readonly string[] = [
+const LONG_QUICK_FILES = [
+  'surfaces/http/rude-callers',
+  'placement/faults',
+  'scripts/fresh-command',
+  'surfaces/http/fuzz',
+  'surfaces/first-sight',
+  'surfaces/dns/keep-dns',
+  'surfaces/http/hostile-peers',
+  'surfaces/http/watching',
+  'surfaces/http/serving',
+].map((file) => `test/${file}.test.ts`)
+
+const LONG_STORIES = [
   'a-cluster-on-bare-hosts',
   'three-hosts-share-the-work',
   'a-deploy-that-is-cut-short',
@@ -10,6 +21,9 @@ export const FIRST: readonly string[] = [
   'images-by-way-of-a-registry',
   'a-play-of-ones-own',
 ].map((story) => `test/e2e/hosts/${story}.test.ts`)
+
+/** The longest files, which begin first: one that begins last has the machine for itself. */
+export const FIRST: readonly string[] = [...LONG_STORIES, ...LONG_QUICK_FILES]
 
 /**
  * Files that share what this machine has once. They run one after another: `npm run demo` is one, with its

@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os'
 import { CHECKS, runCheck } from './checks.ts'
 import type { Compiled } from './compile.ts'
 import { needOf } from './needs.ts'
+import { inOrder } from './order.ts'
 import { type Job, runAll } from './run-all.ts'
 import { type FileResult, runTestFile } from './run-file.ts'
 
@@ -24,7 +25,7 @@ export const runQuick = async (
     file: check.name,
     run: () => runCheck(check, signal),
   }))
-  const tests: Job[] = files.map((file) => ({
+  const tests: Job[] = inOrder(files).map((file) => ({
     file,
     run: () =>
       runTestFile(
@@ -32,6 +33,5 @@ export const runQuick = async (
         { timeoutMs: TIMEOUT_MS, signal, isOffline: true },
       ),
   }))
-  const places = PLACES
-  return runAll([...(checks ? checked : []), ...tests], { places, signal })
+  return runAll([...(checks ? checked : []), ...tests], { places: PLACES, signal })
 }

@@ -28,6 +28,8 @@ type Reported = {
 }
 
 const REPORTER = join(ROOT, 'scripts/test/reporter.mjs')
+/** Other test files keep all cores busy, so garbage is collected less often, and without helper threads. */
+const NODE_FLAGS = ['--enable-source-maps', '--min-semi-space-size=16', '--single-threaded-gc']
 const KILL_AFTER_MS = 5_000
 
 /** What test/support/eventually.ts prints at the end of a file. */
@@ -73,7 +75,7 @@ export const runTestFile = async (
   const { NODE_TEST_CONTEXT: _, ...env } = process.env
   // Node reads these certificates at each start, which takes longer than most test files.
   if (isOffline) delete env['NODE_EXTRA_CA_CERTS']
-  const child = spawn(process.execPath, ['--enable-source-maps', ...reporter, program], {
+  const child = spawn(process.execPath, [...NODE_FLAGS, ...reporter, program], {
     cwd: ROOT,
     env,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
