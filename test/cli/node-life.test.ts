@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { connectDocker } from '../../src/docker/client.ts'
 import { stateOf } from '../support/cluster.ts'
 import { docker, inspect, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
@@ -278,6 +279,12 @@ describe('a node that was started by serfnode run', () => {
     await docker('rm', '-f', node)
     const said = await ok('gc', '--dry-run')
     assert.match(said, new RegExp(`left: volume ${shared} \\(files that node ${node} shared`))
+    const engine = connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: 60_000 })
+    const createContainer = () => assert.fail('with --cluster, gc looks into no volume')
+    const ofCluster = await serfnode(['gc', '--dry-run', '--cluster', cluster], {
+      docker: async () => ({ ...engine, createContainer }),
+    })
+    assert.equal(ofCluster.code, 0, ofCluster.stderr)
     await docker('volume', 'rm', shared)
   })
 

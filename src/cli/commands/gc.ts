@@ -126,8 +126,9 @@ export const gc = defineCommand<Options>({
     const all = await collectContainers(docker, isWanted, dryRun)
     if (!json) for (const one of all) showContainer(one, dryRun, context)
 
-    const found = [...(await findLeftOvers(docker)), ...(await findShared(docker))]
-    const left = found.filter(isWanted)
+    const left = (await findLeftOvers(docker)).filter(isWanted)
+    // These volumes do not show which cluster they were of.
+    if (cluster === undefined) left.push(...(await findShared(docker)))
     const going = json ? left.filter(({ isAwaited }) => !isAwaited) : showVolumes(left, context)
     const areGoing =
       !dryRun && going.length > 0 && (volumes || (!json && (await mayRemove(going, context))))

@@ -68,7 +68,7 @@ const lookInto = async (
   }
 }
 
-/** Its cluster is not in there, so these volumes are left out where one is named. */
+/** Its cluster is not in there. */
 const parentIn = (text: string): { node: string; cluster: string } | undefined => {
   try {
     return { node: String(JSON.parse(text).inspect.Name).slice(1), cluster: '' }
