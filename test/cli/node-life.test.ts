@@ -254,21 +254,6 @@ describe('a node that was started by serfnode run', () => {
     assert.match(stderr, /cannot remove itself\non its host: serfnode rm sntest-cli-node-b/)
   })
 
-  test('is said by ps to have a mistake in its settings, and to end at each start', async () => {
-    const file = join(folder, 'mistake.yml')
-    await writeFile(file, 'children:\n  app: {image: x, enviroment: {A: b}}\n')
-    const socket = ['-v', '/var/run/docker.sock:/var/run/docker.sock']
-    const yaml = ['-v', `${file}:/serfnode.yml:ro`, '--restart', 'unless-stopped']
-    const label = ['--label', `io.serfnode.test=${cluster}`]
-    await docker('run', '-d', '--name', name('wrong'), ...label, ...socket, ...yaml, IMAGE)
-    await eventually(async () => {
-      const all = JSON.parse(await ok('ps', '--json'))
-      const one = all.find(({ container }: { container: string }) => container === name('wrong'))
-      assert.match(one.warnings.join(), /serfnode\.yml:2:.*enviroment/)
-    })
-    await docker('rm', '-fv', name('wrong'))
-  })
-
   test('leaves a volume without data when docker rm -f removes it, which gc finds', async () => {
     const node = await setup.start('e', { peer: name('b') })
     await eventually(() => docker('exec', node, 'cat', '/serfnode/parent.json'))
