@@ -27,16 +27,17 @@ export type ShownNode = {
 
 type Asked = Pick<Docker, 'listContainers' | 'readText' | 'logs'>
 
-/** All nodes of the engine with their children, waiting and left-behind ones too. */
-export const viewEngine = async (docker: Asked): Promise<ShownNode[]> => {
+/** All nodes of the engine with their children, waiting and left-behind ones too; or the node with the id `only`. */
+export const viewEngine = async (docker: Asked, only?: string): Promise<ShownNode[]> => {
   const all = await docker.listContainers({ all: true })
+  const wanted = all.filter((one) => isNode(one) && (only === undefined || one.Id === only))
   const children = all.filter(({ Labels }) => Labels[LABEL.child] !== undefined)
   const replicas = all.filter(({ Labels }) => Labels[LABEL.replica] !== undefined)
   const readStatus = async ({ Id }: ContainerSummary) =>
     [Id, parseStatus(await readOf(docker, Id, 'status.json'))] as const
-  const statuses = new Map(await Promise.all(all.filter(isNode).map(readStatus)))
+  const statuses = new Map(await Promise.all(wanted.map(readStatus)))
   // A status tells who the node is, too. Each file that is read costs a program in the node.
-  const nodes = await describeNodes(docker, all, statuses)
+  const nodes = await describeNodes(docker, wanted, statuses)
   const show = async (node: EngineNode): Promise<ShownNode> => {
     const own = children.filter(({ Labels }) => Labels[LABEL.owner] === node.containerId)
     const ports = portsOf(all.find(({ Id }) => Id === node.containerId))
@@ -46,6 +47,7 @@ export const viewEngine = async (docker: Asked): Promise<ShownNode[]> => {
     return trouble === undefined ? shown : { ...shown, warnings: [...shown.warnings, trouble] }
   }
   const shown = await Promise.all(nodes.map(show))
+  if (only !== undefined) return shown
   const known = new Set(all.map(({ Id }) => Id))
   const orphans = children.filter(({ Labels }) => !known.has(Labels[LABEL.owner] ?? ''))
   return [...shown, ...goneNodes(orphans)]

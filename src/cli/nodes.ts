@@ -27,9 +27,31 @@ type Asked = Pick<Docker, 'listContainers' | 'readText'>
 const START_HINT =
   'start one: serfnode run IMAGE, or docker run -d -v /var/run/docker.sock:/var/run/docker.sock IMAGE'
 
-/** All nodes of the engine, oldest first, stopped ones too. */
-export const findNodes = async (docker: Asked): Promise<EngineNode[]> =>
-  describeNodes(docker, await docker.listContainers({ all: true, labels: [LABEL.image] }))
+/** The containers of the engine that are nodes, stopped ones too. */
+export const listNodes = async (docker: Asked): Promise<ContainerSummary[]> =>
+  (await docker.listContainers({ all: true, labels: [LABEL.image] })).filter(isNode)
+
+/**
+ * The nodes of the engine, oldest first, stopped ones too. Reading who a node is starts a program in it. So
+ * if each of `names` is the name of a node's container, the other nodes are left out.
+ */
+export const findNodes = async (
+  docker: Asked,
+  names: readonly (string | undefined)[] = [],
+): Promise<EngineNode[]> => {
+  const all = await listNodes(docker)
+  const named = all.filter((one) => names.includes(containerNameOf(one)))
+  const isEnough = named.length > 0 && named.length === new Set(names).size
+  return describeNodes(docker, isEnough ? named : all)
+}
+
+/** The id of the running node in the container `name`, or without a name, of the only one. Reads no node. */
+export const obviousNode = async (docker: Asked, name?: string): Promise<string | undefined> => {
+  const [found, second] = (await listNodes(docker)).filter(
+    (one) => one.State === 'running' && (name === undefined || containerNameOf(one) === name),
+  )
+  return second ? undefined : found?.Id
+}
 
 /** The nodes among `containers`, oldest first. `known`: what has been read of them already, by container id. */
 export const describeNodes = async (

@@ -2,7 +2,7 @@ import type { Docker } from '../docker/client.ts'
 import { CliError } from './cli-error.ts'
 import type { Context } from './command.ts'
 import { ENDS_WITH_STDIN } from './ends-with-stdin.ts'
-import { type EngineNode, findNodes, isOnEngine, nodeToAsk } from './nodes.ts'
+import { type EngineNode, findNodes, isOnEngine, nodeToAsk, obviousNode } from './nodes.ts'
 import { readStdin } from './read-stdin.ts'
 
 const CLI = '/usr/local/bin/serfnode'
@@ -54,27 +54,35 @@ export type InNodeOptions = {
   asksOthers?: boolean | undefined
 }
 
+/** The container in which to run a command; `isFar`: it has to ask a node elsewhere. */
+const chooseContainer = async (
+  docker: Docker,
+  argv: readonly string[],
+  { node, asksOthers = false }: InNodeOptions,
+): Promise<{ containerId: string; isFar: boolean }> => {
+  const wanted = typeof node === 'string' ? node : undefined
+  const obvious = await obviousNode(docker, wanted)
+  if (obvious !== undefined) return { containerId: obvious, isFar: false }
+  const nodes = await findNodes(docker)
+  const isFar = asksOthers && wanted !== undefined && !isOnEngine(nodes, wanted)
+  const how = `run the command inside a node: docker exec NODE serfnode ${argv.join(' ')}`
+  const { containerId } = isFar ? nodeToAsk(nodes, undefined, how) : nodeToAsk(nodes, wanted)
+  return { containerId, isFar }
+}
+
 /**
  * Runs the same command line inside a node of this engine, output passing through as it comes, and
  * resolves to its exit code.
  */
 export const runInNode = async (
   argv: readonly string[],
-  { node: named, stdin, asksOthers = false }: InNodeOptions,
+  options: InNodeOptions,
   context: Context,
 ): Promise<number> => {
+  const { stdin } = options
   const docker = await context.docker()
-  const nodes = await findNodes(docker)
-  const wanted = typeof named === 'string' ? named : undefined
-  const isFar = asksOthers && wanted !== undefined && !isOnEngine(nodes, wanted)
-  const node = isFar
-    ? nodeToAsk(
-        nodes,
-        undefined,
-        `run the command inside a node: docker exec NODE serfnode ${argv.join(' ')}`,
-      )
-    : nodeToAsk(nodes, wanted)
-  const stream = await docker.execStream(node.containerId, {
+  const { containerId, isFar } = await chooseContainer(docker, argv, options)
+  const stream = await docker.execStream(containerId, {
     cmd: [CLI, ...(isFar ? argv : withoutNode(argv))],
     env: [...terminal(context), ...(stdin ? [] : [ENDS_WITH_STDIN])],
     ...(stdin ? { stdin: await readStdin(context.stdin) } : { holdsStdin: true }),

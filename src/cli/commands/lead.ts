@@ -10,7 +10,7 @@ type Options = { node?: string; json?: boolean }
 /** On the host a role will do, where one node has it. */
 const inNode = async (wanted: string | undefined, context: Context): Promise<string> => {
   const docker = await context.docker()
-  const nodes = await findNodes(docker)
+  const nodes = await findNodes(docker, [wanted])
   const ofRole = nodes.filter(({ boot, state }) => boot?.role === wanted && state === 'running')
   const [only, second] = ofRole
   const isRole = wanted !== undefined && !isOnEngine(nodes, wanted) && only !== undefined

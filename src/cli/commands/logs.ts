@@ -129,7 +129,7 @@ const logsElsewhere = async (options: Options, context: Context): Promise<number
     throw new CliError('usage', `with --node ${node}, give only the name of a child, not ${target}`)
   }
   if (!context.inNode) {
-    if (isOnEngine(await findNodes(await context.docker()), node)) return undefined
+    if (isOnEngine(await findNodes(await context.docker(), [node]), node)) return undefined
     return runInNode(context.argv, { node, stdin: false, asksOthers: true }, context)
   }
   if (await isHere(node, context)) return undefined

@@ -72,10 +72,9 @@ const nodesToShow = async (
   if (node === undefined) return nodesHere(context)
   if (context.inNode) return fromMember(node, context)
   const docker = await context.docker()
-  const nodes = await findNodes(docker)
+  const nodes = await findNodes(docker, [node])
   if (!isOnEngine(nodes, node)) return undefined
-  const { container } = nodeCalled(nodes, node)
-  return (await viewEngine(docker)).filter((one) => one.container === container)
+  return viewEngine(docker, nodeCalled(nodes, node).containerId)
 }
 
 const psOfCluster = async (

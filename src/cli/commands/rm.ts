@@ -38,11 +38,11 @@ export const rm = defineCommand<Options>({
   place: 'anywhere',
   run: async ({ nodes: wanted, volumes = false, force = false }, context) => {
     const docker = await context.docker()
-    const all = await findNodes(docker)
+    const nodes = await findNodes(docker, wanted)
     const chosen = new Set<EngineNode>()
     for (const name of wanted) {
       try {
-        chosen.add(nodeCalled(all, name))
+        chosen.add(nodeCalled(nodes, name))
       } catch (error) {
         const isMissing = error instanceof CliError && error.code === 'no-node'
         if (!force || !isMissing) throw error

@@ -9,7 +9,7 @@ import { settleAside } from '../deploy/set-aside.ts'
 import { createUndo } from '../deploy/undo.ts'
 import { parseDuration } from '../duration.ts'
 import { ensureOwnImage, isOwnImage } from '../image/own-image.ts'
-import { findNodes } from '../nodes.ts'
+import { containerNameOf, listNodes } from '../nodes.ts'
 import { printable } from '../printable.ts'
 import { createProgress, type Progress } from '../progress.ts'
 import { checkChildren } from '../run/check-children.ts'
@@ -125,11 +125,11 @@ export const run = defineCommand<Options>({
     // What an interrupted run has set aside.
     if (takesPlace) await settleAside(docker, own, await inspectIfThere(docker, own))
     const before =
-      takesPlace && (await findNodes(docker)).find(({ container }) => container === own)
+      takesPlace && (await listNodes(docker)).find((one) => containerNameOf(one) === own)
     if (before) {
       const { timeout: timeoutMs, wait } = options
-      const place = { settings, timeoutMs, wait, before: before.containerId }
-      const node = { ...whole, name: before.container }
+      const place = { settings, timeoutMs, wait, before: before.Id }
+      const node = { ...whole, name: own }
       const undo = createUndo(context)
       try {
         const up = await replaceNode(docker, { ...place, node }, { undo, progress }, context)
@@ -138,7 +138,7 @@ export const run = defineCommand<Options>({
       } catch (error) {
         progress.done()
         await undo.run('this engine')
-        const old = await inspectIfThere(docker, before.containerId)
+        const old = await inspectIfThere(docker, before.Id)
         if (old?.State.Running) err.line(`the old node runs again: ${old.Name.slice(1)}`)
         throw error
       }

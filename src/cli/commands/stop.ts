@@ -45,7 +45,7 @@ export const stop = defineCommand<Options>({
   place: 'anywhere',
   run: async ({ nodes: wanted, time }, context) => {
     const docker = await context.docker()
-    const nodes = await findNodes(docker)
+    const nodes = await findNodes(docker, wanted)
     const services = wanted.filter((name) => !isOnEngine(nodes, name))
     const replicas = await servicesCalled(services, context)
     const ofNodes = wanted.filter((name) => !replicas.has(name))

@@ -22,7 +22,7 @@ const lookOnce = async (wanted: string | undefined, context: Context): Promise<s
     return renderReport(await reportNode(context), context.out, Date.now())
   }
   const docker = await context.docker()
-  const node = nodeToShow(await findNodes(docker), wanted)
+  const node = nodeToShow(await findNodes(docker, [wanted]), wanted)
   if (node) return captureInNode(docker, node, ['status'], context)
   const view = await viewEngine(docker)
   return view.length === 0 ? NO_NODE : renderNodes(view, context.out, Date.now())

@@ -31,7 +31,7 @@ export const orByContainer = async (
 
 const isHere = async (node: string, { docker }: Context): Promise<boolean> => {
   try {
-    return isOnEngine(await findNodes(await docker()), node)
+    return isOnEngine(await findNodes(await docker(), [node]), node)
   } catch {
     // No socket in here, or an engine that does not answer: the cluster is asked.
     return false

@@ -29,8 +29,8 @@ export const findSources = async (
   docker: Docker,
   target: string | undefined,
 ): Promise<LogSource[]> => {
-  const nodes = await findNodes(docker)
   const [wanted, child] = split(target)
+  const nodes = await findNodes(docker, [wanted])
   const chosen = wanted === undefined ? nodes : [nodeCalled(nodes, wanted)]
   const children = await docker.listContainers({ all: true, labels: [LABEL.child] })
   const sources = chosen.flatMap((node): LogSource[] => [
@@ -86,8 +86,9 @@ export const logPlaces = async (
 ): Promise<LogPlace[]> => {
   const here = await context.docker()
   const ofNodes = [{ docker: here, find: () => findSources(here, target) }]
-  if (target === undefined || isOnEngine(await findNodes(here), target.split('/')[0] ?? ''))
-    return ofNodes
+  if (target === undefined) return ofNodes
+  const [node = ''] = split(target)
+  if (isOnEngine(await findNodes(here, [node]), node)) return ofNodes
   const engines = [here, ...(await otherEngines(await findHost(context)))]
   const all = (await Promise.all(engines.map(listReplicas))).flat()
   const project = await projectHere({}, context)

@@ -1,6 +1,6 @@
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import { findNodes } from '../nodes.ts'
+import { listNodes } from '../nodes.ts'
 
 /** Serf's own port. */
 export const GOSSIP_PORT = 7946
@@ -12,11 +12,11 @@ export const GOSSIP_PORT = 7946
 export const takenPorts = async (docker: Docker, replaced?: string): Promise<Set<number>> => {
   const running = await docker.listContainers()
   const open = running.flatMap(({ Ports }) => Ports.map(({ PublicPort }) => PublicPort))
-  const stopped = (await findNodes(docker)).filter(
-    ({ state, containerId }) => state !== 'running' && containerId !== replaced,
+  const stopped = (await listNodes(docker)).filter(
+    ({ State, Id }) => State !== 'running' && Id !== replaced,
   )
   const inspects = await Promise.all(
-    stopped.map(({ containerId }) => docker.inspectContainer(containerId).catch(() => undefined)),
+    stopped.map(({ Id }) => docker.inspectContainer(Id).catch(() => undefined)),
   )
   const wanted = inspects.flatMap((one) =>
     Object.values(one?.HostConfig.PortBindings ?? {}).flatMap((bindings) => bindings ?? []),
