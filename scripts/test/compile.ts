@@ -42,7 +42,6 @@ export const compileTests = async (files: readonly string[]): Promise<Compiled> 
     target: 'node20',
     packages: 'external',
     sourcemap: 'linked',
-    // Each test process reads all its maps at its start.
     sourcesContent: false,
     define: { 'import.meta.url': '$url', 'import.meta.dirname': '$dirname' },
     plugins: [ownPlaces],

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { ROOT } from '../setup/paths.ts'
+import { inSources } from './in-sources.ts'
 
 export type Failure = { title: string; detail: string }
 export type FileResult = {
@@ -29,7 +30,7 @@ type Reported = {
 
 const REPORTER = join(ROOT, 'scripts/test/reporter.mjs')
 /** Other test files keep all cores busy, so garbage is collected less often, and without helper threads. */
-const NODE_FLAGS = ['--enable-source-maps', '--min-semi-space-size=16', '--single-threaded-gc']
+const NODE_FLAGS = ['--min-semi-space-size=16', '--single-threaded-gc']
 const KILL_AFTER_MS = 5_000
 
 /** What test/support/eventually.ts prints at the end of a file. */
@@ -48,7 +49,7 @@ const gather = (result: FileResult, began: (title: string) => void): ((line: str
       around[nesting] = name
       began(title)
     } else if (failure?.kind === 'subtestsFailed') return
-    else if (failure) result.failures.push({ title, detail: failure.detail })
+    else if (failure) result.failures.push({ title, detail: inSources(failure.detail) })
     else if (isSkipped) result.skipped.push(title)
     else if (kind !== 'suite') result.passed += 1
   }
@@ -93,7 +94,7 @@ export const runTestFile = async (
   createInterface({ input: child.stdio[3] as Readable }).on('line', gather(result, began))
   const how = await ended
   result.waitedMs = Number(WAITED.exec(result.output)?.[1] ?? 0)
-  result.output = result.output.replace(WAITED, '')
+  result.output = inSources(result.output.replace(WAITED, ''))
   const failure = failureOf(result, how && `${how}; the last to begin was: ${last}`)
   result.ms = performance.now() - started
   return failure ? { ...result, failures: [failure] } : result

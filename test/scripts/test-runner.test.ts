@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { build } from 'esbuild'
 import { compileTests } from '../../scripts/test/compile.ts'
 import { kindOf } from '../../scripts/test/late-images.ts'
 import { needOf } from '../../scripts/test/needs.ts'
@@ -46,6 +47,17 @@ describe('a test file that is run', () => {
     assert.equal(result.failures[0]?.title, 'outer > breaks')
     assert.match(result.failures[0]?.detail ?? '', /Error: so/)
     assert.match(result.output, /a hint/)
+  })
+
+  test('shows where in its source it has failed', async () => {
+    const file = join(folder, 'typed.test.ts')
+    const lines = ["import { test } from 'node:test'", 'type Gone = 1', '', "test('t', () => {"]
+    await writeFile(file, [...lines, "  throw new Error('so')", '})'].join('\n'))
+    const outfile = join(folder, 'typed.test.mjs')
+    await build({ entryPoints: [file], outfile, sourcemap: 'linked' })
+    const options = { timeoutMs: 100_000, signal: new AbortController().signal }
+    const { failures } = await runTestFile({ file, program: outfile }, options)
+    assert.match(failures[0]?.detail ?? '', /\/typed\.test\.ts:5:9/)
   })
 
   const broken: Record<string, string> = {
