@@ -1,16 +1,24 @@
 import type { Summary } from '../kit/summary.ts'
 import { showValue } from '../kit/value.ts'
 import type { Results } from './results.ts'
+import { SUBJECTS } from './subjects.ts'
 
-const missed = (figures: readonly Summary[]): string => {
-  const aimed = figures.filter(({ target }) => target !== undefined)
-  const all = aimed.filter(({ target }) => target?.result === 'MISSED')
-  if (all.length === 0) return `**Missed targets**: none of ${aimed.length}.`
-  const told = all.map(({ name, unit, decimals, target, ...of }) => {
-    const value = showValue(of[target!.of], unit, decimals)
-    return `${name} (${target!.of} ${value}, target ${showValue(target!.atMost, unit)})`
+const isMissed = ({ target }: Summary): boolean => target?.result === 'MISSED'
+
+const missed = (results: Results['results']): string => {
+  const aimed = results.flatMap(({ figures }) => figures).filter(({ target }) => target)
+  const count = aimed.filter(isMissed).length
+  if (count === 0) return `**Missed targets**: none of ${aimed.length}.`
+  const tables = SUBJECTS.flatMap(({ title, scenarios }) => {
+    const own = results.filter(({ scenario }) => scenarios.includes(scenario))
+    const { length } = own.flatMap(({ figures }) => figures).filter(isMissed)
+    const anchor = title
+      .toLowerCase()
+      .replace(/[^\w ]/g, '')
+      .replaceAll(' ', '-')
+    return length === 0 ? [] : `[${title}](#${anchor}) (${length})`
   })
-  return `**Missed targets**, ${all.length} of ${aimed.length}: ${told.join('; ')}.`
+  return `**Missed targets**, ${count} of ${aimed.length}, are marked MISSED in these tables: ${tables.join('; ')}.`
 }
 
 /** Ten lines that answer what people ask first. */
@@ -41,7 +49,7 @@ export const renderOpening = ({ results }: Results): string => {
     `**A node joins**: every node has its name after ${joins.own}. Bare Serf lists it after ${joins.plain}.`,
     `**A node is stopped**: its name is gone after ${stops.own}. Bare Serf lists it as left after ${stops.plain}.`,
     `**Compared with** plain Docker, and with bare Serf, which is Serf without Serfnode: a node with a child starts in ${start.own}, a plain container in ${start.plain}. After a cut in the network all nodes are together again in ${healed.own}, bare Serf agents in ${healed.plain}.`,
-    missed(figures),
+    missed(results),
     'All other numbers in these lines are medians. [How it was measured](figures-method.md) has the machine, the runs and the commands.',
   ]
     .map((line) => `- ${line}`)

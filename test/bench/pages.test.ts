@@ -30,13 +30,18 @@ describe('the pages of figures', () => {
     assert.deepEqual(shown.toSorted(), SCENARIOS.map(({ name }) => name).toSorted())
   })
 
-  test('name every target that is missed in their opening', () => {
-    const missed = results.results
-      .flatMap(({ figures }) => figures)
-      .filter(({ target }) => target?.result === 'MISSED')
-    const line = renderOpening(results).split('\n')[8] ?? ''
-    for (const { name } of missed) assert.ok(line.includes(name), name)
-    assert.ok(line.startsWith(`- **Missed targets**, ${missed.length} of `), line)
+  test('link in their opening to every table with a missed target, and count these', () => {
+    const [opening = '', ...tables] = (renderPages(results)['docs/figures.md'] ?? '').split('\n## ')
+    const marked = tables
+      .map((table) => ({ title: table.split('\n')[0], count: table.split(': MISSED').length - 1 }))
+      .filter(({ count }) => count > 0)
+    const linked = [...opening.matchAll(/\[([^\]]+)\]\(#[\w-]+\) \((\d+)\)/g)]
+    assert.deepEqual(
+      linked.map(([, title, count]) => ({ title, count: Number(count) })),
+      marked,
+    )
+    const all = marked.reduce((sum, { count }) => sum + count, 0)
+    assert.match(opening, new RegExp(`Missed targets\\*\\*, ${all} of `))
   })
 })
 
