@@ -179,7 +179,7 @@ export const KEYS: readonly Key[] = [
     'use `replicated` or `global`; a job is a service with `restart: "no"`',
     (value) => !['replicated', 'global'].includes(textOf(value)),
   ),
-  otherwise('deploy.placement.constraints', 'every host meets `node.role`'),
+  otherwise('deploy.placement.constraints', 'every host satisfies any `node.role` constraint'),
   works('deploy.placement.max_replicas_per_node'),
   refused('deploy.placement.preferences', 'leave it out: replicas are spread over the hosts'),
   works('deploy.replicas'),
@@ -196,7 +196,7 @@ export const KEYS: readonly Key[] = [
   nothing('deploy.rollback_config', 'going back is done like an update'),
   otherwise(
     'deploy.update_config',
-    '`order: stop-first`; replicas are always updated one after the other, and a failure goes back',
+    '`order: stop-first`; replicas are always updated one after the other, and a failed update is rolled back',
   ),
   nothing('develop', 'it is for `docker compose watch`'),
   works('device_cgroup_rules', host('DeviceCgroupRules', textsOf)),
@@ -255,7 +255,7 @@ export const KEYS: readonly Key[] = [
   works('read_only', host('ReadonlyRootfs', yes)),
   otherwise(
     'restart',
-    'absent, a service is started again when it fails, and not when it ends with 0',
+    'if it is not set, a service is restarted when it fails, but not when it exits with code 0',
   ),
   works('runtime', host('Runtime', textOf)),
   works('scale'),

@@ -118,7 +118,7 @@ we are open."
 \`\`\`
 
 \`DB_PASSWORD\` alone takes the node's own value. A value of several lines needs quotes. Between double quotes
-\`\\n\`, \`\\t\` and \`\\"\` are escapes. Messages about an env_file have its line, but never a word of it.`
+\`\\n\`, \`\\t\` and \`\\"\` are escapes. Messages about an env_file give the line number, but never quote the file.`
 
 const HANDLERS = `Files in the folder \`handlers/\` are found by their names ([handlers.md](handlers.md)). For other names, or to set
 limits, write a map from events to files:

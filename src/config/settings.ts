@@ -168,7 +168,7 @@ export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]
     key: true,
     otherwise: 'none',
     meaning:
-      'How many nodes of this role found a database together. Their children wait for each other, and one of them is told that it may found. See docs/leaders.md.',
+      'How many nodes of this role create a database cluster together. Their children wait for each other, and one of them is chosen to initialize it. See docs/leaders.md.',
     shape: count(99),
   },
   host: {
@@ -185,7 +185,7 @@ export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]
     default: 1_000,
     otherwise: '1s',
     meaning:
-      'When a node is stopped or drained, its names go first, and this time later its children are stopped.',
+      'When a node is stopped or drained, its names are removed first. Its children are stopped after this delay.',
     shape: duration,
   },
   ports: {
