@@ -45,24 +45,25 @@ export const findNodes = async (
   return describeNodes(docker, isEnough ? named : all)
 }
 
-/** The id of the running node in the container `name`, or without a name, of the only one. Reads no node. */
-export const obviousNode = async (docker: Asked, name?: string): Promise<string | undefined> => {
-  const [found, second] = (await listNodes(docker)).filter(
+/** The id of the running node in the container `name`, or without a name, of the only one. */
+export const obviousNode = (
+  listed: readonly ContainerSummary[],
+  name?: string,
+): string | undefined => {
+  const [found, second] = listed.filter(
     (one) => one.State === 'running' && (name === undefined || containerNameOf(one) === name),
   )
   return second ? undefined : found?.Id
 }
 
-/** The nodes among `containers`, oldest first. `known`: what has been read of them already, by container id. */
+/** The nodes in these containers, oldest first. `known`: what has been read of them already, by container id. */
 export const describeNodes = async (
   docker: Pick<Asked, 'readText'>,
   containers: readonly ContainerSummary[],
   known?: ReadonlyMap<string, BootFacts | undefined>,
 ): Promise<EngineNode[]> => {
   const nodes = await Promise.all(
-    containers
-      .filter(isNode)
-      .map((summary) => describeNode(docker, summary, known?.get(summary.Id))),
+    containers.map((summary) => describeNode(docker, summary, known?.get(summary.Id))),
   )
   return nodes
     .filter((node) => node !== undefined)

@@ -2,7 +2,14 @@ import type { Docker } from '../docker/client.ts'
 import { CliError } from './cli-error.ts'
 import type { Context } from './command.ts'
 import { ENDS_WITH_STDIN } from './ends-with-stdin.ts'
-import { type EngineNode, findNodes, isOnEngine, nodeToAsk, obviousNode } from './nodes.ts'
+import {
+  describeNodes,
+  type EngineNode,
+  isOnEngine,
+  listNodes,
+  nodeToAsk,
+  obviousNode,
+} from './nodes.ts'
 import { readStdin } from './read-stdin.ts'
 
 const CLI = '/usr/local/bin/serfnode'
@@ -61,9 +68,10 @@ const chooseContainer = async (
   { node, asksOthers = false }: InNodeOptions,
 ): Promise<{ containerId: string; isFar: boolean }> => {
   const wanted = typeof node === 'string' ? node : undefined
-  const obvious = await obviousNode(docker, wanted)
+  const listed = await listNodes(docker)
+  const obvious = obviousNode(listed, wanted)
   if (obvious !== undefined) return { containerId: obvious, isFar: false }
-  const nodes = await findNodes(docker)
+  const nodes = await describeNodes(docker, listed)
   const isFar = asksOthers && wanted !== undefined && !isOnEngine(nodes, wanted)
   const how = `run the command inside a node: docker exec NODE serfnode ${argv.join(' ')}`
   const { containerId } = isFar ? nodeToAsk(nodes, undefined, how) : nodeToAsk(nodes, wanted)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { viewEngine } from '../../src/cli/engine-view.ts'
-import { findNodes, nodeCalled, obviousNode } from '../../src/cli/nodes.ts'
+import { findNodes, listNodes, nodeCalled, obviousNode } from '../../src/cli/nodes.ts'
 import type { ContainerSummary } from '../../src/docker/container-types.ts'
 import { childOf, container, engine, id } from './shown-engine.ts'
 
@@ -56,15 +56,15 @@ describe('the node in which a command runs', () => {
 
   test('is known without reading, if it is the only one that runs or its container is named', async () => {
     const { docker, read } = watched([stopped, box('a'), childOf(id('a'), 'app')])
-    assert.equal(await obviousNode(docker), id('a'))
-    assert.equal(await obviousNode(watched([box('a'), box('b')]).docker, 'box-b'), id('b'))
+    assert.equal(obviousNode(await listNodes(docker)), id('a'))
+    assert.equal(obviousNode([box('a'), box('b')], 'box-b'), id('b'))
     assert.deepEqual(read, [])
   })
 
   test('is not guessed among several, by another name, or if it does not run', async () => {
     const { docker } = watched([box('a'), box('b'), stopped])
     for (const name of [undefined, 'web-a', 'box-c']) {
-      assert.equal(await obviousNode(docker, name), undefined, name)
+      assert.equal(obviousNode(await listNodes(docker), name), undefined, name)
     }
   })
 })
