@@ -50,7 +50,7 @@ export const createNodeClock = ({ boot, catalog, probe, dial, ...options }: Node
     const call = { path: '/healthz', answerMs: SEED_MS, mostBytes: MOST_BYTES }
     const answer = await dial()?.read(channelOf(seed), { ...call, signal: options.signal })
     const time = Date.parse(answer?.headers.date ?? '')
-    if (Number.isNaN(time)) throw new Error('it says no time')
+    if (Number.isNaN(time)) throw new Error('its answer has no valid Date header')
     return time
   }
   return {

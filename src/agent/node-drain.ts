@@ -30,7 +30,10 @@ export const createNodeDrain = (options: NodeDrainOptions) => {
   const set = async (isDrained: boolean): Promise<void> => {
     isNow = isDrained
     await keepRole({ isDrained }).catch((error: unknown) => {
-      log.warn({ error: describeError(error) }, 'a restart of this node will forget that')
+      log.warn(
+        { error: describeError(error) },
+        'could not save the drain state: a restart of this node will forget it',
+      )
     })
     status.set({ phase: isDrained ? 'drained' : 'up' })
     await retell(become(isDrained))

@@ -104,7 +104,7 @@ export const createNodeFounding = (options: NodeFoundingOptions) => {
       const known = engine && (await readFoundingNote(engine.docker, whose))
       if (known?.note === 'begun' || known?.note === 'done') note = known.note
       if (note === 'done') {
-        const how = `to found anew without the old data, remove the volume ${known?.name} on each host`
+        const how = `to found it again without the old data, remove the volume ${known?.name} on each host`
         log.info({ role }, `${role} was founded before, and this node joins it; ${how}`)
       }
       if (note) await options.retell(options.become())

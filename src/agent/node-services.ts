@@ -114,7 +114,8 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       }),
     engine: async (id, mayHandOn) => {
       const { host, view } = await open()
-      if (!mayHandOn && id !== view.self) throw new WishError('not-found', 'this is another host')
+      if (!mayHandOn && id !== view.self)
+        throw new WishError('not-found', 'the request is for another host')
       return host.openEngine(view, id)
     },
   }

@@ -47,7 +47,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
     const ran = await engine.docker.exec(id, { cmd: [...cmd], timeoutMs: COMMAND_MS, signal })
     if (ran.exitCode === 0) return undefined
     const last = `${ran.stdout}${ran.stderr}`.trim().split('\n').slice(-3).join(' ')
-    return `${cmd[0]} ended with ${ran.exitCode}: ${last.slice(0, SHOWN)}`
+    return `${cmd[0]} exited with code ${ran.exitCode}: ${last.slice(0, SHOWN)}`
   }
 
   const write = async (id: string, template: ChildTemplate, text: string): Promise<void> => {
@@ -90,8 +90,8 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
       await write(id, template, text)
       if (sent) await engine.docker.killContainer(id, sent)
       const failure = command && (await run(id, command))
-      if (failure) throw new TemplateError('command', `${path} is new, but ${failure}`)
-      log.info({ child, path }, `child ${child}: ${path} was written anew`)
+      if (failure) throw new TemplateError('command', `${path} was updated, but ${failure}`)
+      log.info({ child, path }, `child ${child}: ${path} was rewritten`)
       onProblem(topic, undefined)
     } catch (error) {
       onProblem(topic, `child ${child}: ${describeError(error)}`)

@@ -114,7 +114,7 @@ export const inspectOwn = async (engine: OwnEngine): Promise<OwnEngine> => ({
 })
 
 const NO_HOST =
-  'the name of this node is a new one in each container: only the Docker engine knows the {host} in NODE_NAME'
+  'this node gets a new name in each new container: only the Docker engine knows the {host} in NODE_NAME'
 
 export type OwnBootOptions = {
   now: () => number

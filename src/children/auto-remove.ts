@@ -36,7 +36,7 @@ export const leaveHelper = async (
     // Older engines take AutoRemove away while they restart a container.
     if (!inspect.HostConfig.AutoRemove || isTask(inspect.Config.Labels)) return
     const socket = own.socketPaths.flatMap((path) => sourceOf(path, inspect.Mounts) ?? [])[0]
-    if (socket === undefined) throw new Error('the Docker socket is in no mount of this node')
+    if (socket === undefined) throw new Error('no mount of this node contains the Docker socket')
     const { Id } = await docker.createContainer('', helperBody(inspect, socket, own.cluster))
     await docker.startContainer(Id).catch(async (error: unknown) => {
       // The engine removes only what has run.

@@ -39,7 +39,9 @@ export const inherit = (
     const place = plain(one.target)
     const isWanted = given.has(place) || asked.has(place) || one.byImage
     if (inherited.has(place) || !isWanted || taken.has(place)) {
-      const why = taken.has(place) ? 'something else is mounted there' : 'it is not asked for'
+      const why = taken.has(place)
+        ? 'something else is mounted there'
+        : 'neither the settings nor the image ask for it'
       const isOlder = inherited.has(place)
       warnings.push(leftWarning(one, isOlder ? 'a later one is mounted there' : why))
       continue
@@ -81,7 +83,7 @@ export const inherit = (
 const isUnnamed = ({ Type, Source }: MountSpec): boolean => Type === 'volume' && !Source
 
 const leftWarning = ({ name, target }: OwnVolume, why: string): string =>
-  `volume ${name.slice(0, 12)} with its data is left and not mounted at ${target}, because ${why}; to see it: serfnode gc`
+  `volume ${name.slice(0, 12)} is kept with its data but not mounted at ${target}, because ${why}; to see it: serfnode gc`
 
 /**
  * Warnings about named volumes that the settings have exchanged: an application that begins with an empty

@@ -139,7 +139,10 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
     memory.ends = ends
     if (!endsFile) return
     await saveEnds(endsFile, ends).catch((error: unknown) => {
-      log.warn({ error: describeError(error) }, 'could not save which children have ended for good')
+      log.warn(
+        { error: describeError(error) },
+        'could not save which children have exited for good',
+      )
     })
   }
 
@@ -253,7 +256,7 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
           .sort((a, b) => place(a.child) - place(b.child) || 0)
         if (up.length === 0) return
         await stopInReverse(docker, up, { until, now })
-        failure = new Error('some children did not end in time')
+        failure = new Error('some children did not stop in time')
       } catch (error) {
         // Waiting would only delay the host's shutdown.
         if (isEngineOff(error)) throw error

@@ -184,8 +184,8 @@ const whyNew = ({
   const [old] = replaces
   if (!old) return undefined
   return old.spec === wanted.spec && old.status !== 'dead'
-    ? `made anew with a newer image ${settings.image}`
-    : 'made anew, since it changed'
+    ? `recreated with a newer image ${settings.image}`
+    : 'recreated, since it changed'
 }
 
 /** Why we start it again though it did not fail; a failure that goes on is the better reason. */

@@ -187,7 +187,7 @@ export const nodeToAsk = (
     throw new CliError('no-node', `node ${node.container} is not running (${node.state})`, {
       hint:
         node.state === 'restarting'
-          ? `it ends again and again; to see why: serfnode logs ${node.container}`
+          ? `it keeps exiting and restarting; to see why: serfnode logs ${node.container}`
           : `start it: docker start ${node.container}`,
     })
   }

@@ -64,12 +64,12 @@ export const decideFounding = ({
   const up = founded.filter(({ id }) => serving.has(id))
   if (up.length > 0) return { type: 'join', join: namesOf(up) }
   const [first] = founded
-  if (first) return { type: 'wait', for: `${first.name}, which founds` }
+  if (first) return { type: 'wait', for: `${first.name}, which is founding the role` }
   const missing = founders - others.length - 1
   if (missing > 0) {
     return { type: 'wait', for: `${missing} more ${missing === 1 ? 'founder' : 'founders'}` }
   }
   const [chosen] = [self, ...others].sort((a, b) => (a.id < b.id ? -1 : 1))
   if (chosen === self) return { type: 'found' }
-  return { type: 'wait', for: `${(chosen as Founder).name}, which founds` }
+  return { type: 'wait', for: `${(chosen as Founder).name}, which is founding the role` }
 }

@@ -83,7 +83,7 @@ export const stayJoined = async (options: JoinOptions): Promise<void> => {
     for (const host of seeds.unknown) {
       say(
         host,
-        `PEER ${host} is not found: no container on this Docker engine has this name, and neither has DNS; trying again`,
+        `PEER ${host} is not found: no container on this Docker engine has this name, and DNS does not resolve it; trying again`,
       )
     }
     // Whoever wakes the joining has a new serf, or has seen somebody come.

@@ -11,7 +11,7 @@ const OTHERS: readonly Key[] = [
     note: 'only those with `external: true`; see `services.networks`',
   },
   { key: 'secrets', is: 'works' },
-  { key: 'version', is: 'nothing', note: 'Compose passes it over, too' },
+  { key: 'version', is: 'nothing', note: 'Compose ignores it too' },
   { key: 'volumes', is: 'works' },
 ]
 

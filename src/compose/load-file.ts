@@ -33,7 +33,7 @@ export const loadFile = async (
         if (unset.has(name)) return
         unset.add(name)
         const place = read.places.get(keyOf(path)) ?? { file }
-        findings.warning({ ...place, message: `${name} is not set; there is nothing in its place` })
+        findings.warning({ ...place, message: `${name} is not set; using an empty string` })
       }
       const found = interpolate(written, { lookup, onUnset })
       if ('text' in found) return found.text

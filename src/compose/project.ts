@@ -175,7 +175,9 @@ const checkServices = (
     }
     for (const [other, how] of entriesOf(service['depends_on'])) {
       if (there.has(other) || (isBranch(how) && how['required'] === false)) continue
-      const why = all.has(other) ? 'is in a profile that is not used' : 'is no service here'
+      const why = all.has(other)
+        ? 'is in a profile that is not used'
+        : 'is not a service of this project'
       report([...path, 'depends_on'], `${other} ${why}`)
     }
   }
@@ -224,7 +226,10 @@ const resources = (
         for (const key of used(service, kind)) {
           if (found.has(key)) continue
           if (written[key] === undefined && !(kind === 'networks' && key === 'default')) {
-            around.report(['services', name, kind], `${key} is not below ${kind}`)
+            around.report(
+              ['services', name, kind],
+              `${key} is not defined in the top-level ${kind}`,
+            )
           }
           found.set(key, resource(kind, key, written[key] ?? {}, project, around))
         }

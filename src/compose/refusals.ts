@@ -9,7 +9,7 @@ export const refusals = (project: Project): string[] => [
   ...(['configs', 'secrets'] as const).flatMap((kind) =>
     entriesOf(project[kind]).flatMap(([name, one]) =>
       isBranch(one) && one['external'] !== undefined
-        ? `${kind}.${name}: nobody keeps it outside of the file; use file, environment or content`
+        ? `${kind}.${name}: external is not supported; use file, environment or content`
         : [],
     ),
   ),
@@ -33,7 +33,9 @@ const ofService = (project: Project, name: string, service: Tree): string[] => {
   for (const text of itemsOf(below(service, 'deploy.placement.constraints')).map(textOf)) {
     if (readConstraint(text)) continue
     const like = 'node.labels.disk == ssd, or node.hostname != h1'
-    found.push(`${at('deploy.placement.constraints')}: "${text}" is not like ${like}`)
+    found.push(
+      `${at('deploy.placement.constraints')}: "${text}" is not a constraint such as ${like}`,
+    )
   }
   const cut = onCut(project, service)
   if (cut !== 'both' && cut !== 'majority')

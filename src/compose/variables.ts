@@ -48,7 +48,7 @@ export const interpolate = (text: string, options: ReplaceOptions): Replaced => 
   return { text: made }
 }
 
-const NOT_VALID = 'found ${ that begins no variable; write $${ if it is meant as it stands'
+const NOT_VALID = 'found ${ that does not start a valid variable; for the literal text write $${'
 
 const nameAt = (text: string, at: number): string | undefined => {
   NAME.lastIndex = at

@@ -123,7 +123,7 @@ export const readApi = async (
   const user = userOf(children, port)
   if (api !== 'off' && user !== undefined) {
     warn(
-      `child "${user}" has port ${port}, that of the HTTP API: children have no API; give another SERFNODE_API_PORT`,
+      `child "${user}" has port ${port}, the port of the HTTP API, so children cannot use the API; choose another SERFNODE_API_PORT`,
     )
   }
   const other = publish && userOf(children, publish.port)

@@ -65,7 +65,7 @@ const checkHost = (hosts: Map<string, Use>, { port, child }: Use, at: Value): vo
   if (taken !== undefined) {
     report(
       at,
-      `the host's port ${key} is already that of ${portKey(taken.port)} of "${taken.child}"`,
+      `the host's port ${key} is already mapped to ${portKey(taken.port)} of "${taken.child}"`,
     )
   }
   hosts.set(port.address === undefined ? key : `${key} at ${port.address}`, { port, child })

@@ -92,7 +92,7 @@ const link = parsed<Link>({
   parse: (found) => {
     const [child = '', alias = child, ...more] = found.split(':')
     if (!CHILD_NAME.test(child) || more.length > 0) return undefined
-    return isHostName(alias) ? { child, alias } : new Advice(`"${alias}" is no host name`)
+    return isHostName(alias) ? { child, alias } : new Advice(`"${alias}" is not a valid host name`)
   },
 })
 
@@ -163,7 +163,7 @@ export const childKeys: Fields<WrittenChild> = {
   restart: {
     shape: restart,
     meaning:
-      'What happens when the child ends: `always` (the default), `unless-stopped`, `on-failure`, `on-failure:3` or `no`. With the last three, a child that ends with 0 is done.',
+      'What happens when the child exits: `always` (the default), `unless-stopped`, `on-failure`, `on-failure:3` or `no`. With the last three, a child that exits with code 0 is done.',
   },
   healthcheck: {
     shape: healthcheck,
@@ -225,7 +225,7 @@ export const childKeys: Fields<WrittenChild> = {
   templates: {
     shape: templates,
     meaning:
-      'Files in the child that are made from the members of the cluster, and made anew when they change: `[{source: nginx.conf.liquid, target: /etc/nginx/nginx.conf, signal: HUP}]`. See docs/templates.md.',
+      'Files in the child that are generated from the members of the cluster, and regenerated when the members change: `[{source: nginx.conf.liquid, target: /etc/nginx/nginx.conf, signal: HUP}]`. See docs/templates.md.',
   },
   mem_limit: {
     shape: bytes,

@@ -77,8 +77,7 @@ const readChild = ({ key, at, value }: Entry): NamedChild[] | undefined => {
     return report(at, `"${key}" is a key of a child; indent it further than the child's name`)
   }
   if (!CHILD_NAME.test(key)) {
-    const advice =
-      "63 of letters, digits, '_', '.' and '-' at most, beginning with a letter or digit"
+    const advice = "up to 63 letters, digits, '_', '.' or '-', beginning with a letter or digit"
     return refuse(at, "a child's name", { advice })
   }
   if (isNothing(value)) return report(at, `child "${key}" is empty, expected at least "image"`)

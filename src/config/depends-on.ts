@@ -16,10 +16,10 @@ const name = matching('the name of a child beside it', /^[a-zA-Z0-9][a-zA-Z0-9_.
 
 const fields: Fields<Long> = {
   condition: { shape: oneOf(CONDITIONS), meaning: 'What must be true of it first.' },
-  required: { shape: flag, meaning: 'false: there need be no such child.' },
+  required: { shape: flag, meaning: 'false: the child does not have to exist.' },
 }
 
-const advice = { restart: 'leave it out, a child is not restarted with another' }
+const advice = { restart: 'leave it out, a child is not restarted when its dependency is' }
 
 /** Compose's `depends_on`, short and long. */
 export const dependsOn: Shape<At<WrittenDependency>[]> = {

@@ -166,7 +166,7 @@ const OPTIONS: Record<string, RunOption> = {
   '-i --interactive': idle('left out: a child has no standard input'),
   '-t --tty': idle('left out: a child has no terminal'),
   '--name': refused('give DOCKER_NAME'),
-  '--rm': refused('a child goes with its node: give --rm to the docker run of the node'),
+  '--rm': refused('a child is removed with its node: give --rm to the docker run of the node'),
   '-P --publish-all': refused('give -P to the docker run of the node'),
   '--cidfile': refused('"serfnode ps" shows the container'),
   '--label-file': refused('give --label'),

@@ -73,7 +73,7 @@ const usable = (at: Value, name: string): Usable | undefined => {
   const option = runOption(name)
   if (option === undefined) {
     const near = RUN_OPTIONS.includes(name) ? '' : suggest(name, runOptionNames())
-    return report(at, `option ${quoted(name)} is none that a child can have${near}`)
+    return report(at, `option ${quoted(name)} is not supported for a child${near}`)
   }
   if (option.type !== 'refused') return option
   return report(at, `option ${name} is not for a child; ${option.advice}`)

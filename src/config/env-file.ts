@@ -115,7 +115,7 @@ const readQuoted = (text: string, start: number, name: string): Statement => {
 }
 
 const literally = (dollars: string | undefined): string | undefined =>
-  dollars && `${dollars}; if it is meant as it stands, put it in single quotes`
+  dollars && `${dollars}; if it is meant literally, put it in single quotes`
 
 /** Whether nothing but a comment follows the closing quote. */
 const isLast = (text: string, { end }: EnvValue): boolean =>

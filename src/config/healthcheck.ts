@@ -30,7 +30,7 @@ const test: Shape<string[]> = {
 }
 
 export const healthFields: Fields<Written> = {
-  test: { shape: test, meaning: 'The command; it ends with 0 if the child is well.' },
+  test: { shape: test, meaning: 'The command; it exits with code 0 if the child is healthy.' },
   interval: { shape: duration, meaning: 'Time between two checks.' },
   timeout: { shape: duration, meaning: 'A check that takes longer has failed.' },
   retries: { shape: count(100), meaning: 'So many failures in a row make the child unhealthy.' },

@@ -163,8 +163,10 @@ const EXTRA_HOST = 'a name with its address, such as "printer=10.0.0.9"'
 
 const extraHost = (name: string, found: string): ExtraHost | Advice => {
   const ip = found.trim().replace(/^\[(.*)\]$/, '$1')
-  if (!HOST.test(name)) return new Advice(`"${name}" is no host name`)
-  return isIP(ip) > 0 || ip === 'host-gateway' ? { name, ip } : new Advice(`"${ip}" is no address`)
+  if (!HOST.test(name)) return new Advice(`"${name}" is not a valid host name`)
+  return isIP(ip) > 0 || ip === 'host-gateway'
+    ? { name, ip }
+    : new Advice(`"${ip}" is not an IP address`)
 }
 
 const shortHost = parsed<ExtraHost>({

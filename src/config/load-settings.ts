@@ -197,7 +197,7 @@ const checkTogether = (values: Values, findings: Findings): void => {
 
 const checkRole = (role: string, findings: Findings, file = 'environment'): void => {
   if (isHostName(role)) return
-  const message = `role ${quoted(role)} is no host name: other nodes find it in files only`
+  const message = `role ${quoted(role)} is not a valid host name: other nodes find it only in the files in /serfnode`
   findings.warning({ file, message })
 }
 

@@ -22,7 +22,7 @@ const byVariable = (variable: string): string =>
   `it depends on where the node runs: give the variable ${variable}`
 
 const secret =
-  'images are made of this file, and whoever has one would have the secret: give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN to the node'
+  'this file is copied into the image, so anybody with the image would have the secret: give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN to the node'
 
 const advice: Readonly<Record<string, string>> = {
   token: secret,
@@ -31,5 +31,5 @@ const advice: Readonly<Record<string, string>> = {
   host_prefix: byVariable('HOST_PREFIX'),
   docker_socket: byVariable('DOCKER_SOCKET'),
   ip: 'use "serf_ip"',
-  children: 'it stands beside "serfnode", not in it: move it to the left',
+  children: 'it belongs at the top level, not under "serfnode": unindent it',
 }

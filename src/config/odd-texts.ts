@@ -64,7 +64,7 @@ const space: Check = ({ node, text, command }) =>
 const quotes: Check = ({ value: { path }, node, text }) => {
   if (node.type !== Scalar.PLAIN) return undefined
   if (/^[“”„‘’‚].*[“”‘’]$/s.test(text)) {
-    return `“ and ” are letters of this text; to quote it write " or '`
+    return `curly quotes (“ ”) become part of the value; to quote it write " or '`
   }
   return ENVIRONMENT.test(path) && path.endsWith(']') && /^[^=]+=(["']).*\1$/s.test(text)
     ? 'the quotes are a part of the value; leave them out, or put them around name and value'

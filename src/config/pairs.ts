@@ -47,11 +47,11 @@ const isNamed = ({ name, at }: Pair, checkName: NameCheck): boolean => {
 }
 
 export const checkVariableName = (name: string): Advice | undefined =>
-  /^[^\s=\p{Cc}]{1,255}$/u.test(name) ? undefined : new Advice('is not that of a variable')
+  /^[^\s=\p{Cc}]{1,255}$/u.test(name) ? undefined : new Advice('is not valid for a variable')
 
 export const checkLabelName = (name: string): Advice | undefined => {
   if (/^io\.serfnode\./i.test(name)) return new Advice('is reserved: io.serfnode. labels are ours')
-  return /^[^=\p{Cc}]{1,255}$/u.test(name) ? undefined : new Advice('is not that of a label')
+  return /^[^=\p{Cc}]{1,255}$/u.test(name) ? undefined : new Advice('is not valid for a label')
 }
 
 const SCALAR = { type: ['string', 'number', 'boolean', 'null'] }
@@ -87,7 +87,7 @@ const notPair = ({ node }: Value): string | undefined => {
   if (first === undefined) return undefined
   return String(first.key).includes('=')
     ? COLON_INSIDE
-    : 'leave out the "- ", or write "=" for ": "'
+    : 'leave out the "- ", or write "=" instead of ": "'
 }
 
 const readPair = (item: Value): Pair | undefined => {

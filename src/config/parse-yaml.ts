@@ -48,7 +48,7 @@ const parse = (yaml: YamlFile, { most }: { most: number }): Value[] | undefined 
   const bytes = Buffer.byteLength(text)
   if (bytes > MOST_BYTES) return fail(`found ${bytes} bytes, expected 1 MiB at most`)
   const foreign = text.indexOf('\ufffd')
-  if (foreign >= 0) return fail('found bytes that are no UTF-8; save the file as UTF-8', foreign)
+  if (foreign >= 0) return fail('found bytes that are not UTF-8; save the file as UTF-8', foreign)
   const control = text.search(CONTROL)
   if (control >= 0) return fail('found a control character, expected text; remove it', control)
 

@@ -15,7 +15,8 @@ export const peers: Shape<Peer[]> = peersShape(
 /** `peer` of serfnode.yml: a text or a list, without tokens, as images are made of that file. */
 export const peersWithoutTokens: Shape<Peer[]> = peersShape(
   'host or host:port, several separated by commas or spaces',
-  () => new Advice('images are made of this file: give the token as SERFNODE_TOKEN_FILE or PEER'),
+  () =>
+    new Advice('this file is copied into the image: give the token as SERFNODE_TOKEN_FILE or PEER'),
 )
 
 /** Whether `text` has the form of a token; that its checksum is right is for `cluster` to say. */

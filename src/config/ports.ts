@@ -81,7 +81,7 @@ function parsePorts(found: string): Port[] | Advice | undefined {
   if (container === undefined || published === undefined) return undefined
   if (front === ':') return undefined
   const bare = address?.replace(/^\[|\]$/g, '')
-  if (bare !== undefined && isIP(bare) === 0) return new Advice(`"${bare}" is no IP address`)
+  if (bare !== undefined && isIP(bare) === 0) return new Advice(`"${bare}" is not an IP address`)
   const wanted = { container, host: published, protocol: protocol.toLowerCase(), address: bare }
   return combine(wanted) ?? new Advice('both ranges must have the same length')
 }

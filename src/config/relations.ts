@@ -28,7 +28,7 @@ const nameContainers = (child: NamedChild, names: readonly string[]): NamedChild
     if (isChild || from.is.startsWith(CONTAINER)) return from
     warn(
       from.at,
-      `no child "${from.is}" here: taken for a container, better ${CONTAINER}${from.is}`,
+      `no child "${from.is}" here, so it is treated as a container; to be explicit, write ${CONTAINER}${from.is}`,
     )
     return { ...from, is: `${CONTAINER}${from.is}` }
   })
@@ -126,7 +126,7 @@ export const withEnds = (children: readonly NamedChild[]): NamedChild[] => {
     if (at === undefined) return child
     const { restart = { policy: 'on-failure' } } = child.written
     if (restart.policy === 'always' || restart.policy === 'unless-stopped') {
-      const never = `"${child.name}" never ends for good, since it has restart: ${restart.policy}`
+      const never = `"${child.name}" never completes, since it has restart: ${restart.policy}`
       report(at, `${never}; write restart: on-failure there`)
     }
     return { ...child, written: { ...child.written, restart } }

@@ -33,7 +33,7 @@ const DEFAULT: UnhealthyRestarts = { after: 60_000, times: 3 }
 
 const fields: Fields<UnhealthyRestarts> = {
   after: { shape: duration, meaning: 'How long it may be unhealthy.' },
-  times: { shape: count(1000), meaning: 'So often in a row at most.' },
+  times: { shape: count(1000), meaning: 'The maximum number of restarts in a row.' },
 }
 
 const short = parsed<UnhealthyRestarts>({

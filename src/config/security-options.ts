@@ -15,7 +15,7 @@ export const securityOptions = async (
   const found = await Promise.all(
     written.map(async ({ is, at }) => {
       const [, name, value] = /^([\w-]+)(?:[=:](.+))?$/.exec(is) ?? []
-      if (name === undefined) return report(at, `"${is}" is no security option`)
+      if (name === undefined) return report(at, `"${is}" is not a security option`)
       if (value === undefined) return name
       const isProfile = name === 'seccomp' && value !== 'unconfined' && value !== 'builtin'
       if (!isProfile) return `${name}=${value}`
@@ -40,6 +40,6 @@ const readProfile = async (
   try {
     return JSON.stringify(JSON.parse(text))
   } catch {
-    return report(at, `${file} is no JSON, expected a seccomp profile`)
+    return report(at, `${file} is not valid JSON, expected a seccomp profile`)
   }
 }

@@ -49,7 +49,7 @@ const sections = (): Fields<SerfnodeYml> => ({
   children: { shape: childrenShape, meaning: 'The containers that the node runs.' },
   handlers: {
     shape: handlersShape,
-    meaning: 'Code of yours that hears events and answers queries; from event to file.',
+    meaning: 'Your code that handles events and answers queries, as a map from event to file.',
   },
   configs: {
     shape: fileSources,
@@ -58,7 +58,8 @@ const sections = (): Fields<SerfnodeYml> => ({
   },
   secrets: {
     shape: fileSources,
-    meaning: 'The same for `secrets`. They are in no image if the file is one of the node.',
+    meaning:
+      'The same for `secrets`. A secret stays out of the image if its file is mounted into the node.',
   },
 })
 

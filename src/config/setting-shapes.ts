@@ -7,7 +7,7 @@ const NAME =
 
 /** A name as people see it. */
 export const plainName = matching(
-  "63 of letters, digits, '_', '.' and '-' at most, a letter or digit first and last, not localhost",
+  "up to 63 letters, digits, '_', '.' or '-', beginning and ending with a letter or digit, not localhost",
   NAME,
 )
 

@@ -37,7 +37,7 @@ export const reading = async (
   try {
     const text = await readFile(path)
     if (Buffer.byteLength(text) > MOST_BYTES) return { problem: 'more than 1 MiB' }
-    if (/[\0\ufffd]/.test(text)) return { problem: 'it is no UTF-8 text; save it as UTF-8' }
+    if (/[\0\ufffd]/.test(text)) return { problem: 'it is not UTF-8 text; save it as UTF-8' }
     return { text }
   } catch (error) {
     const isAbsent = (error as NodeJS.ErrnoException).code === 'ENOENT'
@@ -68,5 +68,5 @@ const REASONS = new Map([
   ['ENOENT', 'no such file'],
   ['EACCES', 'permission denied'],
   ['EISDIR', 'it is a folder'],
-  ['ENOTDIR', 'a part of the path is no folder'],
+  ['ENOTDIR', 'a part of the path is not a folder'],
 ])

@@ -10,7 +10,7 @@ export const COLON_INSIDE = 'a value that has a colon and a space in it must be 
 export const slipIn = (text: string, isPlain: boolean): string | undefined => {
   if (/\$(?:\{|[A-Z])/.test(text)) return NOT_REPLACED
   if (!isPlain) return undefined
-  if (/^[“”„‘’‚]/.test(text)) return `“ and ” are letters; quote with " or '`
+  if (/^[“”„‘’‚]/.test(text)) return `“ and ” are not YAML quotes; quote with " or '`
   if (/^-[^\s\d-]/.test(text)) return 'a space is missing after "-"'
   return hasStrangeSpace(text) ? 'there is a no-break space in it' : undefined
 }

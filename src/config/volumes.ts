@@ -149,12 +149,12 @@ const createMount = (
   if (source.startsWith('/')) return { type: 'bind', source: clean(source), ...rest }
   if (/^[.~]/.test(source)) {
     return new Advice(
-      'a relative path means nothing in an image; or COPY the files into an image',
+      'a relative path has no meaning once the image is built; you can COPY the files into an image instead',
       "an absolute path of the host or a volume's name",
     )
   }
   if (VOLUME_NAME.test(source)) return { type: 'volume', source, ...rest }
-  return new Advice(`"${source}" is no volume's name`, "a volume's name or an absolute path")
+  return new Advice(`"${source}" is not a valid volume name`, "a volume's name or an absolute path")
 }
 
 const clean = (path: string): string => {

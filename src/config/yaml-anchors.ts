@@ -53,7 +53,8 @@ export const indexAliases = (document: Document.Parsed, root: Value): boolean =>
   return good
 }
 
-const UNUSED = 'nothing uses the name that begins with & here; put it in quotes if it is the value'
+const UNUSED =
+  '& starts a YAML anchor here, and nothing uses it; put it in quotes if it is the value'
 
 /** Whether it is a text that happens to begin with `*`, perhaps a password. */
 const isText = ({ source }: Alias, above: readonly unknown[]): boolean => {

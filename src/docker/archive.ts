@@ -115,7 +115,7 @@ const statOf = ({ headers }: Opened, deed: string): Stat => {
   } catch {
     // Told below, with the header.
   }
-  throw garbled(deed, 'the answer says nothing of the file', header)
+  throw garbled(deed, 'the answer has no valid file metadata', header)
 }
 
 const onlyFile = async (tar: Buffer, deed: string): Promise<string> => {

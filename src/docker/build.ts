@@ -91,7 +91,7 @@ export const build = (connection: Connection, logins?: Logins): Build => ({
         }
       }
       if (id !== undefined) return id
-      throw garbled(deed, 'the engine ended without an image', '')
+      throw garbled(deed, 'the build finished without an image', '')
     } finally {
       session?.close()
     }

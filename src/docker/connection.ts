@@ -87,7 +87,10 @@ export const connection = (endpoint: Endpoint, timeoutMs: number): Connection =>
     await gather(bytes(answer, call), call.deed, REFUSAL_CAP)
     const theirs = answer.response.headers['api-version']
     if (typeof theirs === 'string' && /^\d+\.\d+$/.test(theirs)) return older(theirs, NEWEST)
-    throw new DockerError('malformed', `${call.deed}: what answers at ${endpoint.at} is no engine`)
+    throw new DockerError(
+      'malformed',
+      `${call.deed}: the server at ${endpoint.at} is not a Docker engine`,
+    )
   }
 
   const ping = (): Promise<string> => {

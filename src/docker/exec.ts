@@ -126,7 +126,7 @@ export const exec = (connection: Connection): Exec => {
         ...{ deed, method: 'POST', path: pathOf('exec', Id, 'start'), json: start, lasts: true },
         signal,
       })
-      if (!socket) throw new DockerError('malformed', `${deed}: no way to hand it its input`)
+      if (!socket) throw new DockerError('malformed', `${deed}: cannot attach to its stdin`)
       return {
         output: endOnAbort(bytes, signal),
         input: socket,
@@ -155,7 +155,7 @@ const attach = async (
   const call = { deed, method: 'POST' as const, path, json: { Detach: false }, lasts, signal }
   if (stdin === undefined && !holdsStdin) return open(call)
   const opened = await upgrade(call)
-  if (!opened.socket) throw new DockerError('malformed', `${deed}: no way to hand it its input`)
+  if (!opened.socket) throw new DockerError('malformed', `${deed}: cannot attach to its stdin`)
   if (stdin instanceof Readable) stdin.on('close', () => opened.socket?.end()).pipe(opened.socket)
   else if (stdin !== undefined) opened.socket.end(stdin)
   return opened

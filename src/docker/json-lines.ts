@@ -17,7 +17,7 @@ export async function* jsonLines(
     } catch (error) {
       throw garbled(deed, 'a line is cut off or not JSON', line, error)
     }
-    throw garbled(deed, 'a line is no JSON object', line)
+    throw garbled(deed, 'a line is not a JSON object', line)
   }
 
   // Split as bytes: a character may be cut, a newline byte is never part of another one.

@@ -42,7 +42,7 @@ const ask = (name: string, verb: 'get' | 'list', input: string): Promise<unknown
     child.on('close', (code) => {
       if (code !== 0) {
         if (NONE.test(said.stdout + said.stderr)) resolve(undefined)
-        else fail(`it ended with ${code}`)
+        else fail(`it exited with code ${code}`)
         return
       }
       try {

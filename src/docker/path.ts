@@ -10,7 +10,7 @@ export const pathOf = (...parts: string[]): string =>
       if (part === '' || part === '.' || part === '..') {
         throw new DockerError(
           'bad-request',
-          `call the Docker engine: ${JSON.stringify(part)} names nothing`,
+          `call the Docker engine: ${JSON.stringify(part)} is not a valid name`,
         )
       }
       return `/${encodeURIComponent(part)}`

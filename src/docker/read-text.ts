@@ -31,7 +31,10 @@ export const readText = ({
     if (/No such file|Not a directory/.test(stderr)) return undefined
     // By a signal: the container ends, and all that runs in it.
     if (exitCode > 128) {
-      throw new DockerError('not-found', `read ${path} of container ${id}: it ended meanwhile`)
+      throw new DockerError(
+        'not-found',
+        `read ${path} of container ${id}: the container stopped meanwhile`,
+      )
     }
     const why =
       exitCode === 0 ? `larger than ${FILE_CAP} bytes` : stderr.trim() || `exit ${exitCode}`

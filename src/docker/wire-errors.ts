@@ -7,9 +7,9 @@ const BY_ERRNO: Record<string, [DockerErrorCode, string]> = {
   ENOTDIR: ['unreachable', 'no such socket'],
   EAGAIN: ['unreachable', 'too many connections wait there'],
   ENOTFOUND: ['unreachable', 'no such host'],
-  EHOSTUNREACH: ['unreachable', 'no way leads there'],
-  ENETUNREACH: ['unreachable', 'no way leads there'],
-  ETIMEDOUT: ['unreachable', 'nobody answers there'],
+  EHOSTUNREACH: ['unreachable', 'no route to host'],
+  ENETUNREACH: ['unreachable', 'no route to host'],
+  ETIMEDOUT: ['unreachable', 'connection timed out'],
   EACCES: ['denied', 'permission denied'],
   EPERM: ['denied', 'permission denied'],
   ECONNRESET: ['closed', 'the engine closed the connection'],
@@ -31,13 +31,18 @@ export const wireError = (
   const known = BY_ERRNO[errno]
   if (known) return new DockerError(known[0], `${deed}: ${known[1]} (${at})`, options)
   if (/SSL|TLS|CERT|VERIFY/.test(errno)) {
-    const hint = 'has DOCKER_CERT_PATH, or the context, the certificates of that engine?'
+    const hint =
+      'does DOCKER_CERT_PATH, or the Docker context, have the certificates of that engine?'
     const { reason, message } = error as Error & { reason?: string }
     const text = `${deed}: no TLS with ${at}: ${reason ?? message}`
     return new DockerError('denied', text, { facts: { at, hint } })
   }
   if (errno.startsWith('HPE_')) {
-    return new DockerError('malformed', `${deed}: what answers at ${at} is no engine`, options)
+    return new DockerError(
+      'malformed',
+      `${deed}: the server at ${at} is not a Docker engine`,
+      options,
+    )
   }
   return new DockerError('closed', `${deed}: ${(error as Error).message}`, options)
 }

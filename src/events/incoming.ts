@@ -98,7 +98,7 @@ export const createIncoming = (options: IncomingOptions) => {
   const unlessRepeated = async (event: UserEvent): Promise<void> => {
     const { name, ltime } = event
     if (!alone() || waiting >= WAITING_MAX) {
-      log.debug({ name, ltime }, 'event not handed on: heard before, or of long ago')
+      log.debug({ name, ltime }, 'event not passed on: a duplicate, or too old')
       return
     }
     waiting++
@@ -113,7 +113,7 @@ export const createIncoming = (options: IncomingOptions) => {
 
   const unlessOld = async (event: UserEvent, isOld: Promise<boolean>): Promise<void> => {
     const { name, ltime } = event
-    if (await isOld) log.debug({ name, ltime }, 'event not handed on: of long ago')
+    if (await isOld) log.debug({ name, ltime }, 'event not passed on: too old')
     else if (!signal.aborted) hear(event)
   }
 

@@ -86,7 +86,7 @@ export const createRaise =
 const NOTHING = new Uint8Array(0)
 
 const tooMany = (name: string, why: string, waitMs: number): EventError =>
-  new EventError('rate', `event ${name}: ${why}; the next one in ${waitMs} ms`, {
+  new EventError('rate', `event ${name}: ${why}; try again in ${waitMs} ms`, {
     retryable: true,
     facts: {
       retry_after_ms: waitMs,
@@ -110,6 +110,7 @@ const keep = (name: string, payload: Uint8Array, { bodies, self }: LargeOptions)
     const message = `event ${name}: its payload cannot be kept`
     throw new EventError('disk', message, { retryable: true, cause })
   }
-  if (waitMs > 0) throw tooMany(name, 'others are still fetching large ones', waitMs)
+  if (waitMs > 0)
+    throw tooMany(name, 'other nodes are still fetching earlier large payloads', waitMs)
   return encodeLarge({ digest: digestOf(payload), bytes: payload.length, origin: self })
 }

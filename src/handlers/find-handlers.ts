@@ -52,7 +52,8 @@ export const findHandlers = async (
         dockerSocket: one.dockerSocket ?? false,
       }
       const used = [...specs, spec].reduce((sum, other) => sum + cellCount(other), 0)
-      if (used > CELLS) throw new Error(`all together may have ${CELLS} runs at once`)
+      if (used > CELLS)
+        throw new Error(`all handlers together may have at most ${CELLS} runs at once`)
       specs.push(spec)
     } catch (error) {
       warnings.push(`handler ${one.name} is not run: ${describeError(error)}`)

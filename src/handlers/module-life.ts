@@ -111,7 +111,8 @@ export const startLife = (options: LifeOptions): Life => {
       end(new HandlerError('stuck', `${said} after ${Math.round(ms / 1000)} s: killed`))
     },
   })
-  const onAbort = (): void => end(new HandlerError('stopped', 'ended: the node or its agent stops'))
+  const onAbort = (): void =>
+    end(new HandlerError('stopped', 'stopped: the node or its agent is shutting down'))
   signal.addEventListener('abort', onAbort, { once: true })
   if (signal.aborted) onAbort()
 

@@ -118,7 +118,7 @@ const runOnce = async (run: RunOptions): Promise<RunResult & { said: string; err
 const stopped = (why: unknown): HandlerError =>
   why instanceof HandlerError
     ? why
-    : new HandlerError('stopped', 'ended: the node or its agent stops')
+    : new HandlerError('stopped', 'stopped: the node or its agent is shutting down')
 
 type Gone = { code: number | null; killedBy: NodeJS.Signals | null }
 

@@ -99,5 +99,5 @@ export const read = <T>(
   inTime(asking.signal, ms, async (signal) => {
     const value = await parsed(await begin(link, path, { ...asking, signal }))
     if (is(value)) return value as T
-    throw new PageError('no-answer', `its answer to ${path.split('?')[0]} is not as it should be`)
+    throw new PageError('no-answer', `its answer to ${path.split('?')[0]} has an unexpected format`)
   })

@@ -39,7 +39,10 @@ export const createChannel = ({
     refused++
     // Logs the 1st, 10th, 100th and so on, so that strangers cannot fill the log.
     if (!/^10*$/.test(String(refused))) return
-    const what = code === 'ERR_TLS_HANDSHAKE_TIMEOUT' ? 'ends no handshake' : 'proves no key'
+    const what =
+      code === 'ERR_TLS_HANDSHAKE_TIMEOUT'
+        ? 'did not finish the handshake with the key'
+        : 'did not prove that it has the key'
     const message = `peer channel: ${address} ${what} of this cluster and is refused`
     log.warn({ address, code, refused }, message)
   }

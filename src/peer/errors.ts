@@ -28,15 +28,15 @@ export const peerErrorOf = (deed: string, cause: unknown): PeerError => {
     return new PeerError('peer-key', `${deed}: ${why}`, { cause })
   }
   if (code.startsWith('HPE_')) {
-    return new PeerError('peer-answer', `${deed}: what it answers is no HTTP`, { cause })
+    return new PeerError('peer-answer', `${deed}: its answer is not HTTP`, { cause })
   }
   return new PeerError('peer-unreachable', `${deed}: ${wordsOf(code)}`, { cause, retryable: true })
 }
 
 const WORDS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'nobody listens there',
-  EHOSTUNREACH: 'there is no way to that address',
-  ENETUNREACH: 'there is no way to that address',
+  EHOSTUNREACH: 'there is no route to that address',
+  ENETUNREACH: 'there is no route to that address',
   ECONNRESET: 'the connection was cut',
   EPIPE: 'the connection was cut',
   ETIMEDOUT: 'the connection was lost',

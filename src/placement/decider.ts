@@ -69,7 +69,7 @@ export const createDecider = ({
       onTwice: ({ name }, other) =>
         notice(
           `twice/${name}`,
-          `a replica of ${name} ran twice, on ${other} and ${facts.name}, while they were apart`,
+          `a replica of ${name} ran twice, on ${other} and ${facts.name}, while they were cut off from each other`,
         ),
     })
     const begun = view.slots.filter(

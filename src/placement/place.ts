@@ -80,7 +80,7 @@ export const place = (work: Work, presence: Presence): Slot[] => {
       if (!second && best.id === home && of_home[0]) return `the ${of_home[0]} is there`
       if (!second) return 'the only host that could take it then'
       if (best.same < second.same) return 'fewest replicas of this service'
-      return best.all < second.all ? 'fewest replicas in all' : 'by lot among equal hosts'
+      return best.all < second.all ? 'fewest replicas in all' : 'tie-break among equal hosts'
     }
     const former = owner ?? slot.holders.find(({ claim }) => claim.phase !== 'going')
     const cause = former

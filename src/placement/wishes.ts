@@ -115,7 +115,10 @@ const updated = (name: string, given: ServiceSpec, known: Known): Wanted => {
   }
   const why = whyEmpty(name, same, known)
   if (why)
-    throw new WishError('conflict', `${why}; to place it anew: serfnode down, then serfnode up`)
+    throw new WishError(
+      'conflict',
+      `${why}; to place it from scratch: serfnode down, then serfnode up`,
+    )
   // An update of an update goes back to what ran well before both.
   const before = kept.isProven ? kept.spec : kept.before
   if (before?.version === spec.version) return { ...same, isProven: true }

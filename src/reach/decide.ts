@@ -97,11 +97,11 @@ const whyHosts = (facts: ReachFacts, apart: Meeting['apart']): string | undefine
   const published = container?.published ?? {}
   const [gossip] = ['tcp', 'udp'].flatMap((each) => placesOf(published, `${listen.gossip}/${each}`))
   if (gossip) return `gossip is published at port ${gossip.port}`
-  if (facts.isToldElsewhere) return `SERF_IP ${given.serf_ip} is no address of this container`
+  if (facts.isToldElsewhere) return `SERF_IP ${given.serf_ip} is not an address of this container`
   const outside = seeds.find(isOutside([LOOPBACK, ...(container?.networks ?? [])]))
   if (container && outside !== undefined) return `${outside} is outside of this node's networks`
   if (beside.some(({ reach }) => reach === 'hosts')) {
-    return 'a node beside it is reached from other hosts'
+    return 'another node on this engine is reachable from other hosts'
   }
   return apart && `${apart.name} is on another Docker network`
 }

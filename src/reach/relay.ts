@@ -103,7 +103,7 @@ const createRelay = async (docker: RelayDocker, spec: RelaySpec): Promise<string
       const why = `another container has the name ${name}; rename or remove it`
       throw new ReachError('relay', `start the relay: ${why}`, { cause: error })
     }
-    throw new ReachError('relay', `start the relay: the name ${name} was taken until now`, {
+    throw new ReachError('relay', `start the relay: the name ${name} was still in use`, {
       cause: error,
       retryable: true,
     })

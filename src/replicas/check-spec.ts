@@ -65,10 +65,10 @@ export const checkProject = (services: unknown): ProjectSpec => {
   const all = Object.entries(services)
   if (all.length > MOST_SERVICES) throw wrong(`${MOST_SERVICES} at most, not ${all.length}`)
   for (const [name, spec] of all) {
-    if (!SERVICE.test(name)) throw wrong(`${JSON.stringify(name.slice(0, 70))} is no name`)
+    if (!SERVICE.test(name)) throw wrong(`${JSON.stringify(name.slice(0, 70))} is not a valid name`)
     if (!isMap(spec)) throw wrong(`${name}: expected a map`)
     for (const [field, is] of Object.entries(FIELDS)) {
-      if (!is(spec[field])) throw wrong(`${name}: ${field} is not as it should be`)
+      if (!is(spec[field])) throw wrong(`${name}: ${field} is not valid`)
     }
   }
   return { services: services as ProjectSpec['services'] }

@@ -40,7 +40,7 @@ export const call = async <Request, Response>(
       new SerfError('timeout', `serf ${command.name}: no answer within ${timeoutMs} ms`),
     )
     if (line.waiters.abandon(seq) >= MAX_ABANDONED) {
-      line.close(new SerfError('timeout', `serf owes ${MAX_ABANDONED} answers`))
+      line.close(new SerfError('timeout', `serf has left ${MAX_ABANDONED} requests unanswered`))
     }
   }, timeoutMs)
   try {

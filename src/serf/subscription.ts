@@ -72,7 +72,7 @@ export const subscribe = <Request, Item>(
   }
   const leave = () => {
     if (!settle()) return
-    ready.reject(new SerfError('closed', `serf ${command.name}: left before it began`))
+    ready.reject(new SerfError('closed', `serf ${command.name}: cancelled before it began`))
     queue.discard()
     if (accepted) stopSerf()
   }

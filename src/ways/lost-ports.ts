@@ -40,6 +40,6 @@ const problemOf = (
   if (lost.length === 0) return hidden[0]
   const ports = lost.map(({ inside, protocol }) => `${inside}/${protocol}`).join(', ')
   const publish = lost.map(({ inside, protocol }) => `-p ${inside}:${inside}/${protocol}`).join(' ')
-  const moved = `${name} does not lead to port ${ports} of ${at}, which has another number there`
+  const moved = `${name} does not lead to port ${ports} of ${at}, which is published under another port number`
   return [`${moved}: publish it with ${publish}`, ...hidden].join('; ')
 }

@@ -74,7 +74,10 @@ describe('the peer channel of a node', () => {
     assert.equal(own.refused(), 12)
     const said = own.log.lines.map(({ message }) => message)
     assert.equal(said.length, 2)
-    assert.match(said[0] ?? '', /^peer channel: 127\.0\.0\.1 proves no key of this cluster/)
+    assert.match(
+      said[0] ?? '',
+      /^peer channel: 127\.0\.0\.1 did not prove that it has the key of this cluster/,
+    )
   })
 
   test('is none without a secret, and each reason is told', async () => {

@@ -38,7 +38,10 @@ describe('the data of a child', () => {
     assert.equal(engine.volumeAt(db, '/scratch'), before)
     await node.run('db')
     assert.equal(engine.volumeAt(db, '/scratch'), undefined)
-    assert.match(node.warnings.get('volumes') ?? '', /left and not mounted at \/scratch/)
+    assert.match(
+      node.warnings.get('volumes') ?? '',
+      /kept with its data but not mounted at \/scratch/,
+    )
     assert.ok(engine.volumes().includes(before ?? ''))
   })
 

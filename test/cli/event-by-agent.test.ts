@@ -38,10 +38,10 @@ describe('an event sent by the command line', () => {
   })
 
   test('is refused over the rate, with the words of the agent', async () => {
-    answer = { status: 429, body: { detail: 'event deploy: the next one in 80 ms', code: 'rate' } }
+    answer = { status: 429, body: { detail: 'event deploy: try again in 80 ms', code: 'rate' } }
     const { code, stderr } = await send('deploy', 'v1')
     assert.equal(code, 1)
-    assert.match(stderr, /^error: send the event: .*the next one in 80 ms/)
+    assert.match(stderr, /^error: send the event: .*try again in 80 ms/)
   })
 
   test('is not sent a second time when the agent took it and died', async () => {

@@ -156,7 +156,7 @@ describe('the status of a node', () => {
     delete broken.members
     const text = renderReport(broken, { columns: 200, paint }, NOW)
     assert.match(text, /^cluster +shop: serf does not answer$/m)
-    assert.match(text, /^agent +silent for 30s; .* are from before that$/m)
+    assert.match(text, /^agent +silent for 30s; .* are from its last report$/m)
     assert.match(text, /^serf +down for 30s; ask serf: connection refused$/m)
   })
 

@@ -36,9 +36,9 @@ const decide = (
 describe('of the nodes that found together', () => {
   test('exactly one founds, whoever of them looks', () => {
     assert.deepEqual(decide([{ id: 'c' }, { id: 'a' }, { id: 'b' }]), [
-      'wait: a, which founds',
+      'wait: a, which is founding the role',
       'found',
-      'wait: a, which founds',
+      'wait: a, which is founding the role',
     ])
   })
 
@@ -52,7 +52,10 @@ describe('of the nodes that found together', () => {
 
   test('the others join it once it is up, and so does whoever comes later', () => {
     const founder: Node = { id: 'b', note: 'begun' }
-    assert.deepEqual(decide([founder, { id: 'a' }]), ['found', 'wait: b, which founds'])
+    assert.deepEqual(decide([founder, { id: 'a' }]), [
+      'found',
+      'wait: b, which is founding the role',
+    ])
     const up: Node = { id: 'b', note: 'done', isUp: true }
     assert.deepEqual(decide([up, { id: 'a' }, { id: 'c' }, { id: 'd' }]).slice(1), [
       ...['join service-b', 'join service-b', 'join service-b'],

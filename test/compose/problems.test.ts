@@ -35,12 +35,12 @@ const MISTAKES: [string, string, RegExp][] = [
   [
     'a service that there is not',
     '  web: {image: a, depends_on: [db]}',
-    /2:31: services.web.depends_on: db is no service here$/,
+    /2:31: services.web.depends_on: db is not a service of this project$/,
   ],
   [
     'a volume that is not listed',
     '  web: {image: a, volumes: ["data:/data"]}',
-    /services.web.volumes: data is not below volumes$/,
+    /services.web.volumes: data is not defined in the top-level volumes$/,
   ],
   [
     'a limit that is given twice',
@@ -60,7 +60,7 @@ const MISTAKES: [string, string, RegExp][] = [
   [
     'a brace that is not closed',
     `  web: {image: "a:${braced('V').slice(0, -1)}"}`,
-    /2:16: services.web.image: found \$\{ that begins no variable/,
+    /2:16: services.web.image: found \$\{ that does not start a valid variable/,
   ],
   [
     'services that wait for each other',
@@ -94,7 +94,7 @@ describe('a mistake in a Compose file', () => {
       'base.yaml': `services:\n  b:\n    image: ${braced('')}\n`,
     }
     assert.deepEqual(await saidOf(files), [
-      'base.yaml:3:12: services.b.image: found ${ that begins no variable; write $${ if it is meant as it stands',
+      'base.yaml:3:12: services.b.image: found ${ that does not start a valid variable; for the literal text write $${',
       'more.yaml: no such file',
     ])
   })
@@ -104,7 +104,7 @@ describe('a mistake in a Compose file', () => {
       'compose.yaml': `version: "3"\nservices:\n  a: {image: "a:${braced('TAG')}"}\n`,
     }
     assert.deepEqual(await saidOf(files), [
-      'warning compose.yaml:3:14: TAG is not set; there is nothing in its place',
+      'warning compose.yaml:3:14: TAG is not set; using an empty string',
     ])
   })
 })

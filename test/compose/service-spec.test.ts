@@ -90,7 +90,10 @@ describe('a service of a Compose file', () => {
     const wrong = await projectOf(
       'x-serfnode: {on_cut: most}\nservices: {a: {image: x, deploy: {placement: {constraints: [a=b]}}}}',
     )
-    assert.match(refusals(wrong).join(), /"a=b" is not like.*expected both or majority/)
+    assert.match(
+      refusals(wrong).join(),
+      /"a=b" is not a constraint such as.*expected both or majority/,
+    )
   })
 
   test('names its volumes as Compose does, so that the data is the same', async () => {

@@ -44,7 +44,7 @@ describe('the settings of the HTTP API', () => {
     const { settings, warnings } = await load(WEB)
     assert.deepEqual(settings.api, { right: 'events', hosts: [] })
     assert.deepEqual(warnings, [
-      'environment: child "web" has port 7380, that of the HTTP API: children have no API; give another SERFNODE_API_PORT',
+      'environment: child "web" has port 7380, the port of the HTTP API, so children cannot use the API; choose another SERFNODE_API_PORT',
     ])
     const other = await load(`${WEB}\nserfnode: {api_port: 7400}`)
     assert.deepEqual([other.settings.api.port, other.warnings], [7400, []])

@@ -70,7 +70,7 @@ const bad: Record<string, [string, ...string[]]> = {
   ],
   "a child's name that is none": [
     'children:\n  "my web": {image: a}\n',
-    "serfnode.yml:2:3: children: found \"my web\", expected a child's name; 63 of letters, digits, '_', '.' and '-' at most, beginning with a letter or digit",
+    "serfnode.yml:2:3: children: found \"my web\", expected a child's name; up to 63 letters, digits, '_', '.' or '-', beginning with a letter or digit",
   ],
   tabs: ['children:\n\tweb:\n', 'serfnode.yml:2:1: found a tab as indentation, expected spaces'],
   'an open bracket': [
@@ -81,9 +81,9 @@ const bad: Record<string, [string, ...string[]]> = {
     'serfnode: {}\n---\nserfnode: {}\n',
     'serfnode.yml:2:1: found a second document, expected one; remove the "---"',
   ],
-  'bytes that are no UTF-8': [
+  'bytes that are not UTF-8': [
     'serfnode:\n  role: caf\ufffd\n',
-    'serfnode.yml:2:12: found bytes that are no UTF-8; save the file as UTF-8',
+    'serfnode.yml:2:12: found bytes that are not UTF-8; save the file as UTF-8',
   ],
   'a control character': [
     'serfnode:\n  role: "\u001b[2J"\n',
@@ -113,7 +113,7 @@ const bad: Record<string, [string, ...string[]]> = {
   ],
   'an alias that is no host name': [
     'children:\n  web: {image: a, links: ["db:-x"]}\n  db: {image: a}\n',
-    'serfnode.yml:2:27: children.web.links[0]: found "db:-x", expected a link such as "db" or "db:database"; "-x" is no host name',
+    'serfnode.yml:2:27: children.web.links[0]: found "db:-x", expected a link such as "db" or "db:database"; "-x" is not a valid host name',
   ],
   'a cycle of links': [
     'children:\n  web: {image: a, links: [app]}\n  app: {image: b, links: [db]}\n  db: {image: c, links: ["web:x"]}\n',
@@ -141,7 +141,7 @@ const bad: Record<string, [string, ...string[]]> = {
   ],
   'a relative mount': [
     'children:\n  web: {image: a, volumes: ["./html:/html"]}\n',
-    'serfnode.yml:2:29: children.web.volumes[0]: found "./html:/html", expected an absolute path of the host or a volume\'s name; a relative path means nothing in an image; or COPY the files into an image',
+    'serfnode.yml:2:29: children.web.volumes[0]: found "./html:/html", expected an absolute path of the host or a volume\'s name; a relative path has no meaning once the image is built; you can COPY the files into an image instead',
   ],
   'a mount over the shared folder': [
     'children:\n  web: {image: a, volumes: ["x:/serfnode/"]}\n',
@@ -182,7 +182,7 @@ const bad: Record<string, [string, ...string[]]> = {
   ],
   "one of the host's ports for two children": [
     'children:\n  web: {image: a, ports: ["80:80"]}\n  app: {image: a, ports: ["80:81"]}\n',
-    'serfnode.yml:3:27: children.app.ports[0]: the host\'s port 80/tcp is already that of 80/tcp of "web"',
+    'serfnode.yml:3:27: children.app.ports[0]: the host\'s port 80/tcp is already mapped to 80/tcp of "web"',
   ],
   'a duration without a unit': [
     'children:\n  web: {image: a, stop_grace_period: 10}\n',
@@ -206,11 +206,11 @@ const bad: Record<string, [string, ...string[]]> = {
   ],
   'a token in the file': [
     'serfnode:\n  token: SN1-abcdefgh-SECRET\n',
-    'serfnode.yml:2:3: serfnode: unknown key "token"; images are made of this file, and whoever has one would have the secret: give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN to the node',
+    'serfnode.yml:2:3: serfnode: unknown key "token"; this file is copied into the image, so anybody with the image would have the secret: give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN to the node',
   ],
   'a token as peer in the file': [
     'serfnode:\n  peer: SN1-abcdefgh-SECRET\n',
-    'serfnode.yml:2:9: serfnode.peer: found 19 masked characters, expected host or host:port, several separated by commas or spaces; images are made of this file: give the token as SERFNODE_TOKEN_FILE or PEER',
+    'serfnode.yml:2:9: serfnode.peer: found 19 masked characters, expected host or host:port, several separated by commas or spaces; this file is copied into the image: give the token as SERFNODE_TOKEN_FILE or PEER',
   ],
   'several mistakes at once, in the order of the file': [
     'serfnode:\n  serf_ip: localhost\n  log_level: warning\n  reach: host\n',

@@ -75,7 +75,7 @@ describe('depends_on', () => {
     const { settings: other } = await load(awaited(', restart: "no"'))
     assert.equal(other.children[0]?.restart.policy, 'no')
     const [problem = ''] = await problemsOf(awaited(', restart: always'))
-    assert.match(problem, /"job" never ends for good.*write restart: on-failure there/)
+    assert.match(problem, /"job" never completes.*write restart: on-failure there/)
   })
 
   test('takes a list or a map with conditions, and such a child starts first', async () => {

@@ -274,7 +274,7 @@ children:
     const { settings, warnings } = await load(text)
     assert.deepEqual(settings.children[0]?.volumes_from, ['container:records', 'container:x.1'])
     assert.deepEqual(warnings, [
-      '/app/serfnode.yml:1:44: children.web.volumes_from[0]: no child "records" here: taken for a container, better container:records',
+      '/app/serfnode.yml:1:44: children.web.volumes_from[0]: no child "records" here, so it is treated as a container; to be explicit, write container:records',
     ])
   })
 })

@@ -149,14 +149,14 @@ const bad: Record<string, string> = {
   '-h me x': `, character 1: option -h is not for a child; ${NETWORK}`,
   '--name=x y': ', character 1: option --name is not for a child; give DOCKER_NAME',
   '--rm x':
-    ', character 1: option --rm is not for a child; a child goes with its node: give --rm to the docker run of the node',
+    ', character 1: option --rm is not for a child; a child is removed with its node: give --rm to the docker run of the node',
   '--restart sometimes x':
     ', character 1: --restart: found "sometimes", expected always, unless-stopped, on-failure, on-failure:3 or no',
   '-dP x': ', character 1: option -P is not for a child; give -P to the docker run of the node',
   '--ulimit nofile x':
     ', character 1: --ulimit: found "nofile", expected a limit such as nofile=1024:65535',
   '--privilged x':
-    ', character 1: option "--privilged" is none that a child can have; did you mean "--privileged"?',
+    ', character 1: option "--privilged" is not supported for a child; did you mean "--privileged"?',
   '--link other:db x':
     ', character 1: --link: no child "other" here; for a role of another node use "needs"',
   '-d -p a:80 x':
@@ -182,7 +182,7 @@ const bad: Record<string, string> = {
 describe('a wrong DOCKER_RUN', () => {
   test('of any length is refused', async () => {
     const lines = await problemsOf('', { env: { DOCKER_RUN: `-${'i'.repeat(100_000)}x` } })
-    assert.match(lines.join(), /option "-x" is none that a child can have/)
+    assert.match(lines.join(), /option "-x" is not supported for a child/)
   })
 
   for (const [DOCKER_RUN, line] of Object.entries(bad)) {

@@ -175,8 +175,8 @@ describe('an env_file', () => {
     const { variables, warnings } = await read(`A=x\${B}\nC="$$"`)
     assert.deepEqual(variables, { A: `x\${B}`, C: '$$' })
     assert.deepEqual(warnings, [
-      'web.env:1: variables are not replaced here: write the value itself; if it is meant as it stands, put it in single quotes',
-      'web.env:2: "$$" stays two dollars here; if it is meant as it stands, put it in single quotes',
+      'web.env:1: variables are not replaced here: write the value itself; if it is meant literally, put it in single quotes',
+      'web.env:2: "$$" stays two dollars here; if it is meant literally, put it in single quotes',
     ])
   })
 })

@@ -57,7 +57,7 @@ const bad: Record<string, [Record<string, string>, ...string[]]> = {
   ],
   'a NODE_NAME that is too long': [
     { NODE_NAME: 'n'.repeat(64) },
-    `environment: NODE_NAME: found "${'n'.repeat(60)}...", expected 63 of letters, digits, '_', '.' and '-' at most, a letter or digit first and last, not localhost`,
+    `environment: NODE_NAME: found "${'n'.repeat(60)}...", expected up to 63 letters, digits, '_', '.' or '-', beginning and ending with a letter or digit, not localhost`,
   ],
   'a role that is too long': [
     { ROLE: 'ä'.repeat(33) },
@@ -224,7 +224,8 @@ describe('merging', () => {
   test('a role may have spaces, with a warning that it is no host name', async () => {
     const { settings, warnings } = await load('serfnode: {role: my web}')
     assert.equal(settings.role, 'my web')
-    const message = 'role "my web" is no host name: other nodes find it in files only'
+    const message =
+      'role "my web" is not a valid host name: other nodes find it only in the files in /serfnode'
     assert.deepEqual(warnings, [`/app/serfnode.yml: ${message}`])
   })
 

@@ -83,7 +83,7 @@ describe("Compose's keys of a child's place on its host", () => {
     'ulimits: {nofile: many}': /expected a number, or -1/,
     'devices: [ttyUSB0]': /expected a device such as/,
     'extra_hosts: [a]': /expected a name with its address/,
-    'extra_hosts: ["a=b"]': /"b" is no address/,
+    'extra_hosts: ["a=b"]': /"b" is not an IP address/,
     'dns: example.org': /expected the address of a DNS server/,
     'security_opt: [seccomp=missing.json]': /cannot read .*missing.json: no such file/,
     'hostname: web': /give --hostname to the docker run of the node/,

@@ -102,7 +102,7 @@ describe('a text that is hardly meant as it stands is told without its value:', 
     ],
     'the quotes of a word processor': [
       '    environment: {A: “hello”}',
-      `4:22: ${PLACE}environment.A: “ and ” are letters of this text; to quote it write " or '`,
+      `4:22: ${PLACE}environment.A: curly quotes (“ ”) become part of the value; to quote it write " or '`,
     ],
     'quotes that belong to the value': [
       '    environment:\n      - A="hello"',
@@ -122,7 +122,7 @@ describe('a text that is hardly meant as it stands is told without its value:', 
     ],
     'a value that is an anchor': [
       '    environment: {PASS: &hunter 2}',
-      '4:33: nothing uses the name that begins with & here; put it in quotes if it is the value',
+      '4:33: & starts a YAML anchor here, and nothing uses it; put it in quotes if it is the value',
     ],
   }
   for (const [what, [lines, warning]] of Object.entries(odd)) {

@@ -53,12 +53,12 @@ children:
     [
       'with a file in Latin-1',
       { 'serfnode.yml': Buffer.from('serfnode: {role: caf\xe9}', 'latin1') },
-      '1:21: found bytes that are no UTF-8; save the file as UTF-8',
+      '1:21: found bytes that are not UTF-8; save the file as UTF-8',
     ],
     [
       'with a file in UTF-16',
       { 'serfnode.yml': Buffer.from('\ufeffserfnode:', 'utf16le') },
-      '1:1: found bytes that are no UTF-8; save the file as UTF-8',
+      '1:1: found bytes that are not UTF-8; save the file as UTF-8',
     ],
     [
       'without its env_file',

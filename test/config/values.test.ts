@@ -171,7 +171,7 @@ test('a role that no hosts file can have is taken with a warning', async () => {
   for (const role of ['my.role', '0x7f', 'my role']) {
     const { settings, warnings } = await load('', { env: { ROLE: role } })
     assert.equal(settings.role, role)
-    assert.match(warnings.join('\n'), new RegExp(`role "${role}" is no host name`))
+    assert.match(warnings.join('\n'), new RegExp(`role "${role}" is not a valid host name`))
   }
   assert.deepEqual((await load('', { env: { ROLE: 'web' } })).warnings, [])
 })

@@ -65,7 +65,7 @@ const slips: Record<string, [string, ...string[]]> = {
   ],
   'a list of maps': [
     inEnvironment('- A: 1'),
-    '5:9: children.web.environment[0]: found a map, expected NAME=value or NAME; leave out the "- ", or write "=" for ": "',
+    '5:9: children.web.environment[0]: found a map, expected NAME=value or NAME; leave out the "- ", or write "=" instead of ": "',
   ],
   'a list that goes on as a map': [
     inEnvironment('- A=1\n      B: 2'),
@@ -142,7 +142,7 @@ const slips: Record<string, [string, ...string[]]> = {
   ],
   'the quotes of a word processor': [
     withChild('    ports:\n      - “80:80”\n'),
-    `5:9: children.web.ports[0]: found "“80:80”", expected ${PORT}; “ and ” are letters; quote with " or '`,
+    `5:9: children.web.ports[0]: found "“80:80”", expected ${PORT}; “ and ” are not YAML quotes; quote with " or '`,
   ],
   'an open quote': [
     withChild('    command: "serve\n    user: root\n'),
@@ -190,7 +190,7 @@ describe('a slip in serfnode.yml is told by its cause:', () => {
 test('an option of docker run that no child has is not taken for another', async () => {
   for (const option of ['--pids-limit', '--userns', '--cpuset-cpus', '-c']) {
     assert.deepEqual(await problemsOf('', { env: { DOCKER_RUN: `${option} x y` } }), [
-      `environment: DOCKER_RUN, character 1: option "${option}" is none that a child can have`,
+      `environment: DOCKER_RUN, character 1: option "${option}" is not supported for a child`,
     ])
   }
 })

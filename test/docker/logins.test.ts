@@ -70,7 +70,7 @@ describe('the logins of docker login', () => {
     assert.equal(await logins.forImage('redis'), undefined)
     assert.deepEqual(await logins.all(), { 'vault.example': { identitytoken: 't0ken' } })
     await assert.rejects(logins.forImage('broken.example/a'), (error: Error) => {
-      assert.match(error.message, /^ask docker-credential-sntest: it ended with 1$/)
+      assert.match(error.message, /^ask docker-credential-sntest: it exited with code 1$/)
       return true
     })
     const missing = loginsIn([await config({ credsStore: 'nobody' })])

@@ -112,7 +112,7 @@ describe('where the API is', () => {
   test('a child that names the port of the API has it; the node says so and goes on', async () => {
     const yml = tools({ expose: [7380], command: 'python3 -m http.server 7380' })
     const node = await cluster.start('named', { role: 'named', yml })
-    await untilSaid(node, /child \\?"tools\\?" has port 7380, that of the HTTP API/)
+    await untilSaid(node, /child \\?"tools\\?" has port 7380, the port of the HTTP API/)
     await untilChild(node, 'tools', { state: 'running' })
     await eventually(async () => {
       assert.match((await curl(child('named'), API)).text, /Directory listing/)

@@ -123,7 +123,7 @@ describe('a private image', () => {
     await docker('tag', before, app)
     await docker('rmi', '-f', changed)
     await docker('restart', name)
-    await untilSaid(name, /child app: made anew with a newer image/)
+    await untilSaid(name, /child app: recreated with a newer image/)
     await untilChild(name, 'app', { state: 'running' })
     const label = ['inspect', '-f', '{{.Config.Labels.version}}', cluster.child('fresh', 'app')]
     assert.equal(await docker(...label), '2')

@@ -79,7 +79,7 @@ describe('nginx with a template', () => {
     await cluster.start('extra', { role: 'extra' })
     await untilMatch(
       () => inside(node, 'serfnode', 'status'),
-      /stays as it was: nginx ended with 1/,
+      /stays as it was: nginx exited with code 1/,
     )
     assert.equal(await read(), before)
     await docker('stop', cluster.container('extra'))

@@ -75,7 +75,7 @@ describe('raising an event', () => {
       code: 'rate',
       retryable: true,
       facts: { retry_after_ms: 100, per_second: 10, at_once: 50 },
-      message: /event c: a node can send 10 events a second, 50 at once; the next one in 100 ms/,
+      message: /event c: a node can send 10 events a second, 50 at once; try again in 100 ms/,
     })
     assert.deepEqual(sent, ['a', 'b'])
   })

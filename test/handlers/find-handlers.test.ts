@@ -95,7 +95,9 @@ describe('the handlers of a folder', () => {
     }))
     const { specs, warnings } = await findHandlers('/nowhere', written)
     assert.equal(specs.length, 56)
-    assert.deepEqual(warnings, ['handler h56 is not run: all together may have 900 runs at once'])
+    assert.deepEqual(warnings, [
+      'handler h56 is not run: all handlers together may have at most 900 runs at once',
+    ])
   })
 
   test('are none where a file has the name of their folder, which is said', async () => {

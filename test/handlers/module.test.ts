@@ -208,7 +208,7 @@ test('a module without handlers is told what was expected', async () => {
     ['export const x = 1', /no handlers: expected export default/],
     ['export default { deploy() {} }', /no such event: deploy/],
     ['export default { start: 1 }', /start: expected a function/],
-    ['export default {}', /hears nothing/],
+    ['export default {}', /handles no events/],
   ] as const) {
     const module = start(source)
     try {

@@ -23,13 +23,13 @@ const tooNew = (words: string, dockerfile: string): string | undefined => {
   if (refused)
     return `${place}: needs BuildKit, which this engine does not have: update Docker there`
   if (syntaxOf(dockerfile)) return undefined
-  return `${place}: is newer than this engine's BuildKit. Let the Dockerfile begin with this line, and the engine pulls a newer one:\n${NEWER}`
+  return `${place}: is newer than this engine's BuildKit. Put this line first in the Dockerfile, so that the engine pulls a newer Dockerfile frontend:\n${NEWER}`
 }
 
 const hintFor = (words: string, { dockerfile, step }: Failed): string | undefined => {
   const syntax = syntaxOf(dockerfile)
   if (syntax && step === undefined && words.includes('docker/dockerfile')) {
-    return `Dockerfile:${syntax.line}: the engine cannot pull ${syntax.value}. Without this line it reads the Dockerfile by itself`
+    return `Dockerfile:${syntax.line}: the engine cannot pull ${syntax.value}. Without this line, the engine uses its built-in Dockerfile frontend`
   }
   if (wantsLogin(words) && !words.includes('does not exist')) {
     return 'its base image needs a login: docker login REGISTRY, then build again'

@@ -102,7 +102,7 @@ const buildIt = async (
 
 export const build = defineCommand<Options>({
   summary: 'build an image from a project',
-  description: `Checks ${SERFNODE_YML}, then builds the image with DIR/Dockerfile. Without a Dockerfile, it uses the image serfnode and adds the YAML and handlers/. Files that the YAML names are added if the Dockerfile does not copy them, and the ports in the YAML are exposed. Handler modules are type-checked and bundled if esbuild and TypeScript are installed. A Dockerfile that needs BuildKit is built with that of the Docker engine.`,
+  description: `Checks ${SERFNODE_YML}, then builds the image with DIR/Dockerfile. Without a Dockerfile, it uses the image serfnode and adds the YAML and handlers/. Files that the YAML names are added if the Dockerfile does not copy them, and the ports in the YAML are exposed. Handler modules are type-checked and bundled if esbuild and TypeScript are installed. A Dockerfile that needs BuildKit is built with the BuildKit of the Docker engine.`,
   arguments: [argument('[dir]', 'the project; default: the current folder')],
   options: [
     option('-t, --tag <name>', "the image's name").makeOptionMandatory(),

@@ -97,7 +97,9 @@ const isForServices = async (
 const stopNode = async (options: Options, context: Context): Promise<void> => {
   if (await isForServices(options, context)) {
     const was = await onHost(options, context, ({ docker }) => stopHost(docker, context))
-    return context.err.line(`${options.ip} ${was ? 'is no host any more' : 'runs no services'}`)
+    return context.err.line(
+      `${options.ip} ${was ? 'is no longer a host of the cluster' : 'runs no services'}`,
+    )
   }
   const image = async () => (await imageToDeploy(await context.docker(), undefined)).name
   const name = options.name ?? projectName(options.image ?? (await image()))
@@ -136,7 +138,7 @@ export const deploy = defineCommand<Options>({
     option('--name <name>', "the container's name; default: the image's"),
     option('--role <role>', 'the name by which other nodes find this one'),
     option('--cluster <name>', 'the name of the cluster'),
-    listOption('-p, --publish <port>', "publish a port, in Docker's words (may be repeated)"),
+    listOption('-p, --publish <port>', 'publish a port, as in docker run (may be repeated)'),
     listOption('-e, --env <variable>', 'set a variable, NAME=VALUE or NAME (may be repeated)'),
     listOption('-v, --volume <volume>', 'mount a volume or folder of that host (may be repeated)'),
     listOption('-l, --label <label>', 'a label of the container (may be repeated)'),

@@ -29,7 +29,7 @@ const removeVolumes = async (docker: Docker, project: string): Promise<void> => 
 export const down = defineCommand<Options>({
   summary: 'stop and remove the services of a Compose file',
   description:
-    'Removes the containers of the project in this folder from all hosts, those first that others do not need. Its volumes stay, unless --volumes is given. When no project and no other host is left, the node that looked after them goes, too.',
+    'Removes the containers of the project in this folder from all hosts, dependents before their dependencies. Its volumes stay, unless --volumes is given. When no project and no other host is left, the node that managed the services is removed too.',
   arguments: [],
   options: [
     ...projectOptions(),
@@ -59,7 +59,7 @@ export const down = defineCommand<Options>({
       if (left)
         throw new CliError(
           'failed',
-          `${left.name} has not ended: ${left.trouble?.reason ?? 'it was started again'}`,
+          `${left.name} has not stopped: ${left.trouble?.reason ?? 'it was started again'}`,
         )
       for (const away of (await host.hosts()).hosts.filter((one) => !isUp(one))) {
         const data = volumes ? '; to remove its volumes, run this again then' : ''

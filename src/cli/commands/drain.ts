@@ -35,7 +35,7 @@ const run =
     }
     if (!context.inNode) return runInNode([verb], { node, stdin: false }, context)
     if (!(await isHere(node, context))) {
-      throw new CliError('usage', `this is not ${node}`, {
+      throw new CliError('usage', `this command runs inside a node other than ${node}`, {
         hint: `on its host: serfnode ${verb} ${node}`,
       })
     }
@@ -44,12 +44,15 @@ const run =
   }
 
 const node = () =>
-  argument('[node]', 'container name, id or node name, or a host; the only one if absent')
+  argument(
+    '[node]',
+    'container name, id or node name, or a host; optional if there is only one node',
+  )
 
 export const drain: Command = defineCommand<Options>({
   summary: 'take a node or a host out of use',
   description:
-    'Other nodes stop using the service at once. Its children are stopped after SERFNODE_DRAIN, so that requests that are on their way still get their answer. The node itself stays in the cluster. Of a host, the replicas move to other hosts, but for those with data.',
+    'Other nodes stop using the service at once. Its children are stopped after SERFNODE_DRAIN, so that requests that are on their way still get their answer. The node itself stays in the cluster. If a host is drained, its replicas move to other hosts, except those with data.',
   arguments: [node()],
   options: [],
   examples: [['serfnode drain web', 'before work on its host; then: serfnode undrain web']],

@@ -61,7 +61,8 @@ const plain = async (
 
 export const exec = defineCommand<Options>({
   summary: 'run a command in a container of a service',
-  description: 'It runs in a replica that is up, on any host. On a terminal it has one, too.',
+  description:
+    'The command runs in a replica that is up, on any host. It gets a TTY if you run it from a terminal.',
   arguments: [
     argument(
       '<service>',

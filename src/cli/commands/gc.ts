@@ -98,12 +98,12 @@ const removeVolumes = (docker: Docker, going: readonly LeftOver[]): Promise<Coll
   )
 
 export const gc = defineCommand<Options>({
-  summary: 'remove what nodes that are gone have left',
+  summary: 'remove containers and volumes left behind by removed nodes',
   description:
     'Children are left behind if a node is removed with docker rm -f, or if a task of Docker Swarm is killed. Their volumes stay for the next node of the same name. Volumes are removed only if you say yes, or with --volumes; named volumes are always kept.',
   arguments: [],
   options: [
-    option('--cluster <name>', 'only what is of this cluster'),
+    option('--cluster <name>', 'only what belongs to this cluster'),
     option('--volumes', 'also remove the volumes that are left, with all data, without asking'),
     option('--dry-run', 'only show what would be removed'),
     jsonOption(),

@@ -55,7 +55,7 @@ const textToPut = async (value: string | undefined, { stdin }: Context): Promise
 export const kv = defineCommand<Options>({
   summary: 'read and write small values that all nodes share',
   description:
-    'Every node has all values and answers alone, also during a cut. The last writer wins. See docs/kv.md.',
+    'Every node has all values and answers from its own copy, even during a network split. The last writer wins. See docs/kv.md.',
   arguments: [
     argument('<action>', 'what to do').choices(['get', 'put', 'rm', 'ls', 'watch']),
     argument('[key]', 'the key; for ls and watch, what the keys begin with'),

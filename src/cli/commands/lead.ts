@@ -37,7 +37,7 @@ const ownRole = async (wanted: string | undefined, context: Context): Promise<st
 export const lead = defineCommand<Options>({
   summary: 'make a node the leader of its role',
   description:
-    'The name `leader.ROLE.serf` leads to it within a second, everywhere. Without this command the oldest member leads. If two nodes claim to lead, the newer claim wins. This is no lock: during a cut each side has a leader. See docs/leaders.md.',
+    'The name `leader.ROLE.serf` leads to it within a second, everywhere. Without this command the oldest member leads. If two nodes claim to lead, the newer claim wins. This is not a lock: during a network split each side has a leader. See docs/leaders.md.',
   arguments: [argument('[node]', 'the node, or its role if only one node here has it')],
   options: [jsonOption()],
   examples: [

@@ -8,7 +8,7 @@ import { takeOut } from '../services/take-out.ts'
 export const leave = defineCommand<object>({
   summary: 'take this machine out of the hosts that share services',
   description:
-    'Moves its replicas to the other hosts, then removes its node and all that this has made. Images and the data of services stay. It does what serfnode deploy --stop does over ssh.',
+    'Moves its replicas to the other hosts, then removes its node and everything that the node created. Images and the data of services stay. It does what serfnode deploy --stop does over ssh.',
   arguments: [],
   options: [],
   examples: [['serfnode leave', 'then, on another host: serfnode forget NAME']],

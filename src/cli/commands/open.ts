@@ -18,7 +18,7 @@ type Options = { node?: string; control?: boolean; listen?: string; browser: boo
 export const open = defineCommand<Options>({
   summary: 'show the cluster in the browser',
   description:
-    'It prints an address that works once and for a minute, and serves the page until Ctrl-C. Enter prints another address. When the node that is asked dies, the page goes on with another one.',
+    'It prints an address that works once and for a minute, and serves the page until Ctrl-C. Enter prints another address. If the node that supplies the data dies, the page switches to another node.',
   arguments: [],
   options: [
     option('--control', 'let the page restart, scale, drain and roll back; else it may only read'),
@@ -76,7 +76,7 @@ export const open = defineCommand<Options>({
     }
     const url = invite()
     err.line(
-      'This address works once, for a minute. Enter prints another one; Ctrl-C ends the page.',
+      'This address works once, for a minute. Enter prints another one; Ctrl-C stops serving the page.',
     )
     if (certificate) {
       err.line('The browser will ask about the certificate. Its SHA-256 fingerprint must be')

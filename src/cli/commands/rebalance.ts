@@ -5,7 +5,7 @@ import { needHost } from '../services/host-node.ts'
 export const rebalance = defineCommand<object>({
   summary: 'spread the replicas evenly over the hosts',
   description:
-    'A replica ends on its old host when it is ready on the new one. Replicas with data stay where they are.',
+    'A replica is stopped on its old host once it is ready on the new one. Replicas with data stay where they are.',
   arguments: [],
   options: [],
   examples: [['serfnode rebalance', 'after a host was added or has come back']],

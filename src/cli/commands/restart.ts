@@ -10,7 +10,7 @@ type Options = ProjectOptions & { services: string[] }
 export const restart = defineCommand<Options>({
   summary: 'restart the containers of services',
   description:
-    'One replica after the other, each when the one before it is ready. What has changed in the Compose file is not used: see serfnode up.',
+    'One replica after the other, each when the one before it is ready. Changes to the Compose file are not applied; use serfnode up for that.',
   arguments: [
     argument('[services...]', 'services, or names of containers; default: all of this folder'),
   ],

@@ -12,7 +12,7 @@ type Options = ProjectOptions & { service: string }
 export const rollback = defineCommand<Options>({
   summary: 'take a service back to the version that ran well before',
   description:
-    'Data is not taken back. A second rollback undoes the first. The Compose file stays as it is, so the next serfnode up updates the service again.',
+    'Data is not rolled back. A second rollback undoes the first. The Compose file stays as it is, so the next serfnode up updates the service again.',
   arguments: [argument('<service>', 'SERVICE or PROJECT/SERVICE')],
   options: projectOptions(),
   examples: [['serfnode rollback web', 'image and settings as before the last update']],

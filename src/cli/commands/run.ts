@@ -66,7 +66,7 @@ const requireImage = async (
 export const run = defineCommand<Options>({
   summary: 'start a node and print its address',
   description:
-    "Checks the settings, then starts the node with the Docker socket mounted. Publishes the ports for gossip (7946, or the next free one), for the channel between nodes (7947) and for names (7840), and the ports in the image's serfnode.yml. Prints the equivalent docker run line on stderr, and a warning if a child ends at once. For the variables of a node, see: serfnode --help",
+    "Checks the settings, then starts the node with the Docker socket mounted. Publishes the ports for gossip (7946, or the next free one), for the channel between nodes (7947) and for names (7840), and the ports in the image's serfnode.yml. Prints the equivalent docker run line on stderr, and a warning if a child exits at once. For the variables of a node, see: serfnode --help",
   arguments: [
     argument('<image>', 'an image built on serfnode'),
     argument('[yaml]', "a serfnode.yml to use in place of the image's"),
@@ -79,9 +79,9 @@ export const run = defineCommand<Options>({
       'where to find the cluster: an address, a name or a token (may be repeated)',
     ),
     option('--cluster <name>', 'the name of the cluster'),
-    listOption('-p, --publish <port>', "publish a port, in Docker's words (may be repeated)"),
+    listOption('-p, --publish <port>', 'publish a port, as in docker run (may be repeated)'),
     listOption('-e, --env <variable>', 'set a variable, NAME=VALUE or NAME (may be repeated)'),
-    listOption('-v, --volume <volume>', "mount a volume, in Docker's words (may be repeated)"),
+    listOption('-v, --volume <volume>', 'mount a volume, as in docker run (may be repeated)'),
     listOption('-l, --label <label>', 'a label of the container (may be repeated)'),
     option('--network <network>', 'the network of the node'),
     option('--restart <policy>', "Docker's restart policy for the node").default('unless-stopped'),

@@ -18,7 +18,7 @@ const read = (text: string): [service: string, count: number] => {
 export const scale = defineCommand<Options>({
   summary: 'change how many replicas services have',
   description:
-    'It holds until the next change of the number in the Compose file. All replicas of a service share its connections.',
+    'The new number applies until the number in the Compose file changes. Connections to a service are spread over all its replicas.',
   arguments: [argument('<services...>', 'SERVICE=NUMBER')],
   options: projectOptions(),
   examples: [['serfnode scale web=3', 'three containers for web']],

@@ -30,7 +30,7 @@ export const graceOf = async (
 export const stop = defineCommand<Options>({
   summary: 'stop nodes with their children, or services, without removing them',
   description:
-    'A node stops its children in reverse order, leaves the cluster and ends. To start the same containers again: docker start NODE. A service of a Compose file stays stopped until: serfnode start SERVICE',
+    'A node stops its children in reverse order, leaves the cluster and exits. To start the same containers again: docker start NODE. A service of a Compose file stays stopped until: serfnode start SERVICE',
   arguments: [argument('<nodes...>', 'container name, id or node name; or a service')],
   options: [
     option('--time <time>', 'how long to wait before a node is killed, such as 30 or 2m').argParser(

@@ -99,21 +99,21 @@ const specsOf = async (
 export const up = defineCommand<Options>({
   summary: 'run the services of a Compose file',
   description:
-    'Starts what the compose.yaml of this folder says, or changes what has changed since, and waits until it is ready. Services find each other by their names. An update replaces one replica after the other, so that no connection is lost, and is taken back if it does not work. The first time, it also starts the node that looks after the services of this host. See docs/compose.md.',
+    'Starts what the compose.yaml of this folder says, or changes what has changed since, and waits until it is ready. Services find each other by their names. An update replaces one replica after the other, so that no connection is lost, and is rolled back if it does not work. The first time, it also starts the node that looks after the services of this host. See docs/compose.md.',
   arguments: [argument('[services...]', 'only these, and what they need')],
   options: [
     ...projectOptions(),
-    option('--build', 'build images anew'),
+    option('--build', 'rebuild the images'),
     option('--pull <policy>', 'pull images: always, missing or never').choices([
       ...['always', 'missing', 'never'],
     ]),
     option('--remove-orphans', 'remove services that are no longer in the file, without asking'),
-    option('-d, --detach', 'changes nothing: services never need this terminal'),
+    option('-d, --detach', 'has no effect: services always run in the background'),
     jsonOption(),
   ],
   examples: [
     ['serfnode up', 'the project in this folder'],
-    ['serfnode up --build web', 'build web anew, and update it'],
+    ['serfnode up --build web', 'rebuild web and update it'],
   ],
   place: 'anywhere',
   run: async ({ services: names, build, pull, removeOrphans, json, ...options }, context) => {

@@ -35,7 +35,7 @@ export const deployHost = async (
   if (there && there.Name !== `/${HOST_NODE}`) {
     throw new CliError(
       'exists',
-      `${place.host.at} is a host already, by its node ${there.Name.slice(1)}`,
+      `${place.host.at} is already a host: it runs the node ${there.Name.slice(1)}`,
     )
   }
   const progress = createProgress(context.err)
@@ -75,7 +75,7 @@ const untilHelps = async (own: Host, id: string, { err }: Context): Promise<void
     const doing = host?.fetching.join(', ') ?? ''
     if (doing !== last) [until, last] = [performance.now() + JOIN_MS, doing]
     if ((!host || doing) && performance.now() < until) {
-      progress.say(host ? printable(`${host.name} gets ${doing}`) : 'waiting for it to join')
+      progress.say(host ? printable(`${host.name} is fetching ${doing}`) : 'waiting for it to join')
       continue
     }
     progress.done()
@@ -83,9 +83,13 @@ const untilHelps = async (own: Host, id: string, { err }: Context): Promise<void
       return err.line(
         printable(`${host.name} shares the work; to move replicas there: serfnode rebalance`),
       )
-    throw new CliError('failed', 'the node runs there, but this host does not hear from it', {
-      hint: 'open the ports 7946 (TCP and UDP), 7947 and 7840 between the hosts',
-    })
+    throw new CliError(
+      'failed',
+      'the node runs there, but this host does not see it in the cluster',
+      {
+        hint: 'open the ports 7946 (TCP and UDP), 7947 and 7840 between the hosts',
+      },
+    )
   }
 }
 

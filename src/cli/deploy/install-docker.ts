@@ -70,7 +70,7 @@ export const installDocker = async (
     return
   }
   const [what, hint] = ENDS[code] ?? [
-    `apt ended with ${code}`,
+    `apt exited with code ${code}`,
     'the last lines of its output are above; the next run continues where this one stopped',
   ]
   if (!(code in ENDS)) for (const line of last) err.line(`  ${line}`)

@@ -73,7 +73,7 @@ export const removeLeftOver = async (
   { volume, notes }: LeftOver,
 ): Promise<string | undefined> => {
   try {
-    if (!(await removeVolumeIfFree(docker, volume))) return 'a container has it again'
+    if (!(await removeVolumeIfFree(docker, volume))) return 'a container is using it again'
     for (const note of notes) await removeVolumeIfFree(docker, note)
     return undefined
   } catch (error) {
@@ -83,7 +83,8 @@ export const removeLeftOver = async (
 
 export const describeLeftOver = ({ volume, node, child, target }: LeftOver): string => {
   const whose = child === undefined ? `node ${node}` : `child ${child} of node ${node}`
-  if (target === '') return `volume ${volume} (a note: the cluster of ${whose} is founded already)`
+  if (target === '')
+    return `volume ${volume} (marks that the database cluster of ${whose} is already initialized)`
   if (target === SHARED) return `volume ${volume} (files that ${whose} shared with its children)`
   return `volume ${volume} (data of ${whose}, at ${target})`
 }

@@ -62,7 +62,7 @@ export const fetchNodeRuntime = async (
   if (!hasIntegrity(await readFile(archive), integrity[arch])) {
     await rm(archive)
     throw new CliError('failed', `fetch ${name}@${version}: its hash is not the expected one`, {
-      hint: 'try again; if it stays so, the registry that npm uses serves another package',
+      hint: 'try again; if it fails again, the registry that npm uses serves a different package',
     })
   }
   note('unpacking Node.js')

@@ -48,7 +48,7 @@ export const findSources = async (
   const only = sources.filter((source) => source.child === child)
   if (only.length > 0) return only
   const known = sources.flatMap((source) => source.child ?? [])
-  throw new CliError('not-found', `node ${wanted} has no container of a child ${child}`, {
+  throw new CliError('not-found', `node ${wanted} has no container for child ${child}`, {
     hint: known.length > 0 ? `its children: ${known.join(', ')}` : 'see why with: serfnode ps',
   })
 }

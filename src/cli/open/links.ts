@@ -111,7 +111,7 @@ export const openLinks = async (
         const how = `serfnode --host ssh://root@${member.addr} open --control`
         throw new PageError(
           'conflict',
-          `${member.name} takes orders only through the Docker engine of its host: ${how}`,
+          `${member.name} can be controlled only through the Docker engine of its host: ${how}`,
         )
       })
       return openBridge(found.engine, found.containerId, signal)

@@ -24,7 +24,7 @@ export const explainStart = async (
 ): Promise<CliError> => {
   const phase = result.type === 'late' ? (await statusOf(docker, id))?.phase : undefined
   const slow =
-    phase === undefined ? 'it has not come up yet' : `it has not come up yet, but is ${phase}`
+    phase === undefined ? 'it has not come up yet' : `it has not come up yet (phase: ${phase})`
   const [first = slow] = result.type === 'late' ? result.warnings : []
   if (result.type === 'ended' || result.warnings.length === 0) {
     context.err.line('the last lines of its log:')
@@ -40,7 +40,7 @@ export const explainStart = async (
   await docker.removeContainer(id, { force: true, volumes: true })
   const { exitCode } = result
   const code = exitCode === 2 ? 'configuration' : 'failed'
-  return new CliError(code, `start node ${name}: it ended with ${exitCode} and was removed`, {
+  return new CliError(code, `start node ${name}: it exited with code ${exitCode} and was removed`, {
     hint: 'see the log above',
   })
 }

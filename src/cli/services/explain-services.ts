@@ -19,7 +19,7 @@ export const failureOf = (
   const lines = failed.map(({ name, state, trouble }) => {
     const what = state === 'failed' ? 'does not run' : 'was not updated and runs as before'
     const last = (trouble?.lines ?? []).map((line) => `\n  ${line}`).join('')
-    return `${name} ${what}: ${trouble?.reason ?? 'for no reason that is known'}${last}`
+    return `${name} ${what}: ${trouble?.reason ?? 'reason unknown'}${last}`
   })
   return new CliError('failed', lines.join('\n'), {
     hint: `to see more: serfnode ${first.replicas.length > 0 ? 'logs' : 'explain'} ${first.name}`,

@@ -13,7 +13,7 @@ export const doing = ({ state, ready, wanted, replicas, trouble }: ShownService)
   if (['stopping', 'stopped', 'failed'].includes(state)) return state
   const waiting = replicas.find((one) => one.waiting_for)?.waiting_for ?? []
   if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
-  return `${trouble ? 'going back' : state}${wanted > 1 ? ` (${ready} of ${wanted} ready)` : ''}`
+  return `${trouble ? 'rolling back' : state}${wanted > 1 ? ` (${ready} of ${wanted} ready)` : ''}`
 }
 
 /** Between two lines that only count the megabytes of an image. */

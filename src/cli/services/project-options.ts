@@ -16,7 +16,10 @@ export type ProjectOptions = {
 
 /** As Compose has them. */
 export const projectOptions = () => [
-  listOption('-f, --file <file>', 'a Compose file; a later one goes on top (may be repeated)'),
+  listOption(
+    '-f, --file <file>',
+    'a Compose file; later files override earlier ones (may be repeated)',
+  ),
   option('-p, --project-name <name>', "the project's name; default: the name of its folder"),
   listOption('--env-file <file>', 'variables for the file, in place of .env (may be repeated)'),
   listOption('--profile <name>', 'also the services of this profile (may be repeated)'),

@@ -22,7 +22,7 @@ export const takeOut = async (docker: Docker, context: Context): Promise<string 
   if (bound.length > 0) {
     throw new CliError(
       'conflict',
-      `${bound.map(replicaName).join(', ')} cannot leave that host, so it stays, drained`,
+      `${bound.map(replicaName).join(', ')} cannot move off that host, so the host is drained but not removed`,
       { hint: 'see "Moving data" in docs/hosts.md' },
     )
   }

@@ -102,7 +102,7 @@ const troubleLine = (label: string, one: ServiceReport, nowMs: number): Line[] =
   const { state, since, reason } = one
   if (state === 'up') return []
   const isOld = label === 'agent' && state !== 'unknown'
-  const old = isOld ? 'children and warnings below are from before that' : ''
+  const old = isOld ? 'children and warnings below are from its last report' : ''
   const time = since === undefined ? '' : ` for ${span(since, nowMs)}`
   const text = [`${state}${time}`, old, reason].filter(Boolean).join('; ')
   return [{ label, text, style: 'red' }]

@@ -70,7 +70,7 @@ export const readTrace = (deed: string) => {
       try {
         return linesOf(readFields(Buffer.from(trace, 'base64')))
       } catch (cause) {
-        throw garbled(deed, 'what BuildKit tells is no message of its own', trace, cause)
+        throw garbled(deed, 'BuildKit sent a progress message that cannot be decoded', trace, cause)
       }
     },
   }

@@ -14,7 +14,7 @@ const KINDS = 'unix:///PATH, tcp://HOST:PORT or ssh://[USER@]HOST[:PORT]'
 
 const bad = (text: string, why: string): DockerError => {
   const shown = text.replace(/(\/\/[^:@/]*:).*@/, '$1...@')
-  const hint = `an engine is at ${KINDS}`
+  const hint = `an engine address looks like ${KINDS}`
   return new DockerError('bad-address', `${shown}: ${why}`, { facts: { hint } })
 }
 
@@ -25,7 +25,7 @@ export const parseAddress = (text: string): EngineAddress => {
   if (kind === 'unix') return { type: 'unix', path: rest || '/var/run/docker.sock' }
   if (kind === 'tcp') return tcpAddress(wanted, rest)
   if (kind === 'ssh') return sshAddress(wanted)
-  throw bad(wanted, `${kind}:// leads to no engine that can be reached from here`)
+  throw bad(wanted, `${kind}:// is not a supported kind of engine address`)
 }
 
 const tcpAddress = (text: string, rest: string): EngineAddress => {
@@ -40,14 +40,16 @@ const tcpAddress = (text: string, rest: string): EngineAddress => {
 
 const sshAddress = (text: string): EngineAddress => {
   const url = urlOf(text, text)
-  if (url.password) throw bad(text, 'a password has no place in it')
-  if (url.search || url.hash) throw bad(text, `${url.search || url.hash} has no place in it`)
+  if (url.password) throw bad(text, 'a password is not allowed in the address')
+  if (url.search || url.hash)
+    throw bad(text, `${url.search || url.hash} is not allowed in the address`)
   const [host, user] = [hostOf(url), url.username.replace(/%40/g, '@').replace(/%5c/gi, '\\')]
   // Ssh would take them for options, or have a shell run them.
   if (!/^[\w.:%-]+$/.test(host) || host.startsWith('-')) throw bad(text, 'there is no host in it')
-  if (user !== '' && !/^[\w.@\\+][\w.@\\+-]*$/.test(user)) throw bad(text, 'that is no user')
+  if (user !== '' && !/^[\w.@\\+][\w.@\\+-]*$/.test(user))
+    throw bad(text, 'the user name is not valid')
   const socket = url.pathname.replace(/^\/$/, '')
-  if (!/^[\w./-]*$/.test(socket)) throw bad(text, `${socket} is no path of a socket`)
+  if (!/^[\w./-]*$/.test(socket)) throw bad(text, `${socket} is not a valid socket path`)
   return {
     type: 'ssh',
     host,
@@ -61,7 +63,7 @@ const urlOf = (text: string, url: string): URL => {
   try {
     return new URL(url)
   } catch {
-    throw bad(text, 'that is no address')
+    throw bad(text, 'not a valid address')
   }
 }
 

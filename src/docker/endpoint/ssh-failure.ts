@@ -15,8 +15,8 @@ const FAILURES: Failure[] = [
   [
     /REMOTE HOST IDENTIFICATION HAS CHANGED/,
     'denied',
-    'its host key is another one than before',
-    'somebody may stand in between. If the host was made anew: ssh-keygen -R HOST',
+    'its host key has changed',
+    'this may be a man-in-the-middle attack. If the host was reinstalled: ssh-keygen -R HOST',
   ],
   [
     /host key verification failed|no \S+ host key is known/i,
@@ -33,7 +33,7 @@ const FAILURES: Failure[] = [
   [
     /permission denied \(|too many authentication failures/i,
     'denied',
-    'it does not let us in',
+    'it refused the login',
     'is it the right user and key? Try: ssh TO. A password is asked for on a terminal only',
   ],
   [
@@ -83,7 +83,7 @@ export const sshFailure = (
   const facts = { said, exitCode: code }
   const found = FAILURES.find(([pattern]) => pattern.test(said))
   if (!found) {
-    const end = words || `ssh ended with ${code}`
+    const end = words || `ssh exited with code ${code}`
     return new DockerError('unreachable', `reach ${at}: ${end}`, { facts })
   }
   const [, kind, what, next] = found

@@ -22,7 +22,7 @@ export const readExports = (found: unknown) => {
     // Bound, so that `this` is the object, as it looks in the source.
     functions.set(key, hears.bind(handlers) as Hears)
   }
-  if (functions.size === 0) throw new TypeError(`hears nothing: expected ${SHAPE}`)
+  if (functions.size === 0) throw new TypeError(`handles no events: expected ${SHAPE}`)
   return {
     keys: [...functions.keys()],
     handlerOf: (event: HandlerEvent): Hears | undefined =>

@@ -23,7 +23,7 @@ export const changesOf = (before: ShownHosts, after: ShownHosts): string[] => {
     return was.host === next.host ? [] : `${name} moves from ${on(was)} to ${on(next)}.`
   })
   const ends = [...old.values()].map(
-    (one) => `${replicaName(one)} ends on ${on(one)}. Its volumes are kept.`,
+    (one) => `${replicaName(one)} is removed from ${on(one)}. Its volumes are kept.`,
   )
   return changes.length + ends.length > 0
     ? [...changes, ...ends]
@@ -72,7 +72,7 @@ const ofRollback = (item: Item, { known }: Cluster): string[] => {
   if (!previous) throw new PageError('no-answer', 'its earlier version is not known at the moment')
   return [
     ...(trouble && trouble.version !== version
-      ? ['The failed update was taken back already. This goes back one version more.']
+      ? ['The failed update was already rolled back. This goes back one version more.']
       : []),
     `${item.name} goes back to ${previous.image}, version ${previous.version.slice(0, 6)}, with the settings and volumes that it had then.`,
     ...(previous.differs.length > 0 ? [`It differs in: ${previous.differs.join(', ')}.`] : []),
@@ -82,7 +82,7 @@ const ofRollback = (item: Item, { known }: Cluster): string[] => {
     ...(item.level === 'off' && item.parts?.length
       ? ['It is a job, and runs once more in that version.']
       : []),
-    'Data is not taken back.',
+    'Data is not rolled back.',
     'The Compose file stays as it is, so the next serfnode up updates it again.',
   ]
 }
@@ -98,7 +98,10 @@ export const stepsOf = async (
   if (verb === 'rollback') return ofRollback(item, cluster)
   if (item.kind === 'node') {
     return verb === 'drain'
-      ? [`${item.name} gives up its names, then stops its children.`, ...meanwhile(item, cluster)]
+      ? [
+          `${item.name} stops advertising its service, then stops its children.`,
+          ...meanwhile(item, cluster),
+        ]
       : [`${item.name} starts its children, and gets connections when all run.`]
   }
   if (verb === 'undrain')

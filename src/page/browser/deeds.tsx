@@ -97,7 +97,7 @@ export const Deeds = ({ item }: { item: Item }) => {
     const say = (text: string) => setOutcome(`${WORDS[deed.verb]}: ${text}`)
     say('under way')
     ask('/act', deed).then(
-      () => say('the cluster has taken the order'),
+      () => say('the cluster has accepted the request'),
       ({ message }: Error) => say(`failed: ${message}`),
     )
   }

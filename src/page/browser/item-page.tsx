@@ -94,7 +94,7 @@ export const ItemPage = ({ item, shown: { items, moments } }: { item: Item; show
           {named && <Relations item={named} items={items} />}
           <Curves minutes={details?.minutes} />
           {lines.length > 0 && (
-            <Section title="Last lines before its last end">
+            <Section title="Log lines before its last exit">
               <pre class="card">{lines.join('\n')}</pre>
             </Section>
           )}

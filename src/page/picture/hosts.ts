@@ -50,7 +50,7 @@ export const hostItems = (known: Known, troubled: Troubled, machine: string | un
         Labels: Object.entries(host.labels)
           .map((pair) => pair.join('='))
           .join(', '),
-        'Gets images': host.fetching.join(', '),
+        'Fetching images': host.fetching.join(', '),
         Serfnode: known.nodes.get(host.member)?.status?.version,
       }),
       ...(!isAway(host) && {

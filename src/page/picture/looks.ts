@@ -104,7 +104,7 @@ export const containerLook = (
 export const containerFacts = ({ container, restarts, last_reason, health, warnings }: Child) => ({
   Container: container,
   Restarts: `${restarts}`,
-  'Last end': last_reason,
+  'Last exit': last_reason,
   Health: health?.status,
   Warnings: joined(warnings),
 })

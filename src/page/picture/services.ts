@@ -76,7 +76,7 @@ const serviceLook = (
       : { level: 'down', state: 'is down', ...why }
   }
   if (trouble && trouble.version !== version) {
-    const advice = 'It was taken back already. Correct the Compose file, then: serfnode up'
+    const advice = 'It was already rolled back. Correct the Compose file, then: serfnode up'
     return {
       level: 'warn',
       state: 'could not be updated',
@@ -132,7 +132,7 @@ export const serviceItems = (known: Known, times: Times, machine: string | undef
         facts: factsOf({
           'Why there': why,
           Stays: status && stuck,
-          'Not elsewhere': others.join('; '),
+          'Why not elsewhere': others.join('; '),
           ...(status && containerFacts(status)),
         }),
         lines: status?.last_lines,

@@ -99,7 +99,7 @@ export const createDispatch = (
       await send(response, answer, { withoutBody, stalledMs })
     } catch (error) {
       // The answer has begun: all that is left is to break it off, so that it is not taken as whole.
-      log.warn({ path, error: describeError(error) }, 'http: broken off')
+      log.warn({ path, error: describeError(error) }, 'http: response aborted')
       response.destroy()
     }
     const seconds = waits || isStream ? undefined : (performance.now() - began) / 1000
@@ -110,7 +110,7 @@ export const createDispatch = (
 const notAllowed = (right: Right, { right: needed }: Route): HttpError => {
   const why =
     right === 'gossip'
-      ? 'this node tells other nodes nothing of itself (SERFNODE_API=off)'
+      ? 'this node does not serve its API to other nodes (SERFNODE_API=off)'
       : `this needs the right "${needed}", and "${right}" is given here; see docs/api.md`
   return new HttpError('forbidden', why)
 }

@@ -129,7 +129,7 @@ const refuse = (error: NodeJS.ErrnoException, socket: Socket): void => {
     socket.destroy()
     return
   }
-  const wrong = [400, 'Bad request', 'this is no HTTP request'] as const
+  const wrong = [400, 'Bad request', 'this is not an HTTP request'] as const
   const [status, title, detail] = UNREADABLE[error.code ?? ''] ?? wrong
   const code = status === 431 ? 'header-size' : status === 408 ? 'time' : 'request'
   const type = `urn:serfnode:problem:${code}`

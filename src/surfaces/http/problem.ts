@@ -24,7 +24,7 @@ const STATUS: Readonly<Record<string, readonly [number, string]>> = {
   'peer-none': [404, 'No peer channel'],
   'peer-unreachable': [502, 'Node not reached'],
   'peer-timeout': [504, 'No answer in time'],
-  'peer-key': [502, 'Node not proven'],
+  'peer-key': [502, 'Node not authenticated'],
   'peer-other': [502, 'Another node is there'],
   'peer-answer': [502, 'No answer'],
 }
@@ -32,7 +32,12 @@ const STATUS: Readonly<Record<string, readonly [number, string]>> = {
 /** `error` as a problem; unknown codes are 503 when retryable, else 502, and our own defects 500. */
 export const problemOf = (error: unknown): Problem => {
   if (!(error instanceof SerfnodeError)) {
-    return problem(500, 'Failure', 'internal', 'the node failed at this; its log says more')
+    return problem(
+      500,
+      'Failure',
+      'internal',
+      'the node could not handle this request; see its log',
+    )
   }
   const { code } = error
   const known = error instanceof HttpError ? REFUSALS[error.code] : statusOf(error)

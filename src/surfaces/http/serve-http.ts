@@ -117,6 +117,6 @@ const problemOf = (
 ): string => {
   const { code } = error as NodeJS.ErrnoException
   if (!('port' in place) || code !== 'EADDRINUSE') return `http: ${name}: ${describeError(error)}`
-  const who = "a child has it or, on the host's network, another program or node"
-  return `http: port ${place.port} is taken (${who}): the ${what} is not there; free it or give another ${setting}`
+  const who = "by a child or, on the host's network, by another program or node"
+  return `http: port ${place.port} is taken (${who}): the ${what} is unavailable; free the port or give another ${setting}`
 }

@@ -8,7 +8,7 @@ export const createSlots = (most: number, what: string) => {
   let held = 0
   return (signal: AbortSignal): void => {
     if (held >= most) {
-      throw new HttpError('busy', `${most} ${what} are under way, as many as there may be`, {
+      throw new HttpError('busy', `${most} ${what} are in progress, which is the limit`, {
         facts: { headers: { 'retry-after': '1' } },
       })
     }

@@ -12,7 +12,12 @@ describe('an ssh that fails', () => {
       /no host/,
       /name/,
     ],
-    ['ops@h1: Permission denied (publickey,password).', 'denied', /let us in/, /ssh -p 22 ops@h1/],
+    [
+      'ops@h1: Permission denied (publickey,password).',
+      'denied',
+      /refused the login/,
+      /ssh -p 22 ops@h1/,
+    ],
     ['ssh: connect to host h1 port 22: Connection timed out', 'unreachable', /answer/, /firewall/],
     ['bash: line 1: docker: command not found', 'unreachable', /no docker command/, /--ip h1/],
     ['sh: 1: docker: not found', 'unreachable', /no docker command/, /deploy --docker/],
@@ -49,6 +54,6 @@ describe('an ssh that fails', () => {
   test('shows the last words of one that nobody foresaw, without warnings', () => {
     const said = 'Warning: Permanently added h1.\r\nthe dog ate the packets\r\n'
     assert.match(sshFailure(login, 1, said).message, /^reach \S+: the dog ate the packets$/)
-    assert.match(sshFailure(login, 1, '').message, /ssh ended with 1/)
+    assert.match(sshFailure(login, 1, '').message, /ssh exited with code 1/)
   })
 })

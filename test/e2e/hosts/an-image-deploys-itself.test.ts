@@ -106,7 +106,7 @@ describe('an image deploys itself', { skip: noLab() }, () => {
 
   test('only where it is let in, and says what to do', async () => {
     const cases: [Promise<{ code: number; stderr: string }>, RegExp][] = [
-      [run(['--deploy'], KNOWN()), /it does not let us in.*\n.*is it the right user and key/],
+      [run(['--deploy'], KNOWN()), /it refused the login.*\n.*is it the right user and key/],
       [
         run(['--deploy', '--key', '/key'], KEY()),
         /host key is not known.*SHA256:.*\n(.*\n)?.*--accept-new/,

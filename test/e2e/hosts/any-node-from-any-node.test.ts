@@ -139,7 +139,7 @@ describe('any node from any node, on two hosts', { skip: noLab() }, () => {
       assert.match(said, /^ERR_SSL_/)
     }
     const refusals = async () =>
-      (await two.log()).split('\n').filter((line) => line.includes('proves no key')).length
+      (await two.log()).split('\n').filter((line) => line.includes('did not prove')).length
     await untilEqual(refusals, 1)
   })
 

@@ -57,7 +57,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
     if (replicas) await page.getByRole('spinbutton').fill(replicas)
     const text = await untilMatch(() => page.getByRole('dialog').innerText(), preview)
     await page.getByRole('button', { name: verb, exact: true }).click()
-    await sees('Summary', new RegExp(`${verb}: the cluster has taken the order`))
+    await sees('Summary', new RegExp(`${verb}: the cluster has accepted the request`))
     return text
   }
   const inDb = (script: string, ...flags: string[]) =>
@@ -112,7 +112,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
 
   test('show why a replica is there, its port, its figures and its relations', async () => {
     await visit('Hosts', /^shop\/web\.1 /)
-    await sees('Facts', /Why there .*(fewest|by lot)/)
+    await sees('Facts', /Why there .*(fewest|tie-break)/)
     await sees('Relations', /web\.shop\.serf leads to web\.1 on h\d web\.2 on h\d needs shop\/api/)
     const [opened] = await Promise.all([
       page.context().waitForEvent('page'),

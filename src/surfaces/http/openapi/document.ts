@@ -14,7 +14,7 @@ export const openApi = (routes: readonly Route[], api: NodeApi): JsonSchema => {
       title: 'Serfnode',
       version: api.node.status().version,
       description:
-        'The API of one node. It shows the members of the cluster, their services, events, and the children of the node. `x-right` gives the right that an operation needs: `read`, `events` or `control`; `run` has nobody but the control socket.',
+        'The API of one node. It shows the members of the cluster, their services, events, and the children of the node. `x-right` gives the right that an operation needs: `read`, `events` or `control`; only the control socket has `run`.',
     },
     servers: [{ url: '/' }],
     paths,

@@ -75,7 +75,8 @@ export const nodeSchemas = {
         ports,
         'epoch?': {
           ...count,
-          description: 'Of its claim; it grows with each. Absent: nobody has claimed to lead.',
+          description:
+            'The epoch of the leadership claim; it grows with each claim. Absent if no node has claimed to lead.',
         },
       }),
     ),
@@ -108,7 +109,7 @@ export const nodeSchemas = {
         name: text(),
         role: text(),
         state: oneOf('cut or dead', 'no gossip', 'not reached'),
-        since: { ...time, description: 'When the member was last heard of.' },
+        since: { ...time, description: 'When the member was last seen.' },
       }),
     ),
   }),

@@ -8,7 +8,7 @@ export const projectSchemas = {
     project: text(),
     name: text(),
     image: text(),
-    version: text('Another one when the containers have to be made anew.'),
+    version: text('Changes when the containers have to be recreated.'),
     'previous?': object(
       { image: text(), version: text(), in_place: flag, differs: list(text()) },
       'What a rollback goes to.',

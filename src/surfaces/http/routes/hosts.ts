@@ -50,7 +50,7 @@ export const hostRoutes: readonly Route[] = [
     summary: 'Drains a host or uses it again, sets its labels, or forgets one that is gone.',
     takes: ref('HostOrder'),
     gives: {},
-    also: { 204: 'The hosts are at it.', ...NO_HOST },
+    also: { 204: 'The hosts are applying the change.', ...NO_HOST },
     handle: async (call) => {
       await projectsOf(call).order(
         call.params['host'] ?? '',
@@ -65,7 +65,7 @@ export const hostRoutes: readonly Route[] = [
     right: 'run',
     summary: 'Spreads the replicas evenly over the hosts.',
     gives: {},
-    also: { 204: 'The hosts are at it.' },
+    also: { 204: 'The hosts are applying the change.' },
     handle: async (call) => {
       await projectsOf(call).rebalance()
       return { status: 204 }

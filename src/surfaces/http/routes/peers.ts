@@ -44,12 +44,15 @@ export const nodesRoute = (find: () => ReturnType<typeof createRouter>): Route =
   },
   handle: (call) => {
     if (isNode(call.right)) {
-      throw new HttpError('forbidden', 'a node hands on for its own callers only')
+      throw new HttpError('forbidden', 'a request from another node is not forwarded again')
     }
     const { node = '', path = '' } = call.params
     const { route, params } = find()('GET', `/v1/${path}`)
     if (route.takesRest || route.right !== 'read') {
-      throw new HttpError('no-route', `/v1/${path.slice(0, 100)} is not handed on`)
+      throw new HttpError(
+        'no-route',
+        `/v1/${path.slice(0, 100)} cannot be forwarded to another node`,
+      )
     }
     const query = readQuery(call.search, route.query ?? {})
     const member = memberCalled(call, node)
@@ -86,7 +89,7 @@ const memberCalled = ({ api }: Call, wanted: string): Member => {
     .sort((a, b) => startOf(b) - startOf(a))
   const [found, second] = named.filter(({ status }) => status === 'alive')
   if (found && second) {
-    const why = `${wanted} may be ${found.id} or ${second.id}: say which by its id`
+    const why = `${wanted} may be ${found.id} or ${second.id}: use the id instead`
     throw new HttpError('ambiguous', why)
   }
   const last = found ?? named[0]
