@@ -6,7 +6,7 @@ import { findTests } from './test/find-tests.ts'
 import { lockTests } from './test/lock.ts'
 import { quickOf, runQuick } from './test/quick.ts'
 import { longestOf, seconds, summaryOf } from './test/report.ts'
-import type { FileResult } from './test/run-file.ts'
+import type { FileResult } from './test/results.ts'
 import { runStories } from './test/stories.ts'
 
 const USAGE = `npm test [-- [--repeat N] [PART-OF-A-PATH...]]`
@@ -30,11 +30,12 @@ const runBoth = async (
   compiled: Compiled,
   wish: Wish,
 ): Promise<FileResult[]> => {
-  const times = (some: string[]) => Array.from({ length: wish.repeat }, () => some).flat()
+  const { repeat } = wish
+  const times = (some: string[]) => Array.from({ length: repeat }, () => some).flat()
   const results: FileResult[] = []
   // Quick ones run while engine and images are made, and tell early of what is simply wrong.
   const checks = wish.parts.length === 0
-  const quickDone = runQuick(times(quick), { compiled, checks, signal }).then((found) => {
+  const quickDone = runQuick(quick, { compiled, checks, repeat, signal }).then((found) => {
     results.push(...found)
   })
   if (stories.length > 0) {

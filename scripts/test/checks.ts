@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { ROOT } from '../setup/paths.ts'
 import { attempt } from '../setup/run.ts'
-import type { FileResult } from './run-file.ts'
+import type { FileResult } from './results.ts'
 
 type Check = { name: string; program: string; args: string[] }
 

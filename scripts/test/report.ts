@@ -1,4 +1,4 @@
-import type { FileResult } from './run-file.ts'
+import type { FileResult } from './results.ts'
 
 export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 

@@ -14,7 +14,9 @@ export default async function* report(events) {
     const { type: kind, error, duration_ms: ms } = details
     const failure = error && { kind: error.failureType, detail: detailOf(error) }
     const isSkipped = skip !== undefined || todo !== undefined
-    const line = JSON.stringify({ type, name, nesting, kind, ms, isSkipped, failure })
+    // Counted by test/support/eventually.ts.
+    const waitedMs = globalThis.waitedForConditionsMs ?? 0
+    const line = JSON.stringify({ type, name, nesting, kind, ms, isSkipped, failure, waitedMs })
     writeSync(3, `${line}\n`)
   }
 }

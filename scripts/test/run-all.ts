@@ -1,10 +1,9 @@
 import { lineOf } from './report.ts'
-import type { FileResult } from './run-file.ts'
+import type { FileResult } from './results.ts'
 
-/** A file to run. */
+/** A file to run, or several that share a process. */
 export type Job = {
-  file: string
-  run: () => Promise<FileResult>
+  run: () => Promise<FileResult[]>
   /** Jobs that share something only one of them can have, such as a port, run one after another. */
   shares?: string | undefined
   /** It begins when this has resolved, and leaves its place to others until then. */
@@ -30,9 +29,10 @@ export const runAll = async (
   const taken = (job: Job) =>
     job.shares !== undefined && [...running.keys()].some(({ shares }) => shares === job.shares)
   const run = async (job: Job) => {
-    const result = await job.run()
-    results.push(result)
-    console.log(lineOf(result))
+    for (const result of await job.run()) {
+      results.push(result)
+      console.log(lineOf(result))
+    }
     running.delete(job)
   }
   while (!signal.aborted && waiting.length > 0) {

@@ -4,8 +4,9 @@ import { createSteps } from '../setup/steps.ts'
 import type { Compiled } from './compile.ts'
 import { kindOf, makeImages } from './late-images.ts'
 import { inOrder, runsAlone, sharedBy } from './order.ts'
+import type { FileResult } from './results.ts'
 import { type Job, runAll } from './run-all.ts'
-import { type FileResult, runTestFile } from './run-file.ts'
+import { runTestFiles } from './run-files.ts'
 import { type Engine, setUp, tearDown } from './set-up.ts'
 
 const TIMEOUT_MS = 20 * 60_000
@@ -37,22 +38,21 @@ export const runStories = async (
     // A story without its image says itself what it lacks; why it is not there comes at the end.
     const settled = new Map([...made].map(([kind, image]) => [kind, image.catch(() => {})]))
     await after
-    const jobs: Job[] = inOrder(files).map((file) => {
+    const jobOf = (file: string): Job => {
       const kind = kinds.get(file)
       return {
-        file,
         // Not beside itself either, when it is run more than once: its names are the same.
         shares: sharedBy(file) ?? file,
         needs: kind && settled.get(kind),
         run: () => {
           const program = compiled.programOf(file)
-          return runTestFile({ file, program }, { timeoutMs: TIMEOUT_MS, signal })
+          return runTestFiles([{ file, program }], { timeoutMs: TIMEOUT_MS, signal })
         },
       }
-    })
-    const others = jobs.filter(({ file }) => !runsAlone(file))
+    }
+    const others = inOrder(files.filter((file) => !runsAlone(file))).map(jobOf)
     const results = await runAll(others, { places: PLACES, signal })
-    const alone = jobs.filter(({ file }) => runsAlone(file))
+    const alone = files.filter(runsAlone).map(jobOf)
     results.push(...(await runAll(alone, { places: 1, signal })))
     await Promise.all(made.values())
     return results

@@ -6,13 +6,17 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { build } from 'esbuild'
 import { compileTests } from '../../scripts/test/compile.ts'
+import { inGroups } from '../../scripts/test/groups.ts'
 import { kindOf } from '../../scripts/test/late-images.ts'
 import { needOf } from '../../scripts/test/needs.ts'
 import { FIRST, inOrder } from '../../scripts/test/order.ts'
+import type { FileResult } from '../../scripts/test/results.ts'
 import { type Job, runAll } from '../../scripts/test/run-all.ts'
-import { type FileResult, runTestFile } from '../../scripts/test/run-file.ts'
+import { runTestFiles } from '../../scripts/test/run-files.ts'
 import { type Container, ofTests } from '../../scripts/test/sweep.ts'
 import { pause } from '../../src/lib/wait.ts'
+
+const GOOD = "test('t', () => {})"
 
 describe('a test file that is run', () => {
   let folder = ''
@@ -21,13 +25,15 @@ describe('a test file that is run', () => {
   })
   after(() => rm(folder, { recursive: true }))
 
-  const runText = async (text: string, timeoutMs = 100_000): Promise<FileResult> => {
-    const program = join(folder, 'some.test.mjs')
+  /** Runs them as the files `0`, `1`, ... of one process. */
+  const runTexts = async (texts: string[], timeoutMs = 100_000): Promise<FileResult[]> => {
     const imports = "import { describe, test, before } from 'node:test'\n"
-    await writeFile(program, imports + text)
-    const signal = new AbortController().signal
-    return runTestFile({ file: 'some', program }, { timeoutMs, signal })
+    const files = texts.map((_, at) => ({ file: `${at}`, program: join(folder, `${at}.test.mjs`) }))
+    for (const [at, { program }] of files.entries()) await writeFile(program, imports + texts[at])
+    return runTestFiles(files, { timeoutMs, signal: new AbortController().signal })
   }
+  const runText = async (text: string, timeoutMs?: number): Promise<FileResult> =>
+    (await runTexts([text], timeoutMs))[0]!
 
   test('counts its tests, and not the suites around them', async () => {
     const result = await runText(`
@@ -56,8 +62,8 @@ describe('a test file that is run', () => {
     const outfile = join(folder, 'typed.test.mjs')
     await build({ entryPoints: [file], outfile, sourcemap: 'linked' })
     const options = { timeoutMs: 100_000, signal: new AbortController().signal }
-    const { failures } = await runTestFile({ file, program: outfile }, options)
-    assert.match(failures[0]?.detail ?? '', /\/typed\.test\.ts:5:9/)
+    const [result] = await runTestFiles([{ file, program: outfile }], options)
+    assert.match(result?.failures[0]?.detail ?? '', /\/typed\.test\.ts:5:9/)
   })
 
   const broken: Record<string, string> = {
@@ -75,7 +81,40 @@ describe('a test file that is run', () => {
       const result = await runText(text)
       assert.ok(result.failures.length > 0, JSON.stringify(result))
     })
+
+    test(`is a failure when it ${what}, also after another file in its process`, async () => {
+      const results = await runTexts([GOOD, text])
+      assert.deepEqual(
+        results.map(({ failures }) => failures.length > 0),
+        [false, true],
+      )
+    })
   }
+
+  test('has its own tests, failures and waiting where it shares a process', async () => {
+    const results = await runTexts([
+      "test('waits', async () => { await new Promise((done) => setTimeout(done, 20)); globalThis.waitedForConditionsMs = 7 })",
+      "describe('s', () => { test('breaks', () => { throw new Error('so') }); test('t', () => {}) })",
+      `${GOOD}; ${GOOD}`,
+    ])
+    assert.deepEqual(
+      results.map(({ passed, failures, waitedMs }) => [
+        passed,
+        failures.map(({ title }) => title),
+        waitedMs,
+      ]),
+      [
+        [1, [], 7],
+        [1, ['s > breaks'], 0],
+        [2, [], 0],
+      ],
+    )
+  })
+
+  test('is a failure when a file before it has ended their process', async () => {
+    const [, next] = await runTexts([`${GOOD}; test('ends', () => process.exit(0))`, GOOD])
+    assert.match(next?.failures[0]?.detail ?? '', /was not run: its process ended in 0/)
+  })
 
   test('is a failure when it does not end', async () => {
     const text = "test('t', () => new Promise(() => setInterval(() => {}, 1e6)))"
@@ -139,7 +178,10 @@ describe('files that run at the same time', () => {
   const signal = new AbortController().signal
 
   /** Runs them and gives who was running whenever one began. */
-  const run = async (jobs: Omit<Job, 'run'>[], places: number): Promise<string[]> => {
+  const run = async (
+    jobs: (Omit<Job, 'run'> & { file: string })[],
+    places: number,
+  ): Promise<string[]> => {
     const running = new Set<string>()
     const seen: string[] = []
     const all = jobs.map((job) => ({
@@ -149,7 +191,7 @@ describe('files that run at the same time', () => {
         seen.push([...running].join('+'))
         await pause(20)
         running.delete(job.file)
-        return { ...result, file: job.file }
+        return [{ ...result, file: job.file }]
       },
     }))
     assert.equal((await runAll(all, { places, signal })).length, jobs.length)
@@ -172,6 +214,28 @@ describe('files that run at the same time', () => {
   test('leave their place to others while what they need is being made', async () => {
     const jobs = [{ file: 'a', needs: pause(100) }, { file: 'b' }, { file: 'c' }]
     assert.deepEqual(await run(jobs, 1), ['b', 'c', 'a'])
+  })
+})
+
+describe('quick files', () => {
+  test('share a process by folder, but for long ones and those with a hook for all tests', () => {
+    const long = 'test/placement/faults.test.ts'
+    const texts: Record<string, string> = {
+      'test/lib/a.test.ts': '',
+      'test/placement/b.test.ts': "describe('s', () => {\n  after(() => {})\n})",
+      'test/placement/c.test.ts': 'const a = 1\nafterEach(() => {})',
+      'test/placement/d.test.ts': '',
+      [long]: '',
+    }
+    assert.deepEqual(
+      inGroups(Object.keys(texts), (file) => texts[file] ?? ''),
+      [
+        [long],
+        ['test/placement/b.test.ts', 'test/placement/d.test.ts'],
+        ['test/lib/a.test.ts'],
+        ['test/placement/c.test.ts'],
+      ],
+    )
   })
 })
 

@@ -18,11 +18,8 @@ const MOST_PAUSE_MS = 1_000
 
 let waiting = 0
 let since = 0
-let waitedMs = 0
-// The test runner lists it: it is the time that a quicker processor would not save.
-process.once('exit', () => {
-  if (waitedMs > 0) console.log(`waited ${Math.round(waitedMs)} ms for conditions`)
-})
+/** The runner's reporter reads it: it is the time that a quicker processor would not save. */
+const counted = Object.assign(globalThis, { waitedForConditionsMs: 0 })
 
 /** Several conditions that are waited for at the same time count once. */
 const countWait = async <T>(wait: () => Promise<T>): Promise<T> => {
@@ -32,7 +29,7 @@ const countWait = async <T>(wait: () => Promise<T>): Promise<T> => {
     return await wait()
   } finally {
     waiting -= 1
-    if (waiting === 0) waitedMs += performance.now() - since
+    if (waiting === 0) counted.waitedForConditionsMs += performance.now() - since
   }
 }
 
