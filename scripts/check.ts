@@ -20,5 +20,5 @@ try {
   const isGreen = results.every(({ failures }) => failures.length === 0)
   process.exitCode = isGreen && !signal.aborted ? 0 : 1
 } finally {
-  await compiled.remove()
+  compiled.remove()
 }

@@ -64,7 +64,7 @@ const main = async (): Promise<number> => {
     const isGreen = results.every(({ failures }) => failures.length === 0)
     return isGreen && results.length > 0 && !signal.aborted ? 0 : 1
   } finally {
-    await compiled.remove()
+    compiled.remove()
     await unlock()
   }
 }

@@ -12,7 +12,11 @@ const THRIFTY = ['--singleThreaded', '--incremental', '--tsBuildInfoFile', '.cac
 export const CHECKS: Check[] = [
   { name: 'format and lint', program: 'biome', args: ['ci', '--colors=off', '.'] },
   { name: 'types', program: 'tsc', args: ['--noEmit', ...THRIFTY] },
-  { name: 'types of the page', program: 'tsc', args: ['-p', 'src/page/browser'] },
+  {
+    name: 'types of the page',
+    program: 'tsc',
+    args: ['-p', 'src/page/browser', '--singleThreaded'],
+  },
 ]
 
 export const runCheck = async (

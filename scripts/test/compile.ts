@@ -1,4 +1,5 @@
-import { readFile, rm } from 'node:fs/promises'
+import { rmSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build, type Metafile, type Plugin } from 'esbuild'
@@ -24,7 +25,7 @@ export type Compiled = {
   programOf(file: string): string
   /** All files of this project that a test file imports, and those that they import. */
   importsOf(file: string): Set<string>
-  remove(): Promise<void>
+  remove(): void
 }
 
 /** Compiles all test files at once: a compiler in each of their processes would take half its time. */
@@ -51,7 +52,7 @@ export const compileTests = async (files: readonly string[]): Promise<Compiled> 
   return {
     programOf: (file) => join(outdir, file.replace(/\.ts$/, '.js')),
     importsOf: (file) => importsOf(metafile, file),
-    remove: () => rm(outdir, { recursive: true, force: true }),
+    remove: () => rmSync(outdir, { recursive: true, force: true }),
   }
 }
 

@@ -30,7 +30,15 @@ test("the built package gives other people's programs connect() and its types", 
       for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text)
       const compiler = join(ROOT, 'node_modules/typescript/bin/tsc')
       const roots = ['--typeRoots', join(ROOT, 'node_modules/@types'), '--types', 'node']
-      const how = ['--ignoreConfig', '--noEmit', '--strict', '--target', 'es2023', ...roots]
+      const how = [
+        '--ignoreConfig',
+        '--noEmit',
+        '--singleThreaded',
+        '--strict',
+        '--target',
+        'es2023',
+        ...roots,
+      ]
       const args = [compiler, ...Object.keys(texts), '--module', 'nodenext', ...how]
       try {
         return execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8' })

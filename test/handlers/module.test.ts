@@ -10,11 +10,12 @@ import type { Cell } from '../../src/handlers/cell.ts'
 import { createHandlers } from '../../src/handlers/handlers.ts'
 import { eventually } from '../support/eventually.ts'
 import { keptLog } from '../support/kept-log.ts'
+import { programOf } from '../support/program.ts'
 import { stopClock } from '../support/stop-clock.ts'
 import { plainCell } from './plain-cell.ts'
 import { asked, joined, lost, raised, SELF, specOf } from './samples.ts'
 
-const HOST = join(import.meta.dirname, '../../src/handlers/module-host/main.ts')
+const HOST = await programOf('src/handlers/module-host/main.ts')
 
 /** One module, run by the real module host; its cell has no uid of its own. */
 const start = (source: string) => {
@@ -54,7 +55,7 @@ const start = (source: string) => {
       },
     },
     cells: (): readonly Cell[] => [cell],
-    host: [process.execPath, '--import', import.meta.resolve('tsx'), HOST],
+    host: [process.execPath, HOST],
     answerRoom: 100,
     onHandled: (_, one) => handled.push(one),
     log,

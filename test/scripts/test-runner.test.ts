@@ -133,7 +133,7 @@ describe('what a test file needs', () => {
     ]
     const compiled = await compileTests(files)
     const needs = files.map((file) => needOf(compiled.importsOf(file)))
-    await compiled.remove()
+    compiled.remove()
     assert.deepEqual(needs, ['nothing', 'serf', 'engine', 'engine'])
   })
 })
@@ -147,7 +147,7 @@ describe('the images that a test file needs besides', () => {
     ]
     const compiled = await compileTests(files)
     const kinds = files.map((file) => kindOf(file, compiled.importsOf(file)))
-    await compiled.remove()
+    compiled.remove()
     assert.deepEqual(kinds, [undefined, 'ansible', 'examples'])
   })
 })

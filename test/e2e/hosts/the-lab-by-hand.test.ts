@@ -4,17 +4,17 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { ROOT } from '../../../scripts/setup/paths.ts'
 import { attempt } from '../../../scripts/setup/run.ts'
 import { noLab } from '../../support/lab/check.ts'
 import { attachLab } from '../../support/lab/lab.ts'
 import { namesOf } from '../../support/lab/names.ts'
+import { programOf } from '../../support/program.ts'
 
 const id = `hand${process.pid}`
-const SCRIPT = ['--import', import.meta.resolve('tsx'), join(ROOT, 'scripts/lab.ts')]
+const SCRIPT = await programOf('scripts/lab.ts')
 
 /** What `npm run lab --` runs, each time as a process of its own. */
-const lab = (...args: string[]) => attempt(process.execPath, [...SCRIPT, '--lab', id, ...args])
+const lab = (...args: string[]) => attempt(process.execPath, [SCRIPT, '--lab', id, ...args])
 
 const ok = async (...args: string[]): Promise<string> => {
   const { code, stdout, stderr } = await lab(...args)

@@ -6,12 +6,12 @@ import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { hosts } from '../../../src/surfaces/hosts/hosts.ts'
 import { renderHosts } from '../../../src/surfaces/hosts/render.ts'
 import { writeInPlace } from '../../../src/surfaces/write-in-place.ts'
 import { createChance } from '../../catalog/random.ts'
 import { eventually } from '../../support/eventually.ts'
+import { programOf } from '../../support/program.ts'
 import { fakeCatalog, keepingLog, service } from '../fake-catalog.ts'
 
 const BASE = '127.0.0.1 localhost\n'
@@ -199,9 +199,8 @@ describe('a reader of the hosts file', () => {
   >
 
   const readWhile = async (t: TestContext, path: string, write: () => Promise<unknown>) => {
-    const program = fileURLToPath(new URL('hosts-reader.ts', import.meta.url))
-    const execArgv = ['--import', import.meta.resolve('tsx')]
-    const reader = fork(program, [path, '20000'], { execArgv })
+    const program = await programOf('test/surfaces/hosts/hosts-reader.ts')
+    const reader = fork(program, [path, '20000'], { execArgv: [] })
     t.after(() => reader.kill('SIGKILL'))
     await once(reader, 'message')
     let seen: Seen | undefined
