@@ -3,6 +3,7 @@ const LONG_QUICK_FILES = [
   'placement/faults',
   'scripts/fresh-command',
   'surfaces/http/fuzz',
+  'scripts/stop-signal',
   'surfaces/first-sight',
   'surfaces/dns/keep-dns',
   'surfaces/http/hostile-peers',

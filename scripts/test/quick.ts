@@ -14,7 +14,7 @@ import { runTestFiles } from './run-files.ts'
 const TIMEOUT_MS = 600_000
 
 /** Processes at a time: about half of them wait for something. */
-const PLACES = 2 * availableParallelism()
+const PLACES = 3 * availableParallelism()
 
 /** Files that need nothing but Node.js, so that they run anywhere and at any time. */
 export const quickOf = (files: readonly string[], compiled: Compiled): string[] =>
