@@ -15,7 +15,7 @@ This page is about the numbers in [figures.md](figures.md). Both pages are made 
 npm run bench                          # every scenario, in about two hours
 npm run bench -- join --runs 5         # one scenario, five times
 npm run bench -- --quick               # a few runs of each, to see that it works
-npm run bench -- join --write          # keeps the results of this scenario, and makes both pages anew
+npm run bench -- join --write          # keeps the results of this scenario, and rewrites both pages
 npm run bench -- --render              # makes both pages from the results, and measures nothing
 npm run bench -- --help
 \`\`\`

@@ -46,7 +46,7 @@ const detailOf = (problem: string): string => {
   try {
     return String((JSON.parse(problem) as { detail: unknown }).detail)
   } catch {
-    return `ask the node of this host: ${problem.trim() || 'it ended without an answer'}`
+    return `ask the node of this host: ${problem.trim() || 'it exited without an answer'}`
   }
 }
 

@@ -18,7 +18,7 @@ export const projectSchemas = {
     ready: { ...count, description: 'How many replicas get connections.' },
     'trouble?': object(
       { version: text(), reason: text(), lines: list(text()) },
-      'Why it failed, or why its last update was taken back.',
+      'Why it failed, or why its last update was rolled back.',
     ),
     open_at: list(
       object({ port: count, at: text('Where the host has it: `8080`, `127.0.0.1:8080`.') }),

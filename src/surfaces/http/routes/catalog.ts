@@ -58,7 +58,7 @@ export const catalogRoutes: readonly Route[] = [
     path: '/v1/leaders',
     right: 'read',
     summary:
-      'The member that leads each role: the one that claimed it last, else the oldest. This is no lock.',
+      'The member that leads each role: the one that claimed it last, else the oldest. This is not a lock.',
     query: WATCH,
     gives: { [JSON_TYPE]: ref('Leaders') },
     also: NOT_KNOWN,
