@@ -170,7 +170,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
     await visit('Services', 'shop/web')
     const [, host] = /starts on (h\d)/.exec(await order('Scale', /web\.3 starts on h/, '3')) ?? []
     await sees('Replicas', new RegExp(`web\\.3 runs · ${host}`))
-    await order('Scale', /web\.3 ends/, '2')
+    await order('Scale', /web\.3 is removed/, '2')
     await untilEqual(async () => (await web()).length, 2)
     const old = await web()
     await order('Restart', /Each waits until/)
