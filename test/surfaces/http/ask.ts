@@ -26,13 +26,15 @@ export const open = (to: To, path: string, asking: Asking = {}): Promise<Incomin
     asked.end(text)
   })
 
-export const ask = async (to: To, path: string, asking: Asking = {}): Promise<Answered> => {
-  const answer = await open(to, path, asking)
+const readAll = async (answer: IncomingMessage): Promise<Answered> => {
   let text = ''
   answer.setEncoding('utf8')
   for await (const piece of answer) text += piece
   return { status: answer.statusCode ?? 0, headers: answer.headers, text }
 }
+
+export const ask = async (to: To, path: string, asking: Asking = {}): Promise<Answered> =>
+  readAll(await open(to, path, asking))
 
 /** The JSON of an answer that must be a 200. */
 export const get = async (to: To, path: string, headers: Record<string, string> = {}) => {
@@ -43,7 +45,13 @@ export const get = async (to: To, path: string, headers: Record<string, string> 
 
 /** The code of the problem that the answer is. */
 export const refusal = async (to: To, path: string, asking: Asking = {}): Promise<string> => {
-  const { status, headers, text } = await ask(to, path, asking)
+  const answer = await open(to, path, asking)
+  // It may be a stream that never ends.
+  if (answer.statusCode === 200) {
+    answer.destroy()
+    throw new Error(`${path} was not refused`)
+  }
+  const { status, headers, text } = await readAll(answer)
   const problem = JSON.parse(text)
   if (headers['content-type'] !== 'application/problem+json' || problem.status !== status) {
     throw new Error(`no problem: ${status} ${text}`)

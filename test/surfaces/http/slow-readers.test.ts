@@ -81,7 +81,7 @@ describe('who reads slowly', () => {
   test('of logs in other nodes keeps nobody of this node waiting', async () => {
     await using the = await world()
     const logs = '/v1/logs?follow'
-    await hold(32, the.far, logs)
+    assert.deepEqual(new Set(await hold(32, the.far, logs)), new Set([200]))
     assert.equal(await refusal(the.far, logs), '503 busy')
     assert.deepEqual(await hold(1, the.near, logs), [200])
   })

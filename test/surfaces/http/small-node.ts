@@ -18,7 +18,7 @@ import type {
 } from '../../../src/surfaces/http/node-api.ts'
 import { type Listen, serveHttp } from '../../../src/surfaces/http/serve-http.ts'
 import { listed } from '../../catalog/random.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, PATIENCE_MS } from '../../support/eventually.ts'
 import { keptLog } from '../../support/kept-log.ts'
 import { smallProjects } from './small-projects.ts'
 
@@ -205,6 +205,9 @@ export const smallNode = (life = 'life1') => {
 
 export type SmallNode = ReturnType<typeof smallNode>
 
+/** A machine may stand still for longer than the node's deadlines. Tests of those give their own. */
+const limits = { headersMs: PATIENCE_MS, requestMs: PATIENCE_MS, stalledMs: PATIENCE_MS }
+
 /** Serves a small node on a socket of its own, or at `path`, and at a port when told to. */
 export const serving = async (
   node: SmallNode,
@@ -219,8 +222,8 @@ export const serving = async (
   const problems = new Map<string, string | undefined>()
   const told: string[] = []
   const listen: Listen[] = [
-    { name: 'socket', place: { path: socketPath }, right: 'run', ...rights },
-    ...more.map((each, at) => ({ name: `port ${at}`, ...each })),
+    { name: 'socket', place: { path: socketPath }, right: 'run', limits, ...rights },
+    ...more.map((each, at) => ({ name: `port ${at}`, limits, ...each })),
   ]
   const log = keptLog()
   const running = serveHttp({
