@@ -13,7 +13,7 @@ import { runTestFiles } from './run-files.ts'
 /** Only ends a file that would never end: on a busy machine one may wait long for its turn. */
 const TIMEOUT_MS = 600_000
 
-/** Processes at a time: about half of them wait for something. */
+/** Processes at a time: many of them wait for something. */
 const PLACES = 3 * availableParallelism()
 
 /** Files that need nothing but Node.js, so that they run anywhere and at any time. */

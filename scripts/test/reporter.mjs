@@ -9,7 +9,7 @@ export default async function* report(events) {
   for await (const { type, data } of events) {
     // Such as an error that came after the test that caused it.
     if (type === 'test:diagnostic' && /^(Warning|Error)/.test(data.message)) yield data.message
-    if (!['test:start', 'test:pass', 'test:fail'].includes(type)) continue
+    if (!['test:dequeue', 'test:start', 'test:pass', 'test:fail'].includes(type)) continue
     const { name, nesting, skip, todo, details = {} } = data
     const { type: kind, error, duration_ms: ms } = details
     const failure = error && { kind: error.failureType, detail: detailOf(error) }

@@ -15,7 +15,8 @@ export type FileResult = {
 
 /** A line of the reporter. */
 type Reported = {
-  type: 'test:start' | 'test:pass' | 'test:fail'
+  /** A test begins at `dequeue`; `start` only comes with its result, in the order of the file. */
+  type: 'test:dequeue' | 'test:start' | 'test:pass' | 'test:fail'
   name: string
   nesting: number
   kind?: string
@@ -38,7 +39,7 @@ export const gatherResults = (files: readonly string[]) => {
   )
   const around: string[] = []
   let at = 0
-  let last = 'any test'
+  let begun: string[] = []
   let before = { ms: performance.now(), waitedMs: 0 }
 
   const take = (line: string): void => {
@@ -50,15 +51,14 @@ export const gatherResults = (files: readonly string[]) => {
       if (type !== 'test:pass' || at === results.length - 1) return
       result.ms = performance.now() - before.ms
       before = { ms: performance.now(), waitedMs }
-      last = 'any test'
+      begun = []
       at += 1
       return
     }
     const title = [...around.slice(0, nesting), name].join(' > ')
-    if (type === 'test:start') {
-      around[nesting] = name
-      last = title
-    } else if (failure?.kind === 'subtestsFailed') return
+    if (type === 'test:dequeue') begun = [...begun.slice(0, nesting), name]
+    else if (type === 'test:start') around[nesting] = name
+    else if (failure?.kind === 'subtestsFailed') return
     else if (failure) result.failures.push({ title, detail: inSources(failure.detail) })
     else if (isSkipped) result.skipped.push(title)
     else if (kind !== 'suite') result.passed += 1
@@ -72,7 +72,7 @@ export const gatherResults = (files: readonly string[]) => {
       if (index > at) return `it was not run: its process ended in ${files[at]}`
       const hasTests = passed + skipped.length > 0
       if (index === at && badEnd !== undefined && !(isExplained && hasTests))
-        return `the file ${badEnd}; the last to begin was: ${last}`
+        return `the file ${badEnd}; the last to begin was: ${begun.join(' > ') || 'none'}`
       return hasTests ? undefined : 'there is no test in this file'
     }
     return results.map((result, index) => {

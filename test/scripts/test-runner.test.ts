@@ -116,6 +116,12 @@ describe('a test file that is run', () => {
     assert.match(next?.failures[0]?.detail ?? '', /was not run: its process ended in 0/)
   })
 
+  test('names the test that was running when its process died', async () => {
+    const dies = "new Promise(() => setTimeout(() => process.kill(process.pid, 'SIGKILL'), 100))"
+    const result = await runText(`describe('s', () => { ${GOOD}; test('last', () => ${dies}) })`)
+    assert.match(result.failures[0]?.detail ?? '', /the last to begin was: s > last$/)
+  })
+
   test('is a failure when it does not end', async () => {
     const text = "test('t', () => new Promise(() => setInterval(() => {}, 1e6)))"
     const result = await runText(text, 1_500)
