@@ -1,19 +1,11 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { createServer } from 'node:net'
 import { describe, test } from 'node:test'
 import { createPeerChannel } from '../../src/agent/peer-channel.ts'
 import type { Member } from '../../src/catalog/member.ts'
+import { freePort } from '../support/free-port.ts'
 import { keptLog } from '../support/kept-log.ts'
 import { serving, smallNode } from '../surfaces/http/small-node.ts'
-
-const freePort = (): Promise<number> =>
-  new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as { port: number }
-      server.close(() => resolve(port))
-    })
-  })
 
 const channel = (id: string) => {
   const stop = new AbortController()

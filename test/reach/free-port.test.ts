@@ -5,8 +5,9 @@ import { createServer } from 'node:net'
 import { test } from 'node:test'
 import { type FreePortOptions, holdPort } from '../../src/reach/free-port.ts'
 import { ownPorts } from '../../src/reach/own-ports.ts'
+import { freePort } from '../support/free-port.ts'
 
-const freePort = async (first: number, options?: FreePortOptions): Promise<number> => {
+const firstFree = async (first: number, options?: FreePortOptions): Promise<number> => {
   const { port, release } = await holdPort(first, options)
   release()
   return port
@@ -16,15 +17,15 @@ test('a port is free when nobody listens there, over TCP and, if asked for, UDP'
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as { port: number }
-  const socket = createSocket('udp4').bind(0, '127.0.0.1')
+  const socket = createSocket('udp4').bind(await freePort(), '127.0.0.1')
   await once(socket, 'listening')
   const udp = socket.address().port
   try {
     const host = '127.0.0.1'
-    assert.notEqual(await freePort(port, { host }), port)
-    assert.equal(await freePort(udp, { host }), udp)
-    assert.notEqual(await freePort(udp, { host, udp: true }), udp)
-    assert.notEqual(await freePort(udp, { host, not: [udp] }), udp)
+    assert.notEqual(await firstFree(port, { host }), port)
+    assert.equal(await firstFree(udp, { host }), udp)
+    assert.notEqual(await firstFree(udp, { host, udp: true }), udp)
+    assert.notEqual(await firstFree(udp, { host, not: [udp] }), udp)
   } finally {
     server.close()
     socket.close()

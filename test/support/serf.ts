@@ -3,6 +3,7 @@ import { access, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually } from './eventually.ts'
+import { randomPort } from './free-port.ts'
 
 export type StartSerfOptions = {
   /** Unique unless given. */
@@ -118,6 +119,3 @@ const exitOf = (child: ChildProcess): RunningSerf['exited'] =>
     child.once('error', reject)
     child.once('close', (code, signal) => resolve({ code, signal }))
   })
-
-// Below the ports that the kernel gives to outgoing connections.
-const randomPort = (): number => 15_000 + Math.floor(Math.random() * 17_000)

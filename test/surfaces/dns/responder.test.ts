@@ -7,6 +7,7 @@ import { decode } from 'dns-packet'
 import { askAddresses } from '../../../src/surfaces/dns/ask.ts'
 import { runResponder } from '../../../src/surfaces/dns/responder.ts'
 import { eventually } from '../../support/eventually.ts'
+import { freePort } from '../../support/free-port.ts'
 import { service } from '../fake-catalog.ts'
 import { question, zoneOf } from './zone.ts'
 
@@ -15,14 +16,6 @@ const zone = zoneOf(
     service(at + 1, { service: `10.0.${at >> 8}.${at & 255}` }),
   ),
 )
-
-const freePort = async (): Promise<number> => {
-  const socket = createSocket('udp4').bind(0, '127.0.0.1')
-  await once(socket, 'listening')
-  const { port } = socket.address()
-  socket.close()
-  return port
-}
 
 const start = async (t: TestContext) => {
   const stop = new AbortController()

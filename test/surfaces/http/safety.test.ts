@@ -1,18 +1,10 @@
 import assert from 'node:assert/strict'
-import { createServer } from 'node:net'
 import { after, before, describe, test } from 'node:test'
+import { freePort } from '../../support/free-port.ts'
 import { type Answered, ask, refusal, type To } from './ask.ts'
 import { serving, smallNode } from './small-node.ts'
 
 const TOKEN = 'a-token-of-many-letters'
-
-const freePort = (): Promise<number> =>
-  new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as { port: number }
-      server.close(() => resolve(port))
-    })
-  })
 
 /** Headers as a browser sends them from a page at `origin`. */
 const fromPage = (origin: string) => ({ origin, 'sec-fetch-site': 'cross-site' })

@@ -8,19 +8,19 @@ import type { AskRecord } from '../../../src/events/types.ts'
 import { deferred } from '../../../src/lib/deferred.ts'
 import { pause } from '../../../src/lib/wait.ts'
 import { eventually } from '../../support/eventually.ts'
+import { freePort } from '../../support/free-port.ts'
 import { ask, get, open, refusal } from './ask.ts'
 import { serving, smallNode } from './small-node.ts'
 
-const holder = (): Promise<{ server: Server; port: number }> =>
+const holder = (port: number): Promise<Server> =>
   new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      resolve({ server, port: (server.address() as { port: number }).port })
-    })
+    const server = createServer().listen(port, '127.0.0.1', () => resolve(server))
   })
 
 describe('serving', () => {
   test('a taken port is said and taken as soon as it is free; the socket serves meanwhile', async () => {
-    const { server, port } = await holder()
+    const port = await freePort()
+    const server = await holder(port)
     const place = { host: '127.0.0.1', port }
     const setting = 'SERFNODE_API_PUBLISH'
     await using served = await serving(smallNode(), [{ place, setting, right: 'read', hosts: [] }])
