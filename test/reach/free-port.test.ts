@@ -52,7 +52,8 @@ test('a node leaves the ports of its settings only on the network of the host', 
 })
 
 test('nodes that start at one moment on the network of the host get ports of their own', async () => {
-  const settings = { serf_port: 20_000, peer_port: 20_001, rpc_port: 20_002, given_ports: [] }
+  const port = await freePort()
+  const settings = { serf_port: port, peer_port: port + 1, rpc_port: port + 2, given_ports: [] }
   const found = await Promise.all(Array.from({ length: 4 }, () => ownPorts(settings, true)))
   for (const { release } of found) release()
   const ports = found.flatMap(({ gossip, peer, rpc_port }) => [gossip, peer, rpc_port])
