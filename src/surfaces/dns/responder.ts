@@ -9,6 +9,8 @@ export type ResponderOptions = {
   port: number
   /** The zone as it is at this moment; while it is undefined nothing is answered. */
   zone: () => Pick<Asked, 'zone' | 'serial'> | undefined
+  /** A connection that is silent for so long is closed. */
+  idleMs?: number
   signal: AbortSignal
 }
 
@@ -24,14 +26,14 @@ const WAITING_MAX = 256 * 1024
  * Answers for the zone over UDP and TCP until `signal` aborts. Throws when it cannot listen.
  */
 export const runResponder = async (options: ResponderOptions): Promise<void> => {
-  const { host, port, zone, signal } = options
+  const { host, port, zone, idleMs = IDLE_MS, signal } = options
   const answer = (packet: Buffer, transport: Asked['transport']): Buffer | undefined => {
     const shown = packet.length > QUESTION_MAX ? undefined : zone()
     return shown && answerPacket(packet, { ...shown, transport, random: Math.random })
   }
 
   const udp = createSocket('udp4')
-  const tcp = createServer((socket) => serve(socket, (packet) => answer(packet, 'tcp')))
+  const tcp = createServer((socket) => serve(socket, idleMs, (packet) => answer(packet, 'tcp')))
   tcp.maxConnections = CONNECTIONS_MAX
   const open = new Set<Socket>()
   tcp.on('connection', (socket) => {
@@ -63,9 +65,13 @@ const fails = async (emitter: NodeJS.EventEmitter): Promise<never> => {
 }
 
 /** Questions over TCP: each with its length in front, one after the other. */
-const serve = (socket: Socket, answer: (packet: Buffer) => Buffer | undefined): void => {
+const serve = (
+  socket: Socket,
+  idleMs: number,
+  answer: (packet: Buffer) => Buffer | undefined,
+): void => {
   let rest = Buffer.alloc(0)
-  socket.setTimeout(IDLE_MS, () => socket.destroy())
+  socket.setTimeout(idleMs, () => socket.destroy())
   const end = setTimeout(() => socket.destroy(), CONNECTION_MS)
   socket.once('close', () => clearTimeout(end))
   // A client that is gone, or resets the connection, is no news.

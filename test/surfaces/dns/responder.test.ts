@@ -6,7 +6,7 @@ import { describe, type TestContext, test } from 'node:test'
 import { decode } from 'dns-packet'
 import { askAddresses } from '../../../src/surfaces/dns/ask.ts'
 import { runResponder } from '../../../src/surfaces/dns/responder.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, PATIENCE_MS } from '../../support/eventually.ts'
 import { freePort } from '../../support/free-port.ts'
 import { service } from '../fake-catalog.ts'
 import { question, zoneOf } from './zone.ts'
@@ -17,11 +17,11 @@ const zone = zoneOf(
   ),
 )
 
-const start = async (t: TestContext) => {
+const start = async (t: TestContext, idleMs = PATIENCE_MS) => {
   const stop = new AbortController()
   const host = '127.0.0.1'
   const port = await freePort()
-  const options = { host, port, zone: () => ({ zone, serial: 1 }), signal: stop.signal }
+  const options = { host, port, zone: () => ({ zone, serial: 1 }), idleMs, signal: stop.signal }
   const done = runResponder(options)
   t.after(() => {
     stop.abort()
@@ -86,6 +86,14 @@ describe('the responder', () => {
       socket.write(bytes)
       await once(socket, 'close')
     }
+  })
+
+  test('ends a connection that stays silent', async (t) => {
+    const { port } = await start(t, 50)
+    const signal = AbortSignal.timeout(PATIENCE_MS)
+    // Or the limit on a connection's age would end it too.
+    t.mock.timers.enable({ apis: ['setTimeout'] })
+    await once(await open(t, port), 'close', { signal })
   })
 
   test('has twenty connections at most, and answers over UDP meanwhile', async (t) => {
