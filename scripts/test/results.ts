@@ -75,11 +75,12 @@ export const gatherResults = (files: readonly string[]) => {
         return `the file ${badEnd}; the last to begin was: ${begun.join(' > ') || 'none'}`
       return hasTests ? undefined : 'there is no test in this file'
     }
+    const printed = inSources(output)
     return results.map((result, index) => {
       const detail = result.failures.length > 0 ? undefined : outsideOfTests(result, index)
       return {
         ...result,
-        ...(index <= at && { output: inSources(output) }),
+        ...(index <= at && { output: printed }),
         ...(index === at && { ms: performance.now() - before.ms }),
         ...(detail !== undefined && { failures: [{ title: result.file, detail }] }),
       }

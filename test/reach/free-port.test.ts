@@ -3,15 +3,8 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { test } from 'node:test'
-import { type FreePortOptions, holdPort } from '../../src/reach/free-port.ts'
 import { ownPorts } from '../../src/reach/own-ports.ts'
-import { freePort } from '../support/free-port.ts'
-
-const firstFree = async (first: number, options?: FreePortOptions): Promise<number> => {
-  const { port, release } = await holdPort(first, options)
-  release()
-  return port
-}
+import { firstFree, freePort } from '../support/free-port.ts'
 
 test('a port is free when nobody listens there, over TCP and, if asked for, UDP', async () => {
   const server = createServer().listen(0, '127.0.0.1')

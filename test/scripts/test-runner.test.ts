@@ -93,7 +93,7 @@ describe('a test file that is run', () => {
 
   test('has its own tests, failures and waiting where it shares a process', async () => {
     const results = await runTexts([
-      "test('waits', async () => { await new Promise((done) => setTimeout(done, 20)); globalThis.waitedForConditionsMs = 7 })",
+      "test('waits', async () => { await new Promise(setImmediate); globalThis.waitedForConditionsMs = 7 })",
       "describe('s', () => { test('breaks', () => { throw new Error('so') }); test('t', () => {}) })",
       `${GOOD}; ${GOOD}`,
     ])
@@ -117,7 +117,7 @@ describe('a test file that is run', () => {
   })
 
   test('names the test that was running when its process died', async () => {
-    const dies = "new Promise(() => setTimeout(() => process.kill(process.pid, 'SIGKILL'), 100))"
+    const dies = "new Promise(() => setImmediate(() => process.kill(process.pid, 'SIGKILL')))"
     const result = await runText(`describe('s', () => { ${GOOD}; test('last', () => ${dies}) })`)
     assert.match(result.failures[0]?.detail ?? '', /the last to begin was: s > last$/)
   })

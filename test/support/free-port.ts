@@ -1,14 +1,18 @@
-import { holdPort } from '../../src/reach/free-port.ts'
+import { type FreePortOptions, holdPort } from '../../src/reach/free-port.ts'
 
 /** Below the ports that the kernel gives to outgoing connections. */
 export const randomPort = (): number => 15_000 + Math.floor(Math.random() * 16_000)
+
+/** The port that `holdPort` finds, released again. */
+export const firstFree = async (first: number, options?: FreePortOptions): Promise<number> => {
+  const { port, release } = await holdPort(first, options)
+  release()
+  return port
+}
 
 /**
  * A port of 127.0.0.1 that is free for TCP and UDP. Not one that the kernel chooses: a connection of another
  * test may get it next, or may have had it, which blocks it for a minute.
  */
-export const freePort = async (): Promise<number> => {
-  const { port, release } = await holdPort(randomPort(), { host: '127.0.0.1', udp: true })
-  release()
-  return port
-}
+export const freePort = (): Promise<number> =>
+  firstFree(randomPort(), { host: '127.0.0.1', udp: true })

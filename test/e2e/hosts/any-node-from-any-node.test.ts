@@ -139,7 +139,9 @@ describe('any node from any node, on two hosts', { skip: noLab() }, () => {
       assert.match(said, /^ERR_SSL_/)
     }
     const refusals = async () =>
-      (await two.log()).split('\n').filter((line) => line.includes('did not prove')).length
+      (await two.log())
+        .split('\n')
+        .filter((line) => line.includes('did not prove that it has the key')).length
     await untilEqual(refusals, 1)
   })
 
