@@ -1,27 +1,18 @@
 import assert from 'node:assert/strict'
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { completeNames } from '../../src/cli/completion/names.ts'
 import { allWords } from '../../src/cli/completion/words.ts'
 import { connectDocker } from '../../src/docker/client.ts'
 import { serfnode } from './harness.ts'
+import { STAND_IN } from './shell-stand-in.ts'
 
 const scriptFor = async (shell: 'bash' | 'zsh'): Promise<string> => {
   const { code, stdout } = await serfnode(['completion', shell])
   assert.equal(code, 0)
   return stdout
 }
-
-/** Stands for the command in the shell: it knows two nodes and a child. */
-const STAND_IN = `serfnode() { case "$*" in
-  '__complete nodes') echo web1; echo web2 ;;
-  '__complete targets') echo web1; echo web1/app ;;
-  '__complete contexts') echo far ;;
-  '--host ssh://ops@h1:22 __complete nodes') echo there ;;
-  '-c far __complete nodes') echo far1 ;;
-  *) echo "asked: $*" >&2 ;;
-esac; }`
 
 /** What bash offers for the last of `words`, by the script that is printed. */
 const offered = (...words: string[]): Promise<string[]> => offeredAt(words.join(' '), words)
@@ -90,14 +81,6 @@ describe('the completion of zsh', () => {
         assert.match(script, new RegExp(`[')*]${flag}=?\\[`), `${name} ${flag}`)
       }
     }
-  })
-
-  const hasZsh = spawnSync('zsh', ['--version']).status === 0
-  const skip = hasZsh ? false : 'no zsh on this machine: its syntax is not checked'
-  test('is one that zsh takes', { skip }, async () => {
-    const input = await scriptFor('zsh')
-    const { status, stderr } = spawnSync('zsh', ['-f', '-n'], { input, encoding: 'utf8' })
-    assert.deepEqual([status, stderr], [0, ''])
   })
 })
 

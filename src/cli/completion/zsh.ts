@@ -15,7 +15,8 @@ const actionOf = (kind: Kind): string => {
     case 'files':
       return '_files'
     case 'anything':
-      return ''
+      // An empty list. With no action, zsh lists an option that is typed here but does not insert it.
+      return '( )'
   }
 }
 

@@ -1,0 +1,9 @@
+/** Stands for the command in bash and zsh: it knows a few nodes, a child and a context. */
+export const STAND_IN = `serfnode() { case "$*" in
+  '__complete nodes') echo web1; echo web2 ;;
+  '__complete targets') echo web1; echo web1/app ;;
+  '__complete contexts') echo far ;;
+  '--host ssh://ops@h1:22 __complete nodes') echo there ;;
+  '-c far __complete nodes') echo far1 ;;
+  *) echo "asked: $*" >&2 ;;
+esac; }`

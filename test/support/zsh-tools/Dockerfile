@@ -1,0 +1,8 @@
+# A zsh that types each line of $TYPED and a tab by itself, and writes what it has then into /tmp/lines.
+ARG BASE=serfnode-base:trixie
+FROM ${BASE}
+RUN apt-get update \
+ && apt-get install -y --no-install-recommends zsh \
+ && rm -rf /var/lib/apt/lists/*
+COPY zshrc /root/.zshrc
+CMD ["sleep", "infinity"]
