@@ -17,7 +17,7 @@ const tools = (more: object = {}): string =>
   JSON.stringify({ children: { tools: { image: API_TOOLS, init: true, ...more } } })
 
 describe('where the API is', () => {
-  const cluster = testCluster('api-places')
+  const cluster = testCluster('places')
   const tokenFile = join(cluster.folder, 'token')
   const published = {
     env: { SERFNODE_API_PUBLISH: '7381', SERFNODE_API_TOKEN_FILE: '/run/api-token' },

@@ -15,7 +15,7 @@ for (const port of [81, 82]) require('net').createServer(() => {}).listen(port)`
 const OWN = '10.213.78.9'
 
 describe('nodes whose PEER leads to nobody of their cluster', () => {
-  const cluster = testCluster('bad-peers')
+  const cluster = testCluster('peers')
   const network = cluster.cluster
   let token: string
 

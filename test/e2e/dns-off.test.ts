@@ -14,7 +14,7 @@ import { logOf } from '../support/node.ts'
 const OURS = /^# kept by serfnode.*\nnameserver 127\.0\.0\.1$/m
 
 describe('DNS of a node', () => {
-  const cluster = testCluster('dns-off')
+  const cluster = testCluster('no-dns')
   const network = `${cluster.cluster}-net`
   const own = cluster.container('own')
   let original = ''

@@ -23,7 +23,7 @@ const sleeper = { image: BASE, command: 'sleep 1d', init: true }
 const yml = JSON.stringify({ children: [{ one: sleeper }, { two: sleeper }] })
 
 describe('a node whose Docker socket is faulty', () => {
-  const cluster = testCluster('faults')
+  const cluster = testCluster('outage')
   // The folder and not the socket is mounted, so that a new socket in it is seen.
   const folder = join(cluster.folder, 'engine')
   const socketPath = join(folder, 'docker.sock')

@@ -21,7 +21,7 @@ export default {
 `
 
 describe('a project that is built', () => {
-  const cluster = testCluster('handlers-built')
+  const cluster = testCluster('built')
   const image = cluster.cluster
   let a: string
 
