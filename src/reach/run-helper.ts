@@ -1,6 +1,7 @@
 import type { Docker } from '../docker/client.ts'
 import type { ContainerCreate } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
+import { backoffMs, pause } from '../lib/wait.ts'
 import { firstLine } from './first-line.ts'
 
 export type HelperDocker = Pick<
@@ -17,6 +18,7 @@ export type Helper = {
 }
 
 const WITHIN_MS = 10_000
+const AGAIN = { firstMs: 1_000, maxMs: 30_000 }
 
 const underWay = new Set<Promise<unknown>>()
 
@@ -67,8 +69,23 @@ const runOnce = async (
     return await firstLine(docker, id, AbortSignal.any([signal, AbortSignal.timeout(WITHIN_MS)]))
   } finally {
     await remove(id).catch((error) => {
-      // `serfnode gc` and the next one of this name take it away.
       if (!isDockerError(error)) throw error
+      // The caller does not wait for an engine that is away. By its id: the next helper has the same name.
+      if (error.retryable) void removeLater(() => remove(id), signal)
     })
+  }
+}
+
+/** Tries for as long as that may help. Never rejects. */
+const removeLater = async (remove: () => Promise<unknown>, signal: AbortSignal): Promise<void> => {
+  for (let attempt = 0; ; attempt += 1) {
+    await pause(backoffMs(attempt, AGAIN), signal)
+    if (signal.aborted) return
+    try {
+      await remove()
+      return
+    } catch (error) {
+      if (!isDockerError(error) || !error.retryable) return
+    }
   }
 }
