@@ -5,7 +5,7 @@ import { after, afterEach, before, describe, test } from 'node:test'
 import { pause } from '../../src/lib/wait.ts'
 import { addressOf, testCluster, untilState } from '../support/cluster.ts'
 import { buildDnsTools, DNS_TOOLS, dug, untilLooked } from '../support/dns.ts'
-import { docker, TEST_LABEL } from '../support/docker.ts'
+import { docker, removeContainers, TEST_LABEL } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
@@ -30,14 +30,7 @@ describe('DNS of a node', () => {
     const args = ['run', '--rm', '--label', label, BASE, 'cat', '/etc/resolv.conf']
     original = await docker(...args)
   })
-  afterEach(async () => {
-    const all = await docker('ps', '-aq', '--filter', `label=${label}`)
-    const children = await docker(
-      ...['ps', '-aq', '--filter', `label=io.serfnode.cluster=${cluster.cluster}`],
-    )
-    const ids = `${all}\n${children}`.split('\n').filter(Boolean)
-    if (ids.length > 0) await docker('rm', '-fv', ...ids)
-  })
+  afterEach(() => removeContainers(cluster.cluster))
   after(() => cluster[Symbol.dispose]())
 
   test('is off when the settings say so, and resolv.conf is as Docker made it', async () => {

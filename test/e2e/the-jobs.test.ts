@@ -41,7 +41,7 @@ describe('the jobs of the example, by the lines of its page', () => {
     } finally {
       // Of lines that ended halfway.
       const left = (await taken()).split('\n').filter(Boolean)
-      if (left.length > 0) await docker('rm', '-fv', ...left)
+      if (left.length > 0) await tryDocker(['rm', '-fv', ...left])
       await tryDocker(['volume', 'rm', '-f', 'serfnode-example-jobs'])
     }
   })

@@ -1,4 +1,5 @@
-import { execFile, execFileSync } from 'node:child_process'
+import { execFile, execFileSync, spawnSync } from 'node:child_process'
+import { PATIENCE_MS } from './eventually.ts'
 
 export type Ran = { code: number; stdout: string; stderr: string }
 
@@ -80,16 +81,18 @@ const containersOf = (cluster?: string): string[] => {
 }
 
 /**
- * Until none is there: a node that still lives makes a child meanwhile, and the engine fails to
- * remove a container of which somebody reads a file just then.
+ * Removes the containers of a test, until none is there. One `docker rm` is not enough: a node that still lives
+ * makes a child meanwhile, or is removing its founding lock or a helper, and the engine fails to remove a
+ * container of which somebody reads a file just then.
  */
-const removeContainers = (cluster?: string, triesLeft = 4): void => {
-  const ids = containersOf(cluster)
-  if (ids.length === 0) return
-  try {
-    execFileSync('docker', ['rm', '-fv', ...ids], { stdio: ['ignore', 'ignore', 'pipe'] })
-  } catch (error) {
-    if (triesLeft === 0) throw error
+export const removeContainers = (cluster?: string): void => {
+  const deadline = performance.now() + PATIENCE_MS
+  let refusal = ''
+  for (let ids = containersOf(cluster); ids.length > 0; ids = containersOf(cluster)) {
+    if (performance.now() > deadline) {
+      throw new Error(`not removed within ${PATIENCE_MS / 1000} s: ${ids.join(' ')}\n${refusal}`)
+    }
+    const options = { encoding: 'utf8', timeout: 300_000 } as const
+    refusal = spawnSync('docker', ['rm', '-fv', ...ids], options).stderr
   }
-  if (triesLeft > 0) removeContainers(cluster, triesLeft - 1)
 }

@@ -44,8 +44,12 @@ describe('the address that a node tells leads others to it', { skip: noLab() }, 
   })
   afterEach(async () => {
     for (const each of lab.hosts) {
-      const all = (await each.docker('ps', '-aq')).split('\n').filter(Boolean)
-      if (all.length > 0) await each.tryExec(['docker', 'rm', '-fv', ...all])
+      // A node may be making or removing a container just then.
+      await untilEqual(async () => {
+        const all = (await each.docker('ps', '-aq')).split('\n').filter(Boolean)
+        if (all.length > 0) await each.tryExec(['docker', 'rm', '-fv', ...all])
+        return all
+      }, [])
     }
   })
   after(() => lab?.close())

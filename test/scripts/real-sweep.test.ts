@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict'
+import { after, describe, test } from 'node:test'
+import { stateOf, testCluster } from '../support/cluster.ts'
+import { docker, sweep, TEST_LABEL, tryDocker } from '../support/docker.ts'
+import { eventually } from '../support/eventually.ts'
+import { BASE } from '../support/images.ts'
+
+describe('the clean-up of a test', () => {
+  const { cluster, container, [Symbol.dispose]: remove } = testCluster('cleaned')
+  after(remove)
+
+  test('waits for a container that somebody else is removing', async () => {
+    const slow = container('slow')
+    // The engine needs much longer to remove these folders than to answer.
+    const fill = 'mkdir /many && cd /many && seq 10000 | xargs mkdir'
+    const label = ['--label', `${TEST_LABEL}=${cluster}`]
+    await docker('run', '--name', slow, ...label, '--network', 'none', BASE, 'sh', '-c', fill)
+    const other = tryDocker(['rm', slow])
+    await eventually(async () => assert.match(await stateOf(slow), /removing|absent/))
+    sweep(cluster)
+    assert.equal(await stateOf(slow), 'absent')
+    assert.equal((await other).code, 0)
+  })
+})
