@@ -117,7 +117,7 @@ export const createMembership = (options: MembershipOptions) => {
   })
   const teller = createTagTeller({
     write,
-    send: async (change) => session.commands().tags(change),
+    send: (change) => session.tags(change),
     log,
   })
   const joining = createJoining({

@@ -5,8 +5,15 @@ import { describeError, SerfnodeError } from '../lib/errors.ts'
 import { inTurn } from '../lib/in-turn.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import { connectSerf, type SerfConnection, SerfError, type SerfMember } from '../serf/client.ts'
+import {
+  connectSerf,
+  type SerfConnection,
+  SerfError,
+  type SerfMember,
+  type TagsRequest,
+} from '../serf/client.ts'
 import { readLogLines, type SerfLogLine } from '../serf/log-line.ts'
+import { findAgain, knowsOthers } from './find-again.ts'
 import { createNewcomer } from './newcomer.ts'
 
 const RETRY_MS = 100
@@ -15,8 +22,6 @@ const STARTING_MS = 20
 const START_TAKES_MS = 2_000
 /** A serf on a busy machine may take seconds. The events that arrive while a connection is renewed are lost. */
 const ANSWER_MS = 5_000
-/** How long a restarted serf has to find its cluster before its short list of members is taken as true. */
-const FIND_AGAIN_MS = 5_000
 
 /** If a serf has joined no node by then, it may be the first of its cluster. */
 const SETTLED_MS = 3_000
@@ -64,14 +69,15 @@ export type SerfSessionOptions = {
 }
 
 /**
- * Keeps this node connected to the RPC of its serf. There are three connections, since Serf handles one
- * command at a time on each: one for streams, one for commands, and one for `join`, which may block for
- * 10 s.
+ * Keeps this node connected to the RPC of its serf. There are four connections, since Serf handles one
+ * command at a time on each: one for streams, one for commands, one for `join`, which may block for 10 s, and
+ * one for `tags`, which may block for 5 s.
  */
 export const createSerfSession = (options: SerfSessionOptions) => {
   let streaming: SerfConnection | undefined
   let commands: SerfConnection | undefined
   let joining: SerfConnection | undefined
+  let tagging: SerfConnection | undefined
   let opened: SerfConnection[] = []
   let streams = 0
   let hasJoined = false
@@ -111,6 +117,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     streams++
     const serf = await open()
     const forJoins = await open()
+    const forTags = await open()
     const stream = streaming
     const events = stream.stream('*', signal)
     const isOld = createOldLines(Date.now())
@@ -118,6 +125,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     // Only now, since this node would not hear an event that it raised before the stream was ready.
     commands = serf
     joining = forJoins
+    tagging = forTags
     // Only the serf of a former agent can be taken as joined because it knows others: a new serf may just
     // have been joined by them.
     const isFirst = streams === 1
@@ -195,6 +203,8 @@ export const createSerfSession = (options: SerfSessionOptions) => {
   return {
     /** The connection for commands. Throws SerfDown. */
     commands: () => up(commands),
+    /** Changes this node's tags; resolves when Serf has gossiped them. Rejects with SerfDown or SerfError. */
+    tags: async (change: TagsRequest): Promise<void> => up(tagging).tags(change),
     /**
      * Runs `act` with a connection of its own, for commands that take long or must not wait for joins.
      * Rejects with SerfDown, or as `act` does.
@@ -267,6 +277,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
           streaming = undefined
           commands = undefined
           joining = undefined
+          tagging = undefined
         }
         await pause(retryMs, signal)
       }
@@ -281,18 +292,3 @@ const isCode = (error: unknown, code: string): boolean =>
 
 const takenMessage = (port: number): string =>
   `port ${port} on loopback is used by another program, probably in a child, so serf cannot use it: free the port, or set another RPC_PORT`
-
-const knowsOthers = (members: readonly SerfMember[]): boolean =>
-  members.filter(({ status }) => status === 'alive').length > 1
-
-/** Waits until a restarted serf knows others again; otherwise all names would disappear for a while. */
-const findAgain = async (serf: SerfConnection, options: SerfSessionOptions): Promise<void> => {
-  const before = options.othersAlive()
-  if (before === 0) return
-  const until = performance.now() + FIND_AGAIN_MS
-  while (performance.now() < until && !options.signal.aborted) {
-    options.joinNow()
-    if (knowsOthers(await serf.members())) return
-    await pause(RETRY_MS, options.signal)
-  }
-}

@@ -36,6 +36,7 @@ export type {
   SerfQueryEvent,
   SerfUserEvent,
 } from './commands/stream.ts'
+export type { TagsRequest } from './commands/tags.ts'
 export { SerfError, type SerfErrorCode } from './errors.ts'
 export type { SerfKeyReply } from './key-reply.ts'
 export type { SerfMember, SerfMemberStatus } from './member.ts'
@@ -55,7 +56,7 @@ export type SerfConnectOptions = {
 
 /**
  * One connection to Serf's RPC. Serf serves the commands of a connection one after the other, so
- * what may block (join, key commands) and what streams belong on connections of their own.
+ * what may block (join, tags, keys) and what streams belong on connections of their own.
  *
  * Every method rejects with SerfError. A time-out says nothing about whether the deed was done;
  * the connection stays usable. Commands that Serf itself may take long over (leave, force-leave,

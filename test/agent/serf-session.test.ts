@@ -5,7 +5,7 @@ import { pause } from '../../src/lib/wait.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 import { eventually } from '../support/eventually.ts'
 import { startSerf } from '../support/serf.ts'
-import { sessionOf } from '../support/serf-session.ts'
+import { runningSession, sessionOf } from '../support/serf-session.ts'
 
 test('a query that arrives while the tags are being told is not lost', async () => {
   await using serf = await startSerf()
@@ -28,6 +28,27 @@ test('a query that arrives while the tags are being told is not lost', async () 
     ended.abort()
     await done
   }
+})
+
+test('the members are read while serf is still gossiping new tags', async () => {
+  await using serf = await startSerf({ profile: 'lan' })
+  await using other = await startSerf({ profile: 'lan' })
+  await using running = runningSession({ port: serf.rpcPort })
+  const { session } = running
+  await eventually(() => session.join([other.address]))
+  let changes = 0
+  // On a busy machine both answers may be read at once. On one connection the order is never this one.
+  await eventually(async () => {
+    const answered: string[] = []
+    await Promise.all([
+      session.tags({ set: { change: `${++changes}` } }).then(() => answered.push('tags')),
+      session
+        .commands()
+        .members()
+        .then(() => answered.push('members')),
+    ])
+    assert.deepEqual(answered, ['members', 'tags'])
+  })
 })
 
 test('an event that is on its way while a member is joined once more is not lost', async () => {
