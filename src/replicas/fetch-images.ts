@@ -29,7 +29,10 @@ export const createImageFetcher = (options: FetchImagesOptions) => {
   /** By its digest alone: a registry may have another image by the name of one that was built here. */
   const pull = async ({ image, image_digest }: WantedImage, signal: AbortSignal) => {
     if (image_digest === undefined) return
-    await docker.pullImage(image_digest, { signal, quietMs: REGISTRY_MS })
+    await docker.pullImage(image_digest, { signal, quietMs: REGISTRY_MS }).catch(async (error) => {
+      // The pull is ended as soon as the engine has the image, which may be before its last line.
+      if (!(await docker.inspectImage(image_digest))) throw error
+    })
     if (!image.includes('@')) await docker.tagImage(image_digest, image)
   }
 
