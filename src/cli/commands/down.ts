@@ -1,6 +1,3 @@
-import { leftVolumes } from '../../children/left-volumes.ts'
-import { removeVolumeIfFree } from '../../children/remove-volume.ts'
-import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import { defineCommand, option } from '../command.ts'
 import { printable } from '../printable.ts'
@@ -10,21 +7,10 @@ import { isUp, otherEngines } from '../services/engines.ts'
 import { followProject } from '../services/follow-project.ts'
 import { BY_UP, findHostNode } from '../services/host-node.ts'
 import { needProject, type ProjectOptions, projectOptions } from '../services/project-options.ts'
+import { readVolumeScope, removeProjectVolumes } from '../services/project-volumes.ts'
 import { isIdle, removeHost, removeReplicas } from '../services/remove-host.ts'
 
 type Options = ProjectOptions & { volumes?: boolean }
-
-/** Those that the project's file names, and those that only its images asked for. */
-const removeVolumes = async (docker: Docker, project: string): Promise<void> => {
-  const all = await docker.listVolumes()
-  const named = all.filter(({ Labels }) => Labels['com.docker.compose.project'] === project)
-  const left = leftVolumes(all).filter(({ child }) => child?.startsWith(`${project}/`))
-  const names = [
-    ...named.map(({ Name }) => Name),
-    ...left.flatMap(({ name, note }) => [name, note]),
-  ]
-  for (const name of names) await removeVolumeIfFree(docker, name)
-}
 
 export const down = defineCommand<Options>({
   summary: 'stop and remove the services of a Compose file',
@@ -33,11 +19,14 @@ export const down = defineCommand<Options>({
   arguments: [],
   options: [
     ...projectOptions(),
-    option('-v, --volumes', 'also remove the volumes of the project, with all data in them'),
+    option(
+      '-v, --volumes',
+      'also delete the volumes that the file names, except external ones, and anonymous volumes',
+    ),
   ],
   examples: [
     ['serfnode down', 'the data stays for the next serfnode up'],
-    ['serfnode down -v', 'nothing stays'],
+    ['serfnode down -v', 'delete the data too'],
     ['serfnode down -p shop', 'the project shop, from any folder'],
   ],
   place: 'anywhere',
@@ -45,6 +34,7 @@ export const down = defineCommand<Options>({
     const { err, signal } = context
     // Its file may be gone.
     const name = options.projectName ?? (await needProject(options, context, 'down')).name
+    const scope = volumes ? await readVolumeScope(name, options, context) : undefined
     const docker = await context.docker()
     const node = await findHostNode(docker)
     // It would bring the services back at its next start.
@@ -70,8 +60,10 @@ export const down = defineCommand<Options>({
     }
     // Those that no node knows any more.
     await removeReplicas(docker, name)
-    for (const engine of volumes ? [docker, ...(await otherEngines(host))] : [])
-      await removeVolumes(engine, name)
+    if (scope) {
+      for (const engine of [docker, ...(await otherEngines(host))])
+        await removeProjectVolumes(engine, scope, context)
+    }
     if (host && node.Config.Labels[BY_UP] && (await isIdle(host)))
       await removeHost(docker, node, context)
     return 0

@@ -1,0 +1,79 @@
+// Which volumes `down --volumes` deletes. It follows Compose: the volumes that the file names and
+// does not mark as external, and the anonymous volumes of the file's services.
+
+import { leftVolumes } from '../../children/left-volumes.ts'
+import { removeVolumeIfFree } from '../../children/remove-volume.ts'
+import type { Project } from '../../compose/project.ts'
+import { below, entriesOf, textOf } from '../../compose/tree.ts'
+import type { Docker, Volume } from '../../docker/client.ts'
+import type { Context } from '../command.ts'
+import { printable } from '../printable.ts'
+import { findProject, needProject, type ProjectOptions } from './project-options.ts'
+
+export type VolumeScope = {
+  project: string
+  /** Never deleted, even if the project once created them. */
+  external: readonly string[]
+  /** What the file declares. Absent when the project is given by its name alone. */
+  declared?: { volumes: readonly string[]; services: readonly string[] }
+}
+
+/** `marker` is the empty volume that records the owner of an anonymous one. */
+export type VolumeDeletion = { name: string; marker?: string }
+
+export const readVolumeScope = async (
+  project: string,
+  options: ProjectOptions,
+  context: Pick<Context, 'cwd' | 'env' | 'err'>,
+): Promise<VolumeScope> => {
+  const hasFile = options.file !== undefined || Boolean(context.env['COMPOSE_FILE'])
+  if (options.projectName === undefined || hasFile)
+    return toVolumeScope(await needProject(options, context, 'down'))
+  // A file in this folder may be another project's, or broken: it can only protect volumes.
+  const nearby = await findProject(options, context).catch(() => undefined)
+  return { project, external: nearby ? toVolumeScope(nearby).external : [] }
+}
+
+export const toVolumeScope = (project: Project): VolumeScope => {
+  const volumes = entriesOf(project['volumes']).map(([key, volume]) => ({
+    name: textOf(below(volume, 'name')) || key,
+    isExternal: below(volume, 'external') !== undefined,
+  }))
+  return {
+    project: project.name,
+    external: volumes.filter(({ isExternal }) => isExternal).map(({ name }) => name),
+    declared: { volumes: volumes.map(({ name }) => name), services: Object.keys(project.services) },
+  }
+}
+
+export const selectVolumes = (
+  volumes: readonly Volume[],
+  { project, external, declared }: VolumeScope,
+): VolumeDeletion[] => {
+  const named = volumes
+    .filter(({ Labels }) => Labels['com.docker.compose.project'] === project)
+    .filter(({ Name }) => declared?.volumes.includes(Name) ?? true)
+    .map(({ Name }) => ({ name: Name }))
+  const anonymous = leftVolumes(volumes).flatMap(({ child = '', name, note }) => {
+    const [owner, service = ''] = child.split('/')
+    const isInScope = owner === project && (declared?.services.includes(service) ?? true)
+    return isInScope ? [{ name, marker: note }] : []
+  })
+  return [...named, ...anonymous].filter(({ name }) => !external.includes(name))
+}
+
+/** Deletes the volumes of `scope` from one engine, and prints a line for each. */
+export const removeProjectVolumes = async (
+  docker: Pick<Docker, 'listVolumes' | 'removeVolume'>,
+  scope: VolumeScope,
+  { err }: Pick<Context, 'err'>,
+): Promise<void> => {
+  for (const { name, marker } of selectVolumes(await docker.listVolumes(), scope)) {
+    if (!(await removeVolumeIfFree(docker, name))) {
+      err.line(printable(`kept volume ${name}: a container uses it`))
+      continue
+    }
+    if (marker !== undefined) await removeVolumeIfFree(docker, marker)
+    err.line(printable(`deleted volume ${name}`))
+  }
+}
