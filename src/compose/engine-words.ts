@@ -28,7 +28,7 @@ const mapOf = (tree: Tree | undefined): Record<string, string> =>
 type Read = (tree: Tree) => unknown
 const yes: Read = (tree) => tree === true || textOf(tree) === 'true'
 
-const host = (name: keyof HostConfig, read: Read): Key['put'] => {
+const host = (name: keyof HostConfig, read: Read): NonNullable<Key['put']> => {
   return (value) => ({ host: { [name]: read(value) } })
 }
 const config = (name: keyof ContainerConfig, read: Read): Key['put'] => {
@@ -135,12 +135,21 @@ const tmpfs = (value: Tree): Part => ({
   },
 })
 
+/** With any other mode, such as `bridge`, the service joins the network that services share. */
+const networkMode = (value: Tree): Part =>
+  value === 'host' || value === 'none' ? { host: { NetworkMode: value } } : {}
+
 const isOfAnother = (value: Tree): boolean => /^(service|container):/.test(textOf(value))
 const works = (key: string, put?: Key['put']): Key => ({ key, is: 'works', ...(put && { put }) })
 const nothing = (key: string, note: string): Key => ({ key, is: 'nothing', note })
 const refused = (key: string, note: string, refuses?: Key['refuses']): Key => {
   return { key, is: 'refused', note, ...(refuses && { refuses }) }
 }
+/** A namespace mode is passed on, unless it would join the namespace of another container. */
+const namespace = (key: string, note: string, put: NonNullable<Key['put']>): Key => ({
+  ...refused(key, note, isOfAnother),
+  put,
+})
 const otherwise = (key: string, note: string, put?: Key['put']): Key => {
   return { key, is: 'otherwise', note, ...(put && { put }) }
 }
@@ -224,7 +233,7 @@ export const KEYS: readonly Key[] = [
   works('hostname', config('Hostname', textOf)),
   works('image'),
   works('init', host('Init', yes)),
-  refused('ipc', 'run both programs in one container', isOfAnother),
+  namespace('ipc', 'run both programs in one container', host('IpcMode', textOf)),
   refused('isolation', 'it is for Windows', (value) => textOf(value) !== 'default'),
   works('labels', config('Labels', mapOf)),
   otherwise('links', 'are more names for the other service, for the whole project'),
@@ -237,10 +246,10 @@ export const KEYS: readonly Key[] = [
   works('mem_reservation', host('MemoryReservation', numberOf)),
   works('mem_swappiness', host('MemorySwappiness', numberOf)),
   works('memswap_limit', host('MemorySwap', numberOf)),
-  refused(
+  namespace(
     'network_mode',
-    'use `host`, or leave it out and call the other service by its name',
-    isOfAnother,
+    'use `host` or `none`, or leave it out and call the other service by its name',
+    networkMode,
   ),
   otherwise(
     'networks',
@@ -248,7 +257,7 @@ export const KEYS: readonly Key[] = [
   ),
   works('oom_kill_disable', host('OomKillDisable', yes)),
   works('oom_score_adj', host('OomScoreAdj', numberOf)),
-  refused('pid', 'run both programs in one container', isOfAnother),
+  namespace('pid', 'run both programs in one container', host('PidMode', textOf)),
   works('pids_limit', host('PidsLimit', numberOf)),
   works('platform'),
   otherwise('ports', 'lead to all replicas together; UDP ports to one'),

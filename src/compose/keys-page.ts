@@ -33,8 +33,5 @@ export const keysTable = (): string =>
     ...KEYS.map((key) => row(key, 'services.')),
   ].join('')
 
-const HEADING = '## Every key\n'
-
-/** The page with the table below its last heading. */
-export const withKeysTable = (page: string): string =>
-  `${page.slice(0, page.indexOf(HEADING))}${HEADING}\n${keysTable()}`
+/** The reference page of the Compose keys. */
+export const composeKeysPage = (): string => `# Compose keys\n\n${keysTable()}`

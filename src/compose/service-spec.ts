@@ -37,7 +37,10 @@ export const serviceSpec = (
     ...own.map(({ config }) => config),
   )
   const mounts = mountsOf(project, service)
-  const direct = itemsOf(service['ports']).filter(isBranch).filter(isDirect)
+  const published = itemsOf(service['ports']).filter(isBranch)
+  // The proxy cannot reach a container with its own network mode, so the engine gets its ports.
+  const isProxied = given.NetworkMode === undefined
+  const direct = isProxied ? published.filter(isDirect) : published
   const host: HostConfig = {
     ...given,
     ...mounts,
@@ -54,10 +57,10 @@ export const serviceSpec = (
     files,
     networks,
   }
-  const ports = itemsOf(service['ports'])
-    .filter(isBranch)
-    .filter((one) => !isDirect(one))
-  const hasUdp = direct.length > 0 || exposedByFile(container).some((one) => one.endsWith('/udp'))
+  const ports = published.filter((port) => !direct.includes(port))
+  const hasUdp =
+    isProxied &&
+    (direct.length > 0 || exposedByFile(container).some((port) => port.endsWith('/udp')))
   // The files of a node at /serfnode are no data, and neither is what the file mounts something else over.
   const covered = [
     '/serfnode',
