@@ -9,7 +9,20 @@ import { ls, status } from './lab/status.ts'
 import { up } from './lab/up.ts'
 
 const COMMANDS: LabCommand[] = [
-  ...[up, exec, status, cut, split, loss, heal, kill, stop, boot, readdress, logs, down, ls],
+  up,
+  exec,
+  status,
+  cut,
+  split,
+  loss,
+  heal,
+  kill,
+  stop,
+  boot,
+  readdress,
+  logs,
+  down,
+  ls,
 ]
 const DEFAULT = 'hand'
 

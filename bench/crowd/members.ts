@@ -36,8 +36,13 @@ const commandOf = (place: Place, { order, first }: StartOptions): string[] => {
   if (order.kind === 'node') return ['/usr/lib/serfnode/entry']
   const join = place === first ? [] : [`-retry-join=${first.address}:${GOSSIP_PORT}`]
   return [
-    ...['/usr/bin/serf', 'agent', `-node=${place.name}`, `-encrypt=${order.key}`],
-    ...[`-advertise=${place.address}`, `-rpc-addr=${place.address}:${RPC_PORT}`, ...join],
+    '/usr/bin/serf',
+    'agent',
+    `-node=${place.name}`,
+    `-encrypt=${order.key}`,
+    `-advertise=${place.address}`,
+    `-rpc-addr=${place.address}:${RPC_PORT}`,
+    ...join,
   ]
 }
 
@@ -52,9 +57,21 @@ export const startMember = (place: Place, options: StartOptions): Started => {
   const child = spawn(
     'nice',
     [
-      ...['-n', `${-HUB_PRIORITY}`, 'nsenter'],
-      ...[`--net=/run/netns/${place.name}`, 'unshare', '--mount', '--pid', '--fork'],
-      ...['--kill-child', 'sh', '-c', IN_THE_IMAGE, 'sh', folder, image],
+      '-n',
+      `${-HUB_PRIORITY}`,
+      'nsenter',
+      `--net=/run/netns/${place.name}`,
+      'unshare',
+      '--mount',
+      '--pid',
+      '--fork',
+      '--kill-child',
+      'sh',
+      '-c',
+      IN_THE_IMAGE,
+      'sh',
+      folder,
+      image,
       ...commandOf(place, options),
     ],
     { env: order.kind === 'node' ? env : { PATH }, stdio: ['ignore', log, log] },

@@ -50,7 +50,11 @@ export const serfView = (member: Started, places: readonly Place[]): View => {
 export const countAlive = async ({ pid, folder }: Started): Promise<number> => {
   const within = ['--target', `${pid}`, '--mount', '--net', 'chroot', join(folder, 'root')]
   const { code, stdout, stderr } = await attempt('nsenter', [
-    ...[...within, '/usr/local/bin/serf', 'members', '-status=alive', '-format=json'],
+    ...within,
+    '/usr/local/bin/serf',
+    'members',
+    '-status=alive',
+    '-format=json',
   ])
   if (code !== 0) throw new Error(`serf members: ${stderr || stdout}`)
   return JSON.parse(stdout).members.length

@@ -44,7 +44,9 @@ export const asks = (port: number): Promise<boolean> =>
   })
 
 const app = (script: string) => ({
-  ...{ image: IMAGE, entrypoint: [NODE, '-e', script], stop_signal: 'SIGKILL' },
+  image: IMAGE,
+  entrypoint: [NODE, '-e', script],
+  stop_signal: 'SIGKILL',
 })
 
 /** A service that has a page at port 80. */

@@ -30,8 +30,17 @@ export const openCrowd = async (context: Context, count: number): Promise<Crowd>
   const child = spawn(
     'unshare',
     [
-      ...['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'],
-      ...[process.execPath, ...program, image, folder, `${count}`],
+      '--net',
+      '--mount',
+      '--pid',
+      '--fork',
+      '--kill-child',
+      '--mount-proc',
+      process.execPath,
+      ...program,
+      image,
+      folder,
+      `${count}`,
     ],
     { cwd: ROOT, stdio: ['pipe', 'pipe', 'inherit'] },
   )

@@ -31,19 +31,27 @@ export const createPlainSerfs = (context: Context, more: PlainSerfsOptions = {})
     const container = cluster.container(name)
     const join = seed === undefined ? [] : [`-retry-join=${seed}`]
     await docker(
-      ...['run', '-d', '--name', container, '--label', `${TEST_LABEL}=${cluster.cluster}`],
+      'run',
+      '-d',
+      '--name',
+      container,
+      '--label',
+      `${TEST_LABEL}=${cluster.cluster}`,
       // Of the image, but no node; serf leaves at SIGINT only.
-      ...[
-        '--label',
-        'io.serfnode.helper=bench',
-        '--stop-signal',
-        'SIGINT',
-        ...(more.mounts ?? []),
-        '--entrypoint',
-        ...program,
-      ],
-      ...['agent', `-node=${name}`, `-encrypt=${key}`, '-rpc-addr=0.0.0.0:7373'],
-      ...[...join, ...(more.args ?? [])],
+
+      '--label',
+      'io.serfnode.helper=bench',
+      '--stop-signal',
+      'SIGINT',
+      ...(more.mounts ?? []),
+      '--entrypoint',
+      ...program,
+      'agent',
+      `-node=${name}`,
+      `-encrypt=${key}`,
+      '-rpc-addr=0.0.0.0:7373',
+      ...join,
+      ...(more.args ?? []),
     )
     return container
   }

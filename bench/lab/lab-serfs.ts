@@ -44,10 +44,22 @@ export const startSerfs = async (
   for (const host of lab.hosts) {
     await writeConfig(host, lab, { encrypt_key, ...settings })
     await host.docker(
-      ...['run', '-d', '--name', PLAIN, '--network', 'host', '-v', `${SERF_CONFIG}:/plain.json:ro`],
+      'run',
+      '-d',
+      '--name',
+      PLAIN,
+      '--network',
+      'host',
+      '-v',
+      `${SERF_CONFIG}:/plain.json:ro`,
       // Of the image, but no node.
-      ...['--label', 'io.serfnode.helper=bench', '--entrypoint', '/usr/bin/serf', IMAGE],
-      ...['agent', '-config-file=/plain.json'],
+      '--label',
+      'io.serfnode.helper=bench',
+      '--entrypoint',
+      '/usr/bin/serf',
+      IMAGE,
+      'agent',
+      '-config-file=/plain.json',
     )
     const { log } = await filesOf(lab, host.name, PLAIN)
     const name = `plain-${host.name}`

@@ -88,7 +88,10 @@ export const service = (deploy: object = {}) => ({
 
 /** A program on one host; without arguments it only waits. */
 export const pinned = (host: string, entrypoint = ['sleep', '1d']) => ({
-  ...{ image: IMAGE, entrypoint, stop_signal: 'SIGKILL', tmpfs: ['/serfnode'] },
+  image: IMAGE,
+  entrypoint,
+  stop_signal: 'SIGKILL',
+  tmpfs: ['/serfnode'],
   deploy: { endpoint_mode: 'dnsrr', placement: { constraints: [`node.hostname == ${host}`] } },
 })
 

@@ -39,7 +39,10 @@ export const withReport = (
     .filter(({ failed }) => failed === undefined)
     .map(
       ({ scenario, title, tookS, figures }): Stored => ({
-        ...{ scenario, title, run: id, tookS },
+        scenario,
+        title,
+        run: id,
+        tookS,
         figures: figures.map(summarize),
       }),
     )

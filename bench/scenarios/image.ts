@@ -90,8 +90,13 @@ const untilProgram = async (
   const { seen, look } = watchProcesses(program)
   const began = Date.now()
   const running = docker(
-    ...['run', '-d', '--name', container],
-    ...['--label', `${TEST_LABEL}=${cluster.cluster}`, ...args],
+    'run',
+    '-d',
+    '--name',
+    container,
+    '--label',
+    `${TEST_LABEL}=${cluster.cluster}`,
+    ...args,
   )
   let pid: number | undefined
   running

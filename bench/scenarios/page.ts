@@ -61,12 +61,15 @@ const live = (context: Context): Promise<Figure[]> =>
         name: 'a replica ends: until the page says so',
         measured:
           'from the end of its process on one host to the headline in Chromium, which asks the other host over ssh',
-        ...{ unit: 's', samples: changes, target: { of: 'p95', atMost: 1 } },
+        unit: 's',
+        samples: changes,
+        target: { of: 'p95', atMost: 1 },
       },
       {
         name: 'the host that is asked dies: until the page goes on',
         measured: 'from the power cut until the page shows what the other host sees',
-        ...{ unit: 's', samples: switches },
+        unit: 's',
+        samples: switches,
       },
     ]
   })
@@ -102,13 +105,13 @@ const largeCluster = () => {
   }))
   let turn = 0
   const replica = (at: number) => ({
-    ...{
-      project: 'shop',
-      service: `s${at % 200}`,
-      number: 1 + Math.floor(at / 200),
-      host: `h${Math.floor(at / 20)}`,
-    },
-    ...{ ready: at !== turn, unfit: {}, status: child(`r${at}`) },
+    project: 'shop',
+    service: `s${at % 200}`,
+    number: 1 + Math.floor(at / 200),
+    host: `h${Math.floor(at / 20)}`,
+    ready: at !== turn,
+    unfit: {},
+    status: child(`r${at}`),
   })
   const { links, changed } = madeUpCluster(members, {
     '/hosts': () => ({ self: 'h0', hosts, replicas: times(2_000, replica), notices: [] }),
@@ -173,7 +176,9 @@ const large = async ({ runs }: Context): Promise<Figure[]> => {
       {
         name: '1,000 members, 2,000 replicas: a frame while scrolling',
         measured: `${measured}; 100 pixels a frame from top to bottom`,
-        ...{ unit: 'ms', samples: frames, target: { of: 'p95', atMost: 34 } },
+        unit: 'ms',
+        samples: frames,
+        target: { of: 'p95', atMost: 34 },
       },
     ]
   } finally {

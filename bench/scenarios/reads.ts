@@ -36,9 +36,22 @@ const startReader = async (
   const own = [ROLE, await addressOf(node)]
   const { code, stdout, stderr } = await tryDocker(
     [
-      ...['run', '--rm', '--network', `container:${node}`, '--label', 'io.serfnode.helper=bench'],
-      ...['--label', `${TEST_LABEL}=${cluster.cluster}`, '-v', `${program}:/reader:ro`],
-      ...['--entrypoint', '/usr/local/bin/node', IMAGE, '/reader', ...asked, ...own],
+      'run',
+      '--rm',
+      '--network',
+      `container:${node}`,
+      '--label',
+      'io.serfnode.helper=bench',
+      '--label',
+      `${TEST_LABEL}=${cluster.cluster}`,
+      '-v',
+      `${program}:/reader:ro`,
+      '--entrypoint',
+      '/usr/local/bin/node',
+      IMAGE,
+      '/reader',
+      ...asked,
+      ...own,
     ],
     600_000,
   )

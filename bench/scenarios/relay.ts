@@ -60,8 +60,16 @@ const startAll = async (context: Context, lab: Lab) => {
     '80',
   ]
   await serving.docker(
-    ...['run', '-d', '--name', 'published', '--label', 'io.serfnode.helper=bench', '--init'],
-    ...['-v', `${program}:/traffic:ro`, ...published],
+    'run',
+    '-d',
+    '--name',
+    'published',
+    '--label',
+    'io.serfnode.helper=bench',
+    '--init',
+    '-v',
+    `${program}:/traffic:ro`,
+    ...published,
   )
   const client = await start(
     asking,

@@ -44,11 +44,18 @@ const starts = async (
   const plain = { what: COMPOSE, samples: compose }
   const measured = 'from the call until the page of an app with three services answers'
   const onNew: Figure = {
-    ...{ name: '`serfnode up` on a new host', measured, unit: 's', samples: one, plain },
+    name: '`serfnode up` on a new host',
+    measured,
+    unit: 's',
+    samples: one,
+    plain,
   }
   const onHost: Figure = {
-    ...{ name: '`serfnode up` where the node of the host runs', measured, unit: 's' },
-    ...{ samples: two, plain },
+    name: '`serfnode up` where the node of the host runs',
+    measured,
+    unit: 's',
+    samples: two,
+    plain,
   }
   return [
     onNew,

@@ -175,7 +175,9 @@ const ofTwo = (context: Context) =>
       {
         name: 'one of two hosts dies: until every name answers',
         measured: `the first host loses power. Docker Swarm, whose manager that is, ${ofSwarm}`,
-        ...{ unit: 's', samples, target: { of: 'p95', atMost: 12 } },
+        unit: 's',
+        samples,
+        target: { of: 'p95', atMost: 12 },
       },
     ]
   })

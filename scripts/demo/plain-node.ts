@@ -14,10 +14,13 @@ export const plainNode =
       const args = [
         'run',
         '-d',
-        ...['--name', name],
+        '--name',
+        name,
         ...(label === undefined ? [] : ['--label', label]),
-        ...['-v', `${socket}:/var/run/docker.sock`],
-        ...['-e', `SERFNODE_CLUSTER=${cluster}`],
+        '-v',
+        `${socket}:/var/run/docker.sock`,
+        '-e',
+        `SERFNODE_CLUSTER=${cluster}`,
         ...(port && host ? ['-p', `${host}:${port.inside}`] : []),
         image,
       ]

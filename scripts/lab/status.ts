@@ -58,7 +58,11 @@ export const status: LabCommand = {
     if (json) console.log(JSON.stringify({ lab: id, hosts }))
     else {
       const rows = hosts.map(({ name, address, state, containers, faults }) => [
-        ...[name, address, state, containers.join(' ') || '-', faults.join(', ') || '-'],
+        name,
+        address,
+        state,
+        containers.join(' ') || '-',
+        faults.join(', ') || '-',
       ])
       console.log(table([['HOST', 'ADDRESS', 'STATE', 'CONTAINERS', 'FAULTS'], ...rows]))
     }

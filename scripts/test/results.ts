@@ -33,8 +33,13 @@ export const END_OF_FILE = 'the end of a test file'
 export const gatherResults = (files: readonly string[]) => {
   const results = files.map(
     (file): FileResult => ({
-      ...{ file, passed: 0, skipped: [], failures: [] },
-      ...{ output: '', ms: 0, waitedMs: 0 },
+      file,
+      passed: 0,
+      skipped: [],
+      failures: [],
+      output: '',
+      ms: 0,
+      waitedMs: 0,
     }),
   )
   const around: string[] = []

@@ -20,7 +20,11 @@ export const fixedFacts = async (docker: Docker, { id, forwarder_port }: Boot) =
     one.slice(one.indexOf('=') + 1),
   ])
   return {
-    ...{ name: info.Name, member: id, arch: Arch, memory: info.MemTotal, cpus: info.NCPU },
+    name: info.Name,
+    member: id,
+    arch: Arch,
+    memory: info.MemTotal,
+    cpus: info.NCPU,
     ...(forwarder_port !== undefined && { forwarder: forwarder_port }),
     engineLabels: Object.fromEntries(labels),
   }

@@ -85,7 +85,9 @@ export const openHostWork = async (options: HostWorkOptions) => {
     const decided = decide({
       facts: { ...fixed, data: found.data, fetching: sight?.fetching ?? [], ports },
       local: { containers: found.containers, copies: sight && copiesOf(sight) },
-      ...{ members: seenMembers(members, probes), now: steadyNow(), clock: Date.now() },
+      members: seenMembers(members, probes),
+      now: steadyNow(),
+      clock: Date.now(),
     })
     view = decided.view
     const share = ownShare(view)
@@ -103,8 +105,15 @@ export const openHostWork = async (options: HostWorkOptions) => {
   }
 
   const replicas = superviseReplicas({
-    ...{ docker, own: inspect, dns: net.node, gateway: net.gateway, log, signal },
-    ...{ drainMs: settings.drain, endsFile: SERVICE_ENDS_FILE, answers: tcpAnswers },
+    docker,
+    own: inspect,
+    dns: net.node,
+    gateway: net.gateway,
+    log,
+    signal,
+    drainMs: settings.drain,
+    endsFile: SERVICE_ENDS_FILE,
+    answers: tcpAnswers,
     usedAddresses,
     engineDownUntil: engineDownUntil(inspect),
     logConfig: () => usualLogs(inspect),

@@ -123,7 +123,10 @@ export const createMembership = (options: MembershipOptions) => {
   const joining = createJoining({
     self: boot.id,
     engine: engineNodes,
-    ...{ settings, catalog, log, signal },
+    settings,
+    catalog,
+    log,
+    signal,
     up: up.promise,
     join: (addresses) => session.join(addresses),
     lost: options.lost,

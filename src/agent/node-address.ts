@@ -63,7 +63,9 @@ export const keepAddress = async (options: NodeAddressOptions): Promise<void> =>
           stopSerf,
           removeConfig: () => rm(SERF_CONFIG_FILE, { force: true }),
           save: (next) => saveBoot(movedBoot(boot, next)),
-          ...{ reach, restart, log },
+          reach,
+          restart,
+          log,
         }),
     )
   if (boot.problem !== undefined) {
@@ -80,7 +82,10 @@ export const keepAddress = async (options: NodeAddressOptions): Promise<void> =>
         told: boot,
         decide: async () => decide(await (await parts()).facts()),
         onChanged: moveOn,
-        ...{ onWarning, wake, log, signal },
+        onWarning,
+        wake,
+        log,
+        signal,
         members: options.members,
       }),
       ringOn({ ...engine, event: 'start', label: LABEL.image, wake, log, signal }),
@@ -96,7 +101,10 @@ export const keepAddress = async (options: NodeAddressOptions): Promise<void> =>
         return askHost(reachEngine(engine, boot), { towards, signal })
       },
       onMoved: moveOn,
-      ...{ ownAddresses, answers, log, signal },
+      ownAddresses,
+      answers,
+      log,
+      signal,
     }),
   ])
 }

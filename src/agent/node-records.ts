@@ -58,7 +58,8 @@ export const createNodeRecords = async (options: NodeRecordsOptions) => {
         else silences.delete(`${name} ${peer}`)
         onProblem(`${name} ${peer}`, text)
       },
-      ...{ table, signal },
+      table,
+      signal,
     })
     const keep = async (): Promise<void> => {
       if (tags[name] === undefined && table.all().length > 0) {

@@ -49,7 +49,11 @@ export const createNodeRelay = (options: NodeRelayOptions) => {
       docker: own.docker,
       nodeId: own.inspect.Id,
       spec: () => spec(own),
-      ...{ onRelay, onProblem, wake, log, signal },
+      onRelay,
+      onProblem,
+      wake,
+      log,
+      signal,
     })
   return {
     /** What the relay publishes for the children. */

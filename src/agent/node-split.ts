@@ -54,7 +54,11 @@ export const createNodeSplit = (options: NodeSplitOptions) => {
       signal,
     })
   const watch = createSplitWatch({
-    ...{ catalog, memory, probes, log, signal },
+    catalog,
+    memory,
+    probes,
+    log,
+    signal,
     show: options.show,
     write: createPartitionFile({ log, ...(path && { path }) }),
     report: createSplitReports({ ...options, report: options.tell }),

@@ -132,7 +132,13 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
     changes: news.read,
   }
   const files = createTemplates({
-    ...{ templates, self, catalog: known, read, deliver, log, signal },
+    templates,
+    self,
+    catalog: known,
+    read,
+    deliver,
+    log,
+    signal,
     isRightAgain: (template) => onProblem(topicOf(template), undefined),
   })
   return {
@@ -158,7 +164,11 @@ const fileOf = (
   content: string,
   path: string,
 ): FileToWrite => ({
-  ...{ name: path.replace(/^\/+/, ''), content, uid, gid, mode },
+  name: path.replace(/^\/+/, ''),
+  content,
+  uid,
+  gid,
+  mode,
 })
 
 export type NodeTemplates = ReturnType<typeof createNodeTemplates>

@@ -184,9 +184,20 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     return membership.retell(facts)
   }
   const role = createNodeRole({
-    ...{ settings, boot, engine, catalog, own, remembered, status, retell, log, signal },
-    ...{ raise: events.raise, records: () => events.history.since(0) },
-    ...{ childControl, kept: node.kept },
+    settings,
+    boot,
+    engine,
+    catalog,
+    own,
+    remembered,
+    status,
+    retell,
+    log,
+    signal,
+    raise: events.raise,
+    records: () => events.history.since(0),
+    childControl,
+    kept: node.kept,
     onChange: () => wakeChildren(),
   })
   const clock = createNodeClock({
@@ -234,12 +245,33 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const templates = createNodeTemplates({ ...common, forward, kv: records.kv })
   const children = createNodeChildren({ status, events, role, forward, own, membership, stop })
   const services = createNodeServices({
-    ...{ ...common, forward, channel, records, probes: split.probes, stop },
+    ...common,
+    forward,
+    channel,
+    records,
+    probes: split.probes,
+    stop,
     onChildren: children.showReplicas,
   })
   const running = nodeParts({
-    ...{ ...common, isAgentRestart, childControl, membership, reach, split, channel, clock, keys },
-    ...{ events, handlers, dns, forward, role, templates, services, records, status },
+    ...common,
+    isAgentRestart,
+    childControl,
+    membership,
+    reach,
+    split,
+    channel,
+    clock,
+    keys,
+    events,
+    handlers,
+    dns,
+    forward,
+    role,
+    templates,
+    services,
+    records,
+    status,
     up: up.promise,
   })
   const parts = Object.entries(running).map(([name, run]) =>

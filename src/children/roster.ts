@@ -61,7 +61,9 @@ export const match = (stock: Stock): World => {
     const container = keeper(known)
     if (container) memory.last.set(name, container)
     const history = remember(known.history, container, {
-      ...{ now, random: stock.random, nodeStartedAt },
+      now,
+      random: stock.random,
+      nodeStartedAt,
       hands: memory.hands,
       busy: busy !== undefined,
       restart: settings.restart,
@@ -72,7 +74,10 @@ export const match = (stock: Stock): World => {
   })
   const names = new Set(children.map(({ name }) => name))
   return {
-    ...{ now, nodeStartedAt, hasRole, waitsFor },
+    now,
+    nodeStartedAt,
+    hasRole,
+    waitsFor,
     children: facts,
     unwanted: containers.filter(({ child }) => !names.has(child)),
     hands: memory.hands,
@@ -92,7 +97,12 @@ export const takeStock = (observation: Observation, context: Context): World => 
   const own = { ...context.own, containerName, inspect: observation.own }
   const { children, memory, now, random, hasRole, waitsFor } = context
   return match({
-    ...{ children, memory, now, random, hasRole, waitsFor },
+    children,
+    memory,
+    now,
+    random,
+    hasRole,
+    waitsFor,
     containers: observation.children.map(seen),
     images: observation.images,
     nodeStartedAt: engineTime(observation.own.State.StartedAt),

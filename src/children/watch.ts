@@ -5,7 +5,16 @@ import { backoffMs, pause } from '../lib/wait.ts'
 import type { ChildDocker } from './docker.ts'
 
 const ACTIONS = [
-  ...['create', 'start', 'pause', 'unpause', 'kill', 'die', 'stop', 'destroy', 'rename', 'oom'],
+  'create',
+  'start',
+  'pause',
+  'unpause',
+  'kill',
+  'die',
+  'stop',
+  'destroy',
+  'rename',
+  'oom',
   'health_status',
 ]
 const OVERLAP_S = 5

@@ -102,8 +102,11 @@ const partitionOf = (found: unknown): ShownPartition => {
 const missingMember = (found: unknown): ShownPartition['missing'][number] => {
   const { id, name, role, state, since } = record(found)
   return {
-    ...{ id: text(id), name: text(name), role: text(role) },
-    ...{ state: text(state), since: text(since) },
+    id: text(id),
+    name: text(name),
+    role: text(role),
+    state: text(state),
+    since: text(since),
   }
 }
 

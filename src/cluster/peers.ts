@@ -37,7 +37,13 @@ const peerOf = (found: unknown): KnownMember | undefined => {
     (status === 'alive' || status === 'failed' || status === 'forgotten')
   if (!isPeer) return undefined
   return {
-    ...{ id, name, role, addr, port, status, firstSeen },
+    id,
+    name,
+    role,
+    addr,
+    port,
+    status,
+    firstSeen,
     ...(lostAt !== undefined && { lostAt }),
     tags: keptTags(record(tags)),
     isWitnessed: isWitnessed === true,

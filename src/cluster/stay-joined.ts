@@ -89,8 +89,15 @@ export const stayJoined = async (options: JoinOptions): Promise<void> => {
     // Whoever wakes the joining has a new serf, or has seen somebody come.
     const isExchange = isWoken || now() >= exchangeAt
     const { alone, missing, targets, nextMs } = whomToJoin({
-      ...{ self, members: options.members(), seeds, lost: options.lost(), mayLeave },
-      ...{ triedAt: (address) => tried.get(address), now: now(), isExchange, random },
+      self,
+      members: options.members(),
+      seeds,
+      lost: options.lost(),
+      mayLeave,
+      triedAt: (address) => tried.get(address),
+      now: now(),
+      isExchange,
+      random,
     })
     if (!alone) inVain.clear()
     // One of several is nothing to say: a list of all nodes may be given to each of them.

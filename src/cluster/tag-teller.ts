@@ -20,8 +20,17 @@ const UNTOLD = 'some ports are not advertised: they are neither tcp nor udp, or 
 
 /** Tags that are removed when they are no longer wanted, such as those of a service that is hidden. */
 const PASSING_TAGS = [
-  ...['service', 'service_port', 'ports', 'more_ports', 'out'],
-  ...['peer_port', 'fwd', 'epoch', 'lead', 'founded', 'stopping'],
+  'service',
+  'service_port',
+  'ports',
+  'more_ports',
+  'out',
+  'peer_port',
+  'fwd',
+  'epoch',
+  'lead',
+  'founded',
+  'stopping',
 ]
 
 /**

@@ -70,9 +70,21 @@ const logging: Merge = (base, over, path) => {
 }
 
 const SEQUENCES = [
-  ...['annotations', 'build.args', 'build.additional_contexts', 'build.extra_hosts'],
-  ...['build.labels', 'deploy.labels', 'dns', 'dns_opt', 'dns_search', 'env_file', 'environment'],
-  ...['extra_hosts', 'labels', 'sysctls', 'tmpfs'],
+  'annotations',
+  'build.args',
+  'build.additional_contexts',
+  'build.extra_hosts',
+  'build.labels',
+  'deploy.labels',
+  'dns',
+  'dns_opt',
+  'dns_search',
+  'env_file',
+  'environment',
+  'extra_hosts',
+  'labels',
+  'sysctls',
+  'tmpfs',
 ]
 
 const SPECIAL: Record<string, Merge> = {

@@ -47,7 +47,10 @@ export const openProject = async (options: OpenOptions): Promise<Project | undef
     files: found,
     ...(name !== undefined && { name }),
     profiles: [...(options.profiles ?? []), ...(listIn(lookup('COMPOSE_PROFILES'), ',') ?? [])],
-    ...{ lookup, readFile, home, findings },
+    lookup,
+    readFile,
+    home,
+    findings,
   })
 }
 

@@ -29,7 +29,8 @@ export const readPort = (tree: Tree): Branch[] | undefined => {
 }
 
 const longPort = ({ published, ...rest }: Branch): Branch => ({
-  ...{ mode: 'ingress', protocol: 'tcp' },
+  mode: 'ingress',
+  protocol: 'tcp',
   ...rest,
   target: Number(rest['target']),
   ...(published !== undefined && published !== null && { published: textOf(published) }),

@@ -76,7 +76,14 @@ export const readProject = async (options: ProjectOptions): Promise<Project> => 
 }
 
 const TOP = new Set([
-  ...['version', 'name', 'include', 'services', 'networks', 'volumes', 'configs', 'secrets'],
+  'version',
+  'name',
+  'include',
+  'services',
+  'networks',
+  'volumes',
+  'configs',
+  'secrets',
 ])
 
 const reporter =
@@ -185,17 +192,35 @@ const checkServices = (
 
 const KINDS = {
   networks: as({
-    ...{ name: text, driver: text, driver_opts: labels, ipam: same, external: same },
-    ...{ internal: yes, attachable: yes, enable_ipv6: yes, labels },
+    name: text,
+    driver: text,
+    driver_opts: labels,
+    ipam: same,
+    external: same,
+    internal: yes,
+    attachable: yes,
+    enable_ipv6: yes,
+    labels,
   }),
   volumes: as({ name: text, driver: text, driver_opts: labels, external: same, labels }),
   configs: as({
-    ...{ name: text, file: text, environment: text, content: text, external: same, labels },
+    name: text,
+    file: text,
+    environment: text,
+    content: text,
+    external: same,
+    labels,
     template_driver: text,
   }),
   secrets: as({
-    ...{ name: text, file: text, environment: text, external: same, labels },
-    ...{ driver: text, driver_opts: labels, template_driver: text },
+    name: text,
+    file: text,
+    environment: text,
+    external: same,
+    labels,
+    driver: text,
+    driver_opts: labels,
+    template_driver: text,
   }),
 }
 

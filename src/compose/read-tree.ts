@@ -28,7 +28,9 @@ export const readTrees = (
   findings: Pick<Findings, 'problem' | 'warning'>,
 ): ReadTree[] | undefined =>
   parseYamls({
-    ...{ file, text, tags: [RESET, OVERRIDE] },
+    file,
+    text,
+    tags: [RESET, OVERRIDE],
     report: findings.problem,
     warn: findings.warning,
   })?.map((root) => treeOf(root, file))

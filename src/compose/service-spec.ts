@@ -79,7 +79,9 @@ export const serviceSpec = (
         ({ Type, Source }) => (Type === 'volume' && Source) || [],
       ),
       arch: image.digest === undefined ? image.arch : undefined,
-      ...{ networks: networks.map((one) => one.name), imageHasData, hasUdp },
+      networks: networks.map((one) => one.name),
+      imageHasData,
+      hasUdp,
     }),
     replicas: replicasOf(service),
     listens: [

@@ -31,8 +31,21 @@ const limits: Fields<{ soft: number; hard: number }> = {
 }
 
 const ULIMITS = [
-  ...['core', 'cpu', 'data', 'fsize', 'locks', 'memlock', 'msgqueue', 'nice'],
-  ...['nofile', 'nproc', 'rss', 'rtprio', 'rttime', 'sigpending', 'stack'],
+  'core',
+  'cpu',
+  'data',
+  'fsize',
+  'locks',
+  'memlock',
+  'msgqueue',
+  'nice',
+  'nofile',
+  'nproc',
+  'rss',
+  'rtprio',
+  'rttime',
+  'sigpending',
+  'stack',
 ]
 
 /** `nofile: 65535`, or `nofile: {soft: 1024, hard: 65535}`. */

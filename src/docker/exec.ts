@@ -123,7 +123,11 @@ export const exec = (connection: Connection): Exec => {
       const { Id } = shaped<{ Id: string }>(deed, created, { Id: 'string' })
       const start = { Detach: false, Tty: true }
       const { bytes, socket } = await connection.upgrade({
-        ...{ deed, method: 'POST', path: pathOf('exec', Id, 'start'), json: start, lasts: true },
+        deed,
+        method: 'POST',
+        path: pathOf('exec', Id, 'start'),
+        json: start,
+        lasts: true,
         signal,
       })
       if (!socket) throw new DockerError('malformed', `${deed}: cannot attach to its stdin`)

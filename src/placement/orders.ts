@@ -21,7 +21,8 @@ export const hostCalled = ({ work: { hosts } }: View, wanted: string): string =>
 type Given = { drained?: boolean; labels?: Record<string, string>; forget?: boolean }
 
 const isGiven = hasFields({
-  ...{ drained: mayBe(isFlag), forget: mayBe(isFlag) },
+  drained: mayBe(isFlag),
+  forget: mayBe(isFlag),
   labels: mayBe(isMapOf(isLike(/^\P{C}{0,255}$/u))),
 }) as (value: unknown) => value is Given
 

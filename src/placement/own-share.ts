@@ -52,7 +52,9 @@ export const ownShare = (view: View): Projects => {
       (one) => !isSettled(one) && presence.get(one.owner?.host ?? '') === 'here',
     )
     return {
-      ...{ spec, numbers, waits },
+      spec,
+      numbers,
+      waits,
       ...(first &&
         numbers.length > 0 && { turn: (first.only ?? self) === self ? first.number : 0 }),
       mayCome: all.length > 0 && !spec.placement.has_data && !misfit(service, self, work),

@@ -16,25 +16,44 @@ import { namesOf, type Work } from './work.ts'
 const texts = isListOf(isText)
 const isTrouble = hasFields({ version: isText, reason: isText, lines: texts })
 const isStatus = hasFields({
-  ...{ name: isText, container: isText, image: isText, state: isText, since: isText },
-  ...{ warnings: texts, waiting_for: mayBe(texts), last_lines: mayBe(texts) },
+  name: isText,
+  container: isText,
+  image: isText,
+  state: isText,
+  since: isText,
+  warnings: texts,
+  waiting_for: mayBe(texts),
+  last_lines: mayBe(texts),
   health: mayBe(hasFields({ status: isText, since: isText, output: mayBe(isText) })),
 })
 const isClaim = hasFields({
-  ...{ phase: isLike(/^(new|held|asleep|going)$/), born: isNumber, why: isText, wish: isNumber },
+  phase: isLike(/^(new|held|asleep|going)$/),
+  born: isNumber,
+  why: isText,
+  wish: isNumber,
   copy: mayBe(hasFields({ version: isText, status: isStatus, trouble: mayBe(isTrouble) })),
 })
 const isPort: Is = (port) => Number.isInteger(port) && Number(port) > 0 && Number(port) < 65_536
 
 const KINDS = {
   service: hasFields({
-    ...{ spec: isSpec, wishes: isMapOf(isNumber), home: isText },
-    ...{ before: mayBe(isSpec), refused: mayBe(isTrouble) },
+    spec: isSpec,
+    wishes: isMapOf(isNumber),
+    home: isText,
+    before: mayBe(isSpec),
+    refused: mayBe(isTrouble),
     previous: mayBe(hasFields({ spec: isSpec, home: isText })),
   }),
   host: hasFields({
-    ...{ name: isText, member: isText, forwarder: mayBe(isPort), arch: isText, memory: isNumber },
-    ...{ cpus: isNumber, engineLabels: isMapOf(isText), data: texts, fetching: texts },
+    name: isText,
+    member: isText,
+    forwarder: mayBe(isPort),
+    arch: isText,
+    memory: isNumber,
+    cpus: isNumber,
+    engineLabels: isMapOf(isText),
+    data: texts,
+    fetching: texts,
     ports: isMapOf(hasFields({ of: isText, trouble: mayBe(isText) })),
     used: isMapOf(isNumber),
     claims: isMapOf(isClaim),

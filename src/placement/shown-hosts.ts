@@ -77,7 +77,10 @@ const shownReplica = (slot: Slot, { work, presence }: View): ShownReplica => {
   const isOpen =
     stuck === undefined && (owner?.claim.phase !== 'held' || owner.leaves !== undefined)
   return {
-    ...{ project, service: called, number, unfit },
+    project,
+    service: called,
+    number,
+    unfit,
     ...(slot.only && { only: slot.only }),
     ...(next ??
       (owner && {
@@ -99,7 +102,10 @@ export const shownHosts = (view: View, clock: number): ShownHosts => {
     const isHere = presence.get(id) === 'here'
     const away = isGone(presence.get(id)) ? 'gone' : 'missing'
     return {
-      ...{ id, name: host.name, member: host.member, labels },
+      id,
+      name: host.name,
+      member: host.member,
+      labels,
       state: !isHere ? away : isDrained ? 'drained' : host.isWaking ? 'starting' : 'up',
       replicas: isHere ? Object.keys(host.claims).length : 0,
       fetching: isHere ? host.fetching : [],

@@ -105,7 +105,11 @@ export const shownServices = (
       return copy && (presence.get(owner.host) === 'here' || !copy.serves) ? copy : []
     })
     return {
-      ...{ project, name, image: spec.image, version: spec.version, wanted: all.length },
+      project,
+      name,
+      image: spec.image,
+      version: spec.version,
+      wanted: all.length,
       ...(back && {
         previous: {
           image: back.image,

@@ -29,7 +29,10 @@ export const copiesOf = ({ rollout, replicas }: Sight): Map<string, Copy> => {
     const { status, container, isReady, hasRun, trouble } = seen
     const lines = status.last_lines ?? []
     const copy = copies.get(replicaKey(replica)) ?? {
-      ...{ version: container?.Config.Labels[LABEL.spec] ?? '', hasRun, isReady, status },
+      version: container?.Config.Labels[LABEL.spec] ?? '',
+      hasRun,
+      isReady,
+      status,
       ...(replica.as === 'wanted' &&
         trouble !== undefined && {
           trouble: { version: replica.spec.version, reason: trouble, lines },

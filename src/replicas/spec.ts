@@ -90,6 +90,13 @@ export type ProjectSpec = { services: Readonly<Record<string, ServiceSpec>> }
 
 /** Of a service that may run on any host. */
 export const ANYWHERE: Placement = {
-  ...{ is_global: false, is_once: false, constraints: [], memory: 0, cpus: 0 },
-  ...{ volumes: [], has_data: false, has_folder: false, of_home: [] },
+  is_global: false,
+  is_once: false,
+  constraints: [],
+  memory: 0,
+  cpus: 0,
+  volumes: [],
+  has_data: false,
+  has_folder: false,
+  of_home: [],
 }

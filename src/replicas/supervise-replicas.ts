@@ -70,7 +70,12 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
 
   const specOf = new Map<string, Replica>()
   const tasks = createTasks({
-    ...{ docker, memory, log, now, signal, onDone: wake.now },
+    docker,
+    memory,
+    log,
+    now,
+    signal,
+    onDone: wake.now,
     filesOf: async (id) =>
       (specOf.get(id)?.spec.files ?? []).map(({ path, content, ...file }) => ({
         ...file,
@@ -83,7 +88,8 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     wake.now()
   }
   const early = createEarlyChecks({
-    ...{ docker, signal },
+    docker,
+    signal,
     onSuccess: (_, run) => onChecked(run),
   })
   const ports = createPortChecks({ answers: options.answers, onReady: onChecked, signal })
@@ -152,7 +158,11 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     }
     const isWell = (one: Seen): boolean => isReady(one, memory, now())
     const rolled = rollout(projects, {
-      ...{ containers, draining, drainMs: options.drainMs, now: now(), isReady: isWell },
+      containers,
+      draining,
+      drainMs: options.drainMs,
+      now: now(),
+      isReady: isWell,
       isUsed: ({ id }) =>
         inspects.some((one) => one.Id === id && used?.has(addressOf(one, options.gateway) ?? '')),
     })
@@ -171,7 +181,11 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     const taken = new Set(containers.map(({ name }) => name))
     const surroundings = { dns: options.dns, logConfig: options.logConfig(), taken, images }
     const world = match({
-      ...{ containers, memory, now: now(), images: new Map(), hasRole: () => true },
+      containers,
+      memory,
+      now: now(),
+      images: new Map(),
+      hasRole: () => true,
       children: rolled.replicas.map((one) => childOfReplica(one, images)),
       nodeStartedAt: options.engineDownUntil,
       apart: { waitsFor },

@@ -16,7 +16,9 @@ type Happening = {
 /** As a list and an inspection show a container. */
 const at = (address: string) => ({
   NetworkSettings: { Networks: { bridge: { IPAddress: address } }, Ports: {} },
-  ...{ Labels: {}, Config: { Labels: {} }, Ports: [] },
+  Labels: {},
+  Config: { Labels: {} },
+  Ports: [],
 })
 
 /**

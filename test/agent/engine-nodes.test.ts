@@ -20,7 +20,11 @@ const open = (...listed: Listed[]) => {
     }),
     listContainers: async () =>
       listed.map(({ Id, ip, State = 'running', Labels = {} }, Created) => ({
-        ...{ Id, State, Labels, Created, Names: [`/${Id}`] },
+        Id,
+        State,
+        Labels,
+        Created,
+        Names: [`/${Id}`],
         NetworkSettings: { Networks: { bridge: { IPAddress: ip, EndpointID: 'first' } } },
       })),
     readText: async (id: string) => {
@@ -32,7 +36,10 @@ const open = (...listed: Listed[]) => {
   }
   const nodes = engineNodes({
     docker: docker as unknown as Docker,
-    ...{ containerId: 'self', imageId: 'image', cluster: 'c', started: 1_000 },
+    containerId: 'self',
+    imageId: 'image',
+    cluster: 'c',
+    started: 1_000,
     isMember: () => false,
     log: keptLog(),
     now: () => 1_001_000,

@@ -12,7 +12,11 @@ import { keptLog } from '../support/kept-log.ts'
 import { REACHED } from './reached.ts'
 
 const boot: Boot = {
-  ...{ id: 'web-1.abc123', name: 'web-1', cluster: 'test', role: 'web', rpcAuth: '' },
+  id: 'web-1.abc123',
+  name: 'web-1',
+  cluster: 'test',
+  role: 'web',
+  rpcAuth: '',
   ...REACHED,
   timestamp: '1.000',
   hostUp: 1,
@@ -61,7 +65,10 @@ describe('the events of a node', () => {
   const running = { processes: [{ name: 'app', state: 'running' as const, failures: 0 }], up: true }
   const waiting = { processes: [], up: false }
   const listed = (name: string): ListedMember => ({
-    ...{ name: `${name}.abc123`, addr: '10.0.0.1', port: 7946, status: 'alive' },
+    name: `${name}.abc123`,
+    addr: '10.0.0.1',
+    port: 7946,
+    status: 'alive',
     tags: { name, role: 'web', timestamp: '1.000' },
   })
 

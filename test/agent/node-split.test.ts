@@ -50,7 +50,12 @@ describe('a node that may be cut off', () => {
     })
     const parts = Promise.all([split.parts.split(), split.parts.peers()])
     return {
-      ...{ catalog, split, told, shown, log, path },
+      catalog,
+      split,
+      told,
+      shown,
+      log,
+      path,
       /** The other two, in these states; undefined: not on the list. */
       see: (...statuses: (MemberStatus | undefined)[]) =>
         catalog.apply([
@@ -181,7 +186,10 @@ describe('a node that may be cut off', () => {
     const remembered = await readPeers(join(dir, 'former'))
     const records = () => [
       {
-        ...{ index: 1, id: 'split-1', time: '2030-01-01T00:00:00Z', handled: [] },
+        index: 1,
+        id: 'split-1',
+        time: '2030-01-01T00:00:00Z',
+        handled: [],
         type: 'split' as const,
         members: [{ ...listed(3), id: listed(3).name, name: 'web-3', role: 'web' }],
       },

@@ -18,7 +18,11 @@ const channel = (id: string) => {
 }
 
 const memberAt = (port: number, change: Partial<Member> = {}): Member => ({
-  ...{ id: 'web-1.0000a1', name: 'web-1', role: 'web', addr: '127.0.0.1', port: 7946 },
+  id: 'web-1.0000a1',
+  name: 'web-1',
+  role: 'web',
+  addr: '127.0.0.1',
+  port: 7946,
   status: 'alive',
   tags: { name: 'web-1', timestamp: '1', peer_port: `${port}` },
   ...change,

@@ -64,8 +64,14 @@ describe('a figure', () => {
       ?.split('|')
       .map((cell) => cell.trim())
     assert.deepEqual(cells?.slice(1, -1), [
-      ...['a', '2.00 s', '3.00 s', '3.00 s', '3', 'p95 ≤ 2.50 s: MISSED'],
-      ...['bare', '1.00 s (1.00 s)'],
+      'a',
+      '2.00 s',
+      '3.00 s',
+      '3.00 s',
+      '3',
+      'p95 ≤ 2.50 s: MISSED',
+      'bare',
+      '1.00 s (1.00 s)',
     ])
     const widths = new Set(table.split('\n').map((line) => line.length))
     assert.equal(widths.size, 1)

@@ -48,7 +48,9 @@ describe('the pages of figures', () => {
 describe('the results of a run', () => {
   const figure = { name: 'a', measured: 'from x until y', unit: 's', samples: [1.234] } as const
   const old = (scenario: string, run: string) => ({
-    ...{ scenario, run, title: scenario },
+    scenario,
+    run,
+    title: scenario,
     figures: [summarize(figure)],
   })
   const before: Results = {
@@ -70,8 +72,11 @@ describe('the results of a run', () => {
     assert.deepEqual(after.runs, [
       { id: 'second' },
       {
-        ...{ id: 'third', date: 'third', cpu: '2 x slow' },
-        ...{ command: 'npm run bench -- one --write', took: '2 minutes' },
+        id: 'third',
+        date: 'third',
+        cpu: '2 x slow',
+        command: 'npm run bench -- one --write',
+        took: '2 minutes',
       },
     ])
   })

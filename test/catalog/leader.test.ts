@@ -10,9 +10,14 @@ const clusterOf = (...members: Given[]) => {
   const catalog = createCatalog({ self: 'a' })
   catalog.apply(
     members.map(({ name, lead, role = 'redis', isHidden }, at) => ({
-      ...{ name, addr: `10.0.0.${at + 1}`, port: 7946, status: 'alive' as const },
+      name,
+      addr: `10.0.0.${at + 1}`,
+      port: 7946,
+      status: 'alive' as const,
       tags: {
-        ...{ name, role, timestamp: `${100 + at}` },
+        name,
+        role,
+        timestamp: `${100 + at}`,
         ...(isHidden ? {} : { service: `10.0.0.${at + 1}` }),
         ...(lead !== undefined && { lead }),
       },
@@ -44,11 +49,9 @@ describe('the leader of a role', () => {
 
   test('gives way to a newer claim of its own role only', () => {
     const { members } = clusterOf(
-      ...[
-        { name: 'a', lead: '5' },
-        { name: 'b', lead: '7' },
-      ],
-      ...[{ name: 'c', lead: '9', role: 'web' }],
+      { name: 'a', lead: '5' },
+      { name: 'b', lead: '7' },
+      { name: 'c', lead: '9', role: 'web' },
     )
     const newer = supersededBy({ id: 'a', role: 'redis', epoch: 5 }, members)
     assert.deepEqual([newer?.member.name, newer?.epoch], ['b', 7])

@@ -22,8 +22,13 @@ const stepFor = (last: Partial<Seen>): string | undefined => {
     history: newHistory(),
   }
   const { steps } = plan({
-    ...{ now: 100_000, nodeStartedAt: NODE_STARTED, children: [child] },
-    ...{ unwanted: [], hands: new Map(), ends: new Map(), hasRole: () => false },
+    now: 100_000,
+    nodeStartedAt: NODE_STARTED,
+    children: [child],
+    unwanted: [],
+    hands: new Map(),
+    ends: new Map(),
+    hasRole: () => false,
   })
   return steps[0]?.type
 }

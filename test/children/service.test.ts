@@ -5,8 +5,13 @@ import type { ChildStatus } from '../../src/children/status.ts'
 
 const children = ['a', 'b'].map(
   (name): ChildStatus => ({
-    ...{ name, container: `${name}_app_web`, image: 'x', state: 'running', since: '' },
-    ...{ restarts: 0, warnings: [] },
+    name,
+    container: `${name}_app_web`,
+    image: 'x',
+    state: 'running',
+    since: '',
+    restarts: 0,
+    warnings: [],
   }),
 )
 const ports = { '80/tcp': ['80'] }

@@ -50,8 +50,12 @@ describe('ports of a child that the node does not publish', () => {
     const log = keptLog()
     const own = nodeFacts()
     const views = createViews({
-      ...{ own, children: [settings], advertiseAt: 'container', log },
-      ...{ onChange: () => {}, now: () => 0 },
+      own,
+      children: [settings],
+      advertiseAt: 'container',
+      log,
+      onChange: () => {},
+      now: () => 0,
     })
     const child = { settings, containers: [], history: newHistory() }
     const world = { now: 0, nodeStartedAt: 0, children: [child], unwanted: [] } as never

@@ -44,12 +44,19 @@ test('children that were stopped with their node are shown so, but for those tha
   const { show, shown, stopping, stopped } = views(['app', 'job', 'new'])
   const states = { app: 'running', job: 'backoff', new: 'starting' } as const
   const children = ['app', 'job', 'new'].map((name) => ({
-    ...{ settings: childSettings(name), containers: [], history: newHistory() },
+    settings: childSettings(name),
+    containers: [],
+    history: newHistory(),
   }))
   const decisions = new Map(Object.entries(states).map(([name, state]) => [name, { state }]))
   const hands = new Map()
   const world = {
-    ...{ now: 0, nodeStartedAt: 0, children, unwanted: [], hands, ends: new Map() },
+    now: 0,
+    nodeStartedAt: 0,
+    children,
+    unwanted: [],
+    hands,
+    ends: new Map(),
     hasRole: () => false,
   }
   const observation = {

@@ -14,13 +14,11 @@ describe('the nodes of a cluster on all hosts', () => {
     listed(at, { name: id, status, tags: { name: id.slice(0, -7), role: 'db' } })
   before(async () => {
     far.become({
-      ...{
-        id: FAR,
-        name: 'db-1',
-        role: 'db',
-        serf_ip: '10.0.0.2',
-        ports: { '5432/tcp': ['15432'] },
-      },
+      id: FAR,
+      name: 'db-1',
+      role: 'db',
+      serf_ip: '10.0.0.2',
+      ports: { '5432/tcp': ['15432'] },
       children: [child('pg', { container: 'pg_app_store', image: 'postgres:17' })],
     })
     here.catalog.apply([
@@ -49,8 +47,15 @@ describe('the nodes of a cluster on all hosts', () => {
     assert.equal(nodes.length, 4)
     const { children, warnings: _, ...db } = byName.get('db-1') as Record<string, never>
     assert.deepEqual(db, {
-      ...{ id: FAR, node: 'db-1', host: '10.0.0.2', container: 'store', role: 'db' },
-      ...{ cluster: 'test', state: 'running', phase: 'up', version: '1.0.0' },
+      id: FAR,
+      node: 'db-1',
+      host: '10.0.0.2',
+      container: 'store',
+      role: 'db',
+      cluster: 'test',
+      state: 'running',
+      phase: 'up',
+      version: '1.0.0',
       ports: ['15432->5432'],
     })
     assert.equal((children as { image: string }[] | undefined)?.[0]?.image, 'postgres:17')

@@ -15,9 +15,7 @@ import { connectDocker } from '../../src/docker/client.ts'
 import { DockerError } from '../../src/docker/errors.ts'
 import { serfnode } from './harness.ts'
 
-const READING = [
-  ...['validate', 'members', 'status', 'ps', 'logs', 'query', 'token', 'gc', 'version'],
-]
+const READING = ['validate', 'members', 'status', 'ps', 'logs', 'query', 'token', 'gc', 'version']
 const names = Object.keys(COMMANDS)
 const paint = (_: unknown, text: string): string => text
 

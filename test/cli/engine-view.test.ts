@@ -6,7 +6,11 @@ import { childOf, container, engine, id } from './shown-engine.ts'
 
 describe('the view of an engine', () => {
   const status = {
-    ...{ id: 'web-a.123456', name: 'web-a', role: 'web', cluster: 'default', phase: 'up' },
+    id: 'web-a.123456',
+    name: 'web-a',
+    role: 'web',
+    cluster: 'default',
+    phase: 'up',
     warnings: ['careful'],
     children: [
       {
@@ -122,11 +126,9 @@ describe('the view of an engine', () => {
   test('shows each published port once', () => {
     const port = { PrivatePort: 80, PublicPort: 8080, Type: 'tcp' }
     const Ports = [
-      ...[
-        { ...port, IP: '0.0.0.0' },
-        { ...port, IP: '::' },
-      ],
-      ...[{ PrivatePort: 53, PublicPort: 53, Type: 'udp', IP: '127.0.0.1' }],
+      { ...port, IP: '0.0.0.0' },
+      { ...port, IP: '::' },
+      { PrivatePort: 53, PublicPort: 53, Type: 'udp', IP: '127.0.0.1' },
       { PrivatePort: 7946, Type: 'tcp' },
     ]
     assert.deepEqual(portsOf({ Ports }), ['127.0.0.1:53/udp', '8080->80'])

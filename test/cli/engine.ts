@@ -25,8 +25,12 @@ export const engineTest = (cluster: string) => {
     removeImages,
     /** The options by which a node of `serfnode run` is one of this test. */
     ours: [
-      ...['--cluster', setup.cluster, '--label', `io.serfnode.test=${setup.cluster}`],
-      ...['--restart', 'no'],
+      '--cluster',
+      setup.cluster,
+      '--label',
+      `io.serfnode.test=${setup.cluster}`,
+      '--restart',
+      'no',
     ],
     /** Runs a command that has to succeed. */
     ok: async (...argv: string[]): Promise<string> => {

@@ -11,8 +11,14 @@ import type { EventRecord } from '../../src/events/types.ts'
 import { serfnode } from './harness.ts'
 
 const record = (index: number, change: Partial<EventRecord> = {}): EventRecord => ({
-  ...{ index, id: `${index}-00000000`, time: '2030-01-31T12:00:00.000Z', type: 'user' },
-  ...{ name: 'deploy', ltime: index, payload: 'v1', handled: [] },
+  index,
+  id: `${index}-00000000`,
+  time: '2030-01-31T12:00:00.000Z',
+  type: 'user',
+  name: 'deploy',
+  ltime: index,
+  payload: 'v1',
+  handled: [],
   ...change,
 })
 const plain = { paint: (_: unknown, text: string) => text }
@@ -32,7 +38,10 @@ describe('an event of the history', () => {
   test('of members names some of them, and what handled it comes last', () => {
     const { name: _, payload: __, ...rest } = record(1, { type: 'member-join' })
     const members = Array.from({ length: 10 }, (_, at) => ({
-      ...{ id: `n${at}.000000`, name: `n${at}`, role: 'web', addr: '10.0.0.1' },
+      id: `n${at}.000000`,
+      name: `n${at}`,
+      role: 'web',
+      addr: '10.0.0.1',
       status: 'alive' as const,
     }))
     const handled = [
@@ -136,13 +145,19 @@ test('serfnode events --follow --since leaves out what handled the events before
       appendFileSync(path, entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''))
     const by = { handler: 'late', outcome: 'ok', ms: 1 }
     const handled = (index: number) => ({
-      ...{ kind: 'handled', index, id: `${index}-00000000`, handled: by },
+      kind: 'handled',
+      index,
+      id: `${index}-00000000`,
+      handled: by,
     })
     write({ kind: 'event', record: record(1) }, { kind: 'event', record: record(2) })
     const ended = new AbortController()
     const steps = [() => write(handled(1), handled(2)), () => ended.abort()]
     const { stdout } = await serfnode(['events', '-f', '--json', '--since', '1'], {
-      ...{ inNode: true, runDir, signal: ended.signal, onOutput: () => steps.shift()?.() },
+      inNode: true,
+      runDir,
+      signal: ended.signal,
+      onOutput: () => steps.shift()?.(),
     })
     const shown = stdout
       .trim()

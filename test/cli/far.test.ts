@@ -84,13 +84,18 @@ describe('a command with --node', () => {
     assert.match(stdout, /^db-1 +\| hello$/m)
     assert.match(stdout, /^db-1\/web +\| hello$/m)
     assert.deepEqual(asked, [
-      ...['/v1/children', '/v1/logs?tail=7'],
-      ...['/v1/children/web/logs?tail=7', '/v1/children/db/logs?tail=7'],
+      '/v1/children',
+      '/v1/logs?tail=7',
+      '/v1/children/web/logs?tail=7',
+      '/v1/children/db/logs?tail=7',
     ])
     const one = await run('logs', '--node', 'db-1', 'web', '--json')
     assert.deepEqual(JSON.parse(one.stdout), {
-      ...{ node: 'db-1', child: 'web', stream: 'stdout' },
-      ...{ time: '2026-01-01T00:00:00.1Z', line: 'hello' },
+      node: 'db-1',
+      child: 'web',
+      stream: 'stdout',
+      time: '2026-01-01T00:00:00.1Z',
+      line: 'hello',
     })
     const nobody = await run('logs', '--node', 'db-1', 'nobody')
     assert.equal(nobody.code, 1)
@@ -161,8 +166,13 @@ describe('a command with --node', () => {
   test('runs in a container of this engine that is called so, when no member is', async () => {
     const listContainers = async () => [
       {
-        ...{ Id: 'd'.repeat(64), Names: ['/box'], State: 'running', Image: 'x', Created: 1 },
-        ...{ Labels: { 'io.serfnode.image': '1' }, Command: '/usr/lib/serfnode/entry' },
+        Id: 'd'.repeat(64),
+        Names: ['/box'],
+        State: 'running',
+        Image: 'x',
+        Created: 1,
+        Labels: { 'io.serfnode.image': '1' },
+        Command: '/usr/lib/serfnode/entry',
       },
     ]
     const ran: string[][] = []

@@ -46,7 +46,11 @@ describe('the handlers of a project that is built', () => {
       'handlers/README.md': '',
     })
     assert.deepEqual(files, [
-      ...['b.sh', 'c.ts', 'handlers/a.ts', 'handlers/old.cjs', 'handlers/query.load.sh'],
+      'b.sh',
+      'c.ts',
+      'handlers/a.ts',
+      'handlers/old.cjs',
+      'handlers/query.load.sh',
       'handlers/user.js.js',
     ])
     assert.deepEqual(modules, ['c.ts', 'handlers/a.ts', 'handlers/old.cjs'])
@@ -116,12 +120,12 @@ describe('the handlers of a project that is built', () => {
 
   test('are seen in a Dockerfile that copies them', () => {
     for (const line of [
-      ...[
-        'COPY handlers /handlers',
-        'COPY ["handlers/", "/handlers/"]',
-        'ADD ./handlers/ /handlers/',
-      ],
-      ...['COPY . /', 'COPY ["./", "/"]', 'copy --chown=0:0 a handlers /'],
+      'COPY handlers /handlers',
+      'COPY ["handlers/", "/handlers/"]',
+      'ADD ./handlers/ /handlers/',
+      'COPY . /',
+      'COPY ["./", "/"]',
+      'copy --chown=0:0 a handlers /',
     ]) {
       assert.ok(mayCopy(`FROM x\n${line}\n`, 'handlers'), line)
     }
@@ -136,10 +140,21 @@ describe('serfnode handlers', () => {
     const runDir = await project({
       'handlers.json': JSON.stringify([
         {
-          ...{ name: 'deploy.sh', kind: 'executable', file: '/handlers/deploy.sh' },
-          ...{ events: ['user:deploy'], state: 'broken', runs: 12, failures: 5, timeouts: 1 },
-          ...{ dropped: 2, refused: 3, queue: 4, running: 0, breaker: 'open' },
-          ...{ p50_ms: 3.21, p95_ms: 412.6 },
+          name: 'deploy.sh',
+          kind: 'executable',
+          file: '/handlers/deploy.sh',
+          events: ['user:deploy'],
+          state: 'broken',
+          runs: 12,
+          failures: 5,
+          timeouts: 1,
+          dropped: 2,
+          refused: 3,
+          queue: 4,
+          running: 0,
+          breaker: 'open',
+          p50_ms: 3.21,
+          p95_ms: 412.6,
           last_error: { time: '2026-01-01T00:00:00.000Z', message: 'exit 1: \u001b[31mno' },
         },
       ]),

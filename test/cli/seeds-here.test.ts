@@ -3,7 +3,9 @@ import { describe, test } from 'node:test'
 import { seedsHere } from '../../src/cli/seeds-here.ts'
 
 const at = (address: string, prefix: number, family: 'IPv4' | 'IPv6' = 'IPv4') => ({
-  ...{ address, family, cidr: `${address}/${prefix}` },
+  address,
+  family,
+  cidr: `${address}/${prefix}`,
 })
 const interfaces = {
   lo: [at('127.0.0.1', 8), at('::1', 128, 'IPv6')],

@@ -43,9 +43,17 @@ const node: ShownNode = {
 }
 
 const report: NodeReport = {
-  ...{ id: 'web-1.5e8b8f', name: 'web-1', role: 'web', cluster: 'shop', phase: 'up' },
-  ...{ version: '1.0.0', timestamp: '1893455940', container: 'web1' },
-  ...{ serf_ip: '172.17.0.2', serf_port: '7946', service_port: '0' },
+  id: 'web-1.5e8b8f',
+  name: 'web-1',
+  role: 'web',
+  cluster: 'shop',
+  phase: 'up',
+  version: '1.0.0',
+  timestamp: '1893455940',
+  container: 'web1',
+  serf_ip: '172.17.0.2',
+  serf_port: '7946',
+  service_port: '0',
   ports: { '53/udp': ['53'], '80/tcp': ['8080'] },
   hidden: 'not running: crasher',
   members: { alive: 3, failed: 1, left: 0 },
@@ -163,8 +171,15 @@ describe('the status of a node', () => {
   test('is shown of a node that tells less, and without children', () => {
     const { id, name, role, cluster, phase, agent, serf } = report
     const old: NodeReport = {
-      ...{ id, name, role, cluster, phase, agent, serf },
-      ...{ warnings: [], children: [] },
+      id,
+      name,
+      role,
+      cluster,
+      phase,
+      agent,
+      serf,
+      warnings: [],
+      children: [],
     }
     assert.equal(renderReport(old, { columns: 80, paint }, NOW).split('\n').length, 6)
   })

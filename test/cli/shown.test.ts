@@ -153,22 +153,27 @@ const member = (change: Partial<SerfMember> = {}): SerfMember => ({
     ports: '80t8080|53u53',
     timestamp: '1700000000.5',
   },
-  ...{
-    protocolMin: 1,
-    protocolMax: 5,
-    protocolCur: 2,
-    delegateMin: 2,
-    delegateMax: 5,
-    delegateCur: 4,
-  },
+
+  protocolMin: 1,
+  protocolMax: 5,
+  protocolCur: 2,
+  delegateMin: 2,
+  delegateMax: 5,
+  delegateCur: 4,
   ...change,
 })
 
 describe('a member', () => {
   test('is shown under the names of NodeInfo', () => {
     assert.deepEqual(listedNode(member()), {
-      ...{ id: 'web-1.abcdef', name: 'web-1', role: 'web', status: 'alive' },
-      ...{ serf_ip: '172.17.0.2', serf_port: '7946', service_ip: '172.17.0.2', service_port: '0' },
+      id: 'web-1.abcdef',
+      name: 'web-1',
+      role: 'web',
+      status: 'alive',
+      serf_ip: '172.17.0.2',
+      serf_port: '7946',
+      service_ip: '172.17.0.2',
+      service_port: '0',
       ports: { '53/udp': ['53'], '80/tcp': ['8080'] },
       timestamp: '1700000000.5',
     })
@@ -193,7 +198,11 @@ describe('a member', () => {
     const [web, db] = [of('web', 'alive', 1), of('db', 'failed', 2)]
     assert.deepEqual(withoutPast([web, db]), { current: [web, db] })
     const { current, past } = withoutPast([
-      ...[of('web', 'failed', 3), web, of('old', 'left', 4), db, of('old', 'left', 5)],
+      of('web', 'failed', 3),
+      web,
+      of('old', 'left', 4),
+      db,
+      of('old', 'left', 5),
     ])
     assert.deepEqual(current, [web, db])
     assert.equal(

@@ -24,7 +24,10 @@ const decide = (
   nodes.map((self) => {
     const others = nodes.filter((one) => one !== self)
     const decision = decideFounding({
-      ...{ self: memberOf(self), founders, note: self.note, hasNames },
+      self: memberOf(self),
+      founders,
+      note: self.note,
+      hasNames,
       remembered: remembered.map(memberOf),
       others: others.map(memberOf),
       serving: new Set(others.filter(({ isUp }) => isUp).map(({ id }) => id)),
@@ -58,7 +61,9 @@ describe('of the nodes that found together', () => {
     ])
     const up: Node = { id: 'b', note: 'done', isUp: true }
     assert.deepEqual(decide([up, { id: 'a' }, { id: 'c' }, { id: 'd' }]).slice(1), [
-      ...['join service-b', 'join service-b', 'join service-b'],
+      'join service-b',
+      'join service-b',
+      'join service-b',
     ])
   })
 

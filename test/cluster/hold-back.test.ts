@@ -5,14 +5,21 @@ import { createHoldBack } from '../../src/cluster/split/hold-back.ts'
 import type { ProbeState } from '../../src/peer/probes.ts'
 
 const member = (status: MemberStatus) => ({
-  ...{ name: 'home.aaaaaa', addr: '10.0.0.9', port: 7946, tags: {}, status },
+  name: 'home.aaaaaa',
+  addr: '10.0.0.9',
+  port: 7946,
+  tags: {},
+  status,
 })
 
 /** A member that joins and fails in turns; gives how it is shown. */
 const showing = () => {
   const probe: ProbeState = {
-    ...{ channel: 'unreachable', reach: 'unreachable', answeredAt: 0 },
-    ...{ hasAnswered: false, misses: 5 },
+    channel: 'unreachable',
+    reach: 'unreachable',
+    answeredAt: 0,
+    hasAnswered: false,
+    misses: 5,
   }
   const world = { now: 0, shown: 'alive' as MemberStatus, probe }
   const hold = createHoldBack({

@@ -7,7 +7,10 @@ import { eventually } from '../support/eventually.ts'
 import { keptLog } from '../support/kept-log.ts'
 
 const member = (id: string, addr: string, status: MemberStatus = 'alive') => ({
-  ...{ name: id, addr, port: 7946, status },
+  name: id,
+  addr,
+  port: 7946,
+  status,
   tags: { name: id.slice(0, id.indexOf('.')) },
 })
 const own = member('web.aaaaaa', '10.0.0.1')

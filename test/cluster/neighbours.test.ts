@@ -31,7 +31,9 @@ describe('the other nodes on the engine', () => {
       started: 1_000,
       nodes: async () =>
         listed.map(({ id, ip, isRunning = true, endpoint = 'first' }) => ({
-          ...{ id, names: [id], isRunning },
+          id,
+          names: [id],
+          isRunning,
           addresses: [ip],
           key: `${id} ${ip} ${endpoint}`,
         })),

@@ -7,8 +7,15 @@ import { readPeers, savePeers, serializePeers } from '../../src/cluster/peers.ts
 import type { KnownMember } from '../../src/cluster/split/known-members.ts'
 
 const peer = (n: number, change: Partial<KnownMember> = {}): KnownMember => ({
-  ...{ id: `n${n}.${n}`, name: `n${n}`, role: 'a b', addr: `10.0.0.${n % 250}`, port: 7946 },
-  ...{ tags: { name: `n${n}`, timestamp: '1' }, status: 'alive', firstSeen: n, isWitnessed: true },
+  id: `n${n}.${n}`,
+  name: `n${n}`,
+  role: 'a b',
+  addr: `10.0.0.${n % 250}`,
+  port: 7946,
+  tags: { name: `n${n}`, timestamp: '1' },
+  status: 'alive',
+  firstSeen: n,
+  isWitnessed: true,
   ...change,
 })
 
@@ -47,13 +54,17 @@ describe('peers that a node remembers', () => {
   test('are those entries of a damaged file that are whole', async () => {
     const good = peer(1)
     const bad = [
-      ...[null, 3, '10.0.0.1:7946', {}, { ...good, addr: 'localhost' }, { ...good, id: 'a b' }],
-      ...[
-        { ...good, port: '1' },
-        { ...good, port: 70_000 },
-        { ...good, status: 'left' },
-        { ...good, lostAt: 'x' },
-      ],
+      null,
+      3,
+      '10.0.0.1:7946',
+      {},
+      { ...good, addr: 'localhost' },
+      { ...good, id: 'a b' },
+
+      { ...good, port: '1' },
+      { ...good, port: 70_000 },
+      { ...good, status: 'left' },
+      { ...good, lostAt: 'x' },
     ]
     await writeFile(join(dir, 'peers.json'), JSON.stringify([...bad, good]))
     assert.deepEqual(await readPeers(dir), [good])

@@ -18,8 +18,16 @@ const ALL: Ports = tellablePorts(
   ),
 )
 const OWN = {
-  ...{ id: ID, name: 'db', role: 'db', ports: ALL, timestamp: '1', rpc_port: 7373 },
-  ...{ serf_ip: '10.0.0.1', serf_port: '7946', service_ip: '10.0.0.1', service_port: '0' },
+  id: ID,
+  name: 'db',
+  role: 'db',
+  ports: ALL,
+  timestamp: '1',
+  rpc_port: 7373,
+  serf_ip: '10.0.0.1',
+  serf_port: '7946',
+  service_ip: '10.0.0.1',
+  service_port: '0',
 }
 
 describe('three real serfs, of which one has more ports than its tags tell', () => {

@@ -14,7 +14,10 @@ const found = async (files: Record<string, string | undefined | Error>, stopped 
     cluster: 'c',
     nodes: async () =>
       Object.keys(files).map((id) => ({
-        ...{ id, names: [id], addresses: [], key: id },
+        id,
+        names: [id],
+        addresses: [],
+        key: id,
         isRunning: !stopped.includes(id),
       })),
     readSecret: async (id) => {

@@ -109,7 +109,8 @@ describe('staying joined', () => {
     assert.equal(joined.filter((address) => address === '10.0.0.3:7946').length, 6)
     let joins = 0
     await rounds(1, {
-      ...{ seeds, members },
+      seeds,
+      members,
       lost: () => (joins < 2 ? lost(3)() : []),
       join: async () => ++joins,
       random: () => 0,

@@ -7,7 +7,10 @@ import { ConfigError, createFindings, formatProblem } from '../../src/config/con
 const saidOf = async (files: Record<string, string>): Promise<string[]> => {
   const findings = createFindings()
   await openProject({
-    ...{ folder: '/app', env: {}, home: '/root', findings },
+    folder: '/app',
+    env: {},
+    home: '/root',
+    findings,
     readFile: async (path) => files[path.replace('/app/', '')],
   })
   try {

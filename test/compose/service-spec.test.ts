@@ -17,7 +17,10 @@ const IMAGE: ImageFacts = {
 const projectOf = async (text: string): Promise<Project> => {
   const findings = createFindings()
   const project = await openProject({
-    ...{ folder: '/shop', env: {}, home: '/home/me', findings },
+    folder: '/shop',
+    env: {},
+    home: '/home/me',
+    findings,
     readFile: async (path) => (path === '/shop/compose.yaml' ? text : undefined),
   })
   findings.throwIfAny()
@@ -34,13 +37,21 @@ describe('a service of a Compose file', () => {
       '{image: app, command: [a, b], environment: {A: 1, B: }, mem_limit: 64m, cpus: 0.5, init: true, stop_grace_period: 1m30s, tmpfs: "/t:size=1m", healthcheck: {test: ok, interval: 5s}, ulimits: {nofile: 10}, extra_hosts: ["a:1.2.3.4"]}',
     )
     assert.deepEqual(container, {
-      ...{ Image: 'app', Cmd: ['a', 'b'], Env: ['A=1'], StopTimeout: 90 },
+      Image: 'app',
+      Cmd: ['a', 'b'],
+      Env: ['A=1'],
+      StopTimeout: 90,
       Healthcheck: { Test: ['CMD-SHELL', 'ok'], Interval: 5_000_000_000 },
     })
     assert.deepEqual(host, {
-      ...{ Memory: 67_108_864, NanoCpus: 500_000_000, Init: true, Tmpfs: { '/t': 'size=1m' } },
-      ...{ Ulimits: [{ Name: 'nofile', Soft: 10, Hard: 10 }], ExtraHosts: ['a:1.2.3.4'] },
-      ...{ Binds: [], Mounts: [] },
+      Memory: 67_108_864,
+      NanoCpus: 500_000_000,
+      Init: true,
+      Tmpfs: { '/t': 'size=1m' },
+      Ulimits: [{ Name: 'nofile', Soft: 10, Hard: 10 }],
+      ExtraHosts: ['a:1.2.3.4'],
+      Binds: [],
+      Mounts: [],
     })
   })
 
@@ -112,7 +123,7 @@ services:
 secrets: {s: {external: true}}`)
     assert.deepEqual(
       refusals(project).map((line) => line.split(':')[0]),
-      [...['services.a.dns', 'services.a.network_mode', 'services.b.container_name'], 'secrets.s'],
+      ['services.a.dns', 'services.a.network_mode', 'services.b.container_name', 'secrets.s'],
     )
   })
 })

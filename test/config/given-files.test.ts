@@ -48,8 +48,11 @@ describe('configs and secrets', () => {
     const { files } = await filesOf(`configs: [${long}], secrets: [{source: key, target: tls.key}]`)
     const [motd, key] = files
     assert.deepEqual(motd, {
-      ...{ path: '/etc/motd', content: Buffer.from('hello\n'), mode: 0o440 },
-      ...{ uid: 7, gid: 8 },
+      path: '/etc/motd',
+      content: Buffer.from('hello\n'),
+      mode: 0o440,
+      uid: 7,
+      gid: 8,
     })
     assert.equal(key?.path, '/run/secrets/tls.key')
   })

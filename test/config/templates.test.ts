@@ -11,8 +11,14 @@ describe('templates', () => {
     const { settings } = await load(text(one), { files })
     assert.deepEqual(settings.children[0]?.templates, [
       {
-        ...{ text: '{{ self.name }}', path: '/list', check: ['cat', '{file}'], signal: 'SIGHUP' },
-        ...{ every: 5000, uid: 0, gid: 0, mode: 0o644 },
+        text: '{{ self.name }}',
+        path: '/list',
+        check: ['cat', '{file}'],
+        signal: 'SIGHUP',
+        every: 5000,
+        uid: 0,
+        gid: 0,
+        mode: 0o644,
       },
     ])
   })

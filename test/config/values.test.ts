@@ -153,10 +153,26 @@ test('host names are those that a node really writes into hosts files', () => {
   const shapes = ['', 'a b', '-a', 'a-', '-', 'my.role', 'a..b', 'a.', 'ä', 'a\n', 'x'.repeat(64)]
   const numbers = ['10', '10.0.0.1', '0x7f', '0X1', '007', '1e3']
   const machine = [
-    ...['localhost', 'LOCALHOST', 'localhost4', 'localhost6', 'localhost5', 'localhostx'],
-    ...['localhost.db', 'db.localhost', 'xlocalhost', 'broadcasthost', 'ip6-localhost'],
-    ...['ip6-loopback', 'IP6-Loopback', 'ip6-localnet', 'ip6-mcastprefix', 'ip6-allnodes'],
-    ...['ip6-allrouters', 'ip6-allhosts', 'ip6-all', 'ip6-local'],
+    'localhost',
+    'LOCALHOST',
+    'localhost4',
+    'localhost6',
+    'localhost5',
+    'localhostx',
+    'localhost.db',
+    'db.localhost',
+    'xlocalhost',
+    'broadcasthost',
+    'ip6-localhost',
+    'ip6-loopback',
+    'IP6-Loopback',
+    'ip6-localnet',
+    'ip6-mcastprefix',
+    'ip6-allnodes',
+    'ip6-allrouters',
+    'ip6-allhosts',
+    'ip6-all',
+    'ip6-local',
   ]
   for (const name of [...good, ...shapes, ...numbers, ...machine]) {
     assert.equal(isHostName(name), isHostNameInCatalog(name), JSON.stringify(name))

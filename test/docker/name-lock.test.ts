@@ -23,7 +23,10 @@ const engine = () => {
     withNameLock(
       docker,
       {
-        ...{ name: 'lock', image: 'sha256:0', labels: { for: 'test' }, mostMs: 30_000 },
+        name: 'lock',
+        image: 'sha256:0',
+        labels: { for: 'test' },
+        mostMs: 30_000,
         holder: { label: 'holder', id },
         now: () => second * 1000,
         onLeftOver: () => {},

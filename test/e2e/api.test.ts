@@ -31,7 +31,10 @@ describe('the API from a child that has nothing but curl', () => {
   const post = (node: string, path: string, body?: object) =>
     curl(
       child(node),
-      ...['-X', 'POST', ...(body ? [...JSON_TYPE, '-d', JSON.stringify(body)] : []), API + path],
+      '-X',
+      'POST',
+      ...(body ? [...JSON_TYPE, '-d', JSON.stringify(body)] : []),
+      API + path,
     )
   let web: string
   let ctl: string

@@ -102,11 +102,18 @@ describe('a node that is given', () => {
     if (yml !== undefined) writeFileSync(file, yml)
     if (isFolder) mkdirSync(file)
     await docker(
-      ...['create', '--rm', '--name', name, '--label', `${TEST_LABEL}=${cluster.cluster}`],
+      'create',
+      '--rm',
+      '--name',
+      name,
+      '--label',
+      `${TEST_LABEL}=${cluster.cluster}`,
       ...SOCKET,
       ...(yml === undefined && !isFolder ? [] : ['-v', `${file}:/serfnode.yml:ro`]),
       ...Object.entries(env).flatMap(([key, value]) => ['-e', `${key}=${value}`]),
-      ...['-e', `SERFNODE_CLUSTER=${cluster.cluster}`, IMAGE],
+      '-e',
+      `SERFNODE_CLUSTER=${cluster.cluster}`,
+      IMAGE,
     )
     const { Mounts } = await inspect(name)
     const volumes: string[] = Mounts.flatMap(({ Name }: { Name?: string }) => Name ?? [])

@@ -73,11 +73,16 @@ describe('what was built on the Serfnode of 2015', () => {
       yml: YML,
       socket: false,
       env: {
-        ...{ HOST_PREFIX: '/elsewhere', DOCKER_SOCKET: '/run/docker.sock' },
-        ...{ NODE_NAME: 'hare', SERF_PORT: '7950', RPC_PORT: '7375' },
-        ...{ SERVICE_IP: serviceIp, SERVICE_PORT: '15672' },
-        ...{ APP_PORTS: '["5672", "53/udp"]', APP_VOLUMES: `["${shared}:/shared"]` },
-        ...{ APP_VOLUMES_FROM: `[store, ${records}]` },
+        HOST_PREFIX: '/elsewhere',
+        DOCKER_SOCKET: '/run/docker.sock',
+        NODE_NAME: 'hare',
+        SERF_PORT: '7950',
+        RPC_PORT: '7375',
+        SERVICE_IP: serviceIp,
+        SERVICE_PORT: '15672',
+        APP_PORTS: '["5672", "53/udp"]',
+        APP_VOLUMES: `["${shared}:/shared"]`,
+        APP_VOLUMES_FROM: `[store, ${records}]`,
       },
       args: ['-v', '/:/elsewhere', '-p', '5672', '-p', '53/udp'],
     })
@@ -153,8 +158,12 @@ describe('what was built on the Serfnode of 2015', () => {
     const { tags } = members.find(({ name }: { name: string }) => name.startsWith('hare.'))
     const { timestamp, ports, ...rest } = tags
     assert.deepEqual(rest, {
-      ...{ name: 'hare', role: 'rabbit', ip: await addressOf(a), serf_port: '7950' },
-      ...{ service: serviceIp, service_port: '15672' },
+      name: 'hare',
+      role: 'rabbit',
+      ip: await addressOf(a),
+      serf_port: '7950',
+      service: serviceIp,
+      service_port: '15672',
     })
     assert.ok(Math.abs(Number.parseFloat(timestamp) - Date.now() / 1000) < 300)
     const [dns, amqp] = [await hostPort('53/udp'), await hostPort('5672/tcp')]

@@ -137,8 +137,17 @@ describe('DNS of a node', () => {
     const neighbour = `${cluster.cluster}-neighbour`
     const args = ['--network', network]
     await docker(
-      ...['run', '-d', '--init', '--name', neighbour, '--label', label, ...args, BASE],
-      ...['sleep', '1d'],
+      'run',
+      '-d',
+      '--init',
+      '--name',
+      neighbour,
+      '--label',
+      label,
+      ...args,
+      BASE,
+      'sleep',
+      '1d',
     )
     const yml = JSON.stringify({ children: [{ tools: { image: DNS_TOOLS, init: true } }] })
     await cluster.start('own', { role: 'own', yml, args })

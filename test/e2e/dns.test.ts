@@ -35,8 +35,18 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
       serve.push(`--host-record=${name}.up.example,192.0.2.7`)
     }
     await docker(
-      ...['run', '-d', '--name', upstream, '--label', label, '--entrypoint', 'dnsmasq', IMAGE],
-      ...[...serve, '--log-queries', '--log-facility=-'],
+      'run',
+      '-d',
+      '--name',
+      upstream,
+      '--label',
+      label,
+      '--entrypoint',
+      'dnsmasq',
+      IMAGE,
+      ...serve,
+      '--log-queries',
+      '--log-facility=-',
     )
     const yml = JSON.stringify({
       children: [

@@ -19,8 +19,10 @@ describe('nodes started at the same moment on one engine', () => {
     docker(
       'ps',
       '-aq',
-      ...['--filter', 'label=io.serfnode.helper=founding'],
-      ...['--filter', `label=io.serfnode.cluster=${name}`],
+      '--filter',
+      'label=io.serfnode.helper=founding',
+      '--filter',
+      `label=io.serfnode.cluster=${name}`,
     )
 
   const round = async (number: number): Promise<string[]> => {

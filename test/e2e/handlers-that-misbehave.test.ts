@@ -74,7 +74,10 @@ describe('handlers that loop, fork, flood, exit and throw', () => {
     const b = await cluster.start('b', { role: 'web', peer: a })
     await untilMembers(a, 2)
     const address = await docker(
-      ...['inspect', '-f', '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}', b],
+      'inspect',
+      '-f',
+      '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}',
+      b,
     )
     await untilResolved(a, 'web', address)
     assert.equal((await report('good.mjs')).failures, 0)

@@ -190,7 +190,8 @@ describe('the children of a node', () => {
       docker(
         'run',
         '--rm',
-        ...['--label', `${TEST_LABEL}=${cluster.cluster}`],
+        '--label',
+        `${TEST_LABEL}=${cluster.cluster}`,
         ...SOCKET,
         IMAGE,
         ...command,

@@ -114,8 +114,15 @@ describe('a node whose ports have no room in the tags', () => {
   test('may be a liar or silent: the others have their ports, and it those in its tags', async () => {
     const ip = '10.66.66.66'
     const tags = (role: string) => ({
-      ...{ name: role, role, ip, serf_port: '7946', service: ip, service_port: '0' },
-      ...{ timestamp: '1', ports: '80t80', more_ports: '1.AAAAAAAA' },
+      name: role,
+      role,
+      ip,
+      serf_port: '7946',
+      service: ip,
+      service_port: '0',
+      timestamp: '1',
+      ports: '80t80',
+      more_ports: '1.AAAAAAAA',
     })
     const handlers = { 'query:ports': `printf '{"code":"80t|6667t"}'` }
     await startBareSerfs(cluster, 'strangers', {

@@ -107,8 +107,14 @@ describe('a query', () => {
 
   test('`ports` is answered with the ports and the address they are at', async () => {
     const said = await inside(
-      ...[other, 'serfnode', 'query', 'ports', '{"role": "shop"}'],
-      ...['--timeout', '60', '--json'],
+      other,
+      'serfnode',
+      'query',
+      'ports',
+      '{"role": "shop"}',
+      '--timeout',
+      '60',
+      '--json',
     )
     const [answer, end, ...more] = said.split('\n').map((line) => JSON.parse(line))
     assert.deepEqual([answer.id, end.answered, more], [await idOfShop(), 1, []])

@@ -36,10 +36,26 @@ describe('a plain serf agent that was given the keyring of a cluster', () => {
     writeFileSync(join(folder, 'answer.sh'), script, { mode: 0o755 })
     plain = cluster.container('plain')
     await docker(
-      ...['run', '-d', '--init', '--name', plain, '--label', `${TEST_LABEL}=${cluster.cluster}`],
-      ...['--label', 'io.serfnode.helper=test', '-v', `${folder}:/serf`],
-      ...['--entrypoint', 'serf', IMAGE, 'agent', '-node=plain', '-tag', 'zone=attic'],
-      ...['-keyring-file=/serf/keyring.json', `-join=${await addressOf(web)}:7946`],
+      'run',
+      '-d',
+      '--init',
+      '--name',
+      plain,
+      '--label',
+      `${TEST_LABEL}=${cluster.cluster}`,
+      '--label',
+      'io.serfnode.helper=test',
+      '-v',
+      `${folder}:/serf`,
+      '--entrypoint',
+      'serf',
+      IMAGE,
+      'agent',
+      '-node=plain',
+      '-tag',
+      'zone=attic',
+      '-keyring-file=/serf/keyring.json',
+      `-join=${await addressOf(web)}:7946`,
       '-event-handler=query:who=/serf/answer.sh',
     )
     await untilMembers(web, 2)

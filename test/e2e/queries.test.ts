@@ -72,7 +72,9 @@ describe('a query in a cluster of nodes and plain serf agents', () => {
     assert.equal(named.answers[0]?.payload, '0.5\n')
     const deaf = await queryIn(web, 'load', '--node-filter', 'plain-one', '--timeout', '1')
     assert.deepEqual(deaf.end, {
-      ...{ answered: 0, none: 0, silent: [{ id: 'plain-one', name: 'plain-one' }] },
+      answered: 0,
+      none: 0,
+      silent: [{ id: 'plain-one', name: 'plain-one' }],
     })
     const alone = await queryIn(web, 'load', '--tag', 'zone=attic', '--timeout', '1')
     assert.deepEqual(
@@ -93,7 +95,13 @@ describe('a query in a cluster of nodes and plain serf agents', () => {
       assert.equal(code, 2, `${wrong.join(' ')}: ${stderr}`)
     }
     const { code, stderr } = await tryDocker([
-      ...['exec', web, 'serfnode', 'query', 'where', '--node-filter', 'nobody'],
+      'exec',
+      web,
+      'serfnode',
+      'query',
+      'where',
+      '--node-filter',
+      'nobody',
     ])
     assert.deepEqual(
       [code, stderr.split('\n')[0]],

@@ -44,10 +44,23 @@ describe('two web servers that are replaced in turn', () => {
 
   const run = async (name: string, ...more: string[]): Promise<string> => {
     const { code, stderr } = await serfnode([
-      ...['run', IMAGE, '--name', name, '--role', 'web', '--cluster', cluster.cluster, '--wait'],
+      'run',
+      IMAGE,
+      '--name',
+      name,
+      '--role',
+      'web',
+      '--cluster',
+      cluster.cluster,
+      '--wait',
       // On a busy machine a second is not enough for all to hear that the names are gone.
-      ...['-e', 'SERFNODE_DRAIN=3s'],
-      ...['--label', `${TEST_LABEL}=${cluster.cluster}`, '-v', `${yml}:/serfnode.yml:ro`, ...more],
+      '-e',
+      'SERFNODE_DRAIN=3s',
+      '--label',
+      `${TEST_LABEL}=${cluster.cluster}`,
+      '-v',
+      `${yml}:/serfnode.yml:ro`,
+      ...more,
     ])
     assert.equal(code, 0, stderr)
     return stderr

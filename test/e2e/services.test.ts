@@ -48,12 +48,21 @@ const composeFile = (text: string): string =>
     name: PROJECT,
     services: {
       web: {
-        ...{ image: BASE, command: 'perl /server.pl 80', configs: ['server.pl'], scale: 2 },
-        ...{ environment: { TEXT: text }, ports: [`${PORT}:80`], depends_on: ['db'] },
+        image: BASE,
+        command: 'perl /server.pl 80',
+        configs: ['server.pl'],
+        scale: 2,
+        environment: { TEXT: text },
+        ports: [`${PORT}:80`],
+        depends_on: ['db'],
       },
       db: {
-        ...{ image: BASE, command: 'perl /server.pl 5432', configs: ['server.pl'] },
-        ...{ environment: { TEXT: 'data' }, volumes: ['data:/data'], expose: ['5432'] },
+        image: BASE,
+        command: 'perl /server.pl 5432',
+        configs: ['server.pl'],
+        environment: { TEXT: 'data' },
+        volumes: ['data:/data'],
+        expose: ['5432'],
       },
     },
     volumes: { data: {} },
@@ -186,7 +195,9 @@ describe('serfnode up', () => {
     const children = { app: { image: BASE, command, environment: { TEXT: 'from a node' } } }
     await cluster.start('other', { role: 'other', yml: JSON.stringify({ children }) })
     const page = (host: string, port: number): string[] => [
-      ...['perl', '-MIO::Socket', '-e'],
+      'perl',
+      '-MIO::Socket',
+      '-e',
       `$s = IO::Socket::INET->new(PeerAddr => '${host}', PeerPort => ${port}) or die "$@\n"; print $s "GET / HTTP/1.0\\r\\n\\r\\n"; print <$s>`,
     ]
     const asked = (container: string, host: string, port: number) => () =>

@@ -22,8 +22,10 @@ describe('nginx with a template', () => {
           image: TOOLS,
           templates: [
             {
-              ...{ content, target: '/etc/nginx/nginx.conf' },
-              ...{ check: 'nginx -t -c {file}', signal: 'HUP' },
+              content,
+              target: '/etc/nginx/nginx.conf',
+              check: 'nginx -t -c {file}',
+              signal: 'HUP',
             },
           ],
         },

@@ -107,8 +107,10 @@ describe('a token', () => {
       yml: JSON.stringify({ children: { secretive, app: child } }),
       env: { SERFNODE_TOKEN_FILE: '/run/secrets/cluster.token' },
       args: [
-        ...['-v', `${tokenFile}:/run/secrets/cluster.token:ro`],
-        ...['-v', `${passwords}:/passwords.env:ro`],
+        '-v',
+        `${tokenFile}:/run/secrets/cluster.token:ro`,
+        '-v',
+        `${passwords}:/passwords.env:ro`,
       ],
     })
     const owner = cluster.child('holder', 'secretive')

@@ -45,8 +45,15 @@ describe("a query's filter", () => {
       members: () => assert.fail(),
     })
     const wrong: AskFilter[] = [
-      ...[{ nodes: [] }, { nodes: [''] }, { nodes: ['a', ''] }, { role: '' }, { tags: {} }],
-      ...[{ tags: { '': 'x' } }, { tags: { x: '' } }, { role: 'a\u0000b' }, { tags: { x: '\n' } }],
+      { nodes: [] },
+      { nodes: [''] },
+      { nodes: ['a', ''] },
+      { role: '' },
+      { tags: {} },
+      { tags: { '': 'x' } },
+      { tags: { x: '' } },
+      { role: 'a\u0000b' },
+      { tags: { x: '\n' } },
       ...[{ nodes: [7] }, { role: 7 }, { tags: { x: null } }].map(
         (one) => one as unknown as AskFilter,
       ),

@@ -33,8 +33,16 @@ describe('the history of a node', () => {
     assert.equal(history.add({ type: 'start' }).id, 'start-3')
     assert.deepEqual(history.since(0, 1), [
       {
-        ...{ index: 1, id: event.id, time: '1970-01-01T00:00:00.000Z', type: 'user' },
-        ...{ name: 'deploy', ltime: 7, payload: 'v1', origin: 'web-1', via: 'pipe', handled: [] },
+        index: 1,
+        id: event.id,
+        time: '1970-01-01T00:00:00.000Z',
+        type: 'user',
+        name: 'deploy',
+        ltime: 7,
+        payload: 'v1',
+        origin: 'web-1',
+        via: 'pipe',
+        handled: [],
       },
     ])
     assert.deepEqual([history.last, history.since(2).length, history.since(3)], [3, 1, []])

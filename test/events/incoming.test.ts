@@ -61,10 +61,17 @@ const node = ({ answer = async () => undefined }: { answer?: EventHandlers['answ
 }
 
 const user = (name: string, ltime: number, text = ''): SerfMessage => ({
-  ...{ type: 'user', name, ltime, payload: Buffer.from(text) },
+  type: 'user',
+  name,
+  ltime,
+  payload: Buffer.from(text),
 })
 const query = (name: string, id: number, ltime: number, text = ''): SerfMessage => ({
-  ...{ type: 'query', name, id, ltime, payload: Buffer.from(text) },
+  type: 'query',
+  name,
+  id,
+  ltime,
+  payload: Buffer.from(text),
 })
 
 describe('a user event', () => {

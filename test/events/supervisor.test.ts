@@ -41,7 +41,11 @@ const node = (options: { isNewNode?: boolean; records?: EventRecord[] } = {}) =>
     }
   }
   return {
-    ...{ log, told, world, show, supervisor },
+    log,
+    told,
+    world,
+    show,
+    supervisor,
     shown: () => told.map(({ from_state, eventname }) => `${from_state} ${eventname.slice(14)}`),
     [Symbol.asyncDispose]: async () => {
       ended.abort()
@@ -106,8 +110,12 @@ describe('the event `supervisor`', () => {
       )
     }
     assert.deepEqual(it.shown(), [
-      ...['STOPPED STARTING', 'STARTING RUNNING', 'RUNNING EXITED', 'EXITED STARTING'],
-      ...['STARTING RUNNING', 'RUNNING EXITED'],
+      'STOPPED STARTING',
+      'STARTING RUNNING',
+      'RUNNING EXITED',
+      'EXITED STARTING',
+      'STARTING RUNNING',
+      'RUNNING EXITED',
     ])
     await it.show({ state: 'running', failures: 0 })
     assert.equal(it.shown().at(-1), 'EXITED RUNNING')
@@ -120,7 +128,10 @@ describe('the event `supervisor`', () => {
       await it.show({ state: 'backoff', failures }, { state: 'starting', failures })
     }
     assert.deepEqual(it.shown(), [
-      ...['STOPPED STARTING', 'STARTING BACKOFF', 'BACKOFF STARTING', 'STARTING BACKOFF'],
+      'STOPPED STARTING',
+      'STARTING BACKOFF',
+      'BACKOFF STARTING',
+      'STARTING BACKOFF',
     ])
     assert.deepEqual(
       it.told.map(({ tries }) => tries),
@@ -178,11 +189,19 @@ describe('the event `supervisor`', () => {
 
   test('after a restart of the agent tells only what changed since, if that is known', async () => {
     const payload = JSON.stringify({
-      ...{ eventname: 'PROCESS_STATE_RUNNING', processname: 'app', node: 'web-1.abc123' },
+      eventname: 'PROCESS_STATE_RUNNING',
+      processname: 'app',
+      node: 'web-1.abc123',
     })
     const record: EventRecord = {
-      ...{ index: 1, id: '1-00000000', time: '', type: 'user', name: 'supervisor', payload },
-      ...{ via: 'supervisor', handled: [] },
+      index: 1,
+      id: '1-00000000',
+      time: '',
+      type: 'user',
+      name: 'supervisor',
+      payload,
+      via: 'supervisor',
+      handled: [],
     }
     await using known = node({ isNewNode: false, records: [record] })
     await known.show({ state: 'running' }, { state: 'stopped' })

@@ -44,7 +44,10 @@ describe('what changed among the members', () => {
 
   test('is found against what was told before the agent was restarted', async () => {
     const listed = (name: string, status: ListedMember['status'] = 'alive'): ListedMember => ({
-      ...{ name: `${name}.000001`, addr: '10.0.0.1', port: 7946, status },
+      name: `${name}.000001`,
+      addr: '10.0.0.1',
+      port: 7946,
+      status,
       tags: { name, role: 'web', timestamp: '1.000' },
     })
     const run = async (history: ReturnType<typeof createHistory>, lists: ListedMember[][]) => {

@@ -21,8 +21,13 @@ process.on('exit', () => console.log(pid === undefined ? 'no process' : 'a proce
 test('a cell that cannot be started for want of descriptors leaves the agent alive', async () => {
   const node = [process.execPath, '--import', import.meta.resolve('tsx')]
   const { stdout } = await promisify(execFile)('/bin/sh', [
-    ...['-c', 'ulimit -n 64; exec "$@"', 'sh'],
-    ...[...node, '--input-type=module', '-e', PROGRAM],
+    '-c',
+    'ulimit -n 64; exec "$@"',
+    'sh',
+    ...node,
+    '--input-type=module',
+    '-e',
+    PROGRAM,
   ])
   assert.equal(stdout, 'no process\n')
 })

@@ -39,8 +39,22 @@ test('the most special key hears an event', () => {
 
 test('serfnode.yml takes the same keys as files and modules do', async () => {
   const keys = [
-    ...['join', 'leave', 'fail', 'update', 'reap', 'supervisor', 'all', '*', 'user', 'query'],
-    ...['start', 'stop', 'member-join', 'member-failed', 'user:deploy', 'query:a.b'],
+    'join',
+    'leave',
+    'fail',
+    'update',
+    'reap',
+    'supervisor',
+    'all',
+    '*',
+    'user',
+    'query',
+    'start',
+    'stop',
+    'member-join',
+    'member-failed',
+    'user:deploy',
+    'query:a.b',
   ]
   for (const key of keys) {
     const { settings } = await load(`handlers: {"${key}": ./x.sh}`)

@@ -57,7 +57,7 @@ describe('the handlers of a node', () => {
     const hung = specOf({ name: 'hung.mjs', kind: 'module' })
     const handlers = start(
       [script('load', 'echo 1', ['query:load']), hung],
-      [...['sh', '-c', 'sleep 600', 'sh']],
+      ['sh', '-c', 'sleep 600', 'sh'],
     )
     // Whoever waited for the module would wait for ever.
     stopClock(t)

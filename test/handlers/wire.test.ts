@@ -20,9 +20,18 @@ describe('what a module sends', () => {
 
   test('is refused when it is not', () => {
     for (const line of [
-      ...['', 'x', '1', 'null', '[]', '{}', '{"type":"ready"}', '{"type":"done"}'],
-      ...['{"type":"done","seq":"1"}', '{"type":"done","seq":1,"answer":1}'],
-      ...['{"type":"ready","keys":[1]}', '{"type":"call","id":1,"method":"raise"}'],
+      '',
+      'x',
+      '1',
+      'null',
+      '[]',
+      '{}',
+      '{"type":"ready"}',
+      '{"type":"done"}',
+      '{"type":"done","seq":"1"}',
+      '{"type":"done","seq":1,"answer":1}',
+      '{"type":"ready","keys":[1]}',
+      '{"type":"call","id":1,"method":"raise"}',
       JSON.stringify({ type: 'ready', keys: Array.from({ length: 2_000 }, () => 'start') }),
       JSON.stringify({ type: 'ready', keys: ['x'.repeat(1_000)] }),
     ]) {

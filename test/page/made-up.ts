@@ -6,46 +6,47 @@ import type { Link, Links } from '../../src/page/link.ts'
 export const SINCE = '2027-01-15T08:00:00.000Z'
 
 export const member = (name: string, rest: Partial<Member> = {}): Member => ({
-  ...{ id: `${name}.1`, name, role: 'app', addr: '10.0.0.1', port: 7946, status: 'alive' },
-  ...{ tags: { timestamp: '1800000000' }, ...rest },
+  id: `${name}.1`,
+  name,
+  role: 'app',
+  addr: '10.0.0.1',
+  port: 7946,
+  status: 'alive',
+  tags: { timestamp: '1800000000' },
+  ...rest,
 })
 
 export const child = (name: string, rest: Partial<Child> = {}): Child => ({
-  ...{
-    name,
-    container: name,
-    image: name,
-    state: 'running',
-    since: SINCE,
-    restarts: 0,
-    warnings: [],
-    ...rest,
-  },
+  name,
+  container: name,
+  image: name,
+  state: 'running',
+  since: SINCE,
+  restarts: 0,
+  warnings: [],
+  ...rest,
 })
 
 export const statusOf = (
   { id, name, role, addr }: Member,
   rest: Partial<NodeStatus> = {},
 ): NodeStatus => ({
-  ...{
-    index: '1',
-    id,
-    name,
-    role,
-    cluster: 'default',
-    version: '1.0.0',
-    reach: 'hosts',
-    phase: 'up',
-    ports: {},
-  },
-  ...{
-    serf_ip: addr,
-    serf_port: '7946',
-    service_port: '0',
-    timestamp: '1800000000',
-    warnings: [],
-    children: [child('app')],
-  },
+  index: '1',
+  id,
+  name,
+  role,
+  cluster: 'default',
+  version: '1.0.0',
+  reach: 'hosts',
+  phase: 'up',
+  ports: {},
+
+  serf_ip: addr,
+  serf_port: '7946',
+  service_port: '0',
+  timestamp: '1800000000',
+  warnings: [],
+  children: [child('app')],
   ...rest,
 })
 
@@ -85,7 +86,9 @@ export const madeUpCluster = (
     published: async () => [],
   }
   return {
-    ...{ links, posted, openLinks: () => opened.filter(({ aborted }) => !aborted).length },
+    links,
+    posted,
+    openLinks: () => opened.filter(({ aborted }) => !aborted).length,
     changed: (): void => {
       index++
       feed.publish(['news'])

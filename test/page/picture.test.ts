@@ -8,7 +8,9 @@ import { child, member, SINCE, statusOf } from './made-up.ts'
 const itemsOf = (members: Member[], status: Record<string, Partial<NodeStatus>> = {}) =>
   pictureOf(
     {
-      ...{ ...nothingKnown(), self: members[0]!.id, members },
+      ...nothingKnown(),
+      self: members[0]!.id,
+      members,
       nodes: new Map(members.map((one) => [one.id, { status: statusOf(one, status[one.name]) }])),
     },
     Date.parse(SINCE),

@@ -21,7 +21,9 @@ const copyOf = (container: Container, now: number): Copy => {
   const isReady = isUp(container, now)
   const state = isReady && image === 'job' ? 'done' : 'running'
   return {
-    ...{ version, isReady, hasRun: container.upAt !== undefined },
+    version,
+    isReady,
+    hasRun: container.upAt !== undefined,
     status: {
       name: '',
       container: '',
@@ -86,7 +88,12 @@ export const simulatedHost = (
   }
 
   const host = {
-    ...{ id, isOn: true, skewMs: 0, busyMs: 0, memory: 1e9, ...newLife([]) },
+    id,
+    isOn: true,
+    skewMs: 0,
+    busyMs: 0,
+    memory: 1e9,
+    ...newLife([]),
     containers: new Map<string, Container>(),
     data: new Set<string>(),
     view: undefined as View | undefined,
@@ -96,8 +103,15 @@ export const simulatedHost = (
       const all = [...host.containers]
       const { view, wakeAt } = host.decide({
         facts: {
-          ...{ name: id, member: host.member, arch: 'amd64', memory: host.memory, cpus: 2 },
-          ...{ engineLabels: {}, data: [...host.data], fetching: [], ports: {} },
+          name: id,
+          member: host.member,
+          arch: 'amd64',
+          memory: host.memory,
+          cpus: 2,
+          engineLabels: {},
+          data: [...host.data],
+          fetching: [],
+          ports: {},
         },
         local: {
           containers: new Map(
@@ -108,7 +122,9 @@ export const simulatedHost = (
           ),
           copies: new Map(all.map(([key, one]) => [key, copyOf(one, now)])),
         },
-        ...{ members: [...host.members.values()], now, clock: clock() },
+        members: [...host.members.values()],
+        now,
+        clock: clock(),
       })
       Object.assign(host, { view, wakeAt, seen: host.table.index() })
       follow(view)

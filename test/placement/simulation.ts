@@ -106,7 +106,13 @@ export const simulation = (count: number, seed = 1) => {
 
   run(3_000)
   return {
-    ...{ hosts, host, random, time, starts, run, on },
+    hosts,
+    host,
+    random,
+    time,
+    starts,
+    run,
+    on,
     /** `between`: two hosts that reach each other only through others. */
     cut: (how: typeof cut): void => {
       cut = how

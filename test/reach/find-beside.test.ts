@@ -26,7 +26,12 @@ const among = (nodes: Node[], own = ['bridge']) => {
     cluster: 'c',
     containers: async () =>
       nodes.map(({ networks = ['bridge'], Id = 'other', ...node }) => ({
-        ...{ Id, Names: [`/${Id}`], Labels: {}, Ports: [], cluster: undefined, isNode: true },
+        Id,
+        Names: [`/${Id}`],
+        Labels: {},
+        Ports: [],
+        cluster: undefined,
+        isNode: true,
         ...node,
         HostConfig: { NetworkMode: networks[0] ?? '' },
         NetworkSettings: {

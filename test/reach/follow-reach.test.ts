@@ -7,7 +7,11 @@ import { eventually } from '../support/eventually.ts'
 import { keptLog } from '../support/kept-log.ts'
 
 const ENGINE: Decision = {
-  ...{ reach: 'engine', why: '', at: 'own', serf_ip: '172.17.0.2', warnings: [] },
+  reach: 'engine',
+  why: '',
+  at: 'own',
+  serf_ip: '172.17.0.2',
+  warnings: [],
 }
 const HOSTS: Decision = { reach: 'hosts', why: '', at: 'host', warnings: [] }
 
@@ -27,7 +31,9 @@ const follow = (changed: () => Promise<boolean> = async () => true) => {
       return changed()
     },
     onWarning: (warning) => seen.warnings.push(warning),
-    ...{ wake, log: keptLog(), signal: stop.signal },
+    wake,
+    log: keptLog(),
+    signal: stop.signal,
     members: () => 1,
     waitMs: (looks) => (looks === 0 ? 1 : 60_000),
   })

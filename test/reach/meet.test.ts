@@ -3,8 +3,11 @@ import { describe, test } from 'node:test'
 import { meet } from '../../src/reach/meet.ts'
 
 const net = (name: string, ip: string) => ({
-  ...{ name, ip },
-  ...{ driver: 'bridge', internal: false, prefix: 16 },
+  name,
+  ip,
+  driver: 'bridge',
+  internal: false,
+  prefix: 16,
 })
 const BOTH = [net('back', '172.18.0.2'), net('front', '172.19.0.2')]
 const on = (name: string, ...networks: string[]) => ({ name, networks, reach: 'engine' as const })

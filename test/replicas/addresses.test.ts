@@ -5,8 +5,11 @@ import { addressesFor, divide } from '../../src/replicas/addresses.ts'
 describe('the network of a host', () => {
   test('has its lower half for containers, and the upper one for services and the node', () => {
     assert.deepEqual(divide('172.18.0.0/16'), {
-      ...{ subnet: '172.18.0.0/16', gateway: '172.18.0.1', lower: '172.18.0.0/17' },
-      ...{ upper: '172.18.128.0/17', node: '172.18.255.254' },
+      subnet: '172.18.0.0/16',
+      gateway: '172.18.0.1',
+      lower: '172.18.0.0/17',
+      upper: '172.18.128.0/17',
+      node: '172.18.255.254',
     })
     assert.equal(divide('192.168.4.0/24')?.node, '192.168.4.254')
   })
@@ -14,7 +17,7 @@ describe('the network of a host', () => {
   test('is none where there is no room, or no IPv4', () => {
     assert.deepEqual(
       [divide('10.0.0.0/28'), divide('fd00::/64'), divide('')],
-      [...[undefined, undefined, undefined]],
+      [undefined, undefined, undefined],
     )
   })
 

@@ -19,7 +19,11 @@ const decide = (
   const found = rollout(
     { shop: { services: { web: { ...web, numbers: [1, 2].slice(0, web.spec.replicas) } } } },
     {
-      ...{ containers, draining: new Map(), drainMs: DRAIN_MS, now: 0, isUsed: () => false },
+      containers,
+      draining: new Map(),
+      drainMs: DRAIN_MS,
+      now: 0,
+      isUsed: () => false,
       ...facts,
       isReady: (one) => ready.includes(one),
     },
@@ -52,7 +56,8 @@ describe('the replicas of a service', () => {
   test('are updated one after the other, each beside the old one until it is ready', () => {
     const first = decide({ spec: next, turn: 1 }, [one, two], { ready: [one, two] })
     assert.deepEqual(first.shown, [
-      ...['shop/web/1/bbbbbbbb wanted', 'shop/web/1/aaaaaaaa leave'],
+      'shop/web/1/bbbbbbbb wanted',
+      'shop/web/1/aaaaaaaa leave',
       'shop/web/2/aaaaaaaa leave',
     ])
     assert.ok(newOne && newTwo)
@@ -60,12 +65,15 @@ describe('the replicas of a service', () => {
       ready: [one, two, newOne],
     })
     assert.deepEqual(second.shown, [
-      ...['shop/web/1/bbbbbbbb wanted', 'shop/web/1/aaaaaaaa drain'],
-      ...['shop/web/2/bbbbbbbb wanted', 'shop/web/2/aaaaaaaa leave'],
+      'shop/web/1/bbbbbbbb wanted',
+      'shop/web/1/aaaaaaaa drain',
+      'shop/web/2/bbbbbbbb wanted',
+      'shop/web/2/aaaaaaaa leave',
     ])
     const all = [newOne, newTwo]
     assert.deepEqual(decide({ spec: next }, all, { ready: all }).shown, [
-      ...['shop/web/1/bbbbbbbb wanted', 'shop/web/2/bbbbbbbb wanted'],
+      'shop/web/1/bbbbbbbb wanted',
+      'shop/web/2/bbbbbbbb wanted',
     ])
   })
 
@@ -92,7 +100,9 @@ describe('the replicas of a service', () => {
     const third = { spec: spec({ version: 'cccccccc' }) }
     const { shown } = decide(third, [one, newOne], { ready: [one, newOne], draining })
     assert.deepEqual(shown, [
-      ...['shop/web/1/cccccccc wanted', 'shop/web/1/aaaaaaaa drain', 'shop/web/1/bbbbbbbb leave'],
+      'shop/web/1/cccccccc wanted',
+      'shop/web/1/aaaaaaaa drain',
+      'shop/web/1/bbbbbbbb leave',
     ])
   })
 
@@ -100,7 +110,8 @@ describe('the replicas of a service', () => {
     const old = [container('shop/web/1'), container('shop/web/2')]
     const service = { spec: { ...next, in_place: true }, turn: 1 }
     assert.deepEqual(decide(service, old, { ready: old }).shown, [
-      ...['shop/web/1 wanted', 'shop/web/2 leave'],
+      'shop/web/1 wanted',
+      'shop/web/2 leave',
     ])
   })
 

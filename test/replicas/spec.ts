@@ -3,25 +3,26 @@ import { ANYWHERE, type Placement, type ServiceSpec } from '../../src/replicas/s
 
 /** A service with an image alone; `changes` are on top. */
 export const spec = (changes: Partial<ServiceSpec> = {}): ServiceSpec => ({
-  ...{ version: 'aaaaaaaa', replicas: 1, image: 'app', image_id: 'sha256:1' },
-  ...{
-    container: { Image: 'app' },
-    host: {},
-    image_mark: 'mark',
-    placement: ANYWHERE,
-    files: [],
-    listens: [80],
-    exposes: [],
-    has_udp: false,
-  },
-  ...{
-    ports: [],
-    networks: [],
-    aliases: [],
-    needs: [],
-    restart: { policy: 'always' },
-    in_place: false,
-  },
+  version: 'aaaaaaaa',
+  replicas: 1,
+  image: 'app',
+  image_id: 'sha256:1',
+
+  container: { Image: 'app' },
+  host: {},
+  image_mark: 'mark',
+  placement: ANYWHERE,
+  files: [],
+  listens: [80],
+  exposes: [],
+  has_udp: false,
+
+  ports: [],
+  networks: [],
+  aliases: [],
+  needs: [],
+  restart: { policy: 'always' },
+  in_place: false,
   ...changes,
 })
 
@@ -36,8 +37,19 @@ export const container = (
   version = 'aaaaaaaa',
   changes: Partial<Seen> = {},
 ): Seen => ({
-  ...{ id: `${child}@${version}`, name: child.replaceAll('/', '-'), child, spec: version },
-  ...{ status: 'running', createdAt: 1, startedAt: 2, finishedAt: 0, exitCode: 0, oom: false },
-  ...{ labels: {}, mounts: [], borrowed: [], own: [] },
+  id: `${child}@${version}`,
+  name: child.replaceAll('/', '-'),
+  child,
+  spec: version,
+  status: 'running',
+  createdAt: 1,
+  startedAt: 2,
+  finishedAt: 0,
+  exitCode: 0,
+  oom: false,
+  labels: {},
+  mounts: [],
+  borrowed: [],
+  own: [],
   ...changes,
 })

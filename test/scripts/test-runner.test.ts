@@ -161,7 +161,11 @@ describe('the images that a test file needs besides', () => {
 describe('the sweep', () => {
   test('takes what tests started and what that started, and nothing else', () => {
     const container = (id: string, more: Partial<Container>): Container => ({
-      ...{ id, isTest: false, node: '', owner: '', cluster: '' },
+      id,
+      isTest: false,
+      node: '',
+      owner: '',
+      cluster: '',
       ...more,
     })
     const swept = ofTests([

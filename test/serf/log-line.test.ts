@@ -48,7 +48,10 @@ describe("a line of Serf's log", () => {
       assert.deepEqual(refused(`failed to receive: ${what}`), expected)
     }
     assert.deepEqual(refused('Decrypt packet failed: No installed keys could decrypt'), {
-      ...{ type: 'refused', from, isJoin: false, reason: 'other-key' },
+      type: 'refused',
+      from,
+      isJoin: false,
+      reason: 'other-key',
     })
   })
 })

@@ -42,10 +42,23 @@ export const startBareSerfs = async (
   const container = cluster.container(name)
   const all = 'for file in /serf/*.json; do serf agent -config-file="$file" & done; wait'
   await docker(
-    ...['run', '-d', '--init', '--name', container],
+    'run',
+    '-d',
+    '--init',
+    '--name',
+    container,
     // Of the image, but no node.
-    ...['--label', `${TEST_LABEL}=${cluster.cluster}`, '--label', 'io.serfnode.helper=test'],
-    ...['-v', `${folder}:/serf:ro`, '--entrypoint', '/bin/sh', IMAGE, '-c', all],
+    '--label',
+    `${TEST_LABEL}=${cluster.cluster}`,
+    '--label',
+    'io.serfnode.helper=test',
+    '-v',
+    `${folder}:/serf:ro`,
+    '--entrypoint',
+    '/bin/sh',
+    IMAGE,
+    '-c',
+    all,
   )
   return container
 }

@@ -105,7 +105,9 @@ export const up = defineCommand<Options>({
     ...projectOptions(),
     option('--build', 'rebuild the images'),
     option('--pull <policy>', 'pull images: always, missing or never').choices([
-      ...['always', 'missing', 'never'],
+      'always',
+      'missing',
+      'never',
     ]),
     option('--remove-orphans', 'remove services that are no longer in the file, without asking'),
     option('-d, --detach', 'has no effect: services always run in the background'),

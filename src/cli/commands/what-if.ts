@@ -19,7 +19,8 @@ export const whatIf = defineCommand<Options>({
     const host = await needHost(context)
     const [before, after] = await Promise.all([host.hosts(), host.hosts({ without: kill.join() })])
     const moves = movesOf(before, after).map(({ replica, from }) => ({
-      ...{ replica: replicaName(replica), from },
+      replica: replicaName(replica),
+      from,
       ...(replica.stuck ? { stuck: replica.stuck } : { to: hostOf(after, replica) }),
     }))
     if (json) context.out.line(JSON.stringify(moves, null, 2))

@@ -50,13 +50,11 @@ export const deployHost = async (
     ?.cluster
   await ensureOwnImage(here, context)
   const wanted = {
-    ...{
-      name: HOST_NODE,
-      ...(cluster && { cluster }),
-      ...options,
-      ...(peer && { peer }),
-      image: OWN_IMAGE,
-    },
+    name: HOST_NODE,
+    ...(cluster && { cluster }),
+    ...options,
+    ...(peer && { peer }),
+    image: OWN_IMAGE,
     env: [...HOST_ENV, ...(options.env ?? [])],
     volume: [HOST_VOLUME, ...(options.volume ?? [])],
   }

@@ -60,7 +60,11 @@ export const hostAt = (docker: Docker, id: string, signal: AbortSignal) => {
   const follow = (path: string, body?: object) =>
     callHost(docker, id, { method: 'POST', path, ...(body && { body }), signal })
   return {
-    ...{ docker, id, signal, get, follow },
+    docker,
+    id,
+    signal,
+    get,
+    follow,
     post: async (path: string, body?: object): Promise<void> => {
       for await (const _ of follow(path, body));
     },

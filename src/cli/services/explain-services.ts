@@ -28,8 +28,8 @@ export const failureOf = (
 
 /** Ports of which everybody knows that no browser opens them. */
 const NOT_WEB = new Set([
-  ...[21, 22, 25, 53, 110, 143, 389, 465, 587, 636, 993, 1433, 1521, 1883, 2181, 3306, 4222, 5432],
-  ...[5672, 6379, 7687, 8883, 9042, 9092, 11_211, 27_017],
+  21, 22, 25, 53, 110, 143, 389, 465, 587, 636, 993, 1433, 1521, 1883, 2181, 3306, 4222, 5432, 5672,
+  6379, 7687, 8883, 9042, 9092, 11_211, 27_017,
 ])
 
 /** Where a service is on this host; a page as an address that a terminal makes a link of. */

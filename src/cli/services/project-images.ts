@@ -29,7 +29,9 @@ type Working = { docker: Docker; progress: Progress; context: Context }
 type Platform = { platform: string | undefined }
 
 const factsOf = (image: ImageInspect, isBuilt: boolean): ImageFacts => ({
-  ...{ id: image.Id, mark: imageMark(image), arch: image.Architecture },
+  id: image.Id,
+  mark: imageMark(image),
+  arch: image.Architecture,
   ...(!isBuilt && image.RepoDigests[0] !== undefined && { digest: image.RepoDigests[0] }),
   volumes: Object.keys(image.Config.Volumes),
   ports: Object.keys(image.Config.ExposedPorts),

@@ -42,8 +42,15 @@ export const findProject = async (
 ): Promise<Project | undefined> => {
   const findings = createFindings()
   const project = await openProject({
-    ...{ folder: cwd, files: file, name: projectName, envFiles: envFile, profiles: profile },
-    ...{ env, home: env['HOME'] ?? homedir(), readFile: readIfThere, findings },
+    folder: cwd,
+    files: file,
+    name: projectName,
+    envFiles: envFile,
+    profiles: profile,
+    env,
+    home: env['HOME'] ?? homedir(),
+    readFile: readIfThere,
+    findings,
   })
   for (const warning of findings.warnings()) {
     warn(err, warning)

@@ -44,7 +44,9 @@ export const createMemberMemory = (options: MemberMemoryOptions) => {
     if (snapshot === looked || snapshot.version === 0 || snapshot.stale) return known
     looked = snapshot
     known = lookAtMembers(known, snapshot.members, {
-      ...{ self, startedAt, isDead },
+      self,
+      startedAt,
+      isDead,
       now: steadyNow(),
     })
     saving.now()

@@ -51,6 +51,11 @@ export const createSplitReports = ({
 }
 
 const memberOf = ({ id, name, role, addr, port, tags, status }: KnownMember): Member => ({
-  ...{ id, name, role, addr, port, tags },
+  id,
+  name,
+  role,
+  addr,
+  port,
+  tags,
   status: status === 'alive' ? 'alive' : 'failed',
 })

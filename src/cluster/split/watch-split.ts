@@ -42,7 +42,10 @@ export const createSplitWatch = (options: WatchSplitOptions) => {
 
   const doubt = (): void => {
     doubted = doubtedMembers({
-      ...{ known: memory.look(), probes, suspectedAt, before: doubted },
+      known: memory.look(),
+      probes,
+      suspectedAt,
+      before: doubted,
       now: steadyNow(),
     })
     for (const id of suspectedAt.keys()) if (!memory.known().has(id)) suspectedAt.delete(id)

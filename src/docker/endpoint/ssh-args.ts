@@ -35,7 +35,8 @@ const set = (options: Record<string, string | number>): string[] =>
 const target = ({ host, user, port }: SshAddress): string[] => [
   ...(user ? ['-l', user] : []),
   ...(port ? ['-p', `${port}`] : []),
-  ...['--', host],
+  '--',
+  host,
 ]
 
 /** What every ssh of one login has in common. */
@@ -54,16 +55,20 @@ const common = ({ key, acceptNew, quiet }: SshOptions): string[] => [
 
 /** Logs in and goes into the background, where it serves others at the socket `control`. */
 export const loginArgs = (to: SshAddress, options: SshOptions, control: string): string[] => [
-  ...['-f', '-N', ...common(options)],
+  '-f',
+  '-N',
+  ...common(options),
   ...set({ ControlMaster: 'yes', ControlPath: control, ControlPersist: PERSIST_S }),
   ...target(to),
 ]
 
 /** Says which key the host has, and does not log in. */
 export const probeArgs = (to: SshAddress, options: SshOptions): string[] => [
-  ...['-v', ...common({ ...options, quiet: true, acceptNew: false })],
+  '-v',
+  ...common({ ...options, quiet: true, acceptNew: false }),
   ...set({ StrictHostKeyChecking: 'yes', ControlPath: 'none' }),
-  ...[...target(to), 'true'],
+  ...target(to),
+  'true',
 ]
 
 /** Runs `command` there, over the login that serves at `control`; asks nothing should that be gone. */
@@ -75,17 +80,23 @@ export const overLogin = (
 ): string[] => [
   ...common({ ...options, quiet: true }),
   ...set({ ControlMaster: 'no', ControlPath: control }),
-  ...[...target(to), ...command],
+  ...target(to),
+  ...command,
 ]
 
 /** Docker's client there hands on its engine. */
 export const dialStdio = ({ socket }: SshAddress): string[] => [
   'docker',
   ...(socket ? ['--host', `unix://${socket}`] : []),
-  ...['system', 'dial-stdio'],
+  'system',
+  'dial-stdio',
 ]
 
 export const exitArgs = (to: SshAddress, control: string): string[] => [
-  ...[...foreignConfig(), '-O', 'exit', '-o', `ControlPath=${control}`],
+  ...foreignConfig(),
+  '-O',
+  'exit',
+  '-o',
+  `ControlPath=${control}`,
   ...target(to),
 ]

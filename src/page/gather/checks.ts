@@ -22,9 +22,16 @@ const watched = (fields: Record<string, Is>): Is =>
 const named = { id: isText, name: isText }
 
 const isChild = hasFields({
-  ...{ name: isText, container: isText, image: isText, state: isText, since: isText },
-  ...{ restarts: isNumber, last_reason: mayBeText, warnings: texts },
-  ...{ last_lines: mayBe(texts), waiting_for: mayBe(texts) },
+  name: isText,
+  container: isText,
+  image: isText,
+  state: isText,
+  since: isText,
+  restarts: isNumber,
+  last_reason: mayBeText,
+  warnings: texts,
+  last_lines: mayBe(texts),
+  waiting_for: mayBe(texts),
   health: mayBe(hasFields({ status: isText, since: isText, output: mayBeText })),
 })
 
@@ -45,8 +52,14 @@ export const isServing = watched({
 })
 
 export const isNodeStatus = watched({
-  ...{ ...named, cluster: isText, version: isText, phase: isText, serf_ip: isText },
-  ...{ warnings: texts, needs: mayBe(texts), children: isListOf(isChild) },
+  ...named,
+  cluster: isText,
+  version: isText,
+  phase: isText,
+  serf_ip: isText,
+  warnings: texts,
+  needs: mayBe(texts),
+  children: isListOf(isChild),
   partition: mayBe(
     hasFields({
       isolated: isFlag,
@@ -57,8 +70,13 @@ export const isNodeStatus = watched({
 
 export const isEvents = watched({
   events: listOf({
-    ...{ id: isText, time: isTime, type: isText, name: mayBeText, payload: mayBeText },
-    ...{ members: mayBe(listOf(named)), more_members: mayBe(isNumber) },
+    id: isText,
+    time: isTime,
+    type: isText,
+    name: mayBeText,
+    payload: mayBeText,
+    members: mayBe(listOf(named)),
+    more_members: mayBe(isNumber),
   }),
 })
 
@@ -73,16 +91,28 @@ export const isHosts = watched({
     warnings: texts,
   }),
   replicas: listOf({
-    ...{ project: isText, service: isText, number: isNumber, host: mayBeText, only: mayBeText },
-    ...{ why: mayBeText, stuck: mayBeText, unfit: isMapOf(isText), status: mayBe(isChild) },
+    project: isText,
+    service: isText,
+    number: isNumber,
+    host: mayBeText,
+    only: mayBeText,
+    why: mayBeText,
+    stuck: mayBeText,
+    unfit: isMapOf(isText),
+    status: mayBe(isChild),
   }),
   notices: listOf({ text: isText, time: isTime }),
 })
 
 export const isServices = watched({
   services: listOf({
-    ...{ project: isText, name: isText, image: isText, version: isText, state: isText },
-    ...{ needs: texts, open_at: listOf({ port: isNumber, at: isText }) },
+    project: isText,
+    name: isText,
+    image: isText,
+    version: isText,
+    state: isText,
+    needs: texts,
+    open_at: listOf({ port: isNumber, at: isText }),
     previous: mayBe(hasFields({ image: isText, version: isText, differs: texts })),
     trouble: mayBe(hasFields({ version: isText, reason: isText, lines: texts })),
   }),

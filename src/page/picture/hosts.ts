@@ -44,7 +44,11 @@ export const hostItems = (known: Known, troubled: Troubled, machine: string | un
     const [id, member] = [`host/${host.id}`, members.get(host.member)]
     const look = hostLook(host, member, known)
     const item: Item = {
-      ...{ id, kind: 'host', name: host.name, ...look, since: look.since ?? troubled.get(id) },
+      id,
+      kind: 'host',
+      name: host.name,
+      ...look,
+      since: look.since ?? troubled.get(id),
       facts: factsOf({
         Address: member && machineOf(member, known),
         Labels: Object.entries(host.labels)
@@ -65,11 +69,9 @@ export const hostItems = (known: Known, troubled: Troubled, machine: string | un
     if (byMachine.has(address)) continue
     const isUp = there.some(isAlive)
     const item: Item = {
-      ...{
-        id: `host/@${address}`,
-        kind: 'host',
-        name: address || (isUp ? (machine ?? 'this machine') : 'unknown'),
-      },
+      id: `host/@${address}`,
+      kind: 'host',
+      name: address || (isUp ? (machine ?? 'this machine') : 'unknown'),
       ...((!isUp && memberTrouble(there[0]!, known)) || { level: 'ok', state: 'is up' }),
     }
     items.push(item)

@@ -77,7 +77,11 @@ const roleItem = (role: string, nodes: readonly Item[], serving: readonly string
   const worst = worstOf(nodes)
   const level = serving.length > 0 ? (worst ? 'warn' : 'ok') : worst ? 'down' : 'off'
   return {
-    ...{ id: `role/${role}`, kind: 'role', name: role, level, ...(worst && becauseOf(worst)) },
+    id: `role/${role}`,
+    kind: 'role',
+    name: role,
+    level,
+    ...(worst && becauseOf(worst)),
     state: nodes.length > 0 ? `has ${serving.length} of ${nodes.length} ready` : 'has no node',
     parts: nodes.map(({ id }) => id),
     needs: [...new Set(nodes.flatMap(({ needs = [] }) => needs))],
@@ -115,13 +119,11 @@ export const nodeItems = (
     }
     const children = (status?.children ?? []).map(
       (child): Item => ({
-        ...{
-          id: `child/${key}/${child.name}`,
-          kind: 'child',
-          name: child.name,
-          parents: [id],
-          ...shared,
-        },
+        id: `child/${key}/${child.name}`,
+        kind: 'child',
+        name: child.name,
+        parents: [id],
+        ...shared,
         ...(isThere
           ? containerLook(child, troubled.get(`child/${key}/${child.name}`), clock)
           : { level: 'off', state: 'cannot be seen' }),
@@ -134,7 +136,11 @@ export const nodeItems = (
       }),
     )
     const node: Item = {
-      ...{ id, kind: 'node', name: member.name, parts: children.map((one) => one.id), ...shared },
+      id,
+      kind: 'node',
+      name: member.name,
+      parts: children.map((one) => one.id),
+      ...shared,
       ...(trouble
         ? { ...trouble, since: trouble.since ?? troubled.get(id) }
         : nodeLook(member, known, children)),

@@ -125,7 +125,11 @@ export const serviceItems = (known: Known, times: Times, machine: string | undef
         .slice(0, 5)
         .map(([id, text]) => `${hosts.get(id)?.name} ${text}`)
       return {
-        ...{ id: replicaId(replica), kind: 'replica', name: replicaName(replica), ports, source },
+        id: replicaId(replica),
+        kind: 'replica',
+        name: replicaName(replica),
+        ports,
+        source,
         ...replicaLook(replica, host, times),
         where: host?.name,
         parents: [`service/${name}`, ...(host ? [`host/${host.id}`] : [])],
@@ -141,7 +145,11 @@ export const serviceItems = (known: Known, times: Times, machine: string | undef
     })
     const ready = all.filter((one) => one.ready)
     const whole: Item = {
-      ...{ id: `service/${name}`, kind: 'service', name, ports, lines: service.trouble?.lines },
+      id: `service/${name}`,
+      kind: 'service',
+      name,
+      ports,
+      lines: service.trouble?.lines,
       ...serviceLook(service, replicas, {
         ready: ready.length,
         isMoving: all.some(({ moving }) => moving),

@@ -22,7 +22,9 @@ export async function* followNews(
     }
     const { items, moments, ...rest } = picture
     yield {
-      ...{ ...rest, mayControl, lost },
+      ...rest,
+      mayControl,
+      lost,
       items: [...items.values()].filter((one) => !isDeepStrictEqual(one, sent?.items.get(one.id))),
       gone: [...(sent?.items.keys() ?? [])].filter((id) => !items.has(id)),
       ...(!isDeepStrictEqual(moments, sent?.moments) && { moments }),

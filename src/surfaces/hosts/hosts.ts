@@ -49,7 +49,9 @@ export const hosts: Surface<HostsOptions> = {
         wasEmpty = empty
         if (wait) return text
         const rendered = renderHosts(text, {
-          ...{ ...shown, aliases, extra },
+          ...shown,
+          aliases,
+          extra,
           ...(own && { own }),
         })
         leftOut = rendered.leftOut

@@ -40,7 +40,10 @@ export const templateData = (snapshot: Known, self: TemplateData['self']): Templ
     const { id, name, role, service_ip, ports } = service
     const address = snapshot.ips?.get(id) ?? service_ip
     return {
-      ...{ id, name, role, address },
+      id,
+      name,
+      role,
+      address,
       ports: portsOf(ports, address !== service_ip),
       tags: tags.get(id) ?? {},
       leader: leading.get(role) === service,

@@ -26,7 +26,12 @@ const old = {
 
 test('the options that a successor lacks are named, variables without their values', () => {
   assert.deepEqual(lostOptions(old, bare, settings), [
-    ...['-v rows:/data', '-p 8080:80', '-p 81', '-e PASSWORD', '--network lan', '--privileged'],
+    '-v rows:/data',
+    '-p 8080:80',
+    '-p 81',
+    '-e PASSWORD',
+    '--network lan',
+    '--privileged',
   ])
 })
 

@@ -7,8 +7,15 @@ const HOUR_MS = 3_600_000
 const NOW = 100 * HOUR_MS
 
 const known = (n: number, awayMs?: number): KnownMember => ({
-  ...{ id: `n${n}.${n}`, name: `n${n}`, role: 'web', addr: `10.0.0.${n}`, port: 7946, tags: {} },
-  ...{ status: awayMs === undefined ? 'alive' : 'failed', firstSeen: 0, isWitnessed: true },
+  id: `n${n}.${n}`,
+  name: `n${n}`,
+  role: 'web',
+  addr: `10.0.0.${n}`,
+  port: 7946,
+  tags: {},
+  status: awayMs === undefined ? 'alive' : 'failed',
+  firstSeen: 0,
+  isWitnessed: true,
   ...(awayMs !== undefined && { lostAt: NOW - awayMs }),
 })
 

@@ -10,8 +10,15 @@ const known = new Map(
   ['a', 'b', 'c'].map((id): [string, KnownMember] => [
     id,
     {
-      ...{ id, name: id, role: 'web', addr: '10.0.0.1', port: 7946, tags: {} },
-      ...{ status: 'alive', firstSeen: 0, isWitnessed: true },
+      id,
+      name: id,
+      role: 'web',
+      addr: '10.0.0.1',
+      port: 7946,
+      tags: {},
+      status: 'alive',
+      firstSeen: 0,
+      isWitnessed: true,
     },
   ]),
 )

@@ -12,7 +12,12 @@ const NONE: KnownMembers = new Map()
 const DAY_MS = 24 * 3_600_000
 
 const member = (n: number, status: MemberStatus = 'alive', more: Partial<Member> = {}): Member => ({
-  ...{ id: `n${n}.${n}`, name: `n${n}`, role: 'web', addr: `10.0.0.${n}`, port: 7946, status },
+  id: `n${n}.${n}`,
+  name: `n${n}`,
+  role: 'web',
+  addr: `10.0.0.${n}`,
+  port: 7946,
+  status,
   tags: { timestamp: `${n}` },
   ...more,
 })

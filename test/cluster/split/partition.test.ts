@@ -12,18 +12,32 @@ const ago = (seconds: number): number => NOW - 1000 * seconds
 const iso = (seconds: number): string => new Date(ago(seconds)).toISOString()
 
 const known = (n: number, change: Partial<KnownMember> = {}): KnownMember => ({
-  ...{ id: `n${n}.${n}`, name: `n${n}`, role: 'web', addr: `10.0.0.${n}`, port: 7946, tags: {} },
-  ...{ status: 'alive', firstSeen: ago(500), isWitnessed: true },
+  id: `n${n}.${n}`,
+  name: `n${n}`,
+  role: 'web',
+  addr: `10.0.0.${n}`,
+  port: 7946,
+  tags: {},
+  status: 'alive',
+  firstSeen: ago(500),
+  isWitnessed: true,
   ...change,
 })
 const failed = (n: number, seconds: number): KnownMember =>
   known(n, { status: 'failed', lostAt: ago(seconds) })
 
 const ANSWERS: ProbeState = {
-  ...{ channel: 'ok', reach: 'reachable', answeredAt: NOW, hasAnswered: true, misses: 0 },
+  channel: 'ok',
+  reach: 'reachable',
+  answeredAt: NOW,
+  hasAnswered: true,
+  misses: 0,
 }
 const silent = (seconds: number, misses = Math.floor(seconds / 2)): ProbeState => ({
-  ...{ channel: 'unreachable', reach: 'unreachable', answeredAt: ago(seconds), misses },
+  channel: 'unreachable',
+  reach: 'unreachable',
+  answeredAt: ago(seconds),
+  misses,
   hasAnswered: true,
 })
 
@@ -54,7 +68,10 @@ describe('how much of the cluster a node sees', () => {
     const { partition } = see(members, { 'n4.4': silent(47), 'n5.5': silent(3) })
     const who = { role: 'web', state: 'cut or dead' }
     assert.deepEqual(partition, {
-      ...{ split: true, isolated: false, seen: 3, known: 5 },
+      split: true,
+      isolated: false,
+      seen: 3,
+      known: 5,
       missing: [
         { id: 'n5.5', name: 'n5', ...who, since: iso(60) },
         { id: 'n4.4', name: 'n4', ...who, since: iso(47) },

@@ -91,7 +91,9 @@ describe('the engine that is meant', () => {
     assert.deepEqual(
       found.map(({ name, address }) => `${name} ${showAddress(address)}`),
       [
-        ...['far ssh://ops@h1', 'secure tcp://h2:2376', 'unchecked tcp://h3:2376'],
+        'far ssh://ops@h1',
+        'secure tcp://h2:2376',
+        'unchecked tcp://h3:2376',
         'old tcp://192.168.99.100:2376',
       ],
     )

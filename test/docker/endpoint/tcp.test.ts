@@ -15,8 +15,17 @@ const [key, cert] = [join(folder, 'key.pem'), join(folder, 'cert.pem')]
 after(() => rmSync(folder, { recursive: true }))
 
 const CERTIFICATE = [
-  ...['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'],
-  ...['-subj', '/CN=engine', '-addext', 'subjectAltName=IP:127.0.0.1'],
+  'req',
+  '-x509',
+  '-newkey',
+  'ec',
+  '-pkeyopt',
+  'ec_paramgen_curve:prime256v1',
+  '-nodes',
+  '-subj',
+  '/CN=engine',
+  '-addext',
+  'subjectAltName=IP:127.0.0.1',
 ]
 
 test('a connection by TLS ends with its call', async () => {

@@ -45,8 +45,15 @@ describe('an image deploys itself', { skip: noLab() }, () => {
   const KNOWN = () => ['-v', `${access.knownHosts}:/root/.ssh/known_hosts:ro`]
   const KEY = () => ['-v', `${access.key}:/key:ro`]
   const line = (flags: readonly string[], words: readonly string[]): string[] => [
-    ...['docker', 'run', '--rm', ...SOCKET, ...flags, 'my_web'],
-    ...['--ip', h2!.address, ...words],
+    'docker',
+    'run',
+    '--rm',
+    ...SOCKET,
+    ...flags,
+    'my_web',
+    '--ip',
+    h2!.address,
+    ...words,
   ]
   const run = (words: string[], flags = [...KNOWN(), ...KEY()]) =>
     h1!.tryExec(line(flags, words), { timeoutMs: DEPLOY_MS })

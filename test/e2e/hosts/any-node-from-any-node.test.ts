@@ -47,7 +47,10 @@ describe('any node from any node, on two hosts', { skip: noLab() }, () => {
     await host.write('/srv/serfnode.yml', YML)
     const { args, env: reach } = publishedAt(host)
     const mounts = [
-      ...['-v', '/srv/handlers:/handlers:ro', '-v', '/srv/serfnode.yml:/serfnode.yml:ro'],
+      '-v',
+      '/srv/handlers:/handlers:ro',
+      '-v',
+      '/srv/serfnode.yml:/serfnode.yml:ro',
       ...(env['PEER'] === undefined ? [] : ['-v', `${TOKEN_FILE}:/token:ro`]),
     ]
     const all = [...args, '-p', '7947:7947', ...mounts]

@@ -20,8 +20,12 @@ const YML = JSON.stringify({
   children: { app: { image: IMAGE, entrypoint: ['sleep', '1d'], init: true } },
 })
 const ARGS = [
-  ...['--restart', 'always', '-v', '/srv/handlers:/handlers:ro'],
-  ...['-v', '/srv/serfnode.yml:/serfnode.yml:ro'],
+  '--restart',
+  'always',
+  '-v',
+  '/srv/handlers:/handlers:ro',
+  '-v',
+  '/srv/serfnode.yml:/serfnode.yml:ro',
 ]
 
 const raise = (node: LabNode, payload: string) =>

@@ -16,8 +16,14 @@ const PODMAN = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'ipta
 const dockerd =
   (...more: string[]) =>
   (socket: string): string[] => [
-    ...['dockerd', '-H', `unix://${socket}`, '--exec-opt', 'native.cgroupdriver=cgroupfs'],
-    ...['--cgroup-parent', '/serfnode-test-engine', ...more],
+    'dockerd',
+    '-H',
+    `unix://${socket}`,
+    '--exec-opt',
+    'native.cgroupdriver=cgroupfs',
+    '--cgroup-parent',
+    '/serfnode-test-engine',
+    ...more,
   ]
 
 /** Podman takes a machine for one of cgroup v2 where systemd has mounted that too. */

@@ -18,8 +18,12 @@ const RIGHTS = [
     '--security-opt',
     `${what}=unconfined`,
   ]),
-  ...['--device-cgroup-rule', 'a *:* rwm', '--cgroupns', 'host'],
-  ...['-v', '/sys/fs/cgroup:/sys/fs/cgroup'],
+  '--device-cgroup-rule',
+  'a *:* rwm',
+  '--cgroupns',
+  'host',
+  '-v',
+  '/sys/fs/cgroup:/sys/fs/cgroup',
 ]
 
 /** Nodes find the socket at its usual place. The shell stays, since somebody must reap what engines leave. */
@@ -60,10 +64,26 @@ export const startOtherEngine = async (name: EngineName): Promise<OtherEngine> =
   try {
     await tryDocker(['rm', '-fv', container])
     await docker(
-      ...['run', '-d', '--name', container, '--label', `${TEST_LABEL}=${container}`, ...RIGHTS],
+      'run',
+      '-d',
+      '--name',
+      container,
+      '--label',
+      `${TEST_LABEL}=${container}`,
+      ...RIGHTS,
       // What an engine keeps cannot be in an overlay.
-      ...['-v', '/var/lib/docker', '-v', '/var/lib/containers', '-v', `${folder}:${folder}`],
-      ...[image, 'sh', '-c', BOTH_PLACES, socket, ...ENGINES[name].serve(socket)],
+      '-v',
+      '/var/lib/docker',
+      '-v',
+      '/var/lib/containers',
+      '-v',
+      `${folder}:${folder}`,
+      image,
+      'sh',
+      '-c',
+      BOTH_PLACES,
+      socket,
+      ...ENGINES[name].serve(socket),
     )
     const version = await eventually(() =>
       docker('-H', host, 'version', '--format', '{{.Server.Version}}'),

@@ -10,7 +10,10 @@ const NAMESPACES = ['--net', '--uts', '--mount', '--pid']
 
 /** Arguments for nsenter: all that makes the host, in root's home, where a login leads. */
 export const intoHost = (pid: number): string[] => [
-  ...['--target', `${pid}`, ...NAMESPACES, '--wd=/root'],
+  '--target',
+  `${pid}`,
+  ...NAMESPACES,
+  '--wd=/root',
 ]
 
 /** The engine's socket as it is seen from this machine, for what must not cost an nsenter. */

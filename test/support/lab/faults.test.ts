@@ -42,7 +42,9 @@ describe('faults of links', () => {
       '-A LAB-IN -m statistic --mode random --probability 0.1250 -j DROP',
     ])
     assert.deepEqual(describeFaults(both, 'h1'), [
-      ...['does not hear anybody', 'cannot send to anybody', 'loses 12.5 %'],
+      'does not hear anybody',
+      'cannot send to anybody',
+      'loses 12.5 %',
     ])
     assert.deepEqual(rules(withLoss(both, 0, ['h2']), 'h2'), [])
   })

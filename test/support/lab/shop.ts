@@ -32,8 +32,11 @@ while (1) {
 
 /** A service of a Compose file that answers with this text, and fails without one. */
 export const serving = (text: string) => ({
-  ...{ image: IMAGE, entrypoint: ['perl', '-e', SERVER.replaceAll('$', '$$$$')] },
-  ...{ environment: { TEXT: text }, expose: ['80'], tmpfs: ['/serfnode'] },
+  image: IMAGE,
+  entrypoint: ['perl', '-e', SERVER.replaceAll('$', '$$$$')],
+  environment: { TEXT: text },
+  expose: ['80'],
+  tmpfs: ['/serfnode'],
 })
 
 /** What `serfnode` prints on a host; it has to succeed. */

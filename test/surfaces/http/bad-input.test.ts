@@ -40,10 +40,26 @@ describe('bad input', () => {
   }
 
   for (const filter of [
-    ...[{}, null, [], '', 'web', { role: '' }, { role: 1 }, { nodes: [] }, { nodes: [''] }],
-    ...[{ nodes: 'web' }, { nodes: ['a\nb'] }, { tags: {} }, { tags: [] }, { tags: { role: '' } }],
-    ...[{ tags: { '': 'x' } }, { tags: { role: 1 } }, { tags: { role: 'a\nb' } }, { rolle: 'web' }],
-    ...[{ role: 'web', tags: {} }, { nodes: Array(101).fill('a') }],
+    {},
+    null,
+    [],
+    '',
+    'web',
+    { role: '' },
+    { role: 1 },
+    { nodes: [] },
+    { nodes: [''] },
+    { nodes: 'web' },
+    { nodes: ['a\nb'] },
+    { tags: {} },
+    { tags: [] },
+    { tags: { role: '' } },
+    { tags: { '': 'x' } },
+    { tags: { role: 1 } },
+    { tags: { role: 'a\nb' } },
+    { rolle: 'web' },
+    { role: 'web', tags: {} },
+    { nodes: Array(101).fill('a') },
   ]) {
     test(`a filter that is empty or wrong is never sent: ${JSON.stringify(filter).slice(0, 40)}`, async () => {
       const refused = await refusal(served, '/v1/queries', json({ name: 'load', filter }))
@@ -86,8 +102,16 @@ describe('bad input', () => {
 
   test('parameters that are unknown, doubled or malformed are refused', async () => {
     for (const query of [
-      ...['rolle=web', 'role=a&role=b', 'role=', 'wait=30s', 'watch=a&wait=30', 'watch=a&wait=6m'],
-      ...['watch=a%20b', 'role=%00', '__proto__=1', 'role=%C3%A4'],
+      'rolle=web',
+      'role=a&role=b',
+      'role=',
+      'wait=30s',
+      'watch=a&wait=30',
+      'watch=a&wait=6m',
+      'watch=a%20b',
+      'role=%00',
+      '__proto__=1',
+      'role=%C3%A4',
     ]) {
       assert.equal(await refusal(served, `/v1/services?${query}`), '400 query', query)
     }
@@ -100,15 +124,15 @@ describe('bad input', () => {
 
   test('paths that are not there, malformed or too long are refused', async () => {
     for (const path of [
-      ...[
-        '/',
-        '/v1',
-        '/v1/members/',
-        '//v1/members',
-        '/v1/children/%ff/logs',
-        '/v1/children//logs',
-      ],
-      ...['/v1/children/nobody', '/v1/children/..%2f..%2fetc/logs', '/v1/children/__proto__'],
+      '/',
+      '/v1',
+      '/v1/members/',
+      '//v1/members',
+      '/v1/children/%ff/logs',
+      '/v1/children//logs',
+      '/v1/children/nobody',
+      '/v1/children/..%2f..%2fetc/logs',
+      '/v1/children/__proto__',
     ]) {
       assert.equal(await refusal(served, path), '404 no-route', path)
     }

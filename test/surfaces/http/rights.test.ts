@@ -55,8 +55,11 @@ const ALLOWED: Record<string, string> = {
 
 const RIGHTS: readonly Right[] = ['read', 'events', 'control', 'run', 'peer', 'gossip']
 const FILLED: Record<string, string> = {
-  ...{ '{digest}': 'a'.repeat(43), '{child}': 'web' },
-  ...{ '{node}': 'web-2', '{project}': 'shop', '{path}': 'node' },
+  '{digest}': 'a'.repeat(43),
+  '{child}': 'web',
+  '{node}': 'web-2',
+  '{project}': 'shop',
+  '{path}': 'node',
 }
 
 type Described = { paths: Record<string, Record<string, unknown>> }

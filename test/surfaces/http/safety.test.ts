@@ -36,7 +36,11 @@ describe('who calls', () => {
     ask(to, '/healthz', { headers: { host } })
 
   for (const host of [
-    ...['127.0.0.1:7380', 'localhost', 'LOCALHOST:1', '[::1]:7380', '172.17.0.9'],
+    '127.0.0.1:7380',
+    'localhost',
+    'LOCALHOST:1',
+    '[::1]:7380',
+    '172.17.0.9',
     'node1.example.org:7380',
   ]) {
     test(`a Host that cannot be rebound is taken: ${host}`, async () => {
@@ -45,8 +49,13 @@ describe('who calls', () => {
   }
 
   for (const host of [
-    ...['evil.example', 'localhost.evil.example', '127.0.0.1.evil.example', 'x@127.0.0.1'],
-    ...['127.0.0.1:7380:1', '[::1', '2130706433'],
+    'evil.example',
+    'localhost.evil.example',
+    '127.0.0.1.evil.example',
+    'x@127.0.0.1',
+    '127.0.0.1:7380:1',
+    '[::1',
+    '2130706433',
   ]) {
     test(`another Host is refused: ${JSON.stringify(host)}`, async () => {
       assert.equal(await refusal(open, '/healthz', { headers: { host } }), '421 host')

@@ -35,7 +35,9 @@ describe('who reads slowly', () => {
         body: { name: 'deploy', payload_base64: Buffer.alloc(500_000).toString('base64') },
       })
     return {
-      ...{ near, far, raise },
+      near,
+      far,
+      raise,
       async [Symbol.asyncDispose]() {
         for (const reader of readers.splice(0)) reader.destroy()
         await far[Symbol.asyncDispose]()

@@ -48,7 +48,12 @@ describe('watching', () => {
     const { index: ofNode } = await get(served, '/v1/node')
     const { index: ofEvents } = await get(served, '/v1/events')
     for (const other of [
-      ...[index.replace('life2', 'life1'), 'life2.c999', ofNode, ofEvents, 'x', '1'],
+      index.replace('life2', 'life1'),
+      'life2.c999',
+      ofNode,
+      ofEvents,
+      'x',
+      '1',
     ]) {
       // Longer than a test file may run.
       await get(served, `/v1/members?watch=${other}&wait=5m`)

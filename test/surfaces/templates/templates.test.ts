@@ -14,16 +14,19 @@ const PAGE = resolve(import.meta.dirname, '../../../docs/templates.md')
 const SELF = { name: 'me', role: 'proxy', address: '10.0.0.9', host: 'h1' }
 
 const memberOf = (at: number, role: string, tags: Record<string, string> = {}): ListedMember => ({
-  ...{ name: `${role}-${at}`, addr: `10.0.0.${at}`, port: 7946, status: 'alive' },
+  name: `${role}-${at}`,
+  addr: `10.0.0.${at}`,
+  port: 7946,
+  status: 'alive',
   tags: { name: `${role}-${at}`, role, service: `10.0.0.${at}`, timestamp: `${100 + at}`, ...tags },
 })
 const WEB = { ports: '80t32768|9100t9100' }
 const MEMBERS = [
-  ...[memberOf(1, 'web', WEB), memberOf(2, 'web', WEB)],
-  ...[
-    memberOf(3, 'redis', { ports: '6379t6379' }),
-    memberOf(4, 'redis', { ports: '6379t6379', lead: '9' }),
-  ],
+  memberOf(1, 'web', WEB),
+  memberOf(2, 'web', WEB),
+
+  memberOf(3, 'redis', { ports: '6379t6379' }),
+  memberOf(4, 'redis', { ports: '6379t6379', lead: '9' }),
 ]
 
 const fill = async (text: string, members: ListedMember[]): Promise<string> => {
@@ -82,7 +85,11 @@ describe('a file made from a template', () => {
     const text = '{% for one in roles.web %}{{ one.name }} {% endfor %}'
     const templates = createTemplates({
       templates: [{ child: 'proxy', path: '/list', text, every }],
-      ...{ self: SELF, catalog, log: keptLog(), signal: ended.signal, checkMs: 50 },
+      self: SELF,
+      catalog,
+      log: keptLog(),
+      signal: ended.signal,
+      checkMs: 50,
       read,
       deliver: async (_, now) => {
         await deliver(now)

@@ -12,8 +12,17 @@ const who = { id: text('The member name.'), name: text() }
 const filled = (schema: object) => ({ ...schema, minProperties: 1 })
 
 const EVENT_TYPES = [
-  ...['member-join', 'member-leave', 'member-failed', 'member-update', 'member-reap'],
-  ...['user', 'query', 'start', 'stop', 'split', 'healed'],
+  'member-join',
+  'member-leave',
+  'member-failed',
+  'member-update',
+  'member-reap',
+  'user',
+  'query',
+  'start',
+  'stop',
+  'split',
+  'healed',
 ]
 
 /** Events, queries and handlers. */

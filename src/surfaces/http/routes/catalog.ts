@@ -16,8 +16,12 @@ const services = renderedOnce(({ stale, services }) => ({
 const leading = renderedOnce((snapshot) => ({
   stale: snapshot.stale,
   leaders: leaders(snapshot).map(({ role, service, epoch }) => ({
-    ...{ role, id: service.id, name: service.name, service_ip: service.service_ip },
-    ...{ ports: service.ports, ...(epoch !== undefined && { epoch }) },
+    role,
+    id: service.id,
+    name: service.name,
+    service_ip: service.service_ip,
+    ports: service.ports,
+    ...(epoch !== undefined && { epoch }),
   })),
 }))
 
