@@ -7,7 +7,7 @@ import { DIST } from '../scripts/setup/paths.ts'
 import { createSteps, type Steps } from '../scripts/setup/steps.ts'
 import { stopSignal } from '../scripts/setup/stop-signal.ts'
 import { lockTests } from '../scripts/test/lock.ts'
-import { OWN_ARCH } from '../src/cli/image/node-runtime.ts'
+import { LOCAL_ARCH } from '../src/cli/image/node-runtime.ts'
 import { describeError } from '../src/lib/errors.ts'
 import { IMAGE } from '../test/support/images.ts'
 import { verdict } from './kit/figure.ts'
@@ -76,7 +76,7 @@ const readOptions = () => {
 const signal = stopSignal()
 
 const bench = async (options: ReturnType<typeof readOptions>, steps: Steps): Promise<number> => {
-  const arch = OWN_ARCH
+  const arch = LOCAL_ARCH
   const began = performance.now()
   const { docker } = await ensureEngine(steps, 'test', signal)
   try {

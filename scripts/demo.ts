@@ -1,13 +1,13 @@
 import { parseArgs } from 'node:util'
-import { OWN_ARCH } from '../src/cli/image/node-runtime.ts'
+import { LOCAL_ARCH } from '../src/cli/image/node-runtime.ts'
 import { describeError } from '../src/lib/errors.ts'
 import type { Demo } from './demo/demo.ts'
 import { DEMOS } from './demo/demos.ts'
-import { checkFree } from './demo/free.ts'
+import { checkAvailable } from './demo/free.ts'
 import { removeDemo } from './demo/remove.ts'
 import { startNodes } from './demo/start.ts'
 import { stopDemos } from './demo/stop.ts'
-import type { Docker } from './setup/docker.ts'
+import type { DockerCli } from './setup/docker.ts'
 import { ensureEngine, stopEngineIfOurs } from './setup/engine.ts'
 import { ensureExample } from './setup/example.ts'
 import { ensureImage } from './setup/image.ts'
@@ -25,13 +25,13 @@ const signal = stopSignal()
 const steps = createSteps()
 
 /** What an interrupted run has to take back. */
-const mine: { docker?: Docker; nodes: string[]; engine: boolean } = { nodes: [], engine: false }
+const mine: { docker?: DockerCli; nodes: string[]; engine: boolean } = { nodes: [], engine: false }
 
 const start = async (demo: Demo): Promise<void> => {
-  const arch = OWN_ARCH
+  const arch = LOCAL_ARCH
   const { docker, isOurs } = await ensureEngine(steps, 'demo', signal)
   Object.assign(mine, { docker, engine: isOurs })
-  await checkFree(docker, demo)
+  await checkAvailable(docker, demo)
   const { name, base } = await ensureImage({ docker, arch, steps }, signal)
   await ensureExample(demo.example, { docker, steps, base, name }, signal)
   const typed = new Set<string>()

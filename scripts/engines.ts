@@ -1,10 +1,10 @@
 import { parseArgs } from 'node:util'
-import { OWN_ARCH } from '../src/cli/image/node-runtime.ts'
+import { LOCAL_ARCH } from '../src/cli/image/node-runtime.ts'
 import { describeError } from '../src/lib/errors.ts'
 import { ENGINES, type EngineName } from '../test/support/engines/engines.ts'
 import { ensureDebian } from './setup/base.ts'
 import { ROOT } from './setup/paths.ts'
-import { attempt } from './setup/run.ts'
+import { tryRun } from './setup/run.ts'
 import { createSteps } from './setup/steps.ts'
 import { stopSignal } from './setup/stop-signal.ts'
 import { lockTests } from './test/lock.ts'
@@ -33,7 +33,7 @@ const tryEngine = async (name: EngineName, socket: string): Promise<boolean> => 
   const env = { DOCKER_HOST: `unix://${socket}`, SERFNODE_TEST_ENGINE: name }
   const args = ['--import', 'tsx', '--test', '--test-reporter', 'spec', STORY]
   const ran = await steps.step(`the story on ${name}`, (onLine) =>
-    attempt(process.execPath, args, { cwd: ROOT, env, timeoutMs: STORY_MS, signal, onLine }),
+    tryRun(process.execPath, args, { cwd: ROOT, env, timeoutMs: STORY_MS, signal, onLine }),
   )
   const [, engine = name] = /^engine \S+: (.*)$/m.exec(ran.stdout) ?? []
   if (ran.code !== 0) steps.say(ran.stdout.trimEnd())
@@ -49,7 +49,7 @@ const main = async (): Promise<number> => {
     const { docker } = await setUp(steps, signal, (found) => {
       engine = found
     })
-    const arch = OWN_ARCH
+    const arch = LOCAL_ARCH
     let failed = 0
     for (const name of names) {
       signal.throwIfAborted()

@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { pause } from '../src/lib/wait.ts'
-import { regionOf, textOf } from '../test/support/browser.ts'
+import { findRegion, regionText } from '../test/support/browser.ts'
 import { untilMatch } from '../test/support/eventually.ts'
-import { openDesk } from '../test/support/lab/desk.ts'
+import { openWorkstation } from '../test/support/lab/desk.ts'
 import { openLab } from '../test/support/lab/lab.ts'
-import { page as answerOf } from '../test/support/lab/shop.ts'
+import { fetchShop as answerOf } from '../test/support/lab/shop.ts'
 import { ensureChromium } from './setup/chromium.ts'
 import { ROOT } from './setup/paths.ts'
 import { createSteps } from './setup/steps.ts'
@@ -18,7 +18,7 @@ const minutes = Number(process.argv[2] ?? 10)
 const [signal, steps] = [stopSignal(), createSteps()]
 await ensureChromium(steps, signal)
 await using lab = await openLab({ hosts: 4 })
-const { browser, open } = await steps.step('start the cluster', () => openDesk(lab))
+const { browser, open } = await steps.step('start the cluster', () => openWorkstation(lab))
 try {
   await steps.step(`send requests for ${minutes} minutes`, async () => {
     for (const end = Date.now() + minutes * 60_000; Date.now() < end; signal.throwIfAborted()) {
@@ -32,15 +32,15 @@ try {
       page.screenshot({ path: join(ROOT, `docs/pictures/${name}.png`) }),
     )
   await page.goto(await (await open('--control'))())
-  await regionOf(page, 'Services').getByRole('link', { name: 'shop/api' }).click()
-  await untilMatch(textOf(page, 'Last hour'), /Memory/)
-  await untilMatch(textOf(page, 'Log of'), /serving/)
+  await findRegion(page, 'Services').getByRole('link', { name: 'shop/api' }).click()
+  await untilMatch(regionText(page, 'Last hour'), /Memory/)
+  await untilMatch(regionText(page, 'Log of'), /serving/)
   await take('service')
   await page.goBack()
   await page.emulateMedia({ colorScheme: 'light' })
   await lab.kill('h2')
-  await untilMatch(textOf(page, 'Summary'), /and 1 more problem .*has its data/)
-  await untilMatch(textOf(page, 'Services'), /2 of 2 ready/)
+  await untilMatch(regionText(page, 'Summary'), /and 1 more problem .*has its data/)
+  await untilMatch(regionText(page, 'Services'), /2 of 2 ready/)
   await take('trouble')
   await page.setViewportSize({ width: 390, height: 780 })
   await take('phone')

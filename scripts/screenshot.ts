@@ -2,9 +2,9 @@ import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { describeError } from '../src/lib/errors.ts'
 import { notebooks } from './demo/notebooks/demo.ts'
-import { linkTo } from './demo/notebooks/link.ts'
+import { notebookUrl } from './demo/notebooks/link.ts'
 import { runNotebooks } from './demo/notebooks/run-notebooks.ts'
-import { createDocker, type Docker } from './setup/docker.ts'
+import { createDockerCli, type DockerCli } from './setup/docker.ts'
 import { findEngineHost } from './setup/engine-socket.ts'
 import { SetupError } from './setup/errors.ts'
 import { ROOT } from './setup/paths.ts'
@@ -18,14 +18,14 @@ const FILE = join(ROOT, 'examples/notebooks/notebook.png')
 const SIZE = '960,1360'
 const LIMIT_KB = 200
 
-const startAgain = async (docker: Docker): Promise<void> => {
+const startAgain = async (docker: DockerCli): Promise<void> => {
   await docker(['stop', 'rabbit'])
   const node = notebooks.nodes.find(({ name }) => name === 'rabbit')
   if (node !== undefined) await docker((await node.run(docker)).args)
 }
 
 /** Runs both notebooks and starts `rabbit` again meanwhile, so that the picture shows it. */
-const runBoth = async (docker: Docker): Promise<void> => {
+const runBoth = async (docker: DockerCli): Promise<void> => {
   let again: Promise<void> | undefined
   const look = (line: string) => {
     if (line.endsWith('received 3')) again ??= startAgain(docker)
@@ -51,9 +51,9 @@ const takePicture = async (link: string): Promise<void> => {
 }
 
 const main = async (): Promise<void> => {
-  const docker = createDocker((await findEngineHost(process.env)).replace(/^unix:\/\//, ''))
+  const docker = createDockerCli((await findEngineHost(process.env)).replace(/^unix:\/\//, ''))
   await runBoth(docker)
-  await takePicture(await linkTo(docker, { name: 'ipython2', port: 1235 }, 'consumer.ipynb'))
+  await takePicture(await notebookUrl(docker, { name: 'ipython2', port: 1235 }, 'consumer.ipynb'))
   const kb = Math.ceil((await stat(FILE)).size / 1000)
   if (kb > LIMIT_KB) throw new SetupError('not_ready', `${FILE} has ${kb} kB, over ${LIMIT_KB}`)
   console.log(`${relative(ROOT, FILE)}: ${kb} kB`)

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { attempt } from '../../scripts/setup/run.ts'
+import { tryRun } from '../../scripts/setup/run.ts'
 import { connectSerf, type SerfConnection } from '../../src/serf/client.ts'
 import { RPC_PORT, type Started } from './members.ts'
 import type { Place } from './orders.ts'
@@ -49,7 +49,7 @@ export const serfView = (member: Started, places: readonly Place[]): View => {
 /** How many members the serf of a node itself lists as alive, as `serf members` there says. */
 export const countAlive = async ({ pid, folder }: Started): Promise<number> => {
   const within = ['--target', `${pid}`, '--mount', '--net', 'chroot', join(folder, 'root')]
-  const { code, stdout, stderr } = await attempt('nsenter', [
+  const { code, stdout, stderr } = await tryRun('nsenter', [
     ...within,
     '/usr/local/bin/serf',
     'members',

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs'
 import { cpus, loadavg, release, totalmem } from 'node:os'
 import { ROOT } from '../../scripts/setup/paths.ts'
-import { attempt } from '../../scripts/setup/run.ts'
+import { tryRun } from '../../scripts/setup/run.ts'
 import { docker } from '../../test/support/docker.ts'
 
 /** On what the figures were taken. */
 export type Machine = Record<string, string>
 
 const git = async (...args: string[]): Promise<string | undefined> => {
-  const ran = await attempt('git', args, { cwd: ROOT }).catch(() => undefined)
+  const ran = await tryRun('git', args, { cwd: ROOT }).catch(() => undefined)
   return ran?.code === 0 ? ran.stdout.trim() : undefined
 }
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { connectSerf, type SerfConnection } from '../../src/serf/client.ts'
-import { addressOf } from '../../test/support/cluster.ts'
+import { containerAddress } from '../../test/support/cluster.ts'
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { Context } from './context.ts'
@@ -58,7 +58,7 @@ export const createPlainSerfs = (context: Context, more: PlainSerfsOptions = {})
 
   const hosts = new Map<string, Promise<string>>()
   const hostOf = (container: string): Promise<string> => {
-    const host = hosts.get(container) ?? addressOf(container)
+    const host = hosts.get(container) ?? containerAddress(container)
     hosts.set(container, host)
     return host
   }

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { intoHost } from '../../test/support/lab/engine.ts'
+import { enterHostArgs } from '../../test/support/lab/engine.ts'
 import { hostEnv } from '../../test/support/lab/programs.ts'
 import type { Context } from '../kit/context.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
@@ -25,7 +25,7 @@ export const startDnsWatch = async (
   await host.docker('cp', program, `${container}:/tmp/dns-watch`)
   const names = roles.map((role) => `${role}.serf`)
   const run = ['docker', 'exec', '-i', container, '/tmp/dns-watch', '127.0.0.1', ...names]
-  const child = spawn('nsenter', [...intoHost(await host.pid()), ...run], {
+  const child = spawn('nsenter', [...enterHostArgs(await host.pid()), ...run], {
     stdio: ['pipe', 'pipe', 'inherit'],
     env: { ...process.env, ...hostEnv() },
   })

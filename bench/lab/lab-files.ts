@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import type { Partition } from '../../src/cluster/split/partition.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
-import { namesOf } from '../../test/support/lab/names.ts'
+import { labNames } from '../../test/support/lab/names.ts'
 import type { LabNode } from '../../test/support/lab/nodes.ts'
 import { addressIn } from '../kit/hosts-file.ts'
 import { nodeSights, type Sights } from './sights.ts'
@@ -17,7 +17,8 @@ type Inspected = {
 export const filesOf = async (lab: Lab, host: string, container: string) => {
   const format = ['inspect', '-f', '{{json .}}', container]
   const inspected: Inspected = JSON.parse(await lab.host(host).docker(...format))
-  const here = (path: string) => join(namesOf(lab.id).data, host, relative('/var/lib/docker', path))
+  const here = (path: string) =>
+    join(labNames(lab.id).data, host, relative('/var/lib/docker', path))
   const shared = inspected.Mounts.find(({ Destination }) => Destination === '/serfnode')
   return {
     hosts: here(inspected.HostsPath),

@@ -3,12 +3,12 @@ import { IMAGE } from '../../test/support/images.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import {
-  type Asked,
   CLIENT,
   joinHosts,
   run,
   SHOP_FILE,
   serving,
+  type TimedRequest,
   untilSettled,
   up,
 } from '../../test/support/lab/shop.ts'
@@ -126,6 +126,6 @@ export const killHost = async (lab: Lab, dead: string, on: string, patienceMs?: 
   await lab.kill(dead)
   const seconds = ((await everyName(lab.host(on), names, patienceMs)) - diedAt) / 1000
   await client('touch', file)
-  const asked: Asked[] = (await asking).split('\n').map((line) => JSON.parse(line))
+  const asked: TimedRequest[] = (await asking).split('\n').map((line) => JSON.parse(line))
   return { seconds, asked, diedAt }
 }

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { pause } from '../../src/lib/wait.ts'
-import { lifeOf } from '../../test/support/node.ts'
+import { containerFingerprint } from '../../test/support/node.ts'
 import type { Context, Scenario } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import { addressIn } from '../kit/hosts-file.ts'
@@ -47,7 +47,7 @@ export const agent: Scenario = {
   title: 'the agent is killed with -9',
   run: async (context) => {
     const nodes = await startNodes(context, ['one', 'two', 'three'])
-    const lives = () => Promise.all(nodes.map(({ child }) => lifeOf(child)))
+    const lives = () => Promise.all(nodes.map(({ child }) => containerFingerprint(child)))
     const steps = createStepTimes(['the new agent is connected to Serf', 'it serves'])
     const [served, touched]: [number[], number[]] = [[], []]
     await pause(LOOK_MS, context.signal)

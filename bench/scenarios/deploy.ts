@@ -1,5 +1,9 @@
-import { bytesSent, type Desk, openDesk } from '../../test/support/ansible/desk.ts'
-import { hostsOf, inventory } from '../../test/support/ansible/inventory.ts'
+import {
+  bytesSent,
+  type ControlMachine,
+  openControlMachine,
+} from '../../test/support/ansible/desk.ts'
+import { inventory, inventoryHosts } from '../../test/support/ansible/inventory.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { openSsh } from '../../test/support/lab/ssh.ts'
@@ -13,7 +17,7 @@ const HOSTS = 3
 /** How long a command took, and the megabytes that a host got, on average. */
 type Run = { seconds: number; mb: number }
 
-const timed = async (desk: Desk, line: string): Promise<Run> => {
+const timed = async (desk: ControlMachine, line: string): Promise<Run> => {
   const before = await bytesSent(desk)
   const start = performance.now()
   const { code, stderr } = await desk.run(line)
@@ -27,7 +31,11 @@ const DOWN = `${UP} stop`
 
 type Runs = { absent: Run[]; again: Run[]; present: Run[] }
 
-const measure = async (lab: Lab, desk: Desk, { absent, again, present }: Runs): Promise<void> => {
+const measure = async (
+  lab: Lab,
+  desk: ControlMachine,
+  { absent, again, present }: Runs,
+): Promise<void> => {
   absent.push(await timed(desk, UP))
   again.push(await timed(desk, UP))
   await timed(desk, DOWN)
@@ -63,9 +71,9 @@ export const deploy: Scenario = {
       context,
       HOSTS,
       async (lab) => {
-        const desk = await openDesk(lab, await openSsh(lab))
+        const desk = await openControlMachine(lab, await openSsh(lab))
         context.atEnd(desk.close)
-        await desk.write('deploy/hosts', inventory(hostsOf(lab)))
+        await desk.write('deploy/hosts', inventory(inventoryHosts(lab)))
         const runs: Runs = { absent: [], again: [], present: [] }
         await series(context, 'in turns', context.runs(5), () => measure(lab, desk, runs))
         return figuresOf(runs)

@@ -1,11 +1,11 @@
 import { pause } from '../../src/lib/wait.ts'
-import { addressOf } from '../../test/support/cluster.ts'
+import { containerAddress } from '../../test/support/cluster.ts'
 import {
   buildDnsTools,
   DNS_TOOLS,
-  type Lookups,
+  type LookupStats,
   lookUpFor,
-  untilLooked,
+  untilLookup,
 } from '../../test/support/dns.ts'
 import { docker, TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
 import type { Context, Scenario } from '../kit/context.ts'
@@ -29,7 +29,7 @@ const startAll = async ({ cluster }: Context) => {
   const plain = cluster.container('plain')
   await docker('run', '-d', '--init', '--name', plain, ...label, ...args, DNS_TOOLS)
   const child = cluster.child('own', 'app')
-  await untilLooked(child, 'glibc', 'own.serf', [await addressOf(node)])
+  await untilLookup(child, 'glibc', 'own.serf', [await containerAddress(node)])
   return { node, child, plain }
 }
 
@@ -59,7 +59,7 @@ export const dns: Scenario = {
     const all = await startAll(context)
     const { child, plain } = all
     const ms = context.amount(2_000, 500)
-    const found: Record<string, Lookups[]> = {}
+    const found: Record<string, LookupStats[]> = {}
     const look = async (
       key: string,
       ...[where, libc, name]: [string, 'glibc' | 'musl', string]
@@ -98,7 +98,7 @@ export const dns: Scenario = {
   },
 }
 
-const figuresOf = (libc: string, found: Record<string, Lookups[]>): Figure[] => {
+const figuresOf = (libc: string, found: Record<string, LookupStats[]>): Figure[] => {
   const runs = (from: string) => found[`${libc} ${from}`] ?? []
   const all = (from: string) => runs(from).flatMap(({ us }) => us)
   const worst = (from: string) => runs(from).map(({ us }) => p99(us))

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { pause } from '../../src/lib/wait.ts'
 import { isUp } from '../../test/placement/simulated-host.ts'
-import { simulation, TICK_MS } from '../../test/placement/simulation.ts'
+import { createSimulation, TICK_MS } from '../../test/placement/simulation.ts'
 import { spec } from '../../test/replicas/spec.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
@@ -170,7 +170,7 @@ export const hundredHosts: Scenario = {
   name: 'hundred-hosts',
   title: '100 simulated hosts with 1,000 replicas',
   run: async ({ runs }) => {
-    const sim = simulation(100)
+    const sim = createSimulation(100)
     const untilWhole = (): number => {
       const began = sim.time.now
       const ready = () =>

@@ -4,10 +4,10 @@ import { ensureChromium } from '../../scripts/setup/chromium.ts'
 import { DIST } from '../../scripts/setup/paths.ts'
 import { createSteps } from '../../scripts/setup/steps.ts'
 import { pause } from '../../src/lib/wait.ts'
-import { servePage } from '../../src/page/serve/serve-page.ts'
-import { child, madeUpCluster, member } from '../../test/page/made-up.ts'
+import { serveDashboard } from '../../src/page/serve/serve-page.ts'
+import { child, fakeCluster, member } from '../../test/page/made-up.ts'
 import { openBrowser } from '../../test/support/browser.ts'
-import { openDesk } from '../../test/support/lab/desk.ts'
+import { openWorkstation } from '../../test/support/lab/desk.ts'
 import type { Context, Scenario } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import { withLab } from '../lab/with-lab.ts'
@@ -22,7 +22,7 @@ const whenShown = (page: Page, text: RegExp): Promise<number> =>
 
 const live = (context: Context): Promise<Figure[]> =>
   withLab(context, 3, async (lab) => {
-    const { browser, open } = await openDesk(lab)
+    const { browser, open } = await openWorkstation(lab)
     const [changes, switches]: [number[], number[]] = [[], []]
     try {
       const [page, h2] = [await browser.window(), lab.host('h2')]
@@ -113,7 +113,7 @@ const largeCluster = () => {
     unfit: {},
     status: child(`r${at}`),
   })
-  const { links, changed } = madeUpCluster(members, {
+  const { links, changed } = fakeCluster(members, {
     '/hosts': () => ({ self: 'h0', hosts, replicas: times(2_000, replica), notices: [] }),
     '/projects': () => ({ services }),
     '/moments': () => ({ moments: [] }),
@@ -148,7 +148,7 @@ const large = async ({ runs }: Context): Promise<Figure[]> => {
   const changing = setInterval(change, 1_000)
   try {
     const place = { host: '127.0.0.1', port: 0 }
-    const served = await servePage({
+    const served = await serveDashboard({
       links,
       place,
       folder: join(DIST, 'page'),

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { addressOf } from '../../test/support/cluster.ts'
+import { containerAddress } from '../../test/support/cluster.ts'
 import { TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { ReaderResult } from '../hosts-reader/main.ts'
@@ -33,7 +33,7 @@ const startReader = async (
   { program, node, chunk, ...least }: ReaderOptions,
 ): Promise<ReaderResult> => {
   const asked = [least.reads, least.changes, chunk].map(String)
-  const own = [ROLE, await addressOf(node)]
+  const own = [ROLE, await containerAddress(node)]
   const { code, stdout, stderr } = await tryDocker(
     [
       'run',

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { pause } from '../../src/lib/wait.ts'
-import { addressOf } from '../../test/support/cluster.ts'
+import { containerAddress } from '../../test/support/cluster.ts'
 import type { Context, Scenario } from '../kit/context.ts'
 import { controlOf } from '../kit/control.ts'
 import type { Figure } from '../kit/figure.ts'
@@ -109,7 +109,7 @@ const startPlain = async (context: Context) => {
   const { signal } = context
   const key = randomBytes(32).toString('base64')
   const others = await createPlainSerfs(context, { key }).startAll(['serf1', 'serf2'])
-  const seed = await addressOf(others[0]!.container)
+  const seed = await containerAddress(others[0]!.container)
   const fresh = createPlainSerfs(context, { key, args: ['-snapshot=/tmp/it'], respawn: true })
 
   const start = async (name: string): Promise<string> => {

@@ -1,6 +1,6 @@
 import { IMAGE } from '../../test/support/images.ts'
 import { startNode } from '../../test/support/lab/nodes.ts'
-import { type Answers, manyRequests } from '../../test/support/many-requests.ts'
+import { manyRequests, type RequestTally } from '../../test/support/many-requests.ts'
 import type { Scenario } from '../kit/context.ts'
 import { until } from '../kit/until.ts'
 import { series } from '../lab/series.ts'
@@ -29,7 +29,7 @@ export const shared: Scenario = {
       const token = () => client.inside('serfnode', 'token').catch(() => undefined)
       const PEER = await until('the node has a token', token, { signal, withinMs: 30_000 })
       for (const host of ['h2', 'h3']) await start(host, 'web', { PEER })
-      const ask = (count: number): Promise<Answers> =>
+      const ask = (count: number): Promise<RequestTally> =>
         manyRequests(client.inside, `http://all.web:${PORT}`, { count, atOnce: 1 })
       const bothAnswer = async () => {
         const { answers } = await ask(10)

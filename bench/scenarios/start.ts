@@ -1,4 +1,4 @@
-import { addressOf, resolved } from '../../test/support/cluster.ts'
+import { containerAddress, resolveFromHostsFile } from '../../test/support/cluster.ts'
 import { docker } from '../../test/support/docker.ts'
 import type { Context, Scenario } from '../kit/context.ts'
 import { type Figure, surplus } from '../kit/figure.ts'
@@ -43,7 +43,7 @@ export const start: Scenario = {
       const node = await cluster.start(role, { role, yml: ymlOf('app') })
       await until(`${role} is in ${path}`, () => addressIn(path, role), { signal })
       const resolves = Date.now()
-      if ((await resolved(watcher!.child, role)) !== (await addressOf(node))) {
+      if ((await resolveFromHostsFile(watcher!.child, role)) !== (await containerAddress(node))) {
         throw new Error(`${role} leads to another address than that of ${node}`)
       }
       const child = cluster.child(role, 'app')

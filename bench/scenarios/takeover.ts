@@ -1,5 +1,5 @@
 import { pause } from '../../src/lib/wait.ts'
-import { lost, run } from '../../test/support/lab/shop.ts'
+import { lostRequests, run } from '../../test/support/lab/shop.ts'
 import type { Context, Scenario } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import {
@@ -83,8 +83,8 @@ const ofThree = (context: Context) =>
           up: ups[at] ?? 0,
           ...cuts[at],
           seconds,
-          lost: lost(asked).length,
-          late: lost(asked, diedAt + 2_000).length,
+          lost: lostRequests(asked).length,
+          late: lostRequests(asked, diedAt + 2_000).length,
         })
       }
       await Promise.all(

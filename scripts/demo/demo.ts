@@ -1,9 +1,9 @@
-import type { Docker } from '../setup/docker.ts'
+import type { DockerCli } from '../setup/docker.ts'
 import type { Example } from '../setup/example.ts'
 import type { Steps } from '../setup/steps.ts'
 
 /** A command of `docker`, and how a person would type it. */
-export type Command = { args: string[]; lines: string[] }
+export type DockerCommand = { args: string[]; lines: string[] }
 
 /** A node of a demo. */
 export type DemoNode = {
@@ -12,7 +12,7 @@ export type DemoNode = {
   image: string
   /** What is published; with `step`, the next ports are tried while one is in use. */
   port?: { inside: number; host: number; step?: number }
-  run(docker: Docker, port?: number): Promise<Command>
+  run(docker: DockerCli, port?: number): Promise<DockerCommand>
 }
 
 export type RunningNode = { name: string; port?: number }
@@ -29,9 +29,9 @@ export type Demo = {
   /** Volumes with a name, which its serfnode.yml files give. */
   volumes: string[]
   /** Waits until all is up, and tells what a person wants to see of it. */
-  show(docker: Docker, nodes: RunningNode[], steps: Steps, signal: AbortSignal): Promise<string>
+  show(docker: DockerCli, nodes: RunningNode[], steps: Steps, signal: AbortSignal): Promise<string>
   /** Removes what it runs besides nodes. */
-  remove?(docker: Docker): Promise<void>
+  remove?(docker: DockerCli): Promise<void>
 }
 
 export const LABEL_DEMO = 'io.serfnode.demo'

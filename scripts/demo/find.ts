@@ -1,4 +1,4 @@
-import { type Docker, dockerLines } from '../setup/docker.ts'
+import { type DockerCli, dockerLines } from '../setup/docker.ts'
 import { type Demo, LABEL_DEMO } from './demo.ts'
 
 type Found = {
@@ -12,8 +12,8 @@ type Found = {
 }
 
 /** The container of this name, and whether it is the demo's. */
-export const find = async (
-  docker: Docker,
+export const findContainer = async (
+  docker: DockerCli,
   { mark }: Demo,
   name: string,
 ): Promise<Found | undefined> => {

@@ -1,8 +1,8 @@
 import { createServer } from 'node:net'
-import { type Docker, dockerLines } from '../setup/docker.ts'
+import { type DockerCli, dockerLines } from '../setup/docker.ts'
 import { SetupError } from '../setup/errors.ts'
 import type { Demo, DemoNode } from './demo.ts'
-import { find } from './find.ts'
+import { findContainer } from './find.ts'
 
 const isFree = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
@@ -11,7 +11,7 @@ const isFree = (port: number): Promise<boolean> =>
     server.listen(port, () => server.close(() => resolve(true)))
   })
 
-const whoHas = async (docker: Docker, port: number): Promise<string> => {
+const whoHas = async (docker: DockerCli, port: number): Promise<string> => {
   const format = ['--format', '{{.Names}}', '--filter', `publish=${port}`]
   const [name] = await dockerLines(docker, ['ps', ...format])
   return name === undefined ? 'another program' : `the container ${name}`
@@ -19,7 +19,7 @@ const whoHas = async (docker: Docker, port: number): Promise<string> => {
 
 /** A port on the host for the node, or nothing when it publishes none. */
 export const freePort = async (
-  docker: Docker,
+  docker: DockerCli,
   { name, port }: DemoNode,
 ): Promise<number | undefined> => {
   if (port === undefined) return undefined
@@ -34,9 +34,9 @@ export const freePort = async (
 }
 
 /** Fails when somebody else has a name or a port that the demo needs. */
-export const checkFree = async (docker: Docker, demo: Demo): Promise<void> => {
+export const checkAvailable = async (docker: DockerCli, demo: Demo): Promise<void> => {
   for (const node of demo.nodes) {
-    const found = await find(docker, demo, node.name)
+    const found = await findContainer(docker, demo, node.name)
     if (found === undefined) await freePort(docker, node)
     else if (!found.isOurs) {
       const hint = `docker rename ${node.name} OTHER, then try again`

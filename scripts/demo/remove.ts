@@ -1,14 +1,14 @@
 import { LABEL } from '../../src/children/labels.ts'
 import { pause } from '../../src/lib/wait.ts'
-import { type Docker, dockerLines } from '../setup/docker.ts'
+import { type DockerCli, dockerLines } from '../setup/docker.ts'
 import type { Steps } from '../setup/steps.ts'
 import type { Demo } from './demo.ts'
-import { find } from './find.ts'
+import { findContainer } from './find.ts'
 
 const GONE_WITHIN_MS = 60_000
 
 /** Children of these nodes, those too whose node was removed by hand. */
-const childrenOf = async (docker: Docker, demo: Demo, names: string[]): Promise<string[]> => {
+const childrenOf = async (docker: DockerCli, demo: Demo, names: string[]): Promise<string[]> => {
   const lists = names.map((name) => {
     const labels = [...demo.childLabels, `io.serfnode.node-container=${name}`]
     const filters = labels.flatMap((label) => ['--filter', `label=${label}`])
@@ -18,7 +18,7 @@ const childrenOf = async (docker: Docker, demo: Demo, names: string[]): Promise<
 }
 
 /** Anonymous volumes that nodes share with their children. */
-const sharedVolumes = async (docker: Docker, children: string[]): Promise<string[]> => {
+const sharedVolumes = async (docker: DockerCli, children: string[]): Promise<string[]> => {
   const format = '{{index .Config.Labels "io.serfnode.volumes"}}'
   const shared = children.map((id) =>
     // A child may go with its node meanwhile.
@@ -29,7 +29,7 @@ const sharedVolumes = async (docker: Docker, children: string[]): Promise<string
 }
 
 /** Removes containers, whether the engine is at it already (`docker run --rm`) or not. */
-const removeContainers = async (docker: Docker, ids: string[]): Promise<void> => {
+const removeContainers = async (docker: DockerCli, ids: string[]): Promise<void> => {
   const deadline = Date.now() + GONE_WITHIN_MS
   for (const id of ids) {
     for (;;) {
@@ -46,7 +46,7 @@ const removeContainers = async (docker: Docker, ids: string[]): Promise<void> =>
 }
 
 /** A node with `--rm` leaves a helper that removes its children and their volumes. */
-const untilHelpersEnd = async (docker: Docker, nodes: string[]): Promise<void> => {
+const untilHelpersEnd = async (docker: DockerCli, nodes: string[]): Promise<void> => {
   const deadline = Date.now() + GONE_WITHIN_MS
   for (const id of nodes) {
     const running = ['ps', '-q', '--filter', `label=${LABEL.after}=${id}`]
@@ -56,9 +56,13 @@ const untilHelpersEnd = async (docker: Docker, nodes: string[]): Promise<void> =
 }
 
 /** Stops and removes nodes with their children and anonymous volumes; nothing that is not ours. */
-export const removeNodes = async (docker: Docker, demo: Demo, names: string[]): Promise<number> => {
+export const removeNodes = async (
+  docker: DockerCli,
+  demo: Demo,
+  names: string[],
+): Promise<number> => {
   const found = await Promise.all(
-    names.map(async (name) => ({ name, there: await find(docker, demo, name) })),
+    names.map(async (name) => ({ name, there: await findContainer(docker, demo, name) })),
   )
   const nodes = found.flatMap(({ there }) => (there?.isOurs ? [there.id] : []))
   const free = found.flatMap(({ name, there }) => (there && !there.isOurs ? [] : [name]))
@@ -77,14 +81,14 @@ export const removeNodes = async (docker: Docker, demo: Demo, names: string[]): 
 }
 
 /** Removes a volume by its name, when it is there. */
-const removeVolume = async (docker: Docker, name: string): Promise<void> => {
+const removeVolume = async (docker: DockerCli, name: string): Promise<void> => {
   const names = await dockerLines(docker, ['volume', 'ls', '-q', '--filter', `name=^${name}$`])
   if (names.includes(name)) await docker(['volume', 'rm', name])
 }
 
 /** Removes what a demo runs: nodes, children, volumes; of some nodes, only nodes and children. */
 export const removeDemo = async (
-  docker: Docker,
+  docker: DockerCli,
   demo: Demo,
   { step }: Steps,
   names?: string[],

@@ -1,6 +1,6 @@
-import { type Docker, imageId } from '../setup/docker.ts'
+import { type DockerCli, imageId } from '../setup/docker.ts'
 import type { Demo, RunningNode } from './demo.ts'
-import { find } from './find.ts'
+import { findContainer } from './find.ts'
 import { freePort } from './free.ts'
 import { removeNodes } from './remove.ts'
 
@@ -9,7 +9,7 @@ import { removeNodes } from './remove.ts'
  * called before each with the lines that start it, and with its name when it is made by them.
  */
 export const startNodes = async (
-  docker: Docker,
+  docker: DockerCli,
   demo: Demo,
   started: (lines: string[], made?: string) => void,
   signal: AbortSignal,
@@ -18,7 +18,7 @@ export const startNodes = async (
   for (const node of demo.nodes) {
     signal.throwIfAborted()
     const { name } = node
-    const found = await find(docker, demo, name)
+    const found = await findContainer(docker, demo, name)
     const isCurrent = found?.image === (await imageId(docker, node.image))
     if (found && isCurrent) {
       if (!found.isRunning) {

@@ -1,9 +1,9 @@
 import { INPUTS_LABEL } from '../../src/cli/image/make-image.ts'
-import { createDocker, type Docker, imageId } from '../setup/docker.ts'
+import { createDockerCli, type DockerCli, imageId } from '../setup/docker.ts'
 import { stopEngineIfOurs } from '../setup/engine.ts'
 import { findEngineHost, probeEngine } from '../setup/engine-socket.ts'
 import { SetupError } from '../setup/errors.ts'
-import { imagesOf } from '../setup/example.ts'
+import { exampleImages } from '../setup/example.ts'
 import type { Steps } from '../setup/steps.ts'
 import type { Demo } from './demo.ts'
 import { DEMOS } from './demos.ts'
@@ -12,8 +12,12 @@ import { removeDemo } from './remove.ts'
 /** What the images of all demos are made of. */
 const COMMON = ['serfnode', 'serfnode-base:trixie']
 
-const removeImages = async (docker: Docker, demos: Demo[], { step, say }: Steps): Promise<void> => {
-  const own = demos.flatMap(({ example }) => imagesOf(example).toReversed())
+const removeImages = async (
+  docker: DockerCli,
+  demos: Demo[],
+  { step, say }: Steps,
+): Promise<void> => {
+  const own = demos.flatMap(({ example }) => exampleImages(example).toReversed())
   const kept: string[] = []
   await step('remove the images', async (note) => {
     for (const name of demos.length === DEMOS.length ? [...own, ...COMMON] : own) {
@@ -45,7 +49,7 @@ export const stopDemos = async (
   if (state.type === 'denied') {
     throw new SetupError('engine_denied', `no right to use Docker's socket ${socket}`)
   }
-  const docker = createDocker(socket)
+  const docker = createDockerCli(socket)
   for (const demo of demos) await removeDemo(docker, demo, steps)
   if (images) await removeImages(docker, demos, steps)
   else steps.say('     images are kept; npm run demo -- --stop --images removes them too')

@@ -1,21 +1,21 @@
 import { pause } from '../../src/lib/wait.ts'
 import { SetupError } from '../setup/errors.ts'
-import type { Note } from '../setup/steps.ts'
+import type { ReportProgress } from '../setup/steps.ts'
 import type { RunningNode } from './demo.ts'
 
-export type UpOptions = {
+export type WaitUntilUpOptions = {
   /** For all of them together. */
   withinMs: number
   /** Throws as long as the node is not up, with what it says. */
   check(node: { name: string; port: number }): Promise<void>
-  note: Note
+  note: ReportProgress
   signal: AbortSignal
 }
 
 /** Waits until each node that publishes a port is up. Throws SetupError `not_ready`. */
-export const untilUp = async (
+export const waitUntilUp = async (
   nodes: readonly RunningNode[],
-  { withinMs, check, note, signal }: UpOptions,
+  { withinMs, check, note, signal }: WaitUntilUpOptions,
 ): Promise<void> => {
   const deadline = Date.now() + withinMs
   for (const { name, port } of nodes) {

@@ -9,11 +9,11 @@ export type LabCommand = {
 }
 
 /** Names as people write several: `h1,h2`. */
-export const namesIn = (text: string | undefined): string[] =>
+export const parseHostList = (text: string | undefined): string[] =>
   (text ?? '').split(',').filter(Boolean)
 
 /** The arguments, when they are as many as the command takes. */
-export const exactly = (count: number, args: readonly string[]): string[] => {
+export const expectArgs = (count: number, args: readonly string[]): string[] => {
   if (args.length < count) throw new TypeError('an argument is missing')
   if (args.length > count) throw new TypeError(`one argument too many: ${args[count]}`)
   return [...args]

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util'
-import type { Cut } from '../../test/support/lab/faults.ts'
+import type { LinkCut } from '../../test/support/lab/faults.ts'
 import { attachLab } from '../../test/support/lab/lab.ts'
-import { exactly, type LabCommand, namesIn } from './command.ts'
+import { expectArgs, type LabCommand, parseHostList } from './command.ts'
 
 const options = {
   how: { type: 'string' },
@@ -11,13 +11,13 @@ const options = {
 
 type Options = { [Name in keyof typeof options]?: string | undefined }
 
-const cutOf = (host: string, { how, from, to }: Options): Cut => {
+const cutOf = (host: string, { how, from, to }: Options): LinkCut => {
   const kind = how ?? (from !== undefined ? 'input' : to !== undefined ? 'output' : 'link')
   if (from !== undefined && kind !== 'input') throw new TypeError('--from goes with --how input')
   if (to !== undefined && kind !== 'output') throw new TypeError('--to goes with --how output')
   if (kind === 'link') return { host, how: kind }
-  if (kind === 'input') return { host, how: kind, ...(from && { from: namesIn(from) }) }
-  if (kind === 'output') return { host, how: kind, ...(to && { to: namesIn(to) }) }
+  if (kind === 'input') return { host, how: kind, ...(from && { from: parseHostList(from) }) }
+  if (kind === 'output') return { host, how: kind, ...(to && { to: parseHostList(to) }) }
   throw new TypeError(`--how ${kind}: input, output or link are possible`)
 }
 
@@ -27,7 +27,7 @@ export const cut: LabCommand = {
   about: 'its card is down; or it does not hear others, or cannot send to them (h1,h2 or all)',
   run: async (id, args) => {
     const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
-    const [host = ''] = exactly(1, positionals)
+    const [host = ''] = expectArgs(1, positionals)
     await (await attachLab(id)).cut(cutOf(host, values))
     return 0
   },
@@ -38,7 +38,7 @@ export const split: LabCommand = {
   usage: 'HOSTS HOSTS',
   about: 'neither side hears the other: split h1,h2 h3',
   run: async (id, args) => {
-    const [one, other] = exactly(2, args).map(namesIn)
+    const [one, other] = expectArgs(2, args).map(parseHostList)
     await (await attachLab(id)).split(one ?? [], other ?? [])
     return 0
   },
@@ -49,7 +49,7 @@ export const loss: LabCommand = {
   usage: 'PERCENT [HOST]',
   about: 'a share of what comes in is lost, on one host or on all; 0 ends it',
   run: async (id, args) => {
-    const [text = '', host] = args.length === 2 ? args : exactly(1, args)
+    const [text = '', host] = args.length === 2 ? args : expectArgs(1, args)
     const percent = text === '' ? Number.NaN : Number(text)
     await (await attachLab(id)).loss(percent, host)
     return 0
@@ -61,7 +61,7 @@ export const heal: LabCommand = {
   usage: '[HOST]',
   about: 'take back cuts and loss, of one host or of all',
   run: async (id, args) => {
-    const [host] = args.length === 0 ? [] : exactly(1, args)
+    const [host] = args.length === 0 ? [] : expectArgs(1, args)
     await (await attachLab(id)).heal(host)
     return 0
   },

@@ -1,13 +1,13 @@
 import { attachLab } from '../../test/support/lab/lab.ts'
 import { sweepLabs } from '../../test/support/lab/sweep.ts'
-import { exactly, type LabCommand } from './command.ts'
+import { expectArgs, type LabCommand } from './command.ts'
 
 export const down: LabCommand = {
   name: 'down',
   usage: '',
   about: 'remove the lab, and what killed tests have left',
   run: async (id, args) => {
-    exactly(0, args)
+    expectArgs(0, args)
     const swept = await sweepLabs()
     if (!swept.includes(id)) await (await attachLab(id)).close()
     return 0
@@ -19,7 +19,7 @@ export const logs: LabCommand = {
   usage: 'FOLDER',
   about: 'write the logs of all engines and containers, a folder for each host',
   run: async (id, args) => {
-    const [folder = ''] = exactly(1, args)
+    const [folder = ''] = expectArgs(1, args)
     await (await attachLab(id)).logs(folder)
     return 0
   },

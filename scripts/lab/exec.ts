@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process'
-import { intoHost } from '../../test/support/lab/engine.ts'
+import { enterHostArgs } from '../../test/support/lab/engine.ts'
 import { attachLab } from '../../test/support/lab/lab.ts'
 import { hostEnv } from '../../test/support/lab/programs.ts'
 import type { LabCommand } from './command.ts'
@@ -11,7 +11,7 @@ export const exec: LabCommand = {
   run: async (id, [name, ...line]) => {
     if (name === undefined) throw new TypeError('exec: which host?')
     const lab = await attachLab(id)
-    const args = intoHost(await lab.host(name).pid())
+    const args = enterHostArgs(await lab.host(name).pid())
     const child = spawn('nsenter', [...args, ...(line.length > 0 ? line : ['sh'])], {
       stdio: 'inherit',
       env: { ...process.env, ...hostEnv(), PS1: `${name}# ` },

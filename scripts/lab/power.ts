@@ -1,12 +1,12 @@
 import { attachLab } from '../../test/support/lab/lab.ts'
-import { exactly, type LabCommand } from './command.ts'
+import { expectArgs, type LabCommand } from './command.ts'
 
 const onHost = (name: 'kill' | 'stop' | 'boot', about: string): LabCommand => ({
   name,
   usage: 'HOST',
   about,
   run: async (id, args) => {
-    const [host = ''] = exactly(1, args)
+    const [host = ''] = expectArgs(1, args)
     const lab = await attachLab(id)
     await lab[name](host)
     return 0
@@ -22,7 +22,7 @@ export const readdress: LabCommand = {
   usage: 'HOST [ADDRESS]',
   about: 'give the host another address while it runs; prints it',
   run: async (id, args) => {
-    const [host = '', address] = args.length === 2 ? args : exactly(1, args)
+    const [host = '', address] = args.length === 2 ? args : expectArgs(1, args)
     console.log(await (await attachLab(id)).readdress(host, address))
     return 0
   },

@@ -4,7 +4,7 @@ import { describeFaults } from '../../test/support/lab/faults.ts'
 import { attachLab, type Lab } from '../../test/support/lab/lab.ts'
 import { isAlive } from '../../test/support/lab/processes.ts'
 import { labFolders, readRecord } from '../../test/support/lab/state.ts'
-import { exactly, type LabCommand } from './command.ts'
+import { expectArgs, type LabCommand } from './command.ts'
 
 const options = { json: { type: 'boolean' } } as const
 const ENGINE_MS = 5_000
@@ -43,7 +43,7 @@ const table = (rows: string[][]): string => {
 
 const isJson = (args: string[]): boolean => {
   const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
-  exactly(0, positionals)
+  expectArgs(0, positionals)
   return values.json ?? false
 }
 

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import { OWN_ARCH } from '../../src/cli/image/node-runtime.ts'
+import { LOCAL_ARCH } from '../../src/cli/image/node-runtime.ts'
 import { checkMachine } from '../../test/support/lab/check.ts'
 import { openLab } from '../../test/support/lab/lab.ts'
 import { hostNames } from '../../test/support/lab/names.ts'
@@ -14,7 +14,7 @@ const options = {
 } as const
 
 const built = async (steps: Steps, signal: AbortSignal): Promise<string[]> => {
-  const arch = OWN_ARCH
+  const arch = LOCAL_ARCH
   const { docker } = await ensureEngine(steps, 'demo', signal)
   const { name, base } = await ensureImage({ docker, arch, steps }, signal)
   return [name, base]

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { ensureBuilt } from './build.ts'
-import { type Docker, imageId } from './docker.ts'
+import { type DockerCli, imageId } from './docker.ts'
 import { ROOT } from './paths.ts'
 import type { Steps } from './steps.ts'
 
@@ -15,7 +15,7 @@ const IMAGES = {
 /** Builds an image when it is not there, and gives its name. */
 export const ensureAnsibleImage = async (
   which: keyof typeof IMAGES,
-  { docker, steps, base }: { docker: Docker; steps: Steps; base: string },
+  { docker, steps, base }: { docker: DockerCli; steps: Steps; base: string },
   signal: AbortSignal,
 ): Promise<string> => {
   const wish = {

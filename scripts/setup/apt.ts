@@ -1,6 +1,6 @@
 import { access } from 'node:fs/promises'
-import { attempt, run } from './run.ts'
-import type { Note } from './steps.ts'
+import { run, tryRun } from './run.ts'
+import type { ReportProgress } from './steps.ts'
 
 const env = { DEBIAN_FRONTEND: 'noninteractive' }
 // Another apt may be at work, as after a boot.
@@ -14,7 +14,7 @@ export const hasApt = (): Promise<boolean> =>
   )
 
 const isKnown = async (name: string): Promise<boolean> =>
-  (await attempt('apt-cache', ['show', '--no-all-versions', name])).stdout !== ''
+  (await tryRun('apt-cache', ['show', '--no-all-versions', name])).stdout !== ''
 
 /**
  * Installs packages. `optional` ones only where the release has them. A repository that cannot be
@@ -22,11 +22,15 @@ const isKnown = async (name: string): Promise<boolean> =>
  */
 export const aptInstall = async (
   names: string[],
-  { optional = [], note, signal }: { optional?: string[]; note: Note; signal: AbortSignal },
+  {
+    optional = [],
+    note,
+    signal,
+  }: { optional?: string[]; note: ReportProgress; signal: AbortSignal },
 ): Promise<void> => {
   note('apt-get update')
   const options = { env, signal, onLine: note, timeoutMs: 300_000 }
-  await attempt('apt-get', [...wait, 'update'], options)
+  await tryRun('apt-get', [...wait, 'update'], options)
   const extra: string[] = []
   for (const name of optional) if (await isKnown(name)) extra.push(name)
   const packages = [...names, ...extra]

@@ -1,13 +1,13 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Arch } from '../../src/cli/image/node-runtime.ts'
-import { readIfThere } from '../../src/lib/files.ts'
+import { readFileIfExists } from '../../src/lib/files.ts'
 import { aptInstall, hasApt } from './apt.ts'
-import { type Docker, imageId } from './docker.ts'
+import { type DockerCli, imageId } from './docker.ts'
 import { SetupError } from './errors.ts'
 import { CACHE } from './paths.ts'
-import { attempt, run } from './run.ts'
-import type { Note, Steps } from './steps.ts'
+import { run, tryRun } from './run.ts'
+import type { ReportProgress, Steps } from './steps.ts'
 
 const DEFAULT_BASE = 'debian:trixie-slim'
 const PULL_TIMEOUT_MS = 180_000
@@ -18,9 +18,9 @@ const FIRST_WORD_MS = 20_000
 const debianArch = (arch: Arch): string => (arch === 'x64' ? 'amd64' : arch)
 
 const pull = async (
-  docker: Docker,
+  docker: DockerCli,
   name: string,
-  { arch, note, signal }: { arch: Arch; note: Note; signal: AbortSignal },
+  { arch, note, signal }: { arch: Arch; note: ReportProgress; signal: AbortSignal },
 ): Promise<string | undefined> => {
   const silent = AbortSignal.timeout(FIRST_WORD_MS)
   let heard = false
@@ -38,7 +38,7 @@ const pull = async (
       note(line)
     },
   }
-  const { code, stderr } = await attempt('docker', args, options)
+  const { code, stderr } = await tryRun('docker', args, options)
   if (code === 0) return undefined
   return heard ? stderr.trim().split('\n').at(-1) : 'no answer in 20 s'
 }
@@ -46,7 +46,7 @@ const pull = async (
 type Sources = { main: string | undefined; security: string | undefined }
 
 /** The Debian mirrors an apt configuration names. */
-export const mirrorsIn = (sources: string): Sources => {
+export const parseMirrors = (sources: string): Sources => {
   const uris = sources.match(/https?:\/\/\S+/g) ?? []
   const ends = (suffix: string) => uris.find((uri) => uri.replace(/\/$/, '').endsWith(suffix))
   return {
@@ -57,27 +57,27 @@ export const mirrorsIn = (sources: string): Sources => {
 
 const readMirrors = async (): Promise<Sources> => {
   const files = ['/etc/apt/sources.list', '/etc/apt/sources.list.d/debian.sources']
-  const texts = await Promise.all(files.map((file) => readIfThere(file)))
+  const texts = await Promise.all(files.map((file) => readFileIfExists(file)))
   const lines = texts.join('\n').split('\n')
-  return mirrorsIn(lines.filter((line) => !line.trim().startsWith('#')).join('\n'))
+  return parseMirrors(lines.filter((line) => !line.trim().startsWith('#')).join('\n'))
 }
 
 export type Suite = 'bookworm' | 'trixie' | 'sid'
 
 /** A base that is made here, not in a registry. */
-export const imageOf = (suite: Suite): string => `serfnode-base:${suite}`
+export const baseImageName = (suite: Suite): string => `serfnode-base:${suite}`
 
 /** Makes the image `name` from Debian's archive; `refused` says why it could not be pulled. */
 const bootstrap = async (
-  docker: Docker,
+  docker: DockerCli,
   name: string,
-  wish: { arch: Arch; suite: Suite; refused: string; note: Note; signal: AbortSignal },
+  wish: { arch: Arch; suite: Suite; refused: string; note: ReportProgress; signal: AbortSignal },
 ): Promise<void> => {
   const { arch, suite, refused, note, signal } = wish
   if (process.getuid?.() !== 0 || !(await hasApt())) {
     throw new SetupError('no_base', explain(refused))
   }
-  const present = await attempt('mmdebstrap', ['--version']).catch(() => undefined)
+  const present = await tryRun('mmdebstrap', ['--version']).catch(() => undefined)
   if (present?.code !== 0) {
     await aptInstall(['mmdebstrap'], { optional: ['debian-archive-keyring'], note, signal })
   }
@@ -124,12 +124,12 @@ const explain = (reason: string): string => {
  * without one a base made from Debian's archive. Returns its name.
  */
 export const ensureBase = async (
-  { docker, arch, steps }: { docker: Docker; arch: Arch; steps: Steps },
+  { docker, arch, steps }: { docker: DockerCli; arch: Arch; steps: Steps },
   signal: AbortSignal,
 ): Promise<string> => {
   const wanted = process.env['SERFNODE_BASE']
   const suffix = arch === 'arm64' && process.arch !== 'arm64' ? '-arm64' : ''
-  const own = `${imageOf('trixie')}${suffix}`
+  const own = `${baseImageName('trixie')}${suffix}`
   for (const name of wanted ? [wanted] : suffix === '' ? [DEFAULT_BASE, own] : [own]) {
     if ((await imageId(docker, name)) !== undefined) {
       steps.say(`ok   base image ${name}, there already`)
@@ -158,10 +158,10 @@ export const ensureBase = async (
 /** Another Debian than that of `serfnode`, for engines that tests run in containers. */
 export const ensureDebian = async (
   suite: Suite,
-  { docker, arch, steps }: { docker: Docker; arch: Arch; steps: Steps },
+  { docker, arch, steps }: { docker: DockerCli; arch: Arch; steps: Steps },
   signal: AbortSignal,
 ): Promise<void> => {
-  const name = imageOf(suite)
+  const name = baseImageName(suite)
   if ((await imageId(docker, name)) !== undefined) return
   const debian = `debian:${suite}-slim`
   await steps.step(`Debian ${suite}`, async (note) => {

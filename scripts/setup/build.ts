@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { INPUTS_LABEL } from '../../src/cli/image/make-image.ts'
-import { type Docker, imageId, imageLabel } from './docker.ts'
+import { type DockerCli, imageId, imageLabel } from './docker.ts'
 import type { Steps } from './steps.ts'
 
-export type ImageWish = {
+export type ImageBuild = {
   name: string
   /** The folder with the Dockerfile; all of it goes into the build and into the hash. */
   context: string
@@ -23,7 +23,7 @@ const filesIn = async (folder: string): Promise<string[]> => {
 }
 
 /** One hash over all that goes into an image: same hash, same image. */
-const hashInputs = async (wish: ImageWish): Promise<string> => {
+const hashInputs = async (wish: ImageBuild): Promise<string> => {
   const { context, facts, args, labels } = wish
   const hash = createHash('sha256').update(
     JSON.stringify([facts, args, ...(labels ? [labels] : [])]),
@@ -40,8 +40,8 @@ const isStep = (line: string) => /^(Step \d|#\d+ \[)/.test(line)
 
 /** Builds the image when the one of this name was made from anything else. */
 export const ensureBuilt = async (
-  wish: ImageWish,
-  { docker, steps }: { docker: Docker; steps: Steps },
+  wish: ImageBuild,
+  { docker, steps }: { docker: DockerCli; steps: Steps },
   signal: AbortSignal,
 ): Promise<void> => {
   const { name, context, args = {}, labels = {} } = wish
@@ -66,7 +66,7 @@ export const ensureBuilt = async (
 }
 
 // The image of before lost its name; containers may still use it, then it stays.
-const removeReplaced = async (docker: Docker, id: string | undefined): Promise<void> => {
+const removeReplaced = async (docker: DockerCli, id: string | undefined): Promise<void> => {
   if (id === undefined) return
   const format = '{{len .RepoTags}}'
   const tags = await docker(['image', 'inspect', '--format', format, id]).catch(() => '')

@@ -1,22 +1,22 @@
-import { attempt, type RunOptions, run } from './run.ts'
+import { type ProcessOptions, run, tryRun } from './run.ts'
 
 /** Docker's own client, as a reader of our README would type it, against the engine we found. */
-export type Docker = {
+export type DockerCli = {
   /** The engine's socket on this machine. */
   socket: string
   /** Prints of a command that succeeded; its failure is an error with the last lines. */
-  (args: readonly string[], options?: RunOptions): Promise<string>
+  (args: readonly string[], options?: ProcessOptions): Promise<string>
 }
 
-export const createDocker = (socket: string): Docker => {
+export const createDockerCli = (socket: string): DockerCli => {
   const env = { DOCKER_HOST: `unix://${socket}` }
-  const docker = (args: readonly string[], options: RunOptions = {}) =>
+  const docker = (args: readonly string[], options: ProcessOptions = {}) =>
     run('docker', args, { ...options, env: { ...env, ...options.env } })
   return Object.assign(docker, { socket })
 }
 
 /** The image's id, or undefined when the engine does not have it. */
-export const imageId = async (docker: Docker, name: string): Promise<string | undefined> => {
+export const imageId = async (docker: DockerCli, name: string): Promise<string | undefined> => {
   // Without a tag, `docker images` would list all tags of the name.
   const tagged = /[:@][^/]*$/.test(name) ? name : `${name}:latest`
   const ids = await docker(['images', '--quiet', '--no-trunc', tagged])
@@ -25,7 +25,7 @@ export const imageId = async (docker: Docker, name: string): Promise<string | un
 
 /** The image's label, or undefined when the image or the label is not there. */
 export const imageLabel = async (
-  docker: Docker,
+  docker: DockerCli,
   name: string,
   label: string,
 ): Promise<string | undefined> => {
@@ -35,11 +35,11 @@ export const imageLabel = async (
 }
 
 /** Non-empty lines of what a command prints. */
-export const dockerLines = async (docker: Docker, args: readonly string[]): Promise<string[]> =>
+export const dockerLines = async (docker: DockerCli, args: readonly string[]): Promise<string[]> =>
   (await docker(args)).split('\n').filter((line) => line !== '')
 
 /** Whether the machine has Docker's client. */
 export const hasClient = async (): Promise<boolean> => {
-  const ran = await attempt('docker', ['--version'], { timeoutMs: 10_000 }).catch(() => undefined)
+  const ran = await tryRun('docker', ['--version'], { timeoutMs: 10_000 }).catch(() => undefined)
   return ran?.code === 0
 }

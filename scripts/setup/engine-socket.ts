@@ -1,5 +1,5 @@
 import { request } from 'node:http'
-import { attempt } from './run.ts'
+import { tryRun } from './run.ts'
 
 export type EngineState =
   | { type: 'ready' }
@@ -31,7 +31,7 @@ export const probeEngine = (socketPath: string): Promise<EngineState> =>
 export const findEngineHost = async (env: NodeJS.ProcessEnv): Promise<string> => {
   if (env['DOCKER_HOST']) return env['DOCKER_HOST']
   const format = '{{.Endpoints.docker.Host}}'
-  const asked = await attempt('docker', ['context', 'inspect', '--format', format], {
+  const asked = await tryRun('docker', ['context', 'inspect', '--format', format], {
     timeoutMs: 10_000,
   }).catch(() => undefined)
   const host = asked?.code === 0 ? asked.stdout.trim() : ''

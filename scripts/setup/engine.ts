@@ -2,18 +2,18 @@ import { existsSync } from 'node:fs'
 import { pause } from '../../src/lib/wait.ts'
 import { otherRun } from '../test/lock.ts'
 import { aptInstall, hasApt } from './apt.ts'
-import { createDocker, type Docker, dockerLines, hasClient } from './docker.ts'
+import { createDockerCli, type DockerCli, dockerLines, hasClient } from './docker.ts'
 import { findEngineHost, probeEngine } from './engine-socket.ts'
 import { SetupError } from './errors.ts'
 import {
-  ownEngine,
-  ownEnginePid,
-  type Purpose,
-  startOwnEngine,
-  stopOwnEngine,
+  dockerdConfig,
+  type EnginePurpose,
+  findDockerdPid,
+  startDockerd,
+  stopDockerd,
 } from './own-engine.ts'
-import { attempt, run } from './run.ts'
-import type { Note, Steps } from './steps.ts'
+import { run, tryRun } from './run.ts'
+import type { ReportProgress, Steps } from './steps.ts'
 import { systemPath } from './system-path.ts'
 
 const USUAL_SOCKET = '/var/run/docker.sock'
@@ -36,7 +36,7 @@ const awaitReady = async (socket: string, withinMs: number, signal: AbortSignal)
   return true
 }
 
-const install = async (note: Note, signal: AbortSignal) => {
+const install = async (note: ReportProgress, signal: AbortSignal) => {
   if (!(await hasApt())) {
     const hint = 'see https://docs.docker.com/engine/install/, then try again'
     throw fail(`no Docker engine, and this is no Debian or Ubuntu: ${hint}`)
@@ -47,14 +47,14 @@ const install = async (note: Note, signal: AbortSignal) => {
 }
 
 // With systemd the engine is the machine's own service, and stays; else it is ours to stop.
-const start = async (purpose: Purpose, signal: AbortSignal): Promise<boolean> => {
+const start = async (purpose: EnginePurpose, signal: AbortSignal): Promise<boolean> => {
   if (!existsSync('/run/systemd/system')) {
-    await startOwnEngine(ownEngine(purpose), signal)
+    await startDockerd(dockerdConfig(purpose), signal)
     return true
   }
   await run('systemctl', ['start', 'docker'], { timeoutMs: 90_000, signal })
   if (!(await awaitReady(USUAL_SOCKET, 30_000, signal))) {
-    const log = await attempt('journalctl', ['-u', 'docker', '-n', '15', '--no-pager'])
+    const log = await tryRun('journalctl', ['-u', 'docker', '-n', '15', '--no-pager'])
     throw fail(`start docker.service: not ready after 30 s\n${log.stdout}`)
   }
   return false
@@ -72,7 +72,7 @@ const whyNot = (): SetupError => {
 /** Installs the engine's package when it is missing and starts it; tells whether it is ours. */
 const bringUp = async (
   { step }: Steps,
-  purpose: Purpose,
+  purpose: EnginePurpose,
   signal: AbortSignal,
 ): Promise<boolean> => {
   if (!isRoot()) throw whyNot()
@@ -84,7 +84,7 @@ const bringUp = async (
   return step('start Docker', () => start(purpose, signal))
 }
 
-const describe = async (docker: Docker): Promise<string> => {
+const describe = async (docker: DockerCli): Promise<string> => {
   const version = (await docker(['version', '--format', '{{.Server.Version}}'])).trim()
   return `Docker engine ${version} at ${docker.socket}`
 }
@@ -95,9 +95,9 @@ const describe = async (docker: Docker): Promise<string> => {
  */
 export const ensureEngine = async (
   steps: Steps,
-  purpose: Purpose,
+  purpose: EnginePurpose,
   signal: AbortSignal,
-): Promise<{ docker: Docker; isOurs: boolean }> => {
+): Promise<{ docker: DockerCli; isOurs: boolean }> => {
   const host = await findEngineHost(process.env)
   if (!host.startsWith('unix://')) {
     const text = `the engine at ${host} is not on this machine; nodes need its socket here`
@@ -106,7 +106,7 @@ export const ensureEngine = async (
   const socket = host.slice('unix://'.length)
   const state = await probeEngine(socket)
   // One that a killed run of ours has left is ours as well.
-  let isOurs = (await ownEnginePid(ownEngine(purpose))) !== undefined
+  let isOurs = (await findDockerdPid(dockerdConfig(purpose))) !== undefined
   if (state.type === 'denied') {
     const text = `no right to use Docker's socket ${socket}: run this as root or join the group`
     throw new SetupError('engine_denied', `${text} of the socket (usually: docker)`)
@@ -123,19 +123,19 @@ export const ensureEngine = async (
     )
     if (!(await hasClient())) throw fail("Docker's client (docker) is not on the PATH")
   }
-  const docker = createDocker(socket)
+  const docker = createDockerCli(socket)
   steps.say(`ok   ${await describe(docker)}`)
   return { docker, isOurs }
 }
 
 /** Ends the engine when it was started for this purpose and nothing else runs on it. */
 export const stopEngineIfOurs = async (
-  docker: Docker,
-  purpose: Purpose,
+  docker: DockerCli,
+  purpose: EnginePurpose,
   { step, say }: Steps,
 ): Promise<void> => {
-  const own = ownEngine(purpose)
-  if ((await ownEnginePid(own)) === undefined) return
+  const own = dockerdConfig(purpose)
+  if ((await findDockerdPid(own)) === undefined) return
   if ((await otherRun()) !== undefined) {
     say('     the Docker engine runs on: npm test or npm run bench needs it')
     return
@@ -145,5 +145,5 @@ export const stopEngineIfOurs = async (
     say(`     the Docker engine runs on: ${others.length} other containers need it`)
     return
   }
-  await step(`stop the Docker engine that the ${purpose} had started`, () => stopOwnEngine(own))
+  await step(`stop the Docker engine that the ${purpose} had started`, () => stopDockerd(own))
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { ensureBuilt } from './build.ts'
-import { type Docker, imageId } from './docker.ts'
+import { type DockerCli, imageId } from './docker.ts'
 import { ROOT } from './paths.ts'
 import type { Steps } from './steps.ts'
 
@@ -81,12 +81,12 @@ export const JOBS: Example = {
 export const EXAMPLES = [MYSQL_NGINX, NOTEBOOKS, ADAMA, JOBS]
 
 /** All images of an example, those of its nodes last. */
-export const imagesOf = ({ wrapped, nodes }: Example): string[] => [
+export const exampleImages = ({ wrapped, nodes }: Example): string[] => [
   ...Object.keys(wrapped),
   ...Object.keys(nodes),
 ]
 
-type Given = { docker: Docker; steps: Steps; base: string; name: string }
+type Given = { docker: DockerCli; steps: Steps; base: string; name: string }
 
 /** Builds what an example needs, from the base and the image `serfnode`. */
 export const ensureExample = async (

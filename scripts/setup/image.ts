@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
-import { makeImage } from '../../src/cli/image/make-image.ts'
+import { buildBaseImage } from '../../src/cli/image/make-image.ts'
 import { type Arch, fetchNodeRuntime } from '../../src/cli/image/node-runtime.ts'
 import { connectDocker } from '../../src/docker/client.ts'
-import { readIfThere, writeAtomic } from '../../src/lib/files.ts'
+import { readFileIfExists, writeAtomic } from '../../src/lib/files.ts'
 import { ensureBase } from './base.ts'
 import { bundle } from './bundle.ts'
-import type { Docker } from './docker.ts'
+import type { DockerCli } from './docker.ts'
 import { SetupError } from './errors.ts'
 import { CACHE, ROOT } from './paths.ts'
 import type { Steps } from './steps.ts'
@@ -18,10 +18,10 @@ const EMULATOR = '/proc/sys/fs/binfmt_misc/qemu-aarch64'
 /** Unpacked megabytes above the base that the image may have. */
 const LIMIT_MB = 140
 
-const sizeMb = async (docker: Docker, name: string): Promise<number> =>
+const sizeMb = async (docker: DockerCli, name: string): Promise<number> =>
   Number(await docker(['image', 'inspect', '--format', '{{.Size}}', name])) / 1e6
 
-const checkSize = async (docker: Docker, name: string, base: string): Promise<string> => {
+const checkSize = async (docker: DockerCli, name: string, base: string): Promise<string> => {
   const above = ((await sizeMb(docker, name)) - (await sizeMb(docker, base))).toFixed(1)
   if (Number(above) <= LIMIT_MB) return `${above} MB above its base (at most ${LIMIT_MB})`
   throw new SetupError('not_ready', `build ${name}: ${above} MB above its base, over ${LIMIT_MB}`)
@@ -32,7 +32,7 @@ const checkSize = async (docker: Docker, name: string, base: string): Promise<st
  * arm64, `serfnode:arm64` needs an engine that can run arm64 programs (binfmt and qemu).
  */
 export const ensureImage = async (
-  { docker, arch, steps }: { docker: Docker; arch: Arch; steps: Steps },
+  { docker, arch, steps }: { docker: DockerCli; arch: Arch; steps: Steps },
   signal: AbortSignal,
 ): Promise<{ name: string; base: string }> => {
   const foreign = arch === 'arm64' && process.arch !== 'arm64'
@@ -48,7 +48,7 @@ export const ensureImage = async (
   await steps.step('bundles of agent and CLI', () => bundle())
   const wish = { name, root: ROOT, base, arch, node }
   const { built, inputs } = await steps.step(`image ${name}`, (note) =>
-    makeImage(
+    buildBaseImage(
       connectDocker({ socketPath: docker.socket }),
       { ...wish, ...(foreign && { platform: 'linux/arm64' }) },
       { note, signal },
@@ -60,10 +60,10 @@ export const ensureImage = async (
 }
 
 /** The packaged serf on this machine, for the tests that talk to a real one. */
-const copySerf = async (docker: Docker, name: string, inputs: string): Promise<void> => {
+const copySerf = async (docker: DockerCli, name: string, inputs: string): Promise<void> => {
   const folder = join(CACHE, 'serf')
   const stamp = join(folder, 'inputs')
-  if ((await readIfThere(stamp)) === inputs) return
+  if ((await readFileIfExists(stamp)) === inputs) return
   await mkdir(folder, { recursive: true })
   const id = (await docker(['create', '--label', 'io.serfnode.helper=copy', name])).trim()
   try {

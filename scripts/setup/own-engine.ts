@@ -2,14 +2,14 @@ import { spawn } from 'node:child_process'
 import { existsSync, openSync } from 'node:fs'
 import { mkdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readIfThere } from '../../src/lib/files.ts'
+import { readFileIfExists } from '../../src/lib/files.ts'
 import { pause } from '../../src/lib/wait.ts'
 import { probeEngine } from './engine-socket.ts'
 import { SetupError } from './errors.ts'
 import { systemPath } from './system-path.ts'
 
 /** Where a dockerd started by hand lives. */
-export type OwnEngine = {
+export type DockerdConfig = {
   socket: string
   /** Its pid file and log; says whether a running dockerd is ours. */
   folder: string
@@ -18,9 +18,9 @@ export type OwnEngine = {
 }
 
 /** For whom it runs: the demo's outlives its command, a test run ends what it started. */
-export type Purpose = 'demo' | 'test'
+export type EnginePurpose = 'demo' | 'test'
 
-export const ownEngine = (purpose: Purpose): OwnEngine => ({
+export const dockerdConfig = (purpose: EnginePurpose): DockerdConfig => ({
   socket: '/var/run/docker.sock',
   folder: `/var/run/serfnode-${purpose}`,
   args: [],
@@ -29,25 +29,25 @@ export const ownEngine = (purpose: Purpose): OwnEngine => ({
 /** It only ends a wait for ever: on a busy machine an engine takes its time. */
 const PATIENCE_S = 120
 
-const pidFile = ({ folder }: OwnEngine) => join(folder, 'dockerd.pid')
-const logFile = ({ folder }: OwnEngine) => join(folder, 'dockerd.log')
+const pidFile = ({ folder }: DockerdConfig) => join(folder, 'dockerd.pid')
+const logFile = ({ folder }: DockerdConfig) => join(folder, 'dockerd.log')
 
 /** The process id of the dockerd we started, when it still runs. */
-export const ownEnginePid = async (own: OwnEngine): Promise<number | undefined> => {
+export const findDockerdPid = async (own: DockerdConfig): Promise<number | undefined> => {
   // Whoever may not read it did not start it.
-  const pid = Number((await readIfThere(pidFile(own)).catch(() => undefined)) ?? 0)
+  const pid = Number((await readFileIfExists(pidFile(own)).catch(() => undefined)) ?? 0)
   if (!Number.isInteger(pid) || pid <= 1) return undefined
   // The number may belong to another process by now: only a dockerd with our pid file is ours.
-  const commandLine = (await readIfThere(`/proc/${pid}/cmdline`).catch(() => '')) ?? ''
+  const commandLine = (await readFileIfExists(`/proc/${pid}/cmdline`).catch(() => '')) ?? ''
   const args = commandLine.split('\0')
   return args[0]?.endsWith('dockerd') && args.includes(pidFile(own)) ? pid : undefined
 }
 
 /** Starts dockerd without a service manager and waits until it answers. */
-export const startOwnEngine = async (own: OwnEngine, signal: AbortSignal): Promise<void> => {
+export const startDockerd = async (own: DockerdConfig, signal: AbortSignal): Promise<void> => {
   await mkdir(own.folder, { recursive: true, mode: 0o700 })
   let ended = false
-  if ((await ownEnginePid(own)) === undefined) {
+  if ((await findDockerdPid(own)) === undefined) {
     await rm(pidFile(own), { force: true })
     const log = openSync(logFile(own), 'w')
     const args = ['--pidfile', pidFile(own), '--host', `unix://${own.socket}`, ...own.args]
@@ -68,7 +68,7 @@ export const startOwnEngine = async (own: OwnEngine, signal: AbortSignal): Promi
   while ((await probeEngine(own.socket)).type !== 'ready') {
     signal.throwIfAborted()
     if (ended || Date.now() > deadline) {
-      const log = (await readIfThere(logFile(own))) ?? ''
+      const log = (await readFileIfExists(logFile(own))) ?? ''
       const tail = log.trimEnd().split('\n').slice(-15).join('\n')
       const what = ended ? 'it ended at once' : `not ready after ${PATIENCE_S} s`
       throw new SetupError(
@@ -81,8 +81,8 @@ export const startOwnEngine = async (own: OwnEngine, signal: AbortSignal): Promi
 }
 
 /** Ends the dockerd we started; false when there is none. */
-export const stopOwnEngine = async (own: OwnEngine): Promise<boolean> => {
-  const pid = await ownEnginePid(own)
+export const stopDockerd = async (own: DockerdConfig): Promise<boolean> => {
+  const pid = await findDockerdPid(own)
   if (pid === undefined) return false
   process.kill(pid, 'SIGTERM')
   const deadline = Date.now() + PATIENCE_S * 1_000

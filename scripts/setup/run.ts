@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { SetupError } from './errors.ts'
 
-export type RunOptions = {
+export type ProcessOptions = {
   cwd?: string
   env?: Record<string, string | undefined>
   input?: string
@@ -14,7 +14,7 @@ export type RunOptions = {
   onLine?: (line: string) => void
 }
 
-export type Ran = { code: number; stdout: string; stderr: string; timedOut: boolean }
+export type ProcessResult = { code: number; stdout: string; stderr: string; timedOut: boolean }
 
 const KILL_AFTER_MS = 5_000
 
@@ -28,11 +28,11 @@ const lineReader = (onLine: (line: string) => void): ((text: string) => void) =>
 }
 
 /** Runs a program without a shell and tells how it ended; throws only when it cannot be started. */
-export const attempt = (
+export const tryRun = (
   command: string,
   args: readonly string[],
-  options: RunOptions = {},
-): Promise<Ran> => {
+  options: ProcessOptions = {},
+): Promise<ProcessResult> => {
   const { cwd, env, input, timeoutMs = 60_000, signal, apart = false, onLine } = options
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
@@ -90,9 +90,9 @@ const tail = (text: string, lines: number): string =>
 export const run = async (
   command: string,
   args: readonly string[],
-  options: RunOptions = {},
+  options: ProcessOptions = {},
 ): Promise<string> => {
-  const { code, stdout, stderr, timedOut } = await attempt(command, args, options)
+  const { code, stdout, stderr, timedOut } = await tryRun(command, args, options)
   options.signal?.throwIfAborted()
   const line = [command, ...args].join(' ')
   if (timedOut) {

@@ -1,9 +1,9 @@
-export type Note = (text: string) => void
+export type ReportProgress = (text: string) => void
 
 /** Prints what is being done, so that a person sees where the time goes. */
 export type Steps = {
   /** Runs `work` under a title; what it passes to `note` shows as its progress. */
-  step<T>(title: string, work: (note: Note) => Promise<T>): Promise<T>
+  step<T>(title: string, work: (note: ReportProgress) => Promise<T>): Promise<T>
   say(text: string): void
 }
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { ROOT } from '../setup/paths.ts'
-import { attempt } from '../setup/run.ts'
+import { tryRun } from '../setup/run.ts'
 import type { FileResult } from './results.ts'
 
 type Check = { name: string; program: string; args: string[] }
@@ -25,7 +25,7 @@ export const runCheck = async (
 ): Promise<FileResult> => {
   const started = performance.now()
   const options = { cwd: ROOT, timeoutMs: 300_000, signal }
-  const ran = await attempt(join(ROOT, 'node_modules/.bin', program), args, options)
+  const ran = await tryRun(join(ROOT, 'node_modules/.bin', program), args, options)
   const title = `${[program, ...args].join(' ')}: exit ${ran.code}`
   return {
     file: name,

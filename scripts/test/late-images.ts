@@ -1,5 +1,5 @@
 import { ensureAnsibleImage } from '../setup/ansible.ts'
-import type { Docker } from '../setup/docker.ts'
+import type { DockerCli } from '../setup/docker.ts'
 import { EXAMPLES, ensureExample } from '../setup/example.ts'
 import type { Steps } from '../setup/steps.ts'
 
@@ -8,7 +8,7 @@ const KINDS = ['ansible', 'examples'] as const
 
 export type Kind = (typeof KINDS)[number]
 
-export type Images = { docker: Docker; steps: Steps; base: string; name: string }
+export type Images = { docker: DockerCli; steps: Steps; base: string; name: string }
 
 /** The last of them that a test file needs, by what it is called and what it imports. */
 export const kindOf = (file: string, imports: ReadonlySet<string>): Kind | undefined => {

@@ -1,7 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { readIfThere } from '../../src/lib/files.ts'
+import { readFileIfExists } from '../../src/lib/files.ts'
 import { SetupError } from '../setup/errors.ts'
 
 /** One for the whole machine: checkouts share its engine, with the image `serfnode` on it. */
@@ -18,7 +18,7 @@ const isTestRun = async (pid: number): Promise<boolean> => {
 
 /** The process of another run that uses the engine. */
 export const otherRun = async (): Promise<number | undefined> => {
-  const pid = Number(await readIfThere(FILE))
+  const pid = Number(await readFileIfExists(FILE))
   return (await isTestRun(pid)) ? pid : undefined
 }
 

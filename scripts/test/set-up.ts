@@ -1,6 +1,6 @@
-import { OWN_ARCH } from '../../src/cli/image/node-runtime.ts'
+import { LOCAL_ARCH } from '../../src/cli/image/node-runtime.ts'
 import { pause } from '../../src/lib/wait.ts'
-import type { Docker } from '../setup/docker.ts'
+import type { DockerCli } from '../setup/docker.ts'
 import { ensureEngine, stopEngineIfOurs } from '../setup/engine.ts'
 import { ensureImage } from '../setup/image.ts'
 import type { Steps } from '../setup/steps.ts'
@@ -9,13 +9,13 @@ import { otherTestRuns } from './others.ts'
 import { sweepTests } from './sweep.ts'
 
 /** The engine that the tests run on. */
-export type Engine = { docker: Docker; isOurs: boolean }
+export type Engine = { docker: DockerCli; isOurs: boolean }
 
 const ROUNDS = 5
 const ROUND_MS = 1_000
 
 const sweep = async (
-  docker: Docker,
+  docker: DockerCli,
   steps: Steps,
   { when, until }: { when: string; until: number },
 ): Promise<void> => {
@@ -39,7 +39,7 @@ export const setUp = async (
   signal: AbortSignal,
   use: (engine: Engine) => void,
 ): Promise<Images> => {
-  const arch = OWN_ARCH
+  const arch = LOCAL_ARCH
   const engine = await ensureEngine(steps, 'test', signal)
   use(engine)
   const { docker } = engine

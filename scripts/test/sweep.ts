@@ -2,7 +2,7 @@ import { readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { sweepLabs } from '../../test/support/lab/sweep.ts'
-import { type Docker, dockerLines } from '../setup/docker.ts'
+import { type DockerCli, dockerLines } from '../setup/docker.ts'
 
 const LABEL = 'io.serfnode.test'
 const PREFIX = 'sntest-'
@@ -25,7 +25,7 @@ export const ofTests = (containers: readonly Container[]): Container[] => {
   )
 }
 
-const listContainers = async (docker: Docker): Promise<Container[]> => {
+const listContainers = async (docker: DockerCli): Promise<Container[]> => {
   const labels = [LABEL, 'io.serfnode.node-container', 'io.serfnode.owner', 'io.serfnode.cluster']
   const format = ['{{.ID}}', ...labels.map((label) => `{{.Label "${label}"}}`)].join('\t')
   const lines = await dockerLines(docker, ['ps', '-a', '--no-trunc', '--format', format])
@@ -35,14 +35,14 @@ const listContainers = async (docker: Docker): Promise<Container[]> => {
   })
 }
 
-const named = async (docker: Docker, kind: 'volume' | 'network'): Promise<string[]> => {
+const named = async (docker: DockerCli, kind: 'volume' | 'network'): Promise<string[]> => {
   const list = (filter: string) =>
     dockerLines(docker, [kind, 'ls', '--format', '{{.Name}}', '--filter', filter])
   const both = await Promise.all([list(`name=${PREFIX}`), list(`label=${LABEL}`)])
   return [...new Set(both.flat())]
 }
 
-const images = (docker: Docker): Promise<string[]> =>
+const images = (docker: DockerCli): Promise<string[]> =>
   dockerLines(docker, ['images', '--format', '{{.Repository}}:{{.Tag}}', `${PREFIX}*`])
 
 /** Temporary folders of tests that nothing was put into since `until`, in Unix ms. */
@@ -67,7 +67,7 @@ export const foldersBefore = async (until: number, at = tmpdir()): Promise<strin
  * children of test nodes. Temporary folders only when they are from before `until`: quick tests of this run
  * may be using the others. Returns what it removed, in words.
  */
-export const sweepTests = async (docker: Docker, until: number): Promise<string[]> => {
+export const sweepTests = async (docker: DockerCli, until: number): Promise<string[]> => {
   // Nodes first: a living one would start its children again.
   const found = ofTests(await listContainers(docker))
   const ids = [...found.filter((each) => each.isTest), ...found.filter((each) => !each.isTest)].map(

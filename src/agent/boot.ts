@@ -1,16 +1,16 @@
 import { randomBytes } from 'node:crypto'
 import { uptime } from 'node:os'
-import { newId } from '../cluster/member-name.ts'
+import { newMemberId } from '../cluster/member-name.ts'
 import type { Docker } from '../docker/client.ts'
-import { readIfThere, saveJson } from '../lib/files.ts'
-import type { OwnReach } from '../reach/advertised.ts'
+import { readFileIfExists, saveJson } from '../lib/files.ts'
+import type { Advertisement } from '../reach/advertised.ts'
 import { BOOT_FILE } from './paths.ts'
 
 /**
  * Who this node is for the life of its container. It is made at the start, and read again by an agent
  * that was restarted. Other nodes on the engine read it to find this one.
  */
-export type Boot = OwnReach & {
+export type BootRecord = Advertisement & {
   /** The member name: `<name>.<6 hex>`. */
   id: string
   name: string
@@ -27,37 +27,37 @@ export type Boot = OwnReach & {
   isRenamed?: boolean
 }
 
-export const readBoot = async (): Promise<Boot | undefined> => {
-  const text = await readIfThere(BOOT_FILE)
-  return text === undefined ? undefined : (JSON.parse(text) as Boot)
+export const readBoot = async (): Promise<BootRecord | undefined> => {
+  const text = await readFileIfExists(BOOT_FILE)
+  return text === undefined ? undefined : (JSON.parse(text) as BootRecord)
 }
 
 /** What the node in another container has noted; rejects when that cannot be read now. */
-export const readBootOf = async (
+export const readContainerBoot = async (
   docker: Pick<Docker, 'readText'>,
   containerId: string,
-): Promise<Partial<Boot> | undefined> => {
+): Promise<Partial<BootRecord> | undefined> => {
   const text = await docker.readText(containerId, BOOT_FILE)
-  return text === undefined ? undefined : (JSON.parse(text) as Partial<Boot>)
+  return text === undefined ? undefined : (JSON.parse(text) as Partial<BootRecord>)
 }
 
-export const makeBoot = (
-  facts: Omit<Boot, 'id' | 'rpcAuth' | 'timestamp' | 'hostUp'>,
+export const createBoot = (
+  facts: Omit<BootRecord, 'id' | 'rpcAuth' | 'timestamp' | 'hostUp'>,
   startedAtMs: number,
-): Boot => ({
+): BootRecord => ({
   ...facts,
-  id: newId(facts.name),
+  id: newMemberId(facts.name),
   rpcAuth: randomBytes(24).toString('base64url'),
-  timestamp: timestampOf(startedAtMs),
+  timestamp: formatTimestamp(startedAtMs),
   hostUp: uptime(),
 })
 
-export const timestampOf = (unixMs: number): string => (unixMs / 1000).toFixed(3)
+export const formatTimestamp = (unixMs: number): string => (unixMs / 1000).toFixed(3)
 
 /** The same node after it has moved: a new member that is reached in another way. */
-export const movedBoot = (
-  { relay: _, problem: __, ...same }: Boot,
-  next: OwnReach & Pick<Boot, 'id'>,
-): Boot => ({ ...same, ...next, isRenamed: true })
+export const withNewAddress = (
+  { relay: _, problem: __, ...same }: BootRecord,
+  next: Advertisement & Pick<BootRecord, 'id'>,
+): BootRecord => ({ ...same, ...next, isRenamed: true })
 
-export const saveBoot = (boot: Boot): Promise<void> => saveJson(BOOT_FILE, boot)
+export const saveBoot = (boot: BootRecord): Promise<void> => saveJson(BOOT_FILE, boot)

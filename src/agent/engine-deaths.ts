@@ -1,16 +1,16 @@
 import { LABEL } from '../children/labels.ts'
-import { isTask } from '../children/swarm-task.ts'
+import { isSwarmTask } from '../children/swarm-task.ts'
 import type { Docker } from '../docker/client.ts'
-import { inspectIfThere } from '../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../docker/inspect-if-there.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { createNodePlaces } from '../reach/node-places.ts'
+import { createNodeAddressCache } from '../reach/node-places.ts'
 
 /** A stream that lasted this long counts as working, so the next pause is short again. */
 const GOOD_MS = 5_000
 
-export type EngineDeathsOptions = {
+export type NodeDeathsOptions = {
   docker: Pick<Docker, 'events' | 'listContainers' | 'inspectContainer'>
   /** Where others reach what is published on this host; absent when that is not certain. */
   hostAddress?: string | undefined
@@ -29,22 +29,22 @@ export type EngineDeathsOptions = {
  * Reports each node of this engine that dies, at once: Serf needs seconds to notice. Runs until `signal`
  * aborts. What dies while the engine does not answer is left to Serf.
  */
-export const watchDeaths = async (options: EngineDeathsOptions): Promise<void> => {
+export const watchNodeDeaths = async (options: NodeDeathsOptions): Promise<void> => {
   const { docker, onDeath, onTaskEnd, log, signal } = options
   const filters = { type: ['container'], label: [LABEL.image], event: ['start', 'die'] }
-  const places = createNodePlaces(options.hostAddress)
+  const places = createNodeAddressCache(options.hostAddress)
   const listen = async (until: AbortSignal): Promise<void> => {
     const stream = docker.events({ filters, signal: until })
     await stream.opened
     places.list(await docker.listContainers({ labels: [LABEL.image] }))
     for await (const { Action, Actor, timeNano } of stream) {
       if (Action === 'start') {
-        const found = await inspectIfThere(docker, Actor.ID)
+        const found = await inspectIfExists(docker, Actor.ID)
         if (found) places.add(Actor.ID, found)
         continue
       }
       onDeath(places.remove(Actor.ID), timeNano / 1e9)
-      if (isTask(Actor.Attributes)) onTaskEnd(Actor.ID)
+      if (isSwarmTask(Actor.Attributes)) onTaskEnd(Actor.ID)
     }
   }
   for (let failures = 0; !signal.aborted; failures++) {

@@ -1,40 +1,42 @@
 import { createHash } from 'node:crypto'
-import { isAt } from '../catalog/address.ts'
+import { matchesAddress } from '../catalog/address.ts'
 import type { Catalog } from '../catalog/catalog.ts'
-import { childOf, LABEL } from '../children/labels.ts'
+import { getTaskId, LABEL } from '../children/labels.ts'
 import type { SecretEngine } from '../cluster/acquire-secret.ts'
-import { type EngineNode, namesAnother } from '../cluster/engine-nodes.ts'
-import { createNeighbours } from '../cluster/neighbours.ts'
-import { secretsHere } from '../cluster/secrets-here.ts'
+import { type EngineNode, namesOtherCluster } from '../cluster/engine-nodes.ts'
+import { createNeighbourFinder } from '../cluster/neighbours.ts'
+import { readEngineSecrets } from '../cluster/secrets-here.ts'
 import type { SeedEngine } from '../cluster/seeds.ts'
 import { SECRET_FILE, STATE_DIR } from '../cluster/state.ts'
 import type { Docker } from '../docker/client.ts'
 import type { ContainerSummary } from '../docker/container-types.ts'
-import { inspectIfThere } from '../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../docker/inspect-if-there.ts'
 import { withNameLock } from '../docker/name-lock.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { addressesOf } from '../reach/node-places.ts'
-import { type Boot, readBootOf } from './boot.ts'
-import type { OwnEngine } from './own-node.ts'
+import { containerAddresses } from '../reach/node-places.ts'
+import { type BootRecord, readContainerBoot } from './boot.ts'
+import type { LocalEngine } from './own-node.ts'
 
 /** If creating the cluster takes longer than this, the node that began it is gone. */
 const FOUNDING_MS = 30_000
 
 /** The other nodes on the own engine; undefined where there is none. */
-export const nodesOn = (
-  engine: OwnEngine | undefined,
-  { boot, catalog, log }: { boot: Boot; catalog: Pick<Catalog, 'snapshot'>; log: Logger },
+export const openEngineNodes = (
+  engine: LocalEngine | undefined,
+  { boot, catalog, log }: { boot: BootRecord; catalog: Pick<Catalog, 'snapshot'>; log: Logger },
 ): EngineNodes | undefined =>
   engine &&
-  engineNodes({
+  createEngineNodes({
     docker: engine.docker,
     containerId: engine.inspect.Id,
     imageId: engine.inspect.Image,
     cluster: boot.cluster,
     started: Number(boot.timestamp),
     isMember: (place) =>
-      catalog.snapshot().members.some((one) => one.status === 'alive' && isAt([place], one)),
+      catalog
+        .snapshot()
+        .members.some((one) => one.status === 'alive' && matchesAddress([place], one)),
     log,
     now: Date.now,
   })
@@ -59,18 +61,18 @@ export type EngineNodesOptions = {
  */
 export type EngineNodes = SecretEngine & SeedEngine
 
-export const engineNodes = (options: EngineNodesOptions): EngineNodes => {
+export const createEngineNodes = (options: EngineNodesOptions): EngineNodes => {
   const { docker, containerId, cluster, log, now } = options
-  const { isOfAnother, keepOnly } = namedClusters(docker, cluster)
+  const { isInOtherCluster, keepOnly } = createClusterFilter(docker, cluster)
   const nodes = async (): Promise<EngineNode[]> => {
     const all = await docker.listContainers({ all: true, labels: [LABEL.image] })
     keepOnly(all.map(({ Id }) => Id))
     const readable = all
-      .filter(({ Id, Labels }) => Id !== containerId && isNode(Labels))
+      .filter(({ Id, Labels }) => Id !== containerId && isNodeContainer(Labels))
       // Reading a file mounts the container's layer, and that can make its removal fail.
       .filter(({ State }) => State !== 'removing' && State !== 'dead')
       .sort((a, b) => a.Created - b.Created || (a.Id < b.Id ? -1 : 1))
-    const others = await Promise.all(readable.map(({ Id }) => isOfAnother(Id)))
+    const others = await Promise.all(readable.map(({ Id }) => isInOtherCluster(Id)))
     return readable.filter((_, at) => !others[at]).map(engineNode)
   }
   const readSecret = (id: string) => docker.readText(id, `${STATE_DIR}/${SECRET_FILE}`)
@@ -86,8 +88,12 @@ export const engineNodes = (options: EngineNodesOptions): EngineNodes => {
       log.warn({ error: describeError(error) }, 'release the lock for creating the cluster'),
   }
   return {
-    ...createNeighbours({ ...options, nodes, readNote: (id) => readBootOf(docker, id) }),
-    secretsOfOthers: () => secretsHere({ cluster, nodes, readSecret, log }),
+    ...createNeighbourFinder({
+      ...options,
+      nodes,
+      readNote: (id) => readContainerBoot(docker, id),
+    }),
+    secretsOfOthers: () => readEngineSecrets({ cluster, nodes, readSecret, log }),
     alone: (found) => withNameLock(docker, lock, found),
   }
 }
@@ -96,14 +102,14 @@ export const engineNodes = (options: EngineNodesOptions): EngineNodes => {
  * Knows the nodes whose variables name another cluster. Reading a file of a node starts a process in it.
  * With many nodes of other clusters on the engine, all of them looking at each other would keep it busy.
  */
-export const namedClusters = (docker: Docker, cluster: string) => {
+export const createClusterFilter = (docker: Docker, cluster: string) => {
   const ofOthers = new Map<string, boolean>()
   return {
-    isOfAnother: async (id: string): Promise<boolean> => {
+    isInOtherCluster: async (id: string): Promise<boolean> => {
       const known = ofOthers.get(id)
       if (known !== undefined) return known
-      const found = await inspectIfThere(docker, id)
-      const isOther = namesAnother(cluster, found?.Config.Env ?? [])
+      const found = await inspectIfExists(docker, id)
+      const isOther = namesOtherCluster(cluster, found?.Config.Env ?? [])
       ofOthers.set(id, isOther)
       return isOther
     },
@@ -116,14 +122,14 @@ export const namedClusters = (docker: Docker, cluster: string) => {
 }
 
 /** Whether a container of our image is a node, and not a child or a helper. */
-export const isNode = (labels: Record<string, string>): boolean =>
-  childOf(labels) === undefined && labels[LABEL.helper] === undefined
+export const isNodeContainer = (labels: Record<string, string>): boolean =>
+  getTaskId(labels) === undefined && labels[LABEL.helper] === undefined
 
 const engineNode = (found: ContainerSummary): EngineNode => ({
   id: found.Id,
   names: found.Names.map((name) => name.replace(/^\//, '')),
   isRunning: found.State === 'running',
-  addresses: addressesOf(found),
+  addresses: containerAddresses(found),
   // An endpoint is new at each start.
   key: [
     found.Id,

@@ -5,11 +5,11 @@ import type { SerfConnection, SerfMember } from '../serf/client.ts'
 const FIND_AGAIN_MS = 5_000
 const RETRY_MS = 100
 
-export const knowsOthers = (members: readonly SerfMember[]): boolean =>
+export const hasOtherMembers = (members: readonly SerfMember[]): boolean =>
   members.filter(({ status }) => status === 'alive').length > 1
 
 /** Waits until a restarted serf knows others again; otherwise all names would disappear for a while. */
-export const findAgain = async (
+export const waitForRejoin = async (
   serf: Pick<SerfConnection, 'members'>,
   options: { othersAlive(): number; joinNow(): void; signal: AbortSignal },
 ): Promise<void> => {
@@ -18,7 +18,7 @@ export const findAgain = async (
   const until = performance.now() + FIND_AGAIN_MS
   while (performance.now() < until && !options.signal.aborted) {
     options.joinNow()
-    if (knowsOthers(await serf.members())) return
+    if (hasOtherMembers(await serf.members())) return
     await pause(RETRY_MS, options.signal)
   }
 }

@@ -1,17 +1,17 @@
 import { joinHostPort } from '../lib/host-port.ts'
-import { tcpAnswers } from '../lib/tcp-answers.ts'
-import { pause, together } from '../lib/wait.ts'
-import type { Shown } from '../surfaces/surface.ts'
-import type { Forwarded } from '../ways/way.ts'
-import { endDead } from './forward-service.ts'
+import { canConnectTcp } from '../lib/tcp-answers.ts'
+import { alignedDelayMs, pause } from '../lib/wait.ts'
+import type { CatalogView } from '../surfaces/surface.ts'
+import type { ProxyRoute } from '../ways/way.ts'
+import { closeDeadSessions } from './forward-service.ts'
 
 const CHECK_MS = 10_000
 const ANSWER_MS = 3_000
 
-export type ForwardCheckOptions = {
-  names: { snapshot(): Shown }
+export type ProxyCheckOptions = {
+  names: { snapshot(): CatalogView }
   /** Of Compose files. */
-  services(): readonly Forwarded[]
+  services(): readonly ProxyRoute[]
   /** Forwarders that do not answer; called when they are others. */
   onSilent(places: ReadonlySet<string>): void
   onProblem(topic: string, problem: string | undefined): void
@@ -19,12 +19,12 @@ export type ForwardCheckOptions = {
 }
 
 /** Finds forwarders of live members that do not answer, and ends connections to those of the dead. */
-export const checkForwarders = async (options: ForwardCheckOptions): Promise<void> => {
+export const checkRemoteProxies = async (options: ProxyCheckOptions): Promise<void> => {
   const { names, onSilent, onProblem, signal } = options
-  const answers = (place: string) => tcpAnswers(place, ANSWER_MS, signal)
+  const answers = (place: string) => canConnectTcp(place, ANSWER_MS, signal)
   let silent: ReadonlySet<string> = new Set()
   while (!signal.aborted) {
-    await pause(together(CHECK_MS), signal)
+    await pause(alignedDelayMs(CHECK_MS), signal)
     const places = placesOf(names.snapshot(), options.services())
     const found = await Promise.all(
       [...places.keys()].map(async (at) => ((await answers(at)) ? [] : at)),
@@ -39,7 +39,7 @@ export const checkForwarders = async (options: ForwardCheckOptions): Promise<voi
     }
     if (now.size !== silent.size || [...now].some((place) => !silent.has(place))) onSilent(now)
     silent = now
-    await endDead((place) => places.has(place), answers).catch(() => {
+    await closeDeadSessions((place) => places.has(place), answers).catch(() => {
       // A forwarder that does not run at the moment is asked next time.
     })
   }
@@ -52,20 +52,20 @@ const problemOf = (place: string, names: readonly string[] = []): string => {
 
 /** Where forwarders of other nodes are, with the names that lead there. */
 const placesOf = (
-  { ways }: Shown,
-  services: readonly Forwarded[],
+  { endpoints }: CatalogView,
+  services: readonly ProxyRoute[],
 ): ReadonlyMap<string, readonly string[]> => {
   const places = new Map<string, string[]>()
-  for (const { name, isForwarded, targets } of ways?.values() ?? []) {
-    for (const { ip, port = 0, isForwarder } of isForwarded ? targets : []) {
+  for (const { name, isProxied, backends } of endpoints?.values() ?? []) {
+    for (const { ip, port = 0, isRemoteProxy } of isProxied ? backends : []) {
       const place = joinHostPort(ip, port)
-      if (isForwarder) places.set(place, [...(places.get(place) ?? []), name])
+      if (isRemoteProxy) places.set(place, [...(places.get(place) ?? []), name])
     }
   }
-  for (const { ip, port = 0, isForwarder } of services.flatMap(({ targets, service }) =>
-    service ? targets : [],
+  for (const { ip, port = 0, isRemoteProxy } of services.flatMap(({ backends, service }) =>
+    service ? backends : [],
   )) {
-    if (isForwarder) places.set(joinHostPort(ip, port), ['the names of services'])
+    if (isRemoteProxy) places.set(joinHostPort(ip, port), ['the names of services'])
   }
   return places
 }

@@ -2,25 +2,25 @@ import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { readIfThere, writeAtomic } from '../lib/files.ts'
+import { readFileIfExists, writeAtomic } from '../lib/files.ts'
 import { pause } from '../lib/wait.ts'
-import type { Backend, Forwarding } from '../surfaces/forward/backends.ts'
-import { forwarderConfig } from '../surfaces/forward/forwarder-config.ts'
+import type { HaproxyBackend, ProxySpec } from '../surfaces/forward/backends.ts'
+import { renderHaproxyConfig } from '../surfaces/forward/forwarder-config.ts'
 import {
-  liveChange,
-  readCounts,
-  readRunning,
-  readSessions,
-  readUsed,
-  readWorkers,
+  parseActiveAddresses,
+  parseConnectionCounts,
+  parseServerState,
+  parseSessions,
+  parseWorkerPids,
+  planRuntimeCommands,
 } from '../surfaces/forward/live-change.ts'
-import { FORWARD_DIR } from './paths.ts'
-import { control, stateOf } from './s6.ts'
+import { PROXY_DIR } from './paths.ts'
+import { controlService, readServiceState } from './s6.ts'
 
 const SERVICE = 'forward'
-const CONFIG = `${FORWARD_DIR}/haproxy.cfg`
-const CONTROL = `${FORWARD_DIR}/control.sock`
-const MASTER = `${FORWARD_DIR}/master.sock`
+const CONFIG = `${PROXY_DIR}/haproxy.cfg`
+const CONTROL = `${PROXY_DIR}/control.sock`
+const MASTER = `${PROXY_DIR}/master.sock`
 const READY_MS = 10_000
 /** One that is just starting, or reading its configuration, does not hear that there is a newer one. */
 const TELL_AGAIN_MS = 500
@@ -28,7 +28,8 @@ const TELL_AGAIN_MS = 500
 const COMMANDS_AT_ONCE = 20
 
 /** Whether it runs, if perhaps with what was right before. */
-export const isUp = async (): Promise<boolean> => (await stateOf(SERVICE, 'up')) === 'true'
+export const isProxyRunning = async (): Promise<boolean> =>
+  (await readServiceState(SERVICE, 'up')) === 'true'
 
 /** What HAProxy answers to commands on one of its sockets. */
 const ask = async (commands: readonly string[], path = CONTROL): Promise<string> => {
@@ -40,26 +41,29 @@ const ask = async (commands: readonly string[], path = CONTROL): Promise<string>
 }
 
 /** What is missing in the forwarder that runs; undefined: it has to read its configuration. */
-const missing = async (backends: readonly Backend[]): Promise<string[] | undefined> =>
-  liveChange(backends, readRunning(await ask(['show servers state'])))
+const missing = async (backends: readonly HaproxyBackend[]): Promise<string[] | undefined> =>
+  planRuntimeCommands(backends, parseServerState(await ask(['show servers state'])))
 
 /**
  * Has the forwarder do this. Open connections go on with what was before. Resolves when new ones find
  * their way.
  */
-export const runForwarder = async (forwarding: Forwarding, signal: AbortSignal): Promise<void> => {
-  await mkdir(FORWARD_DIR, { recursive: true, mode: 0o700 })
-  const { fixed, names, backends } = forwarderConfig(forwarding, CONTROL)
-  const before = await readIfThere(CONFIG)
+export const applyProxyConfig = async (
+  forwarding: ProxySpec,
+  signal: AbortSignal,
+): Promise<void> => {
+  await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
+  const { fixed, names, backends } = renderHaproxyConfig(forwarding, CONTROL)
+  const before = await readFileIfExists(CONFIG)
   if (before !== fixed + names) await writeAtomic(CONFIG, fixed + names, 0o600)
-  const runs = await isUp()
+  const runs = await isProxyRunning()
   if (runs && before?.startsWith(fixed) && (await changeServers(backends))) return
-  await control(SERVICE, [runs ? '-2' : '-u'])
+  await controlService(SERVICE, [runs ? '-2' : '-u'])
   await untilReady(backends, signal)
 }
 
 /** Without a reload, where that is enough. */
-const changeServers = async (backends: readonly Backend[]): Promise<boolean> => {
+const changeServers = async (backends: readonly HaproxyBackend[]): Promise<boolean> => {
   const commands = await missing(backends)
   if (!commands) return false
   for (const some of inParts(commands)) await ask(some)
@@ -75,7 +79,10 @@ const inParts = (commands: readonly string[]): string[][] =>
     commands.slice(at * COMMANDS_AT_ONCE, (at + 1) * COMMANDS_AT_ONCE),
   )
 
-const untilReady = async (backends: readonly Backend[], signal: AbortSignal): Promise<void> => {
+const untilReady = async (
+  backends: readonly HaproxyBackend[],
+  signal: AbortSignal,
+): Promise<void> => {
   const until = performance.now() + READY_MS
   let tellAt = performance.now() + TELL_AGAIN_MS
   for (;;) {
@@ -83,7 +90,7 @@ const untilReady = async (backends: readonly Backend[], signal: AbortSignal): Pr
     const now = performance.now()
     if (now > until) throw new Error('HAProxy does not take its configuration')
     if (now > tellAt) {
-      await control(SERVICE, ['-2'])
+      await controlService(SERVICE, ['-2'])
       tellAt = now + TELL_AGAIN_MS
     }
     await pause(20, signal)
@@ -95,7 +102,7 @@ const untilReady = async (backends: readonly Backend[], signal: AbortSignal): Pr
  * Ends open connections to places that do not answer any more: the host is gone, and whoever waits for an
  * answer would wait for a quarter of an hour. `isAlive`: the cluster still has somebody there.
  */
-export const endDead = async (
+export const closeDeadSessions = async (
   isAlive: (place: string) => boolean,
   answers: (place: string) => Promise<boolean>,
 ): Promise<void> => {
@@ -107,11 +114,11 @@ export const endDead = async (
     dead.set(place, found)
     return found
   }
-  for (const worker of readWorkers(await ask(['show proc'], MASTER))) {
+  for (const worker of parseWorkerPids(await ask(['show proc'], MASTER))) {
     const tell = (command: string) => ask([`@!${worker} ${command}`], MASTER)
-    const servers = readRunning(await tell('show servers state'))
+    const servers = parseServerState(await tell('show servers state'))
     const open = async () =>
-      readSessions(await tell('show sess')).flatMap(({ id, backend, server }) => {
+      parseSessions(await tell('show sess')).flatMap(({ id, backend, server }) => {
         const place = servers.get(backend)?.get(server)?.place
         // With port 0 it is a container of this engine, whose end the kernel reports.
         return place === undefined || place.endsWith(':0') || isAlive(place) ? [] : { id, place }
@@ -128,10 +135,11 @@ export const endDead = async (
 /** A forwarder that does not answer has none. */
 const servers = (): Promise<string> => ask(['show stat -1 4 -1']).catch(() => '')
 
-export const usedAddresses = async (): Promise<Set<string>> => readUsed(await servers())
+export const readUsedAddresses = async (): Promise<Set<string>> =>
+  parseActiveAddresses(await servers())
 
-export const countedConnections = async () => readCounts(await servers())
+export const readConnectionCounts = async () => parseConnectionCounts(await servers())
 
-export const stopForwarder = async (): Promise<void> => {
-  if (await isUp()) await control(SERVICE, ['-d'])
+export const stopProxy = async (): Promise<void> => {
+  if (await isProxyRunning()) await controlService(SERVICE, ['-d'])
 }

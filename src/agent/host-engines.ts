@@ -3,9 +3,9 @@ import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Catalog } from '../catalog/catalog.ts'
 import { connectDocker } from '../docker/client.ts'
-import { lateAgentOf } from '../docker/endpoint/agent.ts'
-import type { View } from '../placement/view.ts'
-import { WishError } from '../placement/wishes.ts'
+import { createAsyncHttpAgent } from '../docker/endpoint/agent.ts'
+import type { ClusterView } from '../placement/view.ts'
+import { SchedulerError } from '../placement/wishes.ts'
 import { hostName } from '../placement/work.ts'
 import type { PeerChannel } from './peer-channel.ts'
 
@@ -20,7 +20,7 @@ export type HostEnginesOptions = {
 
 /** The Docker engines of all hosts: for images, and for commands about a replica elsewhere. */
 export const createHostEngines = ({ socketPath, catalog, channel, signal }: HostEnginesOptions) => {
-  const open = async ({ self, work }: View, host: string): Promise<Duplex> => {
+  const open = async ({ self, work }: ClusterView, host: string): Promise<Duplex> => {
     if (host === self) {
       const socket = connect(socketPath)
       await once(socket, 'connect')
@@ -28,16 +28,19 @@ export const createHostEngines = ({ socketPath, catalog, channel, signal }: Host
     }
     const member = catalog.snapshot().members.find(({ id }) => id === work.hosts.get(host)?.member)
     if (member?.status !== 'alive')
-      throw new WishError('conflict', `${hostName(work, host)} is not up`)
+      throw new SchedulerError('conflict', `${hostName(work, host)} is not up`)
     return channel.tunnel(member, { path: host, answerMs: FAR_MS, signal })
   }
   return {
     open,
-    others: (view: View) =>
+    others: (view: ClusterView) =>
       [...view.work.hosts]
         .filter(([id]) => id !== view.self && view.presence.get(id) === 'here')
         .map(([id, { name }]) => {
-          const endpoint = { at: name, opening: { agent: lateAgentOf(() => open(view, id)) } }
+          const endpoint = {
+            at: name,
+            opening: { agent: createAsyncHttpAgent(() => open(view, id)) },
+          }
           return { name, docker: connectDocker({ endpoint, timeoutMs: FAR_MS }) }
         }),
   }

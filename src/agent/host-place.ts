@@ -4,25 +4,25 @@ import type { Settings } from '../config/types.ts'
 import { describeError } from '../lib/errors.ts'
 import { writeAtomic } from '../lib/files.ts'
 import { joinHostPort } from '../lib/host-port.ts'
-import { tcpAnswers } from '../lib/tcp-answers.ts'
+import { canConnectTcp } from '../lib/tcp-answers.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { takeServices } from '../reach/redirect.ts'
-import type { HostNet } from '../replicas/addresses.ts'
+import { claimServiceSubnet } from '../reach/redirect.ts'
+import type { HostSubnet } from '../replicas/addresses.ts'
 import { ensureHostNetwork, joinHostNetwork } from '../replicas/host-network.ts'
-import { waitingWays } from '../replicas/service-ways.ts'
-import { openStore } from '../replicas/store.ts'
-import type { Boot } from './boot.ts'
-import type { NodeForward } from './node-forward.ts'
-import type { OwnEngine } from './own-node.ts'
-import { DNS_DIR, FORWARD_DIR, SERVICES_FILE } from './paths.ts'
-import { reachEngine } from './reach-parts.ts'
-import { control } from './s6.ts'
+import { pendingEndpoints } from '../replicas/service-ways.ts'
+import { openHostStore } from '../replicas/store.ts'
+import type { BootRecord } from './boot.ts'
+import type { NodeProxy } from './node-forward.ts'
+import type { LocalEngine } from './own-node.ts'
+import { DNS_DIR, PROXY_DIR, SERVICES_FILE } from './paths.ts'
+import { toHelperEngine } from './reach-parts.ts'
+import { controlService } from './s6.ts'
 
-export type HostPlaceOptions = {
+export type ServiceNetworkOptions = {
   settings: Pick<Settings, 'names_port'>
-  boot: Boot
-  engine: OwnEngine
-  forward: Pick<NodeForward, 'serveServices'>
+  boot: BootRecord
+  engine: LocalEngine
+  forward: Pick<NodeProxy, 'serveServices'>
   /** Why no service can run here; undefined: nothing any more. */
   onProblem(problem: string | undefined): void
   signal: AbortSignal
@@ -33,36 +33,36 @@ const RETRY = { firstMs: 100, maxMs: 5_000 }
 /** How long to wait at most until the forwarder takes connections. */
 const EXPECT_MS = 3_000
 /** There as long as the network of the node, which is new at each start of its container. */
-const TAKEN = `${FORWARD_DIR}/services`
+const TAKEN = `${PROXY_DIR}/services`
 
 /** The place of this node on the network of the services: its own address, and those of all services. */
-export const createHostPlace = (options: HostPlaceOptions) => {
+export const createServiceNetwork = (options: ServiceNetworkOptions) => {
   const { settings, boot, engine, forward, onProblem, signal } = options
 
-  const takeAddresses = async ({ upper, node: address }: HostNet): Promise<void> => {
-    const { node, labels } = reachEngine(engine, boot)
+  const takeAddresses = async ({ upper, node: address }: HostSubnet): Promise<void> => {
+    const { node, labels } = toHelperEngine(engine, boot)
     const helper = { docker: engine.docker, node, labels: labels.redirect, signal }
-    await takeServices(helper, { net: upper, address, port: settings.names_port })
+    await claimServiceSubnet(helper, { net: upper, address, port: settings.names_port })
     await writeFile(TAKEN, '')
   }
 
   /** Connections that come with the address wait for the first look at the containers. */
-  const expectConnections = async ({ node }: HostNet, taken: Promise<void>): Promise<void> => {
-    const { addresses } = (await openStore(SERVICES_FILE)).current()
+  const expectConnections = async ({ node }: HostSubnet, taken: Promise<void>): Promise<void> => {
+    const { addresses } = (await openHostStore(SERVICES_FILE)).current()
     if (Object.keys(addresses).length === 0) return
     await taken
-    forward.serveServices({ address: node, ways: waitingWays(addresses) })
+    forward.serveServices({ address: node, endpoints: pendingEndpoints(addresses) })
     const until = performance.now() + EXPECT_MS
     const place = joinHostPort(node, settings.names_port)
-    while (performance.now() < until && !(await tcpAnswers(place, EXPECT_MS, signal))) {
+    while (performance.now() < until && !(await canConnectTcp(place, EXPECT_MS, signal))) {
       await pause(20, signal)
     }
   }
 
-  const tryToOpen = async (): Promise<{ net: HostNet; taken: Promise<void> }> => {
+  const tryToOpen = async (): Promise<{ net: HostSubnet; taken: Promise<void> }> => {
     const net = await ensureHostNetwork(engine.docker)
     await mkdir(`${DNS_DIR}/services`, { recursive: true, mode: 0o755 })
-    await mkdir(FORWARD_DIR, { recursive: true, mode: 0o700 })
+    await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
     await writeAtomic(`${DNS_DIR}/services-at`, `${net.node}\n`)
     // An agent that was only restarted finds all of it, and a forwarder that goes on.
     const isTaken = existsSync(TAKEN)
@@ -73,7 +73,7 @@ export const createHostPlace = (options: HostPlaceOptions) => {
     if (!isTaken) await expectConnections(net, taken)
     // Last: a node that this one replaces has the address until then.
     await joinHostNetwork(engine.docker, engine.inspect.Id, net)
-    await control('dns-services', ['-u'])
+    await controlService('dns-services', ['-u'])
     return { net, taken }
   }
 
@@ -82,7 +82,7 @@ export const createHostPlace = (options: HostPlaceOptions) => {
      * Tries until the engine has a network for them; undefined after an abort. `taken`: the node has the addresses of
      * services, which containers that only start do not need yet.
      */
-    open: async (): Promise<{ net: HostNet; taken: Promise<void> } | undefined> => {
+    open: async (): Promise<{ net: HostSubnet; taken: Promise<void> } | undefined> => {
       for (let failures = 0; !signal.aborted; failures++) {
         try {
           const opened = await tryToOpen()

@@ -2,15 +2,15 @@ import { randomBytes } from 'node:crypto'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { ChildControl } from '../children/child-control.ts'
 import type { Settings } from '../config/types.ts'
-import type { LogLine } from '../docker/log-lines.ts'
+import type { ContainerLogLine } from '../docker/log-lines.ts'
 import type { CountedEvents } from '../events/event-counts.ts'
 import type { EventHistory } from '../events/types.ts'
 import type { HandlerReport } from '../handlers/types.ts'
 import type { Logger } from '../lib/log.ts'
-import type { NodeApi, ShownChannel, ShownLine } from '../surfaces/http/node-api.ts'
-import { placesOf } from '../surfaces/http/places.ts'
+import type { ChannelView, LogLineView, NodeApi } from '../surfaces/http/node-api.ts'
+import { configureListeners } from '../surfaces/http/places.ts'
 import { serveHttp } from '../surfaces/http/serve-http.ts'
-import type { ShownCatalog } from '../surfaces/surface.ts'
+import type { CatalogSource } from '../surfaces/surface.ts'
 import { CONTROL_SOCKET } from './paths.ts'
 import type { PeerChannel } from './peer-channel.ts'
 import type { StatusFile } from './status.ts'
@@ -22,11 +22,11 @@ export type NodeHttpOptions = {
   events: CountedEvents & { history: EventHistory; body(digest: string): Buffer | undefined }
   status: StatusFile
   handlers(): readonly HandlerReport[]
-  names: ShownCatalog
+  names: CatalogSource
   role: { lead: { take: NodeApi['lead'] }; drain: NodeApi['drain'] }
   /** The other nodes: how they are asked, and which of them answer. */
   channel: PeerChannel
-  channelTo(id: string): ShownChannel['channel']
+  channelTo(id: string): ChannelView['channel']
   trust: NodeApi['trust']
   projects: NodeApi['projects']
   usage: NodeApi['usage']
@@ -42,7 +42,7 @@ export const serveNodeHttp = (options: NodeHttpOptions): Promise<void> => {
   const { settings, channel, peerPlace, status, log, signal } = options
   return serveHttp({
     api: nodeApi(options),
-    listen: placesOf({
+    listen: configureListeners({
       api: settings.api,
       controlSocket: CONTROL_SOCKET,
       peerPlace,
@@ -50,7 +50,7 @@ export const serveNodeHttp = (options: NodeHttpOptions): Promise<void> => {
     }),
     onProblem: (name, problem) => {
       if (problem !== undefined) log.warn({}, problem)
-      status.about(`api ${name}`, problem)
+      status.setWarning(`api ${name}`, problem)
     },
     log,
     signal,
@@ -71,8 +71,8 @@ const nodeApi = (options: NodeHttpOptions): NodeApi => {
     events,
     handlers,
     names: () =>
-      [...(options.names.snapshot().ways?.values() ?? [])].map(
-        ({ name, ip, isForwarded, members }) => ({ name, ip, forwarded: isForwarded, members }),
+      [...(options.names.snapshot().endpoints?.values() ?? [])].map(
+        ({ name, ip, isProxied, members }) => ({ name, ip, forwarded: isProxied, members }),
       ),
     lead: options.role.lead.take,
     drain: options.role.drain,
@@ -93,6 +93,6 @@ const nodeApi = (options: NodeHttpOptions): NodeApi => {
   }
 }
 
-async function* shownLines(lines: AsyncIterable<LogLine>): AsyncGenerator<ShownLine> {
+async function* shownLines(lines: AsyncIterable<ContainerLogLine>): AsyncGenerator<LogLineView> {
   for await (const { time, stream, text } of lines) yield { time, stream, line: text }
 }

@@ -1,16 +1,16 @@
 import { lookup } from 'node:dns/promises'
 import type { Catalog } from '../catalog/catalog.ts'
-import { createLookUp } from '../cluster/look-up.ts'
-import { addressPeers, namesAnother, tokensOf } from '../cluster/named-peers.ts'
+import { createCachedLookup } from '../cluster/look-up.ts'
+import { addressPeers, configuredTokens, hasExplicitPeer } from '../cluster/named-peers.ts'
 import { findSeeds, type SeedEngine } from '../cluster/seeds.ts'
 import { stayJoined } from '../cluster/stay-joined.ts'
 import { decodeToken, type Seed } from '../cluster/token.ts'
-import type { Lost } from '../cluster/whom-to-join.ts'
+import type { LostMember } from '../cluster/whom-to-join.ts'
 import type { Settings } from '../config/types.ts'
 import type { Logger } from '../lib/log.ts'
-import { waker } from '../lib/waker.ts'
+import { createWaker } from '../lib/waker.ts'
 
-export type JoinClusterOptions = {
+export type JoinerOptions = {
   /** The member name of this node. */
   self: string
   settings: Pick<Settings, 'peers' | 'token'>
@@ -21,7 +21,7 @@ export type JoinClusterOptions = {
   /** Has serf join these addresses. */
   join(addresses: string[]): Promise<number>
   /** Members that were there and are not, and did not leave. */
-  lost(): readonly Lost[]
+  lost(): readonly LostMember[]
   /** A peer that cannot be joined, and undefined when it can again. */
   onProblem(peer: string, problem: string | undefined): void
   log: Logger
@@ -29,10 +29,10 @@ export type JoinClusterOptions = {
 }
 
 /** Connects what keeps the node joined with the places where other nodes are found. */
-export const createJoining = (options: JoinClusterOptions) => {
+export const createJoiner = (options: JoinerOptions) => {
   const { settings, catalog, engine } = options
-  const wake = waker()
-  const tokenSeeds = tokensOf(settings).flatMap((token) => decodeToken(token).seeds)
+  const wake = createWaker()
+  const tokenSeeds = configuredTokens(settings).flatMap((token) => decodeToken(token).seeds)
   let seeds: readonly Seed[] = tokenSeeds
   return {
     /** Where other nodes may be, as far as it is known; the token's seeds come first. */
@@ -49,7 +49,7 @@ export const createJoining = (options: JoinClusterOptions) => {
         return found?.length ? found : ((await engine?.neighbours()) ?? [])
       }
       await options.up
-      const lookUp = createLookUp({
+      const lookUp = createCachedLookup({
         resolve: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
       })
       await stayJoined({
@@ -66,7 +66,7 @@ export const createJoining = (options: JoinClusterOptions) => {
           seeds = [...tokenSeeds, ...found.addresses.map((address) => ({ address }))]
           return found
         },
-        hasPeer: namesAnother(settings),
+        hasPeer: hasExplicitPeer(settings),
         wait: (ms, until) => wake.next(ms, until),
       })
     },

@@ -1,9 +1,9 @@
-import { readIfThere, saveJson } from '../lib/files.ts'
-import { inTurn } from '../lib/in-turn.ts'
+import { readFileIfExists, saveJson } from '../lib/files.ts'
+import { createSerialQueue } from '../lib/in-turn.ts'
 import { ROLE_FILE } from './paths.ts'
 
 /** What of a node's place in its role outlives a restart of its container, and of the host. */
-export type KeptRole = {
+export type SavedRole = {
   /** It was taken out of use by `serfnode drain`: whoever works on the host decides when that ends. */
   isDrained?: boolean
   /** The epoch with which it claims to lead its role. Whoever has claimed that meanwhile has a newer one. */
@@ -11,9 +11,9 @@ export type KeptRole = {
 }
 
 /** What cannot be read counts as nothing. */
-export const readKeptRole = async (path = ROLE_FILE): Promise<KeptRole> => {
+export const readSavedRole = async (path = ROLE_FILE): Promise<SavedRole> => {
   try {
-    const { isDrained, lead } = JSON.parse((await readIfThere(path)) ?? '{}')
+    const { isDrained, lead } = JSON.parse((await readFileIfExists(path)) ?? '{}')
     return {
       ...(isDrained === true && { isDrained }),
       ...(Number.isSafeInteger(lead) && lead > 0 && { lead }),
@@ -23,9 +23,9 @@ export const readKeptRole = async (path = ROLE_FILE): Promise<KeptRole> => {
   }
 }
 
-const turn = inTurn()
+const turn = createSerialQueue()
 
-export const keepRole = (
-  change: { [Key in keyof KeptRole]: KeptRole[Key] | undefined },
+export const saveRole = (
+  change: { [Key in keyof SavedRole]: SavedRole[Key] | undefined },
   path = ROLE_FILE,
-): Promise<void> => turn(async () => saveJson(path, { ...(await readKeptRole(path)), ...change }))
+): Promise<void> => turn(async () => saveJson(path, { ...(await readSavedRole(path)), ...change }))

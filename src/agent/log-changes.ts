@@ -2,7 +2,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import type { Logger } from '../lib/log.ts'
 
 /** Logs what happens in the cluster. */
-export const logChanges = async (
+export const logMemberChanges = async (
   catalog: Catalog,
   { log, signal }: { log: Logger; signal: AbortSignal },
 ): Promise<void> => {

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { ClusterError } from '../cluster/cluster-error.ts'
-import { tokensOf } from '../cluster/named-peers.ts'
-import { OPEN_FILE } from '../cluster/state.ts'
+import { configuredTokens } from '../cluster/named-peers.ts'
+import { OPEN_TO_HOSTS_FILE } from '../cluster/state.ts'
 import { decodeToken } from '../cluster/token.ts'
 import { ConfigError } from '../config/config-error.ts'
 import { loadSettings } from '../config/load-settings.ts'
@@ -48,9 +48,9 @@ const main = async (): Promise<number> => {
     },
     isFile: async (path) => (await stat(path).catch(() => undefined))?.isFile() ?? false,
   })
-  for (const token of tokensOf(loaded.settings)) decodeToken(token)
+  for (const token of configuredTokens(loaded.settings)) decodeToken(token)
   if (existsSync('/handler')) loaded.warnings.push(NO_HANDLERS)
-  if (loaded.settings.host && existsSync(OPEN_FILE)) loaded.settings.reach ??= 'hosts'
+  if (loaded.settings.host && existsSync(OPEN_TO_HOSTS_FILE)) loaded.settings.reach ??= 'hosts'
   const log = createLog(loaded.settings.log_level)
   const ended = new AbortController()
   const stop = new AbortController()

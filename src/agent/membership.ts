@@ -1,28 +1,28 @@
 import { existsSync } from 'node:fs'
 import type { Catalog, ListedMember } from '../catalog/catalog.ts'
-import { fitTags, type OwnFacts } from '../catalog/tags.ts'
-import { askMember } from '../cluster/ask-member.ts'
+import { encodeTags, type NodeAdvertisement } from '../catalog/tags.ts'
+import { queryMember } from '../cluster/ask-member.ts'
 import { fetchPorts } from '../cluster/fetch-ports.ts'
 import type { SerfMessage } from '../cluster/follow.ts'
-import { gossipKeys, type Secret } from '../cluster/secret.ts'
-import { createTagTeller } from '../cluster/tag-teller.ts'
-import { takeSecret } from '../cluster/take-secret.ts'
-import type { Lost } from '../cluster/whom-to-join.ts'
+import { type ClusterSecret, gossipKeys } from '../cluster/secret.ts'
+import { createTagPublisher } from '../cluster/tag-teller.ts'
+import { loadSecret } from '../cluster/take-secret.ts'
+import type { LostMember } from '../cluster/whom-to-join.ts'
 import type { Settings } from '../config/types.ts'
 import { deferred } from '../lib/deferred.ts'
-import { inTurn } from '../lib/in-turn.ts'
+import { createSerialQueue } from '../lib/in-turn.ts'
 import type { Logger } from '../lib/log.ts'
-import { ownAddresses } from '../reach/own-address.ts'
+import { localAddresses } from '../reach/own-address.ts'
 import type { SerfLogLine } from '../serf/log-line.ts'
-import type { Boot } from './boot.ts'
+import type { BootRecord } from './boot.ts'
 import type { EngineNodes } from './engine-nodes.ts'
-import { createJoining } from './join-cluster.ts'
+import { createJoiner } from './join-cluster.ts'
 import { STOPPING_FILE } from './paths.ts'
 import {
   hasSerfFiles,
+  identifyListener,
   killSerf,
   startSerf,
-  whoListens,
   writeKeys,
   writeSerfFiles,
 } from './serf-service.ts'
@@ -30,20 +30,20 @@ import { createSerfSession } from './serf-session.ts'
 
 export type MembershipOptions = {
   settings: Settings
-  boot: Boot
+  boot: BootRecord
   catalog: Catalog
   engineNodes: EngineNodes | undefined
   /** What serf is started with, unless it runs already. */
-  facts(): OwnFacts
+  facts(): NodeAdvertisement
   isAgentRestart: boolean
   /** How many members the agent before this one knew; 0 when the node has just started. */
   remembered: number
   /** A member as it is to be shown. */
   seen(listed: ListedMember): ListedMember
   /** Members that were there and are not, and did not leave. */
-  lost(): readonly Lost[]
+  lost(): readonly LostMember[]
   /** The cluster's secret, as soon as it is known; undefined where gossip is in the clear. */
-  onSecret(secret: Secret | undefined): Promise<void>
+  onSecret(secret: ClusterSecret | undefined): Promise<void>
   onWaiting(message: string): void
   /** A peer that cannot be joined, and undefined when it can again. */
   onPeerProblem(peer: string, problem: string | undefined): void
@@ -70,7 +70,7 @@ export const createMembership = (options: MembershipOptions) => {
   const up = deferred()
 
   // One at a time, because all of them write the same temporary file.
-  const writing = inTurn()
+  const writing = createSerialQueue()
 
   const writeNow = async (tags: Record<string, string>): Promise<void> => {
     if (!keys) return
@@ -109,18 +109,18 @@ export const createMembership = (options: MembershipOptions) => {
       catalog.markStale()
       options.onDown()
     },
-    whoListens,
+    whoListens: identifyListener,
     killSerf,
     isLeaving: () => existsSync(STOPPING_FILE),
     log,
     signal,
   })
-  const teller = createTagTeller({
+  const teller = createTagPublisher({
     write,
     send: (change) => session.tags(change),
     log,
   })
-  const joining = createJoining({
+  const joining = createJoiner({
     self: boot.id,
     engine: engineNodes,
     settings,
@@ -140,7 +140,7 @@ export const createMembership = (options: MembershipOptions) => {
       changes: (until) => catalog.changes(until),
       ask: async (id, payload, until) => {
         if (id !== boot.id) {
-          return askMember(session.commands(), { id, name: 'ports', payload }, until)
+          return queryMember(session.commands(), { id, name: 'ports', payload }, until)
         }
         const answer = options.answer('ports', payload)
         return answer === undefined ? undefined : Buffer.from(answer)
@@ -154,9 +154,9 @@ export const createMembership = (options: MembershipOptions) => {
 
   return {
     session,
-    tell: teller.tell,
+    publish: teller.publish,
     /** As `tell`, but does nothing before the first `tell`. */
-    retell: teller.retell,
+    republish: teller.republish,
     seeds: joining.seeds,
     /** Writes the keys that serf starts with when it is restarted. */
     useKeys: (next: readonly string[]): Promise<void> => {
@@ -167,10 +167,10 @@ export const createMembership = (options: MembershipOptions) => {
     /** Each runs until the signal aborts, and may be run again when it fails. */
     parts: {
       serf: async (): Promise<void> => {
-        const secret = await takeSecret({
+        const secret = await loadSecret({
           settings,
           own: boot,
-          ownAddresses,
+          ownAddresses: localAddresses,
           engine: engineNodes,
           onWaiting: options.onWaiting,
           log,
@@ -180,7 +180,8 @@ export const createMembership = (options: MembershipOptions) => {
         isFounder = secret?.from === 'founded'
         keys = secret ? gossipKeys(secret) : []
         // A serf that is already running keeps its tags until this agent knows whether the children run.
-        if (!options.isAgentRestart || !hasSerfFiles()) await write(fitTags(options.facts()).tags)
+        if (!options.isAgentRestart || !hasSerfFiles())
+          await write(encodeTags(options.facts()).tags)
         await startSerf()
         await session.run()
       },

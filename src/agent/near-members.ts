@@ -3,13 +3,13 @@ import { LABEL } from '../children/labels.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import { createNearPlaces } from '../reach/near-places.ts'
-import type { Boot } from './boot.ts'
-import type { OwnEngine } from './own-node.ts'
+import { createLocalAddressLookup } from '../reach/near-places.ts'
+import type { BootRecord } from './boot.ts'
+import type { LocalEngine } from './own-node.ts'
 
-export type NearMembersOptions = {
-  own: OwnEngine
-  boot: Pick<Boot, 'ports_at' | 'serf_ip'>
+export type NearbyMembersOptions = {
+  own: LocalEngine
+  boot: Pick<BootRecord, 'ports_at' | 'serf_ip'>
   log: Logger
   signal: AbortSignal
 }
@@ -19,14 +19,14 @@ const ANSWER_MS = 1_000
 const AGAIN_MS = 25_000
 
 /** Addresses of members of this engine that are on a network with this node, by member name. */
-export const createNearMembers = ({ own, boot, log, signal }: NearMembersOptions) => {
+export const createNearbyMembers = ({ own, boot, log, signal }: NearbyMembersOptions) => {
   let known: ReadonlyMap<string, string | undefined> = new Map()
   let looked = Number.NEGATIVE_INFINITY
 
   const look = async (alive: readonly Member[]): Promise<void> => {
     const running = await own.docker.listContainers({ labels: [LABEL.image] })
     const hostAddress = boot.ports_at === 'host' ? boot.serf_ip : undefined
-    const nearPlace = createNearPlaces(running, own.inspect.Id, hostAddress)
+    const nearPlace = createLocalAddressLookup(running, own.inspect.Id, hostAddress)
     known = new Map(alive.map((member) => [member.id, nearPlace(member)]))
     looked = performance.now()
   }

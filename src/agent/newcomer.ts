@@ -14,7 +14,7 @@ type AskedSerf = Pick<SerfConnection, 'members' | 'stats'>
  * counts as new is decided by the member that is joined, and one that is new itself does not know it. So the
  * new node also has to join an older member. How long that takes depends on the load of the machine.
  */
-export const createNewcomer = ({ started }: { started(): number }) => {
+export const createReplayGuard = ({ started }: { started(): number }) => {
   let isNew = true
   let since = 0
   let asking: Promise<string[]> | undefined

@@ -2,29 +2,34 @@ import { rm } from 'node:fs/promises'
 import { LABEL } from '../children/labels.ts'
 import { rejoin } from '../cluster/rejoin.ts'
 import type { Settings } from '../config/types.ts'
-import { inTurn } from '../lib/in-turn.ts'
+import { createSerialQueue } from '../lib/in-turn.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/wait.ts'
-import { waker } from '../lib/waker.ts'
-import { decide } from '../reach/decide.ts'
-import { followAddress } from '../reach/follow-address.ts'
-import { followReach } from '../reach/follow-reach.ts'
-import { ownAddresses } from '../reach/own-address.ts'
-import { askHost, ownReach } from '../reach/own-reach.ts'
-import { isBound } from '../reach/published.ts'
-import { ringOn } from '../reach/ring-on.ts'
-import { untilReached } from '../reach/until-reached.ts'
-import { watchAddresses } from '../reach/watch-addresses.ts'
-import { type Boot, movedBoot, saveBoot } from './boot.ts'
-import { inspectOwn, type OwnEngine } from './own-node.ts'
+import { createWaker } from '../lib/waker.ts'
+import { decideReachability } from '../reach/decide.ts'
+import { watchAdvertiseAddress } from '../reach/follow-address.ts'
+import { watchReachability } from '../reach/follow-reach.ts'
+import { localAddresses } from '../reach/own-address.ts'
+import { makeReachable, probeHostAddressWithRetry } from '../reach/own-reach.ts'
+import { isGossipBoundToAddress } from '../reach/published.ts'
+import { wakeOnDockerEvent } from '../reach/ring-on.ts'
+import { retryUntilReachable } from '../reach/until-reached.ts'
+import { watchLocalAddresses } from '../reach/watch-addresses.ts'
+import { type BootRecord, saveBoot, withNewAddress } from './boot.ts'
+import { type LocalEngine, refreshLocalEngine } from './own-node.ts'
 import { SERF_CONFIG_FILE } from './paths.ts'
-import { findBeside, othersOf, reachEngine, reachParts } from './reach-parts.ts'
+import {
+  createEngineNeighbourFinder,
+  findRemoteAddresses,
+  toAdvertiseOptions,
+  toHelperEngine,
+} from './reach-parts.ts'
 import { stopSerf } from './serf-service.ts'
 
-export type NodeAddressOptions = {
+export type AddressWatcherOptions = {
   settings: Settings
-  boot: Boot
-  engine: OwnEngine | undefined
+  boot: BootRecord
+  engine: LocalEngine | undefined
   /** How many members are alive. */
   members(): number
   /** Whether somebody takes a TCP connection at this `address:port`. */
@@ -39,48 +44,59 @@ export type NodeAddressOptions = {
 }
 
 /** Has the node leave and join again when it is reached at another address; until the signal aborts. */
-export const keepAddress = async (options: NodeAddressOptions): Promise<void> => {
+export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Promise<void> => {
   const { settings, boot, engine, answers, onProblem, onWarning, restart, log, signal } = options
-  const beside = engine && findBeside(engine, settings.cluster)
+  const neighbors = engine && createEngineNeighbourFinder(engine, settings.cluster)
   const parts = async () => {
-    const now = engine && (await inspectOwn(engine))
+    const now = engine && (await refreshLocalEngine(engine))
     const isOnHost = now?.inspect.HostConfig.NetworkMode === 'host'
     const kept = { ...settings, ...(isOnHost && portsOf(boot)) }
     const { name, serf_ip, problem } = boot
-    const told = problem === undefined ? serf_ip : undefined
-    return reachParts({ settings: kept, engine: now, name, beside, told, log, signal })
+    const advertised = problem === undefined ? serf_ip : undefined
+    return toAdvertiseOptions({
+      settings: kept,
+      engine: now,
+      name,
+      neighbors,
+      advertised,
+      log,
+      signal,
+    })
   }
-  const reach = async () => (await ownReach(await parts())).own
-  const alone = inTurn()
+  const reach = async () => (await makeReachable(await parts())).own
+  const alone = createSerialQueue()
   const moveOn = () =>
     alone(
       async () =>
         !signal.aborted &&
         rejoin({
           name: boot.name,
-          told: boot,
+          advertised: boot,
           hasProblem: boot.problem !== undefined,
           stopSerf,
           removeConfig: () => rm(SERF_CONFIG_FILE, { force: true }),
-          save: (next) => saveBoot(movedBoot(boot, next)),
+          save: (next) => saveBoot(withNewAddress(boot, next)),
           reach,
           restart,
           log,
         }),
     )
   if (boot.problem !== undefined) {
-    return untilReached({ problem: boot.problem, reached: moveOn, onProblem, log, signal })
+    return retryUntilReachable({ problem: boot.problem, tryAgain: moveOn, onProblem, log, signal })
   }
   // An address that the user gave, or published the ports at, is the user's to change.
-  if (settings.serf_ip !== undefined || isBound(boot, engine?.inspect.NetworkSettings.Ports)) {
+  if (
+    settings.serf_ip !== undefined ||
+    isGossipBoundToAddress(boot, engine?.inspect.NetworkSettings.Ports)
+  ) {
     return untilAborted(signal)
   }
-  const wake = waker()
+  const wake = createWaker()
   const following = engine &&
     boot.reach === 'engine' && [
-      followReach({
-        told: boot,
-        decide: async () => decide(await (await parts()).facts()),
+      watchReachability({
+        advertised: boot,
+        decide: async () => decideReachability(await (await parts()).facts()),
         onChanged: moveOn,
         onWarning,
         wake,
@@ -88,20 +104,20 @@ export const keepAddress = async (options: NodeAddressOptions): Promise<void> =>
         signal,
         members: options.members,
       }),
-      ringOn({ ...engine, event: 'start', label: LABEL.image, wake, log, signal }),
-      watchAddresses(wake.now, signal),
+      wakeOnDockerEvent({ ...engine, event: 'start', label: LABEL.image, wake, log, signal }),
+      watchLocalAddresses(wake.now, signal),
     ]
   await Promise.all([
     ...(following || []),
-    followAddress({
-      told: { ...boot, at: boot.ports_at },
+    watchAdvertiseAddress({
+      advertised: { ...boot, at: boot.ports_at },
       hostAddress: async () => {
         if (!engine) return boot.serf_ip
-        const towards = await othersOf(settings, engine)
-        return askHost(reachEngine(engine, boot), { towards, signal })
+        const towards = await findRemoteAddresses(settings, engine)
+        return probeHostAddressWithRetry(toHelperEngine(engine, boot), { towards, signal })
       },
       onMoved: moveOn,
-      ownAddresses,
+      localAddresses,
       answers,
       log,
       signal,
@@ -110,7 +126,7 @@ export const keepAddress = async (options: NodeAddressOptions): Promise<void> =>
 }
 
 /** The node's present ports, as if the user had given them: on the host's network they look taken. */
-const portsOf = ({ bind_port, rpc_port, peer_bind }: Boot) => ({
+const portsOf = ({ bind_port, rpc_port, peer_bind }: BootRecord) => ({
   serf_port: bind_port,
   rpc_port,
   peer_port: peer_bind,

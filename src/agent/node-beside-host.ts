@@ -2,22 +2,22 @@ import { LABEL } from '../children/labels.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import { waker } from '../lib/waker.ts'
-import { routeServices } from '../reach/redirect.ts'
-import { ringOn } from '../reach/ring-on.ts'
-import { divide } from '../replicas/addresses.ts'
-import { checkedNames, hostBeside } from '../replicas/host-beside.ts'
-import { NETWORK } from '../replicas/replica-container.ts'
-import { replaceNames } from '../surfaces/dns/replace-names.ts'
-import type { Boot } from './boot.ts'
-import { readBootOf } from './boot.ts'
-import type { OwnEngine } from './own-node.ts'
+import { createWaker } from '../lib/waker.ts'
+import { routeServiceSubnet } from '../reach/redirect.ts'
+import { wakeOnDockerEvent } from '../reach/ring-on.ts'
+import { splitSubnet } from '../replicas/addresses.ts'
+import { findHostNode, sanitizeServiceNames } from '../replicas/host-beside.ts'
+import { REPLICA_NETWORK } from '../replicas/replica-container.ts'
+import { writeDnsmasqHosts } from '../surfaces/dns/replace-names.ts'
+import type { BootRecord } from './boot.ts'
+import { readContainerBoot } from './boot.ts'
+import type { LocalEngine } from './own-node.ts'
 import { DNS_DIR, SERVICE_NAMES_FILE } from './paths.ts'
-import { reachEngine } from './reach-parts.ts'
+import { toHelperEngine } from './reach-parts.ts'
 
-export type BesideHostOptions = {
-  engine: OwnEngine
-  boot: Boot
+export type FollowHostOptions = {
+  engine: LocalEngine
+  boot: BootRecord
   log: Logger
   signal: AbortSignal
 }
@@ -34,34 +34,41 @@ export const followHost = async ({
   boot,
   log,
   signal,
-}: BesideHostOptions): Promise<void> => {
+}: FollowHostOptions): Promise<void> => {
   const { docker, inspect } = engine
-  const wake = waker()
-  const ringing = ringOn({ docker, event: 'start', label: LABEL.replica, wake, log, signal })
+  const wake = createWaker()
+  const ringing = wakeOnDockerEvent({
+    docker,
+    event: 'start',
+    label: LABEL.replica,
+    wake,
+    log,
+    signal,
+  })
   let [routed, written] = ['', '']
 
   const find = async () => {
-    const found = hostBeside(await docker.listContainers(), inspect.Id)
-    const note = found && (await readBootOf(docker, found.id))
+    const found = findHostNode(await docker.listContainers(), inspect.Id)
+    const note = found && (await readContainerBoot(docker, found.id))
     return note?.cluster === boot.cluster ? found : undefined
   }
 
   const look = async (): Promise<void> => {
     const host = await find()
     const text = host && (await docker.readText(host.id, SERVICE_NAMES_FILE))
-    const names = checkedNames(text ?? '')
+    const names = sanitizeServiceNames(text ?? '')
     if (host && names !== '') {
-      const [{ Subnet = '' } = {}] = (await docker.inspectNetwork(NETWORK)).IPAM.Config
-      const net = divide(Subnet)
+      const [{ Subnet = '' } = {}] = (await docker.inspectNetwork(REPLICA_NETWORK)).IPAM.Config
+      const net = splitSubnet(Subnet)
       if (net && routed !== `${net.upper} ${host.address}`) {
-        const { node, labels } = reachEngine(engine, boot)
+        const { node, labels } = toHelperEngine(engine, boot)
         const helper = { docker, node, labels: labels.redirect, signal }
-        await routeServices(helper, { net: net.upper, via: host.address })
+        await routeServiceSubnet(helper, { net: net.upper, via: host.address })
         routed = `${net.upper} ${host.address}`
       }
     }
     if (names === written) return
-    await replaceNames(DNS_DIR, 'services', names)
+    await writeDnsmasqHosts(DNS_DIR, 'services', names)
     written = names
   }
 

@@ -1,20 +1,20 @@
-import type { OwnFactsTeller } from '../catalog/own-facts.ts'
-import { serviceOf } from '../children/service.ts'
-import type { ChildStatus } from '../children/status.ts'
+import type { LocalNodeState } from '../catalog/own-facts.ts'
+import { toServiceState } from '../children/service.ts'
+import type { TaskStatus } from '../children/status.ts'
 import type { Membership } from './membership.ts'
-import type { NodeEventsTeller } from './node-events.ts'
-import type { NodeForward } from './node-forward.ts'
+import type { AgentEvents } from './node-events.ts'
+import type { NodeProxy } from './node-forward.ts'
 import type { NodeRole } from './node-role.ts'
 import type { StatusFile } from './status.ts'
-import type { SeenChildren } from './supervision.ts'
+import type { ChildrenSummary } from './supervision.ts'
 
 export type NodeChildrenOptions = {
   status: StatusFile
-  events: Pick<NodeEventsTeller, 'showChildren'>
+  events: Pick<AgentEvents, 'updateChildren'>
   role: Pick<NodeRole, 'founding'>
-  forward: Pick<NodeForward, 'serve'>
-  own: OwnFactsTeller
-  membership: Pick<Membership, 'tell'>
+  forward: Pick<NodeProxy, 'serve'>
+  own: LocalNodeState
+  membership: Pick<Membership, 'publish'>
   /** Ends the node. */
   stop: AbortSignal
 }
@@ -22,28 +22,28 @@ export type NodeChildrenOptions = {
 /** Hands on what is seen of the children to all who need it. */
 export const createNodeChildren = (options: NodeChildrenOptions) => {
   const { status, events, role, forward, own, membership, stop } = options
-  let children: readonly ChildStatus[] = []
-  let replicas: readonly ChildStatus[] = []
+  let children: readonly TaskStatus[] = []
+  let replicas: readonly TaskStatus[] = []
   const show = (): void => status.set({ children: [...children, ...replicas] })
   return {
     /** Of a host: containers of services, which are shown like children. */
-    showReplicas: (now: readonly ChildStatus[]): void => {
+    setReplicas: (now: readonly TaskStatus[]): void => {
       replicas = now
       show()
     },
-    replicaOf: (child: string) => replicas.find(({ name }) => name === child)?.container,
-    show: (view: SeenChildren): void => {
+    findReplicaContainer: (child: string) => replicas.find(({ name }) => name === child)?.container,
+    show: (view: ChildrenSummary): void => {
       children = view.children
       show()
-      status.about('engine', view.trouble)
-      const service = serviceOf(view, stop)
-      events.showChildren({ processes: view.processes, up: service?.up ?? false })
+      status.setWarning('engine', view.trouble)
+      const service = toServiceState(view, stop)
+      events.updateChildren({ processes: view.processes, up: service?.up ?? false })
       if (!service) return
       if (service.up) role.founding.up()
       forward.serve(view.forwarded)
-      const facts = own.become({ ...service, isForwarded: view.forwarded.length > 0 })
-      status.told(facts)
-      void membership.tell(facts)
+      const facts = own.update({ ...service, isForwarded: view.forwarded.length > 0 })
+      status.setAdvertised(facts)
+      void membership.publish(facts)
     },
   }
 }

@@ -1,23 +1,23 @@
 import { uptime } from 'node:os'
 import type { Catalog } from '../catalog/catalog.ts'
-import { FIELDS } from '../catalog/fields.ts'
-import { createClock } from '../cluster/clock.ts'
-import { channelOf } from '../cluster/keys/away.ts'
+import { FIELD_VALIDATORS } from '../catalog/fields.ts'
+import { createClusterClock } from '../cluster/clock.ts'
+import { seedPeerAddress } from '../cluster/keys/away.ts'
 import type { Seed } from '../cluster/token.ts'
 import type { Logger } from '../lib/log.ts'
-import type { Dial } from '../peer/dial.ts'
+import type { PeerClient } from '../peer/dial.ts'
 import type { Probe } from '../peer/probe.ts'
-import { type Boot, timestampOf } from './boot.ts'
+import { type BootRecord, formatTimestamp } from './boot.ts'
 
 /** So long a start may wait for a seed that does not answer. */
 const SEED_MS = 500
 const MOST_BYTES = 4_096
 
 export type NodeClockOptions = {
-  boot: Pick<Boot, 'id' | 'timestamp' | 'hostUp'>
+  boot: Pick<BootRecord, 'id' | 'timestamp' | 'hostUp'>
   catalog: Catalog
   probe: Probe
-  dial(): Dial | undefined
+  dial(): PeerClient | undefined
   /** The tag `timestamp` is to be this one from here on. */
   onTimestamp(timestamp: string): void
   onProblem(problem: string | undefined): void
@@ -29,7 +29,7 @@ export type NodeClockOptions = {
 export const createNodeClock = ({ boot, catalog, probe, dial, ...options }: NodeClockOptions) => {
   const others = () =>
     catalog.snapshot().members.filter(({ id, status }) => id !== boot.id && status === 'alive')
-  const clock = createClock({
+  const clock = createClusterClock({
     ...options,
     started: { told: 1000 * Number(boot.timestamp), steady: 1000 * boot.hostUp },
     now: Date.now,
@@ -41,14 +41,14 @@ export const createNodeClock = ({ boot, catalog, probe, dial, ...options }: Node
       return member && probe(member, until)
     },
     onStart: (at) => {
-      const timestamp = timestampOf(at)
+      const timestamp = formatTimestamp(at)
       // With another one this node would be refused.
-      if (FIELDS.timestamp(timestamp)) options.onTimestamp(timestamp)
+      if (FIELD_VALIDATORS.timestamp(timestamp)) options.onTimestamp(timestamp)
     },
   })
   const timeAt = async (seed: Seed): Promise<number> => {
-    const call = { path: '/healthz', answerMs: SEED_MS, mostBytes: MOST_BYTES }
-    const answer = await dial()?.read(channelOf(seed), { ...call, signal: options.signal })
+    const call = { path: '/healthz', answerMs: SEED_MS, maxBytes: MOST_BYTES }
+    const answer = await dial()?.read(seedPeerAddress(seed), { ...call, signal: options.signal })
     const time = Date.parse(answer?.headers.date ?? '')
     if (Number.isNaN(time)) throw new Error('its answer has no valid Date header')
     return time

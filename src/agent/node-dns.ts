@@ -3,21 +3,21 @@ import type { Catalog } from '../catalog/catalog.ts'
 import type { Settings } from '../config/types.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/wait.ts'
-import { createDnsKeeper } from '../surfaces/dns/keep-dns.ts'
+import { createDnsSupervisor } from '../surfaces/dns/keep-dns.ts'
 import { createLiveZone } from '../surfaces/dns/live-zone.ts'
-import { type OwnNode, writeOwnNames } from '../surfaces/dns/own-names.ts'
+import { type LocalDnsNode, writeLocalNames } from '../surfaces/dns/own-names.ts'
 import { createResolvConf } from '../surfaces/dns/resolv-conf.ts'
 import { runResponder } from '../surfaces/dns/responder.ts'
 import {
   AGENT_ADDRESS,
   DNS_ADDRESS,
   DNS_PORT,
-  dnsAnswers,
-  OWN_ADDRESSES,
-  serverAnswers,
-  whyNoPort,
+  findPortProblem,
+  LOCAL_DNS_ADDRESSES,
+  probeDnsmasq,
+  probeUpstream,
 } from '../surfaces/dns/servers.ts'
-import { createUpstream } from '../surfaces/dns/upstream.ts'
+import { createUpstreamMonitor } from '../surfaces/dns/upstream.ts'
 import { isDnsStarted, startDns, stopDns } from './dns-service.ts'
 import { DNS_DIR, RESOLV_CONF, STOPPING_FILE } from './paths.ts'
 
@@ -25,7 +25,7 @@ export type NodeDnsOptions = {
   settings: Pick<Settings, 'dns' | 'children'>
   isAgentRestart: boolean
   catalog: Pick<Catalog, 'snapshot'>
-  self: OwnNode
+  self: LocalDnsNode
   /** What is wrong with DNS; undefined when nothing is. */
   onProblem: (problem: string | undefined) => void
   log: Logger
@@ -39,20 +39,20 @@ export const createNodeDns = (options: NodeDnsOptions) => {
     path: RESOLV_CONF,
     folder: DNS_DIR,
     address: DNS_ADDRESS,
-    own: OWN_ADDRESSES,
-    given: [...new Set(settings.children.flatMap(({ dns = [] }) => dns))],
+    own: LOCAL_DNS_ADDRESSES,
+    overrides: [...new Set(settings.children.flatMap(({ dns = [] }) => dns))],
   })
-  const upstream = createUpstream({ resolvConf, answers: serverAnswers, log, signal })
-  const { watch, open, opened, answered } = createDnsKeeper({
+  const upstream = createUpstreamMonitor({ resolvConf, answers: probeUpstream, log, signal })
+  const { watch, open, opened, answered } = createDnsSupervisor({
     ...options,
     isWanted: settings.dns,
     servers: {
       isStarted: isDnsStarted,
-      prepare: () => writeOwnNames(DNS_DIR, options.self),
+      prepare: () => writeLocalNames(DNS_DIR, options.self),
       start: startDns,
       stop: stopDns,
-      answer: dnsAnswers,
-      whyNoPort,
+      answer: probeDnsmasq,
+      findPortProblem,
     },
     resolvConf,
     isStopping: () => existsSync(STOPPING_FILE),

@@ -1,20 +1,20 @@
-import type { OwnFacts } from '../catalog/tags.ts'
+import type { NodeAdvertisement } from '../catalog/tags.ts'
 import type { ChildControl } from '../children/child-control.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import { type KeptRole, keepRole } from './kept-role.ts'
+import { type SavedRole, saveRole } from './kept-role.ts'
 import type { StatusFile } from './status.ts'
 
 export type NodeDrainOptions = {
-  kept: KeptRole
+  kept: SavedRole
   /** How long others go on using the service after its names are gone, in ms. */
   drainMs: number
   childControl: Pick<ChildControl, 'start' | 'stop'>
   status: StatusFile
   /** Hides the service, or shows it again when all children run. */
-  become(isDrained: boolean): OwnFacts
-  retell(facts: OwnFacts): Promise<void>
+  update(isDrained: boolean): NodeAdvertisement
+  republish(facts: NodeAdvertisement): Promise<void>
   /** The children may start. */
   onChange(): void
   log: Logger
@@ -23,20 +23,20 @@ export type NodeDrainOptions = {
 
 /** Takes the node out of use while it stays in the cluster: its names go first, then its children. */
 export const createNodeDrain = (options: NodeDrainOptions) => {
-  const { kept, drainMs, childControl, status, become, retell, log, signal } = options
+  const { kept, drainMs, childControl, status, update, republish, log, signal } = options
   const children = () => status.current().children
   let isNow = kept.isDrained ?? false
 
   const set = async (isDrained: boolean): Promise<void> => {
     isNow = isDrained
-    await keepRole({ isDrained }).catch((error: unknown) => {
+    await saveRole({ isDrained }).catch((error: unknown) => {
       log.warn(
         { error: describeError(error) },
         'could not save the drain state: a restart of this node will forget it',
       )
     })
     status.set({ phase: isDrained ? 'drained' : 'up' })
-    await retell(become(isDrained))
+    await republish(update(isDrained))
   }
 
   return {

@@ -1,26 +1,29 @@
 import type { Catalog } from '../catalog/catalog.ts'
-import type { OwnFactsTeller } from '../catalog/own-facts.ts'
+import type { LocalNodeState } from '../catalog/own-facts.ts'
 import type { ChildProcess } from '../children/view.ts'
 import { countEvents } from '../events/event-counts.ts'
-import { createEvents, type EventsOptions, type EventsSerf } from '../events/events.ts'
+import { createEventBus, type EventBusOptions, type EventBusSerf } from '../events/events.ts'
 import type { EventHandlers } from '../events/types.ts'
 import { untilJoined } from '../events/until-joined.ts'
 import { deferred } from '../lib/deferred.ts'
 import type { Logger } from '../lib/log.ts'
-import type { Boot } from './boot.ts'
+import type { BootRecord } from './boot.ts'
 import type { PeerChannel } from './peer-channel.ts'
 
-export type NodeEventsOptions = {
-  boot: Boot
+export type AgentEventsOptions = {
+  boot: BootRecord
   isAgentRestart: boolean
   catalog: Catalog
-  own: OwnFactsTeller
+  own: LocalNodeState
   /** The file of the history, which is kept as long as the container runs. */
   path: string
   /** The folder of large payloads. */
   bodies: string
   /** A function, because the session is made later: serf's messages come here. */
-  session(): { commands(): EventsSerf } & Pick<EventsOptions, 'respond' | 'isSettled' | 'bringsOld'>
+  session(): { commands(): EventBusSerf } & Pick<
+    EventBusOptions,
+    'respond' | 'isSettled' | 'mayReplayOldEvents'
+  >
   handlers: EventHandlers
   /** Carries the payloads that are too large for gossip. */
   channel: Pick<PeerChannel, 'fetch' | 'isOpen'>
@@ -29,16 +32,16 @@ export type NodeEventsOptions = {
 }
 
 /** The node's events; the event `start` is raised when serf is up and all children run. */
-export const createNodeEvents = (options: NodeEventsOptions) => {
+export const createAgentEvents = (options: AgentEventsOptions) => {
   const { boot, isAgentRestart, catalog, own, session, handlers, log, signal } = options
-  const events = createEvents({
+  const events = createEventBus({
     self: boot,
     path: options.path,
     isAgentRestart,
     serf: () => session().commands(),
     respond: (id, payload) => session().respond(id, payload),
     isSettled: (ltime) => session().isSettled(ltime),
-    bringsOld: () => session().bringsOld?.(),
+    mayReplayOldEvents: () => session().mayReplayOldEvents?.(),
     catalog,
     own: own.answer,
     handlers,
@@ -69,7 +72,7 @@ export const createNodeEvents = (options: NodeEventsOptions) => {
       startWhenUp()
     },
     /** Takes the children as the engine shows them. */
-    showChildren: ({
+    updateChildren: ({
       processes,
       up,
     }: {
@@ -83,4 +86,4 @@ export const createNodeEvents = (options: NodeEventsOptions) => {
   }
 }
 
-export type NodeEventsTeller = ReturnType<typeof createNodeEvents>
+export type AgentEvents = ReturnType<typeof createAgentEvents>

@@ -3,17 +3,17 @@ import { describeError } from '../lib/errors.ts'
 import { replaceFile, writeAtomic } from '../lib/files.ts'
 import { joinHostPort } from '../lib/host-port.ts'
 import type { Logger } from '../lib/log.ts'
-import type { Boot } from './boot.ts'
+import type { BootRecord } from './boot.ts'
 import { RUN_DIR, SHARED_DIR } from './paths.ts'
 
 /** What the executable /me prints once /agent_up is there. */
-export const writeMe = async ({ serf_ip, serf_port }: Boot): Promise<void> =>
+export const writeMe = async ({ serf_ip, serf_port }: BootRecord): Promise<void> =>
   writeAtomic(`${RUN_DIR}/me`, `${joinHostPort(serf_ip, serf_port)}\n`)
 
-export const announceUp = async (): Promise<void> => writeAtomic('/agent_up', 'serf up\n')
+export const writeAgentUp = async (): Promise<void> => writeAtomic('/agent_up', 'serf up\n')
 
 /** Keeps the files of 2015 about this node and its children up to date. */
-export const createNodeFiles = (log: Logger) => {
+export const createLegacyFiles = (log: Logger) => {
   const written = new Map<string, string>()
   let turn: Promise<void> = Promise.resolve()
 

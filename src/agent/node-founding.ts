@@ -1,30 +1,34 @@
 import type { Catalog } from '../catalog/catalog.ts'
-import type { OwnFacts } from '../catalog/tags.ts'
-import { readFoundingNote, writeFoundingNote } from '../children/founding-note.ts'
-import { homeOfNode } from '../children/own-volumes.ts'
-import { decideFounding, type Founding, type FoundingNote } from '../cluster/founding.ts'
+import type { NodeAdvertisement } from '../catalog/tags.ts'
+import { readFoundingMarker, writeFoundingMarker } from '../children/founding-note.ts'
+import { nodeVolumeScope } from '../children/own-volumes.ts'
+import {
+  decideFounding,
+  type FoundingDecision,
+  type FoundingProgress,
+} from '../cluster/founding.ts'
 import type { KnownMember } from '../cluster/split/known-members.ts'
 import type { Settings } from '../config/types.ts'
-import { atEachChange } from '../lib/at-each-change.ts'
+import { runOnEachChange } from '../lib/at-each-change.ts'
 import { writeAtomic } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/wait.ts'
-import type { Boot } from './boot.ts'
-import type { OwnEngine } from './own-node.ts'
+import type { BootRecord } from './boot.ts'
+import type { LocalEngine } from './own-node.ts'
 import { SHARED_DIR } from './paths.ts'
 
 const FILE = `${SHARED_DIR}/founding`
 
 export type NodeFoundingOptions = {
   settings: Pick<Settings, 'founders' | 'dns'>
-  boot: Boot
-  engine: OwnEngine | undefined
+  boot: BootRecord
+  engine: LocalEngine | undefined
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
   /** Members that were there before this start. */
   remembered: readonly KnownMember[]
   /** Has others know that this node founds, or has joined. */
-  become(): OwnFacts
-  retell(facts: OwnFacts): Promise<void>
+  update(): NodeAdvertisement
+  republish(facts: NodeAdvertisement): Promise<void>
   /** What this node has founded is up. */
   onFounded(): Promise<unknown>
   /** The decision has changed: the children may start. */
@@ -39,18 +43,18 @@ export const createNodeFounding = (options: NodeFoundingOptions) => {
   // Without it the children do not ask.
   const { founders, dns: hasNames } = settings
   const { role, cluster, id, name } = boot
-  const whose = { cluster, role, home: engine ? homeOfNode(engine.inspect) : '' }
-  let note: FoundingNote | undefined
-  let decision: Founding | undefined
+  const whose = { cluster, role, home: engine ? nodeVolumeScope(engine.inspect) : '' }
+  let note: FoundingProgress | undefined
+  let decision: FoundingDecision | undefined
   let isUp = false
 
-  const keep = async (next: FoundingNote): Promise<void> => {
-    if (engine) await writeFoundingNote(engine.docker, whose, next)
+  const keep = async (next: FoundingProgress): Promise<void> => {
+    if (engine) await writeFoundingMarker(engine.docker, whose, next)
     note = next
-    await options.retell(options.become())
+    await options.republish(options.update())
   }
 
-  const decide = (): Founding => {
+  const decide = (): FoundingDecision => {
     const { members, services } = catalog.snapshot()
     const isOfRole = (one: { id: string; role: string }) => one.role === role && one.id !== id
     return decideFounding({
@@ -65,7 +69,7 @@ export const createNodeFounding = (options: NodeFoundingOptions) => {
   }
 
   /** The children read it, in a shell with `. /serfnode/founding`. */
-  const show = async (next: Founding): Promise<void> => {
+  const show = async (next: FoundingDecision): Promise<void> => {
     const founds = next.type === 'found' ? '1' : ''
     const join = next.type === 'join' ? next.join.join(',') : ''
     await writeAtomic(FILE, `SERFNODE_FOUNDS=${founds}\nSERFNODE_JOIN=${join}\n`)
@@ -101,14 +105,14 @@ export const createNodeFounding = (options: NodeFoundingOptions) => {
     },
     run: async (): Promise<void> => {
       if (founders === undefined) return untilAborted(signal)
-      const known = engine && (await readFoundingNote(engine.docker, whose))
+      const known = engine && (await readFoundingMarker(engine.docker, whose))
       if (known?.note === 'begun' || known?.note === 'done') note = known.note
       if (note === 'done') {
         const how = `to found it again without the old data, remove the volume ${known?.name} on each host`
         log.info({ role }, `${role} was founded before, and this node joins it; ${how}`)
       }
-      if (note) await options.retell(options.become())
-      await atEachChange(catalog.changes(signal), look)
+      if (note) await options.republish(options.update())
+      await runOnEachChange(catalog.changes(signal), look)
     },
   }
 }

@@ -1,28 +1,32 @@
-import type { OwnFactsTeller } from '../catalog/own-facts.ts'
-import { fitTags } from '../catalog/tags.ts'
+import type { LocalNodeState } from '../catalog/own-facts.ts'
+import { encodeTags } from '../catalog/tags.ts'
 import type { HandlerSettings, Settings } from '../config/types.ts'
-import { answerRoom } from '../events/limits.ts'
-import type { EventHandlers, Handled } from '../events/types.ts'
-import { makeCells } from '../handlers/cells.ts'
-import { findHandlers, type WrittenHandler } from '../handlers/find-handlers.ts'
-import { createHandlers, type HandlerReport, type ModuleClient } from '../handlers/handlers.ts'
+import { maxAnswerBytes } from '../events/limits.ts'
+import type { EventHandlers, HandlerResult } from '../events/types.ts'
+import { allocateSandboxes } from '../handlers/cells.ts'
+import { type DeclaredHandler, findHandlers } from '../handlers/find-handlers.ts'
+import {
+  createHandlerDispatcher,
+  type HandlerReport,
+  type ModuleClient,
+} from '../handlers/handlers.ts'
 import { writeReports } from '../handlers/write-reports.ts'
 import type { Logger } from '../lib/log.ts'
-import type { Boot } from './boot.ts'
+import type { BootRecord } from './boot.ts'
 import { HANDLER_DIRS, HANDLERS_DIR, HANDLERS_FILE, MODULE_HOST } from './paths.ts'
 import type { StatusFile } from './status.ts'
 
 export type NodeHandlersOptions = {
   settings: Settings
-  boot: Boot
-  own: OwnFactsTeller
+  boot: BootRecord
+  own: LocalNodeState
   /** The engine's socket, for handlers that want it. */
   socketPath: string | undefined
   /** What handler modules can call; not used before the first event. */
   client: ModuleClient
   /** Shows what cannot be run. */
   status: StatusFile
-  onHandled(eventId: string, handled: Handled): void
+  onHandled(eventId: string, handled: HandlerResult): void
   log: Logger
   signal: AbortSignal
 }
@@ -43,20 +47,20 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
   }
   for (const warning of warnings) {
     log.warn({}, warning)
-    status.about(warning, warning)
+    status.setWarning(warning, warning)
   }
-  const handlers = createHandlers({
+  const handlers = createHandlerDispatcher({
     specs,
     self: () => ({
       id: boot.id,
       name: boot.name,
       role: boot.role,
-      tags: fitTags(own.facts()).tags,
+      tags: encodeTags(own.facts()).tags,
     }),
     client,
-    cells: await makeCells({ specs, dir: HANDLER_DIRS, socketPath }),
+    sandboxes: await allocateSandboxes({ specs, dir: HANDLER_DIRS, socketPath }),
     host: MODULE_HOST,
-    answerRoom: answerRoom(boot.id),
+    maxAnswerBytes: maxAnswerBytes(boot.id),
     onHandled,
     log,
     signal,
@@ -70,7 +74,7 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
   }
 }
 
-const written = (one: HandlerSettings): WrittenHandler => ({
+const written = (one: HandlerSettings): DeclaredHandler => ({
   name: one.name,
   file: one.file,
   events: one.events,

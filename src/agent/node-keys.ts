@@ -1,34 +1,34 @@
 import type { Catalog, Member } from '../catalog/catalog.ts'
 import { ClusterError } from '../cluster/cluster-error.ts'
-import { askEpochs } from '../cluster/keys/ask-epochs.ts'
-import { absentNodes, otherPlaces } from '../cluster/keys/away.ts'
+import { fetchKeyEpochs } from '../cluster/keys/ask-epochs.ts'
+import { listAbsentNodes, listFallbackPeers } from '../cluster/keys/away.ts'
 import type { KeySerf } from '../cluster/keys/key-commands.ts'
-import { createKeys, type Keys } from '../cluster/keys/keys.ts'
-import { createRefusals } from '../cluster/refusals.ts'
-import { type Epochs, gossipKeys, type Secret } from '../cluster/secret.ts'
-import { readKeyring } from '../cluster/serf-config.ts'
+import { createKeyManager, type KeyManager } from '../cluster/keys/keys.ts'
+import { createRefusalTracker } from '../cluster/refusals.ts'
+import { type ClusterSecret, gossipKeys, type KeyEpochs } from '../cluster/secret.ts'
+import { parseKeyring } from '../cluster/serf-config.ts'
 import { saveSecret } from '../cluster/state.ts'
 import { deferred } from '../lib/deferred.ts'
-import { readIfThere } from '../lib/files.ts'
+import { readFileIfExists } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
-import { steadyNow } from '../lib/steady-now.ts'
+import { monotonicNow } from '../lib/steady-now.ts'
 import { untilAborted } from '../lib/wait.ts'
-import type { Dial } from '../peer/dial.ts'
-import { peerPlace } from '../peer/place.ts'
+import type { PeerClient } from '../peer/dial.ts'
+import { findPeerAddress } from '../peer/place.ts'
 import type { SerfLogLine } from '../serf/log-line.ts'
 import type { NodeApi } from '../surfaces/http/node-api.ts'
-import type { Boot } from './boot.ts'
+import type { BootRecord } from './boot.ts'
 import type { Membership } from './membership.ts'
-import type { NodeSplit } from './node-split.ts'
+import type { NodePartition } from './node-split.ts'
 import { SERF_KEYRING_FILE } from './paths.ts'
 import type { SerfSession } from './serf-session.ts'
 
 export type NodeKeysOptions = {
-  boot: Pick<Boot, 'id' | 'cluster'>
+  boot: Pick<BootRecord, 'id' | 'cluster'>
   catalog: Pick<Catalog, 'snapshot'>
   membership: Pick<Membership, 'session' | 'seeds' | 'useKeys' | 'joinNow'>
-  split: Pick<NodeSplit, 'known' | 'probes'>
-  dial(): Dial | undefined
+  split: Pick<NodePartition, 'known' | 'probes'>
+  dial(): PeerClient | undefined
   /** Tells others the epoch of the key that is in use. */
   onEpoch(epoch: number): Promise<void>
   /** Why older keys are kept; undefined when none are. */
@@ -43,19 +43,23 @@ const NOT_YET = 'this node does not have the secret of its cluster yet'
 /** The gossip keys of this node, and what Serf logs about senders that have none of them. */
 export const createNodeKeys = (options: NodeKeysOptions) => {
   const { boot, catalog, membership, log, signal } = options
-  const refusals = createRefusals(() => performance.now())
-  const acquired = deferred<Secret | undefined>()
-  let keys: Keys | undefined
+  const refusals = createRefusalTracker(() => performance.now())
+  const acquired = deferred<ClusterSecret | undefined>()
+  let keys: KeyManager | undefined
   let none = new ClusterError('keys', NOT_YET, { retryable: true })
-  const known = (): Keys => {
+  const known = (): KeyManager => {
     if (keys) return keys
     throw none
   }
 
   const alive = (): Member[] =>
     catalog.snapshot().members.filter(({ status }) => status === 'alive')
-  const away = () => ({ known: options.split.known(), placeOf: peerPlace, now: steadyNow() })
-  const useEpochs = async ({ secret }: Secret, epochs: Epochs): Promise<void> => {
+  const away = () => ({
+    known: options.split.known(),
+    placeOf: findPeerAddress,
+    now: monotonicNow(),
+  })
+  const useEpochs = async ({ secret }: ClusterSecret, epochs: KeyEpochs): Promise<void> => {
     // Each is tried even when another fails: a full disk must not keep a node from following its cluster.
     const done = await Promise.allSettled([
       saveSecret({ cluster: boot.cluster, secret, ...epochs }),
@@ -87,17 +91,17 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
         none = new ClusterError('conflict', IN_THE_CLEAR)
         return untilAborted(signal)
       }
-      keys ??= createKeys({
+      keys ??= createKeyManager({
         self: boot.id,
         secret: secret.secret,
         epochs: { epoch: secret.epoch, epochs: secret.epochs },
         serf: () => keySerf(membership.session.apart),
         reaches: (id) => options.split.probes.of(id).channel === 'ok',
-        readKeys: async () => readKeyring(await readIfThere(SERF_KEYRING_FILE)),
+        readKeys: async () => parseKeyring(await readFileIfExists(SERF_KEYRING_FILE)),
         members: alive,
-        absent: () => absentNodes(away()),
-        seeds: () => otherPlaces(away(), { alive: alive(), seeds: membership.seeds() }),
-        ask: (place, until) => askEpochs(options.dial(), place, { log, signal: until }),
+        absent: () => listAbsentNodes(away()),
+        seeds: () => listFallbackPeers(away(), { alive: alive(), seeds: membership.seeds() }),
+        ask: (place, until) => fetchKeyEpochs(options.dial(), place, { log, signal: until }),
         onEpochs: (epochs) => useEpochs(secret, epochs),
         onKept: options.onKept,
         joinNow: membership.joinNow,

@@ -1,44 +1,44 @@
 import type { Catalog } from '../catalog/catalog.ts'
-import { nextEpoch, supersededBy } from '../catalog/leader.ts'
-import type { OwnFacts } from '../catalog/tags.ts'
-import type { EventRecord, Raise } from '../events/types.ts'
-import { atEachChange } from '../lib/at-each-change.ts'
+import { findNewerLeader, nextLeaderEpoch } from '../catalog/leader.ts'
+import type { NodeAdvertisement } from '../catalog/tags.ts'
+import type { EmitEvent, EventRecord } from '../events/types.ts'
+import { runOnEachChange } from '../lib/at-each-change.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import type { Boot } from './boot.ts'
-import { type KeptRole, keepRole } from './kept-role.ts'
+import type { BootRecord } from './boot.ts'
+import { type SavedRole, saveRole } from './kept-role.ts'
 
 /** Tells everybody who leads a role, those too who have lost it. */
 const EVENT = 'leader'
 /** In this time whoever claims to lead has told so, unless that was on the other side of a cut. */
 const TOLD_MS = 2_000
 
-export type NodeLeadOptions = {
-  boot: Boot
-  kept: KeptRole
+export type LeadershipOptions = {
+  boot: BootRecord
+  kept: SavedRole
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
   /** Has this node claim to lead with this epoch; undefined: not any more. */
-  become(epoch: number | undefined): OwnFacts
-  retell(facts: OwnFacts): Promise<void>
-  raise: Raise
+  update(epoch: number | undefined): NodeAdvertisement
+  republish(facts: NodeAdvertisement): Promise<void>
+  raise: EmitEvent
   records(): readonly EventRecord[]
   log: Logger
   signal: AbortSignal
 }
 
 /** The claim of this node to lead its role, which ends when somebody has a newer one. */
-export const createNodeLead = (options: NodeLeadOptions) => {
-  const { boot, kept, catalog, become, retell, raise, records, log, signal } = options
+export const createLeadership = (options: LeadershipOptions) => {
+  const { boot, kept, catalog, update, republish, raise, records, log, signal } = options
   const { id, name, role } = boot
   let own = kept.lead
 
   const claim = async (epoch: number | undefined): Promise<void> => {
     own = epoch
-    await keepRole({ lead: epoch }).catch((error: unknown) => {
+    await saveRole({ lead: epoch }).catch((error: unknown) => {
       log.warn({ error: describeError(error) }, 'a restart of this node will forget who leads')
     })
-    await retell(become(epoch))
+    await republish(update(epoch))
   }
 
   const tell = (leader: { id: string; name: string; epoch: number }): Promise<void> =>
@@ -54,7 +54,7 @@ export const createNodeLead = (options: NodeLeadOptions) => {
 
   const giveWay = async (): Promise<void> => {
     if (own === undefined) return
-    const newer = supersededBy({ id, role, epoch: own }, catalog.snapshot().members)
+    const newer = findNewerLeader({ id, role, epoch: own }, catalog.snapshot().members)
     if (!newer) return
     const { member, epoch } = newer
     log.info({ role, epoch }, `${member.name} leads ${role} now, and this node does not any more`)
@@ -70,14 +70,14 @@ export const createNodeLead = (options: NodeLeadOptions) => {
   return {
     /** Resolves when the other members are told. */
     take: async (): Promise<{ role: string; epoch: number }> => {
-      const epoch = nextEpoch(catalog.snapshot().members, Date.now())
+      const epoch = nextLeaderEpoch(catalog.snapshot().members, Date.now())
       await claim(epoch)
       log.info({ role, epoch }, `this node leads ${role}`)
       await tell({ id, name, epoch })
       return { role, epoch }
     },
-    run: (): Promise<void> => atEachChange(catalog.changes(signal), giveWay),
+    run: (): Promise<void> => runOnEachChange(catalog.changes(signal), giveWay),
   }
 }
 
-export type NodeLead = ReturnType<typeof createNodeLead>
+export type Leadership = ReturnType<typeof createLeadership>

@@ -1,64 +1,64 @@
 import type { Catalog } from '../catalog/catalog.ts'
 import type { ChildControl } from '../children/child-control.ts'
-import { clearAfterTask } from '../children/clear-after-task.ts'
+import { cleanUpAfterSwarmTask } from '../children/clear-after-task.ts'
 import { extraHosts } from '../children/extra-hosts.ts'
-import { removeLeftHelpers } from '../children/left-helpers.ts'
-import { noticeNames } from '../cluster/name-notice.ts'
-import { anyAddress } from '../cluster/serf-config.ts'
+import { removeOrphanedHelpers } from '../children/left-helpers.ts'
+import { watchDuplicateNames } from '../cluster/name-notice.ts'
+import { wildcardAddress } from '../cluster/serf-config.ts'
 import type { Settings } from '../config/types.ts'
 import { servePipe } from '../events/pipe.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/wait.ts'
-import { dns } from '../surfaces/dns/dns.ts'
-import { files } from '../surfaces/files/files.ts'
-import { firstSight } from '../surfaces/first-sight.ts'
-import { hosts } from '../surfaces/hosts/hosts.ts'
-import type { Boot } from './boot.ts'
-import { watchDeaths } from './engine-deaths.ts'
+import { dnsOutput } from '../surfaces/dns/dns.ts'
+import { filesOutput } from '../surfaces/files/files.ts'
+import { waitForCatalog } from '../surfaces/first-sight.ts'
+import { hostsOutput } from '../surfaces/hosts/hosts.ts'
+import type { BootRecord } from './boot.ts'
+import { watchNodeDeaths } from './engine-deaths.ts'
 import { serveNodeHttp } from './http-api.ts'
-import { logChanges } from './log-changes.ts'
+import { logMemberChanges } from './log-changes.ts'
 import type { Membership } from './membership.ts'
 import { followHost } from './node-beside-host.ts'
 import type { NodeClock } from './node-clock.ts'
 import type { NodeDns } from './node-dns.ts'
-import type { NodeEventsTeller } from './node-events.ts'
-import { announceUp, writeMe } from './node-files.ts'
-import type { NodeForward } from './node-forward.ts'
+import type { AgentEvents } from './node-events.ts'
+import { writeAgentUp, writeMe } from './node-files.ts'
+import type { NodeProxy } from './node-forward.ts'
 import type { NodeHandlers } from './node-handlers.ts'
 import type { NodeKeys } from './node-keys.ts'
-import type { NodeReach } from './node-reach.ts'
-import type { NodeRecords } from './node-records.ts'
+import type { NodeReachability } from './node-reach.ts'
+import type { SharedTables } from './node-records.ts'
 import type { NodeRole } from './node-role.ts'
 import type { NodeServices } from './node-services.ts'
-import type { NodeSplit } from './node-split.ts'
+import type { NodePartition } from './node-split.ts'
 import type { NodeTemplates } from './node-templates.ts'
-import { createNodeUsage } from './node-usage.ts'
-import { type OwnEngine, ownNode } from './own-node.ts'
+import { createUsageSampler } from './node-usage.ts'
+import { describeLocalNode, type LocalEngine } from './own-node.ts'
 import { DNS_DIR, HOSTS_FILE, SHARED_DIR } from './paths.ts'
 import type { PeerChannel } from './peer-channel.ts'
 import type { StatusFile } from './status.ts'
 
-export type NodePartsOptions = {
+export type ComponentsOptions = {
   settings: Settings
-  boot: Boot
+  boot: BootRecord
   isAgentRestart: boolean
-  engine: OwnEngine | undefined
+  engine: LocalEngine | undefined
   childControl: ChildControl
   catalog: Catalog
   membership: Membership
-  reach: NodeReach
-  split: NodeSplit
+  reach: NodeReachability
+  split: NodePartition
   channel: PeerChannel
   clock: NodeClock
   keys: NodeKeys
-  events: NodeEventsTeller
+  events: AgentEvents
   handlers: NodeHandlers
   dns: NodeDns
-  forward: NodeForward
+  forward: NodeProxy
   role: NodeRole
   templates: NodeTemplates
   services: NodeServices
-  records: NodeRecords
+  records: SharedTables
   status: StatusFile
   /** Serf answers for the first time. */
   up: Promise<void>
@@ -67,7 +67,9 @@ export type NodePartsOptions = {
 }
 
 /** What a node does all the time, by name; each returns on abort and may be run again. */
-export const nodeParts = (options: NodePartsOptions): Record<string, () => Promise<void>> => {
+export const createComponents = (
+  options: ComponentsOptions,
+): Record<string, () => Promise<void>> => {
   const {
     settings,
     boot,
@@ -81,15 +83,15 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
     signal,
     forward,
   } = options
-  const self = ownNode(settings, boot, engine)
+  const self = describeLocalNode(settings, boot, engine)
   const own = {
     aliases: settings.children.flatMap(({ links }) => links.map(({ alias }) => alias)),
     extra: extraHosts(settings.children, engine?.inspect),
     own: { name: boot.name, ip: self.address },
     onFirst: options.role.onNamed,
   }
-  const sight = firstSight({ catalog, isAgentRestart: options.isAgentRestart, signal })
-  const usage = createNodeUsage({ engine, isHost: settings.host, log, signal })
+  const sight = waitForCatalog({ catalog, isAgentRestart: options.isAgentRestart, signal })
+  const usage = createUsageSampler({ engine, isHost: settings.host, log, signal })
   return {
     serf: membership.parts.serf,
     join: membership.parts.join,
@@ -101,21 +103,21 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
     ...options.reach.parts,
     ...(engine && {
       'left helpers': async () => {
-        await removeLeftHelpers(engine.docker, { cluster: boot.cluster }, log)
+        await removeOrphanedHelpers(engine.docker, { cluster: boot.cluster }, log)
         await untilAborted(signal)
       },
       deaths: () =>
-        watchDeaths({
+        watchNodeDeaths({
           docker: engine.docker,
           // One that was given may be shared with other hosts.
           hostAddress:
             boot.ports_at === 'host' && settings.serf_ip === undefined ? boot.serf_ip : undefined,
           onDeath: (places, until) => {
             split.died(places, until)
-            catalog.bury(places, until)
+            catalog.markDead(places, until)
           },
           onTaskEnd: (task) =>
-            void clearAfterTask(engine.docker, { task, cluster: boot.cluster }, log),
+            void cleanUpAfterSwarmTask(engine.docker, { task, cluster: boot.cluster }, log),
           log,
           signal,
         }),
@@ -124,7 +126,7 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
     announcement: async () => {
       await writeMe(boot)
       await options.up
-      await announceUp()
+      await writeAgentUp()
       await untilAborted(signal)
     },
     pipe: () =>
@@ -139,7 +141,7 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
     'supervisor events': events.parts.supervisor,
     hosts: async () => {
       await Promise.all([sight.names, forward.ready])
-      await hosts.run({ catalog: forward.names, signal, log, path: HOSTS_FILE, ...own })
+      await hostsOutput.run({ catalog: forward.names, signal, log, path: HOSTS_FILE, ...own })
     },
     forwarder: async () => {
       await sight.names
@@ -148,7 +150,7 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
     ...(options.dns.isWanted && {
       'dns names': async () => {
         await Promise.all([sight.names, forward.ready, options.dns.opened])
-        await dns.run({ catalog: forward.names, signal, log, folder: DNS_DIR, own: self })
+        await dnsOutput.run({ catalog: forward.names, signal, log, folder: DNS_DIR, own: self })
       },
       'dns watch': options.dns.parts.watch,
       'dns upstream': options.dns.parts.upstream,
@@ -170,7 +172,7 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
         records: options.records,
         usage: usage.show,
         channelTo: (id) => split.probes.of(id).channel,
-        peerPlace: { host: anyAddress(boot.serf_ip), port: boot.peer_bind },
+        peerPlace: { host: wildcardAddress(boot.serf_ip), port: boot.peer_bind },
         log,
         signal,
       }),
@@ -185,12 +187,12 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
           await followHost({ engine, boot, log, signal })
         },
       }),
-    log: () => logChanges(catalog, { log, signal }),
+    log: () => logMemberChanges(catalog, { log, signal }),
     names: () =>
-      noticeNames({
+      watchDuplicateNames({
         self: boot.id,
         catalog,
-        onProblem: (problem) => status.about('name', problem),
+        onProblem: (problem) => status.setWarning('name', problem),
         log,
         signal,
       }),
@@ -201,7 +203,7 @@ export const nodeParts = (options: NodePartsOptions): Record<string, () => Promi
     },
     files: async () => {
       await sight.ports
-      await files.run({ catalog, signal, log })
+      await filesOutput.run({ catalog, signal, log })
     },
   }
 }

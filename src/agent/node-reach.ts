@@ -1,24 +1,24 @@
 import type { Catalog } from '../catalog/catalog.ts'
-import type { AskedSerf } from '../cluster/ask-member.ts'
-import { createReachAnswer } from '../cluster/reach-answer.ts'
-import { checkReach } from '../cluster/reach-check.ts'
-import { createUdpNotice } from '../cluster/udp-notice.ts'
+import type { SerfQuerier } from '../cluster/ask-member.ts'
+import { createReachabilityResponder } from '../cluster/reach-answer.ts'
+import { checkReachability } from '../cluster/reach-check.ts'
+import { createBlockedUdpDetector } from '../cluster/udp-notice.ts'
 import type { Settings } from '../config/types.ts'
 import type { Logger } from '../lib/log.ts'
-import { tcpAnswers } from '../lib/tcp-answers.ts'
-import type { Boot } from './boot.ts'
-import { keepAddress } from './node-address.ts'
+import { canConnectTcp } from '../lib/tcp-answers.ts'
+import type { BootRecord } from './boot.ts'
+import { rejoinOnAddressChange } from './node-address.ts'
 import { createNodeRelay } from './node-relay.ts'
-import type { OwnEngine } from './own-node.ts'
+import type { LocalEngine } from './own-node.ts'
 
-export type NodeReachOptions = {
+export type NodeReachabilityOptions = {
   settings: Settings
-  boot: Boot
-  engine: OwnEngine | undefined
+  boot: BootRecord
+  engine: LocalEngine | undefined
   catalog: Catalog
   /** A function, because the session is made later: serf's messages come here. */
   session(): {
-    commands(): AskedSerf
+    commands(): SerfQuerier
     respond(queryId: number, payload: Uint8Array): Promise<void>
   }
   onProblem(topic: string, problem: string | undefined): void
@@ -33,21 +33,21 @@ export type NodeReachOptions = {
 const ANSWER_MS = 1_000
 
 /** Keeps the node reachable while it runs, and checks with other nodes that it is. */
-export const createNodeReach = (options: NodeReachOptions) => {
+export const createNodeReachability = (options: NodeReachabilityOptions) => {
   const { boot, catalog, session, onProblem, log, signal } = options
-  const answers = (address: string) => tcpAnswers(address, ANSWER_MS, signal)
+  const answers = (address: string) => canConnectTcp(address, ANSWER_MS, signal)
   const members = () => catalog.snapshot().members
   const relay = createNodeRelay({
     ...options,
     onProblem: (problem) => onProblem('relay', problem),
   })
-  const take = createReachAnswer({
+  const take = createReachabilityResponder({
     members,
     respond: (id, payload) => session().respond(id, payload),
     answers,
     log,
   })
-  const udp = createUdpNotice({
+  const udp = createBlockedUdpDetector({
     members,
     onProblem: (id, problem) => {
       if (problem !== undefined) log.warn({}, problem)
@@ -63,7 +63,7 @@ export const createNodeReach = (options: NodeReachOptions) => {
     published: relay.published,
     parts: {
       address: () =>
-        keepAddress({
+        rejoinOnAddressChange({
           ...options,
           answers,
           members: () => catalog.snapshot().counts.alive,
@@ -71,7 +71,7 @@ export const createNodeReach = (options: NodeReachOptions) => {
           onWarning: (warning) => onProblem('networks', warning),
         }),
       'reach check': () =>
-        checkReach({
+        checkReachability({
           self: boot.id,
           reach: boot.reach,
           catalog,
@@ -85,4 +85,4 @@ export const createNodeReach = (options: NodeReachOptions) => {
   }
 }
 
-export type NodeReach = ReturnType<typeof createNodeReach>
+export type NodeReachability = ReturnType<typeof createNodeReachability>

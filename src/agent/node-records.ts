@@ -1,16 +1,16 @@
 import type { Catalog } from '../catalog/catalog.ts'
-import { atEachChange } from '../lib/at-each-change.ts'
+import { runOnEachChange } from '../lib/at-each-change.ts'
 import { describeError } from '../lib/errors.ts'
 import { pause } from '../lib/wait.ts'
 import { followPeers, peersToFollow } from '../records/follow-peers.ts'
 import { createKv } from '../records/kv.ts'
-import { type KeptTable, openTable } from '../records/table-file.ts'
-import type { Boot } from './boot.ts'
+import { openTable, type PersistedTable } from '../records/table-file.ts'
+import type { BootRecord } from './boot.ts'
 import { KV_FILE } from './paths.ts'
 import type { PeerChannel } from './peer-channel.ts'
 
-export type NodeRecordsOptions = {
-  boot: Boot
+export type SharedTablesOptions = {
+  boot: BootRecord
   catalog: Catalog
   channel: Pick<PeerChannel, 'fetch'>
   /** The tags by which others know which tables this node has. */
@@ -24,16 +24,16 @@ const SAVE_MS = 1_000
 const MOST_BYTES = 128 * 1024 * 1024
 
 /** The tables that this node shares with others. One that nobody has written to costs nothing. */
-export const createNodeRecords = async (options: NodeRecordsOptions) => {
+export const createSharedTables = async (options: SharedTablesOptions) => {
   const { boot, catalog, channel, onProblem } = options
-  const tables = new Map<string, KeptTable>()
+  const tables = new Map<string, PersistedTable>()
   const silences = new Map<string, string>()
   let tags: Record<string, string> = {}
 
   /** Shares a table with all members that have the tag `name`, and keeps it on the disk, until the signal aborts. */
   const share = async (
     name: string,
-    table: KeptTable,
+    table: PersistedTable,
     tag: string,
     signal: AbortSignal,
   ): Promise<void> => {
@@ -75,15 +75,15 @@ export const createNodeRecords = async (options: NodeRecordsOptions) => {
       follow(peersToFollow(boot.id, ids))
     }
     await Promise.all([
-      atEachChange(table.changes(signal), keep),
-      atEachChange(catalog.changes(signal), choose),
+      runOnEachChange(table.changes(signal), keep),
+      runOnEachChange(catalog.changes(signal), choose),
     ])
   }
 
   const kv = await openTable(KV_FILE, boot.name)
   return {
     kv: createKv(kv),
-    table: (name: string): KeptTable | undefined => tables.get(name),
+    table: (name: string): PersistedTable | undefined => tables.get(name),
     share,
     /** Why a table lacks the news of a live member. */
     silence: (name: string): string | undefined =>
@@ -92,4 +92,4 @@ export const createNodeRecords = async (options: NodeRecordsOptions) => {
   }
 }
 
-export type NodeRecords = Awaited<ReturnType<typeof createNodeRecords>>
+export type SharedTables = Awaited<ReturnType<typeof createSharedTables>>

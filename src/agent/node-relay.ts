@@ -1,18 +1,18 @@
 import type { Settings } from '../config/types.ts'
 import type { PortMap } from '../docker/container-types.ts'
 import type { Logger } from '../lib/log.ts'
-import { waker } from '../lib/waker.ts'
-import { keepRelay } from '../reach/keep-relay.ts'
+import { createWaker } from '../lib/waker.ts'
+import { superviseRelay } from '../reach/keep-relay.ts'
 import type { RelaySpec } from '../reach/relay-body.ts'
-import { watchAddresses } from '../reach/watch-addresses.ts'
-import type { Boot } from './boot.ts'
-import { inspectOwn, type OwnEngine } from './own-node.ts'
-import { reachEngine } from './reach-parts.ts'
+import { watchLocalAddresses } from '../reach/watch-addresses.ts'
+import type { BootRecord } from './boot.ts'
+import { type LocalEngine, refreshLocalEngine } from './own-node.ts'
+import { toHelperEngine } from './reach-parts.ts'
 
 export type NodeRelayOptions = {
   settings: Pick<Settings, 'forwarder_port'>
-  boot: Boot
-  engine: OwnEngine | undefined
+  boot: BootRecord
+  engine: LocalEngine | undefined
   onProblem(problem: string | undefined): void
   /** What the relay publishes for the children has changed. */
   onPublished(): void
@@ -23,16 +23,16 @@ export type NodeRelayOptions = {
 /** Keeps the relay running that publishes this node's ports on its host, when it has one. */
 export const createNodeRelay = (options: NodeRelayOptions) => {
   const { boot, engine, onProblem, log, signal } = options
-  const wake = waker()
+  const wake = createWaker()
   let published: PortMap = {}
 
   /** The relay forwards to the node's address on the network that both are on, which may change. */
-  const spec = async (own: OwnEngine): Promise<RelaySpec | undefined> => {
+  const spec = async (own: LocalEngine): Promise<RelaySpec | undefined> => {
     const { relay } = boot
-    const { inspect } = await inspectOwn(own)
+    const { inspect } = await refreshLocalEngine(own)
     const target = relay && inspect.NetworkSettings.Networks[relay.network]?.IPAddress
     if (!relay || !target) return undefined
-    const { node, labels } = reachEngine(own, boot)
+    const { node, labels } = toHelperEngine(own, boot)
     return { node, labels: labels.relay, ...relay, target }
   }
   const onRelay = (ports: PortMap): void => {
@@ -44,8 +44,8 @@ export const createNodeRelay = (options: NodeRelayOptions) => {
     published = Object.fromEntries(ofChildren)
     options.onPublished()
   }
-  const keep = (own: OwnEngine): Promise<void> =>
-    keepRelay({
+  const keep = (own: LocalEngine): Promise<void> =>
+    superviseRelay({
       docker: own.docker,
       nodeId: own.inspect.Id,
       spec: () => spec(own),
@@ -61,7 +61,7 @@ export const createNodeRelay = (options: NodeRelayOptions) => {
     parts: engine &&
       boot.relay && {
         relay: () => keep(engine),
-        'relay target': () => watchAddresses(wake.now, signal),
+        'relay target': () => watchLocalAddresses(wake.now, signal),
       },
   }
 }

@@ -1,29 +1,29 @@
 import type { Catalog } from '../catalog/catalog.ts'
-import type { OwnFactsTeller } from '../catalog/own-facts.ts'
-import type { OwnFacts } from '../catalog/tags.ts'
+import type { LocalNodeState } from '../catalog/own-facts.ts'
+import type { NodeAdvertisement } from '../catalog/tags.ts'
 import type { ChildControl } from '../children/child-control.ts'
 import type { KnownMember } from '../cluster/split/known-members.ts'
 import type { Settings } from '../config/types.ts'
-import type { EventRecord, Raise } from '../events/types.ts'
+import type { EmitEvent, EventRecord } from '../events/types.ts'
 import type { Logger } from '../lib/log.ts'
-import type { Boot } from './boot.ts'
-import type { KeptRole } from './kept-role.ts'
+import type { BootRecord } from './boot.ts'
+import type { SavedRole } from './kept-role.ts'
 import { createNodeDrain } from './node-drain.ts'
 import { createNodeFounding } from './node-founding.ts'
-import { createNodeLead } from './node-lead.ts'
-import type { OwnEngine } from './own-node.ts'
+import { createLeadership } from './node-lead.ts'
+import type { LocalEngine } from './own-node.ts'
 import type { StatusFile } from './status.ts'
 
 export type NodeRoleOptions = {
   settings: Settings
-  boot: Boot
-  kept: KeptRole
-  engine: OwnEngine | undefined
+  boot: BootRecord
+  kept: SavedRole
+  engine: LocalEngine | undefined
   catalog: Catalog
-  own: OwnFactsTeller
+  own: LocalNodeState
   remembered: readonly KnownMember[]
-  retell(facts: OwnFacts): Promise<void>
-  raise: Raise
+  republish(facts: NodeAdvertisement): Promise<void>
+  raise: EmitEvent
   /** The events that this node has heard of. */
   records(): readonly EventRecord[]
   childControl: ChildControl
@@ -37,17 +37,17 @@ export type NodeRoleOptions = {
 /** What this node is among those of its role: whether it leads, and whether it founds. */
 export const createNodeRole = (options: NodeRoleOptions) => {
   const { settings, boot, catalog, own } = options
-  const lead = createNodeLead({ ...options, become: (epoch = 0) => own.become({ lead: epoch }) })
+  const lead = createLeadership({ ...options, update: (epoch = 0) => own.update({ lead: epoch }) })
   const founding = createNodeFounding({
     ...options,
-    become: () => own.become({ isFounded: true }),
+    update: () => own.update({ isFounded: true }),
     // Until somebody knows better.
     onFounded: lead.take,
   })
   const drain = createNodeDrain({
     ...options,
     drainMs: settings.drain,
-    become: (isDrained) => own.become({ isDrained }),
+    update: (isDrained) => own.update({ isDrained }),
   })
   let isNamed = false
   return {

@@ -1,28 +1,34 @@
 import { createFeed } from '../catalog/feed.ts'
-import type { ChildStatus } from '../children/status.ts'
+import type { TaskStatus } from '../children/status.ts'
 import type { Settings } from '../config/types.ts'
 import { pause, untilAborted } from '../lib/wait.ts'
-import { createMoments } from '../past/moments.ts'
-import { workStatements } from '../past/work-statements.ts'
-import { order } from '../placement/orders.ts'
-import { rebalance } from '../placement/rebalance.ts'
-import type { ShownService } from '../placement/shown.ts'
-import { shownHosts, shownNotices } from '../placement/shown-hosts.ts'
-import { suppose } from '../placement/suppose.ts'
-import type { View } from '../placement/view.ts'
-import { WishError, wishBack, wishDown, wishScale, wishUp } from '../placement/wishes.ts'
+import { createTimeline } from '../past/moments.ts'
+import { observeCluster } from '../past/work-statements.ts'
+import { updateHostSpec } from '../placement/orders.ts'
+import { planRebalance } from '../placement/rebalance.ts'
+import type { ServiceView } from '../placement/shown.ts'
+import { currentNotices, toPlacementView } from '../placement/shown-hosts.ts'
+import { simulate } from '../placement/suppose.ts'
+import type { ClusterView } from '../placement/view.ts'
+import {
+  applyProject,
+  deleteServices,
+  rollbackService,
+  SchedulerError,
+  scaleServices,
+} from '../placement/wishes.ts'
 import type { Table } from '../records/table.ts'
-import { checkProject, checkProjectName, checkReplicas } from '../replicas/check-spec.ts'
-import { StoreError } from '../replicas/store.ts'
+import { checkProjectName, parseProjectSpec, parseReplicaCounts } from '../replicas/check-spec.ts'
+import { HostStoreError } from '../replicas/store.ts'
 import type { ProjectsApi } from '../surfaces/http/projects-api.ts'
-import { createHostPlace } from './host-place.ts'
-import { type HostWork, type HostWorkOptions, openHostWork } from './host-work.ts'
-import type { OwnEngine } from './own-node.ts'
+import { createServiceNetwork } from './host-place.ts'
+import { type HostScheduling, type HostSchedulingOptions, openHostScheduling } from './host-work.ts'
+import type { LocalEngine } from './own-node.ts'
 
-export type NodeServicesOptions = Omit<HostWorkOptions, 'engine' | 'net' | 'onView'> & {
+export type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' | 'onView'> & {
   settings: Settings
-  engine: OwnEngine | undefined
-  onChildren(children: readonly ChildStatus[]): void
+  engine: LocalEngine | undefined
+  onChildren(children: readonly TaskStatus[]): void
   onProblem(topic: string, problem: string | undefined): void
   /** Ends the node: its services go on, and another one may look after them. */
   stop: AbortSignal
@@ -35,23 +41,23 @@ const OPEN_MS = 60_000
 export const createNodeServices = (options: NodeServicesOptions) => {
   const { settings, engine } = options
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
-  const moments = createMoments()
-  let host: HostWork | undefined
-  let view: View | undefined
-  let shown: readonly ShownService[] = []
+  const moments = createTimeline()
+  let host: HostScheduling | undefined
+  let view: ClusterView | undefined
+  let shown: readonly ServiceView[] = []
   let problem: string | undefined
 
-  const onView = (next: View, services: readonly ShownService[]): void => {
+  const onView = (next: ClusterView, services: readonly ServiceView[]): void => {
     view = next
     shown = services
     const claims = Object.values(next.work.hosts.get(next.self)?.claims ?? {})
     options.onChildren(
       claims.flatMap(({ phase, copy }) => (phase !== 'going' && copy?.status) || []),
     )
-    const notices = shownNotices(next, Date.now()).map(({ text }) => text)
+    const notices = currentNotices(next, Date.now()).map(({ text }) => text)
     options.onProblem('notices', notices.join('; ') || undefined)
     // What it hears while it wakes has happened long before.
-    if (!next.work.hosts.get(next.self)?.isWaking) moments.look(workStatements(next), Date.now())
+    if (!next.work.hosts.get(next.self)?.isWaking) moments.look(observeCluster(next), Date.now())
     feed.publish(['news'])
   }
 
@@ -60,15 +66,20 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     options.onProblem('services', why && `no services run here: ${why}`)
   }
 
-  const run = async (own: OwnEngine): Promise<void> => {
+  const run = async (own: LocalEngine): Promise<void> => {
     // After a failure all of it is started again, and nothing must run twice.
     const failed = new AbortController()
     const signal = AbortSignal.any([options.signal, options.stop, failed.signal])
     try {
-      const opened = await createHostPlace({ ...options, engine: own, signal, onProblem }).open()
+      const opened = await createServiceNetwork({
+        ...options,
+        engine: own,
+        signal,
+        onProblem,
+      }).open()
       if (!opened) return
       // Not before: a node that is being replaced writes the same files until then.
-      host = await openHostWork({ ...options, engine: own, net: opened.net, onView, signal })
+      host = await openHostScheduling({ ...options, engine: own, net: opened.net, onView, signal })
       await Promise.all([opened.taken, host.run()])
     } finally {
       failed.abort()
@@ -76,17 +87,17 @@ export const createNodeServices = (options: NodeServicesOptions) => {
   }
 
   /** `isAwake`: it must also have the records of the other hosts. */
-  const open = async (isAwake = false): Promise<{ host: HostWork; view: View }> => {
+  const open = async (isAwake = false): Promise<{ host: HostScheduling; view: ClusterView }> => {
     const until = performance.now() + OPEN_MS
     for (; performance.now() < until && !options.signal.aborted; await pause(20)) {
       if (host && view && !(isAwake && view.work.hosts.get(view.self)?.isWaking))
         return { host, view }
     }
     const why = `this host can run no services yet: ${problem ?? 'its node is starting'}`
-    throw new StoreError('unavailable', why, { retryable: true })
+    throw new HostStoreError('unavailable', why, { retryable: true })
   }
 
-  const change = async (write: (table: Table, view: View) => void): Promise<void> => {
+  const change = async (write: (table: Table, view: ClusterView) => void): Promise<void> => {
     const { host, view } = await open(true)
     write(host.table, view)
     host.step()
@@ -97,25 +108,25 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     list: () => shown,
     changes: feed.read,
     up: async (project, services) => {
-      const [name, spec] = [checkProjectName(project), checkProject(services)]
-      await change((table, view) => wishUp(table, view, name, spec))
+      const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
+      await change((table, view) => applyProject(table, view, name, spec))
     },
     scale: (project, replicas) =>
-      change((table, view) => wishScale(table, view, project, checkReplicas(replicas))),
-    down: (project, only) => change((table, view) => wishDown(table, view, project, only)),
+      change((table, view) => scaleServices(table, view, project, parseReplicaCounts(replicas))),
+    down: (project, only) => change((table, view) => deleteServices(table, view, project, only)),
     rollback: (project, service, version) =>
-      change((table, view) => wishBack(table, view, `${project}/${service}`, version)),
-    hosts: async (supposed) => shownHosts(suppose((await open()).view, supposed), Date.now()),
+      change((table, view) => rollbackService(table, view, `${project}/${service}`, version)),
+    hosts: async (supposed) => toPlacementView(simulate((await open()).view, supposed), Date.now()),
     moments: moments.list,
-    order: (name, given) => change((table, view) => order(table, view, name, given)),
+    order: (name, given) => change((table, view) => updateHostSpec(table, view, name, given)),
     rebalance: () =>
       change((table, view) => {
-        for (const [key, move] of rebalance(view)) table.put(`move/${key}`, move)
+        for (const [key, move] of planRebalance(view)) table.put(`move/${key}`, move)
       }),
     engine: async (id, mayHandOn) => {
       const { host, view } = await open()
       if (!mayHandOn && id !== view.self)
-        throw new WishError('not-found', 'the request is for another host')
+        throw new SchedulerError('not-found', 'the request is for another host')
       return host.openEngine(view, id)
     },
   }

@@ -1,21 +1,21 @@
 import type { Catalog } from '../catalog/catalog.ts'
-import { createHoldBack } from '../cluster/split/hold-back.ts'
+import { createFlapFilter } from '../cluster/split/hold-back.ts'
 import type { KnownMember } from '../cluster/split/known-members.ts'
-import { createMemberMemory } from '../cluster/split/member-memory.ts'
+import { createMemberTracker } from '../cluster/split/member-memory.ts'
 import type { Partition } from '../cluster/split/partition.ts'
-import { createSplitReports } from '../cluster/split/report-split.ts'
-import { createSplitWatch } from '../cluster/split/watch-split.ts'
-import type { Lost } from '../cluster/whom-to-join.ts'
-import type { EventRecord, SplitEvent } from '../events/types.ts'
+import { createPartitionReporter } from '../cluster/split/report-split.ts'
+import { createPartitionWatcher } from '../cluster/split/watch-split.ts'
+import type { LostMember } from '../cluster/whom-to-join.ts'
+import type { EventRecord, PartitionEvent } from '../events/types.ts'
 import { joinHostPort } from '../lib/host-port.ts'
 import type { Logger } from '../lib/log.ts'
-import { steadyNow } from '../lib/steady-now.ts'
-import { tcpAnswers } from '../lib/tcp-answers.ts'
+import { monotonicNow } from '../lib/steady-now.ts'
+import { canConnectTcp } from '../lib/tcp-answers.ts'
 import type { Probe } from '../peer/probe.ts'
-import { createProbes } from '../peer/probes.ts'
+import { createProber } from '../peer/probes.ts'
 import { createPartitionFile } from './partition-file.ts'
 
-export type NodeSplitOptions = {
+export type NodePartitionOptions = {
   /** The member name of this node. */
   self: string
   isAgentRestart: boolean
@@ -25,11 +25,11 @@ export type NodeSplitOptions = {
   /** Asks the peer channel of a member. */
   probe: Probe
   /** Which members answer; absent: those that answer `probe`, or at the port of their gossip. */
-  probes?: ReturnType<typeof createProbes>
+  probes?: ReturnType<typeof createProber>
   /** The events of this node so far. */
   records(): readonly EventRecord[]
   /** Takes an event for the handlers. */
-  tell(event: SplitEvent): void
+  tell(event: PartitionEvent): void
   show(partition: Partition): void
   /** A member that was missing answers: now is the time to join. */
   onAnswer(): void
@@ -42,18 +42,18 @@ export type NodeSplitOptions = {
 const GOSSIP_MS = 1_000
 
 /** Connects what sees that members are missing with everything that has to know it. */
-export const createNodeSplit = (options: NodeSplitOptions) => {
+export const createNodePartition = (options: NodePartitionOptions) => {
   const { catalog, log, signal, path } = options
-  const memory = createMemberMemory(options)
+  const memory = createMemberTracker(options)
   const probes =
     options.probes ??
-    createProbes<KnownMember>({
+    createProber<KnownMember>({
       members: memory.counted,
       channel: options.probe,
-      gossip: ({ addr, port }, until) => tcpAnswers(joinHostPort(addr, port), GOSSIP_MS, until),
+      gossip: ({ addr, port }, until) => canConnectTcp(joinHostPort(addr, port), GOSSIP_MS, until),
       signal,
     })
-  const watch = createSplitWatch({
+  const watch = createPartitionWatcher({
     catalog,
     memory,
     probes,
@@ -61,7 +61,7 @@ export const createNodeSplit = (options: NodeSplitOptions) => {
     signal,
     show: options.show,
     write: createPartitionFile({ log, ...(path && { path }) }),
-    report: createSplitReports({ ...options, report: options.tell }),
+    report: createPartitionReporter({ ...options, report: options.tell }),
     onAnswer: options.onAnswer,
   })
   const statusOf = (name: string) =>
@@ -69,15 +69,15 @@ export const createNodeSplit = (options: NodeSplitOptions) => {
   return {
     probes,
     /** A member that Serf lists, as it is to be shown. */
-    seen: createHoldBack({
+    seen: createFlapFilter({
       hasFailed: (name) => statusOf(name) === 'failed',
       probes,
-      now: steadyNow,
+      now: monotonicNow,
     }),
     /** Members that are there, or were and did not leave. */
     known: (): Iterable<KnownMember> => memory.known().values(),
     /** Members that were there and are not, and did not leave. */
-    lost: (): Lost[] => memory.lost(),
+    lost: (): LostMember[] => memory.lost(),
     /** A line of Serf's log. */
     line: watch.line,
     /** As `bury` of the catalog: the engine has seen the nodes at these places end. */
@@ -90,4 +90,4 @@ export const createNodeSplit = (options: NodeSplitOptions) => {
   }
 }
 
-export type NodeSplit = ReturnType<typeof createNodeSplit>
+export type NodePartition = ReturnType<typeof createNodePartition>

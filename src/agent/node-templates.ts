@@ -1,7 +1,7 @@
 import type { Catalog } from '../catalog/catalog.ts'
 import { createFeed } from '../catalog/feed.ts'
 import { LABEL } from '../children/labels.ts'
-import { childrenOf } from '../children/observe.ts'
+import { inspectChildren } from '../children/observe.ts'
 import type { Settings, TemplateSettings } from '../config/types.ts'
 import type { FileToWrite } from '../docker/archive.ts'
 import { untilJoined } from '../events/until-joined.ts'
@@ -9,10 +9,10 @@ import { describeError, SerfnodeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause, untilAborted } from '../lib/wait.ts'
 import type { Kv } from '../records/kv.ts'
-import { createTemplates, type Template } from '../surfaces/templates/templates.ts'
-import type { Boot } from './boot.ts'
-import type { NodeForward } from './node-forward.ts'
-import type { OwnEngine } from './own-node.ts'
+import { createTemplates, type ChildTemplate as Template } from '../surfaces/templates/templates.ts'
+import type { BootRecord } from './boot.ts'
+import type { NodeProxy } from './node-forward.ts'
+import type { LocalEngine } from './own-node.ts'
 
 /** `check`: the new file was refused; `command`: it is in use, but the command after it failed. */
 class TemplateError extends SerfnodeError<'check' | 'command'> {}
@@ -24,11 +24,11 @@ type ChildTemplate = TemplateSettings & Template
 
 export type NodeTemplatesOptions = {
   settings: Settings
-  boot: Boot
-  engine: OwnEngine | undefined
+  boot: BootRecord
+  engine: LocalEngine | undefined
   catalog: Catalog
   kv: Kv
-  forward: Pick<NodeForward, 'names' | 'ips' | 'led'>
+  forward: Pick<NodeProxy, 'names' | 'ips' | 'led'>
   /** What is wrong about `topic`; undefined: nothing any more. */
   onProblem(topic: string, problem: string | undefined): void
   log: Logger
@@ -70,7 +70,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
 
   const runningOf = async (child: string): Promise<string | undefined> => {
     if (!engine) return undefined
-    const all = await childrenOf(engine.docker, engine.inspect.Id)
+    const all = await inspectChildren(engine.docker, engine.inspect.Id)
     return all.find(({ State, Config }) => State.Running && Config.Labels[LABEL.child] === child)
       ?.Id
   }
@@ -139,7 +139,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
     deliver,
     log,
     signal,
-    isRightAgain: (template) => onProblem(topicOf(template), undefined),
+    onRecovered: (template) => onProblem(topicOf(template), undefined),
   })
   return {
     /** What a child gets before it starts. */

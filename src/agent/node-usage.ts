@@ -1,17 +1,23 @@
 import { LABEL } from '../children/labels.ts'
 import type { ContainerSummary } from '../docker/container-types.ts'
 import { describeError } from '../lib/errors.ts'
-import { inTurn } from '../lib/in-turn.ts'
+import { createSerialQueue } from '../lib/in-turn.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import { createUsage, MINUTE_MS, MOST_NAMES, type Reading, type Usage } from '../past/usage.ts'
-import { OPENER } from '../replicas/open-ports.ts'
-import { placeOf, replicaKey } from '../replicas/rollout.ts'
-import { countedConnections } from './forward-service.ts'
-import type { OwnEngine } from './own-node.ts'
+import {
+  createUsageHistory,
+  MAX_USAGE_NAMES,
+  MINUTE_MS,
+  type UsageHistory,
+  type UsageReading,
+} from '../past/usage.ts'
+import { PORT_PUBLISHER } from '../replicas/open-ports.ts'
+import { parseReplicaId, replicaKey } from '../replicas/rollout.ts'
+import { readConnectionCounts } from './forward-service.ts'
+import type { LocalEngine } from './own-node.ts'
 
-export type NodeUsageOptions = {
-  engine: OwnEngine | undefined
+export type UsageSamplerOptions = {
+  engine: LocalEngine | undefined
   isHost: boolean
   log: Logger
   signal: AbortSignal
@@ -23,31 +29,31 @@ const FRESH_MS = 5_000
 const nameOf = ({ Labels }: ContainerSummary): string | undefined => {
   const replica = Labels[LABEL.replica]
   if (replica === undefined) return Labels[LABEL.child]
-  const place = placeOf(replica)
-  return place.service === OPENER ? undefined : replicaKey(place)
+  const place = parseReplicaId(replica)
+  return place.service === PORT_PUBLISHER ? undefined : replicaKey(place)
 }
 
 /** Reads what the node and its containers use: once a minute, and for a caller. */
-export const createNodeUsage = ({ engine, isHost, log, signal }: NodeUsageOptions) => {
-  const usage = createUsage()
-  const takeTurn = inTurn()
+export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSamplerOptions) => {
+  const usage = createUsageHistory()
+  const takeTurn = createSerialQueue()
   let readAt = Number.NEGATIVE_INFINITY
 
-  const read = async ({ docker, inspect }: OwnEngine): Promise<Reading[]> => {
+  const read = async ({ docker, inspect }: LocalEngine): Promise<UsageReading[]> => {
     const labels = [isHost ? LABEL.replica : `${LABEL.owner}=${inspect.Id}`]
     const [listed, counted] = await Promise.all([
       docker.listContainers({ labels }),
-      countedConnections(),
+      readConnectionCounts(),
     ])
     const readOne = async (
       id: string,
       name: string,
       counters: typeof counted,
-    ): Promise<Reading> => {
+    ): Promise<UsageReading> => {
       const connections = new Map(counters.map(({ counter, count }) => [counter, count]))
       return { id, name, connections, ...(await docker.stats(id)) }
     }
-    const others = listed.slice(0, MOST_NAMES - 1).flatMap((one) => {
+    const others = listed.slice(0, MAX_USAGE_NAMES - 1).flatMap((one) => {
       const name = nameOf(one)
       const ips = Object.values(one.NetworkSettings.Networks).map(({ IPAddress }) => IPAddress)
       return name
@@ -74,7 +80,7 @@ export const createNodeUsage = ({ engine, isHost, log, signal }: NodeUsageOption
     })
 
   return {
-    show: async (): Promise<Usage> => {
+    show: async (): Promise<UsageHistory> => {
       await look()
       return usage.show()
     },

@@ -1,16 +1,16 @@
 import { mkdir } from 'node:fs/promises'
-import { createOwnFacts } from '../catalog/own-facts.ts'
+import { createLocalNodeState } from '../catalog/own-facts.ts'
 import type { Settings } from '../config/types.ts'
-import { ownContainerId } from '../docker/own-container.ts'
+import { getSelfContainerId } from '../docker/own-container.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { VERSION } from '../lib/version.ts'
-import { firstReach } from '../reach/own-reach.ts'
+import { makeReachableAtStartup } from '../reach/own-reach.ts'
 import { relayName } from '../reach/relay-body.ts'
-import { readKeptRole } from './kept-role.ts'
-import { findOwnEngine, NO_SOCKET, ownBoot } from './own-node.ts'
+import { readSavedRole } from './kept-role.ts'
+import { connectLocalEngine, loadBoot, NO_SOCKET } from './own-node.ts'
 import { SHARED_DIR } from './paths.ts'
-import { reachEngine, reachParts } from './reach-parts.ts'
+import { toAdvertiseOptions, toHelperEngine } from './reach-parts.ts'
 import { createStatusFile } from './status.ts'
 
 export type OpenNodeOptions = {
@@ -23,9 +23,9 @@ export type OpenNodeOptions = {
 
 /** What a node knows about itself before anything runs: its engine, who it is, its status file. */
 export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOptions) => {
-  const containerId = await ownContainerId()
-  const engine = await findOwnEngine(settings, containerId, { log, signal })
-  const { boot, isAgentRestart, ...reached } = await ownBoot(settings, {
+  const containerId = await getSelfContainerId()
+  const engine = await connectLocalEngine(settings, containerId, { log, signal })
+  const { boot, isAgentRestart, ...reached } = await loadBoot(settings, {
     now: Date.now,
     containerId: engine?.inspect.Id ?? containerId,
     labels: engine?.inspect.Config.Labels,
@@ -38,10 +38,11 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
       })
       return info?.Name
     },
-    reach: (name) => firstReach(reachParts({ settings, engine, name, log, signal })),
+    reach: (name) =>
+      makeReachableAtStartup(toAdvertiseOptions({ settings, engine, name, log, signal })),
   })
-  const kept = await readKeptRole()
-  const own = createOwnFacts(settings, { ...boot, ...kept })
+  const kept = await readSavedRole()
+  const own = createLocalNodeState(settings, { ...boot, ...kept })
   const needs = [...new Set(settings.children.flatMap((one) => [...one.needs, ...one.wants]))]
   const status = createStatusFile(
     {
@@ -51,7 +52,7 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
       cluster: boot.cluster,
       version: VERSION,
       reach: boot.reach,
-      ...(engine && boot.relay && { relay: relayName(reachEngine(engine, boot)) }),
+      ...(engine && boot.relay && { relay: relayName(toHelperEngine(engine, boot)) }),
       ...(needs.length > 0 && { needs }),
       phase: 'joining',
       warnings: [...warnings, ...(engine ? [] : [NO_SOCKET])],
@@ -60,7 +61,7 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
     log,
   )
   // These may be over while the node runs.
-  status.about('networks', reached.warnings.join('; ') || undefined)
+  status.setWarning('networks', reached.warnings.join('; ') || undefined)
   for (const warning of status.current().warnings) log.warn({}, warning)
   await mkdir(SHARED_DIR, { recursive: true })
   return { engine, boot, kept, isAgentRestart, own, status, releasePorts: reached.releasePorts }

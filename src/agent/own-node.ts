@@ -1,26 +1,26 @@
 import { access, constants } from 'node:fs/promises'
-import { placeOfTask } from '../children/swarm-task.ts'
-import { nameOf, withHost } from '../cluster/member-name.ts'
+import { swarmTaskSlot } from '../children/swarm-task.ts'
+import { defaultNodeName, expandHostPlaceholder } from '../cluster/member-name.ts'
 import type { Settings } from '../config/types.ts'
 import { connectDocker, type Docker } from '../docker/client.ts'
 import type { ContainerInspect, HostConfig } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
 import { inspectWithNetwork } from '../docker/inspect-with-network.ts'
-import { loginsIn } from '../docker/logins.ts'
-import { ownContainerId } from '../docker/own-container.ts'
+import { createCredentialStore } from '../docker/logins.ts'
+import { getSelfContainerId } from '../docker/own-container.ts'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
-import { readIfThere, writeAtomic } from '../lib/files.ts'
+import { readFileIfExists, writeAtomic } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import type { FoundReach } from '../reach/advertised.ts'
-import type { OwnNode } from '../surfaces/dns/own-names.ts'
-import { type Boot, makeBoot, readBoot, saveBoot } from './boot.ts'
-import { LOGIN_FILES, OWN_FILE } from './paths.ts'
+import type { AdvertiseResult } from '../reach/advertised.ts'
+import type { LocalDnsNode } from '../surfaces/dns/own-names.ts'
+import { type BootRecord, createBoot, readBoot, saveBoot } from './boot.ts'
+import { LOGIN_FILES, OWN_INSPECT_FILE } from './paths.ts'
 
 export class NodeError extends SerfnodeError<'no-address' | 'setting'> {}
 
 /** The engine and the own container on it. */
-export type OwnEngine = { docker: Docker; socketPath: string; inspect: ContainerInspect }
+export type LocalEngine = { docker: Docker; socketPath: string; inspect: ContainerInspect }
 
 export const NO_SOCKET =
   'no Docker socket: this node can join a cluster, but cannot run children or find other nodes on this Docker engine; add -v /var/run/docker.sock:/var/run/docker.sock (or, as in 2015, -v /:/host)'
@@ -42,23 +42,28 @@ export const findSocket = async (paths: readonly string[]): Promise<string | und
  * only restarted then goes on with what its predecessor saw, because serf and the names must not wait
  * for the engine. Undefined when this container is not one of that engine.
  */
-export const findOwnEngine = async (
+export const connectLocalEngine = async (
   settings: Settings,
   containerId: string | undefined,
   { log, signal }: { log: Logger; signal: AbortSignal },
-): Promise<OwnEngine | undefined> => {
+): Promise<LocalEngine | undefined> => {
   const socketPath = await findSocket(settings.docker_sockets)
   if (socketPath === undefined || containerId === undefined) return undefined
-  const docker = connectDocker({ socketPath, logins: loginsIn(LOGIN_FILES) })
+  const docker = connectDocker({ socketPath, logins: createCredentialStore(LOGIN_FILES) })
   for (let said = false; ; said = true) {
     try {
-      const inspect = await inspectWithoutEnv(docker, (await ownContainerId(docker)) ?? containerId)
-      await writeAtomic(OWN_FILE, JSON.stringify(inspect), 0o600).catch((error: unknown) => {
-        log.warn(
-          { error: describeError(error) },
-          'could not save the description of the own container',
-        )
-      })
+      const inspect = await inspectWithoutEnv(
+        docker,
+        (await getSelfContainerId(docker)) ?? containerId,
+      )
+      await writeAtomic(OWN_INSPECT_FILE, JSON.stringify(inspect), 0o600).catch(
+        (error: unknown) => {
+          log.warn(
+            { error: describeError(error) },
+            'could not save the description of the own container',
+          )
+        },
+      )
       return { docker, socketPath, inspect }
     } catch (error) {
       if (isDockerError(error, 'not-found')) {
@@ -70,7 +75,7 @@ export const findOwnEngine = async (
       }
       if (!said)
         log.warn({ error: describeError(error) }, 'the Docker engine does not answer, trying again')
-      const noted = await readIfThere(OWN_FILE)
+      const noted = await readFileIfExists(OWN_INSPECT_FILE)
       if (noted !== undefined) return { docker, socketPath, inspect: JSON.parse(noted) }
       await pause(1_000, signal)
       signal.throwIfAborted()
@@ -85,30 +90,30 @@ const inspectWithoutEnv = async (docker: Docker, id: string): Promise<ContainerI
 }
 
 /** Where the own container is for itself; undefined on the host's network. */
-export const ownAddress = (engine: OwnEngine | undefined): string | undefined =>
+export const containerAddress = (engine: LocalEngine | undefined): string | undefined =>
   Object.values(engine?.inspect.NetworkSettings.Networks ?? {}).find(({ IPAddress }) => IPAddress)
     ?.IPAddress
 
 /** This node as its programs know it: by its own name they reach, and listen at, the container itself. */
-export const ownNode = (
+export const describeLocalNode = (
   { service_ip }: Pick<Settings, 'service_ip'>,
-  { id, name, serf_ip }: Boot,
-  engine: OwnEngine | undefined,
-): OwnNode => {
-  const address = ownAddress(engine)
+  { id, name, serf_ip }: BootRecord,
+  engine: LocalEngine | undefined,
+): LocalDnsNode => {
+  const address = containerAddress(engine)
   if (service_ip !== undefined || !address) return { name, address: service_ip ?? serf_ip }
   return { id, name, address }
 }
 
 /** How the engine logs a container that says nothing about it, but no file of it grows for ever. */
-export const usualLogs = ({ HostConfig }: ContainerInspect): HostConfig['LogConfig'] => {
+export const defaultLogConfig = ({ HostConfig }: ContainerInspect): HostConfig['LogConfig'] => {
   const { Type = '', Config } = HostConfig.LogConfig ?? {}
   if (Type !== 'json-file') return undefined
   return { Type, Config: { 'max-size': '10m', 'max-file': '3', ...Config } }
 }
 
 /** The own container as it is now. */
-export const inspectOwn = async (engine: OwnEngine): Promise<OwnEngine> => ({
+export const refreshLocalEngine = async (engine: LocalEngine): Promise<LocalEngine> => ({
   ...engine,
   inspect: await inspectWithoutEnv(engine.docker, engine.inspect.Id),
 })
@@ -116,7 +121,7 @@ export const inspectOwn = async (engine: OwnEngine): Promise<OwnEngine> => ({
 const NO_HOST =
   'this node gets a new name in each new container: only the Docker engine knows the {host} in NODE_NAME'
 
-export type OwnBootOptions = {
+export type LoadBootOptions = {
   now: () => number
   containerId: string | undefined
   /** The name of the host; undefined: there is no engine to tell it. */
@@ -124,15 +129,15 @@ export type OwnBootOptions = {
   /** The labels of the own container. */
   labels?: Readonly<Record<string, string>> | undefined
   /** Finds out how a node of this name is reached; called only when the node is new. */
-  reach(name: string): Promise<FoundReach>
+  reach(name: string): Promise<AdvertiseResult>
 }
 
 /** Who this node is: the same as before when only the agent was restarted, otherwise new. */
-export const ownBoot = async (
+export const loadBoot = async (
   settings: Pick<Settings, 'node_name' | 'role' | 'cluster'>,
-  { now, containerId, labels = {}, host, reach }: OwnBootOptions,
+  { now, containerId, labels = {}, host, reach }: LoadBootOptions,
 ): Promise<{
-  boot: Boot
+  boot: BootRecord
   isAgentRestart: boolean
   warnings: string[]
   /** Frees the ports of serf and the peer channel, which are kept until both listen there. */
@@ -144,8 +149,8 @@ export const ownBoot = async (
   const hostName = await host()
   const { node_name, role: of } = settings
   const name = node_name
-    ? withHost(node_name, hostName ?? containerId?.slice(0, 6) ?? 'node')
-    : nameOf(of, containerId, placeOfTask(labels))
+    ? expandHostPlaceholder(node_name, hostName ?? containerId?.slice(0, 6) ?? 'node')
+    : defaultNodeName(of, containerId, swarmTaskSlot(labels))
   const { own, warnings, release } = await reach(name)
   const { serf_ip } = own
   if (serf_ip === undefined) {
@@ -156,7 +161,7 @@ export const ownBoot = async (
   }
   const { cluster, role } = settings
   const known = { ...own, name, cluster, role, serf_ip, ...(hostName && { host: hostName }) }
-  const boot = makeBoot(known, startedAt)
+  const boot = createBoot(known, startedAt)
   await saveBoot(boot)
   const isUnknown = hostName === undefined && node_name?.includes('{host}')
   const all = isUnknown ? [...warnings, NO_HOST] : warnings

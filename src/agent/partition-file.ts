@@ -2,22 +2,22 @@ import type { Partition } from '../cluster/split/partition.ts'
 import { describeError } from '../lib/errors.ts'
 import { replaceFile } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
-import { createUntouched } from '../lib/untouched.ts'
-import { sameText } from '../surfaces/files/same-text.ts'
+import { createFileChangeGuard } from '../lib/untouched.ts'
+import { hasContent } from '../surfaces/files/same-text.ts'
 import { SHARED_DIR } from './paths.ts'
 
 const PATH = `${SHARED_DIR}/partition.json`
 
 /** Writes the file that children read, when it differs. A failure is logged, not thrown. */
 export const createPartitionFile = ({ log, path = PATH }: { log: Logger; path?: string }) => {
-  const untouched = createUntouched([path])
+  const untouched = createFileChangeGuard([path])
   let last: Partition | undefined
   return async (partition: Partition): Promise<void> => {
     const isNew = partition !== last
     last = partition
     const look = async (): Promise<boolean> => {
       const text = Buffer.from(`${JSON.stringify(partition, null, 2)}\n`)
-      const isRight = await sameText(path, text)
+      const isRight = await hasContent(path, text)
       if (!isRight) await replaceFile(path, text)
       return isRight
     }

@@ -1,14 +1,14 @@
 import { channelKey, clusterId } from '../cluster/secret.ts'
 import type { Logger } from '../lib/log.ts'
 import { createChannel } from '../peer/channel.ts'
-import type { OnTime } from '../peer/probe.ts'
-import { identityOf } from '../peer/tls.ts'
-import type { Boot } from './boot.ts'
+import type { PeerTimeListener } from '../peer/probe.ts'
+import { formatIdentity } from '../peer/tls.ts'
+import type { BootRecord } from './boot.ts'
 
 export type PeerChannelOptions = {
-  boot: Pick<Boot, 'id'>
+  boot: Pick<BootRecord, 'id'>
   /** A member was asked whether it answers. */
-  onTime?: OnTime
+  onTime?: PeerTimeListener
   log: Logger
   signal: AbortSignal
 }
@@ -23,7 +23,7 @@ export const createPeerChannel = ({ boot, onTime, log, signal }: PeerChannelOpti
       use(
         secret && {
           key: channelKey(secret),
-          identity: identityOf(clusterId(secret), boot.id),
+          identity: formatIdentity(clusterId(secret), boot.id),
         },
       ),
   }

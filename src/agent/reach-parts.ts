@@ -1,21 +1,21 @@
 import { LABEL } from '../children/labels.ts'
 import { readPeers } from '../cluster/peers.ts'
-import { seedAddresses } from '../cluster/seed-addresses.ts'
-import type { Port, Settings } from '../config/types.ts'
+import { resolveSeedAddresses } from '../cluster/seed-addresses.ts'
+import type { ChildPort, Settings } from '../config/types.ts'
 import type { Logger } from '../lib/log.ts'
-import { createFindBeside } from '../reach/find-beside.ts'
-import { findFacts } from '../reach/find-facts.ts'
-import { outsideOf } from '../reach/networks.ts'
-import type { OwnReachOptions, ReachEngine } from '../reach/own-reach.ts'
-import { readBootOf } from './boot.ts'
-import { isNode, namedClusters } from './engine-nodes.ts'
-import type { OwnEngine } from './own-node.ts'
+import { createNeighborFinder } from '../reach/find-beside.ts'
+import { collectNetworkFacts } from '../reach/find-facts.ts'
+import { addressesOutsideBridges } from '../reach/networks.ts'
+import type { AdvertiseEngine, MakeReachableOptions } from '../reach/own-reach.ts'
+import { readContainerBoot } from './boot.ts'
+import { createClusterFilter, isNodeContainer } from './engine-nodes.ts'
+import type { LocalEngine } from './own-node.ts'
 
 /** The engine as `reach/` uses it: the containers that it starts carry the labels of this node. */
-export const reachEngine = (
-  { docker, inspect }: OwnEngine,
+export const toHelperEngine = (
+  { docker, inspect }: LocalEngine,
   { name, cluster }: { name: string; cluster: string },
-): ReachEngine => {
+): AdvertiseEngine => {
   const container = inspect.Name.replace(/^\//, '')
   const labels = { [LABEL.owner]: inspect.Id, [LABEL.cluster]: cluster }
   return {
@@ -39,11 +39,11 @@ export const reachEngine = (
  * Addresses of others in the cluster that this node has to reach, and they it: those that the user named,
  * except containers of this engine, and the members it knew last, except those on bridges of this engine.
  */
-export const othersOf = async (
+export const findRemoteAddresses = async (
   settings: Pick<Settings, 'peers' | 'token'>,
-  engine: OwnEngine | undefined,
+  engine: LocalEngine | undefined,
 ): Promise<string[]> => {
-  const named = await seedAddresses(settings, async (name) => {
+  const named = await resolveSeedAddresses(settings, async (name) => {
     const found = await engine?.docker.listContainers({ names: [name] }).catch(() => [])
     return found !== undefined && found.length > 0
   })
@@ -51,53 +51,53 @@ export const othersOf = async (
   if (!engine || known.length === 0) return named
   const networks = await engine.docker.listNetworks()
   const members = known.map(({ addr }) => addr)
-  return [...named, ...outsideOf(networks, members)]
+  return [...named, ...addressesOutsideBridges(networks, members)]
 }
 
-export type ReachParts = {
+export type AdvertiseContext = {
   settings: Settings
-  engine: OwnEngine | undefined
+  engine: LocalEngine | undefined
   /** The node's human name. */
   name: string
   /** Finds the nodes of the cluster on this engine; remembers what it has read in them. */
-  beside?: FindBeside | undefined
+  neighbors?: EngineNeighbourFinder | undefined
   /** The address that the node tells now. */
-  told?: string | undefined
+  advertised?: string | undefined
   log: Logger
   signal: AbortSignal
 }
 
 /** What `reach/` needs to find out how this node is reached. */
-export const reachParts = ({
+export const toAdvertiseOptions = ({
   settings,
   engine,
   name,
-  beside = engine && findBeside(engine, settings.cluster),
-  told,
+  neighbors = engine && createEngineNeighbourFinder(engine, settings.cluster),
+  advertised,
   log,
   signal,
-}: ReachParts): OwnReachOptions => ({
+}: AdvertiseContext): MakeReachableOptions => ({
   facts: () =>
-    findFacts({
+    collectNetworkFacts({
       settings,
       engine,
       ports: settings.children.flatMap(({ ports }) => ports),
       // The services of a host may have any port.
       exposed: async () => (settings.host ? undefined : exposedPorts(settings.children, engine)),
-      seeds: () => othersOf(settings, engine),
+      seeds: () => findRemoteAddresses(settings, engine),
       // A node that cannot be looked at now is found when this one joins, which then reports the problem.
-      beside: async (networks) => (await beside?.(networks).catch(() => [])) ?? [],
-      told,
+      neighbors: async (networks) => (await neighbors?.(networks).catch(() => [])) ?? [],
+      advertised,
     }),
-  engine: engine && reachEngine(engine, { name, cluster: settings.cluster }),
+  engine: engine && toHelperEngine(engine, { name, cluster: settings.cluster }),
   log,
   signal,
 })
 
 const exposedPorts = async (
   children: Settings['children'],
-  engine: OwnEngine | undefined,
-): Promise<Pick<Port, 'container' | 'protocol'>[] | undefined> => {
+  engine: LocalEngine | undefined,
+): Promise<Pick<ChildPort, 'container' | 'protocol'>[] | undefined> => {
   const images = [...new Set(children.map(({ image }) => image))]
   // One that cannot be looked at is as one that is not there yet.
   const found = await Promise.all(
@@ -109,17 +109,20 @@ const exposedPorts = async (
     ...children.flatMap(({ expose }) => expose),
     ...ofImages.map((name) => {
       const [port, protocol = 'tcp'] = name.split('/')
-      return { container: Number(port), protocol: protocol as Port['protocol'] }
+      return { container: Number(port), protocol: protocol as ChildPort['protocol'] }
     }),
   ]
 }
 
-export type FindBeside = ReturnType<typeof createFindBeside>
+export type EngineNeighbourFinder = ReturnType<typeof createNeighborFinder>
 
 /** Finds the nodes of the cluster on the engine that matter for where this one is to be reached. */
-export const findBeside = ({ docker, inspect }: OwnEngine, cluster: string): FindBeside => {
-  const { isOfAnother, keepOnly } = namedClusters(docker, cluster)
-  return createFindBeside({
+export const createEngineNeighbourFinder = (
+  { docker, inspect }: LocalEngine,
+  cluster: string,
+): EngineNeighbourFinder => {
+  const { isInOtherCluster, keepOnly } = createClusterFilter(docker, cluster)
+  return createNeighborFinder({
     self: inspect.Id,
     cluster,
     containers: async () => {
@@ -128,10 +131,10 @@ export const findBeside = ({ docker, inspect }: OwnEngine, cluster: string): Fin
       return running.map((one) => ({
         ...one,
         cluster: one.Labels[LABEL.cluster],
-        isNode: isNode(one.Labels),
+        isNode: isNodeContainer(one.Labels),
       }))
     },
-    isOfAnother,
-    readNote: (id) => readBootOf(docker, id).catch(() => undefined),
+    isInOtherCluster,
+    readNote: (id) => readContainerBoot(docker, id).catch(() => undefined),
   })
 }

@@ -1,39 +1,39 @@
 import { createCatalog } from '../catalog/catalog.ts'
-import type { OwnFacts } from '../catalog/tags.ts'
+import type { NodeAdvertisement } from '../catalog/tags.ts'
 import { createChildControl } from '../children/child-control.ts'
 import { readPeers, savePeers } from '../cluster/peers.ts'
 import type { Settings } from '../config/types.ts'
-import { answerQuery } from '../events/answers.ts'
+import { answerBuiltinQuery } from '../events/answers.ts'
 import { deferred } from '../lib/deferred.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/wait.ts'
-import type { OnTime } from '../peer/probe.ts'
-import { untilNoHelper } from '../reach/run-helper.ts'
-import { nodesOn } from './engine-nodes.ts'
+import type { PeerTimeListener } from '../peer/probe.ts'
+import { waitForHelpers } from '../reach/run-helper.ts'
+import { openEngineNodes } from './engine-nodes.ts'
 import { keepRunning } from './keep-running.ts'
 import { createMembership } from './membership.ts'
 import { createNodeChildren } from './node-children.ts'
 import { createNodeClock } from './node-clock.ts'
 import { createNodeDns } from './node-dns.ts'
-import { createNodeEvents } from './node-events.ts'
-import { createNodeForward } from './node-forward.ts'
+import { createAgentEvents } from './node-events.ts'
+import { createNodeProxy } from './node-forward.ts'
 import { createNodeHandlers } from './node-handlers.ts'
 import { createNodeKeys } from './node-keys.ts'
-import { nodeParts } from './node-parts.ts'
-import { createNodeReach } from './node-reach.ts'
-import { createNodeRecords } from './node-records.ts'
+import { createComponents } from './node-parts.ts'
+import { createNodeReachability } from './node-reach.ts'
+import { createSharedTables } from './node-records.ts'
 import { createNodeRole } from './node-role.ts'
 import { createNodeServices } from './node-services.ts'
-import { createNodeSplit } from './node-split.ts'
+import { createNodePartition } from './node-split.ts'
 import { createNodeTemplates } from './node-templates.ts'
 import { openNode } from './open-node.ts'
-import { ownNode } from './own-node.ts'
+import { describeLocalNode } from './own-node.ts'
 import { BODIES_DIR, EVENTS_FILE } from './paths.ts'
 import { createPeerChannel } from './peer-channel.ts'
 import { createSerfLog } from './serf-log.ts'
 import { stopNode } from './stop-node.ts'
-import { supervise } from './supervision.ts'
+import { startChildSupervision } from './supervision.ts'
 
 const SERF_DOWN = 'serf is not running: the list of members may be out of date'
 export type RunNodeOptions = {
@@ -61,14 +61,14 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   })
   const { engine, boot, isAgentRestart, own, status, releasePorts } = node
   const catalog = createCatalog({ self: boot.id })
-  const onTime: OnTime = (id, time) => clock.heard(id, time)
+  const onTime: PeerTimeListener = (id, time) => clock.heard(id, time)
   const channel = createPeerChannel({ boot, onTime, log, signal })
-  const nodes = nodesOn(engine, { boot, catalog, log })
+  const nodes = openEngineNodes(engine, { boot, catalog, log })
   const up = deferred()
   const childControl = createChildControl({
     docker: engine?.docker,
     owner: engine?.inspect.Id,
-    replicaOf: (child) => children.replicaOf(child),
+    findReplicaContainer: (child) => children.findReplicaContainer(child),
   })
   const handlers = await createNodeHandlers({
     settings,
@@ -88,7 +88,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     log,
     signal,
   })
-  const events = createNodeEvents({
+  const events = createAgentEvents({
     boot,
     isAgentRestart,
     catalog,
@@ -104,7 +104,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   // At this level serf itself prints everything.
   const printSerf = settings.log_level === 'debug' ? undefined : createSerfLog(log)
   const remembered = await readPeers()
-  const split = createNodeSplit({
+  const split = createNodePartition({
     self: boot.id,
     isAgentRestart,
     remembered,
@@ -131,7 +131,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     onSecret: async (secret) => {
       releasePorts()
       channel.useSecret(secret?.secret)
-      own.become({ epoch: secret?.epoch ?? 0 })
+      own.update({ epoch: secret?.epoch ?? 0 })
       keys.useSecret(secret)
       await forward.useSecret(secret?.secret)
       const asked = clock.ask(membership.seeds())
@@ -140,18 +140,18 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     },
     onWaiting: (message) => {
       log.warn({}, message)
-      status.about('secret', message)
+      status.setWarning('secret', message)
       status.set({ phase: 'waiting' })
     },
     onUp: () => {
-      for (const topic of ['secret', 'serf']) status.about(topic, undefined)
+      for (const topic of ['secret', 'serf']) status.setWarning(topic, undefined)
       status.set({ phase: role.isDrained() ? 'drained' : 'up' })
       up.resolve()
       events.serfUp()
     },
-    onDown: () => status.about('serf', SERF_DOWN),
-    onPeerProblem: (peer, problem) => status.about(`peer ${peer}`, problem),
-    onPortsProblem: (problem) => status.about('ports', problem),
+    onDown: () => status.setWarning('serf', SERF_DOWN),
+    onPeerProblem: (peer, problem) => status.setWarning(`peer ${peer}`, problem),
+    onPortsProblem: (problem) => status.setWarning('ports', problem),
     onSerfLine: (line, isOld) => {
       printSerf?.(line)
       // Counted and logged before; it may be long over.
@@ -160,28 +160,28 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
       split.line(line)
       reach.line(line)
     },
-    answer: (name, payload) => answerQuery(name, payload, own.answer()),
+    answer: (name, payload) => answerBuiltinQuery(name, payload, own.answer()),
     onMessage: (message) => reach.take(message) || events.message(message),
     log,
     signal,
   })
 
   let wakeChildren = (): void => {}
-  const reach = createNodeReach({
+  const reach = createNodeReachability({
     settings,
     boot,
     engine,
     catalog,
     session: () => membership.session,
-    onProblem: (topic, problem) => status.about(topic, problem),
+    onProblem: (topic, problem) => status.setWarning(topic, problem),
     onPublished: () => wakeChildren(),
     restart: options.restart,
     log,
     signal,
   })
-  const retell = (facts: OwnFacts): Promise<void> => {
-    status.told(facts)
-    return membership.retell(facts)
+  const republish = (facts: NodeAdvertisement): Promise<void> => {
+    status.setAdvertised(facts)
+    return membership.republish(facts)
   }
   const role = createNodeRole({
     settings,
@@ -191,7 +191,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     own,
     remembered,
     status,
-    retell,
+    republish,
     log,
     signal,
     raise: events.raise,
@@ -205,8 +205,8 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     catalog,
     probe: channel.probe,
     dial: channel.dial,
-    onTimestamp: (timestamp) => void retell(own.become({ timestamp })),
-    onProblem: (problem) => status.about('clock', problem),
+    onTimestamp: (timestamp) => void republish(own.update({ timestamp })),
+    onProblem: (problem) => status.setWarning('clock', problem),
     log,
     signal,
   })
@@ -216,8 +216,8 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     membership,
     split,
     dial: channel.dial,
-    onEpoch: (epoch) => retell(own.become({ epoch })),
-    onKept: (message) => status.about('keys', message),
+    onEpoch: (epoch) => republish(own.update({ epoch })),
+    onKept: (message) => status.setWarning('keys', message),
     log,
     signal,
   })
@@ -226,8 +226,8 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     settings: { ...settings, dns: settings.dns && !settings.host },
     isAgentRestart,
     catalog,
-    self: ownNode(settings, boot, engine),
-    onProblem: (problem) => status.about('dns', problem),
+    self: describeLocalNode(settings, boot, engine),
+    onProblem: (problem) => status.setWarning('dns', problem),
     log,
     signal,
   })
@@ -235,12 +235,12 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     log.error({ error: describeError(error) }, 'DNS could not be started, trying again')
   })
 
-  const common = { settings, boot, engine, catalog, onProblem: status.about, log, signal }
-  const forward = createNodeForward(common)
-  const records = await createNodeRecords({
+  const common = { settings, boot, engine, catalog, onProblem: status.setWarning, log, signal }
+  const forward = createNodeProxy(common)
+  const records = await createSharedTables({
     ...common,
     channel,
-    onTables: (tables) => void retell(own.become({ tables })),
+    onTables: (tables) => void republish(own.update({ tables })),
   })
   const templates = createNodeTemplates({ ...common, forward, kv: records.kv })
   const children = createNodeChildren({ status, events, role, forward, own, membership, stop })
@@ -251,9 +251,9 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     records,
     probes: split.probes,
     stop,
-    onChildren: children.showReplicas,
+    onChildren: children.setReplicas,
   })
-  const running = nodeParts({
+  const running = createComponents({
     ...common,
     isAgentRestart,
     childControl,
@@ -280,7 +280,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
 
   // DNS first: children with an older libc read resolv.conf only once.
   await opened
-  const supervision = await supervise({
+  const supervision = await startChildSupervision({
     engine,
     settings,
     privatePaths: options.privatePaths,
@@ -306,5 +306,5 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   }
   await status.flushed()
   if (signal.aborted) await Promise.all(parts)
-  await untilNoHelper()
+  await waitForHelpers()
 }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { chmod, chown, mkdir, readFile, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
-import { renderKeyring, renderSerfConfig, type SerfFacts } from '../cluster/serf-config.ts'
+import { renderKeyring, renderSerfConfig, type SerfConfigInput } from '../cluster/serf-config.ts'
 import { writeAtomic } from '../lib/files.ts'
 import {
   KEYRING_FILE,
@@ -13,7 +13,7 @@ import {
   SERF_KEYRING_FILE,
   SERF_UID,
 } from './paths.ts'
-import { control, stateOf } from './s6.ts'
+import { controlService, readServiceState } from './s6.ts'
 
 const run = promisify(execFile)
 const SERF = 'serf'
@@ -24,7 +24,7 @@ const SERF = 'serf'
  * (base64, the one in use first) it gets a copy. Without keys, gossip is not encrypted.
  */
 export const writeSerfFiles = async (
-  facts: Omit<SerfFacts, 'keyring_file'> & { keys: readonly string[] },
+  facts: Omit<SerfConfigInput, 'keyring_file'> & { keys: readonly string[] },
 ): Promise<void> => {
   const folder = dirname(SERF_CONFIG_FILE)
   await mkdir(folder, { recursive: true })
@@ -50,17 +50,17 @@ export const writeKeys = async (keys: readonly string[]): Promise<void> => {
 
 /** Starts serf under its supervisor; nothing happens when it runs. */
 export const startSerf = async (): Promise<void> => {
-  await control(SERF, ['-u'])
+  await controlService(SERF, ['-u'])
 }
 
 /** Lets serf leave the cluster, and keeps it down until it is started. */
 export const stopSerf = async (): Promise<void> => {
-  await control(SERF, ['-wD', '-T', '5000', '-d'], 8_000)
+  await controlService(SERF, ['-wD', '-T', '5000', '-d'], 8_000)
 }
 
 /** Ends a serf that does not answer; its supervisor starts it again. */
 export const killSerf = async (): Promise<void> => {
-  await control(SERF, ['-k'])
+  await controlService(SERF, ['-k'])
 }
 
 /**
@@ -68,10 +68,10 @@ export const killSerf = async (): Promise<void> => {
  * the network, and one that took the port while serf was down would be given the key of the RPC. Linux
  * shows the open files of a process only to its own uid, so the look is made with serf's uid.
  */
-export const whoListens = async (port: number): Promise<'serf' | 'nobody' | 'other'> => {
-  const inode = listenerAt(await readFile('/proc/net/tcp', 'utf8'), port)
+export const identifyListener = async (port: number): Promise<'serf' | 'nobody' | 'other'> => {
+  const inode = findListenerInode(await readFile('/proc/net/tcp', 'utf8'), port)
   if (inode === undefined) return 'nobody'
-  const pid = await stateOf(SERF, 'pid')
+  const pid = await readServiceState(SERF, 'pid')
   if (!/^\d+$/.test(pid)) return 'other'
   const as = ['-u', `${SERF_UID}`, '-g', `${SERF_UID}`, '-G', '']
   const open = await run('s6-applyuidgid', [...as, 'ls', '-l', `/proc/${pid}/fd`], {
@@ -81,7 +81,7 @@ export const whoListens = async (port: number): Promise<'serf' | 'nobody' | 'oth
 }
 
 /** The inode of the socket that listens at `port` of 127.0.0.1; `text` is /proc/net/tcp. */
-export const listenerAt = (text: string, port: number): string | undefined => {
+export const findListenerInode = (text: string, port: number): string | undefined => {
   const hex = port.toString(16).toUpperCase().padStart(4, '0')
   const listening = text
     .split('\n')

@@ -1,8 +1,8 @@
-import { follow, type SerfMessage } from '../cluster/follow.ts'
-import { namesExpression } from '../cluster/hints.ts'
-import { createOldLines } from '../cluster/old-lines.ts'
+import { followSerf, type SerfMessage } from '../cluster/follow.ts'
+import { toNamesPattern } from '../cluster/hints.ts'
+import { createReplayedLineFilter } from '../cluster/old-lines.ts'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
-import { inTurn } from '../lib/in-turn.ts'
+import { createSerialQueue } from '../lib/in-turn.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
 import {
@@ -12,9 +12,9 @@ import {
   type SerfMember,
   type TagsRequest,
 } from '../serf/client.ts'
-import { readLogLines, type SerfLogLine } from '../serf/log-line.ts'
-import { findAgain, knowsOthers } from './find-again.ts'
-import { createNewcomer } from './newcomer.ts'
+import { parseLogLines, type SerfLogLine } from '../serf/log-line.ts'
+import { hasOtherMembers, waitForRejoin } from './find-again.ts'
+import { createReplayGuard } from './newcomer.ts'
 
 const RETRY_MS = 100
 /** Between attempts while serf starts; later attempts are `RETRY_MS` apart. */
@@ -84,7 +84,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
   let isSettled = false
   /** Joins under way by which serf takes no old events. */
   let joins = 0
-  const newcomer = createNewcomer(options)
+  const newcomer = createReplayGuard(options)
   let ageing: NodeJS.Timeout[] = []
   const up = (serf: SerfConnection | undefined): SerfConnection => {
     if (!serf) throw down()
@@ -120,7 +120,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     const forTags = await open()
     const stream = streaming
     const events = stream.stream('*', signal)
-    const isOld = createOldLines(Date.now())
+    const isOld = createReplayedLineFilter(Date.now())
     await events.ready
     // Only now, since this node would not hear an event that it raised before the stream was ready.
     commands = serf
@@ -129,7 +129,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     // Only the serf of a former agent can be taken as joined because it knows others: a new serf may just
     // have been joined by them.
     const isFirst = streams === 1
-    const hasMet = isFirst && options.isAgentRestart && knowsOthers(await serf.members())
+    const hasMet = isFirst && options.isAgentRestart && hasOtherMembers(await serf.members())
     if (hasMet || (isFirst && options.isFounder())) {
       newcomer.end()
       joined()
@@ -144,19 +144,19 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     ]
     const prepare = async (): Promise<void> => {
       await options.onConnected(serf)
-      await findAgain(serf, options)
+      await waitForRejoin(serf, options)
       log.info({}, 'serf is up')
     }
     const prepared = prepare()
     // Events and queries are handled during the preparation: a node that sees our tags may ask at once,
     // and old events that others send to a serf before it has joined must not seem to come later.
-    const following = follow({
+    const following = followSerf({
       prepared,
       serf: {
         members: () => serf.members(),
-        membersNamed: (names) => serf.membersFiltered({ name: namesExpression(names) }),
+        membersNamed: (names) => serf.membersFiltered({ name: toNamesPattern(names) }),
         events: () => events,
-        logLines: (until) => readLogLines(stream.monitor('INFO', until)),
+        logLines: (until) => parseLogLines(stream.monitor('INFO', until)),
       },
       apply: (members) => {
         options.apply(members)
@@ -175,7 +175,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
   }
 
   // Serf joins one after the other, and the time-out of a join must not run while it waits for its turn.
-  const takeTurn = inTurn()
+  const takeTurn = createSerialQueue()
   const joinNow = async (addresses: string[]): Promise<number> => {
     const serf = up(joining)
     const replay = (await newcomer.mayReplay(serf, addresses)) && hasJoined
@@ -234,7 +234,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     isSettled: (ltime = Number.POSITIVE_INFINITY): boolean =>
       (isSettled || joins > 0) && ltime >= newcomer.since(),
     /** Whether an event may be older than this node, although serf has joined; undefined: certainly not. */
-    bringsOld: (): Promise<boolean> | undefined =>
+    mayReplayOldEvents: (): Promise<boolean> | undefined =>
       newcomer.isNew() && joins === 0 ? meetOlder() : undefined,
     run: async (): Promise<void> => {
       const { signal, log } = options

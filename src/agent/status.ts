@@ -1,14 +1,14 @@
 import { utimes } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { createFeed } from '../catalog/feed.ts'
-import type { OwnFacts } from '../catalog/tags.ts'
-import type { ChildStatus } from '../children/status.ts'
+import type { NodeAdvertisement } from '../catalog/tags.ts'
+import type { TaskStatus } from '../children/status.ts'
 import type { Partition } from '../cluster/split/partition.ts'
 import { describeError } from '../lib/errors.ts'
 import { writeAtomic } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import type { ReachName } from '../reach/decide.ts'
+import type { Reachability } from '../reach/decide.ts'
 import { STATUS_FILE } from './paths.ts'
 
 /** The file is touched this often, so that an agent that hangs is told from one with no news. */
@@ -18,13 +18,13 @@ const BEAT_MS = 10_000
  * What `serfnode ps` and `status` show of a node; in status.json. Of what is told to others the
  * names are those of NodeInfo; no `service_ip`: the service is hidden.
  */
-export type NodeStatus = OwnFacts & {
+export type NodeStatus = NodeAdvertisement & {
   id: string
   /** Of the service, also while that is hidden. */
   address: string
   cluster: string
   version: string
-  reach: ReachName
+  reach: Reachability
   /** The name of the container that publishes what the node has not published itself. */
   relay?: string
   /** `waiting`: for the cluster's secret; `joining`: serf is not up yet; `drained`: up, but out of use. */
@@ -34,7 +34,7 @@ export type NodeStatus = OwnFacts & {
   warnings: string[]
   /** Absent until the node has looked. */
   partition?: Partition
-  children: ChildStatus[]
+  children: TaskStatus[]
 }
 
 /** Keeps status.json equal to what was last set; a burst of changes is one write. */
@@ -64,14 +64,14 @@ export const createStatusFile = (first: NodeStatus, log: Logger, path = STATUS_F
     }
   }
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
-  const become = (next: NodeStatus): void => {
+  const update = (next: NodeStatus): void => {
     // The same object as long as nothing changes, which is all that watchers compare.
     if (isDeepStrictEqual(next, current)) return
     current = next
     feed.publish(['news'])
   }
   const set = (change: Partial<NodeStatus>): void => {
-    become({ ...current, ...change })
+    update({ ...current, ...change })
     if (!isWriting) writing = write()
   }
   return {
@@ -80,15 +80,19 @@ export const createStatusFile = (first: NodeStatus, log: Logger, path = STATUS_F
     changes: (signal: AbortSignal) => feed.read(signal),
     set,
     /** What is wrong about `topic` now; undefined: nothing any more. */
-    about: (topic: string, warning: string | undefined): void => {
+    setWarning: (topic: string, warning: string | undefined): void => {
       if (warning === undefined) topics.delete(topic)
       else topics.set(topic, warning)
       set({ warnings: [...first.warnings, ...new Set(topics.values())] })
     },
     /** What is told to others now. */
-    told: ({ tables: _tables, stopping: _stopping, ...facts }: OwnFacts): void => {
+    setAdvertised: ({
+      tables: _tables,
+      stopping: _stopping,
+      ...facts
+    }: NodeAdvertisement): void => {
       const { service_ip: _, ...rest } = current
-      become({ ...rest, ...facts })
+      update({ ...rest, ...facts })
       set({})
     },
     /** Resolves when all is written. */

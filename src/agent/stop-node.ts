@@ -1,9 +1,9 @@
-import type { OwnFactsTeller } from '../catalog/own-facts.ts'
-import type { OwnFacts } from '../catalog/tags.ts'
+import type { LocalNodeState } from '../catalog/own-facts.ts'
+import type { NodeAdvertisement } from '../catalog/tags.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
 import type { StatusFile } from './status.ts'
-import type { Supervision } from './supervision.ts'
+import type { ChildSupervision } from './supervision.ts'
 
 /** How long to wait at most until serf has taken the tags without the service. */
 const HIDE_MS = 1_000
@@ -17,10 +17,10 @@ const PART = 0.3
 export type StopNodeOptions = {
   events: { stop(): void; settle(ms: number): Promise<void> }
   handlers: { settle(ms: number): Promise<void> }
-  membership: { tell(facts: OwnFacts): Promise<void> }
-  own: OwnFactsTeller
+  membership: { publish(facts: NodeAdvertisement): Promise<void> }
+  own: LocalNodeState
   status: StatusFile
-  supervision: Omit<Supervision, 'wake'>
+  supervision: Omit<ChildSupervision, 'wake'>
   /** How long others may go on using the service when its names are gone; 0 where nobody does. */
   drainMs: number
   log: Logger
@@ -39,11 +39,11 @@ export const stopNode = async (options: StopNodeOptions): Promise<void> => {
   log.info({}, 'stopping')
   status.set({ phase: 'stopping' })
   events.stop()
-  const facts = own.become({ up: false, ports: {}, isStopping: true })
-  status.told(facts)
-  const told = membership.tell(facts)
+  const facts = own.update({ up: false, ports: {}, isStopping: true })
+  status.setAdvertised(facts)
+  const setAdvertised = membership.publish(facts)
   // Not longer, because a serf that hangs must not use up the children's time.
-  await Promise.race([told, pause(Math.min(HIDE_MS, partMs))])
+  await Promise.race([setAdvertised, pause(Math.min(HIDE_MS, partMs))])
   await pause(Math.max(0, Math.min(drainMs, partMs - spent())))
   // Handlers of the event `stop` run while the children are stopped.
   const settleMs = Math.min(SETTLE_MS, partMs) - spent()

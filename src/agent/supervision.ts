@@ -1,31 +1,31 @@
-import { GIVEN_FILE } from '../children/stop-in-time.ts'
-import { type Supervisor, superviseChildren } from '../children/supervise.ts'
-import { isTask } from '../children/swarm-task.ts'
+import { STOP_TIMEOUT_FILE } from '../children/stop-in-time.ts'
+import { type ChildSupervisor, superviseChildren } from '../children/supervise.ts'
+import { isSwarmTask } from '../children/swarm-task.ts'
 import type { ChildrenView } from '../children/view.ts'
 import type { Settings } from '../config/types.ts'
 import type { PortMap } from '../docker/container-types.ts'
 import { describeError } from '../lib/errors.ts'
-import { readIfThere, writeAtomic } from '../lib/files.ts'
+import { readFileIfExists, writeAtomic } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
-import { leads, type ShownCatalog } from '../surfaces/surface.ts'
-import type { Boot } from './boot.ts'
-import { createNodeFiles } from './node-files.ts'
+import { type CatalogSource, isRoleResolvable } from '../surfaces/surface.ts'
+import type { BootRecord } from './boot.ts'
+import { createLegacyFiles } from './node-files.ts'
 import type { NodeTemplates } from './node-templates.ts'
-import { NO_SOCKET, type OwnEngine } from './own-node.ts'
-import { ENDS_FILE, TASK_FILE } from './paths.ts'
+import { type LocalEngine, NO_SOCKET } from './own-node.ts'
+import { CHILD_EXITS_FILE, SWARM_TASK_FILE } from './paths.ts'
 
 /** Docker's own time between SIGTERM and SIGKILL, in seconds. */
 const DOCKER_STOP_S = 10
 /** The part of it that the end of all else takes. */
 const LEAVE_MS = 3_500
 
-export type SupervisionOptions = {
-  engine: OwnEngine | undefined
+export type ChildSupervisionOptions = {
+  engine: LocalEngine | undefined
   settings: Settings
   privatePaths: readonly string[]
-  boot: Boot
+  boot: BootRecord
   /** What children find by name. */
-  names: ShownCatalog
+  names: CatalogSource
   /** Files that a child gets before each start. */
   filesOf: NodeTemplates['filesOf']
   /** What must be there before any child starts, besides what it asks for itself. */
@@ -36,16 +36,16 @@ export type SupervisionOptions = {
   relayed(): PortMap
   log: Logger
   signal: AbortSignal
-  onChange(view: SeenChildren): void
+  onChange(view: ChildrenSummary): void
 }
 
 /** What the rest of the node learns about its children. */
-export type SeenChildren = Pick<
+export type ChildrenSummary = Pick<
   ChildrenView,
   'children' | 'processes' | 'looked' | 'up' | 'ports' | 'out' | 'forwarded' | 'trouble'
 >
 
-export type Supervision = {
+export type ChildSupervision = {
   /** From the order to stop until the container is killed, as far as is known. */
   givenMs(): Promise<number>
   /** Looks at the engine now. */
@@ -57,7 +57,9 @@ export type Supervision = {
 }
 
 /** Runs the node's children. Without an engine none can run: they are shown as waiting. */
-export const supervise = async (options: SupervisionOptions): Promise<Supervision> => {
+export const startChildSupervision = async (
+  options: ChildSupervisionOptions,
+): Promise<ChildSupervision> => {
   const { engine, settings, boot, names, log, signal, onChange } = options
   if (!engine) {
     const since = new Date().toISOString()
@@ -81,8 +83,8 @@ export const supervise = async (options: SupervisionOptions): Promise<Supervisio
     const givenMs = async () => DOCKER_STOP_S * 1000
     return { givenMs, wake: () => {}, stop: async () => {}, done: Promise.resolve() }
   }
-  const nodeFiles = createNodeFiles(log)
-  const supervisor: Supervisor = superviseChildren({
+  const nodeFiles = createLegacyFiles(log)
+  const supervisor: ChildSupervisor = superviseChildren({
     docker: engine.docker,
     own: {
       containerId: engine.inspect.Id,
@@ -104,10 +106,10 @@ export const supervise = async (options: SupervisionOptions): Promise<Supervisio
     },
     children: settings.children,
     roles: {
-      has: (role) => leads(names.snapshot(), role),
+      has: (role) => isRoleResolvable(names.snapshot(), role),
       changes: (until) => names.changes(until),
     },
-    endsFile: ENDS_FILE,
+    endsFile: CHILD_EXITS_FILE,
     advertiseAt:
       settings.service_ip === undefined && boot.ports_at === 'own'
         ? 'container'
@@ -127,13 +129,14 @@ export const supervise = async (options: SupervisionOptions): Promise<Supervisio
   })
   const ownMs = (engine.inspect.Config.StopTimeout ?? DOCKER_STOP_S) * 1000
   // PID 1 reads it, and whoever gives more time writes it.
-  const given = writeAtomic(GIVEN_FILE, `${ownMs}\n`)
-  const task = isTask(engine.inspect.Config.Labels) && writeAtomic(TASK_FILE, '')
+  const given = writeAtomic(STOP_TIMEOUT_FILE, `${ownMs}\n`)
+  const task = isSwarmTask(engine.inspect.Config.Labels) && writeAtomic(SWARM_TASK_FILE, '')
   await Promise.all([given, task]).catch((error: unknown) => {
     log.warn({ error: describeError(error) }, 'could not save how long the node has to stop')
   })
   return {
-    givenMs: async () => Number(await readIfThere(GIVEN_FILE).catch(() => undefined)) || ownMs,
+    givenMs: async () =>
+      Number(await readFileIfExists(STOP_TIMEOUT_FILE).catch(() => undefined)) || ownMs,
     wake: supervisor.wake,
     stop: ({ givenMs, spentMs }) => {
       const deadlineMs = Math.max(1_000, givenMs - LEAVE_MS) - spentMs

@@ -38,7 +38,7 @@ export const isNodeAddress = (text: string): boolean => {
 }
 
 /** Whether somebody is at one of these places: addresses, or `address:port`. */
-export const isAt = (
+export const matchesAddress = (
   places: readonly string[],
   { addr, port }: { addr: string; port: number },
 ): boolean => places.includes(addr) || places.includes(`${addr}:${port}`)

@@ -1,16 +1,16 @@
-import { isAt } from './address.ts'
-import { type Change, changeOf } from './change.ts'
+import { matchesAddress } from './address.ts'
+import { type CatalogChange, diffMember } from './change.ts'
 import { createFeed } from './feed.ts'
-import { type ListedMember, type ReadMember, readMember } from './member.ts'
-import type { WantedPorts } from './more-ports.ts'
+import { type ListedMember, type ParsedMember, parseMember } from './member.ts'
+import type { IncompletePorts } from './more-ports.ts'
 import type { Ports } from './node-info.ts'
-import { makeSnapshot, type Snapshot } from './snapshot.ts'
+import { type CatalogSnapshot, createSnapshot } from './snapshot.ts'
 
-export type { Change } from './change.ts'
+export type { CatalogChange } from './change.ts'
 export type { ListedMember, Member, MemberStatus } from './member.ts'
-export type { WantedPorts } from './more-ports.ts'
+export type { IncompletePorts } from './more-ports.ts'
 export type { NodeInfo, Ports } from './node-info.ts'
-export type { Snapshot } from './snapshot.ts'
+export type { CatalogSnapshot } from './snapshot.ts'
 
 /** All that a node knows of the cluster: one truth, from which every surface is derived. */
 export type Catalog = {
@@ -19,12 +19,12 @@ export type Catalog = {
   /** What Serf lists under just these names: the others stay, a name that is not listed is gone. */
   update(names: readonly string[], members: readonly ListedMember[]): void
   /** All ports of an incomplete service; without effect when they are not its present ones. */
-  learn(wanted: WantedPorts, ports: Ports): void
+  learn(wanted: IncompletePorts, ports: Ports): void
   /**
    * Who was at these addresses, or at `address:port`, until this unix second is dead, whatever Serf
    * says until it has found out: shown as `failed`.
    */
-  bury(places: readonly string[], until: number): void
+  markDead(places: readonly string[], until: number): void
   /**
    * Just these members answer nobody, though Serf is not sure yet that they have failed: they have no
    * service until they are not among them any more.
@@ -33,27 +33,27 @@ export type Catalog = {
   /** Serf does not answer: what is known stays, and is marked. */
   markStale(): void
   /** The same frozen object as long as nothing changes. */
-  snapshot(): Snapshot
+  snapshot(): CatalogSnapshot
   /** Changes from now on, until `signal` aborts; a slow reader gets `snapshot` instead of many. */
-  changes(signal: AbortSignal): AsyncIterable<Change>
+  changes(signal: AbortSignal): AsyncIterable<CatalogChange>
 }
 
 /** `learnt` outlives a time in which the service is hidden, so that nobody has to ask again. */
-type Known = { listed: ListedMember; read: ReadMember; learnt?: Learnt }
+type Known = { listed: ListedMember; read: ParsedMember; learnt?: Learnt }
 type Learnt = { digest: string; ports: Ports }
 
-const LOOK: Change = Object.freeze({ type: 'snapshot' })
+const LOOK: CatalogChange = Object.freeze({ type: 'snapshot' })
 
 /** An empty catalog; it is stale until the first list is applied. */
 export const createCatalog = ({ self }: { self: string }): Catalog => {
-  const feed = createFeed<Change>({ limit: 256, instead: LOOK })
+  const feed = createFeed<CatalogChange>({ limit: 256, instead: LOOK })
   let known = new Map<string, Known>()
   let doubted: ReadonlySet<string> = new Set()
-  let current = makeSnapshot([], { version: 0, self, stale: true })
+  let current = createSnapshot([], { version: 0, self, stale: true })
 
-  const become = (stale: boolean, changes: readonly Change[]): void => {
+  const become = (stale: boolean, changes: readonly CatalogChange[]): void => {
     const read = [...known.values()].map((each) => each.read)
-    current = makeSnapshot(read, { version: current.version + 1, self, stale, doubted })
+    current = createSnapshot(read, { version: current.version + 1, self, stale, doubted })
     feed.publish(changes)
   }
 
@@ -84,10 +84,10 @@ export const createCatalog = ({ self }: { self: string }): Catalog => {
       for (const one of members) if (names.includes(one.name)) next.set(one.name, see(one))
       settle(next, new Set(names), current.stale)
     },
-    bury: (places, until) => {
+    markDead: (places, until) => {
       const members = [...known.values()].map(({ listed }) => listed)
       for (const { name, tags, ...at } of members) {
-        if (name === self || !isAt(places, at)) continue
+        if (name === self || !matchesAddress(places, at)) continue
         // A later one may have the address already.
         if (Number(tags['timestamp']) < until) buried.add(name)
       }
@@ -117,7 +117,7 @@ export const createCatalog = ({ self }: { self: string }): Catalog => {
 const look = (listed: ListedMember, known: ReadonlyMap<string, Known>): Known => {
   const before = known.get(listed.name)
   if (before && (before.listed === listed || same(before.listed, listed))) return before
-  const now = { listed: { ...listed, tags: { ...listed.tags } }, read: readMember(listed) }
+  const now = { listed: { ...listed, tags: { ...listed.tags } }, read: parseMember(listed) }
   return before?.learnt ? complete(now, before.learnt) : now
 }
 
@@ -143,7 +143,7 @@ const changesBetween = (
   before: ReadonlyMap<string, Known>,
   after: ReadonlyMap<string, Known>,
   names: Iterable<string>,
-): Change[] =>
+): CatalogChange[] =>
   [...names].flatMap(
-    (name) => changeOf(before.get(name)?.read.member, after.get(name)?.read.member) ?? [],
+    (name) => diffMember(before.get(name)?.read.member, after.get(name)?.read.member) ?? [],
   )

@@ -11,7 +11,9 @@ export type MemberChangeType =
  * What changed, in Serf's words. `snapshot` says only: look at the snapshot; it stands for
  * changes too many to list, and for a catalog that became stale or fresh.
  */
-export type Change = Readonly<{ type: MemberChangeType; member: Member } | { type: 'snapshot' }>
+export type CatalogChange = Readonly<
+  { type: MemberChangeType; member: Member } | { type: 'snapshot' }
+>
 
 const ENTERED: Partial<Record<Member['status'], MemberChangeType>> = {
   alive: 'member-join',
@@ -23,14 +25,17 @@ const ENTERED: Partial<Record<Member['status'], MemberChangeType>> = {
  * The change between two sights of one member. Serf tells of `left`, not of `leaving`, so that
  * is an update, and so is coming back from it.
  */
-export const changeOf = (before: Member | undefined, after: Member | undefined): Change | null => {
+export const diffMember = (
+  before: Member | undefined,
+  after: Member | undefined,
+): CatalogChange | null => {
   if (before === after) return null
   if (!after) return before ? { type: 'member-reap', member: before } : null
-  return { type: changeTypeOf(before?.status, after.status), member: after }
+  return { type: classifyChange(before?.status, after.status), member: after }
 }
 
 /** What it is when something of a member changed that is still on the list. */
-export const changeTypeOf = (
+export const classifyChange = (
   before: Member['status'] | undefined,
   after: Member['status'],
 ): MemberChangeType => {

@@ -7,7 +7,7 @@ import { decodePorts, isPort } from './ports.ts'
 const LATEST = 4_102_444_800
 
 /** A node's name, by which people call it: as a host name, and `_`; dots between parts. */
-export const isName = (text: string): boolean =>
+export const isValidNodeName = (text: string): boolean =>
   text.length <= 63 && isWord(text) && !isReservedName(text)
 
 /** A member name: the same letters, longer. Serf itself checks nothing. */
@@ -20,7 +20,7 @@ const isWord = (text: string): boolean =>
  * A role: printable ASCII, spaces inside allowed. Not what could be taken for a path, for the
  * machine itself, for a letter of another script, or for a part of JavaScript's objects.
  */
-export const isRole = (text: string): boolean =>
+export const isValidRole = (text: string): boolean =>
   /^[!-~](?:[ -~]{0,126}[!-~])?$/.test(text) &&
   !/[/\\]|^\.{1,2}$/.test(text) &&
   text !== '__proto__' &&
@@ -33,10 +33,10 @@ const isTimestamp = (text: string): boolean =>
  * Every field that another member sends, in the names of NodeInfo and Serf, with its check. A
  * field is also the reason why a member is refused.
  */
-export const FIELDS = {
+export const FIELD_VALIDATORS = {
   id: isMemberName,
-  name: isName,
-  role: isRole,
+  name: isValidNodeName,
+  role: isValidRole,
   addr: isNodeAddress,
   port: isPort,
   serf_ip: isNodeAddress,
@@ -50,14 +50,16 @@ export const FIELDS = {
   peer_port: isPort,
 }
 
-export type Field = keyof typeof FIELDS
+export type MemberField = keyof typeof FIELD_VALIDATORS
 
 /** The first field that may not enter; undefined when all may. Absent fields are not asked. */
-export const badField = (fields: { [F in Field]?: unknown }): Field | undefined => {
-  for (const field of Object.keys(FIELDS) as Field[]) {
+export const findInvalidField = (
+  fields: { [F in MemberField]?: unknown },
+): MemberField | undefined => {
+  for (const field of Object.keys(FIELD_VALIDATORS) as MemberField[]) {
     const value = fields[field]
     if (value === undefined) continue
-    if (typeof value !== 'string' || !FIELDS[field](value)) return field
+    if (typeof value !== 'string' || !FIELD_VALIDATORS[field](value)) return field
   }
   return undefined
 }

@@ -1,7 +1,7 @@
 import type { Member } from './member.ts'
 import type { NodeInfo } from './node-info.ts'
-import { byRole } from './oldest.ts'
-import type { Snapshot } from './snapshot.ts'
+import { groupByRole } from './oldest.ts'
+import type { CatalogSnapshot } from './snapshot.ts'
 
 /**
  * The member that leads a role. `epoch` is the number of its claim, and each new claim has a greater one. Without
@@ -12,13 +12,13 @@ export type Leader = { role: string; service: NodeInfo; epoch?: number }
 type Tagged = Pick<Member, 'tags'>
 
 /** The epoch with which a member claims to lead its role; undefined: it does not. */
-export const claimOf = ({ tags }: Tagged): number | undefined => {
+export const getLeaderEpoch = ({ tags }: Tagged): number | undefined => {
   const { lead = '' } = tags
   return /^[1-9]\d{0,14}$/.test(lead) ? Number(lead) : undefined
 }
 
 /** The first of `services`, the oldest first, unless another one claims to lead; the newest claim wins. */
-export const leaderOf = (
+export const electLeader = (
   services: readonly NodeInfo[],
   claim: (id: string) => number | undefined,
 ): Omit<Leader, 'role'> | undefined => {
@@ -40,29 +40,29 @@ const isNewer = (
   claim.epoch > (other?.epoch ?? 0) || (claim.epoch === other?.epoch && claim.id > other.service.id)
 
 /** The leader of each role that has a service. */
-export const leaders = ({
+export const listLeaders = ({
   services,
   members,
-}: Pick<Snapshot, 'services' | 'members'>): Leader[] => {
-  const claims = new Map(members.map((member) => [member.id, claimOf(member)]))
-  return [...byRole(services)].flatMap(([role, list]) => {
-    const leader = leaderOf(list, (id) => claims.get(id))
+}: Pick<CatalogSnapshot, 'services' | 'members'>): Leader[] => {
+  const claims = new Map(members.map((member) => [member.id, getLeaderEpoch(member)]))
+  return [...groupByRole(services)].flatMap(([role, list]) => {
+    const leader = electLeader(list, (id) => claims.get(id))
     return leader ? [{ role, ...leader }] : []
   })
 }
 
 /** The epoch of a new claim: greater than all others that are known, and than those of long ago. */
-export const nextEpoch = (members: readonly Tagged[], nowMs: number): number =>
-  Math.max(Math.floor(nowMs / 1000), ...members.map((member) => (claimOf(member) ?? 0) + 1))
+export const nextLeaderEpoch = (members: readonly Tagged[], nowMs: number): number =>
+  Math.max(Math.floor(nowMs / 1000), ...members.map((member) => (getLeaderEpoch(member) ?? 0) + 1))
 
 /** The member whose newer claim has taken the lead from `own`; undefined: nobody's. */
-export const supersededBy = (
+export const findNewerLeader = (
   own: { id: string; role: string; epoch: number },
   members: readonly Member[],
 ): { member: Member; epoch: number } | undefined => {
   let newest: { member: Member; epoch: number } | undefined
   for (const member of members) {
-    const epoch = claimOf(member) ?? 0
+    const epoch = getLeaderEpoch(member) ?? 0
     const isOther = member.id !== own.id && member.role === own.role && member.status === 'alive'
     const isAbove = epoch > own.epoch || (epoch === own.epoch && member.id > own.id)
     if (isOther && isAbove && epoch > (newest?.epoch ?? 0)) newest = { member, epoch }

@@ -1,11 +1,11 @@
-import type { Field } from './fields.ts'
-import { type WantedPorts, wantedPorts } from './more-ports.ts'
+import type { MemberField } from './fields.ts'
+import { findIncompletePorts, type IncompletePorts } from './more-ports.ts'
 import type { NodeInfo } from './node-info.ts'
-import { showText } from './show-text.ts'
-import { readTags } from './tags.ts'
+import { escapeText } from './show-text.ts'
+import { parseTags } from './tags.ts'
 
-export const STATUSES = ['alive', 'leaving', 'left', 'failed', 'none'] as const
-export type MemberStatus = (typeof STATUSES)[number]
+export const MEMBER_STATUSES = ['alive', 'leaving', 'left', 'failed', 'none'] as const
+export type MemberStatus = (typeof MEMBER_STATUSES)[number]
 
 /** A member as Serf lists it. */
 export type ListedMember = {
@@ -28,29 +28,29 @@ export type Member = Readonly<{
   status: MemberStatus
   tags: Readonly<Record<string, string>>
   /** The field that may not enter: the member is shown, but gives no service. */
-  refused?: Field
+  refused?: MemberField
 }>
 
 /** `wanted`: ports of the service that are not in it, since the tags had no room for them. */
-export type ReadMember = { member: Member; service?: NodeInfo; wanted?: WantedPorts }
+export type ParsedMember = { member: Member; service?: NodeInfo; wanted?: IncompletePorts }
 
 /** Checks one listed member; never throws, so that a bad one does not stop the others. */
-export const readMember = (listed: ListedMember): ReadMember => {
-  const read = readTags(listed)
+export const parseMember = (listed: ListedMember): ParsedMember => {
+  const read = parseTags(listed)
   const refused = 'refused' in read ? { refused: read.refused } : {}
   const member = Object.freeze({
-    id: showText(String(listed.name)),
-    name: showText('name' in read ? read.name : String(listed.tags?.['name'] ?? listed.name)),
-    role: showText('role' in read ? read.role : String(listed.tags?.['role'] ?? 'no_role')),
-    addr: showText(String(listed.addr)),
+    id: escapeText(String(listed.name)),
+    name: escapeText('name' in read ? read.name : String(listed.tags?.['name'] ?? listed.name)),
+    role: escapeText('role' in read ? read.role : String(listed.tags?.['role'] ?? 'no_role')),
+    addr: escapeText(String(listed.addr)),
     port: Number(listed.port) || 0,
-    status: STATUSES.includes(listed.status) ? listed.status : 'none',
+    status: MEMBER_STATUSES.includes(listed.status) ? listed.status : 'none',
     tags: shownTags(listed.tags),
     ...refused,
   })
   // 2015's rule, kept: a node that leaves hides its service first, so `leaving` serves no more.
   if (!('service' in read) || !read.service || member.status !== 'alive') return { member }
-  const wanted = wantedPorts(listed.name, listed.tags)
+  const wanted = findIncompletePorts(listed.name, listed.tags)
   return { member, service: read.service, ...(wanted ? { wanted } : {}) }
 }
 
@@ -58,6 +58,9 @@ export const readMember = (listed: ListedMember): ReadMember => {
 const shownTags = (tags: Readonly<Record<string, string>> | undefined) =>
   Object.freeze(
     Object.fromEntries(
-      Object.entries(tags ?? {}).map(([key, value]) => [showText(key), showText(`${value}`, 512)]),
+      Object.entries(tags ?? {}).map(([key, value]) => [
+        escapeText(key),
+        escapeText(`${value}`, 512),
+      ]),
     ),
   )

@@ -7,7 +7,7 @@ import { decodePorts, encodePorts } from './ports.ts'
  * The ports that a member has besides those in its tags, still to be asked of it: how many it has
  * in all, and what tells its present ones from former ones.
  */
-export type WantedPorts = Readonly<{ id: string; count: number; digest: string }>
+export type IncompletePorts = Readonly<{ id: string; count: number; digest: string }>
 
 const TAG = /^([1-9]\d{0,3})\.([A-Za-z0-9_-]{8})$/
 
@@ -32,10 +32,10 @@ export const countMorePorts = (tags: Readonly<Record<string, string>>): number =
   decodeMorePorts(tags['more_ports'] ?? '')?.left ?? 0
 
 /** What to ask of a member with these tags; undefined when its tags tell all. */
-export const wantedPorts = (
+export const findIncompletePorts = (
   id: string,
   tags: Readonly<Record<string, string>>,
-): WantedPorts | undefined => {
+): IncompletePorts | undefined => {
   const more = decodeMorePorts(tags['more_ports'] ?? '')
   const told = decodePorts(tags['ports'] ?? '')
   if (!more || !told) return undefined
@@ -43,7 +43,10 @@ export const wantedPorts = (
 }
 
 /** A member's answer to ports; undefined unless it is what the member's tags promise. */
-export const acceptPorts = ({ count, digest }: WantedPorts, code: string): Ports | undefined => {
+export const verifyPorts = (
+  { count, digest }: IncompletePorts,
+  code: string,
+): Ports | undefined => {
   const ports = decodeRanges(code)
   if (!ports || Object.keys(ports).length !== count) return undefined
   return digestPorts(ports) === digest ? ports : undefined

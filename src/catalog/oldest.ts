@@ -1,21 +1,21 @@
-import { onceEach } from '../lib/once-each.ts'
+import { memoizeFrozen } from '../lib/once-each.ts'
 import type { NodeInfo } from './node-info.ts'
 
 /**
  * The member of `role` that has run longest, or undefined when there is none. Advice for
  * choosing one address, nothing more: clocks differ and are not compared with ours.
  */
-export const oldest = (services: readonly NodeInfo[], role: string): NodeInfo | undefined =>
-  byRole(services).get(role)?.[0]
+export const findOldest = (services: readonly NodeInfo[], role: string): NodeInfo | undefined =>
+  groupByRole(services).get(role)?.[0]
 
-export type Roles = ReadonlyMap<string, readonly NodeInfo[]>
+export type ServicesByRole = ReadonlyMap<string, readonly NodeInfo[]>
 
 /**
  * Every role with its services, oldest first; roles in the order of their letters. Last are those of
  * which a later one has the name: a node that is started again is there before Serf has found out
  * that its former life is over.
  */
-export const byRole = onceEach((services: readonly NodeInfo[]): Roles => {
+export const groupByRole = memoizeFrozen((services: readonly NodeInfo[]): ServicesByRole => {
   const roles = new Map<string, NodeInfo[]>()
   for (const service of [...services].sort(byRoleAndAge)) {
     const list = roles.get(service.role)

@@ -1,8 +1,8 @@
 import type { NodeInfo } from './node-info.ts'
-import type { OwnFacts } from './tags.ts'
+import type { NodeAdvertisement } from './tags.ts'
 
 /** What of a node stays the same as long as its agent runs. */
-export type FixedFacts = {
+export type LocalNodeIdentity = {
   /** The member name, and the human one. */
   id: string
   name: string
@@ -24,7 +24,7 @@ export type FixedFacts = {
 type Service = { service_ip?: string; service_port: number }
 
 /** What this node tells others about itself; its service is among it only while the children are up. */
-export const createOwnFacts = (settings: Service, node: FixedFacts) => {
+export const createLocalNodeState = (settings: Service, node: LocalNodeIdentity) => {
   let up = false
   let ports: NodeInfo['ports'] = {}
   let epoch = 0
@@ -34,7 +34,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
   let lead = node.lead
   let isFounded = false
   let isStopping = false
-  let tables: OwnFacts['tables']
+  let tables: NodeAdvertisement['tables']
   let isDrained = node.isDrained ?? false
   const fixed = {
     name: node.name,
@@ -44,7 +44,7 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
     service_port: String(settings.service_port),
   }
   const service_ip = settings.service_ip ?? node.serf_ip
-  const factsWhen = (up: boolean): OwnFacts => ({
+  const factsWhen = (up: boolean): NodeAdvertisement => ({
     ...fixed,
     timestamp,
     ports,
@@ -60,10 +60,10 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
     ...(epoch === 0 ? {} : { epoch: `${epoch}` }),
     ...(up ? { service_ip } : {}),
   })
-  const facts = (): OwnFacts => factsWhen(up && !isDrained)
+  const facts = (): NodeAdvertisement => factsWhen(up && !isDrained)
   return {
     facts,
-    become: (change: {
+    update: (change: {
       up?: boolean
       ports?: NodeInfo['ports']
       epoch?: number
@@ -76,10 +76,10 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
       lead?: number
       isFounded?: boolean
       isStopping?: boolean
-      tables?: OwnFacts['tables']
+      tables?: NodeAdvertisement['tables']
       /** The service is hidden, even while the children run. */
       isDrained?: boolean
-    }): OwnFacts => {
+    }): NodeAdvertisement => {
       up = change.up ?? up
       ports = change.ports ?? ports
       epoch = change.epoch ?? epoch
@@ -105,9 +105,9 @@ export const createOwnFacts = (settings: Service, node: FixedFacts) => {
   }
 }
 
-const outOf = (ports: readonly string[]): Pick<OwnFacts, 'out'> => {
+const outOf = (ports: readonly string[]): Pick<NodeAdvertisement, 'out'> => {
   const tcp = ports.filter((port) => port.endsWith('/tcp')).map((port) => port.slice(0, -4))
   return tcp.length === 0 ? {} : { out: tcp.join('|') }
 }
 
-export type OwnFactsTeller = ReturnType<typeof createOwnFacts>
+export type LocalNodeState = ReturnType<typeof createLocalNodeState>

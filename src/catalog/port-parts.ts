@@ -1,12 +1,12 @@
 import { digestPorts } from './more-ports.ts'
 import type { Ports } from './node-info.ts'
-import { ALL_PORTS_MAX, encodeRanges, tellablePorts } from './port-ranges.ts'
+import { advertisablePorts, encodeRanges, MAX_PORTS_BYTES } from './port-ranges.ts'
 
 /** A wish for the ports that have this digest, in the short code, from a character on. */
-export type AskedPart = { digest: string; from: number }
+export type PortChunkRequest = { digest: string; from: number }
 
 /** A piece of the short code; `next` is where the following one begins, absent in the last. */
-export type PortPart = { code: string; next?: number }
+export type PortChunk = { code: string; next?: number }
 
 /** Characters of the code in one answer: Serf carries 1024 bytes with the member's name. */
 const PART = 820
@@ -16,10 +16,10 @@ const LEAST_PART = 512
 const ANSWER_MAX = 1024
 
 /** The payload of the query `ports` by which one node asks another for all of its ports. */
-export const askPart = (asked: AskedPart): string => JSON.stringify(asked)
+export const encodeChunkRequest = (asked: PortChunkRequest): string => JSON.stringify(asked)
 
 /** The wish in a payload that was parsed; undefined when it is none. */
-export const readAsked = (payload: unknown): AskedPart | undefined => {
+export const parseChunkRequest = (payload: unknown): PortChunkRequest | undefined => {
   const { digest, from } = fieldsOf(payload)
   if (typeof digest !== 'string' || !isIndex(from)) return undefined
   return { digest, from }
@@ -29,17 +29,20 @@ export const readAsked = (payload: unknown): AskedPart | undefined => {
  * The answer to a wish; undefined when `ports` are others than those asked for: who asked sees the
  * newer tags soon, and asks again.
  */
-export const answerPart = ({ digest, from }: AskedPart, ports: Ports): string | undefined => {
-  const all = tellablePorts(ports)
+export const encodePortChunk = (
+  { digest, from }: PortChunkRequest,
+  ports: Ports,
+): string | undefined => {
+  const all = advertisablePorts(ports)
   if (digestPorts(all) !== digest) return undefined
   const code = encodeRanges(all)
   const next = from + PART
-  const part: PortPart = { code: code.slice(from, next), ...(next < code.length ? { next } : {}) }
+  const part: PortChunk = { code: code.slice(from, next), ...(next < code.length ? { next } : {}) }
   return JSON.stringify(part)
 }
 
 /** An answer, which may be from anybody; undefined unless it leads on from `from`. */
-export const readPart = (answer: Uint8Array, from: number): PortPart | undefined => {
+export const parsePortChunk = (answer: Uint8Array, from: number): PortChunk | undefined => {
   if (answer.length > ANSWER_MAX) return undefined
   const { code, next } = fieldsOf(parse(Buffer.from(answer).toString()))
   if (typeof code !== 'string') return undefined
@@ -49,7 +52,7 @@ export const readPart = (answer: Uint8Array, from: number): PortPart | undefined
 }
 
 const isIndex = (value: unknown): value is number =>
-  Number.isSafeInteger(value) && Number(value) >= 0 && Number(value) <= ALL_PORTS_MAX
+  Number.isSafeInteger(value) && Number(value) >= 0 && Number(value) <= MAX_PORTS_BYTES
 
 const fieldsOf = (value: unknown): Record<string, unknown> =>
   typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}

@@ -2,11 +2,11 @@ import type { Ports } from './node-info.ts'
 import { decodePorts, encodePort, sortedPortKeys } from './ports.ts'
 
 /** What one node may tell of its ports: bytes of the code of 2015, room for 1,300 ports or so. */
-export const ALL_PORTS_MAX = 16_384
+export const MAX_PORTS_BYTES = 16_384
 
 /** The ports that other nodes can learn: the lowest, as far as there is a code and room for them. */
-export const tellablePorts = (ports: Ports): Ports => {
-  let room = ALL_PORTS_MAX
+export const advertisablePorts = (ports: Ports): Ports => {
+  let room = MAX_PORTS_BYTES
   const tellable = sortedPortKeys(ports).filter((key) => {
     const entry = encodePort(key, ports[key] ?? [])
     if (entry === undefined) return false
@@ -52,11 +52,15 @@ export const decodeRanges = (code: string): Ports | undefined => {
     else if (Number(last) <= Number(first)) return undefined
     else {
       // Foreign text: a few characters must not become megabytes.
-      for (let port = Number(first); port <= Number(last) && long.length <= ALL_PORTS_MAX; port++) {
+      for (
+        let port = Number(first);
+        port <= Number(last) && long.length <= MAX_PORTS_BYTES;
+        port++
+      ) {
         long += `|${port}${protocol}${port}`
       }
     }
-    if (long.length > ALL_PORTS_MAX) return undefined
+    if (long.length > MAX_PORTS_BYTES) return undefined
   }
   return decodePorts(long.slice(1))
 }

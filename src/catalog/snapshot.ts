@@ -1,18 +1,18 @@
-import { FIELDS, type Field } from './fields.ts'
-import { type Member, type MemberStatus, type ReadMember, STATUSES } from './member.ts'
-import type { WantedPorts } from './more-ports.ts'
+import { FIELD_VALIDATORS, type MemberField } from './fields.ts'
+import { MEMBER_STATUSES, type Member, type MemberStatus, type ParsedMember } from './member.ts'
+import type { IncompletePorts } from './more-ports.ts'
 import type { NodeInfo } from './node-info.ts'
 
-export type Counts = Readonly<
+export type MemberCounts = Readonly<
   Record<MemberStatus, number> & {
     services: number
     /** How many members are refused, by the field that is bad. */
-    refused: Readonly<Record<Field, number>>
+    refused: Readonly<Record<MemberField, number>>
   }
 >
 
 /** All that this node knows of the cluster at one moment; frozen. */
-export type Snapshot = Readonly<{
+export type CatalogSnapshot = Readonly<{
   /** Grows by one with each change. */
   version: number
   /** The member name of this node. */
@@ -22,23 +22,23 @@ export type Snapshot = Readonly<{
   /** What alive and accepted members serve, in the order of their ids. */
   services: readonly NodeInfo[]
   /** Services of which only the ports in the tags are known yet. */
-  incomplete: readonly WantedPorts[]
-  refused: readonly Readonly<{ id: string; reason: Field }>[]
-  counts: Counts
+  incomplete: readonly IncompletePorts[]
+  refused: readonly Readonly<{ id: string; reason: MemberField }>[]
+  counts: MemberCounts
   /** Serf does not answer: this is what it last said. */
   stale: boolean
 }>
 
-export type SnapshotFacts = Pick<Snapshot, 'version' | 'self' | 'stale'> & {
+export type SnapshotContext = Pick<CatalogSnapshot, 'version' | 'self' | 'stale'> & {
   /** Members whose services are left out. */
   doubted?: ReadonlySet<string>
 }
 
 /** Puts what was read of all members into one snapshot. */
-export const makeSnapshot = (
-  read: readonly ReadMember[],
-  { version, self, stale, doubted }: SnapshotFacts,
-): Snapshot => {
+export const createSnapshot = (
+  read: readonly ParsedMember[],
+  { version, self, stale, doubted }: SnapshotContext,
+): CatalogSnapshot => {
   const sorted = [...read].sort((a, b) => (a.member.id < b.member.id ? -1 : 1))
   const members = Object.freeze(sorted.map(({ member }) => member))
   const followed = followedIds(members)
@@ -51,13 +51,13 @@ export const makeSnapshot = (
   )
   const counts = Object.freeze({
     ...tally(
-      STATUSES,
+      MEMBER_STATUSES,
       members.map(({ status }) => status),
     ),
     services: services.length,
     refused: Object.freeze(
       tally(
-        Object.keys(FIELDS) as Field[],
+        Object.keys(FIELD_VALIDATORS) as MemberField[],
         refused.map(({ reason }) => reason),
       ),
     ),

@@ -1,21 +1,21 @@
 import { CatalogError } from './errors.ts'
-import { badField, type Field } from './fields.ts'
+import { findInvalidField, type MemberField } from './fields.ts'
 import { encodeMorePorts } from './more-ports.ts'
 import type { NodeInfo, Ports } from './node-info.ts'
-import { tellablePorts } from './port-ranges.ts'
+import { advertisablePorts } from './port-ranges.ts'
 import { decodePorts, encodePort, encodePorts, sortedPortKeys } from './ports.ts'
 
 /** What Serf takes (memberlist's MetaMaxSize), in bytes as it encodes them. */
-export const TAGS_MAX = 512
+export const MAX_TAGS_BYTES = 512
 
 /** The port of the peer channel of whoever does not tell another one. */
 export const PEER_PORT = 7947
 
 /** The tag of those who may found what their role is, or belong to what was founded. */
-export const FOUNDED = 'founded'
+export const FOUNDED_TAG = 'founded'
 
 /** What a node tells of itself. Without `service_ip` it is a member that has no service yet. */
-export type OwnFacts = Omit<NodeInfo, 'id' | 'service_ip'> & {
+export type NodeAdvertisement = Omit<NodeInfo, 'id' | 'service_ip'> & {
   service_ip?: string
   /** Where others reach its peer channel; absent: at `PEER_PORT`, if it has one. */
   peer_port?: string
@@ -35,7 +35,7 @@ export type OwnFacts = Omit<NodeInfo, 'id' | 'service_ip'> & {
   tables?: Readonly<Record<string, string>>
 }
 
-export type FittedTags = {
+export type EncodedTags = {
   tags: Record<string, string>
   /** Ports without room in the tags: the tag `more_ports` says so, and others ask for them. */
   leftOut: Ports
@@ -44,21 +44,21 @@ export type FittedTags = {
 }
 
 /** What of a member's tags is wanted: who it is, and its service if it has one. */
-export type ReadTags = { name: string; role: string; service?: NodeInfo }
+export type ParsedTags = { name: string; role: string; service?: NodeInfo }
 
 /**
  * A node's facts as Serf tags. Ports are left out, highest first as a rule, when all of them do
  * not fit. Throws `tags-too-long` when the rest alone does not.
  */
-export const fitTags = (facts: OwnFacts): FittedTags => {
+export const encodeTags = (facts: NodeAdvertisement): EncodedTags => {
   const tags = tagsWithoutPorts(facts)
   assertFit(tags, facts)
   const shown = facts.service_ip === undefined ? {} : facts.ports
-  const all = tellablePorts(shown)
+  const all = advertisablePorts(shown)
   const untold = without(shown, all)
   const ports = encodePorts(all)
   const whole = ports === '' ? tags : { ...tags, ports }
-  if (tagsSize(whole) <= TAGS_MAX) return { tags: whole, leftOut: {}, untold }
+  if (tagsSize(whole) <= MAX_TAGS_BYTES) return { tags: whole, leftOut: {}, untold }
   // The count is not known yet, but no longer than this one.
   const fitted = fitPorts({ ...tags, more_ports: encodeMorePorts(9_999, all) }, all)
   const told = decodePorts(fitted['ports'] ?? '') ?? {}
@@ -67,10 +67,10 @@ export const fitTags = (facts: OwnFacts): FittedTags => {
   return { tags: { ...fitted, more_ports }, leftOut, untold }
 }
 
-const assertFit = (tags: Record<string, string>, { name, role }: OwnFacts): void => {
+const assertFit = (tags: Record<string, string>, { name, role }: NodeAdvertisement): void => {
   const size = tagsSize(tags)
-  if (size <= TAGS_MAX) return
-  const message = `encode tags of ${name}: ${size} bytes, ${TAGS_MAX} fit`
+  if (size <= MAX_TAGS_BYTES) return
+  const message = `encode tags of ${name}: ${size} bytes, ${MAX_TAGS_BYTES} fit`
   throw new CatalogError('tags-too-long', message, { facts: { role } })
 }
 
@@ -80,7 +80,7 @@ const fitPorts = (tags: Record<string, string>, all: Ports): Record<string, stri
   for (const key of sortedPortKeys(all)) {
     const ports = [fitted['ports'], encodePort(key, all[key] ?? [])].filter(Boolean).join('|')
     const next = { ...tags, ports }
-    if (tagsSize(next) <= TAGS_MAX) fitted = next
+    if (tagsSize(next) <= MAX_TAGS_BYTES) fitted = next
   }
   return fitted
 }
@@ -88,7 +88,7 @@ const fitPorts = (tags: Record<string, string>, all: Ports): Record<string, stri
 const without = (ports: Ports, others: Ports): Ports =>
   Object.fromEntries(Object.entries(ports).filter(([key]) => !(key in others)))
 
-const tagsWithoutPorts = (facts: OwnFacts): Record<string, string> => ({
+const tagsWithoutPorts = (facts: NodeAdvertisement): Record<string, string> => ({
   name: facts.name,
   role: facts.role,
   ip: facts.serf_ip,
@@ -125,12 +125,12 @@ const stringSize = (text: string): number => {
 }
 
 /** A member's tags, or the field for which it is refused. Never throws: it reads foreign data. */
-export const readTags = (member: {
+export const parseTags = (member: {
   name: string
   addr: string
   port: number
   tags: Readonly<Record<string, string>>
-}): ReadTags | { refused: Field } => {
+}): ParsedTags | { refused: MemberField } => {
   const tags = member.tags ?? {}
   const id = member.name
   // A bare `serf agent` in the cluster sends no tags: a member, never a service.
@@ -148,7 +148,7 @@ export const readTags = (member: {
     timestamp: tags['timestamp'],
   }
   const { addr: _addr, port: _port, service_ip, timestamp, ...rest } = fields
-  const refused = badField({
+  const refused = findInvalidField({
     ...fields,
     name: tags['name'],
     more_ports: tags['more_ports'],

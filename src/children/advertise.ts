@@ -1,5 +1,5 @@
-import type { ChildSettings, Port } from '../config/types.ts'
-import { bindingsAt } from '../docker/bindings-at.ts'
+import type { ChildPort, ChildSettings } from '../config/types.ts'
+import { findReachableBindings } from '../docker/bindings-at.ts'
 import type { ContainerInspect, PortMap } from '../docker/container-types.ts'
 
 /** `5672/tcp` to the ports at which the service's address has it. */
@@ -22,7 +22,11 @@ export const advertisedPorts = (
     return sorted(
       Object.entries(published).map(([port, bindings]) => [
         port,
-        [...new Set(bindingsAt(bindings, at.host).flatMap(({ HostPort }) => HostPort ?? []))],
+        [
+          ...new Set(
+            findReachableBindings(bindings, at.host).flatMap(({ HostPort }) => HostPort ?? []),
+          ),
+        ],
       ]),
     )
   }
@@ -37,7 +41,7 @@ export const advertisedPorts = (
  * the children or their images name. Not `nodePorts`, the ports of the node itself. None, when the service's
  * address has each under its own number.
  */
-export const forwardedPorts = (
+export const proxiedPorts = (
   advertised: AdvertisedPorts,
   children: readonly Pick<ChildSettings, 'ports' | 'expose'>[],
   containers: readonly { Config: Pick<ContainerInspect['Config'], 'ExposedPorts'> }[],
@@ -55,7 +59,7 @@ export const forwardedPorts = (
 }
 
 /** `80/tcp` */
-export const portName = ({ container, protocol }: Port): string => `${container}/${protocol}`
+export const portName = ({ container, protocol }: ChildPort): string => `${container}/${protocol}`
 
 const sorted = (entries: [string, string[]][]): AdvertisedPorts =>
   Object.fromEntries(

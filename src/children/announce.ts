@@ -1,9 +1,9 @@
 import type { Logger } from '../lib/log.ts'
-import type { History } from './history.ts'
-import type { ChildStatus } from './status.ts'
+import type { TaskHistory } from './history.ts'
+import type { TaskStatus } from './status.ts'
 
 /** What the log needs to know of a child; `failures` count those of its image too. */
-export type Logged = { status: ChildStatus } & Pick<History, 'failures' | 'heldMs'>
+export type LoggedStatus = { status: TaskStatus } & Pick<TaskHistory, 'failures' | 'heldMs'>
 
 type Line = { level: 'info' | 'warn'; message: string }
 
@@ -11,15 +11,15 @@ type Line = { level: 'info' | 'warn'; message: string }
 const LONGEST_MS = 48_000
 
 /** Logs one line for each change of a child, and not for each crash of a loop. */
-export const announce = (log: Logger, before: Logged, after: Logged): void => {
+export const logStatusChange = (log: Logger, before: LoggedStatus, after: LoggedStatus): void => {
   const { name, container, restarts, last_reason } = after.status
-  for (const { level, message } of changes(before, after)) {
+  for (const { level, message } of describeStatusChange(before, after)) {
     log[level]({ child: name, container, restarts, reason: last_reason }, message)
   }
 }
 
 /** The lines to log when a child goes from `before` to `after`. */
-export const changes = (before: Logged, after: Logged): Line[] => {
+export const describeStatusChange = (before: LoggedStatus, after: LoggedStatus): Line[] => {
   const { status } = after
   const was = before.status
   const warn = (what: string): Line => ({ level: 'warn', message: `child ${status.name}: ${what}` })
@@ -53,6 +53,6 @@ export const changes = (before: Logged, after: Logged): Line[] => {
   return lines
 }
 
-const isIll = ({ health }: ChildStatus): boolean => health?.status === 'unhealthy'
+const isIll = ({ health }: TaskStatus): boolean => health?.status === 'unhealthy'
 
-const waitsFor = (status: ChildStatus): string => (status.waiting_for ?? []).join(', ')
+const waitsFor = (status: TaskStatus): string => (status.waiting_for ?? []).join(', ')

@@ -1,17 +1,17 @@
 import type { ContainerCreate, ContainerInspect } from '../docker/container-types.ts'
 import { isEngineOff } from '../docker/errors.ts'
-import { inspectIfThere } from '../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../docker/inspect-if-there.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import type { Clearing } from './clear.ts'
-import type { ChildDocker } from './docker.ts'
+import type { RemovalDocker } from './clear.ts'
+import type { RuntimeDocker } from './docker.ts'
 import { inheritedVolumes, LABEL } from './labels.ts'
 import { findOrphans, removeOrphans } from './orphans.ts'
 import { removeVolumeIfFree } from './remove-volume.ts'
-import { sourceOf } from './shareable.ts'
-import { isTask } from './swarm-task.ts'
-import { type NodeFacts, seen } from './types.ts'
+import { findHostPath } from './shareable.ts'
+import { isSwarmTask } from './swarm-task.ts'
+import { type ParentNode, toObservedContainer } from './types.ts'
 
 const SOCKET = '/var/run/docker.sock'
 const LOOK_MS = 200
@@ -23,19 +23,19 @@ const REMOVING_MS = 30_000
  * restart` looks the same from inside: only what happens to the node's container tells. So a helper, which
  * outlives the node, looks at that. Without it they stay for the next node of the name.
  */
-export const leaveHelper = async (
+export const startAutoRemoveHelper = async (
   docker: Pick<
-    ChildDocker,
+    RuntimeDocker,
     'inspectContainer' | 'createContainer' | 'startContainer' | 'removeContainer'
   >,
-  own: Pick<NodeFacts, 'containerId' | 'cluster' | 'socketPaths'>,
+  own: Pick<ParentNode, 'containerId' | 'cluster' | 'socketPaths'>,
   log: Logger,
 ): Promise<void> => {
   try {
     const inspect = await docker.inspectContainer(own.containerId)
     // Older engines take AutoRemove away while they restart a container.
-    if (!inspect.HostConfig.AutoRemove || isTask(inspect.Config.Labels)) return
-    const socket = own.socketPaths.flatMap((path) => sourceOf(path, inspect.Mounts) ?? [])[0]
+    if (!inspect.HostConfig.AutoRemove || isSwarmTask(inspect.Config.Labels)) return
+    const socket = own.socketPaths.flatMap((path) => findHostPath(path, inspect.Mounts) ?? [])[0]
     if (socket === undefined) throw new Error('no mount of this node contains the Docker socket')
     const { Id } = await docker.createContainer('', helperBody(inspect, socket, own.cluster))
     await docker.startContainer(Id).catch(async (error: unknown) => {
@@ -74,23 +74,23 @@ const helperBody = (
  * Its children go when it was removed, with the volumes that they have not taken over from earlier ones,
  * and stay when it runs again.
  */
-export const removeAfter = async (
-  docker: Clearing,
+export const removeChildrenAfterNode = async (
+  docker: RemovalDocker,
   life: string,
   log: Logger,
   signal: AbortSignal,
 ): Promise<void> => {
   const [id = '', startedAt] = life.split('@')
   let leftMs = REMOVING_MS
-  for (let found = await inspectIfThere(docker, id); found; ) {
+  for (let found = await inspectIfExists(docker, id); found; ) {
     if (signal.aborted || leftMs <= 0 || found.State.StartedAt !== startedAt) return
     if (!found.State.Running) leftMs -= LOOK_MS
     await pause(LOOK_MS, signal)
-    found = await inspectIfThere(docker, id)
+    found = await inspectIfExists(docker, id)
   }
   const left = (await findOrphans(docker)).filter(({ owner }) => owner === id)
-  const found = await Promise.all(left.map((one) => inspectIfThere(docker, one.id)))
-  const children = found.flatMap((one) => (one ? seen(one) : []))
+  const found = await Promise.all(left.map((one) => inspectIfExists(docker, one.id)))
+  const children = found.flatMap((one) => (one ? toObservedContainer(one) : []))
   await removeOrphans(docker, left, log, { volumes: 'remove-new' })
   // While several children had a volume, the engine let it stay.
   const old = new Set(children.flatMap(({ labels }) => inheritedVolumes(labels)))

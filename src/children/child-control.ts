@@ -1,5 +1,5 @@
 import type { Docker } from '../docker/client.ts'
-import { type LogLine, logLines } from '../docker/log-lines.ts'
+import { type ContainerLogLine, logLines } from '../docker/log-lines.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { LABEL } from './labels.ts'
 
@@ -20,7 +20,7 @@ export type ChildControl = ReturnType<typeof createChildControl>
 export const createChildControl = ({
   docker,
   owner,
-  replicaOf,
+  findReplicaContainer,
 }: {
   docker:
     | Pick<
@@ -36,7 +36,7 @@ export const createChildControl = ({
   /** Id of the node's container. */
   owner: string | undefined
   /** On a host, whose replicas are shown as children: the name of that one's container. */
-  replicaOf?: (child: string) => string | undefined
+  findReplicaContainer?: (child: string) => string | undefined
 }) => {
   const engine = () => {
     if (docker) return docker
@@ -47,7 +47,7 @@ export const createChildControl = ({
   const containerOf = async (child: string): Promise<string> => {
     const labels = [`${LABEL.owner}=${owner}`, `${LABEL.child}=${child}`]
     const found = await engine().listContainers({ all: true, labels })
-    const name = found.length === 0 && replicaOf?.(child)
+    const name = found.length === 0 && findReplicaContainer?.(child)
     if (name)
       found.push(
         ...(await engine().listContainers({ all: true, labels: [LABEL.replica], names: [name] })),
@@ -61,15 +61,16 @@ export const createChildControl = ({
     return { timeoutS: Config.StopTimeout ?? GRACE_S }
   }
 
-  const linesOf = (id: string, how: LogsWanted): AsyncIterable<LogLine> =>
+  const linesOf = (id: string, how: LogsWanted): AsyncIterable<ContainerLogLine> =>
     logLines(engine().logs(id, { ...how, timestamps: true }))
 
   return {
     /** Rejects when there is no container; what fails later fails while it is read. */
-    logs: async (child: string, how: LogsWanted): Promise<AsyncIterable<LogLine>> =>
+    logs: async (child: string, how: LogsWanted): Promise<AsyncIterable<ContainerLogLine>> =>
       linesOf(await containerOf(child), how),
     /** The node's own; rejects when there is no engine. */
-    ownLogs: async (how: LogsWanted): Promise<AsyncIterable<LogLine>> => linesOf(owner ?? '', how),
+    ownLogs: async (how: LogsWanted): Promise<AsyncIterable<ContainerLogLine>> =>
+      linesOf(owner ?? '', how),
     start: async (child: string): Promise<void> =>
       engine().startContainer(await containerOf(child)),
     stop: async (child: string): Promise<void> => {

@@ -1,18 +1,18 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { type Clearing, clearContainer } from './clear.ts'
-import type { ChildDocker } from './docker.ts'
-import { removeLeftHelpers } from './left-helpers.ts'
-import { childrenOf } from './observe.ts'
+import { type RemovalDocker, stopAndRemoveContainer } from './clear.ts'
+import type { RuntimeDocker } from './docker.ts'
+import { removeOrphanedHelpers } from './left-helpers.ts'
+import { inspectChildren } from './observe.ts'
 import { findOrphans, removeOrphans } from './orphans.ts'
-import { type NodeFacts, seen } from './types.ts'
+import { type ParentNode, toObservedContainer } from './types.ts'
 
 /**
  * Removes the children and helpers that tasks of Docker Swarm have left of this cluster, now that the container
  * `task` has ended. Never rejects; what cannot be removed waits for the next node that starts.
  */
-export const clearAfterTask = async (
-  docker: Parameters<typeof removeOrphans>[0] & Pick<ChildDocker, 'listContainers'>,
+export const cleanUpAfterSwarmTask = async (
+  docker: Parameters<typeof removeOrphans>[0] & Pick<RuntimeDocker, 'listContainers'>,
   { task, cluster }: { task: string; cluster: string },
   log: Logger,
 ): Promise<void> => {
@@ -20,7 +20,7 @@ export const clearAfterTask = async (
     const orphans = await findOrphans(docker, task)
     const left = orphans.filter((one) => one.isOfTask && one.cluster === cluster)
     await removeOrphans(docker, left, log)
-    await removeLeftHelpers(docker, { cluster, ended: task }, log)
+    await removeOrphanedHelpers(docker, { cluster, ended: task }, log)
   } catch (error) {
     log.warn(
       { error: describeError(error) },
@@ -33,15 +33,17 @@ export const clearAfterTask = async (
  * Removes the children of a task of Docker Swarm, which starts none twice. Their volumes stay for
  * the next task in its place. One that cannot be removed is left to the next node of the cluster.
  */
-export const removeWithTask = async (
-  docker: Clearing,
-  { containerId: ownId, cluster }: Pick<NodeFacts, 'containerId' | 'cluster'>,
+export const removeChildrenOfSwarmTask = async (
+  docker: RemovalDocker,
+  { containerId: ownId, cluster }: Pick<ParentNode, 'containerId' | 'cluster'>,
   log: Logger,
 ): Promise<void> => {
   try {
-    const children = (await childrenOf(docker, ownId)).map(seen)
+    const children = (await inspectChildren(docker, ownId)).map(toObservedContainer)
     // They have had their grace.
-    const removing = children.map((one) => clearContainer(docker, { ...one, stopTimeoutS: 0 }))
+    const removing = children.map((one) =>
+      stopAndRemoveContainer(docker, { ...one, stopTimeoutS: 0 }),
+    )
     const failed = (await Promise.allSettled(removing)).find(({ status }) => status === 'rejected')
     if (failed?.status === 'rejected') throw failed.reason
     log.info({}, 'removed the children with their node')
@@ -49,5 +51,5 @@ export const removeWithTask = async (
     log.warn({ error: describeError(error) }, 'could not remove the children with their node')
   }
   // This may be the last node on its host.
-  await clearAfterTask(docker, { task: ownId, cluster }, log)
+  await cleanUpAfterSwarmTask(docker, { task: ownId, cluster }, log)
 }

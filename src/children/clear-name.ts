@@ -1,45 +1,45 @@
 import { isDockerError } from '../docker/errors.ts'
-import { inspectIfThere } from '../docker/inspect-if-there.ts'
-import { clearContainer, unlessGone } from './clear.ts'
-import type { ChildDocker } from './docker.ts'
-import { ChildError } from './errors.ts'
+import { inspectIfExists } from '../docker/inspect-if-there.ts'
+import { ignoreNotFound, stopAndRemoveContainer } from './clear.ts'
+import type { RuntimeDocker } from './docker.ts'
+import { TaskError } from './errors.ts'
 import { LABEL } from './labels.ts'
-import { seen } from './types.ts'
-import { containerName } from './wanted.ts'
+import { toObservedContainer } from './types.ts'
+import { childContainerName } from './wanted.ts'
 
 /**
  * Frees a child's container name. A child of a node that is gone is removed, and its volumes stay for the
  * one of `home`; one of a node that was renamed gets the name that fits. Any other container stays, and
  * ChildError `name-taken` says whose it is.
  */
-export const clearName = async (
-  docker: ChildDocker,
+export const freeContainerName = async (
+  docker: RuntimeDocker,
   name: string,
   { ownId, home }: { ownId: string; home: string },
 ): Promise<void> => {
-  const holder = await inspectIfThere(docker, name)
+  const holder = await inspectIfExists(docker, name)
   if (!holder) return
   const { [LABEL.owner]: owner, [LABEL.child]: child, [LABEL.node]: node } = holder.Config.Labels
   const taken = `the container name ${name} is used by`
   if (!owner || !child)
-    throw new ChildError('name-taken', `${taken} another container; rename or remove that one`)
+    throw new TaskError('name-taken', `${taken} another container; rename or remove that one`)
   // Ours comes into view with the next list.
   if (owner === ownId) return
-  const ofHolder = await inspectIfThere(docker, owner)
+  const ofHolder = await inspectIfExists(docker, owner)
   if (ofHolder) {
-    const fitting = containerName(child, ofHolder.Name.replace(/^\//, ''))
+    const fitting = childContainerName(child, ofHolder.Name.replace(/^\//, ''))
     if (fitting === name)
-      throw new ChildError('name-taken', `${taken} a child of node ${node}, which still exists`)
+      throw new TaskError('name-taken', `${taken} a child of node ${node}, which still exists`)
     return giveName(docker, holder.Id, fitting)
   }
-  await clearContainer(docker, seen(holder), { home })
+  await stopAndRemoveContainer(docker, toObservedContainer(holder), { home })
 }
 
-const giveName = async (docker: ChildDocker, id: string, name: string): Promise<void> => {
+const giveName = async (docker: RuntimeDocker, id: string, name: string): Promise<void> => {
   try {
-    await unlessGone(docker.renameContainer(id, name))
+    await ignoreNotFound(docker.renameContainer(id, name))
   } catch (error) {
     if (!isDockerError(error, 'conflict')) throw error
-    await unlessGone(docker.renameContainer(id, `${name}_${id.slice(0, 6)}`))
+    await ignoreNotFound(docker.renameContainer(id, `${name}_${id.slice(0, 6)}`))
   }
 }

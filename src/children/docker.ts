@@ -1,7 +1,7 @@
 import type { Docker } from '../docker/client.ts'
 
 /** The part of the engine that children are run with. */
-export type ChildDocker = Pick<
+export type RuntimeDocker = Pick<
   Docker,
   | 'listContainers'
   | 'inspectContainer'

@@ -1,10 +1,10 @@
 import type { ContainerInspect } from '../docker/container-types.ts'
 
 /** A container as the files of a node show it; `id` is the member name, of a child its node's. */
-export type ContainerInfo = { id: string; inspect: object }
+export type ContainerDocument = { id: string; inspect: object }
 
 /** The node: its /me.json and the children's /serfnode/parent.json. */
-export const nodeDocument = (memberId: string, own: ContainerInspect): ContainerInfo => ({
+export const nodeDocument = (memberId: string, own: ContainerInspect): ContainerDocument => ({
   id: memberId,
   inspect: withoutEnv(own),
 })
@@ -14,7 +14,7 @@ export const childDocument = (
   memberId: string,
   child: ContainerInspect,
   own: ContainerInspect,
-): ContainerInfo => ({
+): ContainerDocument => ({
   id: memberId,
   inspect: { ...withoutEnv(child), NetworkSettings: own.NetworkSettings },
 })
@@ -24,7 +24,7 @@ export const childrenByName = (
   memberId: string,
   children: readonly ContainerInspect[],
   own: ContainerInspect,
-): Record<string, ContainerInfo> =>
+): Record<string, ContainerDocument> =>
   Object.fromEntries(
     children
       .map((child) => [child.Name.replace(/^\//, ''), childDocument(memberId, child, own)] as const)

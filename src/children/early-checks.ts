@@ -1,15 +1,15 @@
 import type { ContainerInspect } from '../docker/container-types.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import type { ChildDocker } from './docker.ts'
-import type { Seen } from './types.ts'
-import type { ChildFacts } from './world.ts'
+import type { RuntimeDocker } from './docker.ts'
+import type { ObservedContainer } from './types.ts'
+import type { TrackedTask } from './world.ts'
 
 const PAUSES = { firstMs: 200, maxMs: 5_000 }
 /** As the engine does where the check says nothing. */
 const TIMEOUT_MS = 30_000
 
-type Run = { child: string } & Pick<Seen, 'id' | 'startedAt'>
-type Shown = { state: string; container?: Seen }
+type Run = { child: string } & Pick<ObservedContainer, 'id' | 'startedAt'>
+type Shown = { state: string; container?: ObservedContainer }
 
 /**
  * Runs the health checks of children that have just started, until one succeeds. The engine waits for the
@@ -20,7 +20,7 @@ export const createEarlyChecks = ({
   onSuccess,
   signal,
 }: {
-  docker: Pick<ChildDocker, 'inspectContainer' | 'exec'>
+  docker: Pick<RuntimeDocker, 'inspectContainer' | 'exec'>
   onSuccess: (child: string, run: Run) => void
   signal: AbortSignal
 }) => {
@@ -44,7 +44,7 @@ export const createEarlyChecks = ({
   return {
     /** Checks those that run without a verdict, and no others any more. */
     want: (
-      children: readonly Pick<ChildFacts, 'settings' | 'history'>[],
+      children: readonly Pick<TrackedTask, 'settings' | 'history'>[],
       decisions: ReadonlyMap<string, Shown>,
     ): void => {
       const wanted = new Map<string, Run>()

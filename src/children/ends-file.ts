@@ -1,15 +1,15 @@
-import { readIfThere, saveJson } from '../lib/files.ts'
-import type { End, Ends } from './ends.ts'
+import { readFileIfExists, saveJson } from '../lib/files.ts'
+import type { FinalState, FinalStates } from './ends.ts'
 
-const STATES: readonly string[] = ['done', 'failed', 'stopped'] satisfies End[]
+const STATES: readonly string[] = ['done', 'failed', 'stopped'] satisfies FinalState[]
 
 /** What `saveEnds` wrote; what cannot be read counts as nothing, and such children start again. */
-export const readEnds = async (path: string): Promise<Ends> => {
+export const readFinalStates = async (path: string): Promise<FinalStates> => {
   try {
-    const found = Object.entries(JSON.parse((await readIfThere(path)) ?? '{}'))
+    const found = Object.entries(JSON.parse((await readFileIfExists(path)) ?? '{}'))
     return new Map(
       found.flatMap(([id, one]) => {
-        const { state, finishedAt } = one as { state: End; finishedAt: number }
+        const { state, finishedAt } = one as { state: FinalState; finishedAt: number }
         return STATES.includes(state) && Number.isFinite(finishedAt)
           ? [[id, { state, finishedAt }] as const]
           : []
@@ -20,5 +20,5 @@ export const readEnds = async (path: string): Promise<Ends> => {
   }
 }
 
-export const saveEnds = (path: string, ends: Ends): Promise<void> =>
+export const saveFinalStates = (path: string, ends: FinalStates): Promise<void> =>
   saveJson(path, Object.fromEntries(ends))

@@ -1,9 +1,9 @@
-import type { HostSettings } from '../config/host-types.ts'
+import type { HostConfigSettings } from '../config/host-types.ts'
 import type { ContainerInspect } from '../docker/container-types.ts'
 
 /** The names that the children's settings give an address, with that of the host in place of `host-gateway`. */
 export const extraHosts = (
-  children: readonly Pick<HostSettings, 'extra_hosts'>[],
+  children: readonly Pick<HostConfigSettings, 'extra_hosts'>[],
   node: Pick<ContainerInspect, 'NetworkSettings'> | undefined,
 ): { name: string; ip: string }[] => {
   const networks = Object.values(node?.NetworkSettings.Networks ?? {})

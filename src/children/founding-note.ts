@@ -1,30 +1,30 @@
 import { createHash } from 'node:crypto'
-import type { Volume } from '../docker/client.ts'
-import type { ChildDocker } from './docker.ts'
+import type { DockerVolume } from '../docker/client.ts'
+import type { RuntimeDocker } from './docker.ts'
 import { LABEL } from './labels.ts'
 import { removeVolumeIfFree } from './remove-volume.ts'
 
 /** `home`: see `homeOfNode`. */
 type Of = { cluster: string; role: string; home: string }
-type Noting = Pick<ChildDocker, 'listVolumes' | 'createVolume' | 'removeVolume'>
+type Noting = Pick<RuntimeDocker, 'listVolumes' | 'createVolume' | 'removeVolume'>
 
 /** The note is an empty volume: it must outlive the node's container, as the data of its children does. */
 const nameOf = ({ cluster, role, home }: Of): string =>
   `${home}_founded_${createHash('sha256').update(`${cluster}/${role}`).digest('hex').slice(0, 12)}`
 
 /** What was noted of a node about the founding of its role. */
-export const readFoundingNote = async (
+export const readFoundingMarker = async (
   docker: Noting,
   of: Of,
-): Promise<FoundingVolume | undefined> => {
-  const notes = foundingNotes(await docker.listVolumes())
+): Promise<FoundingMarker | undefined> => {
+  const notes = findFoundingMarkers(await docker.listVolumes())
   // An early one is of all nodes of the role on the engine.
   const isOurs = ({ cluster, role, home }: Of) =>
     cluster === of.cluster && role === of.role && (home === of.home || home === '')
   return notes.find(isOurs)
 }
 
-export const writeFoundingNote = async (docker: Noting, of: Of, note: string): Promise<void> => {
+export const writeFoundingMarker = async (docker: Noting, of: Of, note: string): Promise<void> => {
   const name = nameOf(of)
   // The engine would keep the labels of an older one.
   await removeVolumeIfFree(docker, name)
@@ -38,18 +38,18 @@ export const writeFoundingNote = async (docker: Noting, of: Of, note: string): P
 }
 
 /** Of any role: a node without its data may found anew. */
-export const removeFoundingNotes = async (
+export const removeFoundingMarkers = async (
   docker: Pick<Noting, 'listVolumes' | 'removeVolume'>,
   home: string,
 ): Promise<void> => {
-  for (const { name, home: of } of foundingNotes(await docker.listVolumes())) {
+  for (const { name, home: of } of findFoundingMarkers(await docker.listVolumes())) {
     if (of === home) await removeVolumeIfFree(docker, name)
   }
 }
 
-export type FoundingVolume = Of & { name: string; note: string }
+export type FoundingMarker = Of & { name: string; note: string }
 
-export const foundingNotes = (all: readonly Volume[]): FoundingVolume[] =>
+export const findFoundingMarkers = (all: readonly DockerVolume[]): FoundingMarker[] =>
   all.flatMap(({ Name: name, Labels }) => {
     const { [LABEL.founded]: note, [LABEL.cluster]: cluster = '', [LABEL.role]: role = '' } = Labels
     if (note === undefined) return []

@@ -1,18 +1,18 @@
-import type { Dependency } from '../config/types.ts'
-import { endOf } from './ends.ts'
-import { isWell } from './illness.ts'
-import { isDonor } from './observe.ts'
-import { type ChildFacts, keeper, type World } from './world.ts'
+import type { ChildDependency } from '../config/types.ts'
+import { findFinalState } from './ends.ts'
+import { isHealthy } from './illness.ts'
+import { isExternalContainer } from './observe.ts'
+import { primaryContainer, type ReconcileInput, type TrackedTask } from './world.ts'
 
 /** What a first start waits for: siblings, roles, then `held`, which comes before it in the list. */
-export const waitsFor = (child: ChildFacts, world: World, held?: string): string[] => {
+export const waitsFor = (child: TrackedTask, world: ReconcileInput, held?: string): string[] => {
   const { settings, history } = child
   if (world.apart) return world.apart.waitsFor(settings.name)
   if (history.started) return []
-  const givers = settings.volumes_from.filter((from) => !isDonor(from))
+  const givers = settings.volumes_from.filter((from) => !isExternalContainer(from))
   const started = [...givers, ...settings.links.map((link) => link.child)]
     .filter((name) => name !== settings.name)
-    .map((name): Dependency => ({ child: name, condition: 'service_started' }))
+    .map((name): ChildDependency => ({ child: name, condition: 'service_started' }))
   const siblings = [...started, ...settings.depends_on].flatMap((one) => missing(one, world) ?? [])
   const roles = settings.needs.filter((role) => !world.hasRole(role)).map((role) => `role ${role}`)
   const all = [...new Set([...siblings, ...roles, ...(world.waitsFor ? [world.waitsFor] : [])])]
@@ -20,10 +20,13 @@ export const waitsFor = (child: ChildFacts, world: World, held?: string): string
 }
 
 /** What of a dependency is not true yet. */
-const missing = ({ child: name, condition }: Dependency, world: World): string | undefined => {
+const missing = (
+  { child: name, condition }: ChildDependency,
+  world: ReconcileInput,
+): string | undefined => {
   const child = world.children.find(({ settings }) => settings.name === name)
-  const container = child && keeper(child)
-  const end = container && endOf(child, container, world)
+  const container = child && primaryContainer(child)
+  const end = container && findFinalState(child, container, world)
   const called = `child ${name}`
   switch (condition) {
     case 'service_started':
@@ -31,7 +34,7 @@ const missing = ({ child: name, condition }: Dependency, world: World): string |
     case 'service_healthy': {
       if (!child?.history.run || !container) return `${called} to be healthy`
       if (!container.health) return `${called} to be healthy, but it has no health check`
-      return isWell(container, child.history) ? undefined : `${called} to be healthy`
+      return isHealthy(container, child.history) ? undefined : `${called} to be healthy`
     }
     case 'service_completed_successfully':
       if (end === 'done') return undefined

@@ -1,7 +1,7 @@
 import type { DockerEvent } from '../docker/events.ts'
 
 /** What somebody else did to a container: a `killed` one may turn out to be stopped. */
-export type Hand = 'killed' | 'stopped'
+export type ManualAction = 'killed' | 'stopped'
 
 const SIGKILL = '9'
 
@@ -10,8 +10,8 @@ const SIGKILL = '9'
  * and a crash have no stop. A stop begins with the stop signal: what begins with SIGKILL is none, or
  * its stop is told before anything is started. What we do ourselves (`isOurs`) is no hand.
  */
-export const noteHand = (
-  hands: Map<string, Hand>,
+export const recordManualAction = (
+  hands: Map<string, ManualAction>,
   { Action, Actor: { ID, Attributes } }: Pick<DockerEvent, 'Action' | 'Actor'>,
   isOurs: (id: string) => boolean,
 ): void => {

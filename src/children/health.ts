@@ -3,7 +3,7 @@ import type { ContainerState } from '../docker/container-types.ts'
 export type HealthStatus = 'starting' | 'healthy' | 'unhealthy'
 
 /** What the engine says of a child that has a health check. */
-export type Health = {
+export type ContainerHealth = {
   status: HealthStatus
   /** When the last check ended; 0: none has. */
   checkedAt: number
@@ -13,7 +13,9 @@ export type Health = {
 
 const OUTPUT_MAX = 500
 
-export const healthOf = ({ Health }: Pick<ContainerState, 'Health'>): Health | undefined => {
+export const toContainerHealth = ({
+  Health,
+}: Pick<ContainerState, 'Health'>): ContainerHealth | undefined => {
   if (!Health || Health.Status === 'none') return undefined
   const last = Health.Log?.at(-1)
   return {

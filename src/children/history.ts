@@ -1,13 +1,13 @@
 import { backoffMs } from '../lib/wait.ts'
 import { exitReason } from './exit-reason.ts'
-import type { Hand } from './hand.ts'
-import { type Course, courseOf } from './illness.ts'
-import type { Seen } from './types.ts'
+import type { ManualAction } from './hand.ts'
+import { type HealthHistory, updateHealthHistory } from './illness.ts'
+import type { ObservedContainer } from './types.ts'
 
 const RESTART = { firstMs: 100, maxMs: 60_000 }
 const IMAGE = { firstMs: 10_000, maxMs: 300_000 }
 /** Up this long, a child has recovered. */
-export const STEADY_MS = 10_000
+export const STABLE_MS = 10_000
 // A kill may be the first half of `docker stop`, whose own event comes after the death.
 const KILLED_HOLD_MS = 2_000
 // At our own start the engine's replay of past events may still be under way.
@@ -15,7 +15,7 @@ const ADOPTED_HOLD_MS = 300
 const SETTLE_MS = 300
 
 /** What this agent remembers of one child; times in its own clock's ms. */
-export type History = {
+export type TaskHistory = {
   /** It ran once in this agent's life: order and needs hold it no longer. */
   started: boolean
   /** Exits and failed starts in a row. */
@@ -32,7 +32,7 @@ export type History = {
   /** The run that is on, since when, and from when it counts as up. `isChecked`: its health check succeeded. */
   run?: { key: string; since: number; upAt: number; isChecked?: boolean }
   /** Absent: it has no health check. */
-  health?: Course
+  health?: HealthHistory
   /** We asked for the start that comes into view next. */
   asked: boolean
   /** The container that got the node's new network already. */
@@ -47,7 +47,7 @@ export type History = {
   }
 }
 
-export const newHistory = (): History => ({
+export const newHistory = (): TaskHistory => ({
   started: false,
   failures: 0,
   restarts: 0,
@@ -58,7 +58,8 @@ export const newHistory = (): History => ({
 })
 
 /** Tells one run of a container from the next. */
-const runKey = ({ id, startedAt }: Pick<Seen, 'id' | 'startedAt'>): string => `${id} ${startedAt}`
+const runKey = ({ id, startedAt }: Pick<ObservedContainer, 'id' | 'startedAt'>): string =>
+  `${id} ${startedAt}`
 
 type Clock = { now: number; random?: (() => number) | undefined }
 
@@ -66,45 +67,60 @@ type Clock = { now: number; random?: (() => number) | undefined }
  * The container is up. It counts as up for others after it has run as long as it was held back
  * last time, so that a crash loop does not flicker in the catalog; one we only found counts at once.
  */
-export const sawRunning = (before: History, container: Seen, { now }: Clock): History => {
+export const recordRunning = (
+  before: TaskHistory,
+  container: ObservedContainer,
+  { now }: Clock,
+): TaskHistory => {
   const key = runKey(container)
   const { health: was, ...rest } = before
-  const health = courseOf(was, container, now)
+  const health = updateHealthHistory(was, container, now)
   const history = health === was ? before : { ...rest, ...(health && { health }) }
   if (history.run?.key === key) {
-    const steady = now - history.run.since >= STEADY_MS
+    const steady = now - history.run.since >= STABLE_MS
     return steady && history.failures > 0 ? { ...history, failures: 0, heldMs: 0 } : history
   }
-  const settleMs = history.asked ? clamp(history.heldMs, SETTLE_MS, STEADY_MS) : 0
+  const settleMs = history.asked ? clamp(history.heldMs, SETTLE_MS, STABLE_MS) : 0
   const run = { key, since: now, upAt: now + settleMs }
   return { ...ran(history), run }
 }
 
 /** The health check of this run has succeeded, before the engine has said so. */
-export const sawCheck = (history: History, container: Pick<Seen, 'id' | 'startedAt'>): History =>
+export const recordProbeSuccess = (
+  history: TaskHistory,
+  container: Pick<ObservedContainer, 'id' | 'startedAt'>,
+): TaskHistory =>
   history.run?.key === runKey(container)
     ? { ...history, run: { ...history.run, isChecked: true } }
     : history
 
 /** The container is down. An end before the node's own start was the node's doing: no failure. */
-export const sawExit = (
-  history: History,
-  container: Seen,
-  { now, random, nodeStartedAt, hand }: Clock & { nodeStartedAt: number; hand?: Hand | undefined },
-): History => {
+export const recordExit = (
+  history: TaskHistory,
+  container: ObservedContainer,
+  {
+    now,
+    random,
+    nodeStartedAt,
+    hand,
+  }: Clock & { nodeStartedAt: number; hand?: ManualAction | undefined },
+): TaskHistory => {
   const counted = `${container.id} ${container.finishedAt}`
   const down = withoutRun(history)
   const old = container.finishedAt <= nodeStartedAt
   if (history.counted === counted || old || hand === 'stopped') return down
   const isOurRun = history.asked || history.started
-  const long = container.finishedAt - container.startedAt >= STEADY_MS
+  const long = container.finishedAt - container.startedAt >= STABLE_MS
   const atLeastMs = hand === 'killed' ? KILLED_HOLD_MS : isOurRun ? 0 : ADOPTED_HOLD_MS
   const from = { ...ran(down), counted, ...(long && { failures: 0 }) }
-  return failed(from, exitReason(container), { now, random, atLeastMs })
+  return recordFailure(from, exitReason(container), { now, random, atLeastMs })
 }
 
 /** It has ended for good, and that is no failure. */
-export const sawSuccess = (history: History, container: Seen): History => ({
+export const recordCompletion = (
+  history: TaskHistory,
+  container: ObservedContainer,
+): TaskHistory => ({
   ...ran(withoutRun(history)),
   failures: 0,
   counted: `${container.id} ${container.finishedAt}`,
@@ -112,11 +128,11 @@ export const sawSuccess = (history: History, container: Seen): History => ({
 })
 
 /** A start that the engine refused, or an exit: wait before the next try. */
-export const failed = (
-  history: History,
+export const recordFailure = (
+  history: TaskHistory,
   reason: string,
   { now, random, atLeastMs = 0 }: Clock & { atLeastMs?: number },
-): History => {
+): TaskHistory => {
   const heldMs = Math.max(atLeastMs, backoffMs(history.failures, RESTART, random))
   return {
     ...withoutRun(history),
@@ -128,7 +144,11 @@ export const failed = (
   }
 }
 
-export const imageFailed = (history: History, reason: string, { now, random }: Clock): History => {
+export const recordImageFailure = (
+  history: TaskHistory,
+  reason: string,
+  { now, random }: Clock,
+): TaskHistory => {
   const { failures } = history.image
   const notBefore = now + backoffMs(failures, IMAGE, random)
   return {
@@ -138,24 +158,24 @@ export const imageFailed = (history: History, reason: string, { now, random }: C
 }
 
 /** The image is there: the next create need not ask for it again. */
-export const imageReady = (history: History, ready = true): History => ({
+export const recordImageReady = (history: TaskHistory, ready = true): TaskHistory => ({
   ...history,
   image: { ready, failures: 0, notBefore: 0, renewed: true },
 })
 
 /** Whether the child counts as up at `now`. */
-export const isSteady = ({ run }: History, now: number): boolean =>
+export const hasSettled = ({ run }: TaskHistory, now: number): boolean =>
   run !== undefined && now >= run.upAt
 
 /** It came up, if only for a moment. */
-const ran = (history: History): History => ({
+const ran = (history: TaskHistory): TaskHistory => ({
   ...history,
   started: true,
   asked: false,
   restarts: history.restarts + (history.asked && history.started ? 1 : 0),
 })
 
-const withoutRun = ({ run: _, ...history }: History): History => history
+const withoutRun = ({ run: _, ...history }: TaskHistory): TaskHistory => history
 
 const clamp = (value: number, low: number, high: number): number =>
   Math.min(high, Math.max(low, value))

@@ -1,14 +1,14 @@
-import type { HostSettings } from '../config/host-types.ts'
+import type { HostConfigSettings } from '../config/host-types.ts'
 import type { ChildSettings, HealthCheck } from '../config/types.ts'
 import type { ContainerConfig, HostConfig } from '../docker/container-types.ts'
-import type { NodeFacts } from './types.ts'
+import type { ParentNode } from './types.ts'
 
 /** Of what a child writes, so much is kept at most, three files of it. */
 const LOG_FILE = '10m'
 const LOG_FILES = '3'
 
 /** What the engine is told of a child's place on the host, without its mounts. */
-export const hostConfig = (child: ChildSettings, own: NodeFacts): HostConfig => ({
+export const toHostConfig = (child: ChildSettings, own: ParentNode): HostConfig => ({
   NetworkMode: `container:${own.containerId}`,
   RestartPolicy: { Name: 'no' },
   Privileged: child.privileged,
@@ -40,7 +40,7 @@ const capDrop = ({ privileged, cap_add, cap_drop }: ChildSettings): string[] => 
 const devices = ({
   devices = [],
   gpus = [],
-}: HostSettings): Pick<HostConfig, 'Devices' | 'DeviceRequests'> => {
+}: HostConfigSettings): Pick<HostConfig, 'Devices' | 'DeviceRequests'> => {
   const isCdi = ({ source }: { source: string }) => !source.startsWith('/')
   const plain = devices.filter((one) => !isCdi(one))
   const requests = [
@@ -70,8 +70,8 @@ const devices = ({
  * what its usual driver and options are by those of the node.
  */
 const logConfig = (
-  { logging }: HostSettings,
-  { inspect }: NodeFacts,
+  { logging }: HostConfigSettings,
+  { inspect }: ParentNode,
 ): Pick<HostConfig, 'LogConfig'> => {
   const { Type = '', Config } = inspect.HostConfig.LogConfig ?? {}
   const { driver, options } = logging ?? {}
@@ -84,7 +84,7 @@ const logConfig = (
 }
 
 /** In the engine's words; undefined: the image's own check stays as it is. */
-export const healthcheckOf = (check: HealthCheck | undefined): ContainerConfig['Healthcheck'] => {
+export const toHealthcheck = (check: HealthCheck | undefined): ContainerConfig['Healthcheck'] => {
   if (check === undefined) return undefined
   const { test, retries, interval, timeout, start_period, start_interval } = check
   return {

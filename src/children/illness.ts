@@ -1,16 +1,16 @@
 import type { UnhealthyRestarts } from '../config/types.ts'
 import type { HealthStatus } from './health.ts'
-import type { Seen } from './types.ts'
+import type { ObservedContainer } from './types.ts'
 
 /** How a child has been lately; `restarts`: so often in a row it was restarted for its health. */
-export type Course = { status: HealthStatus; since: number; restarts: number }
+export type HealthHistory = { status: HealthStatus; since: number; restarts: number }
 
 /** The course with what the engine says now; undefined: the child has no health check. */
-export const courseOf = (
-  before: Course | undefined,
-  { health, startedAt }: Pick<Seen, 'health' | 'startedAt'>,
+export const updateHealthHistory = (
+  before: HealthHistory | undefined,
+  { health, startedAt }: Pick<ObservedContainer, 'health' | 'startedAt'>,
   now: number,
-): Course | undefined => {
+): HealthHistory | undefined => {
   if (!health) return undefined
   const { status, checkedAt } = health
   if (before?.status === status) return before
@@ -23,8 +23,8 @@ export const courseOf = (
  * Whether a child that runs may get connections. While the engine has no verdict yet, which may take as long
  * as the interval of its check, a check of our own that succeeded is enough.
  */
-export const isWell = (
-  { health }: Pick<Seen, 'health'>,
+export const isHealthy = (
+  { health }: Pick<ObservedContainer, 'health'>,
   { run }: { run?: { isChecked?: boolean } | undefined },
 ): boolean =>
   health === undefined ||
@@ -32,8 +32,8 @@ export const isWell = (
   (health.status === 'starting' && run?.isChecked === true)
 
 /** When a child that stays unhealthy is restarted: later each time, and at last not any more. */
-export const reviveAt = (
-  course: Course | undefined,
+export const unhealthyRestartAt = (
+  course: HealthHistory | undefined,
   { after, times }: UnhealthyRestarts,
 ): number =>
   course?.status === 'unhealthy' && course.restarts < times

@@ -1,10 +1,10 @@
 import type { ChildSettings } from '../config/types.ts'
 import { isDockerError } from '../docker/errors.ts'
 import { describeError } from '../lib/errors.ts'
-import type { ChildDocker } from './docker.ts'
-import { ChildError } from './errors.ts'
+import type { RuntimeDocker } from './docker.ts'
+import { TaskError } from './errors.ts'
 
-type Images = Pick<ChildDocker, 'inspectImage' | 'pullImage'>
+type Images = Pick<RuntimeDocker, 'inspectImage' | 'pullImage'>
 
 /**
  * Sees to it that the child's image is there; resolves to a warning when an older one must do.
@@ -18,7 +18,7 @@ export const ensureImage = async (
   if (pull !== 'always' && (await docker.inspectImage(image))) return undefined
   if (pull === 'never') {
     const advice = 'pull is "never": get the image with docker build or docker pull'
-    throw new ChildError('image', `image ${image} is not here (${advice})`)
+    throw new TaskError('image', `image ${image} is not here (${advice})`)
   }
   onPull()
   try {
@@ -29,6 +29,6 @@ export const ensureImage = async (
     if (pull === 'always' && (await docker.inspectImage(image))) {
       return `uses the image that is here: ${describeError(cause)}`
     }
-    throw new ChildError('image', `image ${image} is not here`, { cause })
+    throw new TaskError('image', `image ${image} is not here`, { cause })
   }
 }

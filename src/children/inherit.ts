@@ -1,10 +1,10 @@
 import type { ContainerCreate, MountSpec } from '../docker/container-types.ts'
-import { isAnonymous, LABEL } from './labels.ts'
-import type { OwnVolume } from './own-volumes.ts'
-import { plain } from './plain-path.ts'
-import type { Seen } from './types.ts'
+import { isAnonymousVolume, LABEL } from './labels.ts'
+import type { OwnedVolume } from './own-volumes.ts'
+import { normalizeMountPath } from './plain-path.ts'
+import type { ObservedContainer } from './types.ts'
 
-export type Inheritance = {
+export type VolumeInheritance = {
   body: ContainerCreate
   /** For the child's status: what a user may not expect. */
   warnings: string[]
@@ -16,27 +16,27 @@ export type Inheritance = {
  * What the settings asked for and no longer do stays away; what the image asked for comes back, because
  * an image that has moved its data would begin with an empty folder. `declared`: the image's VOLUMEs.
  */
-export const inherit = (
+export const inheritVolumes = (
   body: ContainerCreate,
-  left: readonly OwnVolume[],
+  left: readonly OwnedVolume[],
   declared: readonly string[],
-): Inheritance => {
+): VolumeInheritance => {
   const { Mounts = [], Binds, Tmpfs = {} } = body.HostConfig ?? {}
-  const given = new Map(Mounts.map((mount) => [plain(mount.Target), mount]))
+  const given = new Map(Mounts.map((mount) => [normalizeMountPath(mount.Target), mount]))
   const taken = new Set([
-    ...Object.keys(Tmpfs).map(plain),
-    ...(Binds ?? []).map((bind) => plain(bind.split(':')[1] ?? '')),
-    ...Mounts.filter((mount) => !isUnnamed(mount)).map(({ Target }) => plain(Target)),
+    ...Object.keys(Tmpfs).map(normalizeMountPath),
+    ...(Binds ?? []).map((bind) => normalizeMountPath(bind.split(':')[1] ?? '')),
+    ...Mounts.filter((mount) => !isUnnamed(mount)).map(({ Target }) => normalizeMountPath(Target)),
   ])
-  const asked = new Set(declared.map(plain))
-  const inherited = new Map<string, OwnVolume>()
+  const asked = new Set(declared.map(normalizeMountPath))
+  const inherited = new Map<string, OwnedVolume>()
   const warnings: string[] = []
   const known = new Set<string>()
   for (const one of left) {
     // A container and a note may both know of it.
     if (known.has(one.name)) continue
     known.add(one.name)
-    const place = plain(one.target)
+    const place = normalizeMountPath(one.target)
     const isWanted = given.has(place) || asked.has(place) || one.byImage
     if (inherited.has(place) || !isWanted || taken.has(place)) {
       const why = taken.has(place)
@@ -66,7 +66,7 @@ export const inherit = (
         ...body.HostConfig,
         Mounts: [
           ...Mounts.map((mount) => {
-            const name = inherited.get(plain(mount.Target))?.name
+            const name = inherited.get(normalizeMountPath(mount.Target))?.name
             return name === undefined ? mount : { ...mount, Source: name }
           }),
           ...more.map(([, { name, target }]): MountSpec => {
@@ -82,28 +82,30 @@ export const inherit = (
 /** An anonymous volume, which the engine would make. */
 const isUnnamed = ({ Type, Source }: MountSpec): boolean => Type === 'volume' && !Source
 
-const leftWarning = ({ name, target }: OwnVolume, why: string): string =>
+const leftWarning = ({ name, target }: OwnedVolume, why: string): string =>
   `volume ${name.slice(0, 12)} is kept with its data but not mounted at ${target}, because ${why}; to see it: serfnode gc`
 
 /**
  * Warnings about named volumes that the settings have exchanged: an application that begins with an empty
  * one looks as if its data was lost.
  */
-export const changedVolumes = (
-  replaces: readonly Pick<Seen, 'mounts'>[],
+export const swappedVolumeWarnings = (
+  replaces: readonly Pick<ObservedContainer, 'mounts'>[],
   { HostConfig = {} }: ContainerCreate,
 ): string[] => {
   const places = new Map([
-    ...(HostConfig.Mounts ?? []).map(({ Target, Source }) => [plain(Target), Source] as const),
+    ...(HostConfig.Mounts ?? []).map(
+      ({ Target, Source }) => [normalizeMountPath(Target), Source] as const,
+    ),
     ...(HostConfig.Binds ?? []).map((bind) => {
       const [source, target = ''] = bind.split(':')
-      return [plain(target), source] as const
+      return [normalizeMountPath(target), source] as const
     }),
   ])
   const warnings = replaces.flatMap(({ mounts }) =>
     mounts.flatMap(({ Type, Name = '', Destination }) => {
-      const source = places.get(plain(Destination))
-      if (Type !== 'volume' || isAnonymous(Name) || !source || source === Name) return []
+      const source = places.get(normalizeMountPath(Destination))
+      if (Type !== 'volume' || isAnonymousVolume(Name) || !source || source === Name) return []
       return `has ${source} at ${Destination}; until its last change its data was in volume ${Name}`
     }),
   )

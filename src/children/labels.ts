@@ -42,11 +42,11 @@ export const LABEL = {
 } as const
 
 /** By what a child, or a replica, is known to whoever runs it; undefined: it is neither. */
-export const childOf = (labels: Readonly<Record<string, string>>): string | undefined =>
+export const getTaskId = (labels: Readonly<Record<string, string>>): string | undefined =>
   labels[LABEL.child] ?? labels[LABEL.replica]
 
 /** The engine's names for anonymous volumes. */
-export const isAnonymous = (name: string): boolean => /^[0-9a-f]{64}$/.test(name)
+export const isAnonymousVolume = (name: string): boolean => /^[0-9a-f]{64}$/.test(name)
 
 /** The anonymous volumes that a child's container has from others. */
 export const borrowedVolumes = (labels: Record<string, string>): string[] =>
@@ -56,4 +56,4 @@ export const borrowedVolumes = (labels: Record<string, string>): string[] =>
 export const inheritedVolumes = (labels: Record<string, string>): string[] =>
   volumesIn(labels[LABEL.inherited])
 
-const volumesIn = (text = ''): string[] => text.split(',').filter(isAnonymous)
+const volumesIn = (text = ''): string[] => text.split(',').filter(isAnonymousVolume)

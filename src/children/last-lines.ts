@@ -1,7 +1,7 @@
 import { logLines } from '../docker/log-lines.ts'
-import type { ChildDocker } from './docker.ts'
-import type { Seen } from './types.ts'
-import { type ChildFacts, keeper } from './world.ts'
+import type { RuntimeDocker } from './docker.ts'
+import type { ObservedContainer } from './types.ts'
+import { primaryContainer, type TrackedTask } from './world.ts'
 
 const LINES = 5
 /** What many programs write around the reason: where in the program it was, and who ran it. */
@@ -17,15 +17,15 @@ export type LastLines = Map<string, { end: string; lines: readonly string[] }>
 
 /** Reads them once for each failure, before the child is started again. */
 export const readLastLines = async (
-  docker: Pick<ChildDocker, 'logs'>,
-  children: readonly ChildFacts[],
+  docker: Pick<RuntimeDocker, 'logs'>,
+  children: readonly TrackedTask[],
   known: LastLines,
 ): Promise<void> => {
   await Promise.all(
     children.map(async (child) => {
       const { name } = child.settings
       const { counted: end, failures } = child.history
-      const container = keeper(child)
+      const container = primaryContainer(child)
       if (end === undefined || end === known.get(name)?.end || !container) return
       known.set(name, { end, lines: failures > 0 ? await lastLines(docker, container) : [] })
     }),
@@ -34,8 +34,8 @@ export const readLastLines = async (
 
 /** None when they cannot be read now. */
 const lastLines = async (
-  docker: Pick<ChildDocker, 'logs'>,
-  { id, startedAt }: Pick<Seen, 'id' | 'startedAt'>,
+  docker: Pick<RuntimeDocker, 'logs'>,
+  { id, startedAt }: Pick<ObservedContainer, 'id' | 'startedAt'>,
 ): Promise<string[]> => {
   const lines: string[] = []
   const options = {

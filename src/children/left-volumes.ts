@@ -1,15 +1,15 @@
-import type { ContainerSummary, Volume } from '../docker/client.ts'
-import type { ChildDocker } from './docker.ts'
-import { childOf, LABEL } from './labels.ts'
-import { homeOfChild, type OwnVolume } from './own-volumes.ts'
+import type { ContainerSummary, DockerVolume } from '../docker/client.ts'
+import type { RuntimeDocker } from './docker.ts'
+import { getTaskId, LABEL } from './labels.ts'
+import { childVolumeScope, type OwnedVolume } from './own-volumes.ts'
 import { removeVolumeIfFree } from './remove-volume.ts'
-import { isUp, type Seen } from './types.ts'
+import { isUp, type ObservedContainer } from './types.ts'
 
 /**
  * An anonymous volume whose container was removed. The engine forgets whose it was and gives a volume no
  * labels afterwards, so a note says it: an empty volume that has only labels.
  */
-export type LeftVolume = OwnVolume & {
+export type LeftoverVolume = OwnedVolume & {
   /** The name of the note. */
   note: string
   /** See `homeOfNode`. */
@@ -22,15 +22,15 @@ export type LeftVolume = OwnVolume & {
   usedAt: number
 }
 
-type Noting = Pick<ChildDocker, 'listContainers' | 'createVolume' | 'removeVolume'>
+type Noting = Pick<RuntimeDocker, 'listContainers' | 'createVolume' | 'removeVolume'>
 
 /** The notes among all volumes of the engine whose volume is still there, the last used first. */
-export const leftVolumes = (all: readonly Volume[]): LeftVolume[] => {
+export const findLeftoverVolumes = (all: readonly DockerVolume[]): LeftoverVolume[] => {
   const there = new Set(all.map(({ Name }) => Name))
   return all
     .flatMap(({ Name: note, Labels }) => {
       const { [LABEL.left]: name, [LABEL.target]: target } = Labels
-      const child = childOf(Labels)
+      const child = getTaskId(Labels)
       if (name === undefined || target === undefined || !there.has(name)) return []
       return {
         note,
@@ -48,13 +48,13 @@ export const leftVolumes = (all: readonly Volume[]): LeftVolume[] => {
 }
 
 /** What is noted of the volumes `own` of a container before it goes: the notes' names and labels. */
-export const notesOf = (
-  { labels, ...container }: Pick<Seen, 'labels' | 'status' | 'finishedAt'>,
-  own: readonly OwnVolume[],
+export const toMarkers = (
+  { labels, ...container }: Pick<ObservedContainer, 'labels' | 'status' | 'finishedAt'>,
+  own: readonly OwnedVolume[],
   { home, now }: { home: string; now: number },
 ): { name: string; labels: Record<string, string> }[] => {
   const { [LABEL.node]: node, [LABEL.cluster]: cluster } = labels
-  const child = childOf(labels)
+  const child = getTaskId(labels)
   const key = labels[LABEL.child] === undefined ? LABEL.replica : LABEL.child
   return own.map(({ name, target, byImage }) => ({
     name: [home, child?.replaceAll('/', '-'), 'left', name.slice(0, 12)]
@@ -68,14 +68,14 @@ export const notesOf = (
       ...(node !== undefined && { [LABEL.node]: node }),
       ...(cluster !== undefined && { [LABEL.cluster]: cluster }),
       ...(byImage && { [LABEL.byImage]: '1' }),
-      [LABEL.usedAt]: String(usedAt(container, now)),
+      [LABEL.usedAt]: String(lastUsedAt(container, now)),
     },
   }))
 }
 
 /** Unix ms at which the container last had a process; 0 for never. */
-export const usedAt = (
-  { status, finishedAt }: Pick<Seen, 'status' | 'finishedAt'>,
+export const lastUsedAt = (
+  { status, finishedAt }: Pick<ObservedContainer, 'status' | 'finishedAt'>,
   now: number,
 ): number => (isUp({ status }) || status === 'paused' ? now : finishedAt)
 
@@ -83,33 +83,33 @@ export const usedAt = (
  * Notes whose the volumes of a container are, before it is removed without them. Not of those that its
  * successor has already.
  */
-export const noteVolumes = async (
+export const markLeftoverVolumes = async (
   docker: Noting,
-  container: Seen,
-  { home = homeOfChild(container.labels), own = container.own }: NoteOptions = {},
+  container: ObservedContainer,
+  { home = childVolumeScope(container.labels), own = container.own }: NoteOptions = {},
 ): Promise<void> => {
   if (own.length === 0) return
   const taken = volumesOfSuccessors(await docker.listContainers({ all: true }), container)
   const free = own.filter(({ name }) => !taken.has(name))
-  for (const { name, labels } of notesOf(container, free, { home, now: Date.now() })) {
+  for (const { name, labels } of toMarkers(container, free, { home, now: Date.now() })) {
     // The engine would keep the labels of an older one.
     await removeVolumeIfFree(docker, name)
     await docker.createVolume(name, { labels })
   }
 }
 
-type NoteOptions = { home?: string | undefined; own?: readonly OwnVolume[] }
+type NoteOptions = { home?: string | undefined; own?: readonly OwnedVolume[] }
 
 /** What the same child has in other containers, of whatever node; or other nodes, when it is none. */
 const volumesOfSuccessors = (
   all: readonly ContainerSummary[],
-  { id, labels }: Pick<Seen, 'id' | 'labels'>,
+  { id, labels }: Pick<ObservedContainer, 'id' | 'labels'>,
 ): Set<string | undefined> => {
-  const child = childOf(labels)
+  const child = getTaskId(labels)
   const successors = all.filter(
     ({ Id, Labels }) =>
       Id !== id &&
-      childOf(Labels) === child &&
+      getTaskId(Labels) === child &&
       (child !== undefined || Labels[LABEL.image] !== undefined) &&
       Labels[LABEL.helper] === undefined,
   )
@@ -117,9 +117,9 @@ const volumesOfSuccessors = (
 }
 
 /** Removes the notes about `volumes`, which a container has again, and about those that are gone. */
-export const forgetNotes = async (
-  docker: Pick<ChildDocker, 'removeVolume'>,
-  all: readonly Volume[],
+export const removeStaleMarkers = async (
+  docker: Pick<RuntimeDocker, 'removeVolume'>,
+  all: readonly DockerVolume[],
   volumes: ReadonlySet<string>,
 ): Promise<void> => {
   const there = new Set(all.map(({ Name }) => Name))

@@ -1,59 +1,69 @@
 import type { ChildSettings } from '../config/types.ts'
 import type { ContainerInspect } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
-import { unlessGone } from './clear.ts'
-import { clearName } from './clear-name.ts'
-import type { ChildDocker } from './docker.ts'
-import { changedVolumes, inherit } from './inherit.ts'
-import { childOf, LABEL } from './labels.ts'
-import { forgetNotes, type LeftVolume, leftVolumes, usedAt } from './left-volumes.ts'
-import { homeOfNode, type OwnVolume } from './own-volumes.ts'
-import type { Seen } from './types.ts'
-import type { Wanted } from './wanted.ts'
+import { ignoreNotFound } from './clear.ts'
+import { freeContainerName } from './clear-name.ts'
+import type { RuntimeDocker } from './docker.ts'
+import { inheritVolumes, swappedVolumeWarnings } from './inherit.ts'
+import { getTaskId, LABEL } from './labels.ts'
+import {
+  findLeftoverVolumes,
+  type LeftoverVolume,
+  lastUsedAt,
+  removeStaleMarkers,
+} from './left-volumes.ts'
+import { nodeVolumeScope, type OwnedVolume } from './own-volumes.ts'
+import type { ObservedContainer } from './types.ts'
+import type { DesiredContainer } from './wanted.ts'
 
 type Making = {
   settings: ChildSettings
-  wanted: Wanted
+  wanted: DesiredContainer
   own: ContainerInspect
   /** The child's containers until now. They keep their volumes, and get back their names if this fails. */
-  replaces: readonly Seen[]
+  replaces: readonly ObservedContainer[]
 }
 
 /**
  * Creates a child's container with the volumes of those that it replaces, and with what earlier ones have
  * left.
  */
-export const makeContainer = async (
-  docker: ChildDocker,
+export const createTaskContainer = async (
+  docker: RuntimeDocker,
   { settings, wanted, own, replaces }: Making,
 ): Promise<{ warnings: string[]; leftWarnings: string[] }> => {
-  const home = homeOfNode(own)
+  const home = nodeVolumeScope(own)
   const make = async () => {
     const all = await docker.listVolumes()
-    const noted = leftVolumes(all).filter((one) => one.home === home && one.child === settings.name)
+    const noted = findLeftoverVolumes(all).filter(
+      (one) => one.home === home && one.child === settings.name,
+    )
     const free = [...heldBy(replaces), ...(await withoutThoseInUse(docker, noted, own.Id))]
     const image = await docker.inspectImage(settings.image)
     const declared = Object.keys(image?.Config.Volumes ?? {})
-    const { body, warnings: ofLeft } = inherit(wanted.body, free, declared)
+    const { body, warnings: ofLeft } = inheritVolumes(wanted.body, free, declared)
     const Labels = { ...body.Labels, ...(image && { [LABEL.madeOf]: image.Id }) }
     const made = await docker.createContainer(wanted.name, { ...body, Labels })
     await connect(docker, made.Id, wanted)
     const has = new Set((body.HostConfig?.Mounts ?? []).flatMap(({ Source }) => Source ?? []))
-    await forgetNotes(docker, all, has).catch(() => {
+    await removeStaleMarkers(docker, all, has).catch(() => {
       // A note too many does no harm: what a container has is not taken for left.
     })
-    return { warnings: made.Warnings, leftWarnings: [...ofLeft, ...changedVolumes(replaces, body)] }
+    return {
+      warnings: made.Warnings,
+      leftWarnings: [...ofLeft, ...swappedVolumeWarnings(replaces, body)],
+    }
   }
   const namesake = replaces.find(({ name }) => name === wanted.name)
   // By its label it stays a container of the child, should this agent end here.
   const rename = async (name: string): Promise<void> => {
-    if (namesake) await unlessGone(docker.renameContainer(namesake.id, name))
+    if (namesake) await ignoreNotFound(docker.renameContainer(namesake.id, name))
   }
   await rename(`${wanted.name}_${namesake?.id.slice(0, 6)}`)
   try {
     return await make().catch(async (error) => {
       if (!isDockerError(error, 'conflict')) throw error
-      await clearName(docker, wanted.name, { ownId: own.Id, home })
+      await freeContainerName(docker, wanted.name, { ownId: own.Id, home })
       return make()
     })
   } catch (error) {
@@ -66,9 +76,9 @@ export const makeContainer = async (
 
 /** One that lacks a network is not kept: it would be started without it. */
 const connect = async (
-  docker: Pick<ChildDocker, 'connectNetwork' | 'removeContainer'>,
+  docker: Pick<RuntimeDocker, 'connectNetwork' | 'removeContainer'>,
   id: string,
-  { networks = [] }: Wanted,
+  { networks = [] }: DesiredContainer,
 ): Promise<void> => {
   try {
     for (const { name, aliases } of networks) {
@@ -81,9 +91,11 @@ const connect = async (
 }
 
 /** The own volumes of containers, those of the last used one first. */
-const heldBy = (containers: readonly Seen[]): OwnVolume[] => {
+const heldBy = (containers: readonly ObservedContainer[]): OwnedVolume[] => {
   const now = Date.now()
-  return [...containers].sort((a, b) => usedAt(b, now) - usedAt(a, now)).flatMap(({ own }) => own)
+  return [...containers]
+    .sort((a, b) => lastUsedAt(b, now) - lastUsedAt(a, now))
+    .flatMap(({ own }) => own)
 }
 
 /**
@@ -91,14 +103,14 @@ const heldBy = (containers: readonly Seen[]): OwnVolume[] => {
  * Others may have asked for a part in it.
  */
 const withoutThoseInUse = async (
-  docker: Pick<ChildDocker, 'listContainers'>,
-  left: readonly LeftVolume[],
+  docker: Pick<RuntimeDocker, 'listContainers'>,
+  left: readonly LeftoverVolume[],
   ownId: string,
-): Promise<LeftVolume[]> => {
+): Promise<LeftoverVolume[]> => {
   if (left.length === 0) return []
   const running = await docker.listContainers()
   const others = running.filter(
-    ({ Labels }) => childOf(Labels) === left[0]?.child && Labels[LABEL.owner] !== ownId,
+    ({ Labels }) => getTaskId(Labels) === left[0]?.child && Labels[LABEL.owner] !== ownId,
   )
   const used = new Set(others.flatMap(({ Mounts }) => Mounts.map(({ Name }) => Name)))
   return left.filter(({ name }) => !used.has(name))

@@ -1,10 +1,10 @@
-import type { ChildSettings, Mount } from '../config/types.ts'
+import type { ChildMount, ChildSettings } from '../config/types.ts'
 import type { MountPoint, MountSpec } from '../docker/container-types.ts'
-import { isAnonymous } from './labels.ts'
-import { isDonor } from './observe.ts'
-import { plain } from './plain-path.ts'
+import { isAnonymousVolume } from './labels.ts'
+import { isExternalContainer } from './observe.ts'
+import { normalizeMountPath } from './plain-path.ts'
 import { isWithin, shareableMounts, socketSources } from './shareable.ts'
-import type { NodeFacts } from './types.ts'
+import type { ParentNode } from './types.ts'
 
 export type ChildMounts = {
   mounts: MountSpec[]
@@ -20,27 +20,27 @@ export type ChildMounts = {
  */
 export const childMounts = (
   child: Pick<ChildSettings, 'volumes' | 'volumes_from' | 'tmpfs'>,
-  own: NodeFacts,
+  own: ParentNode,
   siblings: ReadonlyMap<string, readonly MountPoint[]>,
 ): ChildMounts => {
   const given = [
     { from: '', mounts: shareableMounts(own.inspect.Mounts, own) },
     ...child.volumes_from.map((from) => ({ from, mounts: siblings.get(from) ?? [] })),
   ]
-  const byPlace = new Map<string, { spec: MountSpec; from?: string; asked?: Mount }>()
+  const byPlace = new Map<string, { spec: MountSpec; from?: string; asked?: ChildMount }>()
   for (const { from, mounts } of given) {
     for (const mount of mounts.filter(({ Type }) => Type === 'bind' || Type === 'volume')) {
-      byPlace.set(plain(mount.Destination), { spec: specOf(mount), from })
+      byPlace.set(normalizeMountPath(mount.Destination), { spec: specOf(mount), from })
     }
   }
   for (const asked of child.volumes)
-    byPlace.set(plain(asked.target), { spec: askedSpec(asked), asked })
-  for (const place of Object.keys(child.tmpfs)) byPlace.delete(plain(place))
+    byPlace.set(normalizeMountPath(asked.target), { spec: askedSpec(asked), asked })
+  for (const place of Object.keys(child.tmpfs)) byPlace.delete(normalizeMountPath(place))
 
   // A sibling may have them from a container that is not ours.
   const foreign = new Set(
     [...siblings].flatMap(([from, mounts]) =>
-      isDonor(from) ? mounts.map(({ Name }) => Name) : [],
+      isExternalContainer(from) ? mounts.map(({ Name }) => Name) : [],
     ),
   )
 
@@ -54,7 +54,7 @@ export const childMounts = (
     // What a container that is not ours has is not ours to remove.
     borrowed: all
       .filter(({ from, spec: { Type } }) => from !== undefined && Type === 'volume')
-      .flatMap(({ spec: { Source } }) => (Source && isAnonymous(Source) ? [Source] : []))
+      .flatMap(({ spec: { Source } }) => (Source && isAnonymousVolume(Source) ? [Source] : []))
       .filter((volume) => !foreign.has(volume)),
     warnings: all
       .filter(({ spec }) => sockets.some((socket) => holds(spec, socket)))
@@ -69,10 +69,10 @@ const holds = ({ Type, Source }: MountSpec, socket: string): boolean =>
   Type === 'bind' && Source !== undefined && isWithin(socket, Source)
 
 /** Options such as `z` are known to Binds alone, of volumes as well. */
-const isPlainBind = ({ type, source = '', target, options }: Mount): boolean =>
+const isPlainBind = ({ type, source = '', target, options }: ChildMount): boolean =>
   (type === 'bind' || options !== undefined) && !`${source}${target}`.includes(':')
 
-const bindOf = ({ source, target, read_only, options = [] }: Mount): string => {
+const bindOf = ({ source, target, read_only, options = [] }: ChildMount): string => {
   const all = [...(read_only ? ['ro'] : []), ...options]
   return `${source}:${target}${all.length > 0 ? `:${all.join(',')}` : ''}`
 }
@@ -84,7 +84,7 @@ const specOf = ({ Type, Name, Source, Destination, RW }: MountPoint): MountSpec 
   ...(!RW && { ReadOnly: true }),
 })
 
-const askedSpec = ({ type, source, target, read_only, size, mode }: Mount): MountSpec => ({
+const askedSpec = ({ type, source, target, read_only, size, mode }: ChildMount): MountSpec => ({
   Type: type,
   ...(source !== undefined && { Source: source }),
   Target: target,

@@ -1,15 +1,15 @@
 import type { ChildSettings } from '../config/types.ts'
 import type { ContainerInspect, ContainerSummary } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
-import { inspectIfThere } from '../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../docker/inspect-if-there.ts'
 import { inspectWithNetwork } from '../docker/inspect-with-network.ts'
-import type { ChildDocker } from './docker.ts'
+import type { RuntimeDocker } from './docker.ts'
 import { LABEL } from './labels.ts'
 
-type Reading = Pick<ChildDocker, 'listContainers' | 'inspectContainer'>
+type Reading = Pick<RuntimeDocker, 'listContainers' | 'inspectContainer'>
 type Child = Pick<ChildSettings, 'volumes_from' | 'image'>
 
-export type Observation = {
+export type ObservedChildren = {
   own: ContainerInspect
   children: ContainerInspect[]
   /** Of the other containers that `volumes_from` names, by `container:NAME`, those that are there. */
@@ -21,15 +21,17 @@ export type Observation = {
 }
 
 /** The node's container, all its children's, and those it has volumes from, as they are now. */
-export const observe = async (
-  docker: Reading & Pick<ChildDocker, 'inspectImage'>,
+export const observeChildren = async (
+  docker: Reading & Pick<RuntimeDocker, 'inspectImage'>,
   ownId: string,
   children: readonly Child[] = [],
-): Promise<Observation> => {
-  const names = new Set(children.flatMap(({ volumes_from }) => volumes_from.filter(isDonor)))
+): Promise<ObservedChildren> => {
+  const names = new Set(
+    children.flatMap(({ volumes_from }) => volumes_from.filter(isExternalContainer)),
+  )
   const [own, ours, running, images, ...donors] = await Promise.all([
     inspectWithNetwork(docker, ownId),
-    childrenOf(docker, ownId),
+    inspectChildren(docker, ownId),
     docker.listContainers(),
     imagesOf(docker, children),
     ...[...names].map(async (name) => [name, await donorOf(docker, name)] as const),
@@ -39,7 +41,7 @@ export const observe = async (
 }
 
 const imagesOf = async (
-  docker: Pick<ChildDocker, 'inspectImage'>,
+  docker: Pick<RuntimeDocker, 'inspectImage'>,
   children: readonly Child[],
 ): Promise<ReadonlyMap<string, string>> => {
   const names = [...new Set(children.map(({ image }) => image))]
@@ -58,16 +60,19 @@ const imagesOf = async (
 const DONOR = 'container:'
 
 /** Whether an item of `volumes_from` is no child but any container of the engine. */
-export const isDonor = (from: string): boolean => from.startsWith(DONOR)
+export const isExternalContainer = (from: string): boolean => from.startsWith(DONOR)
 
 const donorOf = (docker: Reading, from: string): Promise<ContainerInspect | undefined> =>
-  inspectIfThere(docker, from.slice(DONOR.length))
+  inspectIfExists(docker, from.slice(DONOR.length))
 
 /** The containers of the children of the node container `owner`, the first made first. */
-export const childrenOf = async (docker: Reading, owner: string): Promise<ContainerInspect[]> => {
+export const inspectChildren = async (
+  docker: Reading,
+  owner: string,
+): Promise<ContainerInspect[]> => {
   const labels = [`${LABEL.owner}=${owner}`, LABEL.child]
   const listed = await docker.listContainers({ all: true, labels })
-  const inspected = await Promise.all(listed.map(({ Id }) => inspectIfThere(docker, Id)))
+  const inspected = await Promise.all(listed.map(({ Id }) => inspectIfExists(docker, Id)))
   return inspected
     .filter((one) => one !== undefined)
     .sort((a, b) => Date.parse(a.Created) - Date.parse(b.Created))

@@ -1,12 +1,12 @@
 import type { ContainerSummary } from '../docker/container-types.ts'
-import { inspectIfThere } from '../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../docker/inspect-if-there.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { type Clearing, clearContainer, type VolumesFate } from './clear.ts'
-import type { ChildDocker } from './docker.ts'
+import { type RemovalDocker, stopAndRemoveContainer, type VolumeRemovalPolicy } from './clear.ts'
+import type { RuntimeDocker } from './docker.ts'
 import { LABEL } from './labels.ts'
-import { isOver } from './swarm-task.ts'
-import { seen } from './types.ts'
+import { isFinishedSwarmTask } from './swarm-task.ts'
+import { toObservedContainer } from './types.ts'
 
 /** A child whose node's container is gone, or is of a task of Docker Swarm that has ended. */
 export type Orphan = {
@@ -30,11 +30,11 @@ export type Orphan = {
  * `ended`: a task of which the engine has said so, and which it may still list as running.
  */
 export const findOrphans = async (
-  docker: Pick<ChildDocker, 'listContainers'>,
+  docker: Pick<RuntimeDocker, 'listContainers'>,
   ended?: string,
 ): Promise<Orphan[]> => {
   const all = await docker.listContainers({ all: true })
-  const nodes = all.filter((one) => !isOver(one) && one.Id !== ended)
+  const nodes = all.filter((one) => !isFinishedSwarmTask(one) && one.Id !== ended)
   const ids = new Set(nodes.map(({ Id }) => Id))
   const going = new Set(
     all.filter(({ State }) => State === 'running').map(({ Labels }) => Labels[LABEL.after]),
@@ -61,7 +61,7 @@ export const findOrphans = async (
  * The orphans that the node `heir` may remove: in its cluster those of a node of its name, and those
  * of tasks, whose successors have other names and may be on other hosts.
  */
-export const orphansOf = (
+export const removableOrphans = (
   orphans: readonly Orphan[],
   heir: { cluster: string; node: string; containerName: string },
 ): Orphan[] =>
@@ -77,15 +77,15 @@ export const orphansOf = (
  * those that could not be removed.
  */
 export const removeOrphans = async (
-  docker: Clearing,
+  docker: RemovalDocker,
   orphans: readonly Orphan[],
   log: Logger,
-  { heir, volumes }: { heir?: string; volumes?: VolumesFate } = {},
+  { heir, volumes }: { heir?: string; volumes?: VolumeRemovalPolicy } = {},
 ): Promise<{ orphan: Orphan; error: unknown }[]> => {
   const remove = async ({ id, isOfTask }: Orphan): Promise<void> => {
-    const found = await inspectIfThere(docker, id)
+    const found = await inspectIfExists(docker, id)
     const home = isOfTask ? undefined : heir
-    if (found) await clearContainer(docker, seen(found), { home, volumes })
+    if (found) await stopAndRemoveContainer(docker, toObservedContainer(found), { home, volumes })
   }
   const results = await Promise.allSettled(orphans.map(remove))
   return orphans.flatMap((orphan, at) => {

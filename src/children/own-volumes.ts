@@ -1,10 +1,10 @@
 import type { ContainerInspect } from '../docker/container-types.ts'
-import { borrowedVolumes, inheritedVolumes, isAnonymous, LABEL } from './labels.ts'
-import { plain } from './plain-path.ts'
-import { placeOfTask } from './swarm-task.ts'
+import { borrowedVolumes, inheritedVolumes, isAnonymousVolume, LABEL } from './labels.ts'
+import { normalizeMountPath } from './plain-path.ts'
+import { swarmTaskSlot } from './swarm-task.ts'
 
 /** An anonymous volume that a container has from nobody else. */
-export type OwnVolume = {
+export type OwnedVolume = {
   name: string
   target: string
   /** Its image asks for a volume there; else its settings did. */
@@ -12,17 +12,17 @@ export type OwnVolume = {
 }
 
 /** Where a node and its children share files about the cluster, which are no data. */
-export const SHARED = '/serfnode'
+export const SHARED_DIR = '/serfnode'
 
 /** Podman lists what it has made itself among the wishes, with the options of a mount. */
 const IS_PODMANS = /^[0-9a-f]{64}:.*\brbind\b/
 
 /** What the engine made for the container, and what an earlier container of the same child had. */
-export const ownVolumes = ({
+export const findOwnedVolumes = ({
   Mounts,
   HostConfig,
   Config,
-}: Pick<ContainerInspect, 'Mounts' | 'HostConfig' | 'Config'>): OwnVolume[] => {
+}: Pick<ContainerInspect, 'Mounts' | 'HostConfig' | 'Config'>): OwnedVolume[] => {
   const inherited = inheritedVolumes(Config.Labels)
   const byName = new Set([
     ...(HostConfig.Mounts ?? []).map(({ Source }) => Source),
@@ -31,11 +31,17 @@ export const ownVolumes = ({
       .map((bind) => bind.split(':')[0]),
     ...borrowedVolumes(Config.Labels),
   ])
-  const declared = new Set(Object.keys(Config.Volumes ?? {}).map(plain))
+  const declared = new Set(Object.keys(Config.Volumes ?? {}).map(normalizeMountPath))
   return Mounts.flatMap(({ Type, Name = '', Destination: target }) => {
     const isOwn = !byName.has(Name) || inherited.includes(Name)
-    if (Type !== 'volume' || !isAnonymous(Name) || !isOwn || plain(target) === SHARED) return []
-    return [{ name: Name, target, byImage: declared.has(plain(target)) }]
+    if (
+      Type !== 'volume' ||
+      !isAnonymousVolume(Name) ||
+      !isOwn ||
+      normalizeMountPath(target) === SHARED_DIR
+    )
+      return []
+    return [{ name: Name, target, byImage: declared.has(normalizeMountPath(target)) }]
   })
 }
 
@@ -43,11 +49,14 @@ export const ownVolumes = ({
  * By what the successor of a node is known, to which the volumes of its children go: the name of its
  * container, or the place of a task of Docker Swarm.
  */
-export const homeOfNode = ({ Name, Config }: Pick<ContainerInspect, 'Name' | 'Config'>): string =>
-  placeOfTask(Config.Labels) ?? Name.replace(/^\//, '')
+export const nodeVolumeScope = ({
+  Name,
+  Config,
+}: Pick<ContainerInspect, 'Name' | 'Config'>): string =>
+  swarmTaskSlot(Config.Labels) ?? Name.replace(/^\//, '')
 
 /** The same, from the labels of a child. */
-export const homeOfChild = ({
+export const childVolumeScope = ({
   [LABEL.nodeContainer]: container = '',
   [LABEL.task]: task,
 }: Readonly<Record<string, string>>): string =>

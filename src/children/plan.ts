@@ -1,42 +1,58 @@
 import type { ChildSettings } from '../config/types.ts'
-import { endOf } from './ends.ts'
+import { findFinalState } from './ends.ts'
 import { waitsFor } from './gate.ts'
-import { isSteady, STEADY_MS } from './history.ts'
-import { isWell, reviveAt } from './illness.ts'
-import { isDonor } from './observe.ts'
-import { isUp, type Seen } from './types.ts'
-import type { Wanted } from './wanted.ts'
-import { type Busy, type ChildFacts, type ChildState, keeper, type World } from './world.ts'
+import { hasSettled, STABLE_MS } from './history.ts'
+import { isHealthy, unhealthyRestartAt } from './illness.ts'
+import { isExternalContainer } from './observe.ts'
+import { isUp, type ObservedContainer } from './types.ts'
+import type { DesiredContainer } from './wanted.ts'
+import {
+  type ActiveStep,
+  primaryContainer,
+  type ReconcileInput,
+  type TaskState,
+  type TrackedTask,
+} from './world.ts'
 
-export type Step =
-  | { type: 'create'; child: string; settings: ChildSettings; wanted: Wanted; replaces: Seen[] }
-  | { type: 'start'; child: string; container: Seen }
-  | { type: 'reattach'; child: string; container: Seen }
+export type ReconcileStep =
+  | {
+      type: 'create'
+      child: string
+      settings: ChildSettings
+      wanted: DesiredContainer
+      replaces: ObservedContainer[]
+    }
+  | { type: 'start'; child: string; container: ObservedContainer }
+  | { type: 'reattach'; child: string; container: ObservedContainer }
   /** It has been unhealthy for too long. */
-  | { type: 'revive'; child: string; container: Seen }
+  | { type: 'revive'; child: string; container: ObservedContainer }
   /** Asks for a newer image of a child that was there before the node started. */
   | { type: 'renew'; child: string; settings: ChildSettings }
-  | { type: 'remove'; child: string; container: Seen }
+  | { type: 'remove'; child: string; container: ObservedContainer }
 
 /** The state of a child, and the next step for it, if any. */
-export type Decision = {
-  state: ChildState
-  container?: Seen
-  step?: Step
+export type TaskDecision = {
+  state: TaskState
+  container?: ObservedContainer
+  step?: ReconcileStep
   waitingFor?: string[]
   nextTry?: number
   /** When time alone may change this decision. */
   wakeAt?: number
 }
 
-export type Plan = { decisions: Map<string, Decision>; steps: Step[]; wakeAt: number }
+export type ReconcilePlan = {
+  decisions: Map<string, TaskDecision>
+  steps: ReconcileStep[]
+  wakeAt: number
+}
 
 // A registry that hangs must not keep the children after it from starting.
 const HOLD_FOR_PULL_MS = 60_000
 
 /** Compares what is wanted with what is there, and decides what to do now. */
-export const plan = (world: World): Plan => {
-  const decisions = new Map<string, Decision>()
+export const plan = (world: ReconcileInput): ReconcilePlan => {
+  const decisions = new Map<string, TaskDecision>()
   let held: string | undefined
   for (const child of world.children) {
     const decision = decide(child, world, held)
@@ -51,8 +67,12 @@ export const plan = (world: World): Plan => {
   }
 }
 
-const decide = (child: ChildFacts, world: World, held: string | undefined): Decision => {
-  const container = keeper(child)
+const decide = (
+  child: TrackedTask,
+  world: ReconcileInput,
+  held: string | undefined,
+): TaskDecision => {
+  const container = primaryContainer(child)
   if (child.busy)
     return { ...whileBusy(child, child.busy, world.now), ...(container && { container }) }
   if (!container) return begin(child, world, held)
@@ -60,7 +80,7 @@ const decide = (child: ChildFacts, world: World, held: string | undefined): Deci
     const { settings } = child
     return { state: 'pulling', container, step: { type: 'renew', child: settings.name, settings } }
   }
-  const decision = isRight(child, container, world)
+  const decision = isUpToDate(child, container, world)
     ? keep(child, container, world, held)
     : replace(child, container, world, held)
   return { container, ...decision }
@@ -68,13 +88,17 @@ const decide = (child: ChildFacts, world: World, held: string | undefined): Deci
 
 /** `pull: always` asks at each start of the node, not only when a container is made. */
 const mayBeOld = (
-  { settings, history }: ChildFacts,
-  { startedAt }: Seen,
-  { nodeStartedAt }: World,
+  { settings, history }: TrackedTask,
+  { startedAt }: ObservedContainer,
+  { nodeStartedAt }: ReconcileInput,
 ): boolean =>
   settings.pull === 'always' && startedAt > 0 && startedAt < nodeStartedAt && !history.image.renewed
 
-const whileBusy = ({ history }: ChildFacts, { state, since }: Busy, now: number): Decision => ({
+const whileBusy = (
+  { history }: TrackedTask,
+  { state, since }: ActiveStep,
+  now: number,
+): TaskDecision => ({
   // A child that runs on while its successor's image is pulled is running.
   state: state === 'pulling' && history.run ? 'running' : state,
   ...(state === 'pulling' &&
@@ -82,10 +106,10 @@ const whileBusy = ({ history }: ChildFacts, { state, since }: Busy, now: number)
 })
 
 /** While it is not known what the container should be like, it is left as it is. */
-export const isRight = (
-  child: Pick<ChildFacts, 'wanted' | 'imageId'>,
-  container: Seen,
-  { nodeStartedAt }: Pick<World, 'nodeStartedAt'>,
+export const isUpToDate = (
+  child: Pick<TrackedTask, 'wanted' | 'imageId'>,
+  container: ObservedContainer,
+  { nodeStartedAt }: Pick<ReconcileInput, 'nodeStartedAt'>,
 ): boolean => {
   const { wanted } = child
   if (container.status === 'dead') return false
@@ -97,11 +121,16 @@ export const isRight = (
 
 /** Whether the name of its image is that of another one by now. */
 export const hasNewImage = (
-  { imageId }: Pick<ChildFacts, 'imageId'>,
-  { madeOf }: Pick<Seen, 'madeOf'>,
+  { imageId }: Pick<TrackedTask, 'imageId'>,
+  { madeOf }: Pick<ObservedContainer, 'madeOf'>,
 ): boolean => imageId !== undefined && madeOf !== undefined && imageId !== madeOf
 
-const keep = (child: ChildFacts, container: Seen, world: World, held?: string): Decision => {
+const keep = (
+  child: TrackedTask,
+  container: ObservedContainer,
+  world: ReconcileInput,
+  held?: string,
+): TaskDecision => {
   const { name } = child.settings
   const { history } = child
   switch (container.status) {
@@ -119,7 +148,7 @@ const keep = (child: ChildFacts, container: Seen, world: World, held?: string): 
     }
     case 'created':
     case 'exited': {
-      const end = endOf(child, container, world)
+      const end = findFinalState(child, container, world)
       if (end) return { state: end }
       const gate = gateOf(child, world, held) ?? later(history.notBefore, world.now)
       return gate ?? { state: 'starting', step: { type: 'start', child: name, container } }
@@ -127,25 +156,34 @@ const keep = (child: ChildFacts, container: Seen, world: World, held?: string): 
   }
 }
 
-const running = ({ settings, history }: ChildFacts, container: Seen, { now }: World): Decision => {
+const running = (
+  { settings, history }: TrackedTask,
+  container: ObservedContainer,
+  { now }: ReconcileInput,
+): TaskDecision => {
   if (!history.run) return { state: 'running' }
   const { since, upAt } = history.run
-  const illUntil = reviveAt(history.health, settings.restart_unhealthy)
+  const illUntil = unhealthyRestartAt(history.health, settings.restart_unhealthy)
   if (illUntil <= now) {
     return { state: 'starting', step: { type: 'revive', child: settings.name, container } }
   }
-  const steadyAt = history.failures > 0 ? since + STEADY_MS : 0
+  const steadyAt = history.failures > 0 ? since + STABLE_MS : 0
   const wakeAt = Math.min(...[upAt, steadyAt, illUntil].filter((at) => at > now))
   return { state: 'running', ...(wakeAt < Number.POSITIVE_INFINITY && { wakeAt }) }
 }
 
 /** The old container stays up until the new one can be made. */
-const replace = (child: ChildFacts, old: Seen, world: World, held?: string): Decision => {
+const replace = (
+  child: TrackedTask,
+  old: ObservedContainer,
+  world: ReconcileInput,
+  held?: string,
+): TaskDecision => {
   const decision = begin(child, world, held)
   return decision.step || !isUp(old) ? decision : { ...decision, state: 'running' }
 }
 
-const begin = (child: ChildFacts, world: World, held?: string): Decision => {
+const begin = (child: TrackedTask, world: ReconcileInput, held?: string): TaskDecision => {
   const { history, wanted, containers, settings } = child
   const gate =
     gateOf(child, world, held) ??
@@ -153,7 +191,7 @@ const begin = (child: ChildFacts, world: World, held?: string): Decision => {
   if (gate) return gate
   if (!wanted) {
     const waitingFor = child.missing?.map((from) => {
-      return isDonor(from) ? from.replace(':', ' ') : `the volumes of child ${from}`
+      return isExternalContainer(from) ? from.replace(':', ' ') : `the volumes of child ${from}`
     })
     return { state: 'waiting', waitingFor: waitingFor ?? [] }
   }
@@ -163,24 +201,32 @@ const begin = (child: ChildFacts, world: World, held?: string): Decision => {
   }
 }
 
-const gateOf = (child: ChildFacts, world: World, held?: string): Decision | undefined => {
+const gateOf = (
+  child: TrackedTask,
+  world: ReconcileInput,
+  held?: string,
+): TaskDecision | undefined => {
   const waitingFor = waitsFor(child, world, held)
   return waitingFor.length > 0 ? { state: 'waiting', waitingFor } : undefined
 }
 
-const later = (at: number, now: number): Decision | undefined =>
+const later = (at: number, now: number): TaskDecision | undefined =>
   at > now ? backoff(at) : undefined
 
-const backoff = (at: number): Decision => ({ state: 'backoff', nextTry: at, wakeAt: at })
+const backoff = (at: number): TaskDecision => ({ state: 'backoff', nextTry: at, wakeAt: at })
 
 /** In the first round a child goes after the ones before it, unless those cannot start now. */
-const holdsNext = ({ history, busy }: ChildFacts, decision: Decision, now: number): boolean => {
+const holdsNext = (
+  { history, busy }: TrackedTask,
+  decision: TaskDecision,
+  now: number,
+): boolean => {
   if (history.started) return false
   if (busy?.state === 'pulling') return now - busy.since < HOLD_FOR_PULL_MS
   return busy !== undefined || decision.step !== undefined
 }
 
-const removals = (world: World, decisions: Map<string, Decision>): Step[] => {
+const removals = (world: ReconcileInput, decisions: Map<string, TaskDecision>): ReconcileStep[] => {
   const spare = world.children.flatMap((child) => {
     const { container, step } = decisions.get(child.settings.name) ?? {}
     // What is being replaced goes with its replacement.
@@ -197,15 +243,15 @@ const removals = (world: World, decisions: Map<string, Decision>): Step[] => {
  * first run for a while. `ill`: those that run, but are not healthy.
  */
 export const childrenUp = (
-  { children, now }: Pick<World, 'children' | 'now'>,
-  decisions: Plan['decisions'],
+  { children, now }: Pick<ReconcileInput, 'children' | 'now'>,
+  decisions: ReconcilePlan['decisions'],
 ): { up: string[]; ill: string[] } => {
   const found = { up: [] as string[], ill: [] as string[] }
   for (const { settings, history } of children) {
     const { state, container } = decisions.get(settings.name) ?? {}
-    const isRunning = state === 'running' && isSteady(history, now)
+    const isRunning = state === 'running' && hasSettled(history, now)
     if (state !== 'done' && !isRunning) continue
-    const isIll = isRunning && container !== undefined && !isWell(container, history)
+    const isIll = isRunning && container !== undefined && !isHealthy(container, history)
     found[isIll ? 'ill' : 'up'].push(settings.name)
   }
   return found

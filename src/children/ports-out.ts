@@ -5,7 +5,7 @@ import { portName } from './advertise.ts'
 type Named = Pick<ChildSettings, 'ports' | 'expose'>
 
 /** The ports on which a child listens, as far as it or its image names them. */
-export const portsOfChild = (
+export const declaredPorts = (
   { ports, expose }: Named,
   container: { Config: Pick<ContainerInspect['Config'], 'ExposedPorts'> } | undefined,
 ): string[] => [
@@ -17,7 +17,7 @@ export const portsOfChild = (
  * The ports that a node's service goes on without while some of its children are ill. Undefined: there is
  * nothing left to go on with, or another child is down.
  */
-export const portsOut = (
+export const unavailablePorts = (
   children: readonly { name: string; ports: readonly string[] }[],
   { up, ill }: { up: readonly string[]; ill: readonly string[] },
 ): string[] | undefined => {

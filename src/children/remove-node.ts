@@ -1,14 +1,19 @@
 import type { Docker } from '../docker/client.ts'
-import { type Clearing, clearContainer, sharedVolume, unlessGone } from './clear.ts'
-import type { ChildDocker } from './docker.ts'
-import { removeFoundingNotes } from './founding-note.ts'
+import {
+  findSharedVolume,
+  ignoreNotFound,
+  type RemovalDocker,
+  stopAndRemoveContainer,
+} from './clear.ts'
+import type { RuntimeDocker } from './docker.ts'
+import { removeFoundingMarkers } from './founding-note.ts'
 import { inheritedVolumes, LABEL } from './labels.ts'
-import { forgetNotes, leftVolumes, noteVolumes } from './left-volumes.ts'
-import { childrenOf } from './observe.ts'
-import { homeOfNode } from './own-volumes.ts'
+import { findLeftoverVolumes, markLeftoverVolumes, removeStaleMarkers } from './left-volumes.ts'
+import { inspectChildren } from './observe.ts'
+import { nodeVolumeScope } from './own-volumes.ts'
 import { removeVolumeIfFree } from './remove-volume.ts'
-import { stopInTime } from './stop-in-time.ts'
-import { seen } from './types.ts'
+import { stopNodeContainer } from './stop-in-time.ts'
+import { toObservedContainer } from './types.ts'
 
 export type RemoveNodeOptions = {
   /** Also the anonymous volumes that hold data; the one at /serfnode goes in any case. */
@@ -24,58 +29,58 @@ export type RemoveNodeOptions = {
  * children first, the last made first. What is gone already is no error.
  */
 export const removeNode = async (
-  docker: Clearing & Pick<Docker, 'listVolumes' | 'exec'>,
+  docker: RemovalDocker & Pick<Docker, 'listVolumes' | 'exec'>,
   id: string,
   { volumes, timeoutS = 10, onRemoved }: RemoveNodeOptions,
 ): Promise<void> => {
   const inspect = await docker.inspectContainer(id)
-  const node = seen(inspect)
-  const home = homeOfNode(inspect)
-  await stopInTime(docker, node.id, timeoutS)
+  const node = toObservedContainer(inspect)
+  const home = nodeVolumeScope(inspect)
+  await stopNodeContainer(docker, node.id, timeoutS)
   await removeHelpers(docker, node.id)
 
-  const children = (await childrenOf(docker, node.id)).map(seen).reverse()
+  const children = (await inspectChildren(docker, node.id)).map(toObservedContainer).reverse()
   for (const child of children) {
-    await clearContainer(docker, child, { volumes: volumes ? 'remove' : 'keep' })
+    await stopAndRemoveContainer(docker, child, { volumes: volumes ? 'remove' : 'keep' })
     onRemoved?.(child.name)
   }
 
-  if (!volumes) await noteVolumes(docker, node, { home })
-  await unlessGone(docker.removeContainer(node.id, { force: true, volumes }))
+  if (!volumes) await markLeftoverVolumes(docker, node, { home })
+  await ignoreNotFound(docker.removeContainer(node.id, { force: true, volumes }))
   onRemoved?.(node.name)
   // Until now others had them, too.
   const mounted = [node, ...children].flatMap(({ borrowed, labels }) => [
     ...borrowed,
     ...inheritedVolumes(labels),
   ])
-  const going = new Set([sharedVolume(node) ?? [], volumes ? mounted : []].flat())
+  const going = new Set([findSharedVolume(node) ?? [], volumes ? mounted : []].flat())
   for (const name of going) await removeVolumeIfFree(docker, name)
   if (!volumes) return
   await removeLeft(docker, home)
-  await removeFoundingNotes(docker, home)
+  await removeFoundingMarkers(docker, home)
   // Those about volumes that went with their containers.
-  await forgetNotes(docker, await docker.listVolumes(), new Set())
+  await removeStaleMarkers(docker, await docker.listVolumes(), new Set())
 }
 
 /**
  * The engine removes them by itself, but Podman refuses to remove the node until it has. Resolves to how many
  * there were.
  */
-export const removeHelpers = async (docker: Clearing, owner: string): Promise<number> => {
+export const removeHelpers = async (docker: RemovalDocker, owner: string): Promise<number> => {
   const labels = [`${LABEL.owner}=${owner}`, LABEL.helper]
   const helpers = await docker.listContainers({ all: true, labels })
   for (const { Id } of helpers) {
-    await unlessGone(docker.removeContainer(Id, { force: true, volumes: true }))
+    await ignoreNotFound(docker.removeContainer(Id, { force: true, volumes: true }))
   }
   return helpers.length
 }
 
 /** What earlier containers of the node's children have left: the next node of the name would get it. */
 const removeLeft = async (
-  docker: Pick<ChildDocker, 'listVolumes' | 'removeVolume'>,
+  docker: Pick<RuntimeDocker, 'listVolumes' | 'removeVolume'>,
   home: string,
 ): Promise<void> => {
-  const left = leftVolumes(await docker.listVolumes()).filter((one) => one.home === home)
+  const left = findLeftoverVolumes(await docker.listVolumes()).filter((one) => one.home === home)
   for (const { name, note } of left) {
     await removeVolumeIfFree(docker, name)
     await removeVolumeIfFree(docker, note)

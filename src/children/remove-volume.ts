@@ -1,9 +1,9 @@
 import { isDockerError } from '../docker/errors.ts'
-import type { ChildDocker } from './docker.ts'
+import type { RuntimeDocker } from './docker.ts'
 
 /** Whether the volume went: one that a container has stays. */
 export const removeVolumeIfFree = async (
-  docker: Pick<ChildDocker, 'removeVolume'>,
+  docker: Pick<RuntimeDocker, 'removeVolume'>,
   name: string,
 ): Promise<boolean> => {
   try {

@@ -1,29 +1,46 @@
 import type { ChildSettings, RestartPolicy } from '../config/types.ts'
-import { type Ends, isSuccess } from './ends.ts'
-import type { Hand } from './hand.ts'
-import { type History, newHistory, sawExit, sawRunning, sawSuccess } from './history.ts'
+import { type FinalStates, isCompletion } from './ends.ts'
+import type { ManualAction } from './hand.ts'
+import {
+  newHistory,
+  recordCompletion,
+  recordExit,
+  recordRunning,
+  type TaskHistory,
+} from './history.ts'
 import type { LastLines } from './last-lines.ts'
-import type { Observation } from './observe.ts'
-import { isRight } from './plan.ts'
+import type { ObservedChildren } from './observe.ts'
+import { isUpToDate } from './plan.ts'
 import { shareableMounts } from './shareable.ts'
-import { engineTime, isUp, type NodeFacts, type Seen, seen } from './types.ts'
-import { wantedContainer } from './wanted.ts'
-import { type Busy, type ChildFacts, keeper, type World } from './world.ts'
+import {
+  isUp,
+  type ObservedContainer,
+  type ParentNode,
+  parseEngineTime,
+  toObservedContainer,
+} from './types.ts'
+import { childContainer } from './wanted.ts'
+import {
+  type ActiveStep,
+  primaryContainer,
+  type ReconcileInput,
+  type TrackedTask,
+} from './world.ts'
 
 /** What the agent remembers from one look at the engine to the next. */
-export type Memory = {
-  histories: Map<string, History>
+export type ReconcilerMemory = {
+  histories: Map<string, TaskHistory>
   /** By child, or by container for one that is only removed. */
-  busy: Map<string, Busy>
+  busy: Map<string, ActiveStep>
   /** By container. */
-  hands: Map<string, Hand>
+  hands: Map<string, ManualAction>
   /** By child, its container as it was last seen. */
-  last: Map<string, Seen>
-  ends: Ends
+  last: Map<string, ObservedContainer>
+  ends: FinalStates
   lines: LastLines
 }
 
-export const newMemory = (): Memory => ({
+export const newMemory = (): ReconcilerMemory => ({
   histories: new Map(),
   busy: new Map(),
   hands: new Map(),
@@ -34,31 +51,31 @@ export const newMemory = (): Memory => ({
 
 /** What there is, and what is wanted of it. */
 export type Stock = {
-  containers: readonly Seen[]
+  containers: readonly ObservedContainer[]
   children: readonly ChildSettings[]
   /** What the child's container should be like, or what is missing to know that. */
-  wantedOf(child: ChildSettings): Pick<ChildFacts, 'wanted' | 'missing'>
+  wantedOf(child: ChildSettings): Pick<TrackedTask, 'wanted' | 'missing'>
   /** Ids of images by their names. */
   images: ReadonlyMap<string, string>
-  memory: Memory
+  memory: ReconcilerMemory
   random?: (() => number) | undefined
-} & Pick<World, 'now' | 'nodeStartedAt' | 'hasRole' | 'waitsFor' | 'apart'>
+} & Pick<ReconcileInput, 'now' | 'nodeStartedAt' | 'hasRole' | 'waitsFor' | 'apart'>
 
 /** Matches what is there with what is wanted, and updates the memory. */
-export const match = (stock: Stock): World => {
+export const match = (stock: Stock): ReconcileInput => {
   const { containers, children, memory, now, nodeStartedAt, hasRole, waitsFor, apart } = stock
   const of = (name: string) => containers.filter(({ child }) => child === name)
-  const facts = children.map((settings): ChildFacts => {
+  const facts = children.map((settings): TrackedTask => {
     const { name } = settings
     const known = {
       settings,
       ...stock.wantedOf(settings),
       containers: of(name),
       imageId: stock.images.get(settings.image),
-      history: historyOf(memory, name),
+      history: getHistory(memory, name),
     }
     const busy = memory.busy.get(name)
-    const container = keeper(known)
+    const container = primaryContainer(known)
     if (container) memory.last.set(name, container)
     const history = remember(known.history, container, {
       now,
@@ -67,7 +84,7 @@ export const match = (stock: Stock): World => {
       hands: memory.hands,
       busy: busy !== undefined,
       restart: settings.restart,
-      isOld: container !== undefined && !isRight(known, container, { nodeStartedAt }),
+      isOld: container !== undefined && !isUpToDate(known, container, { nodeStartedAt }),
     })
     memory.histories.set(name, history)
     return { ...known, history, ...(busy && { busy }) }
@@ -87,11 +104,11 @@ export const match = (stock: Stock): World => {
 }
 
 type Context = Pick<Stock, 'children' | 'memory' | 'now' | 'random' | 'hasRole' | 'waitsFor'> & {
-  own: NodeFacts
+  own: ParentNode
 }
 
 /** The children of a node, as the engine shows them and the node wants them. */
-export const takeStock = (observation: Observation, context: Context): World => {
+export const takeStock = (observation: ObservedChildren, context: Context): ReconcileInput => {
   // A node may be renamed while it runs, and another one take its name.
   const containerName = observation.own.Name.replace(/^\//, '')
   const own = { ...context.own, containerName, inspect: observation.own }
@@ -103,39 +120,39 @@ export const takeStock = (observation: Observation, context: Context): World => 
     random,
     hasRole,
     waitsFor,
-    containers: observation.children.map(seen),
+    containers: observation.children.map(toObservedContainer),
     images: observation.images,
-    nodeStartedAt: engineTime(observation.own.State.StartedAt),
+    nodeStartedAt: parseEngineTime(observation.own.State.StartedAt),
     wantedOf: (child) => wantedOrMissing(child, own, observation),
   })
 }
 
 /** Forgets children that are neither wanted nor there: one of that name is a new one. */
-export const forgetOthers = (memory: Memory, names: ReadonlySet<string>): void => {
+export const forgetOthers = (memory: ReconcilerMemory, names: ReadonlySet<string>): void => {
   for (const known of [memory.histories, memory.last, memory.lines]) {
     for (const name of known.keys()) if (!names.has(name)) known.delete(name)
   }
 }
 
-export const historyOf = (memory: Memory, name: string): History =>
+export const getHistory = (memory: ReconcilerMemory, name: string): TaskHistory =>
   memory.histories.get(name) ?? newHistory()
 
 const remember = (
-  history: History,
-  container: Seen | undefined,
+  history: TaskHistory,
+  container: ObservedContainer | undefined,
   context: {
     now: number
     random?: (() => number) | undefined
     nodeStartedAt: number
-    hands: ReadonlyMap<string, Hand>
+    hands: ReadonlyMap<string, ManualAction>
     busy: boolean
     restart: RestartPolicy
     /** It runs on until its successor is made. */
     isOld: boolean
   },
-): History => {
+): TaskHistory => {
   if (container && isUp(container)) {
-    const after = sawRunning(history, container, context)
+    const after = recordRunning(history, container, context)
     // That it runs says nothing about the failures of its successor.
     const { failures, heldMs } = context.isOld ? history : after
     return { ...after, failures, heldMs }
@@ -144,24 +161,24 @@ const remember = (
   if (context.busy || container?.status !== 'exited') return history
   const hand = context.hands.get(container.id)
   const isOwnEnd = container.finishedAt > context.nodeStartedAt && hand !== 'stopped'
-  if (isOwnEnd && isSuccess(context.restart, container.exitCode)) {
-    return sawSuccess(history, container)
+  if (isOwnEnd && isCompletion(context.restart, container.exitCode)) {
+    return recordCompletion(history, container)
   }
-  return sawExit(history, container, { ...context, hand })
+  return recordExit(history, container, { ...context, hand })
 }
 
 /** The wanted container, or the missing ones from which it takes volumes. */
 const wantedOrMissing = (
   settings: ChildSettings,
-  own: NodeFacts,
-  { children, donors }: Observation,
-): Pick<ChildFacts, 'wanted' | 'missing'> => {
+  own: ParentNode,
+  { children, donors }: ObservedChildren,
+): Pick<TrackedTask, 'wanted' | 'missing'> => {
   const givers = new Map([
-    ...children.map((one) => [seen(one).child, one.Mounts] as const),
+    ...children.map((one) => [toObservedContainer(one).child, one.Mounts] as const),
     ...[...donors].map(([name, one]) => [name, shareableMounts(one.Mounts, own)] as const),
   ])
   const missing = settings.volumes_from.filter((name) => !givers.has(name))
   return missing.length > 0
     ? { wanted: undefined, missing }
-    : { wanted: wantedContainer(settings, own, givers) }
+    : { wanted: childContainer(settings, own, givers) }
 }

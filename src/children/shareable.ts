@@ -1,20 +1,20 @@
 import { posix } from 'node:path'
 import type { MountPoint } from '../docker/container-types.ts'
-import { plain } from './plain-path.ts'
-import type { NodeFacts } from './types.ts'
+import { normalizeMountPath } from './plain-path.ts'
+import type { ParentNode } from './types.ts'
 
 // Of the token's secret it does not matter whether this node reads it.
 const NEVER_SEEN = ['/var/lib/serfnode', '/run/serfnode', '/run/secrets/serfnode_token']
 // Whoever may write into one of these is root on the host.
 const HOST_KEYS = ['/run/docker.sock', '/run/containerd/containerd.sock', '/var/lib/docker']
 
-type Facts = Pick<NodeFacts, 'hostPrefix' | 'socketPaths' | 'privatePaths'>
+type Facts = Pick<ParentNode, 'hostPrefix' | 'socketPaths' | 'privatePaths'>
 
 /** The node's own mounts that its children may have too. */
 export const shareableMounts = (mounts: readonly MountPoint[], facts: Facts): MountPoint[] => {
   const sockets = socketSources(mounts, facts)
   const hidden = [...NEVER_SEEN, ...(facts.privatePaths ?? [])]
-  const hiddenSources = hidden.flatMap((path) => sourceOf(path, mounts) ?? [])
+  const hiddenSources = hidden.flatMap((path) => findHostPath(path, mounts) ?? [])
   return mounts.filter(
     ({ Type, Source, Destination }) =>
       (Type === 'bind' || Type === 'volume') &&
@@ -28,21 +28,24 @@ export const shareableMounts = (mounts: readonly MountPoint[], facts: Facts): Mo
 /** Where on the host the Docker socket is, and what is as good as it. */
 export const socketSources = (
   mounts: readonly MountPoint[],
-  { socketPaths }: Pick<NodeFacts, 'socketPaths'>,
-): string[] => [...HOST_KEYS, ...socketPaths.flatMap((path) => sourceOf(path, mounts) ?? [])]
+  { socketPaths }: Pick<ParentNode, 'socketPaths'>,
+): string[] => [...HOST_KEYS, ...socketPaths.flatMap((path) => findHostPath(path, mounts) ?? [])]
 
 /** The place on the host of a path in the node: known when it lies in a mount. */
-export const sourceOf = (path: string, mounts: readonly MountPoint[]): string | undefined => {
+export const findHostPath = (path: string, mounts: readonly MountPoint[]): string | undefined => {
   const deepest = mounts
     .filter(({ Source, Destination }) => Source !== '' && isWithin(path, Destination))
     .sort((a, b) => b.Destination.length - a.Destination.length)[0]
   if (!deepest) return undefined
-  return posix.join(deepest.Source, posix.relative(plain(deepest.Destination), plain(path)))
+  return posix.join(
+    deepest.Source,
+    posix.relative(normalizeMountPath(deepest.Destination), normalizeMountPath(path)),
+  )
 }
 
 /** Whether `path` is `folder` or lies in it. */
 export const isWithin = (path: string, folder: string): boolean => {
-  const [inner, outer] = [plain(path), plain(folder)]
+  const [inner, outer] = [normalizeMountPath(path), normalizeMountPath(folder)]
   return inner === outer || inner.startsWith(outer === '/' ? '/' : `${outer}/`)
 }
 

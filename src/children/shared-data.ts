@@ -1,12 +1,12 @@
 import type { ContainerInspect, ContainerSummary, MountPoint } from '../docker/container-types.ts'
 import { LABEL } from './labels.ts'
-import { plain } from './plain-path.ts'
+import { normalizeMountPath } from './plain-path.ts'
 
 /** Until then a container that is no child may only be there to save the data. */
 const LASTING_MS = 60_000
 
 /** The containers that may write to the same data as a child of `owner`: nodes themselves do not. */
-export const otherWriters = (
+export const findOtherWriters = (
   running: readonly ContainerSummary[],
   owner: string,
   now: number,
@@ -21,15 +21,16 @@ export const otherWriters = (
  * Warnings about the data of a child that other containers write to as well: two nodes of one image mount
  * the same volume, and two databases on one volume destroy it.
  */
-export const sharedWarnings = (
+export const concurrentWriterWarnings = (
   { Mounts, Config }: Pick<ContainerInspect, 'Mounts' | 'Config'>,
   others: readonly ContainerSummary[],
 ): string[] => {
-  const declared = new Set(Object.keys(Config.Volumes ?? {}).map(plain))
+  const declared = new Set(Object.keys(Config.Volumes ?? {}).map(normalizeMountPath))
   // Of the host's folders only those in the place of a volume are sure to be data.
   const data = Mounts.filter(
     ({ Type, Destination, RW }) =>
-      RW && (Type === 'volume' || (Type === 'bind' && declared.has(plain(Destination)))),
+      RW &&
+      (Type === 'volume' || (Type === 'bind' && declared.has(normalizeMountPath(Destination)))),
   )
   return data
     .flatMap((mount) => {

@@ -1,16 +1,16 @@
 import { exitReason } from './exit-reason.ts'
 import type { HealthStatus } from './health.ts'
-import { isWell } from './illness.ts'
-import type { Decision } from './plan.ts'
-import { containerName } from './wanted.ts'
-import type { ChildFacts, ChildState } from './world.ts'
+import { isHealthy } from './illness.ts'
+import type { TaskDecision } from './plan.ts'
+import { childContainerName } from './wanted.ts'
+import type { TaskState, TrackedTask } from './world.ts'
 
 /** A child as status.json, the HTTP API and `serfnode ps` show it; times in ISO 8601. */
-export type ChildStatus = {
+export type TaskStatus = {
   name: string
   container: string
   image: string
-  state: ChildState
+  state: TaskState
   /** In this state since. */
   since: string
   /** By this agent. */
@@ -28,18 +28,18 @@ export type ChildStatus = {
 }
 
 /** The status of one child; `before` is what was shown last. */
-export const childStatus = (
-  { settings, history, wanted }: ChildFacts,
-  decision: Decision,
+export const toTaskStatus = (
+  { settings, history, wanted }: TrackedTask,
+  decision: TaskDecision,
   context: {
     now: number
     nodeContainer: string
     stoppedByHand: boolean
     warnings: readonly string[]
     lastLines?: readonly string[] | undefined
-    before?: ChildStatus
+    before?: TaskStatus
   },
-): ChildStatus => {
+): TaskStatus => {
   const { now, before } = context
   const imageReason = history.image.reason
   // What ended before this agent started is known to the engine alone.
@@ -50,7 +50,7 @@ export const childStatus = (
     : (imageReason ?? history.reason ?? (ended && exitReason(ended)))
   return {
     name: settings.name,
-    container: decision.container?.name ?? containerName(settings.name, context.nodeContainer),
+    container: decision.container?.name ?? childContainerName(settings.name, context.nodeContainer),
     image: settings.image,
     state: decision.state,
     since: since(decision, now, before),
@@ -65,19 +65,19 @@ export const childStatus = (
 }
 
 const healthOf = (
-  { state, container }: Decision,
-  history: ChildFacts['history'],
-): Pick<ChildStatus, 'health'> => {
+  { state, container }: TaskDecision,
+  history: TrackedTask['history'],
+): Pick<TaskStatus, 'health'> => {
   if (state !== 'running' || !container?.health || !history.health) return {}
   const { since } = history.health
   // It gets connections after a check of our own, while the engine still says `starting`.
-  const status = isWell(container, history) ? 'healthy' : history.health.status
+  const status = isHealthy(container, history) ? 'healthy' : history.health.status
   // What a check prints while all is well is no news.
   const output = status === 'unhealthy' ? container.health.output : ''
   return { health: { status, since: iso(since), ...(output !== '' && { output }) } }
 }
 
-const since = ({ state, container }: Decision, now: number, before?: ChildStatus): string => {
+const since = ({ state, container }: TaskDecision, now: number, before?: TaskStatus): string => {
   if (state === 'running' && container) return iso(container.startedAt)
   return before?.state === state ? before.since : iso(now)
 }

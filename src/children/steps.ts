@@ -1,16 +1,16 @@
 import type { FileToWrite } from '../docker/archive.ts'
 import type { ContainerInspect } from '../docker/container-types.ts'
 import { describeError } from '../lib/errors.ts'
-import { clearContainer, DEFAULT_GRACE_S } from './clear.ts'
-import type { ChildDocker } from './docker.ts'
+import { DEFAULT_GRACE_S, stopAndRemoveContainer } from './clear.ts'
+import type { RuntimeDocker } from './docker.ts'
 import { childDocument } from './documents.ts'
 import { ensureImage } from './image.ts'
-import { noteVolumes } from './left-volumes.ts'
-import { makeContainer } from './make-container.ts'
-import { homeOfNode, SHARED } from './own-volumes.ts'
-import type { Step } from './plan.ts'
-import type { Seen } from './types.ts'
-import type { Busy } from './world.ts'
+import { markLeftoverVolumes } from './left-volumes.ts'
+import { createTaskContainer } from './make-container.ts'
+import { nodeVolumeScope, SHARED_DIR } from './own-volumes.ts'
+import type { ReconcileStep } from './plan.ts'
+import type { ObservedContainer } from './types.ts'
+import type { ActiveStep } from './world.ts'
 
 /** A child without data has its network back within 5 s of the node's, unless it asks for more itself. */
 const REATTACH_GRACE_S = 2
@@ -19,7 +19,7 @@ const REATTACH_GRACE_S = 2
 const REGISTRY_MS = 10_000
 
 export type StepContext = {
-  docker: ChildDocker
+  docker: RuntimeDocker
   /** Absent: they are told nothing of their node. */
   memberId?: string | undefined
   own: ContainerInspect
@@ -28,9 +28,9 @@ export type StepContext = {
   /** The image was there when it was last asked for, and nothing was made of it yet. */
   imageReady: boolean
   /** The child's container as it was last seen, which somebody may have removed since. */
-  last?: Seen | undefined
+  last?: ObservedContainer | undefined
   signal: AbortSignal
-  onState: (state: Busy['state']) => void
+  onState: (state: ActiveStep['state']) => void
   onImage: () => void
   /** The warning of a topic, replacing the one before. */
   onWarning: (topic: 'image' | 'create' | 'volumes' | 'me.json', warning?: string) => void
@@ -39,7 +39,7 @@ export type StepContext = {
 }
 
 /** Does the step. Each is safe to repeat: the engine's list decides what comes next. */
-export const doStep = async (step: Step, context: StepContext): Promise<void> => {
+export const executeStep = async (step: ReconcileStep, context: StepContext): Promise<void> => {
   switch (step.type) {
     case 'create':
       return create(step, context)
@@ -65,12 +65,14 @@ export const doStep = async (step: Step, context: StepContext): Promise<void> =>
     case 'remove':
       context.onState('stopping')
       context.onHand(step.container.id)
-      return clearContainer(context.docker, step.container, { home: homeOfNode(context.own) })
+      return stopAndRemoveContainer(context.docker, step.container, {
+        home: nodeVolumeScope(context.own),
+      })
   }
 }
 
 const create = async (
-  { settings, wanted, replaces }: Extract<Step, { type: 'create' }>,
+  { settings, wanted, replaces }: Extract<ReconcileStep, { type: 'create' }>,
   { docker, own, last, signal, ...context }: StepContext,
 ): Promise<void> => {
   if (!context.imageReady) {
@@ -79,26 +81,26 @@ const create = async (
     context.onWarning('image', warning)
     context.onImage()
   }
-  const home = homeOfNode(own)
+  const home = nodeVolumeScope(own)
   // `docker rm` leaves the volumes, `docker rm -v` does not.
-  if (replaces.length === 0 && last) await noteVolumes(docker, last, { home })
+  if (replaces.length === 0 && last) await markLeftoverVolumes(docker, last, { home })
   signal.throwIfAborted()
   // The old container runs on until the engine has taken the new one.
-  const made = await makeContainer(docker, { settings, wanted, own, replaces })
+  const made = await createTaskContainer(docker, { settings, wanted, own, replaces })
   context.onWarning('create', textOf(made.warnings))
   context.onWarning('volumes', textOf(made.leftWarnings))
   for (const old of replaces) {
     signal.throwIfAborted()
     context.onState('stopping')
     context.onHand(old.id)
-    await clearContainer(docker, old, { home })
+    await stopAndRemoveContainer(docker, old, { home })
   }
   context.onState('starting')
 }
 
 /** Asks the registry, for which a child that could run must not wait long. */
 const renew = async (
-  { settings }: Extract<Step, { type: 'renew' }>,
+  { settings }: Extract<ReconcileStep, { type: 'renew' }>,
   { docker, signal, onState, onImage, onWarning }: StepContext,
 ): Promise<void> => {
   onState('pulling')
@@ -113,21 +115,24 @@ const renew = async (
 }
 
 /** Without them the child must not start. */
-const writeGiven = async ({ id }: Seen, { docker, files }: StepContext): Promise<void> => {
+const writeGiven = async (
+  { id }: ObservedContainer,
+  { docker, files }: StepContext,
+): Promise<void> => {
   const given = await files()
   if (given.length > 0) await docker.writeFiles(id, '/', [...given])
 }
 
 /** A database that is killed while it ends may be damaged. */
-const mayWrite = ({ mounts }: Seen): boolean =>
-  mounts.some(({ RW, Destination }) => RW && Destination !== SHARED)
+const mayWrite = ({ mounts }: ObservedContainer): boolean =>
+  mounts.some(({ RW, Destination }) => RW && Destination !== SHARED_DIR)
 
 const textOf = (warnings: readonly string[]): string | undefined =>
   warnings.length > 0 ? warnings.join('; ') : undefined
 
 /** The engine writes it, so the child's image needs no shell; a read-only one goes without. */
 export const writeMe = async (
-  { id }: Seen,
+  { id }: ObservedContainer,
   {
     docker,
     memberId,

@@ -1,7 +1,7 @@
 import { pause } from '../lib/wait.ts'
 import { DEFAULT_GRACE_S } from './clear.ts'
-import type { ChildDocker } from './docker.ts'
-import type { Seen } from './types.ts'
+import type { RuntimeDocker } from './docker.ts'
+import type { ObservedContainer } from './types.ts'
 
 // The engine needs a moment after SIGKILL.
 const MARGIN_MS = 500
@@ -15,8 +15,8 @@ export const RETRY_MS = 200
  * done.
  */
 export const stopInReverse = async (
-  docker: Pick<ChildDocker, 'stopContainer'>,
-  containers: readonly Seen[],
+  docker: Pick<RuntimeDocker, 'stopContainer'>,
+  containers: readonly ObservedContainer[],
   { until, now }: { until: number; now: () => number },
 ): Promise<void> => {
   const stops: Promise<unknown>[] = []
@@ -29,9 +29,9 @@ export const stopInReverse = async (
     const stop = docker.stopContainer(container.id, { timeoutS }).catch(() => pause(RETRY_MS))
     stops.push(stop)
     const rest = order.slice(at + 1)
-    if (rest.length > 0) await atMost(stop, patience(rest, { leftMs, halfMs }))
+    if (rest.length > 0) await waitAtMost(stop, maxWaitForPreviousMs(rest, { leftMs, halfMs }))
   }
-  await atMost(Promise.all(stops), until - now())
+  await waitAtMost(Promise.all(stops), until - now())
 }
 
 /**
@@ -39,18 +39,18 @@ export const stopInReverse = async (
  * time, because the first ones, which others use, are the databases. With more time than they need
  * altogether, each waits until the one before it has had all of its grace.
  */
-export const patience = (
-  rest: readonly Seen[],
+export const maxWaitForPreviousMs = (
+  rest: readonly ObservedContainer[],
   { leftMs, halfMs }: { leftMs: number; halfMs: number },
 ): number => {
   const neededMs = rest.reduce((sum, one) => sum + graceOf(one) * 1000 + MARGIN_MS, 0)
   return Math.max((leftMs - halfMs) / rest.length, leftMs - neededMs)
 }
 
-const graceOf = ({ stopTimeoutS = DEFAULT_GRACE_S }: Seen): number => stopTimeoutS
+const graceOf = ({ stopTimeoutS = DEFAULT_GRACE_S }: ObservedContainer): number => stopTimeoutS
 
 /** What `work` comes to, waited for no longer than `ms`: then undefined. */
-export const atMost = async <T>(work: Promise<T>, ms: number): Promise<T | undefined> => {
+export const waitAtMost = async <T>(work: Promise<T>, ms: number): Promise<T | undefined> => {
   const timer = new AbortController()
   const over = pause(Math.max(0, ms), timer.signal).then(() => undefined)
   try {

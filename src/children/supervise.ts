@@ -5,34 +5,34 @@ import { isEngineOff } from '../docker/errors.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { waker } from '../lib/waker.ts'
+import { createWaker } from '../lib/waker.ts'
 import type { AdvertiseAt } from './advertise.ts'
-import { leaveHelper } from './auto-remove.ts'
-import { removeWithTask } from './clear-after-task.ts'
-import type { ChildDocker } from './docker.ts'
+import { startAutoRemoveHelper } from './auto-remove.ts'
+import { removeChildrenOfSwarmTask } from './clear-after-task.ts'
+import type { RuntimeDocker } from './docker.ts'
 import { createEarlyChecks } from './early-checks.ts'
-import { lastingEnds } from './ends.ts'
-import { readEnds, saveEnds } from './ends-file.ts'
-import { noteHand } from './hand.ts'
-import { imageReady, sawCheck } from './history.ts'
+import { finalStatesToPersist } from './ends.ts'
+import { readFinalStates, saveFinalStates } from './ends-file.ts'
+import { recordManualAction } from './hand.ts'
+import { recordImageReady, recordProbeSuccess } from './history.ts'
 import { LABEL } from './labels.ts'
 import { readLastLines } from './last-lines.ts'
-import { childrenOf, observe } from './observe.ts'
-import { findOrphans, type Orphan, orphansOf, removeOrphans } from './orphans.ts'
-import { homeOfNode } from './own-volumes.ts'
-import { type Plan, plan } from './plan.ts'
-import { historyOf, type Memory, newMemory, takeStock } from './roster.ts'
-import { atMost, RETRY_MS, stopInReverse } from './stop.ts'
-import { isTask } from './swarm-task.ts'
-import { createTasks, type FilesOf } from './tasks.ts'
-import { engineTime, isUp, type NodeFacts, seen } from './types.ts'
-import { type ChildrenView, createViews } from './view.ts'
+import { inspectChildren, observeChildren } from './observe.ts'
+import { findOrphans, type Orphan, removableOrphans, removeOrphans } from './orphans.ts'
+import { nodeVolumeScope } from './own-volumes.ts'
+import { plan, type ReconcilePlan } from './plan.ts'
+import { getHistory, newMemory, type ReconcilerMemory, takeStock } from './roster.ts'
+import { RETRY_MS, stopInReverse, waitAtMost } from './stop.ts'
+import { isSwarmTask } from './swarm-task.ts'
+import { createExecutor, type FilesOf } from './tasks.ts'
+import { isUp, type ParentNode, parseEngineTime, toObservedContainer } from './types.ts'
+import { type ChildrenView, createViewPublisher } from './view.ts'
 import { watchContainers } from './watch.ts'
-import type { World } from './world.ts'
+import type { ReconcileInput } from './world.ts'
 
-export type SuperviseOptions = {
-  docker: ChildDocker
-  own: NodeFacts
+export type SuperviseChildrenOptions = {
+  docker: RuntimeDocker
+  own: ParentNode
   /** In start order. */
   children: readonly ChildSettings[]
   roles: {
@@ -68,7 +68,7 @@ export type SuperviseOptions = {
   relistMs?: number
 }
 
-export type Supervisor = {
+export type ChildSupervisor = {
   view: () => ChildrenView
   /** Looks at the engine and the roles now. */
   wake: () => void
@@ -90,26 +90,36 @@ const DOCKER_RETRY = { firstMs: 500, maxMs: 10_000 }
  * Brings the node's children up and keeps them as `children` asks, adopting what an earlier
  * agent left. Whatever the engine answers, the supervision goes on until `signal` or `stopAll`.
  */
-export const superviseChildren = (options: SuperviseOptions): Supervisor => {
+export const superviseChildren = (options: SuperviseChildrenOptions): ChildSupervisor => {
   const { docker, own, children, log, roles, random, endsFile } = options
   const now = options.now ?? (() => performance.timeOrigin + performance.now())
   const halt = new AbortController()
   const signal = AbortSignal.any([options.signal, halt.signal])
-  const wake = waker()
+  const wake = createWaker()
   const memory = newMemory()
-  const views = createViews({ ...options, lastLines: memory.lines, now })
+  const views = createViewPublisher({ ...options, lastLines: memory.lines, now })
   const { memberId } = own
   const onDone = wake.now
   const filesOf: FilesOf = async (child) => [
     ...givenFiles(children.find(({ name }) => name === child)),
     ...((await options.filesOf?.(child)) ?? []),
   ]
-  const tasks = createTasks({ docker, memberId, memory, filesOf, log, now, random, signal, onDone })
+  const tasks = createExecutor({
+    docker,
+    memberId,
+    memory,
+    filesOf,
+    log,
+    now,
+    random,
+    signal,
+    onDone,
+  })
   const early = createEarlyChecks({
     docker,
     signal,
     onSuccess: (child, run) => {
-      memory.histories.set(child, sawCheck(historyOf(memory, child), run))
+      memory.histories.set(child, recordProbeSuccess(getHistory(memory, child), run))
       wake.now()
     },
   })
@@ -119,7 +129,7 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
   /** Those of a node with `--rm` are being removed with their volumes, of which none is to be taken over. */
   const orphansOfOurs = async (): Promise<Orphan[]> => {
     for (let tries = 0; ; tries++) {
-      const left = orphansOf(await findOrphans(docker), own)
+      const left = removableOrphans(await findOrphans(docker), own)
       if (tries >= MOST_LOOKS || !left.some(({ isGoing }) => isGoing)) return left
       await pause(RETRY_MS, signal)
       signal.throwIfAborted()
@@ -129,16 +139,19 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
   const sweep = async (): Promise<void> => {
     if (sweeps >= SWEEPS) return
     const left = await orphansOfOurs()
-    const failures = await removeOrphans(docker, left, log, { heir: homeOfNode(own.inspect) })
+    const failures = await removeOrphans(docker, left, log, { heir: nodeVolumeScope(own.inspect) })
     sweeps = failures.length === 0 ? SWEEPS : sweeps + 1
   }
 
-  const keepEnds = async (world: World, decisions: Plan['decisions']): Promise<void> => {
-    const ends = lastingEnds(memory.ends, world.children, decisions)
+  const keepEnds = async (
+    world: ReconcileInput,
+    decisions: ReconcilePlan['decisions'],
+  ): Promise<void> => {
+    const ends = finalStatesToPersist(memory.ends, world.children, decisions)
     if (ends === memory.ends || options.isDrained?.()) return
     memory.ends = ends
     if (!endsFile) return
-    await saveEnds(endsFile, ends).catch((error: unknown) => {
+    await saveFinalStates(endsFile, ends).catch((error: unknown) => {
       log.warn(
         { error: describeError(error) },
         'could not save which children have exited for good',
@@ -150,11 +163,11 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
     // First: an orphan may still use a volume that a child is about to use.
     await sweep()
     const ended = tasks.ended()
-    const observation = await observe(docker, own.containerId, options.children)
+    const observation = await observeChildren(docker, own.containerId, options.children)
     await lookForImages(docker, options.children, memory)
     signal.throwIfAborted()
     if (isRenamed) {
-      const up = observation.children.map(seen).filter(isUp)
+      const up = observation.children.map(toObservedContainer).filter(isUp)
       for (const child of up) tasks.tellMe(child, observation.own)
       isRenamed = false
     }
@@ -178,7 +191,7 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
   }
 
   const run = async (): Promise<void> => {
-    if (endsFile) memory.ends = await readEnds(endsFile)
+    if (endsFile) memory.ends = await readFinalStates(endsFile)
     for (let failures = 0; !signal.aborted; ) {
       let waitMs = options.relistMs ?? 10_000
       try {
@@ -197,10 +210,10 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
 
   const watching = watchContainers(docker, {
     label: `${LABEL.owner}=${own.containerId}`,
-    since: engineTime(own.inspect.State.StartedAt) / 1000,
+    since: parseEngineTime(own.inspect.State.StartedAt) / 1000,
     onOpen: wake.now,
     onEvent: (event) => {
-      noteHand(memory.hands, event, tasks.isOurs)
+      recordManualAction(memory.hands, event, tasks.isOurs)
       wake.now()
     },
     log,
@@ -214,13 +227,13 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
     // Callers that wait for `done` get the error; stopAll only needs the end.
   })
 
-  const stopAll: Supervisor['stopAll'] = async ({ deadlineMs }) => {
+  const stopAll: ChildSupervisor['stopAll'] = async ({ deadlineMs }) => {
     const until = now() + deadlineMs
     halt.abort(new Error('the node stops'))
     views.stopping()
-    const helped = children.length > 0 ? leaveHelper(docker, own, log) : undefined
+    const helped = children.length > 0 ? startAutoRemoveHelper(docker, own, log) : undefined
     // A start under way may finish: cut off, the child could come up after the list below is made.
-    await atMost(
+    await waitAtMost(
       done.catch(() => {}),
       deadlineMs / 4,
     )
@@ -235,11 +248,11 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
       }
       log.error({ error: describeError(error) }, 'could not stop the children')
     }
-    if (helped) await atMost(helped, until - now())
-    if (!isTask(own.inspect.Config.Labels)) return
+    if (helped) await waitAtMost(helped, until - now())
+    if (!isSwarmTask(own.inspect.Config.Labels)) return
     // Beyond the deadline, too: Swarm does not say how long it waits, and nobody may come after this node.
     await Promise.allSettled([done])
-    await removeWithTask(docker, own, log)
+    await removeChildrenOfSwarmTask(docker, own, log)
   }
 
   const stopUntilNoneIsUp = async (until: number): Promise<void> => {
@@ -248,10 +261,10 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
     let failure: unknown
     do {
       try {
-        const children = await atMost(childrenOf(docker, own.containerId), until - now())
+        const children = await waitAtMost(inspectChildren(docker, own.containerId), until - now())
         if (!children) throw new Error('the Docker engine did not answer in time')
         const up = children
-          .map(seen)
+          .map(toObservedContainer)
           .filter((one) => isUp(one) || one.status === 'paused')
           .sort((a, b) => place(a.child) - place(b.child) || 0)
         if (up.length === 0) return
@@ -272,15 +285,15 @@ export const superviseChildren = (options: SuperviseOptions): Supervisor => {
 
 /** An image that is there by other means, such as `docker build`, ends the wait for a pull. */
 const lookForImages = async (
-  docker: Pick<ChildDocker, 'inspectImage'>,
+  docker: Pick<RuntimeDocker, 'inspectImage'>,
   children: readonly ChildSettings[],
-  memory: Memory,
+  memory: ReconcilerMemory,
 ): Promise<void> => {
   for (const { name, image } of children) {
-    const history = historyOf(memory, name)
+    const history = getHistory(memory, name)
     const missing = history.image.failures > 0 && !memory.busy.has(name)
     if (missing && (await docker.inspectImage(image))) {
-      memory.histories.set(name, imageReady(history))
+      memory.histories.set(name, recordImageReady(history))
     }
   }
 }

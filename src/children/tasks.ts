@@ -1,17 +1,17 @@
-import { engineAdvice } from '../docker/advice.ts'
+import { findEngineHint } from '../docker/advice.ts'
 import type { FileToWrite } from '../docker/archive.ts'
 import type { ContainerInspect } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import type { ChildDocker } from './docker.ts'
-import { ChildError } from './errors.ts'
-import { failed, type History, imageFailed, imageReady } from './history.ts'
-import type { Step } from './plan.ts'
-import { historyOf, type Memory } from './roster.ts'
-import { doStep, writeMe } from './steps.ts'
-import type { Seen } from './types.ts'
+import type { RuntimeDocker } from './docker.ts'
+import { TaskError } from './errors.ts'
+import { recordFailure, recordImageFailure, recordImageReady, type TaskHistory } from './history.ts'
+import type { ReconcileStep } from './plan.ts'
+import { getHistory, type ReconcilerMemory } from './roster.ts'
+import { executeStep, writeMe } from './steps.ts'
+import type { ObservedContainer } from './types.ts'
 
 // The engine's event of what we did comes a little after its answer.
 const OURS_MS = 2000
@@ -20,11 +20,11 @@ const REMOVE_AGAIN_MS = 5000
 /** The files that a child gets before each start, by paths from the root. */
 export type FilesOf = (child: string) => Promise<readonly FileToWrite[]>
 
-export type Tasks = {
+export type StepExecutor = {
   /** Starts the step unless one is under way for the same thing. */
-  begin: (step: Step, own: ContainerInspect) => void
+  begin: (step: ReconcileStep, own: ContainerInspect) => void
   /** Has a child that runs know who its node is now. */
-  tellMe: (container: Seen, own: ContainerInspect) => void
+  tellMe: (container: ObservedContainer, own: ContainerInspect) => void
   /** Whether we are stopping, restarting or removing this container, or just did. */
   isOurs: (containerId: string) => boolean
   warnings: (child: string) => string[]
@@ -34,11 +34,11 @@ export type Tasks = {
 }
 
 /** The steps under way, at most one a child, and what their outcomes leave in the memory. */
-export const createTasks = (options: {
-  docker: ChildDocker
+export const createExecutor = (options: {
+  docker: RuntimeDocker
   /** Of the node; `id` in the files. Absent: there are no such files. */
   memberId?: string
-  memory: Memory
+  memory: ReconcilerMemory
   /** What a child gets before each start. */
   filesOf: FilesOf
   log: Logger
@@ -47,15 +47,15 @@ export const createTasks = (options: {
   signal: AbortSignal
   /** A step ended, or came to another state. */
   onDone: () => void
-}): Tasks => {
+}): StepExecutor => {
   const { docker, memberId, memory, filesOf, log, now, random, signal, onDone } = options
   const running = new Set<Promise<void>>()
   const oursUntil = new Map<string, number>()
   const warnings = new Map<string, Map<string, string>>()
   let ended = 0
 
-  const change = (child: string, by: (history: History) => History): void => {
-    memory.histories.set(child, by(historyOf(memory, child)))
+  const change = (child: string, by: (history: TaskHistory) => TaskHistory): void => {
+    memory.histories.set(child, by(getHistory(memory, child)))
   }
   const warn = (child: string, topic: string, text?: string): void => {
     const topics = warnings.get(child) ?? new Map<string, string>()
@@ -64,25 +64,25 @@ export const createTasks = (options: {
     warnings.set(child, topics)
   }
 
-  const work = async (step: Step, key: string, own: ContainerInspect): Promise<void> => {
+  const work = async (step: ReconcileStep, key: string, own: ContainerInspect): Promise<void> => {
     const { child } = step
     const handled: string[] = []
     const name = step.type === 'remove' ? step.container.name : child
     try {
       if (STARTS.has(step.type)) change(child, asked)
-      await doStep(step, {
+      await executeStep(step, {
         docker,
         memberId,
         own,
         files: () => filesOf(child),
-        imageReady: historyOf(memory, child).image.ready,
+        imageReady: getHistory(memory, child).image.ready,
         last: memory.last.get(child),
         signal,
         onState: (state) => {
           memory.busy.set(key, { state, since: now() })
           onDone()
         },
-        onImage: () => change(child, imageReady),
+        onImage: () => change(child, recordImageReady),
         onWarning: (topic, text) => warn(child, topic, text),
         onHand: (id) => {
           handled.push(id)
@@ -101,12 +101,13 @@ export const createTasks = (options: {
         )
         await pause(REMOVE_AGAIN_MS, signal)
       } else {
-        const advice = engineAdvice(error)
+        const advice = findEngineHint(error)
         const reason = advice ? `${describeError(error)} (${advice})` : describeError(error)
         // The image may have gone since it was last asked for.
         const isLost = step.type === 'create' && isDockerError(error, 'not-found')
-        if (isLost) change(child, (history) => imageReady(history, false))
-        const note = error instanceof ChildError && error.code === 'image' ? imageFailed : failed
+        if (isLost) change(child, (history) => recordImageReady(history, false))
+        const note =
+          error instanceof TaskError && error.code === 'image' ? recordImageFailure : recordFailure
         change(child, (history) => note(history, reason, { now: now(), random }))
       }
     } finally {
@@ -148,16 +149,16 @@ export const createTasks = (options: {
   }
 }
 
-const STARTS: ReadonlySet<Step['type']> = new Set(['start', 'reattach', 'revive'])
+const STARTS: ReadonlySet<ReconcileStep['type']> = new Set(['start', 'reattach', 'revive'])
 
-const asked = (history: History): History => ({ ...history, asked: true })
+const asked = (history: TaskHistory): TaskHistory => ({ ...history, asked: true })
 
-const outcome = (history: History, step: Step): History => {
+const outcome = (history: TaskHistory, step: ReconcileStep): TaskHistory => {
   switch (step.type) {
     case 'create': {
       const reason = whyNew(step) ?? 'its container was removed'
       // The next create asks for the image again: it may have been removed, or be newer.
-      return imageReady(history.started ? because(history, reason) : history, false)
+      return recordImageReady(history.started ? because(history, reason) : history, false)
     }
     case 'reattach':
       return { ...because(history, 'its node has a new network'), reattached: step.container.id }
@@ -180,7 +181,7 @@ const whyNew = ({
   replaces,
   wanted,
   settings,
-}: Extract<Step, { type: 'create' }>): string | undefined => {
+}: Extract<ReconcileStep, { type: 'create' }>): string | undefined => {
   const [old] = replaces
   if (!old) return undefined
   return old.spec === wanted.spec && old.status !== 'dead'
@@ -189,11 +190,11 @@ const whyNew = ({
 }
 
 /** Why we start it again though it did not fail; a failure that goes on is the better reason. */
-const because = (history: History, reason: string): History =>
+const because = (history: TaskHistory, reason: string): TaskHistory =>
   history.failures > 0 ? history : { ...history, reason }
 
 /** What the child's own change of state does not tell. */
-const done = (step: Step): string | undefined => {
+const done = (step: ReconcileStep): string | undefined => {
   switch (step.type) {
     case 'start':
     case 'renew':

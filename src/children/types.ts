@@ -1,11 +1,11 @@
-import type { Identity } from '../config/identity.ts'
+import type { IdentityVariables } from '../config/identity.ts'
 import type { ContainerInspect, ContainerStatus, MountPoint } from '../docker/container-types.ts'
-import { type Health, healthOf } from './health.ts'
-import { borrowedVolumes, childOf, LABEL } from './labels.ts'
-import { type OwnVolume, ownVolumes } from './own-volumes.ts'
+import { type ContainerHealth, toContainerHealth } from './health.ts'
+import { borrowedVolumes, getTaskId, LABEL } from './labels.ts'
+import { findOwnedVolumes, type OwnedVolume } from './own-volumes.ts'
 
 /** What a child needs to know of the node it belongs to. */
-export type NodeFacts = {
+export type ParentNode = {
   containerId: string
   containerName: string
   /** The human name. */
@@ -16,7 +16,7 @@ export type NodeFacts = {
   /** Whether it may be another one than when the children were started. */
   isRenamed?: boolean
   /** What children know of it by variables. */
-  identity?: Identity
+  identity?: IdentityVariables
   /** Where the host's root is mounted, `/host`. */
   hostPrefix: string
   /** Where the Docker socket may be, as seen in the node. */
@@ -27,7 +27,7 @@ export type NodeFacts = {
 }
 
 /** A child's container as the engine shows it; times in Unix ms, 0 for never. */
-export type Seen = {
+export type ObservedContainer = {
   id: string
   name: string
   child: string
@@ -41,7 +41,7 @@ export type Seen = {
   exitCode: number
   oom: boolean
   /** Absent: it has no health check. */
-  health?: Health
+  health?: ContainerHealth
   /** Of its first process on the engine's host, while it runs. */
   pid?: number
   /** Seconds between stop signal and SIGKILL, when the child asks for its own. */
@@ -51,22 +51,22 @@ export type Seen = {
   /** Anonymous volumes of others. */
   borrowed: string[]
   /** Anonymous volumes that are the child's own, also those from an earlier container. */
-  own: OwnVolume[]
+  own: OwnedVolume[]
 }
 
-export const seen = (inspect: ContainerInspect): Seen => {
-  const health = healthOf(inspect.State)
+export const toObservedContainer = (inspect: ContainerInspect): ObservedContainer => {
+  const health = toContainerHealth(inspect.State)
   const madeOf = inspect.Config.Labels[LABEL.madeOf]
   return {
     id: inspect.Id,
     name: inspect.Name.replace(/^\//, ''),
-    child: childOf(inspect.Config.Labels) ?? '',
+    child: getTaskId(inspect.Config.Labels) ?? '',
     spec: inspect.Config.Labels[LABEL.spec] ?? '',
     ...(madeOf !== undefined && { madeOf }),
     status: inspect.State.Status,
-    createdAt: engineTime(inspect.Created),
-    startedAt: engineTime(inspect.State.StartedAt),
-    finishedAt: engineTime(inspect.State.FinishedAt),
+    createdAt: parseEngineTime(inspect.Created),
+    startedAt: parseEngineTime(inspect.State.StartedAt),
+    finishedAt: parseEngineTime(inspect.State.FinishedAt),
     exitCode: inspect.State.ExitCode,
     oom: inspect.State.OOMKilled,
     ...(health && { health }),
@@ -75,12 +75,12 @@ export const seen = (inspect: ContainerInspect): Seen => {
     labels: inspect.Config.Labels,
     mounts: inspect.Mounts,
     borrowed: borrowedVolumes(inspect.Config.Labels),
-    own: ownVolumes(inspect),
+    own: findOwnedVolumes(inspect),
   }
 }
 
 /** Unix ms of the engine's RFC 3339; its year 1 means never and becomes 0. */
-export const engineTime = (text: string): number => Math.max(0, Date.parse(text) || 0)
+export const parseEngineTime = (text: string): number => Math.max(0, Date.parse(text) || 0)
 
-export const isUp = (container: Pick<Seen, 'status'>): boolean =>
+export const isUp = (container: Pick<ObservedContainer, 'status'>): boolean =>
   container.status === 'running' || container.status === 'restarting'

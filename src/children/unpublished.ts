@@ -1,6 +1,6 @@
-import type { ChildSettings, Port } from '../config/types.ts'
+import type { ChildPort, ChildSettings } from '../config/types.ts'
 import type { ContainerInspect, PortMap } from '../docker/container-types.ts'
-import { isTask } from './swarm-task.ts'
+import { isSwarmTask } from './swarm-task.ts'
 
 // There the engine publishes nothing, or everything is on the host's network anyway.
 const HAS_NO_PORTS = /^(host|none|container:.*)$/
@@ -9,7 +9,7 @@ const HAS_NO_PORTS = /^(host|none|container:.*)$/
  * A warning when `ports` of the child are published nowhere: Docker publishes on the node only, and
  * a plain `docker run` of it knows nothing of serfnode.yml. `relayed`: by another container.
  */
-export const unpublishedWarning = (
+export const unpublishedPortsWarning = (
   { ports }: Pick<ChildSettings, 'ports'>,
   {
     Config,
@@ -19,7 +19,7 @@ export const unpublishedWarning = (
   relayed: PortMap = {},
 ): string | undefined => {
   // A service of Docker Swarm publishes for its tasks, and they reach each other without.
-  if (HAS_NO_PORTS.test(HostConfig.NetworkMode) || isTask(Config.Labels)) return undefined
+  if (HAS_NO_PORTS.test(HostConfig.NetworkMode) || isSwarmTask(Config.Labels)) return undefined
   const bound = { ...HostConfig.PortBindings, ...NetworkSettings.Ports, ...relayed }
   const missing = ports
     .filter(({ container, protocol }) => (bound[`${container}/${protocol}`] ?? []).length === 0)
@@ -31,7 +31,7 @@ export const unpublishedWarning = (
 }
 
 /** A warning when `ports` of the child are not at the numbers that it wants, because those are taken. */
-export const movedWarning = (
+export const remappedPortsWarning = (
   { ports }: Pick<ChildSettings, 'ports'>,
   relayed: PortMap,
 ): string | undefined => {
@@ -46,7 +46,7 @@ export const movedWarning = (
 }
 
 /** As `docker run -p` takes it. */
-const written = ({ container, protocol, host, address }: Port): string => {
+const written = ({ container, protocol, host, address }: ChildPort): string => {
   const ip = address?.includes(':') ? `[${address}]` : address
   const front = ip === undefined ? [host] : [ip, host ?? '']
   const port = `${container}${protocol === 'udp' ? '/udp' : ''}`

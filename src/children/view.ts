@@ -5,24 +5,24 @@ import {
   type AdvertiseAt,
   type AdvertisedPorts,
   advertisedPorts,
-  forwardedPorts,
+  proxiedPorts,
 } from './advertise.ts'
-import { announce, type Logged } from './announce.ts'
-import { type ContainerInfo, childrenByName, nodeDocument } from './documents.ts'
+import { type LoggedStatus, logStatusChange } from './announce.ts'
+import { type ContainerDocument, childrenByName, nodeDocument } from './documents.ts'
 import { newHistory } from './history.ts'
 import type { LastLines } from './last-lines.ts'
-import type { Observation } from './observe.ts'
-import { childrenUp, type Decision, hasNewImage } from './plan.ts'
-import { portsOfChild, portsOut } from './ports-out.ts'
-import { otherWriters, sharedWarnings } from './shared-data.ts'
-import { type ChildStatus, childStatus } from './status.ts'
-import type { NodeFacts } from './types.ts'
-import { movedWarning, unpublishedWarning } from './unpublished.ts'
-import type { ChildFacts, World } from './world.ts'
+import type { ObservedChildren } from './observe.ts'
+import { childrenUp, hasNewImage, type TaskDecision } from './plan.ts'
+import { declaredPorts, unavailablePorts } from './ports-out.ts'
+import { concurrentWriterWarnings, findOtherWriters } from './shared-data.ts'
+import { type TaskStatus, toTaskStatus } from './status.ts'
+import type { ParentNode } from './types.ts'
+import { remappedPortsWarning, unpublishedPortsWarning } from './unpublished.ts'
+import type { ReconcileInput, TrackedTask } from './world.ts'
 
 /** What the event `supervisor` reports of a child; see `events/supervisor-payload`. */
-export type ChildProcess = Pick<ChildStatus, 'name'> & {
-  state: ChildStatus['state'] | 'unhealthy'
+export type ChildProcess = Pick<TaskStatus, 'name'> & {
+  state: TaskStatus['state'] | 'unhealthy'
   /** What the health check of an unhealthy one has printed. */
   output?: string
   /** Ends, failed starts and failed pulls in a row. */
@@ -35,7 +35,7 @@ export type ChildProcess = Pick<ChildStatus, 'name'> & {
 /** All that the rest of the node needs to know about its children. */
 export type ChildrenView = {
   /** In start order. */
-  children: ChildStatus[]
+  children: TaskStatus[]
   processes: ChildProcess[]
   /** Whether the engine was asked: before that nothing is known of the children. */
   looked: boolean
@@ -47,19 +47,19 @@ export type ChildrenView = {
   /** Ports that other hosts reach by the forwarder of this node. */
   forwarded: readonly number[]
   /** For /me.json and /serfnode/parent.json. */
-  me: ContainerInfo
+  me: ContainerDocument
   /** For /children_by_name.json. */
-  childrenByName: Record<string, ContainerInfo>
+  childrenByName: Record<string, ContainerDocument>
   /** Why the engine cannot be asked now; the rest is what was known last. */
   trouble?: string
 }
 
-export type Views = {
+export type ChildrenViewPublisher = {
   current: () => ChildrenView
   show: (
-    world: World,
-    decisions: Map<string, Decision>,
-    observation: Observation,
+    world: ReconcileInput,
+    decisions: Map<string, TaskDecision>,
+    observation: ObservedChildren,
     warnings: (child: string) => string[],
   ) => void
   trouble: (trouble: string | undefined) => void
@@ -69,8 +69,8 @@ export type Views = {
 }
 
 /** Makes a view of each look at the engine, logs what changed, and hands on views that differ. */
-export const createViews = (options: {
-  own: NodeFacts
+export const createViewPublisher = (options: {
+  own: ParentNode
   children: readonly ChildSettings[]
   advertiseAt: AdvertiseAt
   relayed?: () => PortMap
@@ -82,23 +82,23 @@ export const createViews = (options: {
   log: Logger
   onChange: (view: ChildrenView) => void
   now: () => number
-}): Views => {
+}): ChildrenViewPublisher => {
   const { own, children, advertiseAt, lastLines, log, onChange, now } = options
   const { relayed = () => ({}), nodePorts = [], forwarderPort = 0 } = options
-  const logged = new Map<string, Logged>()
+  const logged = new Map<string, LoggedStatus>()
   let stopping = false
 
   const statusOf = (
-    child: ChildFacts,
-    decision: Decision,
+    child: TrackedTask,
+    decision: TaskDecision,
     extra: {
       stoppedByHand: boolean
       warnings: string[]
       lastLines?: readonly string[] | undefined
     },
-  ): ChildStatus => {
+  ): TaskStatus => {
     const before = logged.get(child.settings.name)
-    const status = childStatus(child, decision, {
+    const status = toTaskStatus(child, decision, {
       now: now(),
       nodeContainer: own.containerName,
       before: before?.status,
@@ -107,7 +107,7 @@ export const createViews = (options: {
     const { failures, heldMs, image } = child.history
     const after = { status, failures: failures + image.failures, heldMs }
     logged.set(status.name, after)
-    if (before) announce(log, before, after)
+    if (before) logStatusChange(log, before, after)
     return status
   }
 
@@ -122,7 +122,7 @@ export const createViews = (options: {
     out: readonly string[] = [],
   ) => {
     const all = advertisedPorts(publishedOf(inspect), children, advertiseAt)
-    const forwarded = forwardedPorts(all, children, containers, [...nodePorts, forwarderPort])
+    const forwarded = proxiedPorts(all, children, containers, [...nodePorts, forwarderPort])
     return {
       ports: Object.fromEntries(Object.entries(all).filter(([port]) => !out.includes(port))),
       forwarded: forwarded.filter((port) => !out.includes(`${port}/tcp`)),
@@ -159,19 +159,19 @@ export const createViews = (options: {
     current: () => current,
     show(world, decisions, observation, warnings) {
       if (stopping) return
-      const others = otherWriters(observation.running, own.containerId, now())
+      const others = findOtherWriters(observation.running, own.containerId, now())
       const statuses = world.children.flatMap((child) => {
         const { name } = child.settings
         const decision = decisions.get(name)
         if (!decision) return []
         const stoppedByHand = decision.state === 'stopped'
         const unpublished = [
-          unpublishedWarning(child.settings, observation.own, relayed()) ?? [],
-          movedWarning(child.settings, relayed()) ?? [],
+          unpublishedPortsWarning(child.settings, observation.own, relayed()) ?? [],
+          remappedPortsWarning(child.settings, relayed()) ?? [],
         ].flat()
         const id = decision.container?.id
         const inspect = observation.children.find(({ Id }) => Id === id)
-        const shared = inspect?.State.Running ? sharedWarnings(inspect, others) : []
+        const shared = inspect?.State.Running ? concurrentWriterWarnings(inspect, others) : []
         const old = decision.container && hasNewImage(child, decision.container)
         const newer = old ? newImageWarning(child.settings, own) : []
         const all = [...warnings(name)].concat(newer, unpublished, shared)
@@ -182,7 +182,7 @@ export const createViews = (options: {
         })
       })
       const seen = childrenUp(world, decisions)
-      const out = portsOut(portsOf(world, decisions, observation), seen)
+      const out = unavailablePorts(portsOf(world, decisions, observation), seen)
       tell({
         children: statuses,
         processes: world.children.map((child) => processOf(child, decisions)),
@@ -229,23 +229,23 @@ export const createViews = (options: {
 }
 
 const portsOf = (
-  { children }: World,
-  decisions: ReadonlyMap<string, Decision>,
-  observation: Observation,
+  { children }: ReconcileInput,
+  decisions: ReadonlyMap<string, TaskDecision>,
+  observation: ObservedChildren,
 ) =>
   children.map(({ settings }) => {
     const id = decisions.get(settings.name)?.container?.id
     const container = observation.children.find(({ Id }) => Id === id)
-    return { name: settings.name, ports: portsOfChild(settings, container) }
+    return { name: settings.name, ports: declaredPorts(settings, container) }
   })
 
-const newImageWarning = ({ image }: ChildSettings, { containerName }: NodeFacts): string[] => [
+const newImageWarning = ({ image }: ChildSettings, { containerName }: ParentNode): string[] => [
   `there is a newer image ${image}; to use it: docker restart ${containerName}`,
 ]
 
 const processOf = (
-  { settings, history }: ChildFacts,
-  decisions: ReadonlyMap<string, Decision>,
+  { settings, history }: TrackedTask,
+  decisions: ReadonlyMap<string, TaskDecision>,
 ): ChildProcess => {
   const { state = 'waiting', container } = decisions.get(settings.name) ?? {}
   const { pid, exitCode } = container ?? {}

@@ -1,15 +1,15 @@
 import type { ChildSettings } from '../config/types.ts'
 import type { ContainerCreate, MountPoint } from '../docker/container-types.ts'
-import { hashOf } from '../lib/hash.ts'
+import { stableHash } from '../lib/hash.ts'
 import { replaceVariables } from '../lib/replace-variables.ts'
-import { healthcheckOf, hostConfig } from './host-config.ts'
+import { toHealthcheck, toHostConfig } from './host-config.ts'
 import { LABEL } from './labels.ts'
 import { childMounts } from './mounts.ts'
-import { TASK } from './swarm-task.ts'
-import type { NodeFacts } from './types.ts'
+import { SWARM_TASK_LABEL } from './swarm-task.ts'
+import type { ParentNode } from './types.ts'
 
 /** What a child's container should be. */
-export type Wanted = {
+export type DesiredContainer = {
   name: string
   body: ContainerCreate
   /** Changes when, and only when, the container must be made anew. */
@@ -20,19 +20,19 @@ export type Wanted = {
 }
 
 /** The container's name: one per child and node container, so that a second create cannot double it. */
-export const containerName = (child: string, nodeContainer: string): string =>
+export const childContainerName = (child: string, nodeContainer: string): string =>
   `${child}_app_${nodeContainer}`
 
 /** The container of `child`; `siblings` are the mounts of those named in `volumes_from`. */
-export const wantedContainer = (
+export const childContainer = (
   child: ChildSettings,
-  own: NodeFacts,
+  own: ParentNode,
   siblings: ReadonlyMap<string, readonly MountPoint[]> = new Map(),
-): Wanted => {
+): DesiredContainer => {
   const { mounts, binds, borrowed, warnings } = childMounts(child, own, siblings)
   const { identity } = own
   const known = (text: string): string => replaceVariables(text, identity ?? {})
-  const Healthcheck = healthcheckOf(child.healthcheck)
+  const Healthcheck = toHealthcheck(child.healthcheck)
   const environment = Object.entries(child.environment).map(([name, text]) => [name, known(text)])
   const body: ContainerCreate = {
     Image: child.image,
@@ -45,16 +45,16 @@ export const wantedContainer = (
     ...(child.stop_grace_period !== undefined && { StopTimeout: seconds(child.stop_grace_period) }),
     ...(Healthcheck && { Healthcheck }),
     HostConfig: {
-      ...hostConfig(child, own),
+      ...toHostConfig(child, own),
       Binds: binds,
       Mounts: mounts,
     },
   }
   // Without what only the program itself may look at: an address that has changed is no reason for a new
   // container, unless the settings name it.
-  const spec = hashOf({ body, labels: child.labels })
+  const spec = stableHash({ body, labels: child.labels })
   const Env = variables([...Object.entries(identity ?? {}), ...environment])
-  const task = own.inspect.Config.Labels[TASK]
+  const task = own.inspect.Config.Labels[SWARM_TASK_LABEL]
   const labels = {
     ...child.labels,
     [LABEL.cluster]: own.cluster,
@@ -66,7 +66,7 @@ export const wantedContainer = (
     [LABEL.spec]: spec,
     ...(borrowed.length > 0 && { [LABEL.volumes]: borrowed.join(',') }),
   }
-  const name = containerName(child.name, own.containerName)
+  const name = childContainerName(child.name, own.containerName)
   return { name, body: { ...body, Env, Labels: labels }, spec, warnings }
 }
 

@@ -2,7 +2,7 @@ import type { DockerEvent } from '../docker/events.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import type { ChildDocker } from './docker.ts'
+import type { RuntimeDocker } from './docker.ts'
 
 const ACTIONS = [
   'create',
@@ -28,7 +28,7 @@ const GOOD_MS = 5000
  * engine keeps only its last 256 events.
  */
 export const watchContainers = async (
-  docker: Pick<ChildDocker, 'events'>,
+  docker: Pick<RuntimeDocker, 'events'>,
   options: {
     /** A label that they have, `key` or `key=value`. */
     label: string

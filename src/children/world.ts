@@ -1,12 +1,12 @@
 import type { ChildSettings } from '../config/types.ts'
-import type { Ends } from './ends.ts'
-import type { Hand } from './hand.ts'
-import type { History } from './history.ts'
-import { isUp, type Seen } from './types.ts'
-import type { Wanted } from './wanted.ts'
+import type { FinalStates } from './ends.ts'
+import type { ManualAction } from './hand.ts'
+import type { TaskHistory } from './history.ts'
+import { isUp, type ObservedContainer } from './types.ts'
+import type { DesiredContainer } from './wanted.ts'
 
 /** `done`: it ended with 0, and was not to go on; `failed`: it is not tried again. */
-export type ChildState =
+export type TaskState =
   | 'waiting'
   | 'pulling'
   | 'starting'
@@ -19,32 +19,32 @@ export type ChildState =
   | 'failed'
 
 /** A step that is being done for a child. */
-export type Busy = { state: 'pulling' | 'starting' | 'stopping'; since: number }
+export type ActiveStep = { state: 'pulling' | 'starting' | 'stopping'; since: number }
 
 /** All that is known of one child. `wanted` is absent while a source of its volumes is missing. */
-export type ChildFacts = {
+export type TrackedTask = {
   settings: ChildSettings
-  wanted?: Wanted
+  wanted?: DesiredContainer
   /** Instead of `wanted`: the missing containers from which it takes volumes. */
   missing?: readonly string[]
-  containers: Seen[]
+  containers: ObservedContainer[]
   /** Id of the image that has its image's name now; undefined: there is none. */
   imageId?: string | undefined
-  history: History
-  busy?: Busy
+  history: TaskHistory
+  busy?: ActiveStep
 }
 
-export type World = {
+export type ReconcileInput = {
   now: number
   /** When the node's container started: a child that runs since before has lost its network. */
   nodeStartedAt: number
   /** In start order. */
-  children: ChildFacts[]
+  children: TrackedTask[]
   /** Containers that carry the node's labels but belong to no wanted child. */
-  unwanted: Seen[]
-  hands: ReadonlyMap<string, Hand>
+  unwanted: ObservedContainer[]
+  hands: ReadonlyMap<string, ManualAction>
   /** Containers that ended for good. */
-  ends: Ends
+  ends: FinalStates
   hasRole: (role: string) => boolean
   /**
    * Each has a network of its own, which the node's restart leaves alone, and starts as soon as it can.
@@ -56,10 +56,10 @@ export type World = {
 }
 
 /** Of several containers of one child: the one that is up, then the one that is right, then the oldest. */
-export const keeper = ({
+export const primaryContainer = ({
   containers,
   wanted,
-}: Pick<ChildFacts, 'containers' | 'wanted'>): Seen | undefined =>
+}: Pick<TrackedTask, 'containers' | 'wanted'>): ObservedContainer | undefined =>
   [...containers].sort(
     (a, b) =>
       Number(isUp(b)) - Number(isUp(a)) ||

@@ -3,11 +3,11 @@ import { ApiError } from '../client/api-error.ts'
 import type { AskOptions, Keys } from '../client/api-types.ts'
 import { connect } from '../client/connect.ts'
 import { createTransport } from '../client/transport.ts'
-import type { AskRecord } from '../events/types.ts'
+import type { MemberQueryRecord } from '../events/types.ts'
 import { CliError, type CliErrorCode } from './cli-error.ts'
-import type { Context } from './command.ts'
+import type { CommandContext } from './command.ts'
 
-type InNode = Pick<Context, 'runDir' | 'signal'>
+type InNode = Pick<CommandContext, 'runDir' | 'signal'>
 
 const CODES: Record<number, CliErrorCode> = { 400: 'usage', 404: 'not-found', 413: 'usage' }
 
@@ -15,18 +15,19 @@ const CODES: Record<number, CliErrorCode> = { 400: 'usage', 404: 'not-found', 41
  * No agent listens, so the caller may ask serf itself. An agent that ends later may have done what it
  * was asked for.
  */
-export const isAway = (error: unknown): boolean =>
+export const isAgentDown = (error: unknown): boolean =>
   error instanceof ApiError && (error.cause as { syscall?: unknown })?.syscall === 'connect'
 
 /** The message without the path of the call, which means nothing to a user. */
-export const whyOf = ({ message }: ApiError): string => message.replace(/^\/v1\/\S+: /, '')
+export const apiErrorMessage = ({ message }: ApiError): string =>
+  message.replace(/^\/v1\/\S+: /, '')
 
 const asCliError = (error: unknown, deed: string, hint?: string): unknown => {
-  if (!(error instanceof ApiError) || isAway(error)) return error
+  if (!(error instanceof ApiError) || isAgentDown(error)) return error
   const isUnknown = error.status === 0 && hint !== undefined
   return new CliError(
     CODES[error.status] ?? 'failed',
-    `${deed}: ${whyOf(error)}`,
+    `${deed}: ${apiErrorMessage(error)}`,
     isUnknown ? { hint } : {},
   )
 }
@@ -39,7 +40,7 @@ const open = ({ runDir }: InNode, timeoutMs?: number) =>
   connect({ socketPath: join(runDir, 'control.sock'), ...(timeoutMs && { timeoutMs }) })
 
 /** Sends an event through this node's agent. Rejects with CliError, or an error that `isAway` accepts. */
-export const raiseByAgent = async (
+export const emitViaAgent = async (
   name: string,
   payload: Uint8Array,
   context: InNode,
@@ -57,7 +58,7 @@ export const raiseByAgent = async (
 const CHANNELS_MS = 2_000
 
 /** The state of each member's peer channel, by member id; empty when no agent answers. */
-export const channelsByAgent = async (
+export const fetchChannelStates = async (
   context: InNode,
 ): Promise<Map<string, { channel: string }>> => {
   const agent = open(context, CHANNELS_MS)
@@ -75,12 +76,12 @@ export const channelsByAgent = async (
 }
 
 /** Names of the members for which older gossip keys are kept; undefined when no agent answers. */
-export const keptForByAgent = async (context: InNode): Promise<readonly string[] | undefined> => {
+export const fetchKeyHoldouts = async (context: InNode): Promise<readonly string[] | undefined> => {
   const agent = open(context)
   try {
     return (await agent.keys()).kept_for
   } catch (error) {
-    if (!isAway(error)) throw asCliError(error, 'find out why older gossip keys are kept')
+    if (!isAgentDown(error)) throw asCliError(error, 'find out why older gossip keys are kept')
     return undefined
   } finally {
     agent.close()
@@ -88,7 +89,7 @@ export const keptForByAgent = async (context: InNode): Promise<readonly string[]
 }
 
 /** Makes the node we are in the leader of its role, if `check` does not reject. Rejects as `raiseByAgent` does. */
-export const leadByAgent = async (
+export const leadViaAgent = async (
   context: InNode,
   check: (node: { role: string }) => Promise<void>,
 ): Promise<{ role: string; epoch: number }> => {
@@ -108,7 +109,7 @@ export const leadByAgent = async (
 }
 
 /** Takes the node we are in out of use, or back. Rejects as `raiseByAgent` does. */
-export const drainByAgent = async (verb: 'drain' | 'undrain', context: InNode): Promise<void> => {
+export const drainViaAgent = async (verb: 'drain' | 'undrain', context: InNode): Promise<void> => {
   const agent = open(context)
   try {
     await agent[verb]()
@@ -120,7 +121,7 @@ export const drainByAgent = async (verb: 'drain' | 'undrain', context: InNode): 
 }
 
 /** Rotates the gossip key through this node's agent. Rejects as `raiseByAgent` does. */
-export const rotateByAgent = async (context: InNode): Promise<Keys> => {
+export const rotateKeysViaAgent = async (context: InNode): Promise<Keys> => {
   const agent = open(context)
   try {
     return await agent.rotateKeys({ signal: context.signal })
@@ -132,11 +133,11 @@ export const rotateByAgent = async (context: InNode): Promise<Keys> => {
 }
 
 /** Sends a query through this node's agent. Throws CliError, or before any answer an error that `isAway` accepts. */
-export async function* askByAgent(
+export async function* queryViaAgent(
   name: string,
   payload: Uint8Array,
   { options, context }: { options: AskOptions; context: InNode },
-): AsyncGenerator<AskRecord, void, undefined> {
+): AsyncGenerator<MemberQueryRecord, void, undefined> {
   const agent = open(context)
   try {
     yield* agent.ask(name, payload, { ...options, signal: context.signal })

@@ -29,7 +29,7 @@ export class CliError extends SerfnodeError<CliErrorCode> {
 }
 
 /** 2 for usage and configuration, 1 for every other failure. */
-export const exitCodeOf = (error: unknown): number =>
+export const toExitCode = (error: unknown): number =>
   error instanceof ConfigError ||
   isDockerError(error, 'bad-address') ||
   (error instanceof CliError && USAGE_CODES.includes(error.code))

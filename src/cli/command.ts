@@ -10,7 +10,7 @@ export type Stdin = AsyncIterable<Uint8Array> & {
 }
 
 /** What a command may use; each thing is opened only when the command asks for it. */
-export type Context = {
+export type CommandContext = {
   /** The command line, without `node`, `serfnode` and the options that choose the engine. */
   argv: readonly string[]
   /** The options that choose the engine. */
@@ -31,7 +31,7 @@ export type Context = {
 }
 
 /** What is there before a command line is read. */
-export type Surroundings = Omit<Context, 'argv' | 'engine' | 'docker'> & {
+export type ProcessContext = Omit<CommandContext, 'argv' | 'engine' | 'docker'> & {
   docker(choice: EngineChoice): Promise<Docker>
 }
 
@@ -56,13 +56,13 @@ export type Command = {
   /** What follows its first argument is a command line of its own, whose options are none of ours. */
   passesOn?: true
   /** Resolves to the exit code; nothing means 0. */
-  run(options: never, context: Context): Promise<number | undefined>
+  run(options: never, context: CommandContext): Promise<number | undefined>
 }
 
 /** A command whose `run` gets its arguments and options by their names, as `Options` lists them. */
 export const defineCommand = <Options>(
   command: Omit<Command, 'run'> & {
-    run(options: Options, context: Context): Promise<number | undefined>
+    run(options: Options, context: CommandContext): Promise<number | undefined>
   },
 ): Command => command as Command
 

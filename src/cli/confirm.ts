@@ -1,10 +1,10 @@
 import { untilAborted } from '../lib/wait.ts'
-import type { Context } from './command.ts'
+import type { CommandContext } from './command.ts'
 
 /** Asks at the terminal; without one the answer is undefined, since nobody could say yes. */
 export const confirm = async (
   question: string,
-  { stdin, err, signal }: Pick<Context, 'stdin' | 'err' | 'signal'>,
+  { stdin, err, signal }: Pick<CommandContext, 'stdin' | 'err' | 'signal'>,
 ): Promise<boolean | undefined> => {
   if (stdin.isTTY !== true || !err.isTty) return undefined
   err.write(`${question} [y/N] `)
@@ -12,7 +12,7 @@ export const confirm = async (
   return /^y(es)?$/i.test(answer.trim())
 }
 
-const firstLine = async (stdin: Context['stdin']): Promise<string> => {
+const firstLine = async (stdin: CommandContext['stdin']): Promise<string> => {
   let text = ''
   for await (const chunk of stdin) {
     text += Buffer.from(chunk).toString()

@@ -1,4 +1,4 @@
-import type { Context } from './command.ts'
+import type { CommandContext } from './command.ts'
 
 const VARIABLE = 'SERFNODE_ENDS_WITH_STDIN'
 
@@ -9,7 +9,10 @@ export const ENDS_WITH_STDIN = `${VARIABLE}=1`
  * Calls `end` when stdin ends, in a command that was told so: the engine ends no `exec` whose caller
  * is gone, it only closes its stdin.
  */
-export const endWithStdin = ({ env, stdin }: Pick<Context, 'env' | 'stdin'>, end: () => void) => {
+export const abortOnStdinEnd = (
+  { env, stdin }: Pick<CommandContext, 'env' | 'stdin'>,
+  end: () => void,
+) => {
   if (env[VARIABLE] !== '1') return
   const read = async (): Promise<void> => {
     try {

@@ -9,7 +9,7 @@ const FLAGS: Record<string, keyof EngineChoice> = {
 }
 
 /** What the help says of them. */
-export const ENGINE_FLAGS = `
+export const ENGINE_FLAGS_HELP = `
 To use another Docker engine, put one of these before the command:
   -H, --host <address>   unix:///PATH, tcp://HOST:PORT or ssh://[USER@]HOST[:PORT]
   -c, --context <name>   a name from: serfnode hosts
@@ -19,7 +19,7 @@ Without them, DOCKER_HOST, DOCKER_CONTEXT or "docker context use" decide.`
  * Removes the options that choose the engine from the front of a command line. Throws
  * CliError `usage`.
  */
-export const takeEngine = (
+export const extractEngineFlags = (
   argv: readonly string[],
 ): { engine: EngineChoice; argv: readonly string[] } => {
   const engine: EngineChoice = {}

@@ -1,12 +1,18 @@
 import { LABEL } from '../children/labels.ts'
 import type { Docker } from '../docker/client.ts'
 import type { ContainerSummary } from '../docker/container-types.ts'
-import { type NodeStatus, parseStatus, type ShownChild } from './node-status.ts'
-import { containerNameOf, describeNodes, type EngineNode, isNode, readOf } from './nodes.ts'
-import { startTrouble } from './start-trouble.ts'
+import { parseStatus, type ReportedChild, type ReportedNodeStatus } from './node-status.ts'
+import {
+  describeNodes,
+  type EngineNode,
+  isNode,
+  primaryContainerName,
+  readNodeFile,
+} from './nodes.ts'
+import { readStartupError } from './start-trouble.ts'
 
 /** A node as `ps --json` prints it. */
-export type ShownNode = {
+export type EngineNodeView = {
   /** The member name, once the node has come up. */
   id?: string
   /** The name people see. */
@@ -22,28 +28,28 @@ export type ShownNode = {
   /** As published on the host: `8080->80`. */
   ports: string[]
   warnings: string[]
-  children: ShownChild[]
+  children: ReportedChild[]
 }
 
 type Asked = Pick<Docker, 'listContainers' | 'readText' | 'logs'>
 
 /** All nodes of the engine with their children, waiting and left-behind ones too; or the node with the id `only`. */
-export const viewEngine = async (docker: Asked, only?: string): Promise<ShownNode[]> => {
+export const listNodeViews = async (docker: Asked, only?: string): Promise<EngineNodeView[]> => {
   const all = await docker.listContainers({ all: true })
   const wanted = all.filter((one) => isNode(one) && (only === undefined || one.Id === only))
   const children = all.filter(({ Labels }) => Labels[LABEL.child] !== undefined)
   const replicas = all.filter(({ Labels }) => Labels[LABEL.replica] !== undefined)
   const readStatus = async ({ Id }: ContainerSummary) =>
-    [Id, parseStatus(await readOf(docker, Id, 'status.json'))] as const
+    [Id, parseStatus(await readNodeFile(docker, Id, 'status.json'))] as const
   const statuses = new Map(await Promise.all(wanted.map(readStatus)))
   // A status tells who the node is, too. Each file that is read costs a program in the node.
   const nodes = await describeNodes(docker, wanted, statuses)
-  const show = async (node: EngineNode): Promise<ShownNode> => {
+  const show = async (node: EngineNode): Promise<EngineNodeView> => {
     const own = children.filter(({ Labels }) => Labels[LABEL.owner] === node.containerId)
-    const ports = portsOf(all.find(({ Id }) => Id === node.containerId))
+    const ports = formatPublishedPorts(all.find(({ Id }) => Id === node.containerId))
     const shown = showNode(node, ports, { own, replicas }, statuses.get(node.containerId))
     // A mistake in its settings ends it again and again, before it can report anything.
-    const trouble = node.boot ? undefined : await startTrouble(docker, node.containerId)
+    const trouble = node.boot ? undefined : await readStartupError(docker, node.containerId)
     return trouble === undefined ? shown : { ...shown, warnings: [...shown.warnings, trouble] }
   }
   const shown = await Promise.all(nodes.map(show))
@@ -57,14 +63,14 @@ const showNode = (
   node: EngineNode,
   ports: string[],
   { own, replicas }: Record<'own' | 'replicas', ContainerSummary[]>,
-  status: NodeStatus | undefined,
-): ShownNode => {
+  status: ReportedNodeStatus | undefined,
+): EngineNodeView => {
   const running = node.state === 'running'
   const told = status?.children ?? []
   // Replicas outlive the node of their host, so no label binds them to it.
-  const containerOf = ({ name, container }: ShownChild) =>
+  const containerOf = ({ name, container }: ReportedChild) =>
     own.find((one) => childName(one) === name) ??
-    replicas.find((one) => containerNameOf(one) === container)
+    replicas.find((one) => primaryContainerName(one) === container)
   const untold = own.filter((one) => !told.some(({ name }) => name === childName(one)))
   const { role, cluster } = status ?? node.boot ?? {}
   return {
@@ -86,25 +92,25 @@ const showNode = (
   }
 }
 
-const withoutSince = ({ since: _, ...child }: ShownChild): ShownChild => child
+const withoutSince = ({ since: _, ...child }: ReportedChild): ReportedChild => child
 
 /** A child of a stopped node, whose last report is outdated: with the state of its container. */
-const stopped = (child: ShownChild, container: ContainerSummary | undefined): ShownChild => {
+const stopped = (child: ReportedChild, container: ContainerSummary | undefined): ReportedChild => {
   const { name, image, restarts } = child
   const state = container === undefined ? 'not created' : stateOf(container)
   return { name, container: child.container, image, state, restarts, warnings: [] }
 }
 
-const childOfContainer = (container: ContainerSummary): ShownChild => ({
+const childOfContainer = (container: ContainerSummary): ReportedChild => ({
   name: childName(container),
-  container: containerNameOf(container),
+  container: primaryContainerName(container),
   image: container.Image,
   state: stateOf(container),
   restarts: 0,
   warnings: [],
 })
 
-const goneNodes = (orphans: ContainerSummary[]): ShownNode[] => {
+const goneNodes = (orphans: ContainerSummary[]): EngineNodeView[] => {
   const owners = new Map<string, ContainerSummary[]>()
   for (const one of orphans) {
     const owner = one.Labels[LABEL.owner] ?? ''
@@ -126,7 +132,9 @@ const childName = ({ Labels }: ContainerSummary): string => Labels[LABEL.child] 
 const stateOf = ({ State }: ContainerSummary): string => (State === 'exited' ? 'stopped' : State)
 
 /** Published ports, each once: IPv4 and IPv6 stand as two in Docker's list. */
-export const portsOf = (container: Pick<ContainerSummary, 'Ports'> | undefined): string[] => {
+export const formatPublishedPorts = (
+  container: Pick<ContainerSummary, 'Ports'> | undefined,
+): string[] => {
   const published = (container?.Ports ?? []).filter(({ PublicPort }) => PublicPort !== undefined)
   const texts = published.map(({ IP, PrivatePort, PublicPort, Type }) => {
     const local = IP && !['0.0.0.0', '::'].includes(IP) ? `${IP}:` : ''

@@ -1,5 +1,5 @@
 import { ConfigError } from '../config/config-error.ts'
-import { engineAdvice, isDiskFull } from '../docker/advice.ts'
+import { findEngineHint, isDiskFull } from '../docker/advice.ts'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
 import { printableLines } from './printable.ts'
 import type { Screen } from './screen.ts'
@@ -12,7 +12,7 @@ const BY_CODE: Record<string, string> = {
 }
 
 const hintOf = (error: unknown): string | undefined => {
-  const advice = engineAdvice(error)
+  const advice = findEngineHint(error)
   if (isDiskFull(error)) return advice
   for (let at = error; at instanceof Error; at = at.cause) {
     if (!(at instanceof SerfnodeError)) continue
@@ -29,7 +29,7 @@ const isBug = (error: unknown): error is Error => error instanceof Error && !('c
  * An error as it is printed: one line of causes, then what to do next, if known. Of wrong
  * settings a line for each, with its place at the start, where editors look for it.
  */
-export const explain = (error: unknown, { paint }: Pick<Screen, 'paint'>): string[] => {
+export const formatError = (error: unknown, { paint }: Pick<Screen, 'paint'>): string[] => {
   if (error instanceof ConfigError) return printableLines(error.message).split('\n')
   const causes = `${paint('red', 'error:')} ${printableLines(describeError(error))}`
   const hint = hintOf(error)

@@ -1,5 +1,5 @@
-import { endWithStdin } from './ends-with-stdin.ts'
-import { openContext } from './open-context.ts'
+import { abortOnStdinEnd } from './ends-with-stdin.ts'
+import { createProcessContext } from './open-context.ts'
 import { runCli } from './run-cli.ts'
 
 const interrupt = new AbortController()
@@ -8,7 +8,7 @@ for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.once(name, () => interrupt.abort(new Error(`interrupted by ${name}`)))
 }
 
-const context = openContext(interrupt.signal)
+const context = createProcessContext(interrupt.signal)
 // Left-over handles (a stream given up at a deadline) must not hold the prompt.
 const end = (code: number) => context.close().finally(() => process.exit(code))
 
@@ -16,7 +16,7 @@ const end = (code: number) => context.close().finally(() => process.exit(code))
 process.stdout.on('error', (error: NodeJS.ErrnoException) => end(error.code === 'EPIPE' ? 0 : 1))
 process.stderr.on('error', () => end(1))
 
-endWithStdin(context, () => interrupt.abort(new Error('the caller is gone')))
+abortOnStdinEnd(context, () => interrupt.abort(new Error('the caller is gone')))
 
 runCli(process.argv.slice(2), context).then((code) => {
   // Output must be out.

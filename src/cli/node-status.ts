@@ -1,16 +1,16 @@
 import type { Ports } from '../catalog/node-info.ts'
-import type { ChildStatus } from '../children/status.ts'
+import type { TaskStatus } from '../children/status.ts'
 import type { MissingMember, Partition } from '../cluster/split/partition.ts'
 
 /** A child as commands show it. A node of another version may have other states, or no `since`. */
-export type ShownChild = Omit<ChildStatus, 'state' | 'since' | 'health'> & {
+export type ReportedChild = Omit<TaskStatus, 'state' | 'since' | 'health'> & {
   state: string
   since?: string
   health?: { status: string; since: string; output?: string }
 }
 
 /** How much of the cluster the node sees. */
-export type ShownPartition = Omit<Partition, 'missing'> & {
+export type ReportedPartition = Omit<Partition, 'missing'> & {
   missing: (Omit<MissingMember, 'state'> & { state: string })[]
 }
 
@@ -21,7 +21,7 @@ const TOLD = [
 ] as const
 
 /** The content of a node's status.json; nodes of older versions lack the optional parts. */
-export type NodeStatus = {
+export type ReportedNodeStatus = {
   id: string
   name: string
   role: string
@@ -29,12 +29,12 @@ export type NodeStatus = {
   phase: string
   ports?: Ports
   warnings: string[]
-  partition?: ShownPartition
-  children: ShownChild[]
+  partition?: ReportedPartition
+  children: ReportedChild[]
 } & { [K in (typeof TOLD)[number]]?: string }
 
 /** The status in `text`; undefined when there is none, or one of a version that we cannot read. */
-export const parseStatus = (text: string | undefined): NodeStatus | undefined => {
+export const parseStatus = (text: string | undefined): ReportedNodeStatus | undefined => {
   try {
     return nodeStatus(JSON.parse(text ?? ''))
   } catch {
@@ -43,7 +43,7 @@ export const parseStatus = (text: string | undefined): NodeStatus | undefined =>
   }
 }
 
-const nodeStatus = (found: unknown): NodeStatus => {
+const nodeStatus = (found: unknown): ReportedNodeStatus => {
   const { id, name, role, cluster, phase, ports, ...rest } = record(found)
   const { warnings = [], children = [], partition } = rest
   const told = TOLD.flatMap((key) => (rest[key] === undefined ? [] : [[key, text(rest[key])]]))
@@ -61,7 +61,7 @@ const nodeStatus = (found: unknown): NodeStatus => {
   }
 }
 
-const shownChild = (found: unknown): ShownChild => {
+const shownChild = (found: unknown): ReportedChild => {
   const { name, container, image, state, restarts, warnings = [], ...rest } = record(found)
   const { since, last_reason, last_lines, next_try, waiting_for, health } = rest
   if (typeof restarts !== 'number') throw new TypeError('not a number')
@@ -81,7 +81,7 @@ const shownChild = (found: unknown): ShownChild => {
   }
 }
 
-const healthOf = (found: unknown): NonNullable<ShownChild['health']> => {
+const healthOf = (found: unknown): NonNullable<ReportedChild['health']> => {
   const { status, since, output } = record(found)
   return {
     status: text(status),
@@ -90,7 +90,7 @@ const healthOf = (found: unknown): NonNullable<ShownChild['health']> => {
   }
 }
 
-const partitionOf = (found: unknown): ShownPartition => {
+const partitionOf = (found: unknown): ReportedPartition => {
   const { split, isolated, seen, known, missing } = record(found)
   const isNumbers = typeof seen === 'number' && typeof known === 'number'
   if (typeof split !== 'boolean' || typeof isolated !== 'boolean' || !isNumbers) {
@@ -99,7 +99,7 @@ const partitionOf = (found: unknown): ShownPartition => {
   return { split, isolated, seen, known, missing: list(missing, missingMember) }
 }
 
-const missingMember = (found: unknown): ShownPartition['missing'][number] => {
+const missingMember = (found: unknown): ReportedPartition['missing'][number] => {
   const { id, name, role, state, since } = record(found)
   return {
     id: text(id),

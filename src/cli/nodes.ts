@@ -1,4 +1,4 @@
-import { childOf, LABEL } from '../children/labels.ts'
+import { getTaskId, LABEL } from '../children/labels.ts'
 import type { Docker } from '../docker/client.ts'
 import type { ContainerSummary } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
@@ -6,7 +6,7 @@ import { CliError } from './cli-error.ts'
 import { COMMANDS } from './registry.ts'
 
 /** What is read of a node's boot.json; the agent writes more into it. */
-export type BootFacts = { id: string; name: string; cluster: string; role: string }
+export type NodeBootIdentity = { id: string; name: string; cluster: string; role: string }
 
 /** A node of this engine: its container, and who it is once its agent has come up. */
 export type EngineNode = {
@@ -19,7 +19,7 @@ export type EngineNode = {
   state: ContainerSummary['State']
   image: string
   createdS: number
-  boot?: BootFacts
+  boot?: NodeBootIdentity
 }
 
 type Asked = Pick<Docker, 'listContainers' | 'readText'>
@@ -40,18 +40,18 @@ export const findNodes = async (
   names: readonly (string | undefined)[] = [],
 ): Promise<EngineNode[]> => {
   const all = await listNodes(docker)
-  const named = all.filter((one) => names.includes(containerNameOf(one)))
+  const named = all.filter((one) => names.includes(primaryContainerName(one)))
   const isEnough = named.length > 0 && named.length === new Set(names).size
   return describeNodes(docker, isEnough ? named : all)
 }
 
 /** The id of the running node in the container `name`, or without a name, of the only one. */
-export const obviousNode = (
+export const findUnambiguousNode = (
   listed: readonly ContainerSummary[],
   name?: string,
 ): string | undefined => {
   const [found, second] = listed.filter(
-    (one) => one.State === 'running' && (name === undefined || containerNameOf(one) === name),
+    (one) => one.State === 'running' && (name === undefined || primaryContainerName(one) === name),
   )
   return second ? undefined : found?.Id
 }
@@ -60,7 +60,7 @@ export const obviousNode = (
 export const describeNodes = async (
   docker: Pick<Asked, 'readText'>,
   containers: readonly ContainerSummary[],
-  known?: ReadonlyMap<string, BootFacts | undefined>,
+  known?: ReadonlyMap<string, NodeBootIdentity | undefined>,
 ): Promise<EngineNode[]> => {
   const nodes = await Promise.all(
     containers.map((summary) => describeNode(docker, summary, known?.get(summary.Id))),
@@ -81,21 +81,24 @@ const OTHER_COMMAND = new RegExp(
  */
 export const isNode = ({ Labels, Command }: Pick<ContainerSummary, 'Labels' | 'Command'>) =>
   Labels[LABEL.image] !== undefined &&
-  childOf(Labels) === undefined &&
+  getTaskId(Labels) === undefined &&
   Labels[LABEL.helper] === undefined &&
   !OTHER_COMMAND.test(Command)
 
 /** The container's name, without the slash that Docker puts before it. */
-export const containerNameOf = ({ Id, Names }: Pick<ContainerSummary, 'Id' | 'Names'>): string =>
+export const primaryContainerName = ({
+  Id,
+  Names,
+}: Pick<ContainerSummary, 'Id' | 'Names'>): string =>
   (Names[0] ?? Id.slice(0, 12)).replace(/^\//, '')
 
 const describeNode = async (
   docker: Pick<Asked, 'readText'>,
   summary: ContainerSummary,
-  known: BootFacts | undefined,
+  known: NodeBootIdentity | undefined,
 ): Promise<EngineNode | undefined> => {
-  const container = containerNameOf(summary)
-  const text = known ? undefined : await readOf(docker, summary.Id, 'boot.json')
+  const container = primaryContainerName(summary)
+  const text = known ? undefined : await readNodeFile(docker, summary.Id, 'boot.json')
   if (text === 'gone') return undefined
   const boot = known ?? bootFacts(text)
   return {
@@ -113,7 +116,7 @@ const describeNode = async (
  * A file of a node's run-time folder; undefined when it is not there or cannot be read. A stopped
  * container whose mounts have become impossible must not hide the others.
  */
-export const readOf = async (
+export const readNodeFile = async (
   docker: Pick<Docker, 'readText'>,
   id: string,
   file: string,
@@ -127,7 +130,7 @@ export const readOf = async (
   }
 }
 
-const bootFacts = (text: string | undefined): BootFacts | undefined => {
+const bootFacts = (text: string | undefined): NodeBootIdentity | undefined => {
   try {
     const { id, name, cluster, role } = JSON.parse(text ?? '')
     const facts = { id, name, cluster, role }
@@ -139,7 +142,7 @@ const bootFacts = (text: string | undefined): BootFacts | undefined => {
 }
 
 /** The node called `wanted`: container name, node name, member name or start of the id. */
-export const nodeCalled = (nodes: readonly EngineNode[], wanted: string): EngineNode => {
+export const resolveNode = (nodes: readonly EngineNode[], wanted: string): EngineNode => {
   const ways: ((node: EngineNode) => boolean)[] = [
     (node) => node.container === wanted,
     (node) => node.name === wanted || node.boot?.id === wanted,
@@ -161,14 +164,14 @@ export const nodeCalled = (nodes: readonly EngineNode[], wanted: string): Engine
 }
 
 /** Whether `wanted` is an id as Docker prints it: `db` and `cafe` may be names of nodes elsewhere. */
-export const isIdOf = (wanted: string, containerId: string): boolean =>
+export const matchesContainerId = (wanted: string, containerId: string): boolean =>
   /^[0-9a-f]{12,64}$/.test(wanted) && containerId.startsWith(wanted)
 
 /** Whether a node of this engine has this name. */
 export const isOnEngine = (nodes: readonly EngineNode[], wanted: string): boolean =>
   nodes.some(
     ({ container, containerId, name, boot }) =>
-      [container, name, boot?.id].includes(wanted) || isIdOf(wanted, containerId),
+      [container, name, boot?.id].includes(wanted) || matchesContainerId(wanted, containerId),
   )
 
 /**
@@ -176,13 +179,13 @@ export const isOnEngine = (nodes: readonly EngineNode[], wanted: string): boolea
  * up. Throws CliError `no-node`, and `usage` with `how` to choose when nodes of several clusters run
  * and none was named.
  */
-export const nodeToAsk = (
+export const selectRunningNode = (
   nodes: readonly EngineNode[],
   wanted?: string,
   how = 'choose with --node NAME',
 ): EngineNode => {
   if (wanted !== undefined) {
-    const node = nodeCalled(nodes, wanted)
+    const node = resolveNode(nodes, wanted)
     if (node.state === 'running') return node
     throw new CliError('no-node', `node ${node.container} is not running (${node.state})`, {
       hint:

@@ -1,24 +1,26 @@
 import { existsSync } from 'node:fs'
 import type { EngineChoice } from '../docker/endpoint/resolve.ts'
-import type { Surroundings } from './command.ts'
-import type { OpenEngine } from './open-engine.ts'
+import type { ProcessContext } from './command.ts'
+import type { EngineConnection } from './open-engine.ts'
 import { createScreen } from './screen.ts'
-import { usualSocket } from './usual-socket.ts'
+import { defaultSocketPath } from './usual-socket.ts'
 
 /** The node's run-time files; the image's entry makes the folder when it starts a node. */
 const RUN_DIR = '/run/serfnode'
 const ENTRY = '/usr/lib/serfnode/entry'
 
 /** The surroundings of a real command line. To be closed when it has ended. */
-export const openContext = (signal: AbortSignal): Surroundings & { close: () => Promise<void> } => {
+export const createProcessContext = (
+  signal: AbortSignal,
+): ProcessContext & { close: () => Promise<void> } => {
   const { env, stdin, stdout, stderr } = process
-  let opening: Promise<OpenEngine> | undefined
+  let opening: Promise<EngineConnection> | undefined
   const closed = new AbortController()
 
-  const open = async (choice: EngineChoice): Promise<OpenEngine> => {
+  const open = async (choice: EngineChoice): Promise<EngineConnection> => {
     const { resolveEngine } = await import('../docker/endpoint/resolve.ts')
-    const { address } = await resolveEngine(choice, env, () => usualSocket(env))
-    const { openEngine, ownLogins } = await import('./open-engine.ts')
+    const { address } = await resolveEngine(choice, env, () => defaultSocketPath(env))
+    const { openEngine, localRegistryLogins: ownLogins } = await import('./open-engine.ts')
     return openEngine(address, {
       logins: ownLogins(env),
       signal: AbortSignal.any([signal, closed.signal]),

@@ -2,27 +2,27 @@ import { join } from 'node:path'
 import { connectDocker, type Docker } from '../docker/client.ts'
 import type { EngineAddress } from '../docker/endpoint/address.ts'
 import { openEndpoint } from '../docker/endpoint/open.ts'
-import { foldersOf } from '../docker/endpoint/resolve.ts'
+import { getConfigFolders } from '../docker/endpoint/resolve.ts'
 import type { SshOptions } from '../docker/endpoint/ssh-args.ts'
-import { type Logins, loginsIn } from '../docker/logins.ts'
+import { type CredentialStore, createCredentialStore } from '../docker/logins.ts'
 
 /** A call to another machine starts a program there, on a host that may be busy. */
-export const FAR_MS = 15_000
+export const REMOTE_TIMEOUT_MS = 15_000
 
 /** An open engine; the caller has to close it. */
-export type OpenEngine = { docker: Docker; close(): Promise<void> }
+export type EngineConnection = { docker: Docker; close(): Promise<void> }
 
 /** Those of `docker login` on this machine, wherever the engine is. */
-export const ownLogins = (env: NodeJS.ProcessEnv): Logins =>
-  loginsIn([join(foldersOf(env).config, 'config.json')])
+export const localRegistryLogins = (env: NodeJS.ProcessEnv): CredentialStore =>
+  createCredentialStore([join(getConfigFolders(env).config, 'config.json')])
 
 /** Connects to the engine at `address`, which for ssh means to log in there. */
 export const openEngine = async (
   address: EngineAddress,
-  options: SshOptions & { logins: Logins },
-): Promise<OpenEngine> => {
+  options: SshOptions & { logins: CredentialStore },
+): Promise<EngineConnection> => {
   const endpoint = await openEndpoint(address, options)
-  const far = address.type === 'unix' ? {} : { timeoutMs: FAR_MS }
+  const far = address.type === 'unix' ? {} : { timeoutMs: REMOTE_TIMEOUT_MS }
   return {
     docker: connectDocker({ endpoint, logins: options.logins, ...far }),
     close: async () => endpoint.close?.(),

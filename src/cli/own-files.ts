@@ -9,5 +9,5 @@ const HERE = dirname(fileURLToPath(import.meta.url))
 const FOLDERS = [HERE, join(HERE, '..'), join(HERE, '../..')]
 
 /** A file that comes with the command, by its path in the checkout; undefined where it is not there. */
-export const ownFile = (path: string): string | undefined =>
+export const findInstalledFile = (path: string): string | undefined =>
   FOLDERS.map((folder) => join(folder, path)).find((file) => existsSync(file))

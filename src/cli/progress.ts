@@ -1,9 +1,9 @@
 import type { Screen } from './screen.ts'
-import { cut } from './text-width.ts'
+import { truncate } from './text-width.ts'
 
 /** Progress messages of a long command: one line that is rewritten on a TTY, else a line per message. */
 export type Progress = {
-  say(message: string): void
+  update(message: string): void
   /** Whether a message replaces the one before: then there may be many. */
   rewrites: boolean
   /** Clears the line, so that what follows starts at the left. */
@@ -18,11 +18,12 @@ export const createProgress = (screen: Screen): Progress => {
   }
   return {
     rewrites: screen.isTty,
-    say: (message) => {
+    update: (message) => {
       if (message === last) return
       clear()
       last = message
-      if (screen.isTty) screen.write(screen.paint('dim', cut(message, (screen.columns ?? 80) - 1)))
+      if (screen.isTty)
+        screen.write(screen.paint('dim', truncate(message, (screen.columns ?? 80) - 1)))
       else screen.line(message)
     },
     done: () => {

@@ -1,4 +1,4 @@
-import { LARGE_LIMIT } from '../events/limits.ts'
+import { MAX_LARGE_PAYLOAD_BYTES } from '../events/limits.ts'
 import { CliError } from './cli-error.ts'
 
 /** All of stdin. Throws CliError `usage` when it is more than any payload can be. */
@@ -8,10 +8,14 @@ export const readStdin = async (stdin: AsyncIterable<Uint8Array>): Promise<Buffe
   for await (const chunk of stdin) {
     chunks.push(chunk)
     bytes += chunk.length
-    if (bytes > LARGE_LIMIT) {
-      throw new CliError('usage', `read the payload from stdin: more than ${LARGE_LIMIT} bytes`, {
-        hint: 'send an address from which the data can be fetched instead',
-      })
+    if (bytes > MAX_LARGE_PAYLOAD_BYTES) {
+      throw new CliError(
+        'usage',
+        `read the payload from stdin: more than ${MAX_LARGE_PAYLOAD_BYTES} bytes`,
+        {
+          hint: 'send an address from which the data can be fetched instead',
+        },
+      )
     }
   }
   return Buffer.concat(chunks)

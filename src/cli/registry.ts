@@ -40,7 +40,7 @@ export const COMMANDS: Record<string, () => Promise<Command>> = {
   undrain: async () => (await import('./commands/drain.ts')).undrain,
   rm: async () => (await import('./commands/rm.ts')).rm,
   gc: async () => (await import('./commands/gc.ts')).gc,
-  hosts: async () => (await import('./commands/hosts.ts')).hosts,
+  hosts: async () => (await import('./commands/hosts.ts')).contextLs,
   completion: async () => (await import('./commands/completion.ts')).completion,
   version: async () => (await import('./commands/version.ts')).version,
 }

@@ -1,10 +1,10 @@
 import { CommanderError, Command as Program } from 'commander'
 import { VERSION } from '../lib/version.ts'
-import { exitCodeOf } from './cli-error.ts'
-import type { Command, Context, Surroundings } from './command.ts'
-import { fromOldFlags } from './deploy/old-flags.ts'
-import { ENGINE_FLAGS, takeEngine } from './engine-choice.ts'
-import { explain } from './explain.ts'
+import { toExitCode } from './cli-error.ts'
+import type { Command, CommandContext, ProcessContext } from './command.ts'
+import { translateLegacyFlags } from './deploy/old-flags.ts'
+import { ENGINE_FLAGS_HELP, extractEngineFlags } from './engine-choice.ts'
+import { formatError } from './explain.ts'
 import { COMMANDS } from './registry.ts'
 
 const describe = (program: Program, command: Command): void => {
@@ -30,7 +30,7 @@ const optionsOf = (program: Program): Record<string, unknown> => {
 const execute = async (
   command: Command,
   options: Record<string, unknown>,
-  context: Context,
+  context: CommandContext,
 ): Promise<number> => {
   const { asksOthers } = command
   const isAboutNode = command.place === 'node' && !command.needsNoNode?.(options)
@@ -45,7 +45,7 @@ const execute = async (
     return await run(options)
   } catch (error) {
     if (!(asksOthers && context.inNode)) throw error
-    const { orByContainer } = await import('./far/by-container.ts')
+    const { retryByContainerName: orByContainer } = await import('./far/by-container.ts')
     const again = (node: string): Promise<number> => run({ ...options, node })
     return orByContainer(error, options['node'], context, again)
   }
@@ -57,7 +57,7 @@ const calledBy = (argv: readonly string[]): string | undefined => {
   return name !== undefined && Object.hasOwn(COMMANDS, name) ? name : undefined
 }
 
-const runLine = async (context: Context): Promise<number> => {
+const runLine = async (context: CommandContext): Promise<number> => {
   const { argv } = context
   // Asked by the completion of a shell, which must be fast and quiet.
   if (argv[0] === '__complete') {
@@ -85,7 +85,7 @@ const runLine = async (context: Context): Promise<number> => {
     const variables = settingsHelp(context.out.columns ?? 80)
     program.addHelpText(
       'after',
-      `${ENGINE_FLAGS}\n\nVariables of a node (docker run -e, serfnode run -e):\n${variables}`,
+      `${ENGINE_FLAGS_HELP}\n\nVariables of a node (docker run -e, serfnode run -e):\n${variables}`,
     )
   }
   for (const name of called === undefined ? Object.keys(COMMANDS) : [called]) {
@@ -111,12 +111,12 @@ const runLine = async (context: Context): Promise<number> => {
  */
 export const runCli = async (
   words: readonly string[],
-  surroundings: Surroundings,
+  surroundings: ProcessContext,
 ): Promise<number> => {
   const { err, signal, inNode, docker } = surroundings
   try {
-    const { engine, argv: rest } = takeEngine(words)
-    const argv = fromOldFlags(rest)
+    const { engine, argv: rest } = extractEngineFlags(words)
+    const argv = translateLegacyFlags(rest)
     // What is asked of another engine is not about this node.
     const isHere = engine.host === undefined && engine.context === undefined
     const context = { ...surroundings, argv, engine, docker: () => docker(engine) }
@@ -125,7 +125,7 @@ export const runCli = async (
     // Commander has printed its message already.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2
     if (signal.aborted) return 130
-    for (const line of explain(error, err)) err.line(line)
-    return exitCodeOf(error)
+    for (const line of formatError(error, err)) err.line(line)
+    return toExitCode(error)
   }
 }

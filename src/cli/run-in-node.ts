@@ -1,14 +1,14 @@
 import type { Docker } from '../docker/client.ts'
 import { CliError } from './cli-error.ts'
-import type { Context } from './command.ts'
+import type { CommandContext } from './command.ts'
 import { ENDS_WITH_STDIN } from './ends-with-stdin.ts'
 import {
   describeNodes,
   type EngineNode,
+  findUnambiguousNode,
   isOnEngine,
   listNodes,
-  nodeToAsk,
-  obviousNode,
+  selectRunningNode,
 } from './nodes.ts'
 import { readStdin } from './read-stdin.ts'
 
@@ -16,7 +16,7 @@ const CLI = '/usr/local/bin/serfnode'
 const CAPTURE_MS = 10_000
 
 /** `argv` without `--node NAME`, which is answered here; what follows `--` stays as it is. */
-export const withoutNode = (argv: readonly string[]): string[] => {
+export const stripNodeOption = (argv: readonly string[]): string[] => {
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
   const ours = argv.slice(0, end).filter((word, at, words) => {
     return !word.startsWith('--node=') && word !== '--node' && words[at - 1] !== '--node'
@@ -25,7 +25,7 @@ export const withoutNode = (argv: readonly string[]): string[] => {
 }
 
 // The terminal is here, so the command is told its size and colours.
-const terminal = ({ out, env }: Pick<Context, 'out' | 'env'>): string[] => {
+const terminal = ({ out, env }: Pick<CommandContext, 'out' | 'env'>): string[] => {
   const plain = out.paint('bold', 'x') === 'x'
   return [
     ...(out.columns === undefined ? [] : [`COLUMNS=${out.columns}`]),
@@ -39,7 +39,7 @@ export const captureInNode = async (
   docker: Docker,
   { containerId, container }: EngineNode,
   argv: readonly string[],
-  context: Pick<Context, 'out' | 'env' | 'signal'>,
+  context: Pick<CommandContext, 'out' | 'env' | 'signal'>,
 ): Promise<string> => {
   const { exitCode, stdout, stderr } = await docker.exec(containerId, {
     cmd: [CLI, ...argv],
@@ -52,7 +52,7 @@ export const captureInNode = async (
   throw new CliError('failed', `run a command in node ${container}: ${why}`)
 }
 
-export type InNodeOptions = {
+export type RunInNodeOptions = {
   /** The node that is named, if one is. */
   node: unknown
   /** Whether what is read from stdin goes along. */
@@ -65,16 +65,18 @@ export type InNodeOptions = {
 const chooseContainer = async (
   docker: Docker,
   argv: readonly string[],
-  { node, asksOthers = false }: InNodeOptions,
+  { node, asksOthers = false }: RunInNodeOptions,
 ): Promise<{ containerId: string; isFar: boolean }> => {
   const wanted = typeof node === 'string' ? node : undefined
   const listed = await listNodes(docker)
-  const obvious = obviousNode(listed, wanted)
+  const obvious = findUnambiguousNode(listed, wanted)
   if (obvious !== undefined) return { containerId: obvious, isFar: false }
   const nodes = await describeNodes(docker, listed)
   const isFar = asksOthers && wanted !== undefined && !isOnEngine(nodes, wanted)
   const how = `run the command inside a node: docker exec NODE serfnode ${argv.join(' ')}`
-  const { containerId } = isFar ? nodeToAsk(nodes, undefined, how) : nodeToAsk(nodes, wanted)
+  const { containerId } = isFar
+    ? selectRunningNode(nodes, undefined, how)
+    : selectRunningNode(nodes, wanted)
   return { containerId, isFar }
 }
 
@@ -84,14 +86,14 @@ const chooseContainer = async (
  */
 export const runInNode = async (
   argv: readonly string[],
-  options: InNodeOptions,
-  context: Context,
+  options: RunInNodeOptions,
+  context: CommandContext,
 ): Promise<number> => {
   const { stdin } = options
   const docker = await context.docker()
   const { containerId, isFar } = await chooseContainer(docker, argv, options)
   const stream = await docker.execStream(containerId, {
-    cmd: [CLI, ...(isFar ? argv : withoutNode(argv))],
+    cmd: [CLI, ...(isFar ? argv : stripNodeOption(argv))],
     env: [...terminal(context), ...(stdin ? [] : [ENDS_WITH_STDIN])],
     ...(stdin ? { stdin: await readStdin(context.stdin) } : { holdsStdin: true }),
     signal: context.signal,

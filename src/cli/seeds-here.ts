@@ -8,7 +8,7 @@ type Interfaces = NodeJS.Dict<Pick<NetworkInterfaceInfo, 'address' | 'cidr' | 'f
  * The warning about a token from a node of this `reach` with seeds at these addresses (`ip:port`): when
  * all are on the node's own networks, other hosts cannot join with it. Undefined: no warning.
  */
-export const seedsHere = (
+export const localSeedsWarning = (
   reach: string | undefined,
   addresses: readonly string[],
   interfaces: Interfaces = networkInterfaces(),

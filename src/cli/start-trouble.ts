@@ -6,7 +6,7 @@ const LINES = 20
 const BEGIN = 'serfnode: '
 
 /** The last error with which the agent of a node has ended, from its log. */
-export const startTrouble = async (
+export const readStartupError = async (
   docker: Pick<Docker, 'logs'>,
   containerId: string,
 ): Promise<string | undefined> => {

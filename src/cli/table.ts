@@ -1,6 +1,6 @@
 import { printable } from './printable.ts'
 import type { Screen, Style } from './screen.ts'
-import { cut, cutMiddle, widthOf, wrap } from './text-width.ts'
+import { displayWidth, truncate, truncateMiddle, wrap } from './text-width.ts'
 
 export type Column<Row> = {
   title: string
@@ -57,9 +57,13 @@ const widthsOf = <Row>(
   room: number | undefined,
 ): number[] => {
   const wanted = columns.map(({ title, value, least = 6, rank, cut }) => {
-    const texts = rows.map((row) => widthOf(printable(value(row))))
-    const natural = Math.max(widthOf(title), ...texts)
-    return { natural, least: cut === 'never' ? natural : Math.max(least, widthOf(title)), rank }
+    const texts = rows.map((row) => displayWidth(printable(value(row))))
+    const natural = Math.max(displayWidth(title), ...texts)
+    return {
+      natural,
+      least: cut === 'never' ? natural : Math.max(least, displayWidth(title)),
+      rank,
+    }
   })
   return room === undefined ? wanted.map(({ natural }) => natural) : fit(wanted, room)
 }
@@ -75,7 +79,7 @@ export const renderTable = <Row>(
   const whole = widthsOf(columns, rows, room)
   const below = columns.filter(
     (column, at) =>
-      column.cut === 'below' && rows.some((row) => widthOf(textOf(column, row)) > whole[at]!),
+      column.cut === 'below' && rows.some((row) => displayWidth(textOf(column, row)) > whole[at]!),
   )
   const beside = columns.filter((column) => !below.includes(column))
   const widths = below.length === 0 ? whole : widthsOf(beside, rows, room)
@@ -85,8 +89,8 @@ export const renderTable = <Row>(
     texts
       .map((text, at) => {
         if (!widths[at]) return undefined
-        const shown = (beside[at]?.cut === 'end' ? cut : cutMiddle)(text, widths[at])
-        const padding = at === lastShown ? '' : ' '.repeat(widths[at] - widthOf(shown))
+        const shown = (beside[at]?.cut === 'end' ? truncate : truncateMiddle)(text, widths[at])
+        const padding = at === lastShown ? '' : ' '.repeat(widths[at] - displayWidth(shown))
         return paint(style(at), shown) + padding
       })
       .filter((cell) => cell !== undefined)

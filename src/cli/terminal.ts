@@ -1,6 +1,6 @@
-import type { Context } from './command.ts'
+import type { CommandContext } from './command.ts'
 import type { Screen } from './screen.ts'
-import { cut } from './text-width.ts'
+import { truncate } from './text-width.ts'
 
 // The alternate screen, without a cursor, cutting long lines; what was there before comes back.
 const ENTER = '\x1b[?1049h\x1b[?25l\x1b[?7l'
@@ -16,11 +16,11 @@ const QUIT = ['q', 'Q', '\x03', '\x04']
  * One frame as a single write: each line over the one that was there, so that nothing flickers.
  * What has no room is left out, and the last line says so.
  */
-export const frameOf = (text: string, { columns = 80, rows = 24 }: Partial<Screen>): string => {
+export const renderFrame = (text: string, { columns = 80, rows = 24 }: Partial<Screen>): string => {
   const lines = text.replace(/\n$/, '').split('\n')
   const over = lines.length - rows
   const shown =
-    over > 0 ? [...lines.slice(0, rows - 1), cut(`… ${over + 1} more lines`, columns)] : lines
+    over > 0 ? [...lines.slice(0, rows - 1), truncate(`… ${over + 1} more lines`, columns)] : lines
   return `${HOME}${shown.map((line) => CLEAR_LINE + line).join('\r\n')}${CLEAR_BELOW}`
 }
 
@@ -28,8 +28,8 @@ export const frameOf = (text: string, { columns = 80, rows = 24 }: Partial<Scree
  * Calls `show` with a terminal of its own, as it was left before however this ends: by `show`, by
  * q or Ctrl-C, or by the signal.
  */
-export const withTerminal = async (
-  { stdin, out, signal }: Pick<Context, 'stdin' | 'out' | 'signal'>,
+export const withFullScreen = async (
+  { stdin, out, signal }: Pick<CommandContext, 'stdin' | 'out' | 'signal'>,
   show: (draw: (text: string) => void, quit: AbortSignal) => Promise<void>,
 ): Promise<void> => {
   const quit = new AbortController()
@@ -39,7 +39,7 @@ export const withTerminal = async (
   out.write(ENTER)
   try {
     if (isRaw) void untilQuit(stdin).then(() => quit.abort())
-    await show((text) => out.write(frameOf(text, out)), until)
+    await show((text) => out.write(renderFrame(text, out)), until)
   } finally {
     quit.abort()
     out.write(LEAVE)
@@ -47,7 +47,7 @@ export const withTerminal = async (
   }
 }
 
-const untilQuit = async (stdin: Context['stdin']): Promise<void> => {
+const untilQuit = async (stdin: CommandContext['stdin']): Promise<void> => {
   for await (const keys of stdin) {
     const typed = Buffer.from(keys).toString('latin1')
     if (QUIT.some((key) => typed.includes(key))) return

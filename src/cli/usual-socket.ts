@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 const USUAL = '/var/run/docker.sock'
 
 /** This machine's engine: the usual place, else 2015's view of it through the host's root. */
-export const usualSocket = (
+export const defaultSocketPath = (
   env: NodeJS.ProcessEnv,
   exists: (path: string) => boolean = existsSync,
 ): string => {

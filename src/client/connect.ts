@@ -16,9 +16,9 @@ import type {
   StreamOptions,
 } from './api-types.ts'
 import type { HandlerAskRecord, Payload } from './handler-types.ts'
-import { readMessage, split } from './lines.ts'
-import { persist } from './persist.ts'
-import { type Call, createTransport } from './transport.ts'
+import { parseServerSentEvent, splitStream } from './lines.ts'
+import { withReconnect } from './persist.ts'
+import { createTransport, type TransportCall } from './transport.ts'
 
 const WAIT_MS = 60_000
 /** The server says something every 15 s. */
@@ -93,7 +93,7 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
   const until = (signal?: AbortSignal): AbortSignal =>
     signal ? AbortSignal.any([closed.signal, signal]) : closed.signal
 
-  const get = async <T>(path: string, call: Partial<Call> = {}): Promise<T> => {
+  const get = async <T>(path: string, call: Partial<TransportCall> = {}): Promise<T> => {
     const signal = call.signal ?? closed.signal
     return read(path, await transport.text(path, { timeoutMs, ...call, signal }))
   }
@@ -117,14 +117,14 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
       ...(ms !== undefined && { timeout_ms: ms }),
     }
     const headers = { accept: 'application/x-ndjson' }
-    const call: Call = {
+    const call: TransportCall = {
       method: 'POST',
       headers,
       body: JSON.stringify(body),
       timeoutMs: ASK_MS,
       signal: until(signal),
     }
-    for await (const line of split(transport.pieces('/v1/queries', call), '\n')) {
+    for await (const line of splitStream(transport.pieces('/v1/queries', call), '\n')) {
       yield recordOf(read('/v1/queries', line))
     }
   }
@@ -143,7 +143,7 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
       index = found.index
       if (isNews) yield found
     }
-    for await (const found of persist(() => forever(once, signal), signal)) yield found
+    for await (const found of withReconnect(() => forever(once, signal), signal)) yield found
   }
 
   async function* stream({
@@ -159,15 +159,15 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
     const once = async function* (): AsyncGenerator<StreamMessage> {
       const headers: Record<string, string> = last === undefined ? {} : { 'last-event-id': last }
       const pieces = transport.pieces(path, { headers, timeoutMs: SILENCE_MS, signal })
-      for await (const block of split(pieces, '\n\n')) {
-        const message = readMessage(block)
+      for await (const block of splitStream(pieces, '\n\n')) {
+        const message = parseServerSentEvent(block)
         if (!message) continue
         last = message.id
         const shown = messageOf(message)
         if (shown) yield shown
       }
     }
-    yield* persist(once, signal)
+    yield* withReconnect(once, signal)
   }
 
   return {

@@ -1,5 +1,5 @@
 /** Parts of a text that comes in pieces, each up to `separator`; what is after the last one is dropped. */
-export async function* split(
+export async function* splitStream(
   pieces: AsyncIterable<string>,
   separator: string,
 ): AsyncGenerator<string, void, undefined> {
@@ -12,7 +12,7 @@ export async function* split(
 }
 
 /** The fields of one server-sent message; undefined for a comment. */
-export const readMessage = (
+export const parseServerSentEvent = (
   block: string,
 ): { event: string; id: string; data: string } | undefined => {
   const fields = new Map<string, string>()

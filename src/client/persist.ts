@@ -8,7 +8,7 @@ const LONGEST_MS = 5_000
  * Yields what `once` yields, again and again: when it ends, or fails in a way that may pass, it is
  * begun anew after a pause that grows until something comes again. Ends when `signal` aborts.
  */
-export async function* persist<T>(
+export async function* withReconnect<T>(
   once: () => AsyncIterable<T>,
   signal: AbortSignal,
 ): AsyncGenerator<T, void, undefined> {

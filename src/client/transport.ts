@@ -3,7 +3,7 @@ import { Agent as TlsAgent, request as tlsRequest } from 'node:https'
 import { ApiError } from './api-error.ts'
 import type { ConnectOptions } from './api-types.ts'
 
-export type Call = {
+export type TransportCall = {
   method?: 'GET' | 'POST'
   headers?: Record<string, string>
   body?: string
@@ -14,9 +14,9 @@ export type Call = {
 
 export type Transport = {
   /** The answer's text; rejects with ApiError unless it is a 2xx. */
-  text(path: string, call: Call): Promise<string>
+  text(path: string, call: TransportCall): Promise<string>
   /** The answer as it comes. */
-  pieces(path: string, call: Call): AsyncGenerator<string, void, undefined>
+  pieces(path: string, call: TransportCall): AsyncGenerator<string, void, undefined>
   close(): void
 }
 
@@ -43,7 +43,7 @@ export const createTransport = (options: ConnectOptions): Transport => {
   const pathOf = (path: string): string =>
     prefix + (node === undefined ? path : `/v1/nodes/${encodeURIComponent(node)}${path.slice(3)}`)
 
-  const open = (path: string, call: Call): Promise<IncomingMessage> =>
+  const open = (path: string, call: TransportCall): Promise<IncomingMessage> =>
     new Promise((resolve, reject) => {
       const { method = 'GET', headers, body, timeoutMs, signal } = call
       const type = body === undefined ? {} : { 'content-type': 'application/json' }
@@ -70,7 +70,10 @@ export const createTransport = (options: ConnectOptions): Transport => {
       asked.end(body)
     })
 
-  async function* pieces(path: string, call: Call): AsyncGenerator<string, void, undefined> {
+  async function* pieces(
+    path: string,
+    call: TransportCall,
+  ): AsyncGenerator<string, void, undefined> {
     const answer = await open(path, call)
     answer.setEncoding('utf8')
     const { statusCode: status = 0 } = answer

@@ -1,8 +1,8 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { epochsOf, newSecret, type Secret } from './secret.ts'
-import { type KeptSecret, SECRET_FILE, STATE_DIR } from './state.ts'
+import { type ClusterSecret, newSecret, toKeyEpochs } from './secret.ts'
+import { type SavedSecret, SECRET_FILE, STATE_DIR } from './state.ts'
 import { decodeToken } from './token.ts'
 
 /** What acquiring needs of the engine; absent when the node has no Docker socket. */
@@ -11,21 +11,21 @@ export type SecretEngine = {
    * Secrets of the other nodes of this cluster on the engine, running ones first, oldest first; that
    * of the first alone when it has one.
    */
-  secretsOfOthers(): Promise<KeptSecret[]>
+  secretsOfOthers(): Promise<SavedSecret[]>
   /** Runs `found` while no other node on the engine may; false when another one has the turn. */
   alone(found: () => Promise<void>): Promise<boolean>
 }
 
-export type AcquireOptions = {
+export type AcquireSecretOptions = {
   cluster: string
   /** Tokens given by the user, the first one counts. */
   tokens: readonly string[]
   /** Whether the user named peers: then a cluster is awaited, never founded. */
   hasPeer: boolean
   /** Of the node's own state; where that is damaged, a cluster is awaited, never founded. */
-  own: KeptSecret | 'damaged' | undefined
+  own: SavedSecret | 'damaged' | undefined
   engine: SecretEngine | undefined
-  save(secret: KeptSecret): Promise<void>
+  save(secret: SavedSecret): Promise<void>
   log: Logger
   /** Called once when there is nothing to do but wait, with what would help. */
   onWaiting(message: string): void
@@ -33,7 +33,7 @@ export type AcquireOptions = {
   retryMs?: number
 }
 
-export type AcquiredSecret = Secret & { from: 'token' | 'state' | 'engine' | 'founded' }
+export type AcquiredSecret = ClusterSecret & { from: 'token' | 'state' | 'engine' | 'founded' }
 
 const SOON_TRIES = 20
 
@@ -50,7 +50,7 @@ const waitingMessage = (hasEngine: boolean): string =>
  * else founds a cluster, unless a peer was named or the own state is damaged. Retries for ever; rejects only with the
  * signal's reason or for a token that is not one.
  */
-export const acquireSecret = async (options: AcquireOptions): Promise<AcquiredSecret> => {
+export const acquireSecret = async (options: AcquireSecretOptions): Promise<AcquiredSecret> => {
   const { cluster, tokens, engine, log, signal } = options
   const own = options.own === 'damaged' ? undefined : options.own
   if (tokens[0] !== undefined) {
@@ -63,8 +63,8 @@ export const acquireSecret = async (options: AcquireOptions): Promise<AcquiredSe
       )
     }
     // The newer of the two, since either may be out of date.
-    const known = own && isOwn ? own : epochsOf(epoch)
-    const ring = epochsOf(Math.max(epoch, known.epoch), [...known.epochs, epoch])
+    const known = own && isOwn ? own : toKeyEpochs(epoch)
+    const ring = toKeyEpochs(Math.max(epoch, known.epoch), [...known.epochs, epoch])
     await keep({ cluster, secret, ...ring }, options)
     return { secret, ...ring, from: 'token' }
   }
@@ -100,13 +100,13 @@ export const acquireSecret = async (options: AcquireOptions): Promise<AcquiredSe
   }
 }
 
-const mayFound = ({ hasPeer, own }: Pick<AcquireOptions, 'hasPeer' | 'own'>): boolean =>
+const mayFound = ({ hasPeer, own }: Pick<AcquireSecretOptions, 'hasPeer' | 'own'>): boolean =>
   !hasPeer && own !== 'damaged'
 
 /** A secret that others hold too is good without a disk: it is found again at the next start. */
 const keep = async (
-  secret: KeptSecret,
-  { save, log }: Pick<AcquireOptions, 'save' | 'log'>,
+  secret: SavedSecret,
+  { save, log }: Pick<AcquireSecretOptions, 'save' | 'log'>,
 ): Promise<void> => {
   await save(secret).catch((error: unknown) => {
     log.warn(
@@ -116,7 +116,7 @@ const keep = async (
   })
 }
 
-const tryOnce = async (options: AcquireOptions): Promise<AcquiredSecret | undefined> => {
+const tryOnce = async (options: AcquireSecretOptions): Promise<AcquiredSecret | undefined> => {
   const { cluster, engine, save, log } = options
   const adopt = async (): Promise<AcquiredSecret | undefined> => {
     const [first, ...rest] = (await engine?.secretsOfOthers()) ?? []

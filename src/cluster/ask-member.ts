@@ -1,7 +1,7 @@
 import type { QueryRecord, QueryRequest } from '../serf/client.ts'
 
 /** What asking needs of Serf. */
-export type AskedSerf = {
+export type SerfQuerier = {
   query(request: QueryRequest, signal?: AbortSignal): AsyncIterable<QueryRecord>
 }
 
@@ -9,8 +9,8 @@ export type AskedSerf = {
  * Asks one member and takes its first answer; undefined when it says that it has none, when nothing
  * comes within Serf's own time for queries, which grows with the cluster, or when the signal aborts.
  */
-export const askMember = async (
-  serf: AskedSerf,
+export const queryMember = async (
+  serf: SerfQuerier,
   { id, name, payload }: { id: string; name: string; payload: string },
   signal: AbortSignal,
 ): Promise<Uint8Array | undefined> => {

@@ -1,6 +1,6 @@
 import { createPrivateKey } from 'node:crypto'
-import { selfSigned } from '../lib/self-signed.ts'
-import { forwardSeed } from './secret.ts'
+import { createSelfSignedPem } from '../lib/self-signed.ts'
+import { proxyKeySeed } from './secret.ts'
 
 const PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')
 
@@ -8,12 +8,12 @@ const PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')
  * The certificate by which forwarders know each other, with its key. All nodes make the same one of the
  * cluster's secret, so nobody has to issue any: whoever shows it has the secret.
  */
-export const forwardCertificate = (secret: Buffer): string => {
-  const seed = forwardSeed(secret)
+export const createProxyCertificate = (secret: Buffer): string => {
+  const seed = proxyKeySeed(secret)
   const key = createPrivateKey({
     key: Buffer.concat([PKCS8, seed]),
     format: 'der',
     type: 'pkcs8',
   })
-  return selfSigned(key, '*.port.serfnode', Buffer.from([1]))
+  return createSelfSignedPem(key, '*.port.serfnode', Buffer.from([1]))
 }

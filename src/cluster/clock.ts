@@ -1,8 +1,8 @@
 import type { Logger } from '../lib/log.ts'
-import { together } from '../lib/wait.ts'
-import { waker } from '../lib/waker.ts'
+import { alignedDelayMs } from '../lib/wait.ts'
+import { createWaker } from '../lib/waker.ts'
 
-export type ClockOptions = {
+export type ClusterClockOptions = {
   /** When this node started: unix ms as it was told to others, and ms of `steady`. */
   started: { told: number; steady: number }
   /** Unix ms by the clock of this host, which may be set at any time. */
@@ -32,11 +32,11 @@ const ASKED_FIRST = 3
  * small boards start with a clock that is behind, and some are never set. The cluster's clock is that of
  * most members; of two that differ it is the later one.
  */
-export const createClock = (options: ClockOptions) => {
+export const createClusterClock = (options: ClusterClockOptions) => {
   const { now, steady, others, onStart, onProblem, log, signal } = options
   // What each clock was at when `steady` was 0: so it does not matter that ours is set.
   const origins = new Map<string, number>()
-  const wake = waker()
+  const wake = createWaker()
   let told = options.started.told
   let before: number[] = []
   // One clock that is wrong, and is heard first, is not that of most.
@@ -84,7 +84,7 @@ export const createClock = (options: ClockOptions) => {
         await Promise.all(first.map((id) => options.ask(id, signal)))
         hasAsked ||= first.length > 0
         check()
-        await wake.next(together(EVERY_MS), signal)
+        await wake.next(alignedDelayMs(EVERY_MS), signal)
       }
       await watching
     },

@@ -1,4 +1,4 @@
-import { unquoted } from '../lib/unquoted.ts'
+import { stripQuotes } from '../lib/unquoted.ts'
 
 /** Another node on the engine of this one, as the engine lists it. */
 export type EngineNode = {
@@ -13,7 +13,7 @@ export type EngineNode = {
 }
 
 /** What a node notes about itself for others to read; nothing of it is certain. */
-export type NodeNote = Partial<{
+export type NeighbourBootRecord = Partial<{
   cluster: string
   serf_ip: string
   serf_port: number
@@ -28,8 +28,8 @@ const VARIABLE = 'SERFNODE_CLUSTER='
  * Whether the variables of a node's container name another cluster. Without the variable, a file in the
  * container may name it.
  */
-export const namesAnother = (cluster: string, variables: readonly string[]): boolean => {
+export const namesOtherCluster = (cluster: string, variables: readonly string[]): boolean => {
   const given = variables.find((each) => each.startsWith(VARIABLE)) ?? VARIABLE
-  const named = unquoted(given.slice(VARIABLE.length)).trim()
+  const named = stripQuotes(given.slice(VARIABLE.length)).trim()
   return named !== '' && named !== cluster
 }

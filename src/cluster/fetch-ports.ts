@@ -1,20 +1,20 @@
-import type { Ports, WantedPorts } from '../catalog/catalog.ts'
-import { acceptPorts } from '../catalog/more-ports.ts'
-import { askPart, readPart } from '../catalog/port-parts.ts'
+import type { IncompletePorts, Ports } from '../catalog/catalog.ts'
+import { verifyPorts } from '../catalog/more-ports.ts'
+import { encodeChunkRequest, parsePortChunk } from '../catalog/port-parts.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { createTurns } from './turns.ts'
+import { createThrottle } from './turns.ts'
 
 export type FetchPortsOptions = {
   self: string
   /** The services whose ports are not all known, of the members that are there now. */
-  wanted(): readonly WantedPorts[]
+  wanted(): readonly IncompletePorts[]
   /** One item at least for each change of them; ends when the signal aborts. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
   /** The query `ports` to that one member; undefined when it does not answer in time. */
   ask(id: string, payload: string, signal: AbortSignal): Promise<Uint8Array | undefined>
-  learn(wanted: WantedPorts, ports: Ports): void
+  learn(wanted: IncompletePorts, ports: Ports): void
   /** How many nodes may ask at the same time. */
   members(): number
   /** What cannot be fetched, and undefined when nothing is missing any more. */
@@ -45,7 +45,7 @@ const WRONG_ANSWER = 'its answer does not match its tags'
 /** Asks the members whose tags had no room for all of their ports, until the signal aborts. */
 export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
   const { self, members, log, signal, random = Math.random, wait = pause } = options
-  const waitTurn = createTurns(() => queryPauseMs(members()) * 2 * random(), wait)
+  const waitTurn = createThrottle(() => queryPauseMs(members()) * 2 * random(), wait)
   const problems = problemsOf(options.onProblem)
   const tasks = new Map<string, { digest: string; stop: AbortController }>()
 
@@ -65,7 +65,7 @@ export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
     }
   }
 
-  const fetchOne = async (one: WantedPorts, until: AbortSignal): Promise<void> => {
+  const fetchOne = async (one: IncompletePorts, until: AbortSignal): Promise<void> => {
     const { id, count } = one
     const began = performance.now()
     const said = new Set<string>()
@@ -109,7 +109,7 @@ type Asking = Pick<FetchPortsOptions, 'self' | 'ask' | 'signal'> & {
  * already stays when an answer is lost.
  */
 const readRest = async (
-  wanted: WantedPorts,
+  wanted: IncompletePorts,
   got: { code: string; from: number },
   { self, ask, waitTurn, signal }: Asking,
 ): Promise<{ ports: Ports } | { problem: string }> => {
@@ -117,16 +117,16 @@ const readRest = async (
     for (;;) {
       if (wanted.id !== self) await waitTurn(signal)
       if (signal.aborted) return { problem: NO_ANSWER }
-      const payload = askPart({ digest: wanted.digest, from: got.from })
+      const payload = encodeChunkRequest({ digest: wanted.digest, from: got.from })
       const answer = await ask(wanted.id, payload, signal)
       if (!answer) return { problem: NO_ANSWER }
-      const part = readPart(answer, got.from)
+      const part = parsePortChunk(answer, got.from)
       if (part) got.code += part.code
       if (part?.next !== undefined) {
         got.from = part.next
         continue
       }
-      const ports = part && acceptPorts(wanted, got.code)
+      const ports = part && verifyPorts(wanted, got.code)
       if (ports) return { ports }
       Object.assign(got, { code: '', from: 0 })
       return { problem: WRONG_ANSWER }

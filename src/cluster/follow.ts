@@ -1,7 +1,7 @@
-import { waker } from '../lib/waker.ts'
+import { createWaker } from '../lib/waker.ts'
 import type { SerfEvent, SerfMember } from '../serf/client.ts'
 import type { SerfLogLine } from '../serf/log-line.ts'
-import { createHints } from './hints.ts'
+import { createChangedMembers } from './hints.ts'
 
 /** The part of Serf's client that `follow` uses. */
 export type FollowedSerf = {
@@ -17,7 +17,7 @@ export type FollowedSerf = {
 /** A user event or a query that this node has to handle. */
 export type SerfMessage = Extract<SerfEvent, { type: 'user' | 'query' }>
 
-export type FollowOptions = {
+export type FollowSerfOptions = {
   serf: FollowedSerf
   /** The whole list. */
   apply(members: readonly SerfMember[]): void
@@ -43,12 +43,12 @@ const SELDOM_MS = 10_000
  * and only those are read, so that a change costs the same in a large cluster as in a small one. Serf
  * delays member events by 1 to 3 s and drops them for a slow reader; its log has them at once.
  */
-export const follow = async (options: FollowOptions): Promise<void> => {
+export const followSerf = async (options: FollowSerfOptions): Promise<void> => {
   const { serf, apply, update, onMessage, pollMs = 3_000 } = options
   const ended = new AbortController()
   const signal = AbortSignal.any([options.signal, ended.signal])
-  const wake = waker()
-  const hints = createHints()
+  const wake = createWaker()
+  const hints = createChangedMembers()
 
   const readEvents = async (): Promise<void> => {
     for await (const event of serf.events(signal)) {

@@ -1,16 +1,16 @@
-import { claimOf } from '../catalog/leader.ts'
+import { getLeaderEpoch } from '../catalog/leader.ts'
 import type { Member } from '../catalog/member.ts'
-import { nodeName } from '../catalog/node-names.ts'
-import { FOUNDED } from '../catalog/tags.ts'
+import { nodeDnsName } from '../catalog/node-names.ts'
+import { FOUNDED_TAG } from '../catalog/tags.ts'
 
 /** What is remembered on this host: `begun`: this node was chosen; `done`: it has been up once. */
-export type FoundingNote = 'begun' | 'done'
+export type FoundingProgress = 'begun' | 'done'
 
 /**
  * Some programs form a cluster of their own. `found`: the program here starts it; `join`: it joins these members,
  * by name or address; `wait`: it starts later, when this is there.
  */
-export type Founding =
+export type FoundingDecision =
   | { type: 'wait'; for: string }
   | { type: 'found' }
   | { type: 'join'; join: readonly string[] }
@@ -33,24 +33,24 @@ export const decideFounding = ({
 }: {
   self: Pick<Founder, 'id' | 'name'>
   founders: number
-  note: FoundingNote | undefined
+  note: FoundingProgress | undefined
   others: readonly Founder[]
   /** The ids of those whose service is up. */
   serving: ReadonlySet<string>
   remembered: readonly Founder[]
   /** Nodes can be reached by their names, which stay when addresses change. */
   hasNames: boolean
-}): Founding => {
+}): FoundingDecision => {
   const namesOf = (some: readonly Founder[]): string[] => {
     // Who leads comes first: some programs can join that one alone.
-    const byClaim = (a: Founder, b: Founder) => (claimOf(b) ?? 0) - (claimOf(a) ?? 0)
+    const byClaim = (a: Founder, b: Founder) => (getLeaderEpoch(b) ?? 0) - (getLeaderEpoch(a) ?? 0)
     const sorted = [...some].sort((a, b) => byClaim(a, b) || (a.name < b.name ? -1 : 1))
     const called = sorted.map(({ name, tags, addr }) => {
       const address = tags['service'] ?? tags['ip'] ?? addr
-      return (hasNames ? nodeName(name) : undefined) ?? address
+      return (hasNames ? nodeDnsName(name) : undefined) ?? address
     })
     // It may have been another member before.
-    const isOther = (one: string) => one !== nodeName(self.name)
+    const isOther = (one: string) => one !== nodeDnsName(self.name)
     return [...new Set(called)].filter(isOther)
   }
   if (note === 'begun') return { type: 'found' }
@@ -60,7 +60,7 @@ export const decideFounding = ({
     const isAlone = join.length === 0 && founders > 1
     return isAlone ? { type: 'wait', for: 'another member of its role' } : { type: 'join', join }
   }
-  const founded = others.filter(({ tags }) => tags[FOUNDED] !== undefined)
+  const founded = others.filter(({ tags }) => tags[FOUNDED_TAG] !== undefined)
   const up = founded.filter(({ id }) => serving.has(id))
   if (up.length > 0) return { type: 'join', join: namesOf(up) }
   const [first] = founded

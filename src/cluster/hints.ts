@@ -7,7 +7,7 @@ const MOST = 16
 const PLAIN = /^[\w.-]{1,128}$/
 
 /** Collects which members have changed since `take` was last called. */
-export const createHints = () => {
+export const createChangedMembers = () => {
   let names = new Set<string>()
   let isWhole = false
   const add = (name: string | undefined): void => {
@@ -38,5 +38,5 @@ export const createHints = () => {
 }
 
 /** A regular expression that matches exactly these names. */
-export const namesExpression = (names: readonly string[]): string =>
+export const toNamesPattern = (names: readonly string[]): string =>
   names.map((name) => name.replaceAll('.', '\\.')).join('|')

@@ -14,7 +14,7 @@ const PROBLEMS: Readonly<Record<RefusalReason, string>> = {
 }
 
 /** Explains to the user why a join failed; in Serf's words when the reason is not a known one. */
-export const joinProblem = (address: string, error: unknown): string => {
+export const describeJoinFailure = (address: string, error: unknown): string => {
   const reason = error instanceof SerfnodeError ? error.facts['reason'] : undefined
   return reason === undefined
     ? `join ${address}: ${describeError(error)}`

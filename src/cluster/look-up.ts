@@ -1,6 +1,6 @@
 import { pause } from '../lib/wait.ts'
 
-export type LookUpOptions = {
+export type CachedLookupOptions = {
   /** DNS; rejects when there is no such name. */
   resolve(host: string): Promise<string[]>
   withinMs?: number
@@ -14,7 +14,7 @@ const MOST_NAMES = 64
  * Looks a name up anew at each call, since names move. While the server does not answer, as across
  * a cut, a name leads where it led last: nobody must wait for DNS to join whom he knew.
  */
-export const createLookUp = ({ resolve, withinMs = 2_000 }: LookUpOptions) => {
+export const createCachedLookup = ({ resolve, withinMs = 2_000 }: CachedLookupOptions) => {
   const last = new Map<string, string[]>()
   const running = new Map<string, Promise<string[]>>()
 

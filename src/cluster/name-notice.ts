@@ -1,9 +1,9 @@
 import type { Member } from '../catalog/member.ts'
 import { joinHostPort } from '../lib/host-port.ts'
 import type { Logger } from '../lib/log.ts'
-import { waker } from '../lib/waker.ts'
+import { createWaker } from '../lib/waker.ts'
 
-export type NameNoticeOptions = {
+export type DuplicateNamesOptions = {
   /** The member name of this node. */
   self: string
   catalog: {
@@ -27,9 +27,9 @@ const MOST_NAMED = 3
  * member names differ, but the name may lead to either. Runs until the
  * signal aborts.
  */
-export const noticeNames = async (options: NameNoticeOptions): Promise<void> => {
+export const watchDuplicateNames = async (options: DuplicateNamesOptions): Promise<void> => {
   const { self, catalog, onProblem, log, signal, holdMs = HOLD_MS } = options
-  const wake = waker()
+  const wake = createWaker()
   const watching = (async () => {
     for await (const _ of catalog.changes(signal)) wake.now()
   })()

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { joinHostPort } from '../lib/host-port.ts'
-import type { EngineNode, NodeNote } from './engine-nodes.ts'
+import type { EngineNode, NeighbourBootRecord } from './engine-nodes.ts'
 import type { SeedEngine } from './seeds.ts'
 
 /**
@@ -24,7 +24,7 @@ export type NeighboursOptions = {
   /** The other nodes of the engine, oldest first. */
   nodes(): Promise<readonly EngineNode[]>
   /** Rejects when it cannot be read; undefined: the node has noted nothing yet. */
-  readNote(id: string): Promise<NodeNote | undefined>
+  readNote(id: string): Promise<NeighbourBootRecord | undefined>
   /** Whether a live member of the cluster is at this address, or `address:port`. */
   isMember(place: string): boolean
   now(): number
@@ -33,7 +33,7 @@ export type NeighboursOptions = {
 type Neighbour = { address: string; started: number }
 
 /** Finds the other nodes of the cluster on this engine, for this node to join them. */
-export const createNeighbours = (options: NeighboursOptions): SeedEngine => {
+export const createNeighbourFinder = (options: NeighboursOptions): SeedEngine => {
   const { nodes, isMember, now } = options
   // Each look starts a process in the node that is looked at.
   const known = new Map<string, { found: Neighbour | undefined; until: number }>()
@@ -91,7 +91,7 @@ export const createNeighbours = (options: NeighboursOptions): SeedEngine => {
   }
 }
 
-const neighbourOf = (note: NodeNote, cluster: string): Neighbour | undefined => {
+const neighbourOf = (note: NeighbourBootRecord, cluster: string): Neighbour | undefined => {
   const { serf_ip = '', serf_port, timestamp } = note
   if (note.cluster !== cluster || isIP(serf_ip) === 0 || !Number.isInteger(serf_port)) {
     return undefined

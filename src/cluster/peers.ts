@@ -2,8 +2,8 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isNodeAddress } from '../catalog/address.ts'
 import { isMemberName } from '../catalog/fields.ts'
-import { readIfThere, writeLasting } from '../lib/files.ts'
-import { type KnownMember, MOST_LOST } from './split/known-members.ts'
+import { readFileIfExists, writeDurable } from '../lib/files.ts'
+import { type KnownMember, MAX_LOST_MEMBERS } from './split/known-members.ts'
 import { STATE_DIR } from './state.ts'
 
 const PEERS_FILE = 'peers.json'
@@ -14,8 +14,10 @@ const KEPT_TAGS = ['name', 'timestamp', 'peer_port']
 /** The members that were known last; a damaged file counts as empty, a damaged entry as none. */
 export const readPeers = async (dir = STATE_DIR): Promise<KnownMember[]> => {
   try {
-    const list: unknown = JSON.parse((await readIfThere(join(dir, PEERS_FILE))) ?? '[]')
-    return Array.isArray(list) ? list.slice(0, MOST_LOST).flatMap((one) => peerOf(one) ?? []) : []
+    const list: unknown = JSON.parse((await readFileIfExists(join(dir, PEERS_FILE))) ?? '[]')
+    return Array.isArray(list)
+      ? list.slice(0, MAX_LOST_MEMBERS).flatMap((one) => peerOf(one) ?? [])
+      : []
   } catch {
     // Peers are a help to find the cluster again, never needed: seeds and the engine remain.
     return []
@@ -68,12 +70,12 @@ export const serializePeers = (known: Iterable<KnownMember>): string => {
   const peers = [...known]
     // Who is there counts most, then who was there last.
     .sort((a, b) => (b.lostAt ?? Infinity) - (a.lostAt ?? Infinity) || (a.id < b.id ? -1 : 1))
-    .slice(0, MOST_LOST)
+    .slice(0, MAX_LOST_MEMBERS)
     .map((one) => ({ ...one, tags: keptTags(one.tags) }))
   return `${JSON.stringify(peers)}\n`
 }
 
 export const savePeers = async (text: string, dir = STATE_DIR): Promise<void> => {
   await mkdir(dir, { recursive: true, mode: 0o700 })
-  await writeLasting(join(dir, PEERS_FILE), text, 0o600)
+  await writeDurable(join(dir, PEERS_FILE), text, 0o600)
 }

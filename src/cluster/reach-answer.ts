@@ -3,9 +3,9 @@ import { describeError } from '../lib/errors.ts'
 import { joinHostPort } from '../lib/host-port.ts'
 import type { Logger } from '../lib/log.ts'
 import type { SerfMessage } from './follow.ts'
-import { isAsked, REACH_QUERY } from './reach-check.ts'
+import { isLiveSerfnode, REACHABILITY_QUERY } from './reach-check.ts'
 
-export type ReachAnswerOptions = {
+export type ReachabilityResponderOptions = {
   members(): readonly Member[]
   respond(queryId: number, payload: Uint8Array): Promise<void>
   /** Whether somebody takes a TCP connection there. */
@@ -21,7 +21,12 @@ const MOST_VERDICTS = 256
  * Answers nodes that ask whether they are reached from here, see `reach-check`: the function takes a
  * message, and tells whether it was one of those.
  */
-export const createReachAnswer = ({ members, respond, answers, log }: ReachAnswerOptions) => {
+export const createReachabilityResponder = ({
+  members,
+  respond,
+  answers,
+  log,
+}: ReachabilityResponderOptions) => {
   const verdicts = new Map<string, boolean>()
   let tries = 0
 
@@ -48,7 +53,7 @@ export const createReachAnswer = ({ members, respond, answers, log }: ReachAnswe
   }
 
   return (message: SerfMessage): boolean => {
-    if (message.type !== 'query' || message.name !== REACH_QUERY) return false
+    if (message.type !== 'query' || message.name !== REACHABILITY_QUERY) return false
     answer(message.id, message.payload).catch((error: unknown) => {
       log.debug(
         { error: describeError(error) },
@@ -63,7 +68,7 @@ export const createReachAnswer = ({ members, respond, answers, log }: ReachAnswe
 const askerOf = (payload: Uint8Array, members: readonly Member[]): Member | undefined => {
   try {
     const { id } = JSON.parse(Buffer.from(payload).toString())
-    return members.find((one) => one.id === id && isAsked(one))
+    return members.find((one) => one.id === id && isLiveSerfnode(one))
   } catch {
     return undefined // not one of our questions
   }

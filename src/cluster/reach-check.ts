@@ -3,12 +3,12 @@ import { describeError } from '../lib/errors.ts'
 import { joinHostPort } from '../lib/host-port.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause, untilAborted } from '../lib/wait.ts'
-import type { AskedSerf } from './ask-member.ts'
+import type { SerfQuerier } from './ask-member.ts'
 
 /** The query of a node that has joined: can the member that is asked reach it? */
-export const REACH_QUERY = 'serfnode-reach'
+export const REACHABILITY_QUERY = 'serfnode-reach'
 
-export type ReachCheckOptions = {
+export type ReachabilityCheckOptions = {
   /** The member name of this node. */
   self: string
   /** From where it is to be reached. */
@@ -18,7 +18,7 @@ export type ReachCheckOptions = {
     changes(signal: AbortSignal): AsyncIterable<unknown>
   }
   /** Throws when there is no connection. */
-  serf(): AskedSerf
+  serf(): SerfQuerier
   /** Why others do not reach this node, and undefined when they do. */
   onProblem(problem: string | undefined): void
   log: Logger
@@ -34,16 +34,16 @@ const ASKED_AT_ONCE = 3
 const ASKED_IN_ALL = 8
 
 /** What came of asking: names of members. */
-export type Heard = { reached: string[]; unreached: string[]; silent: string[] }
-const NOBODY: Heard = { reached: [], unreached: [], silent: [] }
+export type ReachabilityReplies = { reached: string[]; unreached: string[]; silent: string[] }
+const NOBODY: ReachabilityReplies = { reached: [], unreached: [], silent: [] }
 
 /**
  * What to say of it; undefined: nothing is wrong. One that is silent again is taken for one that
  * cannot reach us: its answer comes straight to the address that it was told.
  */
-export const problemOf = (
-  { addr, port, reach }: Pick<Member, 'addr' | 'port'> & Pick<ReachCheckOptions, 'reach'>,
-  { unreached, silent }: Pick<Heard, 'unreached' | 'silent'>,
+export const describeUnreachable = (
+  { addr, port, reach }: Pick<Member, 'addr' | 'port'> & Pick<ReachabilityCheckOptions, 'reach'>,
+  { unreached, silent }: Pick<ReachabilityReplies, 'unreached' | 'silent'>,
   isAgain: boolean,
 ): string | undefined => {
   const address = joinHostPort(addr, port)
@@ -60,7 +60,7 @@ export const problemOf = (
 }
 
 /** Whether a member can be asked: a live Serfnode. */
-export const isAsked = ({ status, refused, tags }: Member): boolean =>
+export const isLiveSerfnode = ({ status, refused, tags }: Member): boolean =>
   status === 'alive' && refused === undefined && tags['timestamp'] !== undefined
 
 /**
@@ -68,7 +68,7 @@ export const isAsked = ({ status, refused, tags }: Member): boolean =>
  * Otherwise a node that cannot be reached would only be declared dead again and
  * again. Runs until the signal aborts.
  */
-export const checkReach = async (options: ReachCheckOptions): Promise<void> => {
+export const checkReachability = async (options: ReachabilityCheckOptions): Promise<void> => {
   const { self, catalog, log, signal, times = TIMES, random = Math.random } = options
   const done = new Set<string>()
   let missed: ReadonlySet<string> = new Set()
@@ -78,17 +78,17 @@ export const checkReach = async (options: ReachCheckOptions): Promise<void> => {
   const chosen = (): Member[] =>
     catalog
       .snapshot()
-      .members.filter((one) => one.id !== self && isAsked(one) && !done.has(one.id))
+      .members.filter((one) => one.id !== self && isLiveSerfnode(one) && !done.has(one.id))
       .map((one) => ({ one, at: missed.has(one.id) ? -1 : random() }))
       .sort((a, b) => a.at - b.at)
       .slice(0, ASKED_AT_ONCE)
       .map(({ one }) => one)
 
-  const ask = async (some: readonly Member[]): Promise<Heard> => {
-    const heard: Heard = { reached: [], unreached: [], silent: [] }
+  const ask = async (some: readonly Member[]): Promise<ReachabilityReplies> => {
+    const heard: ReachabilityReplies = { reached: [], unreached: [], silent: [] }
     const waiting = new Map(some.map(({ id, name }) => [id, name]))
     const payload = Buffer.from(JSON.stringify({ id: self }))
-    const request = { name: REACH_QUERY, payload, filterNodes: [...waiting.keys()] }
+    const request = { name: REACHABILITY_QUERY, payload, filterNodes: [...waiting.keys()] }
     for await (const record of options.serf().query(request, signal)) {
       const name = record.type === 'response' ? waiting.get(record.from) : undefined
       if (name === undefined) continue
@@ -104,11 +104,11 @@ export const checkReach = async (options: ReachCheckOptions): Promise<void> => {
     return heard
   }
 
-  const say = (heard: Heard, isAgain: boolean): void => {
+  const say = (heard: ReachabilityReplies, isAgain: boolean): void => {
     const own = catalog.snapshot().members.find(({ id }) => id === self)
     if (!own) return
     const address = joinHostPort(own.addr, own.port)
-    const next = problemOf({ ...own, reach: options.reach }, heard, isAgain)
+    const next = describeUnreachable({ ...own, reach: options.reach }, heard, isAgain)
     const from = heard.reached.join(', ')
     if (next === undefined && from !== '') log.info({}, `${address} is reachable from ${from}`)
     if (next === problem) return
@@ -145,7 +145,7 @@ export const checkReach = async (options: ReachCheckOptions): Promise<void> => {
 
 const untilSome = async (
   chosen: () => readonly unknown[],
-  catalog: ReachCheckOptions['catalog'],
+  catalog: ReachabilityCheckOptions['catalog'],
   signal: AbortSignal,
 ): Promise<void> => {
   const isReady = () => !catalog.snapshot().stale && chosen().length > 0

@@ -14,7 +14,7 @@ type Source = { saidAt: number; lastAt: number }
  * Counts the packets and joins that Serf refuses because they are not of this cluster, and gives one
  * message for each source: Serf logs every one of them, which may be thousands in a second.
  */
-export const createRefusals = (now: () => number) => {
+export const createRefusalTracker = (now: () => number) => {
   const counts = { 'other-key': 0, 'no-key': 0, unreadable: 0 }
   const sources = new Map<string, Source>()
 

@@ -1,6 +1,6 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { newId } from './member-name.ts'
+import { newMemberId } from './member-name.ts'
 
 /** Where others reach serf; `serf_ip` is absent while the node has no network. */
 type Place = { serf_ip?: string; serf_port: number }
@@ -9,7 +9,7 @@ export type RejoinOptions<Found extends Place> = {
   /** The node's human name. */
   name: string
   /** Where others were told to find it. */
-  told: Place
+  advertised: Place
   /** Whether it was not reached as it should be. */
   hasProblem: boolean
   /** How the node is reached now; rejects while it is not. */
@@ -33,14 +33,14 @@ export type RejoinOptions<Found extends Place> = {
 export const rejoin = async <Found extends Place>(
   options: RejoinOptions<Found>,
 ): Promise<boolean> => {
-  const { name, told, log } = options
+  const { name, advertised, log } = options
   // The node leaves only when it is certain that it is reached at the new address.
   const found = await options.reach()
   const { serf_ip } = found
-  const isSame = serf_ip === told.serf_ip && found.serf_port === told.serf_port
+  const isSame = serf_ip === advertised.serf_ip && found.serf_port === advertised.serf_port
   if (serf_ip === undefined || (isSame && !options.hasProblem)) return false
-  const id = newId(name)
-  const from = `${told.serf_ip}:${told.serf_port}`
+  const id = newMemberId(name)
+  const from = `${advertised.serf_ip}:${advertised.serf_port}`
   log.warn(
     { from, id },
     'the address of this node has changed: it leaves the cluster and joins again',

@@ -1,13 +1,13 @@
 import type { Logger } from '../lib/log.ts'
 
-export type SayOnceOptions = {
+export type PeerProblemLogOptions = {
   log: Logger
   /** A problem with a peer, and undefined when it is over. */
   onProblem(peer: string, problem: string | undefined): void
 }
 
 /** Logs a problem when it arises or changes, and once when it is over. */
-export const createSayOnce = ({ log, onProblem }: SayOnceOptions) => {
+export const createPeerProblemLog = ({ log, onProblem }: PeerProblemLogOptions) => {
   const said = new Map<string, string>()
   const say = (about: string, problem: string | undefined): void => {
     if (said.get(about) === problem) return

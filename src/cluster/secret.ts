@@ -4,29 +4,29 @@ import { hkdfSync, randomBytes } from 'node:crypto'
  * The epochs whose gossip keys a node holds: `epoch` is the one it speaks with, `epochs` are all it
  * understands, ascending, `epoch` among them.
  */
-export type Epochs = { epoch: number; epochs: readonly number[] }
+export type KeyEpochs = { epoch: number; epochs: readonly number[] }
 
 /** What makes a cluster: 32 random bytes, from which every key is derived, and where its epochs are. */
-export type Secret = Epochs & { secret: Buffer }
+export type ClusterSecret = KeyEpochs & { secret: Buffer }
 
 export const SECRET_BYTES = 32
 /** More than so many keys make Serf's own answers to `list-keys` too long. */
-export const MOST_EPOCHS = 4
-export const LAST_EPOCH = 999_999
+export const MAX_KEYRING_SIZE = 4
+export const MAX_KEY_EPOCH = 999_999
 
-export const newSecret = (): Secret => ({
+export const newSecret = (): ClusterSecret => ({
   secret: randomBytes(SECRET_BYTES),
   epoch: 0,
   epochs: [0],
 })
 
-export const isEpoch = (value: unknown): value is number =>
-  Number.isInteger(value) && Number(value) >= 0 && Number(value) <= LAST_EPOCH
+export const isKeyEpoch = (value: unknown): value is number =>
+  Number.isInteger(value) && Number(value) >= 0 && Number(value) <= MAX_KEY_EPOCH
 
 /** Epochs in order, the newest ones when there are too many; `epoch` is always among them. */
-export const epochsOf = (epoch: number, others: readonly number[] = []): Epochs => {
+export const toKeyEpochs = (epoch: number, others: readonly number[] = []): KeyEpochs => {
   const known = [...new Set([...others, epoch])].sort((a, b) => a - b)
-  const epochs = known.slice(-MOST_EPOCHS)
+  const epochs = known.slice(-MAX_KEYRING_SIZE)
   return { epoch, epochs: epochs.includes(epoch) ? epochs : [epoch, ...epochs.slice(1)] }
 }
 
@@ -38,7 +38,7 @@ export const gossipKey = ({ secret, epoch }: { secret: Buffer; epoch: number }):
   derive(secret, `gossip/${epoch}`, 32).toString('base64')
 
 /** The keys of Serf's keyring, the one in use first. */
-export const gossipKeys = ({ secret, epoch, epochs }: Secret): string[] =>
+export const gossipKeys = ({ secret, epoch, epochs }: ClusterSecret): string[] =>
   [epoch, ...epochs.filter((other) => other !== epoch)].map((one) =>
     gossipKey({ secret, epoch: one }),
   )
@@ -47,7 +47,7 @@ export const gossipKeys = ({ secret, epoch, epochs }: Secret): string[] =>
 export const channelKey = (secret: Buffer): Buffer => derive(secret, 'channel/v1', 32)
 
 /** Of the key by which forwarders prove themselves; the same in every epoch. */
-export const forwardSeed = (secret: Buffer): Buffer => derive(secret, 'forward/v1', 32)
+export const proxyKeySeed = (secret: Buffer): Buffer => derive(secret, 'forward/v1', 32)
 
 /** The cluster's public identity, 16 hex digits: tells clusters apart and reveals nothing. */
 export const clusterId = (secret: Buffer): string => derive(secret, 'id/v1', 8).toString('hex')

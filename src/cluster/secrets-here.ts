@@ -1,9 +1,9 @@
 import { SerfnodeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import type { EngineNode } from './engine-nodes.ts'
-import { type KeptSecret, parseSecret } from './state.ts'
+import { parseSecret, type SavedSecret } from './state.ts'
 
-export type SecretsHereOptions = {
+export type EngineSecretsOptions = {
   cluster: string
   /** The other nodes of the engine, oldest first. */
   nodes(): Promise<readonly EngineNode[]>
@@ -16,7 +16,7 @@ export type SecretsHereOptions = {
  * Secrets of the other nodes of this cluster on the engine, running nodes first, oldest first. When the
  * first of them has one, it is the only one read.
  */
-export const secretsHere = async (options: SecretsHereOptions): Promise<KeptSecret[]> => {
+export const readEngineSecrets = async (options: EngineSecretsOptions): Promise<SavedSecret[]> => {
   const nodes = await options.nodes()
   const running = nodes.filter(({ isRunning }) => isRunning)
   const [first, ...rest] = [...running, ...nodes.filter(({ isRunning }) => !isRunning)]
@@ -29,8 +29,8 @@ export const secretsHere = async (options: SecretsHereOptions): Promise<KeptSecr
 
 const secretOf = async (
   { id, isRunning }: EngineNode,
-  { cluster, readSecret, log }: SecretsHereOptions,
-): Promise<KeptSecret | undefined> => {
+  { cluster, readSecret, log }: EngineSecretsOptions,
+): Promise<SavedSecret | undefined> => {
   try {
     const text = await readSecret(id)
     const kept = text === undefined ? undefined : parseSecret(text, id.slice(0, 12))

@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { splitHostPort } from '../lib/host-port.ts'
 import { pause } from '../lib/wait.ts'
-import { addressPeers, type PeerSettings, tokensOf } from './named-peers.ts'
+import { addressPeers, configuredTokens, type PeerSettings } from './named-peers.ts'
 import { decodeToken } from './token.ts'
 
 const LOOKUP_MS = 2_000
@@ -11,13 +11,13 @@ const LOOKUP_MS = 2_000
  * The IP addresses of PEER and of the seeds in the tokens, as far as their names can be resolved now.
  * Names for which `isHere` holds are left out: such a container runs on this node's own engine.
  */
-export const seedAddresses = async (
+export const resolveSeedAddresses = async (
   settings: PeerSettings,
   isHere: (name: string) => Promise<boolean>,
 ): Promise<string[]> => {
   const hosts = [
     ...addressPeers(settings).map(({ host }) => host),
-    ...tokensOf(settings).flatMap((token) =>
+    ...configuredTokens(settings).flatMap((token) =>
       decodeToken(token).seeds.map(({ address }) => splitHostPort(address).host),
     ),
   ]

@@ -23,7 +23,7 @@ export type SeedSources = {
   lookup(host: string): Promise<string[]>
 }
 
-export type Seeds = {
+export type ResolvedSeeds = {
   /** `ip:port` that should be members, without doubles; those the user asked for stand first. */
   addresses: string[]
   /** `ip:port` to try only while alone. */
@@ -36,7 +36,10 @@ export type Seeds = {
 const ENGINE_MS = 5_000
 
 /** Looks every seed up anew, since names move; an engine that does not answer only adds nothing. */
-export const findSeeds = async (sources: SeedSources, engineMs = ENGINE_MS): Promise<Seeds> => {
+export const findSeeds = async (
+  sources: SeedSources,
+  engineMs = ENGINE_MS,
+): Promise<ResolvedSeeds> => {
   const unknown: string[] = []
   const asked = await Promise.all(
     sources.peers.map(async ({ host, port }) => {

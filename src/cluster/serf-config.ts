@@ -2,7 +2,7 @@ import { isIPv6 } from 'node:net'
 import { joinHostPort } from '../lib/host-port.ts'
 
 /** What differs from node to node in Serf's configuration. */
-export type SerfFacts = {
+export type SerfConfigInput = {
   /** The member name. */
   id: string
   /** Where others reach it. */
@@ -24,11 +24,11 @@ export type SerfFacts = {
  * The text of Serf's configuration file. Tombstones are short since each start of a node makes
  * a new member name; failed members are kept long, so that a healed cut finds them.
  */
-export const renderSerfConfig = (facts: SerfFacts): string =>
+export const renderSerfConfig = (facts: SerfConfigInput): string =>
   `${JSON.stringify(
     {
       node_name: facts.id,
-      bind: joinHostPort(anyAddress(facts.serf_ip), facts.bind_port),
+      bind: joinHostPort(wildcardAddress(facts.serf_ip), facts.bind_port),
       advertise: joinHostPort(facts.serf_ip, facts.serf_port),
       rpc_addr: `127.0.0.1:${facts.rpc_port}`,
       rpc_auth: facts.rpcAuth,
@@ -46,13 +46,13 @@ export const renderSerfConfig = (facts: SerfFacts): string =>
   )}\n`
 
 /** Where to listen: at IPv6, too, where that is told; not every host has it. */
-export const anyAddress = (serf_ip: string): string => (isIPv6(serf_ip) ? '::' : '0.0.0.0')
+export const wildcardAddress = (serf_ip: string): string => (isIPv6(serf_ip) ? '::' : '0.0.0.0')
 
 /** The text of a keyring as Serf reads and writes it: the key in use first. */
 export const renderKeyring = (keys: readonly string[]): string => `${JSON.stringify(keys)}\n`
 
 /** The keys of a keyring; undefined while Serf is writing it, or when it is none. */
-export const readKeyring = (text: string | undefined): string[] | undefined => {
+export const parseKeyring = (text: string | undefined): string[] | undefined => {
   try {
     const keys: unknown = JSON.parse(text ?? '')
     const isRing = Array.isArray(keys) && keys.length > 0

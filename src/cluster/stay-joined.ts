@@ -1,24 +1,24 @@
 import type { Logger } from '../lib/log.ts'
-import { steadyNow } from '../lib/steady-now.ts'
-import { tcpAnswers } from '../lib/tcp-answers.ts'
+import { monotonicNow } from '../lib/steady-now.ts'
+import { canConnectTcp } from '../lib/tcp-answers.ts'
 import { pause } from '../lib/wait.ts'
-import { joinProblem } from './join-problem.ts'
-import { createSayOnce } from './say-once.ts'
-import type { Seeds } from './seeds.ts'
-import { addressOf, type Lost, type Seen, whomToJoin } from './whom-to-join.ts'
+import { describeJoinFailure } from './join-problem.ts'
+import { createPeerProblemLog } from './say-once.ts'
+import type { ResolvedSeeds } from './seeds.ts'
+import { gossipAddress, type JoinCandidate, type LostMember, planJoins } from './whom-to-join.ts'
 
-export type JoinOptions = {
+export type StayJoinedOptions = {
   self: string
   /** Asks Serf to join; blocks up to 10 s for an address that does not answer. */
   join(addresses: string[]): Promise<number>
-  members(): readonly Seen[]
+  members(): readonly JoinCandidate[]
   /** One item at least for each change of the members; ends when the signal aborts. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
-  seeds(): Promise<Seeds>
+  seeds(): Promise<ResolvedSeeds>
   /** Whether the user named a peer. */
   hasPeer: boolean
   /** Members that were there and are not, and did not leave. */
-  lost(): readonly Lost[]
+  lost(): readonly LostMember[]
   /** Waits `ms`, less when something changed. */
   wait(ms: number, signal: AbortSignal): Promise<void>
   /** A seed that cannot be joined, and undefined when it can again. */
@@ -56,13 +56,13 @@ const JOINS_OF_ITSELF = 4
  * member is missing, now and then when all is well, since a join forces the exchange of the whole
  * state that Serf may delay by a minute and heals cuts longer than Serf's own memory.
  */
-export const stayJoined = async (options: JoinOptions): Promise<void> => {
-  const { self, signal, random = Math.random, now = steadyNow } = options
-  const { say, sayOnly } = createSayOnce(options)
+export const stayJoined = async (options: StayJoinedOptions): Promise<void> => {
+  const { self, signal, random = Math.random, now = monotonicNow } = options
+  const { say, sayOnly } = createPeerProblemLog(options)
   const served = new Set<string>()
   const watching = watchChanges(options, sayOnly, served)
   // A node of an older version has no tag for it, but hides its service before it stops.
-  const mayLeave = (member: Seen): boolean =>
+  const mayLeave = (member: JoinCandidate): boolean =>
     member.tags?.['stopping'] !== undefined || (served.has(member.id) && !isServing(member))
   const tried = new Map<string, number>()
   const jitter = (ms: number): number => ms * (0.85 + 0.3 * random())
@@ -77,7 +77,7 @@ export const stayJoined = async (options: JoinOptions): Promise<void> => {
   const inVain = new Map<string, number>()
   const isSelf = (address: string): boolean =>
     (inVain.get(address) ?? 0) >= JOINS_OF_ITSELF ||
-    options.members().some((one) => one.id === self && addressOf(one) === address)
+    options.members().some((one) => one.id === self && gossipAddress(one) === address)
   for (let round = 0; !signal.aborted; round++) {
     const seeds = await options.seeds()
     for (const host of seeds.unknown) {
@@ -88,7 +88,7 @@ export const stayJoined = async (options: JoinOptions): Promise<void> => {
     }
     // Whoever wakes the joining has a new serf, or has seen somebody come.
     const isExchange = isWoken || now() >= exchangeAt
-    const { alone, missing, targets, nextMs } = whomToJoin({
+    const { alone, missing, targets, nextMs } = planJoins({
       self,
       members: options.members(),
       seeds,
@@ -110,7 +110,7 @@ export const stayJoined = async (options: JoinOptions): Promise<void> => {
       (targets.includes(about) && (alone || seeds.addresses.includes(about)))
     sayOnly(isSaid)
     if (own) for (const address of seeds.addresses) say(address, itselfMessage(address))
-    const lost = new Set(options.lost().map(addressOf))
+    const lost = new Set(options.lost().map(gossipAddress))
     for (const address of tried.keys()) if (!lost.has(address)) tried.delete(address)
     for (const target of targets) tried.set(target, now())
     await Promise.all(
@@ -135,20 +135,20 @@ export const stayJoined = async (options: JoinOptions): Promise<void> => {
   await watching
 }
 
-const isServing = ({ tags }: Seen): boolean => tags?.['service'] !== undefined
+const isServing = ({ tags }: JoinCandidate): boolean => tags?.['service'] !== undefined
 
 /**
  * A peer that joined us meanwhile is no problem any more, long before the next round. `served` gets the
  * live members that have shown a service.
  */
 const watchChanges = async (
-  { self, changes, members, signal }: JoinOptions,
+  { self, changes, members, signal }: StayJoinedOptions,
   sayOnly: (holds: (about: string) => boolean) => void,
   served: Set<string>,
 ): Promise<void> => {
   for await (const _ of changes(signal)) {
     const alive = members().filter(({ id, status }) => status === 'alive' && id !== self)
-    const there = new Set(alive.map(addressOf))
+    const there = new Set(alive.map(gossipAddress))
     sayOnly((about) => !there.has(about))
     const known = alive.filter((one) => served.has(one.id) || isServing(one))
     served.clear()
@@ -162,13 +162,15 @@ const itselfMessage = (address: string): string =>
 /** Resolves to whether the address was joined. */
 const joinOne = async (
   address: string,
-  options: JoinOptions,
+  options: StayJoinedOptions,
   say: (about: string, problem: string | undefined) => void,
 ): Promise<boolean> => {
   const { join, members, lost, log, signal, reachable = reach, rest = pause } = options
   // Serf would block its connection for 10 s at an address that swallows packets.
   if (!(await reachable(address))) {
-    const isThere = members().some((one) => one.status === 'alive' && addressOf(one) === address)
+    const isThere = members().some(
+      (one) => one.status === 'alive' && gossipAddress(one) === address,
+    )
     say(address, isThere ? undefined : `${address} does not answer, trying again`)
     return false
   }
@@ -177,14 +179,14 @@ const joinOne = async (
       await join([address])
       log.debug({ address }, 'joined')
       say(address, undefined)
-      const isBack = !lost().some((one) => addressOf(one) === address)
+      const isBack = !lost().some((one) => gossipAddress(one) === address)
       if (isBack || joins >= JOINS_AFTER_CUT) return true
       await rest(AGAIN_MS, signal)
     }
   } catch (error) {
-    say(address, joinProblem(address, error))
+    say(address, describeJoinFailure(address, error))
   }
   return false
 }
 
-const reach = (address: string): Promise<boolean> => tcpAnswers(address, REACH_MS)
+const reach = (address: string): Promise<boolean> => canConnectTcp(address, REACH_MS)

@@ -1,9 +1,9 @@
 import type { Ports } from '../catalog/node-info.ts'
-import { fitTags, type OwnFacts } from '../catalog/tags.ts'
+import { encodeTags, type NodeAdvertisement } from '../catalog/tags.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 
-export type TagTellerOptions = {
+export type TagPublisherOptions = {
   /** Writes the tags to the file that serf reads when it starts. */
   write(tags: Record<string, string>): Promise<void>
   /** Gives the change to the running serf; rejects when there is none. */
@@ -37,15 +37,15 @@ const PASSING_TAGS = [
  * Gives Serf the tags that describe this node, one change at a time. A change that is outdated before
  * its turn comes is skipped.
  */
-export const createTagTeller = ({ write, send, log }: TagTellerOptions) => {
-  let wanted: OwnFacts | undefined
+export const createTagPublisher = ({ write, send, log }: TagPublisherOptions) => {
+  let wanted: NodeAdvertisement | undefined
   let told = ''
   let turn: Promise<void> = Promise.resolve()
   let retry: NodeJS.Timeout | undefined
 
   const tellNewest = async (): Promise<void> => {
     if (!wanted) return
-    const { tags, leftOut, untold } = fitTags(wanted)
+    const { tags, leftOut, untold } = encodeTags(wanted)
     const text = JSON.stringify(tags)
     if (text === told) return
     const isFirst = told === ''
@@ -83,12 +83,12 @@ export const createTagTeller = ({ write, send, log }: TagTellerOptions) => {
   }
   return {
     /** Resolves when Serf has these facts or newer ones, or when that failed and will be retried. */
-    tell: (facts: OwnFacts): Promise<void> => {
+    publish: (facts: NodeAdvertisement): Promise<void> => {
       wanted = facts
       return takeTurn()
     },
     /** As `tell`, but does nothing before the first `tell`. */
-    retell: async (facts: OwnFacts): Promise<void> => {
+    republish: async (facts: NodeAdvertisement): Promise<void> => {
       if (!wanted) return
       wanted = facts
       await takeTurn()

@@ -2,10 +2,10 @@ import { describeError } from '../lib/errors.ts'
 import { joinHostPort } from '../lib/host-port.ts'
 import type { Logger } from '../lib/log.ts'
 import { type AcquiredSecret, acquireSecret, type SecretEngine } from './acquire-secret.ts'
-import { addressPeers, type PeerSettings, tokensOf } from './named-peers.ts'
-import { readSecret, saveSecret, setDamagedAside } from './state.ts'
+import { addressPeers, configuredTokens, type PeerSettings } from './named-peers.ts'
+import { backUpDamagedSecret, readSecret, saveSecret } from './state.ts'
 
-export type TakeSecretOptions = {
+export type LoadSecretOptions = {
   settings: PeerSettings & { cluster: string; insecure: boolean }
   /** Where this node is reached, and where it listens. */
   own: { serf_ip: string; serf_port: number; bind_port: number }
@@ -18,8 +18,8 @@ export type TakeSecretOptions = {
 }
 
 /** The cluster's secret, however long it takes; undefined when gossip is not to be encrypted. */
-export const takeSecret = async (
-  options: TakeSecretOptions,
+export const loadSecret = async (
+  options: LoadSecretOptions,
 ): Promise<AcquiredSecret | undefined> => {
   const { settings, engine, onWaiting, log, signal } = options
   if (settings.insecure) {
@@ -35,16 +35,16 @@ export const takeSecret = async (
   })
   const secret = await acquireSecret({
     cluster: settings.cluster,
-    tokens: tokensOf(settings),
+    tokens: configuredTokens(settings),
     hasPeer: addressPeers(settings).length > 0,
     own: kept,
     engine,
     save: async (found) => {
-      if (kept === 'damaged') await setDamagedAside()
+      if (kept === 'damaged') await backUpDamagedSecret()
       await saveSecret(found)
     },
     log,
-    onWaiting: (message) => onWaiting((kept !== 'damaged' && itselfMessage(options)) || message),
+    onWaiting: (message) => onWaiting((kept !== 'damaged' && describeSelfPeer(options)) || message),
     signal,
   })
   log.info(
@@ -55,11 +55,11 @@ export const takeSecret = async (
 }
 
 /** What to tell a user who named only this node itself as its peer: it would wait for ever. */
-export const itselfMessage = ({
+export const describeSelfPeer = ({
   settings,
   own,
   ownAddresses,
-}: Pick<TakeSecretOptions, 'settings' | 'own' | 'ownAddresses'>): string | undefined => {
+}: Pick<LoadSecretOptions, 'settings' | 'own' | 'ownAddresses'>): string | undefined => {
   const hosts = new Set(['localhost', '127.0.0.1', own.serf_ip, ...ownAddresses()])
   const ports = [own.serf_port, own.bind_port]
   const peers = addressPeers(settings)

@@ -7,7 +7,7 @@ import { splitToken, type TokenParts } from './token-parts.ts'
 export type Seed = { address: string; peer_port?: number }
 
 /** All that a node needs to join: the cluster's secret, its epoch, and where some members are. */
-export type Token = { secret: Buffer; epoch: number; seeds: Seed[] }
+export type JoinToken = { secret: Buffer; epoch: number; seeds: Seed[] }
 
 // Against typing and cut-off pastes; the first 32 bits of SHA-256 are as good as a CRC.
 const checksum = (text: string): string =>
@@ -18,7 +18,7 @@ const checksum = (text: string): string =>
  * base64url; epoch 0 is left out with its `@`; seeds `host:port` or `host:port~peerport`, separated
  * by `+` (a comma separates peers in PEER; there may be none); 8 hex digits over all that precedes.
  */
-export const encodeToken = ({ secret, epoch, seeds }: Token): string => {
+export const encodeToken = ({ secret, epoch, seeds }: JoinToken): string => {
   const where = seeds.map(({ address, peer_port }) =>
     peer_port === undefined ? address : `${address}~${peer_port}`,
   )
@@ -28,7 +28,7 @@ export const encodeToken = ({ secret, epoch, seeds }: Token): string => {
 }
 
 /** The token of a text. Throws ClusterError `token`, which says what is wrong and no secret. */
-export const decodeToken = (text: string): Token => {
+export const decodeToken = (text: string): JoinToken => {
   const parts = splitToken(text.trim())
   if ('fault' in parts) throw bad(parts.fault)
   const secret = Buffer.from(parts.secret, 'base64url')

@@ -2,7 +2,7 @@
  * A line in which everybody waits `waitMs` after the one before: no two begin together, and never
  * faster than that. Whoever aborts gives the turn away at once.
  */
-export const createTurns = (
+export const createThrottle = (
   waitMs: () => number,
   wait: (ms: number, signal: AbortSignal) => Promise<void>,
 ): ((signal: AbortSignal) => Promise<void>) => {

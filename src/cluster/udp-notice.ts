@@ -10,7 +10,7 @@ const OVER_MS_EACH = 3_000
 const TIMES = 3
 const MOST = 64
 
-export type UdpNoticeOptions = {
+export type BlockedUdpOptions = {
   members(): readonly Member[]
   /** The problem with the member `id`; undefined when it is over. */
   onProblem(id: string, problem: string | undefined): void
@@ -22,7 +22,7 @@ export type UdpNoticeOptions = {
  * Reports members to which Serf falls back to TCP, because UDP is blocked in one of the two directions.
  * The cluster works like that, but events and failures spread more slowly.
  */
-export const createUdpNotice = ({ members, onProblem, overMs }: UdpNoticeOptions) => {
+export const createBlockedUdpDetector = ({ members, onProblem, overMs }: BlockedUdpOptions) => {
   const known = new Map<string, { times: number; over: NodeJS.Timeout }>()
   return {
     /** A line of Serf's log. */

@@ -1,8 +1,8 @@
 import { joinHostPort } from '../lib/host-port.ts'
-import type { Seeds } from './seeds.ts'
+import type { ResolvedSeeds } from './seeds.ts'
 
 /** A member as joining needs it. */
-export type Seen = {
+export type JoinCandidate = {
   id: string
   addr: string
   port: number
@@ -11,24 +11,24 @@ export type Seen = {
 }
 
 /** A member that was there and is not; `lostAt` in ms of the clock that `now` has. */
-export type Lost = { addr: string; port: number; lostAt: number }
+export type LostMember = { addr: string; port: number; lostAt: number }
 
-export type WhomInput = {
+export type JoinPlanInput = {
   self: string
-  members: readonly Seen[]
-  seeds: Pick<Seeds, 'addresses' | 'remembered'>
-  lost: readonly Lost[]
+  members: readonly JoinCandidate[]
+  seeds: Pick<ResolvedSeeds, 'addresses' | 'remembered'>
+  lost: readonly LostMember[]
   /** When an address was tried last; undefined: never. */
   triedAt(address: string): number | undefined
   now: number
   /** Whether it is time to join somebody who is there, for the exchange of the whole state. */
   isExchange: boolean
   /** Members that may be about to leave; they begin their exchanges themselves. */
-  mayLeave?(member: Seen): boolean
+  mayLeave?(member: JoinCandidate): boolean
   random(): number
 }
 
-export type Whom = {
+export type JoinPlan = {
   /** No other member is alive. */
   alone: boolean
   /** Addresses that are looked for every few seconds. */
@@ -49,20 +49,21 @@ const SELDOM_MS = 300_000
  */
 const LOST_AT_ONCE = 5
 
-export const addressOf = ({ addr, port }: Pick<Seen, 'addr' | 'port'>): string =>
+export const gossipAddress = ({ addr, port }: Pick<JoinCandidate, 'addr' | 'port'>): string =>
   joinHostPort(addr, port)
 
 /** Whom to join now: whoever is missing, and one of those that are there when it is time for it. */
-export const whomToJoin = (input: WhomInput): Whom => {
+export const planJoins = (input: JoinPlanInput): JoinPlan => {
   const { self, members, seeds, lost, triedAt, now, isExchange, random } = input
   const alive = members.filter(({ status }) => status === 'alive')
   const others = alive.filter(({ id }) => id !== self)
   const alone = others.length === 0
-  const there = new Set(members.filter(isThere(self)).map(addressOf))
+  const there = new Set(members.filter(isThere(self)).map(gossipAddress))
   const late = lost.filter(({ lostAt }) => now - lostAt >= HOUR_MS)
-  const everyMs = ({ lostAt }: Lost): number => (now - lostAt < 24 * HOUR_MS ? LATER_MS : SELDOM_MS)
-  const dueInMs = (one: Lost): number => {
-    const tried = triedAt(addressOf(one))
+  const everyMs = ({ lostAt }: LostMember): number =>
+    now - lostAt < 24 * HOUR_MS ? LATER_MS : SELDOM_MS
+  const dueInMs = (one: LostMember): number => {
+    const tried = triedAt(gossipAddress(one))
     return tried === undefined ? 0 : Math.max(0, tried + everyMs(one) - now)
   }
   const recent = lost.filter((one) => !late.includes(one))
@@ -70,15 +71,15 @@ export const whomToJoin = (input: WhomInput): Whom => {
     [...new Set(addresses)].filter((address) => !there.has(address))
   const missing = absent([
     ...seeds.addresses,
-    ...recent.map(addressOf),
-    ...(alone ? [...late.map(addressOf), ...seeds.remembered] : []),
+    ...recent.map(gossipAddress),
+    ...(alone ? [...late.map(gossipAddress), ...seeds.remembered] : []),
   ])
   // An exchange that overtakes a member's word that it leaves makes Serf list that member as failed.
   const staying = others.filter((one) => !input.mayLeave?.(one))
   const anyone = staying[Math.floor(random() * staying.length)]
   const lateDue = late.filter((one) => alone || dueInMs(one) === 0)
   // Whoever was tried longest ago first.
-  const inTurn = absent([...recent, ...lateDue].map(addressOf))
+  const inTurn = absent([...recent, ...lateDue].map(gossipAddress))
     .map((address) => ({ address, tried: triedAt(address) ?? 0, by: random() }))
     .sort((a, b) => a.tried - b.tried || a.by - b.by)
     .slice(0, LOST_AT_ONCE)
@@ -87,12 +88,12 @@ export const whomToJoin = (input: WhomInput): Whom => {
   return {
     alone,
     missing,
-    targets: [...due, ...(isExchange && anyone ? [addressOf(anyone)] : [])],
+    targets: [...due, ...(isExchange && anyone ? [gossipAddress(anyone)] : [])],
     nextMs: Math.min(...late.map((one) => dueInMs(one) || everyMs(one))),
   }
 }
 
 const isThere =
   (self: string) =>
-  ({ id, status }: Seen): boolean =>
+  ({ id, status }: JoinCandidate): boolean =>
     status === 'alive' || id === self

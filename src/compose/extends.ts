@@ -1,48 +1,61 @@
 import { dirname, resolve } from 'node:path'
-import { absolutePaths } from './absolute-paths.ts'
-import { type LoadOptions, loadFile } from './load-file.ts'
-import { mergeTrees } from './merge.ts'
-import { keyOf, type ReadTree } from './read-tree.ts'
-import { type Branch, entriesOf, isBranch, type Tree, textOf, without } from './tree.ts'
+import { makePathsAbsolute } from './absolute-paths.ts'
+import { type ComposeLoadOptions, loadFile } from './load-file.ts'
+import { mergeValues } from './merge.ts'
+import { type ComposeDocument, locationKey } from './read-tree.ts'
+import {
+  asEntries,
+  asString,
+  type ComposeMapping,
+  type ComposeValue,
+  isMapping,
+  omitPath,
+} from './tree.ts'
 
-type Where = LoadOptions & {
+type Where = ComposeLoadOptions & {
   file: string
   /** From which the paths of the project are meant. */
   folder: string
 }
 
 /** The file with each service on top of the one that it extends, of this file or another. */
-export const applyExtends = async (read: ReadTree, where: Where): Promise<Branch> => {
-  const tree = isBranch(read.tree) ? read.tree : {}
+export const applyExtends = async (
+  read: ComposeDocument,
+  where: Where,
+): Promise<ComposeMapping> => {
+  const tree = isMapping(read.tree) ? read.tree : {}
   const { services } = tree
-  if (!isBranch(services)) return tree
-  const done: [string, Tree][] = []
-  for (const [name] of entriesOf(services)) {
+  if (!isMapping(services)) return tree
+  const done: [string, ComposeValue][] = []
+  for (const [name] of asEntries(services)) {
     done.push([name, await extended(name, { ...read, tree }, where, [])])
   }
   return { ...tree, services: Object.fromEntries(done) }
 }
 
-const hasService = (tree: Tree, name: string): boolean => {
-  const services = isBranch(tree) ? tree['services'] : undefined
-  return isBranch(services) && services[name] !== undefined
+const hasService = (tree: ComposeValue, name: string): boolean => {
+  const services = isMapping(tree) ? tree['services'] : undefined
+  return isMapping(services) && services[name] !== undefined
 }
 
 const extended = async (
   name: string,
-  read: ReadTree,
+  read: ComposeDocument,
   where: Where,
   above: readonly string[],
-): Promise<Tree> => {
-  const { services } = isBranch(read.tree) ? read.tree : {}
-  const service = isBranch(services) ? services[name] : undefined
-  if (!isBranch(service) || service['extends'] === undefined) return service ?? null
+): Promise<ComposeValue> => {
+  const { services } = isMapping(read.tree) ? read.tree : {}
+  const service = isMapping(services) ? services[name] : undefined
+  if (!isMapping(service) || service['extends'] === undefined) return service ?? null
   const { extends: written, ...own } = service
-  const wanted = isBranch(written) ? written : { service: written ?? null }
-  const [base, file] = [textOf(wanted['service']), textOf(wanted['file'])]
+  const wanted = isMapping(written) ? written : { service: written ?? null }
+  const [base, file] = [asString(wanted['service']), asString(wanted['file'])]
   const path = ['services', name, 'extends']
-  const report = (message: string): Tree => {
-    where.findings.problem({ ...(read.places.get(keyOf(path)) ?? { file: where.file }), message })
+  const report = (message: string): ComposeValue => {
+    where.findings.problem({
+      ...(read.places.get(locationKey(path)) ?? { file: where.file }),
+      message,
+    })
     return own
   }
   const at = file === '' ? where.file : resolve(dirname(where.file), file)
@@ -55,9 +68,9 @@ const extended = async (
     return report(`${path.join('.')}: no service "${base}" in ${at}`)
   }
   const found = await extended(base, other, { ...where, file: at }, [...above, here])
-  const moved = dirname(at) === where.folder ? found : absolutePaths(found, dirname(at))
+  const moved = dirname(at) === where.folder ? found : makePathsAbsolute(found, dirname(at))
   const kept = read.dropped
     .filter(([top, one]) => top === 'services' && one === name)
-    .reduce((tree, [, , ...rest]) => without(tree, rest), moved)
-  return mergeTrees(kept, own, ['services', name])
+    .reduce((tree, [, , ...rest]) => omitPath(tree, rest), moved)
+  return mergeValues(kept, own, ['services', name])
 }

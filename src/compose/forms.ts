@@ -1,38 +1,42 @@
-import { splitWords } from '../config/command-words.ts'
+import { splitCommand } from '../config/command-words.ts'
 import { suggest } from '../config/suggest.ts'
-import { asSequence } from './merge.ts'
+import { toSequence } from './merge.ts'
 import {
-  type Branch,
-  entriesOf,
-  isBranch,
+  asEntries,
+  asList,
+  asString,
+  type ComposeMapping,
+  type ComposeValue,
   isList,
-  itemsOf,
-  type Path,
-  type Tree,
-  textOf,
+  isMapping,
+  type KeyPath,
 } from './tree.ts'
-import { readBytes, readDuration, showDuration } from './units.ts'
-import type { Lookup } from './variables.ts'
+import { formatDurationNs, parseBytes, parseDurationNs } from './units.ts'
+import type { VariableLookup } from './variables.ts'
 
 /** What else a form needs to know. */
-export type Around = {
+export type NormalizeContext = {
   /** Makes a path of the host absolute. */
   resolve(path: string): string
-  lookup: Lookup
-  report(path: Path, message: string): undefined
+  lookup: VariableLookup
+  report(path: KeyPath, message: string): undefined
 }
 
 /** Brings a value into the one form that Compose has for it; undefined: it is not there. */
-export type Form = (tree: Tree, path: Path, around: Around) => Tree | undefined
+export type Normalizer = (
+  tree: ComposeValue,
+  path: KeyPath,
+  around: NormalizeContext,
+) => ComposeValue | undefined
 
-export const text: Form = (tree, path, { report }) => {
+export const string: Normalizer = (tree, path, { report }) => {
   if (typeof tree === 'object' && tree !== null) return report(path, 'expected a text')
-  return textOf(tree) || undefined
+  return asString(tree) || undefined
 }
 
-export const flag: Form = (tree, path, { report }) => {
-  const found = FLAGS.get(textOf(tree).toLowerCase())
-  return found ?? report(path, `found "${textOf(tree)}", expected true or false`)
+export const boolean: Normalizer = (tree, path, { report }) => {
+  const found = FLAGS.get(asString(tree).toLowerCase())
+  return found ?? report(path, `found "${asString(tree)}", expected true or false`)
 }
 
 const FLAGS = new Map([
@@ -41,95 +45,95 @@ const FLAGS = new Map([
 ])
 
 /** As `flag`; false is the same as nothing. */
-export const yes: Form = (...all) => flag(...all) || undefined
+export const trueOrOmitted: Normalizer = (...all) => boolean(...all) || undefined
 
-export const number: Form = (tree, path, { report }) => {
-  const found = Number(textOf(tree))
-  if (textOf(tree) === '' || !Number.isFinite(found)) {
-    return report(path, `found "${textOf(tree)}", expected a number`)
+export const number: Normalizer = (tree, path, { report }) => {
+  const found = Number(asString(tree))
+  if (asString(tree) === '' || !Number.isFinite(found)) {
+    return report(path, `found "${asString(tree)}", expected a number`)
   }
   return found
 }
 
-export const bytes: Form = (tree, path, { report }) => {
-  const found = readBytes(textOf(tree))
+export const bytes: Normalizer = (tree, path, { report }) => {
+  const found = parseBytes(asString(tree))
   if (found === undefined)
-    return report(path, `found "${textOf(tree)}", expected a size such as 64m`)
+    return report(path, `found "${asString(tree)}", expected a size such as 64m`)
   return `${found}`
 }
 
-export const duration: Form = (tree, path, { report }) => {
-  const found = readDuration(textOf(tree))
+export const duration: Normalizer = (tree, path, { report }) => {
+  const found = parseDurationNs(asString(tree))
   if (found === undefined)
-    return report(path, `found "${textOf(tree)}", expected a time such as 30s`)
-  return showDuration(found)
+    return report(path, `found "${asString(tree)}", expected a time such as 30s`)
+  return formatDurationNs(found)
 }
 
 /** A list of texts, of which none is there twice; one alone will do. */
-export const texts: Form = (tree) => {
-  const all = [...new Set(itemsOf(tree).map(textOf))]
+export const stringList: Normalizer = (tree) => {
+  const all = [...new Set(asList(tree).map(asString))]
   return all.length > 0 ? all : undefined
 }
 
 /** Words, or a text that is cut into words. */
-export const words: Form = (tree, path, { report }) => {
+export const commandLine: Normalizer = (tree, path, { report }) => {
   if (tree === null) return null
-  if (isList(tree)) return tree.map(textOf)
-  const found = splitWords(textOf(tree))
+  if (isList(tree)) return tree.map(asString)
+  const found = splitCommand(asString(tree))
   return Array.isArray(found) ? found : report(path, found.text)
 }
 
 /** `a=b` and maps as a map; what has no value is null. */
-export const pairs = (tree: Tree): Record<string, string | null> =>
+export const toKeyValues = (tree: ComposeValue): Record<string, string | null> =>
   Object.fromEntries(
-    asSequence(tree).map((one) => {
-      const [, name = '', value] = /^([^=]*)(?:=(.*))?$/s.exec(textOf(one)) ?? []
+    toSequence(tree).map((one) => {
+      const [, name = '', value] = /^([^=]*)(?:=(.*))?$/s.exec(asString(one)) ?? []
       return [name, value ?? null]
     }),
   )
 
 /** As `pairs`; what has no value is empty. */
-export const labels: Form = (tree) => {
-  const all = Object.entries(pairs(tree)).map(([name, value]) => [name, value ?? ''] as const)
+export const labels: Normalizer = (tree) => {
+  const all = Object.entries(toKeyValues(tree)).map(([name, value]) => [name, value ?? ''] as const)
   return all.length > 0 ? Object.fromEntries(all) : undefined
 }
 
-export const as =
-  (fields: Record<string, Form>): Form =>
+export const mapping =
+  (fields: Record<string, Normalizer>): Normalizer =>
   (tree, path, around) => {
     if (tree === null) return undefined
-    if (!isBranch(tree)) return around.report(path, 'expected a map')
-    return readFields(tree, fields, path, around)
+    if (!isMapping(tree)) return around.report(path, 'expected a map')
+    return normalizeFields(tree, fields, path, around)
   }
 
 /** Each key by its form; one that has none is reported, unless it begins with `x-`. */
-export const readFields = (
-  tree: Branch,
-  fields: Record<string, Form>,
-  path: Path,
-  around: Around,
-): Branch =>
+export const normalizeFields = (
+  tree: ComposeMapping,
+  fields: Record<string, Normalizer>,
+  path: KeyPath,
+  around: NormalizeContext,
+): ComposeMapping =>
   Object.fromEntries(
-    entriesOf(tree).flatMap(([key, value]) => {
+    asEntries(tree).flatMap(([key, value]) => {
       const form = Object.hasOwn(fields, key) ? fields[key] : undefined
       const below = [...path, key]
       if (!form)
         return key.startsWith('x-')
           ? []
-          : (around.report(below, unknown(key, Object.keys(fields))) ?? [])
+          : (around.report(below, unknownKeyMessage(key, Object.keys(fields))) ?? [])
       const found = form(value, below, around)
       return found === undefined ? [] : [[key, found]]
     }),
   )
 
-export const unknown = (key: string, known: readonly string[]): string =>
+export const unknownKeyMessage = (key: string, known: readonly string[]): string =>
   `Compose has no such key${suggest(key, known)}`
 
-export const same: Form = (tree) => tree
+export const unchanged: Normalizer = (tree) => tree
 
-export const each =
-  (form: Form): Form =>
+export const listOf =
+  (form: Normalizer): Normalizer =>
   (tree, path, around) => {
-    const all = itemsOf(tree).flatMap((one, at) => form(one, [...path, `${at}`], around) ?? [])
+    const all = asList(tree).flatMap((one, at) => form(one, [...path, `${at}`], around) ?? [])
     return all.length > 0 ? all : undefined
   }

@@ -1,7 +1,7 @@
-import { KEYS, type Key } from './engine-words.ts'
+import { type ComposeKey, SERVICE_KEYS } from './engine-words.ts'
 
 /** Keys outside of services. */
-const OTHERS: readonly Key[] = [
+const OTHERS: readonly ComposeKey[] = [
   { key: 'configs', is: 'works' },
   { key: 'include', is: 'works' },
   { key: 'name', is: 'works' },
@@ -15,14 +15,14 @@ const OTHERS: readonly Key[] = [
   { key: 'volumes', is: 'works' },
 ]
 
-const WORDS: Record<Key['is'], string> = {
+const WORDS: Record<ComposeKey['is'], string> = {
   works: 'works',
   otherwise: 'works in part',
   refused: '**refused**',
   nothing: 'no effect',
 }
 
-const row = ({ key, is, note = '', refuses }: Key, prefix: string): string =>
+const row = ({ key, is, note = '', refuses }: ComposeKey, prefix: string): string =>
   `| \`${prefix}${key}\` | ${is === 'refused' && refuses ? 'some values **refused**' : WORDS[is]} | ${note} |\n`
 
 /** A row for each key of the Compose specification: what becomes of it here. */
@@ -30,7 +30,7 @@ export const keysTable = (): string =>
   [
     '| key | | |\n|---|---|---|\n',
     ...OTHERS.map((key) => row(key, '')),
-    ...KEYS.map((key) => row(key, 'services.')),
+    ...SERVICE_KEYS.map((key) => row(key, 'services.')),
   ].join('')
 
 /** The reference page of the Compose keys. */

@@ -1,44 +1,51 @@
 import { dirname, resolve } from 'node:path'
-import { absolutePaths } from './absolute-paths.ts'
+import { makePathsAbsolute } from './absolute-paths.ts'
 import { applyExtends } from './extends.ts'
-import { type LoadOptions, loadFile } from './load-file.ts'
-import { mergeTrees } from './merge.ts'
-import type { Places } from './read-tree.ts'
-import { type Branch, isBranch, itemsOf, type Tree, textOf, without } from './tree.ts'
+import { type ComposeLoadOptions, loadFile } from './load-file.ts'
+import { mergeValues } from './merge.ts'
+import type { LocationMap } from './read-tree.ts'
+import {
+  asList,
+  asString,
+  type ComposeMapping,
+  type ComposeValue,
+  isMapping,
+  omitPath,
+} from './tree.ts'
 
-export type Loaded = { tree: Branch; places: Places }
+export type MergedFiles = { tree: ComposeMapping; places: LocationMap }
 
 /** The files on top of each other, with variables, `extends` and `include` put in. */
 export const loadFiles = async (
   files: readonly string[],
-  options: LoadOptions,
+  options: ComposeLoadOptions,
   above: readonly string[] = [],
-): Promise<Loaded> => {
-  let tree: Tree = {}
-  const places: Places = new Map()
+): Promise<MergedFiles> => {
+  let tree: ComposeValue = {}
+  const places: LocationMap = new Map()
   for (const file of files) {
     for (const read of await loadFile(file, options)) {
       const own = await applyExtends(read, { file, folder: dirname(files[0] ?? file), ...options })
-      for (const path of read.dropped) tree = without(tree, path)
+      for (const path of read.dropped) tree = omitPath(tree, path)
       const included = await include(own, file, options, [...above, ...files])
-      tree = mergeTrees(mergeTrees(tree, included, []), own, [])
+      tree = mergeValues(mergeValues(tree, included, []), own, [])
       for (const [key, place] of read.places) places.set(key, place)
     }
   }
-  const { include: _, ...rest } = isBranch(tree) ? tree : {}
+  const { include: _, ...rest } = isMapping(tree) ? tree : {}
   return { tree: rest, places }
 }
 
 /** What other projects' files bring along, each read as a project of its own. */
 const include = async (
-  tree: Branch,
+  tree: ComposeMapping,
   file: string,
-  options: LoadOptions,
+  options: ComposeLoadOptions,
   above: readonly string[],
-): Promise<Tree> => {
-  let found: Tree = {}
-  for (const one of itemsOf(tree['include'])) {
-    const paths = itemsOf(isBranch(one) ? one['path'] : one).map(textOf)
+): Promise<ComposeValue> => {
+  let found: ComposeValue = {}
+  for (const one of asList(tree['include'])) {
+    const paths = asList(isMapping(one) ? one['path'] : one).map(asString)
     const files = paths.map((path) => resolve(dirname(file), path))
     const circle = files.find((path) => above.includes(path))
     if (circle !== undefined) {
@@ -46,19 +53,19 @@ const include = async (
       continue
     }
     const own = await loadFiles(files, options, above)
-    found = mergeTrees(found, withAbsolutePaths(own.tree, dirname(files[0] ?? file)), [])
+    found = mergeValues(found, withAbsolutePaths(own.tree, dirname(files[0] ?? file)), [])
   }
   return found
 }
 
 /** The services of another folder, which name their files from there. */
-const withAbsolutePaths = (tree: Branch, folder: string): Branch => {
+const withAbsolutePaths = (tree: ComposeMapping, folder: string): ComposeMapping => {
   const services = tree['services']
-  if (!isBranch(services)) return tree
+  if (!isMapping(services)) return tree
   return {
     ...tree,
     services: Object.fromEntries(
-      Object.entries(services).map(([name, service]) => [name, absolutePaths(service, folder)]),
+      Object.entries(services).map(([name, service]) => [name, makePathsAbsolute(service, folder)]),
     ),
   }
 }

@@ -1,70 +1,71 @@
 import {
-  type Branch,
-  entriesOf,
-  isBranch,
+  asEntries,
+  asList,
+  asString,
+  type ComposeMapping,
+  type ComposeValue,
   isList,
-  itemsOf,
-  type Path,
-  type Tree,
-  textOf,
+  isMapping,
+  type KeyPath,
 } from './tree.ts'
 
-type Merge = (base: Tree, over: Tree, path: Path) => Tree
+type Merge = (base: ComposeValue, over: ComposeValue, path: KeyPath) => ComposeValue
 
 /**
  * What `over` makes of `base`, as Compose puts files on top of each other: maps are joined, lists are put one
  * behind the other, and of all else the later one counts.
  */
-export const mergeTrees: Merge = (base, over, path) => {
+export const mergeValues: Merge = (base, over, path) => {
   if (over === null) return base
   if (base === null) return over
   const special = SPECIAL[patternOf(path)]
   if (special) return special(base, over, path)
-  if (isBranch(base) && isBranch(over)) return mergeBranches(base, over, path)
+  if (isMapping(base) && isMapping(over)) return mergeBranches(base, over, path)
   if (isList(base) && isList(over)) return [...base, ...over]
   return over
 }
 
 const mergeBranches: Merge = (base, over, path) => {
-  const merged = new Map(entriesOf(base))
-  for (const [key, value] of entriesOf(over)) {
+  const merged = new Map(asEntries(base))
+  for (const [key, value] of asEntries(over)) {
     const before = merged.get(key)
-    merged.set(key, before === undefined ? value : mergeTrees(before, value, [...path, key]))
+    merged.set(key, before === undefined ? value : mergeValues(before, value, [...path, key]))
   }
   return Object.fromEntries(merged)
 }
 
 /** The path with `*` for names that people choose. */
-const patternOf = (path: Path): string =>
+const patternOf = (path: KeyPath): string =>
   path.map((part, at) => (at === 1 || path[at - 1] === 'ulimits' ? '*' : part)).join('.')
 
 const later: Merge = (_, over) => over
 
 /** A map as the list that Compose also takes for it. */
-export const asSequence = (tree: Tree): readonly Tree[] =>
-  isBranch(tree)
-    ? entriesOf(tree)
-        .map(([key, value]) => (value === null ? key : `${key}=${textOf(value)}`))
+export const toSequence = (tree: ComposeValue): readonly ComposeValue[] =>
+  isMapping(tree)
+    ? asEntries(tree)
+        .map(([key, value]) => (value === null ? key : `${key}=${asString(value)}`))
         .sort()
-    : itemsOf(tree)
+    : asList(tree)
 
-const sequence: Merge = (base, over) => [...asSequence(base), ...asSequence(over)]
+const sequence: Merge = (base, over) => [...toSequence(base), ...toSequence(over)]
 
 /** A list of names as the map that Compose also takes for it. */
-export const asBranch = (tree: Tree, each: Tree): Tree =>
-  isList(tree) ? Object.fromEntries(tree.map((name) => [textOf(name), each])) : tree
+export const namesToMapping = (tree: ComposeValue, each: ComposeValue): ComposeValue =>
+  isList(tree) ? Object.fromEntries(tree.map((name) => [asString(name), each])) : tree
 
-export const STARTED: Branch = { condition: 'service_started', required: true }
+export const DEFAULT_DEPENDENCY: ComposeMapping = { condition: 'service_started', required: true }
 
 const branches =
-  (as: (tree: Tree) => Tree): Merge =>
+  (as: (tree: ComposeValue) => ComposeValue): Merge =>
   (base, over, path) =>
     mergeBranches(as(base), as(over), path)
 
-export const asBuild = (tree: Tree): Tree => (typeof tree === 'string' ? { context: tree } : tree)
+export const toBuildMapping = (tree: ComposeValue): ComposeValue =>
+  typeof tree === 'string' ? { context: tree } : tree
 
 const logging: Merge = (base, over, path) => {
-  const [one, other] = [base, over].map((tree) => (isBranch(tree) ? tree['driver'] : undefined))
+  const [one, other] = [base, over].map((tree) => (isMapping(tree) ? tree['driver'] : undefined))
   const isSame = one === undefined || other === undefined || one === other
   return isSame ? mergeBranches(base, over, path) : over
 }
@@ -89,13 +90,13 @@ const SEQUENCES = [
 
 const SPECIAL: Record<string, Merge> = {
   ...Object.fromEntries(SEQUENCES.map((key) => [`services.*.${key}`, sequence])),
-  'services.*.build': branches(asBuild),
+  'services.*.build': branches(toBuildMapping),
   'services.*.command': later,
   'services.*.entrypoint': later,
   'services.*.healthcheck.test': later,
-  'services.*.depends_on': branches((tree) => asBranch(tree, STARTED)),
-  'services.*.networks': branches((tree) => asBranch(tree, null)),
+  'services.*.depends_on': branches((tree) => namesToMapping(tree, DEFAULT_DEPENDENCY)),
+  'services.*.networks': branches((tree) => namesToMapping(tree, null)),
   'services.*.logging': logging,
   'services.*.ulimits.*': (base, over, path) =>
-    isBranch(base) && isBranch(over) ? mergeBranches(base, over, path) : over,
+    isMapping(base) && isMapping(over) ? mergeBranches(base, over, path) : over,
 }

@@ -1,5 +1,5 @@
-import { type Branch, entriesOf, isBranch, type Tree, textOf } from './tree.ts'
-import { readBytes } from './units.ts'
+import { asEntries, asString, type ComposeMapping, type ComposeValue, isMapping } from './tree.ts'
+import { parseBytes } from './units.ts'
 
 const PROPAGATION = /^r?(?:private|shared|slave)$/
 const CONSISTENCY = new Set(['consistent', 'cached', 'delegated'])
@@ -8,9 +8,12 @@ const CONSISTENCY = new Set(['consistent', 'cached', 'delegated'])
 export const isHostPath = (source: string): boolean => /^(?:[./~]|[a-z]:[\\/])/i.test(source)
 
 /** `./html:/html:ro` as a map. `resolve` makes a path of the host absolute. */
-export const readMount = (tree: Tree, resolve: (path: string) => string): Branch => {
-  if (isBranch(tree)) return longMount(tree, resolve)
-  const parts = partsOf(textOf(tree))
+export const normalizeMount = (
+  tree: ComposeValue,
+  resolve: (path: string) => string,
+): ComposeMapping => {
+  if (isMapping(tree)) return longMount(tree, resolve)
+  const parts = partsOf(asString(tree))
   if (parts.length === 1) return { type: 'volume', target: clean(parts[0] ?? ''), volume: {} }
   const [source = '', target = '', options = ''] = parts
   const isBind = isHostPath(source)
@@ -45,22 +48,22 @@ const partsOf = (text: string): string[] => {
 
 const clean = (path: string): string => (path.length > 1 ? path.replace(/\/+$/, '') : path)
 
-const longMount = (tree: Branch, resolve: (path: string) => string): Branch => {
+const longMount = (tree: ComposeMapping, resolve: (path: string) => string): ComposeMapping => {
   const { type, source, tmpfs, target, bind, ...rest } = tree
-  const size = isBranch(tmpfs) ? tmpfs['size'] : undefined
+  const size = isMapping(tmpfs) ? tmpfs['size'] : undefined
   return {
     type: type ?? null,
     ...(source !== undefined && {
-      source: type === 'bind' ? resolve(textOf(source)) : source,
+      source: type === 'bind' ? resolve(asString(source)) : source,
     }),
-    target: clean(textOf(target)),
+    target: clean(asString(target)),
     ...withoutFalse(rest),
     ...(bind !== undefined && { bind: withoutFalse(bind) }),
-    ...(isBranch(tmpfs) && {
-      tmpfs: { ...tmpfs, ...(size !== undefined && { size: `${readBytes(textOf(size))}` }) },
+    ...(isMapping(tmpfs) && {
+      tmpfs: { ...tmpfs, ...(size !== undefined && { size: `${parseBytes(asString(size))}` }) },
     }),
   }
 }
 
-const withoutFalse = (tree: Tree): Branch =>
-  Object.fromEntries(entriesOf(tree).filter(([, value]) => value !== false))
+const withoutFalse = (tree: ComposeValue): ComposeMapping =>
+  Object.fromEntries(asEntries(tree).filter(([, value]) => value !== false))

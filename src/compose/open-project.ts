@@ -1,10 +1,10 @@
 import { dirname, join, resolve } from 'node:path'
-import type { Findings } from '../config/config-error.ts'
-import { type Project, readProject } from './project.ts'
-import { readEnv } from './service-environment.ts'
-import type { Lookup } from './variables.ts'
+import type { Diagnostics } from '../config/config-error.ts'
+import { type ComposeProject, readComposeProject } from './project.ts'
+import { parseComposeEnvFile } from './service-environment.ts'
+import type { VariableLookup } from './variables.ts'
 
-export type OpenOptions = {
+export type OpenProjectOptions = {
   /** Where the search for the files begins. */
   folder: string
   /** As given with `-f`, `-p`, `--env-file` and `--profile`. */
@@ -16,15 +16,17 @@ export type OpenOptions = {
   home: string
   /** Undefined: there is no such file. */
   readFile(path: string): Promise<string | undefined>
-  findings: Findings
+  findings: Diagnostics
 }
 
 const NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
 
 /** The project that a person means in this folder; undefined: there is none here or above. */
-export const openProject = async (options: OpenOptions): Promise<Project | undefined> => {
+export const openProject = async (
+  options: OpenProjectOptions,
+): Promise<ComposeProject | undefined> => {
   const { folder, env, home, readFile, findings } = options
-  const own: Lookup = (name) => env[name]
+  const own: VariableLookup = (name) => env[name]
   const given = options.files ?? listIn(env['COMPOSE_FILE'], env['COMPOSE_PATH_SEPARATOR'] ?? ':')
   const found = given ? given.map((file) => resolve(folder, file)) : await findFiles(options)
   const [first] = found
@@ -37,13 +39,13 @@ export const openProject = async (options: OpenOptions): Promise<Project | undef
       if (options.envFiles) findings.problem({ file: path, message: 'no such file' })
       continue
     }
-    for (const [name, value] of readEnv(path, text, { lookup: own, findings })) {
+    for (const [name, value] of parseComposeEnvFile(path, text, { lookup: own, findings })) {
       fromFiles.set(name, value)
     }
   }
-  const lookup: Lookup = (name) => own(name) ?? fromFiles.get(name) ?? undefined
+  const lookup: VariableLookup = (name) => own(name) ?? fromFiles.get(name) ?? undefined
   const name = options.name ?? (lookup('COMPOSE_PROJECT_NAME') || undefined)
-  return readProject({
+  return readComposeProject({
     files: found,
     ...(name !== undefined && { name }),
     profiles: [...(options.profiles ?? []), ...(listIn(lookup('COMPOSE_PROFILES'), ',') ?? [])],
@@ -61,7 +63,7 @@ const listIn = (text: string | undefined, separator: string): string[] | undefin
 const findFiles = async ({
   folder,
   readFile,
-}: Pick<OpenOptions, 'folder' | 'readFile'>): Promise<string[]> => {
+}: Pick<OpenProjectOptions, 'folder' | 'readFile'>): Promise<string[]> => {
   for (let at = resolve(folder); ; at = dirname(at)) {
     for (const name of NAMES) {
       const file = join(at, name)

@@ -1,20 +1,24 @@
-import type { Constraint, Placement } from '../replicas/spec.ts'
-import { numberOf } from './engine-words.ts'
-import type { Project } from './project.ts'
-import { below, entriesOf, isBranch, itemsOf, type Tree, textOf } from './tree.ts'
+import type { PlacementConstraint, PlacementSpec } from '../replicas/spec.ts'
+import { asNumber } from './engine-words.ts'
+import type { ComposeProject } from './project.ts'
+import { asEntries, asList, asString, type ComposeValue, getPath, isMapping } from './tree.ts'
 
 const CONSTRAINT =
   /^\s*(node\.(?:id|hostname|role|platform\.(?:os|arch))|(?:node|engine)\.labels\.[^\s=!]+)\s*(==|!=)\s*(\S.*?)\s*$/
 
 /** Undefined: it is none that Swarm knows. */
-export const readConstraint = (text: string): Constraint | undefined => {
+export const parseConstraint = (text: string): PlacementConstraint | undefined => {
   const [, key, sign, value] = CONSTRAINT.exec(text) ?? []
   return key && value ? { key, is: sign === '==', value } : undefined
 }
 
 /** What a service is to do on a cut; its own word comes before that of the project. */
-export const onCut = (project: Project, service: Tree | undefined): string =>
-  textOf(below(service, 'x-serfnode.on_cut') ?? below(project['x-serfnode'], 'on_cut')) || 'both'
+export const partitionPolicy = (
+  project: ComposeProject,
+  service: ComposeValue | undefined,
+): string =>
+  asString(getPath(service, 'x-serfnode.on_cut') ?? getPath(project['x-serfnode'], 'on_cut')) ||
+  'both'
 
 /** The same on every host, and no data. */
 const EVERYWHERE = /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/
@@ -31,29 +35,29 @@ type Facts = {
 }
 
 /** What decides on which hosts the service `name` may run. */
-export const placementOf = (project: Project, name: string, facts: Facts): Placement => {
+export const toPlacement = (project: ComposeProject, name: string, facts: Facts): PlacementSpec => {
   const service = project.services[name]
-  const items = (key: string) => itemsOf(below(service, key))
-  const amount = (key: string): number => numberOf(below(service, `deploy.${key}`) ?? 0)
-  const mounts = items('volumes').filter(isBranch)
+  const items = (key: string) => asList(getPath(service, key))
+  const amount = (key: string): number => asNumber(getPath(service, `deploy.${key}`) ?? 0)
+  const mounts = items('volumes').filter(isMapping)
   const binds = mounts.filter(
-    ({ type, source }) => type === 'bind' && !EVERYWHERE.test(textOf(source)),
+    ({ type, source }) => type === 'bind' && !EVERYWHERE.test(asString(source)),
   )
-  const sharesVolumes = entriesOf(project.services).some(([other, one]) =>
-    itemsOf(below(one, 'volumes_from')).some((from) =>
-      [other, textOf(from).split(':')[0]].includes(name),
+  const sharesVolumes = asEntries(project.services).some(([other, one]) =>
+    asList(getPath(one, 'volumes_from')).some((from) =>
+      [other, asString(from).split(':')[0]].includes(name),
     ),
   )
   const hasDevices = ['devices', 'gpus', 'deploy.resources.reservations.devices'].some(
-    (key) => below(service, key) !== undefined,
+    (key) => getPath(service, key) !== undefined,
   )
   const has_folder = binds.some(({ read_only }) => read_only !== true)
   const most = amount('placement.max_replicas_per_node')
   return {
-    is_global: textOf(below(service, 'deploy.mode')) === 'global',
-    is_once: onCut(project, service) === 'majority',
+    is_global: asString(getPath(service, 'deploy.mode')) === 'global',
+    is_once: partitionPolicy(project, service) === 'majority',
     constraints: items('deploy.placement.constraints').flatMap(
-      (one) => readConstraint(textOf(one)) ?? [],
+      (one) => parseConstraint(asString(one)) ?? [],
     ),
     ...(most > 0 && { most_per_host: most }),
     memory: amount('resources.reservations.memory'),
@@ -63,9 +67,9 @@ export const placementOf = (project: Project, name: string, facts: Facts): Place
     has_data: facts.imageHasData || mounts.some(({ type }) => type === 'volume') || has_folder,
     has_folder,
     of_home: [
-      ...binds.map(({ source }) => `path ${textOf(source)}`),
+      ...binds.map(({ source }) => `path ${asString(source)}`),
       ...facts.networks.map((network) => `network ${network}`),
-      ...(textOf(below(service, 'network_mode')) === 'host' ? ['network'] : []),
+      ...(asString(getPath(service, 'network_mode')) === 'host' ? ['network'] : []),
       ...(hasDevices ? ['device'] : []),
       ...(facts.hasUdp ? ['UDP port'] : []),
       ...(sharesVolumes ? ['shared volume'] : []),

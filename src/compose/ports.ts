@@ -1,12 +1,12 @@
-import { type Branch, isBranch, type Tree, textOf } from './tree.ts'
+import { asString, type ComposeMapping, type ComposeValue, isMapping } from './tree.ts'
 
 const PORT =
   /^(?:(?:\[([0-9a-f:.%]+)\]|([^:]*)):)?(?:(\d*(?:-\d+)?):)?(\d+(?:-\d+)?)(?:\/(tcp|udp|sctp))?$/i
 
 /** `127.0.0.1:8080-8081:80-81/tcp` as one map a port; undefined: it is no port. */
-export const readPort = (tree: Tree): Branch[] | undefined => {
-  if (isBranch(tree)) return [longPort(tree)]
-  const [, six, four, outside = '', inside = '', protocol = 'tcp'] = PORT.exec(textOf(tree)) ?? []
+export const normalizePort = (tree: ComposeValue): ComposeMapping[] | undefined => {
+  if (isMapping(tree)) return [longPort(tree)]
+  const [, six, four, outside = '', inside = '', protocol = 'tcp'] = PORT.exec(asString(tree)) ?? []
   // Without an address, `8080:80` has its first part there.
   const isShort =
     six === undefined && four !== undefined && outside === '' && /^\d*(-\d+)?$/.test(four)
@@ -28,10 +28,10 @@ export const readPort = (tree: Tree): Branch[] | undefined => {
   }))
 }
 
-const longPort = ({ published, ...rest }: Branch): Branch => ({
+const longPort = ({ published, ...rest }: ComposeMapping): ComposeMapping => ({
   mode: 'ingress',
   protocol: 'tcp',
   ...rest,
   target: Number(rest['target']),
-  ...(published !== undefined && published !== null && { published: textOf(published) }),
+  ...(published !== undefined && published !== null && { published: asString(published) }),
 })

@@ -1,64 +1,75 @@
 import { basename, dirname, resolve } from 'node:path'
-import type { Findings } from '../config/config-error.ts'
-import { type Around, as, labels, readFields, same, text, unknown, yes } from './forms.ts'
-import { loadFiles } from './load.ts'
-import type { LoadOptions } from './load-file.ts'
-import { STARTED } from './merge.ts'
-import { keyOf, type Places } from './read-tree.ts'
-import { SERVICE } from './service.ts'
-import { serviceEnvironment } from './service-environment.ts'
+import type { Diagnostics } from '../config/config-error.ts'
 import {
-  type Branch,
-  below,
-  entriesOf,
-  isBranch,
-  itemsOf,
-  type Path,
-  type Tree,
-  textOf,
+  labels,
+  mapping,
+  type NormalizeContext,
+  normalizeFields,
+  string,
+  trueOrOmitted,
+  unchanged,
+  unknownKeyMessage,
+} from './forms.ts'
+import { loadFiles } from './load.ts'
+import type { ComposeLoadOptions } from './load-file.ts'
+import { DEFAULT_DEPENDENCY } from './merge.ts'
+import { type LocationMap, locationKey } from './read-tree.ts'
+import { SERVICE_NORMALIZERS } from './service.ts'
+import { resolveServiceEnvironment } from './service-environment.ts'
+import {
+  asEntries,
+  asList,
+  asString,
+  type ComposeMapping,
+  type ComposeValue,
+  getPath,
+  isMapping,
+  type KeyPath,
 } from './tree.ts'
-import type { Lookup } from './variables.ts'
+import type { VariableLookup } from './variables.ts'
 
-export type ProjectOptions = {
+export type ComposeProjectOptions = {
   files: readonly string[]
   /** Of the project; absent: as the file says, or its folder is called. */
   name?: string
   profiles: readonly string[]
-  lookup: Lookup
-  readFile: LoadOptions['readFile']
+  lookup: VariableLookup
+  readFile: ComposeLoadOptions['readFile']
   home: string
-  findings: Findings
+  findings: Diagnostics
 }
 
 /** A Compose project in the form that `docker compose config` gives it. */
-export type Project = Branch & { name: string; services: Branch }
+export type ComposeProject = ComposeMapping & { name: string; services: ComposeMapping }
 
 /** Reads the files of a project as Compose does. What is wrong is told to `findings`. */
-export const readProject = async (options: ProjectOptions): Promise<Project> => {
+export const readComposeProject = async (
+  options: ComposeProjectOptions,
+): Promise<ComposeProject> => {
   const { files, lookup, readFile, findings, home } = options
   const { tree, places } = await loadFiles(files, { lookup, readFile, findings })
   const folder = dirname(files[0] ?? '.')
   const report = reporter(places, findings, files[0] ?? '')
-  const around: Around = {
+  const around: NormalizeContext = {
     // An absolute one stays as it was written.
     resolve: (path) =>
       /^(?:\/|[a-z]:)/i.test(path) ? path : resolve(folder, path.replace(/^~(?=\/|$)/, home)),
     lookup,
     report,
   }
-  const name = options.name ?? (textOf(tree['name']) || plainName(basename(folder)))
+  const name = options.name ?? (asString(tree['name']) || normalizeProjectName(basename(folder)))
   for (const key of Object.keys(tree)) {
-    if (!TOP.has(key) && !key.startsWith('x-')) report([key], unknown(key, [...TOP]))
+    if (!TOP.has(key) && !key.startsWith('x-')) report([key], unknownKeyMessage(key, [...TOP]))
   }
-  const services: [string, Branch][] = []
-  for (const [key, written] of entriesOf(tree['services'])) {
+  const services: [string, ComposeMapping][] = []
+  for (const [key, written] of asEntries(tree['services'])) {
     const path = ['services', key]
-    if (!isBranch(written)) {
+    if (!isMapping(written)) {
       report(path, 'expected a map with an image, or with build')
       continue
     }
-    const service = finish(readFields(written, SERVICE, path, around))
-    const environment = await serviceEnvironment(service, path, { ...options, around })
+    const service = finish(normalizeFields(written, SERVICE_NORMALIZERS, path, around))
+    const environment = await resolveServiceEnvironment(service, path, { ...options, around })
     const { env_file: _, environment: __, ...rest } = service
     services.push([key, { ...rest, ...(environment && { environment }) }])
   }
@@ -68,7 +79,7 @@ export const readProject = async (options: ProjectOptions): Promise<Project> => 
   const enabled = withProfiles(services, options.profiles)
   checkServices(enabled, new Set(services.map(([key]) => key)), report)
   return {
-    ...Object.fromEntries(entriesOf(tree).filter(([key]) => key.startsWith('x-'))),
+    ...Object.fromEntries(asEntries(tree).filter(([key]) => key.startsWith('x-'))),
     name,
     services: Object.fromEntries(enabled),
     ...resources(tree, enabled, name, around),
@@ -87,62 +98,64 @@ const TOP = new Set([
 ])
 
 const reporter =
-  (places: Places, { problem }: Findings, file: string) =>
-  (path: Path, message: string): undefined => {
+  (places: LocationMap, { problem }: Diagnostics, file: string) =>
+  (path: KeyPath, message: string): undefined => {
     for (let depth = path.length; depth > 0; depth--) {
-      const place = places.get(keyOf(path.slice(0, depth)))
+      const place = places.get(locationKey(path.slice(0, depth)))
       if (place) return void problem({ ...place, message: `${path.join('.')}: ${message}` })
     }
     problem({ file, message: `${path.join('.')}: ${message}` })
   }
 
 /** A name as Compose makes it of a folder's. */
-export const plainName = (folder: string): string =>
+export const normalizeProjectName = (folder: string): string =>
   folder
     .toLowerCase()
     .replace(/[^-_a-z0-9]/g, '')
     .replace(/^[-_]+/, '')
 
 /** What follows from other keys. */
-const finish = (service: Branch): Branch => {
+const finish = (service: ComposeMapping): ComposeMapping => {
   const { networks, network_mode, command = null, entrypoint = null, depends_on = {} } = service
   const needs = [
-    ...itemsOf(service['links']).map((link) => textOf(link).split(':')[0] ?? ''),
+    ...asList(service['links']).map((link) => asString(link).split(':')[0] ?? ''),
     ...[network_mode, service['ipc'], service['pid']].flatMap(
-      (mode) => /^service:(.+)$/.exec(textOf(mode))?.[1] ?? [],
+      (mode) => /^service:(.+)$/.exec(asString(mode))?.[1] ?? [],
     ),
   ]
-  const from = itemsOf(service['volumes_from']).map((one) => textOf(one).split(':')[0] ?? '')
+  const from = asList(service['volumes_from']).map((one) => asString(one).split(':')[0] ?? '')
   const implied = Object.fromEntries([
-    ...from.filter((name) => name !== 'container').map((name) => [name, STARTED] as const),
-    ...needs.map((name) => [name, { ...STARTED, restart: true }] as const),
+    ...from
+      .filter((name) => name !== 'container')
+      .map((name) => [name, DEFAULT_DEPENDENCY] as const),
+    ...needs.map((name) => [name, { ...DEFAULT_DEPENDENCY, restart: true }] as const),
   ])
-  const all = { ...implied, ...(isBranch(depends_on) ? depends_on : {}) }
+  const all = { ...implied, ...(isMapping(depends_on) ? depends_on : {}) }
   return {
     ...service,
     command,
     entrypoint,
-    ...(entriesOf(all).length > 0 && { depends_on: all }),
+    ...(asEntries(all).length > 0 && { depends_on: all }),
     ...(network_mode === undefined && networks === undefined && { networks: { default: null } }),
   }
 }
 
 const withProfiles = (
-  services: readonly [string, Branch][],
+  services: readonly [string, ComposeMapping][],
   profiles: readonly string[],
-): [string, Branch][] =>
+): [string, ComposeMapping][] =>
   services.filter(([, service]) => {
-    const own = itemsOf(service['profiles']).map(textOf)
+    const own = asList(service['profiles']).map(asString)
     return own.length === 0 || profiles.includes('*') || own.some((one) => profiles.includes(one))
   })
 
 /** Services of which each waits for the next one, and the last for the first. */
-const findCircle = (services: ReadonlyMap<string, Branch>): string[] | undefined => {
+const findCircle = (services: ReadonlyMap<string, ComposeMapping>): string[] | undefined => {
   const done = new Set<string>()
   const follow = (name: string, above: readonly string[]): string[] | undefined => {
     if (above.includes(name)) return [...above.slice(above.indexOf(name)), name]
     if (done.has(name)) return undefined
-    for (const [next] of entriesOf(services.get(name)?.['depends_on'])) {
+    for (const [next] of asEntries(services.get(name)?.['depends_on'])) {
       const found = follow(next, [...above, name])
       if (found) return found
     }
@@ -165,9 +178,9 @@ const TWINS = [
 ] as const
 
 const checkServices = (
-  services: readonly [string, Branch][],
+  services: readonly [string, ComposeMapping][],
   all: ReadonlySet<string>,
-  report: Around['report'],
+  report: NormalizeContext['report'],
 ): void => {
   const there = new Set(services.map(([name]) => name))
   for (const [name, service] of services) {
@@ -176,12 +189,12 @@ const checkServices = (
       report(path, 'expected image or build')
     }
     for (const [key, twin] of TWINS) {
-      const [one, other] = [service[key], below(service, `deploy.resources.${twin}`)]
-      if (one === undefined || other === undefined || textOf(one) === textOf(other)) continue
+      const [one, other] = [service[key], getPath(service, `deploy.resources.${twin}`)]
+      if (one === undefined || other === undefined || asString(one) === asString(other)) continue
       report([...path, key], `differs from deploy.resources.${twin}; keep one`)
     }
-    for (const [other, how] of entriesOf(service['depends_on'])) {
-      if (there.has(other) || (isBranch(how) && how['required'] === false)) continue
+    for (const [other, how] of asEntries(service['depends_on'])) {
+      if (there.has(other) || (isMapping(how) && how['required'] === false)) continue
       const why = all.has(other)
         ? 'is in a profile that is not used'
         : 'is not a service of this project'
@@ -191,62 +204,68 @@ const checkServices = (
 }
 
 const KINDS = {
-  networks: as({
-    name: text,
-    driver: text,
+  networks: mapping({
+    name: string,
+    driver: string,
     driver_opts: labels,
-    ipam: same,
-    external: same,
-    internal: yes,
-    attachable: yes,
-    enable_ipv6: yes,
+    ipam: unchanged,
+    external: unchanged,
+    internal: trueOrOmitted,
+    attachable: trueOrOmitted,
+    enable_ipv6: trueOrOmitted,
     labels,
   }),
-  volumes: as({ name: text, driver: text, driver_opts: labels, external: same, labels }),
-  configs: as({
-    name: text,
-    file: text,
-    environment: text,
-    content: text,
-    external: same,
-    labels,
-    template_driver: text,
-  }),
-  secrets: as({
-    name: text,
-    file: text,
-    environment: text,
-    external: same,
-    labels,
-    driver: text,
+  volumes: mapping({
+    name: string,
+    driver: string,
     driver_opts: labels,
-    template_driver: text,
+    external: unchanged,
+    labels,
+  }),
+  configs: mapping({
+    name: string,
+    file: string,
+    environment: string,
+    content: string,
+    external: unchanged,
+    labels,
+    template_driver: string,
+  }),
+  secrets: mapping({
+    name: string,
+    file: string,
+    environment: string,
+    external: unchanged,
+    labels,
+    driver: string,
+    driver_opts: labels,
+    template_driver: string,
   }),
 }
 
 type Kind = keyof typeof KINDS
 
 /** The names below `kind` that a service uses. */
-const used = (service: Branch, kind: Kind): string[] => {
+const used = (service: ComposeMapping, kind: Kind): string[] => {
   const found = service[kind]
-  if (kind === 'networks') return entriesOf(found).map(([name]) => name)
-  return itemsOf(found).flatMap((one) => {
-    if (!isBranch(one) || (kind === 'volumes' && one['type'] !== 'volume')) return []
-    return textOf(one['source']) || []
+  if (kind === 'networks') return asEntries(found).map(([name]) => name)
+  return asList(found).flatMap((one) => {
+    if (!isMapping(one) || (kind === 'volumes' && one['type'] !== 'volume')) return []
+    return asString(one['source']) || []
   })
 }
 
 /** Networks, volumes, configs and secrets that a service uses, by the names that the engine gets. */
 const resources = (
-  tree: Branch,
-  services: readonly [string, Branch][],
+  tree: ComposeMapping,
+  services: readonly [string, ComposeMapping][],
   project: string,
-  around: Around,
-): Branch =>
+  around: NormalizeContext,
+): ComposeMapping =>
   Object.fromEntries(
     (Object.keys(KINDS) as Kind[]).flatMap((kind) => {
-      const written = isBranch(tree[kind]) ? tree[kind] : {}
-      const found = new Map<string, Tree>()
+      const written = isMapping(tree[kind]) ? tree[kind] : {}
+      const found = new Map<string, ComposeValue>()
       for (const [name, service] of services) {
         for (const key of used(service, kind)) {
           if (found.has(key)) continue
@@ -266,18 +285,18 @@ const resources = (
 const resource = (
   kind: Kind,
   key: string,
-  written: Tree,
+  written: ComposeValue,
   project: string,
-  around: Around,
-): Tree => {
+  around: NormalizeContext,
+): ComposeValue => {
   const found = KINDS[kind](written ?? {}, [kind, key], around)
-  if (!isBranch(found)) return {}
+  if (!isMapping(found)) return {}
   const { external, file, ...rest } = found
   return {
     name: external ? key : `${project}_${key}`,
     ...(kind === 'networks' && { ipam: {} }),
     ...rest,
-    ...(external && { external: true, ...(isBranch(external) && external) }),
-    ...(file !== undefined && { file: around.resolve(textOf(file)) }),
+    ...(external && { external: true, ...(isMapping(external) && external) }),
+    ...(file !== undefined && { file: around.resolve(asString(file)) }),
   }
 }

@@ -1,24 +1,31 @@
-import type { Findings } from '../config/config-error.ts'
+import type { Diagnostics } from '../config/config-error.ts'
 import { type EnvLine, parseEnvFile } from '../config/env-file.ts'
-import type { Around } from './forms.ts'
-import { type Branch, entriesOf, isBranch, itemsOf, type Path, textOf } from './tree.ts'
-import { interpolate, type Lookup } from './variables.ts'
+import type { NormalizeContext } from './forms.ts'
+import {
+  asEntries,
+  asList,
+  asString,
+  type ComposeMapping,
+  isMapping,
+  type KeyPath,
+} from './tree.ts'
+import { interpolate, type VariableLookup } from './variables.ts'
 
 type Where = {
-  lookup: Lookup
+  lookup: VariableLookup
   readFile(path: string): Promise<string | undefined>
-  findings: Findings
-  around: Around
+  findings: Diagnostics
+  around: NormalizeContext
 }
 
 /** The variables of an env file, each with those before it put in. */
-export const readEnv = (
+export const parseComposeEnvFile = (
   file: string,
   text: string,
   { lookup, findings }: Pick<Where, 'lookup' | 'findings'>,
 ): Map<string, string | null> => {
   const replace = (written: string, before: readonly EnvLine[]): string => {
-    const known: Lookup = (wanted) =>
+    const known: VariableLookup = (wanted) =>
       lookup(wanted) ?? before.findLast(({ name }) => name === wanted)?.value
     const made = interpolate(written, { lookup: known })
     return 'text' in made ? made.text : written
@@ -29,24 +36,25 @@ export const readEnv = (
 }
 
 /** What a service gets: its files, then its own variables, which win. */
-export const serviceEnvironment = async (
-  service: Branch,
-  path: Path,
+export const resolveServiceEnvironment = async (
+  service: ComposeMapping,
+  path: KeyPath,
   { lookup, readFile, findings, around }: Where,
-): Promise<Branch | undefined> => {
+): Promise<ComposeMapping | undefined> => {
   const all = new Map<string, string | null>()
-  for (const one of itemsOf(service['env_file'])) {
-    const file = around.resolve(textOf(isBranch(one) ? one['path'] : one))
+  for (const one of asList(service['env_file'])) {
+    const file = around.resolve(asString(isMapping(one) ? one['path'] : one))
     const text = await readFile(file)
     if (text === undefined) {
-      const isNeeded = !isBranch(one) || one['required'] !== false
+      const isNeeded = !isMapping(one) || one['required'] !== false
       if (isNeeded) around.report([...path, 'env_file'], `no such file: ${file}`)
       continue
     }
-    for (const [name, value] of readEnv(file, text, { lookup, findings })) all.set(name, value)
+    for (const [name, value] of parseComposeEnvFile(file, text, { lookup, findings }))
+      all.set(name, value)
   }
-  for (const [name, value] of entriesOf(service['environment'])) {
-    all.set(name, value === null ? (lookup(name) ?? null) : textOf(value))
+  for (const [name, value] of asEntries(service['environment'])) {
+    all.set(name, value === null ? (lookup(name) ?? null) : asString(value))
   }
   return all.size > 0 ? Object.fromEntries(all) : undefined
 }

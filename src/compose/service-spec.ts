@@ -1,14 +1,22 @@
 import type { ContainerConfig, HostConfig, MountSpec } from '../docker/container-types.ts'
-import { hashOf } from '../lib/hash.ts'
-import type { GivenText, HostPort, ServiceNeed, ServiceSpec } from '../replicas/spec.ts'
-import { KEYS, numberOf } from './engine-words.ts'
-import { onCut, placementOf } from './placement.ts'
-import type { Project } from './project.ts'
-import { restartOf } from './restart-policy.ts'
-import { type Branch, below, entriesOf, isBranch, itemsOf, type Tree, textOf } from './tree.ts'
+import { stableHash } from '../lib/hash.ts'
+import type { ReplicaFile, ServiceDependency, ServicePort, ServiceSpec } from '../replicas/spec.ts'
+import { asNumber, SERVICE_KEYS } from './engine-words.ts'
+import { partitionPolicy, toPlacement } from './placement.ts'
+import type { ComposeProject } from './project.ts'
+import { toRestartPolicy } from './restart-policy.ts'
+import {
+  asEntries,
+  asList,
+  asString,
+  type ComposeMapping,
+  type ComposeValue,
+  getPath,
+  isMapping,
+} from './tree.ts'
 
 /** What the engine knows of a service's image. */
-export type ImageFacts = {
+export type ServiceImageInfo = {
   id: string
   mark: string
   /** Absent: it is from no registry. */
@@ -21,14 +29,14 @@ export type ImageFacts = {
 }
 
 /** The service `name` of a project as a host needs it to run replicas. */
-export const serviceSpec = (
-  project: Project,
+export const toServiceSpec = (
+  project: ComposeProject,
   name: string,
-  { image, files }: { image: ImageFacts; files: readonly GivenText[] },
+  { image, files }: { image: ServiceImageInfo; files: readonly ReplicaFile[] },
 ): ServiceSpec => {
   const service = branchOf(project.services[name])
-  const own = KEYS.flatMap(({ key, put }) => {
-    const value = below(service, key)
+  const own = SERVICE_KEYS.flatMap(({ key, put }) => {
+    const value = getPath(service, key)
     return value === undefined || !put ? [] : put(value, service)
   })
   const given: HostConfig = Object.assign({}, ...own.map(({ host }) => host))
@@ -37,7 +45,7 @@ export const serviceSpec = (
     ...own.map(({ config }) => config),
   )
   const mounts = mountsOf(project, service)
-  const published = itemsOf(service['ports']).filter(isBranch)
+  const published = asList(service['ports']).filter(isMapping)
   // The proxy cannot reach a container with its own network mode, so the engine gets its ports.
   const isProxied = given.NetworkMode === undefined
   const direct = isProxied ? published.filter(isDirect) : published
@@ -46,8 +54,8 @@ export const serviceSpec = (
     ...mounts,
     ...(direct.length > 0 && { PortBindings: bindingsOf(direct) }),
   }
-  const ref = textOf(service['image']) || `${project.name}-${name}`
-  const fixed = textOf(service['container_name'])
+  const ref = asString(service['image']) || `${project.name}-${name}`
+  const fixed = asString(service['container_name'])
   const networks = externalNetworks(project, service)
   const body = {
     image: ref,
@@ -65,7 +73,7 @@ export const serviceSpec = (
   const covered = [
     '/serfnode',
     ...Object.keys(host.Tmpfs ?? {}),
-    ...itemsOf(service['volumes']).map((one) => textOf(below(one, 'target'))),
+    ...asList(service['volumes']).map((one) => asString(getPath(one, 'target'))),
   ]
   const imageHasData = image.volumes.some((path) => !covered.includes(path))
   return {
@@ -73,8 +81,8 @@ export const serviceSpec = (
     image_id: image.id,
     image_mark: image.mark,
     ...(image.digest !== undefined && { image_digest: image.digest }),
-    version: hashOf([body, image.mark]),
-    placement: placementOf(project, name, {
+    version: stableHash([body, image.mark]),
+    placement: toPlacement(project, name, {
       volumes: (mounts.Mounts ?? []).flatMap(
         ({ Type, Source }) => (Type === 'volume' && Source) || [],
       ),
@@ -96,42 +104,42 @@ export const serviceSpec = (
     networks,
     aliases: aliasesOf(project, name),
     needs: needsOf(service),
-    restart: restartOf(service),
+    restart: toRestartPolicy(service),
     in_place:
       direct.length > 0 ||
       imageHasData ||
-      onCut(project, service) === 'majority' ||
+      partitionPolicy(project, service) === 'majority' ||
       host.NetworkMode !== undefined ||
-      itemsOf(service['volumes']).some(mayWrite) ||
-      itemsOf(service['volumes_from']).length > 0 ||
-      textOf(below(service, 'deploy.update_config.order')) === 'stop-first',
+      asList(service['volumes']).some(mayWrite) ||
+      asList(service['volumes_from']).length > 0 ||
+      asString(getPath(service, 'deploy.update_config.order')) === 'stop-first',
   }
 }
 
-const branchOf = (tree: Tree | undefined): Branch => (isBranch(tree) ? tree : {})
+const branchOf = (tree: ComposeValue | undefined): ComposeMapping => (isMapping(tree) ? tree : {})
 
-const replicasOf = (service: Branch): number => {
-  const given = below(service, 'deploy.replicas') ?? service['scale']
+const replicasOf = (service: ComposeMapping): number => {
+  const given = getPath(service, 'deploy.replicas') ?? service['scale']
   return given === undefined ? 1 : Number(given)
 }
 
 /** HAProxy carries TCP alone: other ports of the host are those of one container. */
-const isDirect = ({ protocol }: Branch): boolean => protocol !== 'tcp'
+const isDirect = ({ protocol }: ComposeMapping): boolean => protocol !== 'tcp'
 
-const bindingsOf = (ports: readonly Branch[]): NonNullable<HostConfig['PortBindings']> => {
+const bindingsOf = (ports: readonly ComposeMapping[]): NonNullable<HostConfig['PortBindings']> => {
   const found: Record<string, { HostIp?: string; HostPort?: string }[]> = {}
   for (const { target, protocol, published, host_ip } of ports) {
-    const key = `${textOf(target)}/${textOf(protocol)}`
-    const one = { HostPort: textOf(published), ...(host_ip && { HostIp: textOf(host_ip) }) }
+    const key = `${asString(target)}/${asString(protocol)}`
+    const one = { HostPort: asString(published), ...(host_ip && { HostIp: asString(host_ip) }) }
     found[key] = [...(found[key] ?? []), one]
   }
   return found
 }
 
-const hostPort = ({ target, published, host_ip }: Branch): HostPort => ({
+const hostPort = ({ target, published, host_ip }: ComposeMapping): ServicePort => ({
   target: Number(target),
-  ...(published !== undefined && { published: textOf(published) }),
-  ...(host_ip !== undefined && { address: textOf(host_ip) }),
+  ...(published !== undefined && { published: asString(published) }),
+  ...(host_ip !== undefined && { address: asString(host_ip) }),
 })
 
 const exposedByFile = (container: Pick<ContainerConfig, 'ExposedPorts'>): string[] =>
@@ -141,36 +149,39 @@ const tcpPorts = (names: readonly string[]): number[] =>
   names.flatMap((one) => Number(/^(\d+)\/tcp$/.exec(one)?.[1]) || [])
 
 /** Two containers that write to the same place at the same time may destroy it. */
-const mayWrite = (mount: Tree): boolean =>
-  isBranch(mount) && mount['type'] !== 'tmpfs' && mount['read_only'] !== true
+const mayWrite = (mount: ComposeValue): boolean =>
+  isMapping(mount) && mount['type'] !== 'tmpfs' && mount['read_only'] !== true
 
 /** Those that other programs have made, with the names that the service has there. */
-const externalNetworks = (project: Project, service: Branch): ServiceSpec['networks'] =>
-  entriesOf(service['networks']).flatMap(([key, how]) => {
+const externalNetworks = (
+  project: ComposeProject,
+  service: ComposeMapping,
+): ServiceSpec['networks'] =>
+  asEntries(service['networks']).flatMap(([key, how]) => {
     const network = branchOf(branchOf(project['networks'])[key])
     if (network['external'] === undefined) return []
-    const aliases = itemsOf(branchOf(how)['aliases']).map(textOf)
-    return { name: textOf(network['name']) || key, aliases }
+    const aliases = asList(branchOf(how)['aliases']).map(asString)
+    return { name: asString(network['name']) || key, aliases }
   })
 
 /** What `networks` and the `links` of others call it. */
-const aliasesOf = (project: Project, name: string): string[] => {
-  const ofNetworks = entriesOf(branchOf(project.services[name])['networks']).flatMap(([, how]) =>
-    itemsOf(branchOf(how)['aliases']).map(textOf),
+const aliasesOf = (project: ComposeProject, name: string): string[] => {
+  const ofNetworks = asEntries(branchOf(project.services[name])['networks']).flatMap(([, how]) =>
+    asList(branchOf(how)['aliases']).map(asString),
   )
-  const ofLinks = entriesOf(project.services).flatMap(([, other]) =>
-    itemsOf(branchOf(other)['links']).flatMap((link) => {
-      const [to, alias] = textOf(link).split(':')
+  const ofLinks = asEntries(project.services).flatMap(([, other]) =>
+    asList(branchOf(other)['links']).flatMap((link) => {
+      const [to, alias] = asString(link).split(':')
       return to === name && alias ? [alias] : []
     }),
   )
   return [...new Set([...ofNetworks, ...ofLinks])].filter((alias) => alias !== name)
 }
 
-const needsOf = (service: Branch): ServiceNeed[] =>
-  entriesOf(service['depends_on']).map(([other, how]) => ({
+const needsOf = (service: ComposeMapping): ServiceDependency[] =>
+  asEntries(service['depends_on']).map(([other, how]) => ({
     service: other,
-    condition: textOf(branchOf(how)['condition']) as ServiceNeed['condition'],
+    condition: asString(branchOf(how)['condition']) as ServiceDependency['condition'],
   }))
 
 /**
@@ -178,38 +189,40 @@ const needsOf = (service: Branch): ServiceNeed[] =>
  * the engine needs to make it.
  */
 const mountsOf = (
-  project: Project,
-  service: Branch,
+  project: ComposeProject,
+  service: ComposeMapping,
 ): Pick<HostConfig, 'Binds' | 'Mounts' | 'VolumesFrom'> => {
-  const all = itemsOf(service['volumes']).filter(isBranch)
-  const isShort = (one: Branch) =>
+  const all = asList(service['volumes']).filter(isMapping)
+  const isShort = (one: ComposeMapping) =>
     one['type'] === 'bind' && branchOf(one['bind'])['create_host_path'] === true
-  const from = itemsOf(service['volumes_from']).map((one) => {
-    const [first = '', ...rest] = textOf(one).split(':')
+  const from = asList(service['volumes_from']).map((one) => {
+    const [first = '', ...rest] = asString(one).split(':')
     if (first === 'container') return rest.join(':')
     return [`${project.name}-${first}-1`, ...rest].join(':')
   })
   return {
     Binds: all.filter(isShort).map(({ source, target, read_only, bind }) => {
       const { propagation, selinux } = branchOf(bind)
-      const options = [read_only ? 'ro' : '', textOf(selinux), textOf(propagation)].filter(Boolean)
-      return [textOf(source), textOf(target), options.join(',')].filter(Boolean).join(':')
+      const options = [read_only ? 'ro' : '', asString(selinux), asString(propagation)].filter(
+        Boolean,
+      )
+      return [asString(source), asString(target), options.join(',')].filter(Boolean).join(':')
     }),
     Mounts: all.filter((one) => !isShort(one)).map((one) => mountOf(project, one)),
     ...(from.length > 0 && { VolumesFrom: from }),
   }
 }
 
-const mountOf = (project: Project, one: Branch): MountSpec => {
-  const type = textOf(one['type']) as MountSpec['Type']
-  const source = textOf(one['source'])
+const mountOf = (project: ComposeProject, one: ComposeMapping): MountSpec => {
+  const type = asString(one['type']) as MountSpec['Type']
+  const source = asString(one['source'])
   const volume = branchOf(branchOf(project['volumes'])[source])
   const { nocopy, subpath } = branchOf(one['volume'])
   const { size, mode } = branchOf(one['tmpfs'])
-  const propagation = textOf(branchOf(one['bind'])['propagation'])
+  const propagation = asString(branchOf(one['bind'])['propagation'])
   return {
     Type: type,
-    Target: textOf(one['target']),
+    Target: asString(one['target']),
     ...(one['read_only'] === true && { ReadOnly: true }),
     ...(type === 'bind' && {
       Source: source,
@@ -217,16 +230,16 @@ const mountOf = (project: Project, one: Branch): MountSpec => {
     }),
     ...(type === 'tmpfs' && {
       TmpfsOptions: {
-        ...(size !== undefined && { SizeBytes: numberOf(size) }),
-        ...(mode !== undefined && { Mode: numberOf(mode) }),
+        ...(size !== undefined && { SizeBytes: asNumber(size) }),
+        ...(mode !== undefined && { Mode: asNumber(mode) }),
       },
     }),
     ...(type === 'volume' &&
       source !== '' && {
-        Source: textOf(volume['name']) || source,
+        Source: asString(volume['name']) || source,
         VolumeOptions: {
           ...(nocopy === true && { NoCopy: true }),
-          ...(subpath !== undefined && { Subpath: textOf(subpath) }),
+          ...(subpath !== undefined && { Subpath: asString(subpath) }),
           ...(volume['external'] === undefined && madeBy(project.name, source, volume)),
         },
       }),
@@ -237,18 +250,18 @@ const mountOf = (project: Project, one: Branch): MountSpec => {
 const madeBy = (
   project: string,
   key: string,
-  { driver, driver_opts, labels }: Branch,
+  { driver, driver_opts, labels }: ComposeMapping,
 ): MountSpec['VolumeOptions'] => ({
   Labels: {
-    ...Object.fromEntries(entriesOf(labels).map(([name, value]) => [name, textOf(value)])),
+    ...Object.fromEntries(asEntries(labels).map(([name, value]) => [name, asString(value)])),
     'com.docker.compose.project': project,
     'com.docker.compose.volume': key,
   },
   ...((driver !== undefined || driver_opts !== undefined) && {
     DriverConfig: {
-      Name: textOf(driver) || 'local',
+      Name: asString(driver) || 'local',
       Options: Object.fromEntries(
-        entriesOf(driver_opts).map(([name, value]) => [name, textOf(value)]),
+        asEntries(driver_opts).map(([name, value]) => [name, asString(value)]),
       ),
     },
   }),

@@ -1,124 +1,134 @@
-import { contextFrom } from './absolute-paths.ts'
+import { resolveBuildContext } from './absolute-paths.ts'
 import {
-  as,
+  boolean,
   bytes,
+  commandLine,
   duration,
-  each,
-  type Form,
-  flag,
   labels,
+  listOf,
+  mapping,
+  type Normalizer,
   number,
-  pairs,
-  same,
-  text,
-  texts,
-  words,
-  yes,
+  string,
+  stringList,
+  toKeyValues,
+  trueOrOmitted,
+  unchanged,
 } from './forms.ts'
-import { asBranch, asBuild, STARTED } from './merge.ts'
-import { readMount } from './mounts.ts'
-import { readPort } from './ports.ts'
-import { entriesOf, isBranch, itemsOf, type Tree, textOf } from './tree.ts'
+import { DEFAULT_DEPENDENCY, namesToMapping, toBuildMapping } from './merge.ts'
+import { normalizeMount } from './mounts.ts'
+import { normalizePort } from './ports.ts'
+import { asEntries, asList, asString, type ComposeValue, isMapping } from './tree.ts'
 
-const ports: Form = (tree, path, { report }) => {
-  const found = itemsOf(tree).flatMap(
+const ports: Normalizer = (tree, path, { report }) => {
+  const found = asList(tree).flatMap(
     (one, at) =>
-      readPort(one) ?? report([...path, `${at}`], 'expected a port such as 8080:80') ?? [],
+      normalizePort(one) ?? report([...path, `${at}`], 'expected a port such as 8080:80') ?? [],
   )
   // The same port of two files is one.
   const all = [...new Map(found.map((one) => [JSON.stringify(one), one])).values()]
   return all.length > 0 ? all : undefined
 }
 
-const volumes: Form = (tree, _path, { resolve }) => {
-  const found = itemsOf(tree).map((one) => readMount(one, resolve))
-  const all = [...new Map(found.map((one) => [textOf(one['target']), one])).values()]
+const volumes: Normalizer = (tree, _path, { resolve }) => {
+  const found = asList(tree).map((one) => normalizeMount(one, resolve))
+  const all = [...new Map(found.map((one) => [asString(one['target']), one])).values()]
   return all.length > 0 ? all : undefined
 }
 
 /** Of a config or secret; two at one place are one. */
 const files =
-  (folder: string): Form =>
+  (folder: string): Normalizer =>
   (tree) => {
-    const found = itemsOf(tree).map((one) => {
-      if (isBranch(one)) return one
-      return { source: one, ...(folder !== '' && { target: `${folder}${textOf(one)}` }) }
+    const found = asList(tree).map((one) => {
+      if (isMapping(one)) return one
+      return { source: one, ...(folder !== '' && { target: `${folder}${asString(one)}` }) }
     })
-    const placeOf = (one: Tree) => (isBranch(one) ? textOf(one['target'] ?? one['source']) : '')
+    const placeOf = (one: ComposeValue) =>
+      isMapping(one) ? asString(one['target'] ?? one['source']) : ''
     const all = [...new Map(found.map((one) => [placeOf(one), one])).values()]
     return all.length > 0 ? all : undefined
   }
 
-const healthcheck = as({
+const healthcheck = mapping({
   test: (tree) => {
     if (typeof tree === 'string') return ['CMD-SHELL', tree]
-    return itemsOf(tree).map(textOf)
+    return asList(tree).map(asString)
   },
   timeout: duration,
   interval: duration,
   start_period: duration,
   start_interval: duration,
   retries: number,
-  disable: yes,
+  disable: trueOrOmitted,
 })
 
-const limits = as({ cpus: number, memory: bytes, pids: number })
-const reservations = as({ cpus: number, memory: bytes, devices: same, generic_resources: same })
-const update = as({
+const limits = mapping({ cpus: number, memory: bytes, pids: number })
+const reservations = mapping({
+  cpus: number,
+  memory: bytes,
+  devices: unchanged,
+  generic_resources: unchanged,
+})
+const update = mapping({
   parallelism: number,
   delay: duration,
   monitor: duration,
   max_failure_ratio: number,
-  failure_action: text,
-  order: text,
+  failure_action: string,
+  order: string,
 })
 
-const deploy: Form = (tree, path, around) => {
-  const found = as({
-    mode: text,
+const deploy: Normalizer = (tree, path, around) => {
+  const found = mapping({
+    mode: string,
     replicas: number,
     labels,
-    endpoint_mode: text,
+    endpoint_mode: string,
     update_config: update,
     rollback_config: update,
-    resources: as({ limits, reservations }),
-    restart_policy: as({
-      condition: text,
+    resources: mapping({ limits, reservations }),
+    restart_policy: mapping({
+      condition: string,
       delay: duration,
       max_attempts: number,
       window: duration,
     }),
-    placement: as({ constraints: texts, preferences: same, max_replicas_per_node: number }),
+    placement: mapping({
+      constraints: stringList,
+      preferences: unchanged,
+      max_replicas_per_node: number,
+    }),
   })(tree, path, around)
-  return isBranch(found) ? { resources: {}, placement: {}, ...found } : found
+  return isMapping(found) ? { resources: {}, placement: {}, ...found } : found
 }
 
-const build: Form = (tree, path, around) => {
-  const found = as({
-    context: (context) => contextFrom(textOf(context) || '.', around.resolve),
-    dockerfile: text,
-    dockerfile_inline: text,
-    target: text,
-    network: text,
-    isolation: text,
+const build: Normalizer = (tree, path, around) => {
+  const found = mapping({
+    context: (context) => resolveBuildContext(asString(context) || '.', around.resolve),
+    dockerfile: string,
+    dockerfile_inline: string,
+    target: string,
+    network: string,
+    isolation: string,
     args: buildArgs,
-    additional_contexts: (contexts) => nonEmpty(pairs(contexts)),
+    additional_contexts: (contexts) => nonEmpty(toKeyValues(contexts)),
     labels,
-    cache_from: texts,
-    cache_to: texts,
+    cache_from: stringList,
+    cache_to: stringList,
     extra_hosts: hosts,
-    tags: texts,
-    platforms: texts,
-    no_cache: yes,
-    pull: yes,
-    privileged: yes,
+    tags: stringList,
+    platforms: stringList,
+    no_cache: trueOrOmitted,
+    pull: trueOrOmitted,
+    privileged: trueOrOmitted,
     shm_size: bytes,
-    ssh: same,
+    ssh: unchanged,
     secrets: files(''),
-    ulimits: same,
-    entitlements: texts,
-  })(asBuild(tree), path, around)
-  if (!isBranch(found)) return found
+    ulimits: unchanged,
+    entitlements: stringList,
+  })(toBuildMapping(tree), path, around)
+  if (!isMapping(found)) return found
   const isInline = found['dockerfile_inline'] !== undefined
   return {
     context: around.resolve('.'),
@@ -127,56 +137,56 @@ const build: Form = (tree, path, around) => {
   }
 }
 
-const dependencies: Form = (tree) => {
-  const all = entriesOf(asBranch(tree, STARTED)).map(([name, how]) => {
-    return [name, { ...STARTED, ...(isBranch(how) ? how : {}) }] as const
+const dependencies: Normalizer = (tree) => {
+  const all = asEntries(namesToMapping(tree, DEFAULT_DEPENDENCY)).map(([name, how]) => {
+    return [name, { ...DEFAULT_DEPENDENCY, ...(isMapping(how) ? how : {}) }] as const
   })
   return all.length > 0 ? Object.fromEntries(all) : undefined
 }
 
 /** `/dev/a:/dev/b:rw` as a map. */
-const device: Form = (tree) => {
-  if (isBranch(tree)) return tree
-  const [source = '', target = source, permissions = 'rwm'] = textOf(tree).split(':')
+const device: Normalizer = (tree) => {
+  if (isMapping(tree)) return tree
+  const [source = '', target = source, permissions = 'rwm'] = asString(tree).split(':')
   return { source, target, permissions }
 }
 
 /** Those without a value have it from the environment, or are none. */
-const buildArgs: Form = (tree, _path, { lookup }) =>
+const buildArgs: Normalizer = (tree, _path, { lookup }) =>
   nonEmpty(
     Object.fromEntries(
-      Object.entries(pairs(tree)).flatMap(([name, value]) => {
+      Object.entries(toKeyValues(tree)).flatMap(([name, value]) => {
         const found = value ?? lookup(name)
         return found === undefined ? [] : [[name, found]]
       }),
     ),
   )
 
-const nonEmpty = (tree: Record<string, string | null>): Tree | undefined =>
+const nonEmpty = (tree: Record<string, string | null>): ComposeValue | undefined =>
   Object.keys(tree).length > 0 ? tree : undefined
 
 /** `name=address`, in the order of their letters. */
-const hosts: Form = (tree) => {
-  const all = isBranch(tree)
-    ? entriesOf(tree).flatMap(([name, ip]) => itemsOf(ip).map((one) => `${name}=${textOf(one)}`))
-    : itemsOf(tree).map((one) => textOf(one).replace(/^([^:=]+)[:=]\[?(.*?)\]?$/, '$1=$2'))
+const hosts: Normalizer = (tree) => {
+  const all = isMapping(tree)
+    ? asEntries(tree).flatMap(([name, ip]) => asList(ip).map((one) => `${name}=${asString(one)}`))
+    : asList(tree).map((one) => asString(one).replace(/^([^:=]+)[:=]\[?(.*?)\]?$/, '$1=$2'))
   return all.length > 0 ? [...new Set(all)].sort() : undefined
 }
 
 /** The keys of a service, each with the form that Compose gives it. */
-export const SERVICE: Record<string, Form> = {
-  'x-serfnode': same,
+export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
+  'x-serfnode': unchanged,
   annotations: labels,
-  attach: flag,
-  blkio_config: same,
+  attach: boolean,
+  blkio_config: unchanged,
   build,
-  cap_add: texts,
-  cap_drop: texts,
-  cgroup: text,
-  cgroup_parent: text,
-  command: words,
+  cap_add: stringList,
+  cap_drop: stringList,
+  cgroup: string,
+  cgroup_parent: string,
+  command: commandLine,
   configs: files(''),
-  container_name: text,
+  container_name: string,
   cpu_count: number,
   cpu_percent: number,
   cpu_period: number,
@@ -185,74 +195,74 @@ export const SERVICE: Record<string, Form> = {
   cpu_rt_runtime: number,
   cpu_shares: number,
   cpus: number,
-  cpuset: text,
-  credential_spec: same,
+  cpuset: string,
+  credential_spec: unchanged,
   deploy,
-  develop: same,
+  develop: unchanged,
   depends_on: dependencies,
 
-  device_cgroup_rules: texts,
-  devices: each(device),
-  dns: texts,
-  dns_opt: texts,
-  dns_search: texts,
-  domainname: text,
-  entrypoint: words,
-  expose: texts,
-  external_links: texts,
-  environment: (tree) => nonEmpty(pairs(tree)),
-  env_file: same,
+  device_cgroup_rules: stringList,
+  devices: listOf(device),
+  dns: stringList,
+  dns_opt: stringList,
+  dns_search: stringList,
+  domainname: string,
+  entrypoint: commandLine,
+  expose: stringList,
+  external_links: stringList,
+  environment: (tree) => nonEmpty(toKeyValues(tree)),
+  env_file: unchanged,
   extra_hosts: hosts,
-  group_add: texts,
+  group_add: stringList,
   healthcheck,
-  hostname: text,
-  image: text,
-  init: flag,
-  ipc: text,
-  isolation: text,
+  hostname: string,
+  image: string,
+  init: boolean,
+  ipc: string,
+  isolation: string,
   labels,
-  links: texts,
-  logging: as({ driver: text, options: labels }),
-  mac_address: text,
+  links: stringList,
+  logging: mapping({ driver: string, options: labels }),
+  mac_address: string,
   mem_limit: bytes,
   mem_reservation: bytes,
   mem_swappiness: bytes,
   memswap_limit: bytes,
-  network_mode: text,
-  networks: (tree) => nonEmptyTree(asBranch(tree, null)),
-  oom_kill_disable: yes,
+  network_mode: string,
+  networks: (tree) => nonEmptyTree(namesToMapping(tree, null)),
+  oom_kill_disable: trueOrOmitted,
   oom_score_adj: number,
-  pid: text,
+  pid: string,
   pids_limit: number,
-  platform: text,
+  platform: string,
   ports,
-  privileged: yes,
-  profiles: texts,
-  pull_policy: text,
+  privileged: trueOrOmitted,
+  profiles: stringList,
+  pull_policy: string,
 
-  read_only: yes,
-  restart: text,
-  runtime: text,
+  read_only: trueOrOmitted,
+  restart: string,
+  runtime: string,
   scale: number,
   secrets: files('/run/secrets/'),
-  security_opt: texts,
+  security_opt: stringList,
   shm_size: bytes,
-  stdin_open: yes,
+  stdin_open: trueOrOmitted,
   stop_grace_period: duration,
-  stop_signal: text,
+  stop_signal: string,
   storage_opt: labels,
   sysctls: labels,
-  tmpfs: texts,
-  tty: yes,
-  ulimits: same,
-  user: text,
-  userns_mode: text,
-  uts: text,
+  tmpfs: stringList,
+  tty: trueOrOmitted,
+  ulimits: unchanged,
+  user: string,
+  userns_mode: string,
+  uts: string,
   volumes,
-  volumes_from: texts,
-  volume_driver: text,
-  working_dir: text,
+  volumes_from: stringList,
+  volume_driver: string,
+  working_dir: string,
 }
 
-const nonEmptyTree = (tree: Tree): Tree | undefined =>
-  entriesOf(tree).length > 0 ? tree : undefined
+const nonEmptyTree = (tree: ComposeValue): ComposeValue | undefined =>
+  asEntries(tree).length > 0 ? tree : undefined

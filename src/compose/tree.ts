@@ -1,46 +1,55 @@
 /** What a Compose file says, as plain data. */
-export type Tree = null | string | number | boolean | readonly Tree[] | Branch
-export type Branch = { readonly [key: string]: Tree }
+export type ComposeValue =
+  | null
+  | string
+  | number
+  | boolean
+  | readonly ComposeValue[]
+  | ComposeMapping
+export type ComposeMapping = { readonly [key: string]: ComposeValue }
 
 /** Where something is in a tree: `['services', 'web', 'ports', '0']`. */
-export type Path = readonly string[]
+export type KeyPath = readonly string[]
 
-export const isBranch = (tree: Tree | undefined): tree is Branch =>
+export const isMapping = (tree: ComposeValue | undefined): tree is ComposeMapping =>
   typeof tree === 'object' && tree !== null && !Array.isArray(tree)
 
-export const isList = (tree: Tree | undefined): tree is readonly Tree[] => Array.isArray(tree)
+export const isList = (tree: ComposeValue | undefined): tree is readonly ComposeValue[] =>
+  Array.isArray(tree)
 
-export const entriesOf = (tree: Tree | undefined): [string, Tree][] =>
-  isBranch(tree) ? Object.entries(tree) : []
+export const asEntries = (tree: ComposeValue | undefined): [string, ComposeValue][] =>
+  isMapping(tree) ? Object.entries(tree) : []
 
 /** One that is no list is a list of one. */
-export const itemsOf = (tree: Tree | undefined): readonly Tree[] =>
+export const asList = (tree: ComposeValue | undefined): readonly ComposeValue[] =>
   isList(tree) ? tree : tree === undefined || tree === null ? [] : [tree]
 
-export const textOf = (tree: Tree | undefined): string =>
+export const asString = (tree: ComposeValue | undefined): string =>
   tree === undefined || tree === null ? '' : typeof tree === 'object' ? '' : String(tree)
 
 /** The same tree without what is at `path`. */
-export const without = (tree: Tree, [key, ...rest]: Path): Tree => {
-  if (key === undefined || !isBranch(tree) || !(key in tree)) return tree
+export const omitPath = (tree: ComposeValue, [key, ...rest]: KeyPath): ComposeValue => {
+  if (key === undefined || !isMapping(tree) || !(key in tree)) return tree
   const { [key]: below, ...others } = tree
-  return rest.length === 0 ? others : { ...tree, [key]: without(below ?? null, rest) }
+  return rest.length === 0 ? others : { ...tree, [key]: omitPath(below ?? null, rest) }
 }
 
 /** Each value that is neither list nor map, changed by `change`. */
-export const mapTexts = (
-  tree: Tree,
-  change: (text: string, path: Path) => Tree,
-  path: Path = [],
-): Tree => {
+export const mapStrings = (
+  tree: ComposeValue,
+  change: (text: string, path: KeyPath) => ComposeValue,
+  path: KeyPath = [],
+): ComposeValue => {
   if (typeof tree === 'string') return change(tree, path)
-  if (isList(tree)) return tree.map((one, at) => mapTexts(one, change, [...path, `${at}`]))
-  if (!isBranch(tree)) return tree
+  if (isList(tree)) return tree.map((one, at) => mapStrings(one, change, [...path, `${at}`]))
+  if (!isMapping(tree)) return tree
   return Object.fromEntries(
-    entriesOf(tree).map(([key, below]) => [key, mapTexts(below, change, [...path, key])]),
+    asEntries(tree).map(([key, below]) => [key, mapStrings(below, change, [...path, key])]),
   )
 }
 
 /** What is at `deploy.replicas`. */
-export const below = (tree: Tree | undefined, key: string): Tree | undefined =>
-  key.split('.').reduce<Tree | undefined>((at, part) => (isBranch(at) ? at[part] : undefined), tree)
+export const getPath = (tree: ComposeValue | undefined, key: string): ComposeValue | undefined =>
+  key
+    .split('.')
+    .reduce<ComposeValue | undefined>((at, part) => (isMapping(at) ? at[part] : undefined), tree)

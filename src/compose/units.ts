@@ -11,7 +11,7 @@ const NS: Record<string, number> = {
 }
 
 /** `1m30s` in nanoseconds; undefined: it is no time. */
-export const readDuration = (text: string): number | undefined => {
+export const parseDurationNs = (text: string): number | undefined => {
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h|d|w)/g)]
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) {
     return text === '0' ? 0 : undefined
@@ -20,7 +20,7 @@ export const readDuration = (text: string): number | undefined => {
 }
 
 /** As Compose writes a time: `1m30s`, `500ms`, `1h0m0s`. */
-export const showDuration = (ns: number): string => {
+export const formatDurationNs = (ns: number): string => {
   if (ns === 0) return '0s'
   for (const unit of ['ns', 'µs', 'ms'] as const) {
     const next = { ns: 1e3, µs: 1e6, ms: 1e9 }[unit]
@@ -35,7 +35,7 @@ export const showDuration = (ns: number): string => {
 const POWERS = 'bkmgtp'
 
 /** `64M` in bytes; undefined: it is no size. */
-export const readBytes = (text: string): number | undefined => {
+export const parseBytes = (text: string): number | undefined => {
   // No limit.
   if (text === '-1') return -1
   const [, count, unit] = /^(\d+(?:\.\d+)?) ?(?:([kmgtp])i?b?|b)?$/i.exec(text.trim()) ?? []

@@ -1,10 +1,10 @@
 /** The value of a variable; undefined: it is not set. */
-export type Lookup = (name: string) => string | undefined
+export type VariableLookup = (name: string) => string | undefined
 
-export type Replaced = { text: string } | { problem: string }
+export type InterpolationResult = { text: string } | { problem: string }
 
-export type ReplaceOptions = {
-  lookup: Lookup
+export type InterpolationOptions = {
+  lookup: VariableLookup
   /** A variable that is not set, and for which the text has nothing instead. */
   onUnset?: (name: string) => void
 }
@@ -15,7 +15,7 @@ const NAME = /[A-Za-z_][A-Za-z0-9_]*/y
  * The text with its variables replaced as Compose does it: `$A`, `${A}`, `${A:-b}`, `${A-b}`, `${A:?why}`,
  * `${A?why}`, `${A:+b}`, `${A+b}`, one in another, and `$$` for a dollar. Before anything else a dollar is one.
  */
-export const interpolate = (text: string, options: ReplaceOptions): Replaced => {
+export const interpolate = (text: string, options: InterpolationOptions): InterpolationResult => {
   let made = ''
   for (let at = 0; at < text.length; ) {
     const dollar = text.indexOf('$', at)
@@ -65,14 +65,17 @@ const closingBrace = (text: string, from: number): number | undefined => {
   return undefined
 }
 
-const valueNow = (name: string, { lookup, onUnset }: ReplaceOptions): string => {
+const valueNow = (name: string, { lookup, onUnset }: InterpolationOptions): string => {
   const value = lookup(name)
   if (value === undefined) onUnset?.(name)
   return value ?? ''
 }
 
 /** What stands between the braces; undefined: it is no variable. */
-const inBraces = (inner: string, options: ReplaceOptions): Replaced | undefined => {
+const inBraces = (
+  inner: string,
+  options: InterpolationOptions,
+): InterpolationResult | undefined => {
   const name = nameAt(inner, 0)
   if (name === undefined) return undefined
   if (name === inner) return { text: valueNow(name, options) }

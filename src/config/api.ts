@@ -1,9 +1,9 @@
 import { isIP } from 'node:net'
-import type { Findings } from './config-error.ts'
+import type { Diagnostics } from './config-error.ts'
 import { absolutePath, oneOf, parsePort, portNumber } from './scalars.ts'
 import type { Setting } from './setting.ts'
-import { parsed } from './shape.ts'
-import { reading } from './text-file.ts'
+import { scalar } from './shape.ts'
+import { tryReadText } from './text-file.ts'
 import type { ApiSettings, ChildSettings } from './types.ts'
 
 export type ApiValues = {
@@ -14,7 +14,7 @@ export type ApiValues = {
   api_hosts: string[]
 }
 
-const listenAddress = parsed({
+const listenAddress = scalar({
   expected: 'a port or address:port to listen at, such as 7381 or 0.0.0.0:7381',
   parse: (found) => {
     const [, six, four, digits = ''] =
@@ -27,7 +27,7 @@ const listenAddress = parsed({
 
 const NAME = /^[a-z0-9_](?:[a-z0-9_.-]{0,251}[a-z0-9_])?$/i
 
-const names = parsed({
+const names = scalar({
   expected: 'names by which the API is called, such as node1.example.org',
   parse: (found) => {
     const words = found.split(/[\s,]+/).filter((word) => word !== '')
@@ -80,7 +80,7 @@ export const apiSettings: { readonly [K in keyof ApiValues]: Setting<ApiValues[K
 type Given = Partial<ApiValues> & { serf_port: number; rpc_port: number }
 
 /** The API's part of the settings; what is wrong goes to `findings`. */
-export const readApi = async (
+export const resolveApiSettings = async (
   given: Given,
   {
     children,
@@ -89,7 +89,7 @@ export const readApi = async (
   }: {
     children: readonly Pick<ChildSettings, 'name' | 'ports' | 'expose'>[]
     readFile: (path: string) => Promise<string>
-    findings: Findings
+    findings: Diagnostics
   },
 ): Promise<ApiSettings> => {
   const { api = 'events', api_port: port = 7380, api_publish: publish, api_hosts = [] } = given
@@ -153,7 +153,7 @@ const readToken = async (
   }: { readFile: (path: string) => Promise<string>; problem: (message: string) => void },
 ): Promise<string | undefined> => {
   if (path === undefined) return undefined
-  const { text, problem: why } = await reading(path, readFile)
+  const { text, problem: why } = await tryReadText(path, readFile)
   const token = text?.trim()
   if (token !== undefined && /^[!-~]{16,1024}$/.test(token)) return token
   const what = why === undefined ? `${path} holds no` : `cannot read ${path}: ${why}; expected a`

@@ -1,14 +1,14 @@
 import type { NamedChild } from './children.ts'
 import { portKey } from './ports.ts'
 import type { NodeValues } from './settings.ts'
-import type { At } from './shape.ts'
-import type { ChildSettings, Port } from './types.ts'
-import { report, type Value, warn } from './yaml-value.ts'
+import type { Located } from './shape.ts'
+import type { ChildPort, ChildSettings } from './types.ts'
+import { report, warn, type YamlValue } from './yaml-value.ts'
 
 const DNS_PORT = 53
 
 /** Whether a child has the port of our DNS, which then is off. */
-export const hasDnsPort = ({ ports, expose }: Pick<ChildSettings, 'ports' | 'expose'>): boolean =>
+export const usesDnsPort = ({ ports, expose }: Pick<ChildSettings, 'ports' | 'expose'>): boolean =>
   [...ports, ...expose].some(({ container }) => container === DNS_PORT)
 
 /**
@@ -25,7 +25,7 @@ export const checkPorts = (
     ports: ofAll,
   }: Pick<NodeValues, 'serf_port' | 'rpc_port' | 'dns' | 'ports'> & { peer_port?: number },
 ): void => {
-  const hosts = new Map<string, { port: Port; child: string }>()
+  const hosts = new Map<string, { port: ChildPort; child: string }>()
   const users = new Map<string, string>()
   const shared = new Set(ofAll.map(({ at }) => at))
   let isDnsOff = !dns
@@ -54,9 +54,9 @@ export const checkPorts = (
   }
 }
 
-type Use = { port: Port; child: string }
+type Use = { port: ChildPort; child: string }
 
-const checkHost = (hosts: Map<string, Use>, { port, child }: Use, at: Value): void => {
+const checkHost = (hosts: Map<string, Use>, { port, child }: Use, at: YamlValue): void => {
   if (port.host === undefined) return
   const key = `${port.host}/${port.protocol}`
   const taken = [hosts.get(key), hosts.get(`${key} at ${port.address ?? ''}`)].find(
@@ -71,7 +71,7 @@ const checkHost = (hosts: Map<string, Use>, { port, child }: Use, at: Value): vo
   hosts.set(port.address === undefined ? key : `${key} at ${port.address}`, { port, child })
 }
 
-const clash = (one: Port, other: Port): boolean => one.container !== other.container
+const clash = (one: ChildPort, other: ChildPort): boolean => one.container !== other.container
 
-const each = (list: readonly At<Port[]>[]): { port: Port; at: Value }[] =>
+const each = (list: readonly Located<ChildPort[]>[]): { port: ChildPort; at: YamlValue }[] =>
   list.flatMap(({ is, at }) => is.map((port) => ({ port, at })))

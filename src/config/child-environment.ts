@@ -1,27 +1,27 @@
 import { posix } from 'node:path'
-import { unquoted } from '../lib/unquoted.ts'
-import type { WrittenChild } from './child-keys.ts'
+import { stripQuotes } from '../lib/unquoted.ts'
+import type { RawChild } from './child-keys.ts'
 import { parseEnvFile } from './env-file.ts'
-import type { EnvFile } from './env-file-key.ts'
-import type { FileSurroundings } from './given-files.ts'
-import { IDENTITY } from './identity.ts'
-import type { Pair } from './pairs.ts'
-import type { At } from './shape.ts'
-import { reading } from './text-file.ts'
-import { report, type Value, warn } from './yaml-value.ts'
+import type { EnvFileEntry } from './env-file-key.ts'
+import type { FileResolveContext } from './given-files.ts'
+import { IDENTITY_VARIABLES } from './identity.ts'
+import type { KeyValueEntry } from './pairs.ts'
+import type { Located } from './shape.ts'
+import { tryReadText } from './text-file.ts'
+import { report, warn, type YamlValue } from './yaml-value.ts'
 
-export type Surroundings = FileSurroundings & {
+export type ResolveContext = FileResolveContext & {
   readFile: (path: string) => Promise<string>
 }
 
 /** `called`: what messages say for the name, which in an env_file may be a piece of a value. */
-type Found = Pair & { called?: string }
+type Found = KeyValueEntry & { called?: string }
 
 /** env_file, then environment, then `serfnode.environment`: the later wins. */
-export const childEnvironment = async (
-  { environment = [], env_file = [] }: Partial<WrittenChild>,
-  ofNode: readonly Pair[],
-  around: Surroundings,
+export const resolveChildEnvironment = async (
+  { environment = [], env_file = [] }: Partial<RawChild>,
+  ofNode: readonly KeyValueEntry[],
+  around: ResolveContext,
 ): Promise<Record<string, string>> => {
   const files: Found[] = []
   for (const file of env_file) files.push(...(await readEnvFile(file, around)))
@@ -34,13 +34,13 @@ export const childEnvironment = async (
 }
 
 const readEnvFile = async (
-  { is, at }: At<EnvFile>,
-  { folder, env, readFile }: Surroundings,
+  { is, at }: Located<EnvFileEntry>,
+  { folder, env, readFile }: ResolveContext,
 ): Promise<Found[]> => {
   // What is absolute exists only in the node.
   if (env === undefined && posix.isAbsolute(is.path)) return []
   const path = posix.isAbsolute(is.path) ? is.path : posix.join(folder, is.path)
-  const { text, problem, isAbsent } = await reading(path, readFile)
+  const { text, problem, isAbsent } = await tryReadText(path, readFile)
   if (isAbsent && !is.required) return []
   if (text === undefined) return report(at, `cannot read ${path}: ${problem}`) ?? []
   const lines = parseEnvFile(path, text, at.source)
@@ -50,9 +50,9 @@ const readEnvFile = async (
 
 const takeFromNode = (
   { name, called = name, at }: Found,
-  { env }: Surroundings,
+  { env }: ResolveContext,
 ): string | undefined => {
-  if ((IDENTITY as readonly string[]).includes(name)) return `\${${name}}`
+  if ((IDENTITY_VARIABLES as readonly string[]).includes(name)) return `\${${name}}`
   if (env === undefined) return undefined
   const value = Object.hasOwn(env, name) ? env[name] : undefined
   if (value === undefined)
@@ -60,14 +60,14 @@ const takeFromNode = (
   if (name.startsWith('SERFNODE_TOKEN') || /SN1-/i.test(value)) {
     return report(at, `${called} holds the cluster's token, which no child may have`)
   }
-  if (unquoted(value) !== value) warn(at, `${called} ${IN_QUOTES}`)
+  if (stripQuotes(value) !== value) warn(at, `${called} ${IN_QUOTES}`)
   return value
 }
 
 const IN_QUOTES =
   'has quotes around its value in the node, which the child gets too; "docker run --env-file" keeps them, so leave them out there'
 
-const placeInFile = ({ source }: Value, file: string, line: number): Value => ({
+const placeInFile = ({ source }: YamlValue, file: string, line: number): YamlValue => ({
   node: { range: [0, 0, 0] },
   path: '',
   source: { ...source, file, place: () => ({ line }) },

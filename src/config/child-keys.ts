@@ -1,52 +1,52 @@
-import { commandWords } from './command-words.ts'
-import { dependsOn, type WrittenDependency } from './depends-on.ts'
-import { type EnvFile, envFile } from './env-file-key.ts'
-import { COMPOSE_KEYS } from './foreign-words.ts'
-import { type FileUse, fileUses } from './given-files.ts'
+import { commandParser } from './command-words.ts'
+import { dependsOn, type RawDependency } from './depends-on.ts'
+import { type EnvFileEntry, envFile } from './env-file-key.ts'
+import { UNSUPPORTED_COMPOSE_KEYS } from './foreign-words.ts'
+import { type FileReference, fileReferences } from './given-files.ts'
 import { healthcheck } from './healthcheck.ts'
-import { hostKeys, type WrittenHost } from './host-keys.ts'
-import { checkLabelName, checkVariableName, type Pair, pairs } from './pairs.ts'
+import { hostConfigKeys, type RawHostConfig } from './host-keys.ts'
+import { checkLabelName, checkVariableName, type KeyValueEntry, keyValues } from './pairs.ts'
 import { exposed, ports } from './ports.ts'
 import { restart, restartUnhealthy } from './restart.ts'
 import {
   absolutePath,
-  bytes,
+  boolean,
   capability,
-  cpuShare,
+  cpuCount,
   duration,
-  flag,
   imageName,
   isHostName,
   matching,
+  memoryLimit,
   oneOf,
   signal,
 } from './scalars.ts'
-import { Advice, type At, at, type Fields, listOf, parsed } from './shape.ts'
-import { templates, type WrittenTemplate } from './templates.ts'
-import type { ChildSettings, HealthCheck, Link, Mount, Port } from './types.ts'
+import { type FieldSpecs, Hint, type Located, listOf, located, scalar } from './shape.ts'
+import { type RawTemplate, templates } from './templates.ts'
+import type { ChildLink, ChildMount, ChildPort, ChildSettings, HealthCheck } from './types.ts'
 import { volume } from './volumes.ts'
 
 /** A child as it is written; relations and files are looked at once all children are known. */
-export type WrittenChild = WrittenHost & {
-  configs: At<Partial<FileUse>>[]
-  secrets: At<Partial<FileUse>>[]
-  templates: At<Partial<WrittenTemplate>>[]
+export type RawChild = RawHostConfig & {
+  configs: Located<Partial<FileReference>>[]
+  secrets: Located<Partial<FileReference>>[]
+  templates: Located<Partial<RawTemplate>>[]
   image: string
   pull: ChildSettings['pull']
   command: string[]
   entrypoint: string[]
-  environment: Pair[]
-  env_file: At<EnvFile>[]
-  volumes: At<Mount>[]
-  volumes_from: At<string>[]
-  ports: At<Port[]>[]
-  expose: At<Port[]>[]
-  links: At<Link>[]
-  depends_on: At<WrittenDependency>[]
+  environment: KeyValueEntry[]
+  env_file: Located<EnvFileEntry>[]
+  volumes: Located<ChildMount>[]
+  volumes_from: Located<string>[]
+  ports: Located<ChildPort[]>[]
+  expose: Located<ChildPort[]>[]
+  links: Located<ChildLink>[]
+  depends_on: Located<RawDependency>[]
   restart: ChildSettings['restart']
   healthcheck: HealthCheck
   restart_unhealthy: ChildSettings['restart_unhealthy']
-  needs: At<string>[]
+  needs: Located<string>[]
   wants: string[]
   working_dir: string
   user: string
@@ -56,7 +56,7 @@ export type WrittenChild = WrittenHost & {
   cap_add: string[]
   cap_drop: string[]
   tmpfs: [string, string][]
-  labels: Pair[]
+  labels: KeyValueEntry[]
   stop_signal: string
   stop_grace_period: number
   mem_limit: number
@@ -76,27 +76,27 @@ const ROLE = /^(?!\.{1,2}$)[!-.0-[\]-~](?:[ -.0-[\]-~]{0,62}[!-.0-[\]-~])?$/
 const NO_ROLE = /^(?:localhost\d?|.*\.localhost|localhost\..*|broadcasthost|ip6-.*|__proto__)$/i
 
 /** A role as members carry it in their tags; other nodes refuse any that this does not take. */
-export const roleName = parsed({
+export const roleName = scalar({
   expected: 'the name of a role: 64 ASCII characters at most, without / and \\, not localhost',
   parse: (found) =>
     ROLE.test(found.trim()) && !NO_ROLE.test(found.trim()) ? found.trim() : undefined,
 })
 
-export const environmentPairs = pairs(
+export const environmentPairs = keyValues(
   'variables as a map, or as a list of NAME=value',
   checkVariableName,
 )
 
-const link = parsed<Link>({
+const link = scalar<ChildLink>({
   expected: 'a link such as "db" or "db:database"',
   parse: (found) => {
     const [child = '', alias = child, ...more] = found.split(':')
     if (!CHILD_NAME.test(child) || more.length > 0) return undefined
-    return isHostName(alias) ? { child, alias } : new Advice(`"${alias}" is not a valid host name`)
+    return isHostName(alias) ? { child, alias } : new Hint(`"${alias}" is not a valid host name`)
   },
 })
 
-const tmpfs = parsed<[string, string]>({
+const tmpfs = scalar<[string, string]>({
   expected: 'a path such as /run or /run:size=64m',
   parse: (found) => {
     const [, path, options = ''] = /^(\/[^:]*)(?::([\w=,.%-]+))?$/.exec(found) ?? []
@@ -105,7 +105,7 @@ const tmpfs = parsed<[string, string]>({
 })
 
 /** The keys of a child, once: from here come reading, the JSON Schema and docs/settings.md. */
-export const childKeys: Fields<WrittenChild> = {
+export const childKeys: FieldSpecs<RawChild> = {
   image: { shape: imageName, meaning: 'The image to run, or an image id.', required: true },
   pull: {
     shape: oneOf(['always', 'missing', 'never']),
@@ -113,12 +113,12 @@ export const childKeys: Fields<WrittenChild> = {
       'When to pull the image: `always`, `missing` (the default: if the engine does not have it) or `never`.',
   },
   command: {
-    shape: commandWords,
+    shape: commandParser,
     meaning:
       "Replaces the image's command. A text is split at spaces, except inside quotes; a backslash at the end of a line joins it with the next. No shell is used.",
   },
   entrypoint: {
-    shape: commandWords,
+    shape: commandParser,
     meaning: "Replaces the image's entrypoint; `[]` removes it. Written as `command` is.",
   },
   environment: {
@@ -127,31 +127,31 @@ export const childKeys: Fields<WrittenChild> = {
       "Variables, as a map or a list of `NAME=value`. `NAME` alone takes the node's own value. They win over `env_file`; `serfnode.environment` wins over them.",
   },
   env_file: {
-    shape: listOf(at(envFile), { orOne: true }),
+    shape: listOf(located(envFile), { orOne: true }),
     meaning:
       'Files with lines `NAME=value`. Later files win. Paths are relative to serfnode.yml. `{path: local.env, required: false}` is a file that may be absent.',
   },
   volumes: {
-    shape: listOf(at(volume)),
+    shape: listOf(located(volume)),
     meaning:
       "Mounts: `name:/path`, `/host/path:/path`, `/path` (anonymous), with `:ro` for read-only and `:z` or `:Z` for SELinux; or maps of type (also `tmpfs`), source, target, read_only. Docker's socket is mounted only if it is written here, with a warning.",
   },
   volumes_from: {
-    shape: listOf(at(volumesFrom), { orOne: true }),
+    shape: listOf(located(volumesFrom), { orOne: true }),
     meaning:
       'Children whose mounts this one gets too, or `container:NAME` for another container of this engine. A name that no child has is taken for such a container, with a warning.',
   },
   ports: {
-    shape: listOf(at(ports), { orOne: true }),
+    shape: listOf(located(ports), { orOne: true }),
     meaning:
       'Ports to publish: `"8080:80"`, `"80"`, `"127.0.0.1:8080:80/udp"`, ranges of 100 at most; or maps of target, published, protocol, host_ip.',
   },
   expose: {
-    shape: listOf(at(exposed), { orOne: true }),
+    shape: listOf(located(exposed), { orOne: true }),
     meaning: 'Ports of this child that are not published on the host: `"80"`, `"53/udp"`.',
   },
   links: {
-    shape: listOf(at(link), { orOne: true }),
+    shape: listOf(located(link), { orOne: true }),
     meaning:
       '`sibling` or `sibling:alias`: a host name for another child of this node. It wins over a role of the same name.',
   },
@@ -176,7 +176,7 @@ export const childKeys: Fields<WrittenChild> = {
       'How long the child may be unhealthy before it is restarted, or `never`. `{after: 1m, times: 3}` is the default: it is restarted three times in a row at most.',
   },
   needs: {
-    shape: listOf(at(roleName), { orOne: true }),
+    shape: listOf(located(roleName), { orOne: true }),
     meaning: 'Roles of other nodes that must have a live member before this child starts.',
   },
   wants: {
@@ -190,11 +190,11 @@ export const childKeys: Fields<WrittenChild> = {
     meaning: 'The user, and group, that the command runs as.',
   },
   privileged: {
-    shape: flag,
+    shape: boolean,
     meaning: 'true: the child has all rights of root on the host.',
   },
-  read_only: { shape: flag, meaning: "true: the image's files cannot be changed." },
-  init: { shape: flag, meaning: "true: Docker's small init runs as PID 1 of the child." },
+  read_only: { shape: boolean, meaning: "true: the image's files cannot be changed." },
+  init: { shape: boolean, meaning: "true: Docker's small init runs as PID 1 of the child." },
   cap_add: { shape: listOf(capability), meaning: 'Capabilities to add, such as `NET_ADMIN`.' },
   cap_drop: { shape: listOf(capability), meaning: 'Capabilities to remove, or `ALL`.' },
   tmpfs: {
@@ -202,7 +202,7 @@ export const childKeys: Fields<WrittenChild> = {
     meaning: 'Folders in memory: `/run` or `/run:size=64m`.',
   },
   labels: {
-    shape: pairs('labels as a map, or as a list of name=value', checkLabelName),
+    shape: keyValues('labels as a map, or as a list of name=value', checkLabelName),
     meaning: 'Labels of the container; `io.serfnode.` is reserved.',
   },
   stop_signal: {
@@ -214,12 +214,12 @@ export const childKeys: Fields<WrittenChild> = {
     meaning: 'Time between that signal and SIGKILL, such as `10s` or `1m30s`.',
   },
   configs: {
-    shape: fileUses,
+    shape: fileReferences,
     meaning:
       'Files from `configs:` beside `children:`, by their names. A child has them at `/NAME`; `{source, target, uid, gid, mode}` changes that.',
   },
   secrets: {
-    shape: fileUses,
+    shape: fileReferences,
     meaning: 'The same from `secrets:`, at `/run/secrets/NAME`.',
   },
   templates: {
@@ -228,11 +228,11 @@ export const childKeys: Fields<WrittenChild> = {
       'Files in the child that are generated from the members of the cluster, and regenerated when the members change: `[{source: nginx.conf.liquid, target: /etc/nginx/nginx.conf, signal: HUP}]`. See docs/templates.md.',
   },
   mem_limit: {
-    shape: bytes,
+    shape: memoryLimit,
     meaning: 'The most memory it may use, such as `256m`; at least `6m`.',
   },
-  cpus: { shape: cpuShare, meaning: 'The most CPUs it may use, such as `0.5`.' },
-  ...hostKeys,
+  cpus: { shape: cpuCount, meaning: 'The most CPUs it may use, such as `0.5`.' },
+  ...hostConfigKeys,
 }
 
 const NETWORK = "children share their node's network"
@@ -240,8 +240,10 @@ const NETWORK = "children share their node's network"
 const HOSTNAME = `${NETWORK}, and with it the hostname: give --hostname to the docker run of the node`
 
 /** What to do instead of keys that people know from Compose. */
-export const childAdvice: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(COMPOSE_KEYS.map((key) => [key, 'Compose has it, a child does not'])),
+export const childKeyHints: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    UNSUPPORTED_COMPOSE_KEYS.map((key) => [key, 'Compose has it, a child does not']),
+  ),
   build: 'build the image first and name it with "image"',
   container_name: 'the name is made of the names of child and node',
   deploy: 'use "mem_limit" and "cpus" for limits, and more nodes for replicas',

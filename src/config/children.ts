@@ -1,20 +1,20 @@
 import { isMap } from 'yaml'
-import { CHILD_NAME, childAdvice, childKeys, type WrittenChild } from './child-keys.ts'
-import { fieldsSchema, type JsonSchema, readFields, type Shape } from './shape.ts'
+import { CHILD_NAME, childKeyHints, childKeys, type RawChild } from './child-keys.ts'
+import { fieldsSchema, readFields, type ValueParser, type YamlJsonSchema } from './shape.ts'
 import {
-  type Entry,
-  entriesOf,
-  isNothing,
-  itemsOf,
-  refuse,
+  isNull,
+  listItems,
+  mapEntries,
   report,
-  type Value,
+  reportInvalid,
+  type YamlEntry,
+  type YamlValue,
 } from './yaml-value.ts'
 
 /** One child as written. `at` is the place of its name. */
-export type NamedChild = { name: string; at: Value; written: Partial<WrittenChild> }
+export type NamedChild = { name: string; at: YamlValue; written: Partial<RawChild> }
 
-export type WrittenChildren = {
+export type RawChildren = {
   /** Whether the file is a list, whose order is the order of start. */
   ordered: boolean
   children: NamedChild[]
@@ -24,20 +24,20 @@ const MOST_CHILDREN = 500
 const EXPECTED = 'a map of children, or a list of maps with one child each'
 
 /** `children:` in both spellings: the list of 2015 and a map in Compose's words. */
-export const childrenShape: Shape<WrittenChildren> = {
+export const childrenParser: ValueParser<RawChildren> = {
   expected: EXPECTED,
   schema: childrenSchema(),
   read: (value) => readChildren(value),
 }
 
 /** The JSON Schema of one child. */
-export const childSchema = (): JsonSchema => fieldsSchema(childKeys, true)
+export const childSchema = (): YamlJsonSchema => fieldsSchema(childKeys, true)
 
-const readChildren = (value: Value): WrittenChildren => {
-  const items = itemsOf(value)
-  const entries = items?.flatMap((item) => onlyEntry(item) ?? []) ?? entriesOf(value)
+const readChildren = (value: YamlValue): RawChildren => {
+  const items = listItems(value)
+  const entries = items?.flatMap((item) => onlyEntry(item) ?? []) ?? mapEntries(value)
   if (entries === undefined) {
-    refuse(value, EXPECTED)
+    reportInvalid(value, EXPECTED)
     return { ordered: false, children: [] }
   }
   if (entries.length > MOST_CHILDREN) {
@@ -45,7 +45,7 @@ const readChildren = (value: Value): WrittenChildren => {
     return { ordered: false, children: [] }
   }
   const children: NamedChild[] = []
-  const first = new Map<string, Value>()
+  const first = new Map<string, YamlValue>()
   for (const entry of entries) {
     const before = first.get(entry.key)
     if (before !== undefined)
@@ -58,9 +58,9 @@ const readChildren = (value: Value): WrittenChildren => {
   return { ordered: items !== undefined, children }
 }
 
-const onlyEntry = (item: Value): Entry | undefined => {
-  const entries = entriesOf(item)
-  if (entries === undefined) return refuse(item, 'a map with one child')
+const onlyEntry = (item: YamlValue): YamlEntry | undefined => {
+  const entries = mapEntries(item)
+  if (entries === undefined) return reportInvalid(item, 'a map with one child')
   const [entry, next] = entries
   if (entry === undefined) return report(item, 'found an empty map, expected a map with one child')
   if (next !== undefined) {
@@ -72,30 +72,30 @@ const onlyEntry = (item: Value): Entry | undefined => {
   return { ...entry, value: { ...entry.value, path: `children.${entry.key}` } }
 }
 
-const readChild = ({ key, at, value }: Entry): NamedChild[] | undefined => {
+const readChild = ({ key, at, value }: YamlEntry): NamedChild[] | undefined => {
   if (Object.hasOwn(childKeys, key) && !isMap(value.node)) {
     return report(at, `"${key}" is a key of a child; indent it further than the child's name`)
   }
   if (!CHILD_NAME.test(key)) {
     const advice = "up to 63 letters, digits, '_', '.' or '-', beginning with a letter or digit"
-    return refuse(at, "a child's name", { advice })
+    return reportInvalid(at, "a child's name", { advice })
   }
-  if (isNothing(value)) return report(at, `child "${key}" is empty, expected at least "image"`)
-  const written = readFields<WrittenChild>(value, childKeys, {
-    advice: childAdvice,
+  if (isNull(value)) return report(at, `child "${key}" is empty, expected at least "image"`)
+  const written = readFields<RawChild>(value, childKeys, {
+    advice: childKeyHints,
     extensions: true,
   })
   // A child that cannot be read still counts as a name, or links to it would be reported too.
   return [{ name: key, at: { ...at, path: `children.${key}` }, written: written ?? {} }]
 }
 
-const lineOf = (value: Value): string => {
+const lineOf = (value: YamlValue): string => {
   const { range } = value.node as { range?: [number, number, number] }
   const line = range ? value.source.place(range[0]).line : undefined
   return line === undefined ? '' : ` (first on line ${line})`
 }
 
-function childrenSchema(): JsonSchema {
+function childrenSchema(): YamlJsonSchema {
   const child = { $ref: '#/definitions/child' }
   const map = {
     type: 'object',

@@ -1,23 +1,25 @@
 import { isScalar, Scalar } from 'yaml'
-import { text } from './scalars.ts'
-import { Advice, listOf, parsed, type Shape } from './shape.ts'
-import { textOf, type Value } from './yaml-value.ts'
+import { string } from './scalars.ts'
+import { Hint, listOf, scalar, type ValueParser } from './shape.ts'
+import { scalarText, type YamlValue } from './yaml-value.ts'
 
 /**
  * Splits a command as a shell would read its words: quotes and backslashes, also those that join
  * lines, and nothing else. No shell runs it, so an operator between words is a mistake.
  */
-export const splitWords = (command: string): string[] | Advice => {
-  const words = wordsOf(command)
-  return Array.isArray(words) ? words.map(({ text }) => text) : new Advice(words.problem)
+export const splitCommand = (command: string): string[] | Hint => {
+  const words = tokenizeCommand(command)
+  return Array.isArray(words) ? words.map(({ text }) => text) : new Hint(words.problem)
 }
 
 /** A word and where it begins. */
-export type Word = { text: string; at: number }
+export type CommandToken = { text: string; at: number }
 
 /** As splitWords, with places: of every word, or of what is wrong. */
-export const wordsOf = (command: string): Word[] | { problem: string; at: number } => {
-  const words: Word[] = []
+export const tokenizeCommand = (
+  command: string,
+): CommandToken[] | { problem: string; at: number } => {
+  const words: CommandToken[] = []
   for (let at = 0; ; ) {
     while (SPACE.test(command[at] ?? '')) at++
     // The last line may end in a backslash too, without a next one.
@@ -42,22 +44,22 @@ export const wordsOf = (command: string): Word[] | { problem: string; at: number
 }
 
 /** A command as a text or as a list of its words. */
-export const commandWords: Shape<string[]> = {
+export const commandParser: ValueParser<string[]> = {
   expected: 'a command, or a list of its words',
   schema: { type: ['string', 'array'], items: { type: ['string', 'number', 'boolean'] } },
   read: (value) =>
-    textOf(value) === undefined ? wordList.read(value) : wordText.read(withLinesJoined(value)),
+    scalarText(value) === undefined ? wordList.read(value) : wordText.read(withLinesJoined(value)),
 }
 
-const wordList = listOf(text('a word of the command'))
-const wordText = parsed({ expected: 'a command, or a list of its words', parse: splitWords })
+const wordList = listOf(string('a word of the command'))
+const wordText = scalar({ expected: 'a command, or a list of its words', parse: splitCommand })
 
 /** YAML makes a space of a line's end in some texts, so that a backslash before it joins nothing. */
-const withLinesJoined = (value: Value): Value => {
+const withLinesJoined = (value: YamlValue): YamlValue => {
   const { node, source } = value
   if (!isScalar(node) || !node.range || !FOLDED.has(node.type ?? '')) return value
   if (!JOIN.test(source.text.slice(node.range[0], node.range[1]))) return value
-  const joined = new Scalar(textOf(value)!.replace(/\\(?= |$)/gm, ''))
+  const joined = new Scalar(scalarText(value)!.replace(/\\(?= |$)/gm, ''))
   return { ...value, node: Object.assign(joined, { range: node.range }) }
 }
 

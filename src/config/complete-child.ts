@@ -1,24 +1,24 @@
 import { posix } from 'node:path'
-import { childEnvironment, type Surroundings } from './child-environment.ts'
-import type { WrittenChild } from './child-keys.ts'
+import { type ResolveContext, resolveChildEnvironment } from './child-environment.ts'
+import type { RawChild } from './child-keys.ts'
 import type { NamedChild } from './children.ts'
-import { givenFiles } from './given-files.ts'
-import { UNHEALTHY_RESTARTS } from './restart.ts'
-import { securityOptions } from './security-options.ts'
+import { resolveInjectedFiles } from './given-files.ts'
+import { DEFAULT_UNHEALTHY_RESTARTS } from './restart.ts'
+import { resolveSecurityOptions } from './security-options.ts'
 import type { NodeValues } from './settings.ts'
-import type { At } from './shape.ts'
-import { completeTemplates } from './templates.ts'
-import type { ChildSettings, Mount } from './types.ts'
-import { givesEngine } from './volumes.ts'
+import type { Located } from './shape.ts'
+import { resolveTemplates } from './templates.ts'
+import type { ChildMount, ChildSettings } from './types.ts'
+import { exposesDockerSocket } from './volumes.ts'
 import { report, warn } from './yaml-value.ts'
 
 /** What `serfnode:` adds to every child. */
-export type Additions = Pick<NodeValues, 'ports' | 'volumes' | 'volumes_from' | 'environment'>
+export type NodeWideOptions = Pick<NodeValues, 'ports' | 'volumes' | 'volumes_from' | 'environment'>
 
 /** The child as written with ports, mounts and siblings of the whole node. */
-export const addOfNode = (
+export const addNodeWideOptions = (
   { name, at, written }: NamedChild,
-  { ports, volumes, volumes_from }: Additions,
+  { ports, volumes, volumes_from }: NodeWideOptions,
 ): NamedChild => {
   const targets = new Set(volumes.map(({ is }) => is.target))
   const own = (written.volumes ?? []).filter(({ is }) => !targets.has(is.target))
@@ -36,10 +36,10 @@ export const addOfNode = (
 }
 
 /** Fills in what is not written, and reads the files that the child names. */
-export const completeChild = async (
+export const resolveChild = async (
   { name, written }: NamedChild,
-  additions: Additions,
-  around: Surroundings,
+  additions: NodeWideOptions,
+  around: ResolveContext,
 ): Promise<ChildSettings> => {
   const { environment, env_file, tmpfs = [], labels = [], ...rest } = written
   const { volumes, volumes_from, ports, expose, links, needs, depends_on, ...others } = rest
@@ -53,11 +53,15 @@ export const completeChild = async (
     read_only: false,
     init: false,
     restart: { policy: 'always' },
-    restart_unhealthy: UNHEALTHY_RESTARTS,
+    restart_unhealthy: DEFAULT_UNHEALTHY_RESTARTS,
     ...plain,
     name,
     image: plain.image ?? '',
-    environment: await childEnvironment({ environment, env_file }, additions.environment, around),
+    environment: await resolveChildEnvironment(
+      { environment, env_file },
+      additions.environment,
+      around,
+    ),
     volumes: checkedMounts(volumes ?? [], tmpfs),
     volumes_from: unique(values(volumes_from)),
     ports: unique(values(ports).flat()),
@@ -66,23 +70,23 @@ export const completeChild = async (
     depends_on: values(depends_on).map(({ child, condition }) => ({ child, condition })),
     needs: unique(values(needs)),
     tmpfs: Object.fromEntries(tmpfs),
-    files: await givenFiles(
+    files: await resolveInjectedFiles(
       { ...(configs && { configs }), ...(secrets && { secrets }) },
       around,
       whyNoFile(written),
     ),
-    templates: await completeTemplates(templates, around, whyNoFile(written)),
-    ...(security_opt && { security_opt: await securityOptions(security_opt, around) }),
+    templates: await resolveTemplates(templates, around, whyNoFile(written)),
+    ...(security_opt && { security_opt: await resolveSecurityOptions(security_opt, around) }),
     labels: Object.fromEntries(labels.map((label) => [label.name, label.value ?? ''])),
   }
 }
 
 /** Refuses two mounts at one path, and warns of those that give the engine away. */
-const checkedMounts = (volumes: At<Mount>[], tmpfs: WrittenChild['tmpfs']): Mount[] => {
+const checkedMounts = (volumes: Located<ChildMount>[], tmpfs: RawChild['tmpfs']): ChildMount[] => {
   const targets = new Set(tmpfs.map(([path]) => path))
   for (const { is, at } of volumes) {
     if (targets.has(is.target)) report(at, `a second mount at ${is.target}, expected one`)
-    if (givesEngine(is)) {
+    if (exposesDockerSocket(is)) {
       warn(at, `${is.source} gives this child the Docker engine, and so root on the host`)
     }
     targets.add(is.target)
@@ -108,7 +112,7 @@ const whyNoFile =
       : `the child is read_only; mount a volume at ${folder} for it`
   }
 
-const values = <T>(list: readonly At<T>[] = []): T[] => list.map(({ is }) => is)
+const values = <T>(list: readonly Located<T>[] = []): T[] => list.map(({ is }) => is)
 
 const unique = <T>(list: readonly T[]): T[] => [
   ...new Map(list.map((each) => [JSON.stringify(each), each])).values(),

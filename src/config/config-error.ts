@@ -1,8 +1,8 @@
 import { SerfnodeError } from '../lib/errors.ts'
-import { printable } from './printable.ts'
+import { sanitize } from './printable.ts'
 
 /** One thing that is wrong, and where. `file` is `environment` for variables. */
-export type Problem = { file: string; line?: number; column?: number; message: string }
+export type ConfigProblem = { file: string; line?: number; column?: number; message: string }
 
 const MOST_SHOWN = 10
 const MOST_KEPT = 1000
@@ -12,9 +12,9 @@ const MOST_KEPT = 1000
  * message has one line for each, `file:line:column: what was found, what was expected`.
  */
 export class ConfigError extends SerfnodeError<'config'> {
-  readonly problems: readonly Problem[]
+  readonly problems: readonly ConfigProblem[]
 
-  constructor(problems: readonly Problem[]) {
+  constructor(problems: readonly ConfigProblem[]) {
     const shown = [...problems].sort(byPlace).slice(0, MOST_SHOWN)
     const rest = problems.length - shown.length
     const lines = shown.map(formatProblem)
@@ -25,24 +25,24 @@ export class ConfigError extends SerfnodeError<'config'> {
 }
 
 /** `serfnode.yml:3:14: serfnode.role: found ...`; a person's editor can jump there. */
-export const formatProblem = ({ file, line, column, message }: Problem): string =>
+export const formatProblem = ({ file, line, column, message }: ConfigProblem): string =>
   [file, line, column, ` ${message}`].filter((part) => part !== undefined).join(':')
 
 /** Gathers problems and warnings, so that one run of a command shows several. */
-export type Findings = {
-  problem: (problem: Problem) => void
-  warning: (problem: Problem) => void
+export type Diagnostics = {
+  problem: (problem: ConfigProblem) => void
+  warning: (problem: ConfigProblem) => void
   warnings: () => string[]
   /** @throws ConfigError when there was any problem. */
   throwIfAny: () => void
 }
 
-export const createFindings = (): Findings => {
-  const problems: Problem[] = []
-  const warnings: Problem[] = []
-  const keep = (list: Problem[], found: Problem) => {
+export const createDiagnostics = (): Diagnostics => {
+  const problems: ConfigProblem[] = []
+  const warnings: ConfigProblem[] = []
+  const keep = (list: ConfigProblem[], found: ConfigProblem) => {
     if (list.length >= MOST_KEPT) return
-    list.push({ ...found, file: printable(found.file), message: printable(found.message) })
+    list.push({ ...found, file: sanitize(found.file), message: sanitize(found.message) })
   }
   return {
     problem: (found) => keep(problems, found),
@@ -54,7 +54,7 @@ export const createFindings = (): Findings => {
   }
 }
 
-const byPlace = (a: Problem, b: Problem): number =>
+const byPlace = (a: ConfigProblem, b: ConfigProblem): number =>
   a.file === b.file
     ? (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0)
     : Number(b.file === 'environment') - Number(a.file === 'environment')

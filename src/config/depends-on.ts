@@ -1,28 +1,35 @@
 import { isMap } from 'yaml'
-import { flag, matching, oneOf } from './scalars.ts'
-import { type At, type Fields, fieldsSchema, listOf, readFields, type Shape } from './shape.ts'
-import type { Dependency } from './types.ts'
-import { entriesOf, isNothing, refuse } from './yaml-value.ts'
+import { boolean, matching, oneOf } from './scalars.ts'
+import {
+  type FieldSpecs,
+  fieldsSchema,
+  type Located,
+  listOf,
+  readFields,
+  type ValueParser,
+} from './shape.ts'
+import type { ChildDependency } from './types.ts'
+import { isNull, mapEntries, reportInvalid } from './yaml-value.ts'
 
 /** As written; one that is not `required` may be missing. */
-export type WrittenDependency = Dependency & { required: boolean }
+export type RawDependency = ChildDependency & { required: boolean }
 
-type Long = { condition: Dependency['condition']; required: boolean }
+type Long = { condition: ChildDependency['condition']; required: boolean }
 
 const EXPECTED = 'children beside it as a list, or as a map with a condition for each'
 const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const
 
 const name = matching('the name of a child beside it', /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/)
 
-const fields: Fields<Long> = {
+const fields: FieldSpecs<Long> = {
   condition: { shape: oneOf(CONDITIONS), meaning: 'What must be true of it first.' },
-  required: { shape: flag, meaning: 'false: the child does not have to exist.' },
+  required: { shape: boolean, meaning: 'false: the child does not have to exist.' },
 }
 
 const advice = { restart: 'leave it out, a child is not restarted when its dependency is' }
 
 /** Compose's `depends_on`, short and long. */
-export const dependsOn: Shape<At<WrittenDependency>[]> = {
+export const dependsOn: ValueParser<Located<RawDependency>[]> = {
   expected: EXPECTED,
   schema: {
     anyOf: [
@@ -38,18 +45,18 @@ export const dependsOn: Shape<At<WrittenDependency>[]> = {
         .read(value)
         ?.map(({ is, at }) => ({ is: { child: is, ...usual }, at }))
     }
-    return (entriesOf(value) ?? []).flatMap(({ key, at, value: below }) => {
-      const long = isNothing(below) ? {} : readFields<Long>(below, fields, { advice })
+    return (mapEntries(value) ?? []).flatMap(({ key, at, value: below }) => {
+      const long = isNull(below) ? {} : readFields<Long>(below, fields, { advice })
       if (name.read(at) === undefined || long === undefined) return []
       return [{ is: { child: key, ...usual, ...long }, at }]
     })
   },
 }
 
-const atName: Shape<At<string>> = {
+const atName: ValueParser<Located<string>> = {
   ...name,
   read: (value) => {
     const is = name.read(value)
-    return is === undefined ? refuse(value, EXPECTED) : { is, at: value }
+    return is === undefined ? reportInvalid(value, EXPECTED) : { is, at: value }
   },
 }

@@ -1,73 +1,73 @@
 import { Document, Scalar } from 'yaml'
-import { childKeys, type WrittenChild } from './child-keys.ts'
+import { childKeys, type RawChild } from './child-keys.ts'
 import { healthFields } from './healthcheck.ts'
-import { checkLabelName, checkVariableName, onePair } from './pairs.ts'
+import { checkLabelName, checkVariableName, keyValue } from './pairs.ts'
 import { capability } from './scalars.ts'
-import { at, listOf, type Shape } from './shape.ts'
+import { listOf, located, type ValueParser } from './shape.ts'
 import { volume } from './volumes.ts'
-import { refuse, report, textOf, type Value, warn } from './yaml-value.ts'
+import { report, reportInvalid, scalarText, warn, type YamlValue } from './yaml-value.ts'
 
-type Written = Partial<WrittenChild>
+type Written = Partial<RawChild>
 
 /** What an option of `docker run` means for a child; lists of several options are put together. */
-export type RunOption =
-  | { type: 'value' | 'flag'; read: (value: Value) => Written }
+export type DockerRunOption =
+  | { type: 'value' | 'flag'; read: (value: YamlValue) => Written }
   | { type: 'refused'; advice: string }
 
 /** The option by its name with dashes, `-e` or `--env`; undefined: none that a child could have. */
-export const runOption = (name: string): RunOption | undefined => byName.get(name)
+export const findRunOption = (name: string): DockerRunOption | undefined => byName.get(name)
 
 export const runOptionNames = (): string[] => [...byName.keys()]
 
-type Read = (value: Value) => Written
+type Read = (value: YamlValue) => Written
 
 const readKey =
-  <K extends keyof WrittenChild>(name: K, shape: Shape<WrittenChild[K]>): Read =>
+  <K extends keyof RawChild>(name: K, shape: ValueParser<RawChild[K]>): Read =>
   (value) => {
     const is = shape.read(value)
     return is === undefined ? {} : { [name]: is }
   }
 
-const shapeOf = <K extends keyof WrittenChild>(name: K): Shape<WrittenChild[K]> =>
-  childKeys[name].shape as Shape<WrittenChild[K]>
+const shapeOf = <K extends keyof RawChild>(name: K): ValueParser<RawChild[K]> =>
+  childKeys[name].shape as ValueParser<RawChild[K]>
 
-const key = <K extends keyof WrittenChild>(name: K, shape = shapeOf(name)): RunOption => ({
+const key = <K extends keyof RawChild>(name: K, shape = shapeOf(name)): DockerRunOption => ({
   type: 'value',
   read: readKey(name, shape),
 })
 
-const flag = (name: 'privileged' | 'read_only' | 'init'): RunOption => ({
+const flag = (name: 'privileged' | 'read_only' | 'init'): DockerRunOption => ({
   type: 'flag',
   read: readKey(name, shapeOf(name)),
 })
 
-const idle = (why?: string): RunOption => ({
+const idle = (why?: string): DockerRunOption => ({
   type: 'flag',
   read: (value) => {
-    if (why !== undefined && textOf(value) === 'true') warn(value, why)
+    if (why !== undefined && scalarText(value) === 'true') warn(value, why)
     return {}
   },
 })
 
-const refused = (advice: string): RunOption => ({ type: 'refused', advice })
+const refused = (advice: string): DockerRunOption => ({ type: 'refused', advice })
 
-const several = <T>(shape: Shape<T>): Shape<T[]> => listOf(shape, { orOne: true })
+const several = <T>(shape: ValueParser<T>): ValueParser<T[]> => listOf(shape, { orOne: true })
 
 /** Docker takes one word as the entrypoint, and an empty one for none. */
-const entrypoint = (value: Value): Written => {
-  const word = textOf(value) ?? ''
+const entrypoint = (value: YamlValue): Written => {
+  const word = scalarText(value) ?? ''
   return { entrypoint: word === '' ? [] : [word] }
 }
 
 /** Docker takes whole seconds. */
-const stopTimeout = (value: Value): Written => {
-  const text = textOf(value) ?? ''
+const stopTimeout = (value: YamlValue): Written => {
+  const text = scalarText(value) ?? ''
   const node = new Scalar(/^\d+$/.test(text) ? `${text}s` : text)
   return readKey('stop_grace_period', shapeOf('stop_grace_period'))({ ...value, node })
 }
 
 /** One part of `healthcheck`. */
-const health = (part: keyof typeof healthFields): RunOption => ({
+const health = (part: keyof typeof healthFields): DockerRunOption => ({
   type: 'value',
   read: (value) => {
     const is = healthFields[part].shape.read(value)
@@ -76,19 +76,19 @@ const health = (part: keyof typeof healthFields): RunOption => ({
 })
 
 /** `name=value`, of which there may be several. */
-const named = (wrap: (values: Record<string, string>) => Written): RunOption => ({
+const named = (wrap: (values: Record<string, string>) => Written): DockerRunOption => ({
   type: 'value',
   read: (value) => {
-    const pair = onePair('name=value', checkLabelName).read(value)
+    const pair = keyValue('name=value', checkLabelName).read(value)
     return pair === undefined ? {} : wrap({ [pair.name]: pair.value ?? '' })
   },
 })
 
 /** `nofile=1024:65535`; with one number it is both. */
-const ulimit = (value: Value): Written => {
+const ulimit = (value: YamlValue): Written => {
   const [, name, soft, hard = soft] =
-    /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(textOf(value) ?? '') ?? []
-  if (name === undefined) return refuse(value, 'a limit such as nofile=1024:65535') ?? {}
+    /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(scalarText(value) ?? '') ?? []
+  if (name === undefined) return reportInvalid(value, 'a limit such as nofile=1024:65535') ?? {}
   return { ulimits: [{ name, soft: Number(soft), hard: Number(hard) }] }
 }
 
@@ -101,25 +101,25 @@ const MOUNT_KEYS: Record<string, string> = {
 }
 
 /** `type=volume,source=data,target=/data,readonly` as the long form of `volumes`. */
-const mount = (value: Value): Written => {
-  const fields = (textOf(value) ?? '').split(',').map((field): [string, string] => {
+const mount = (value: YamlValue): Written => {
+  const fields = (scalarText(value) ?? '').split(',').map((field): [string, string] => {
     const [name = '', ...rest] = field.split('=')
     return [MOUNT_KEYS[name] ?? name, rest.length === 0 ? 'true' : rest.join('=')]
   })
   const long = { type: 'volume', ...Object.fromEntries(fields) }
   if (long.type === 'tmpfs') return report(value, 'for a folder in memory give --tmpfs') ?? {}
   const node = new Document(long).contents
-  const is = at(volume).read({ ...value, node })
+  const is = located(volume).read({ ...value, node })
   return is === undefined ? {} : { volumes: [is] }
 }
 
 const NETWORK = "a child shares its node's network: give it to the docker run of the node"
 const ATTACHED = 'it has no effect for a child: see its output with "serfnode logs"'
 
-const OPTIONS: Record<string, RunOption> = {
-  '-e --env': key('environment', several(onePair('NAME=value or NAME', checkVariableName))),
+const OPTIONS: Record<string, DockerRunOption> = {
+  '-e --env': key('environment', several(keyValue('NAME=value or NAME', checkVariableName))),
   '--env-file': key('env_file'),
-  '-v --volume': key('volumes', several(at(volume))),
+  '-v --volume': key('volumes', several(located(volume))),
   '--mount': { type: 'value', read: mount },
   '--volumes-from': key('volumes_from'),
   '--tmpfs': key('tmpfs'),
@@ -129,7 +129,7 @@ const OPTIONS: Record<string, RunOption> = {
   '--entrypoint': { type: 'value', read: entrypoint },
   '-w --workdir': key('working_dir'),
   '-u --user': key('user'),
-  '-l --label': key('labels', several(onePair('name=value', checkLabelName))),
+  '-l --label': key('labels', several(keyValue('name=value', checkLabelName))),
   '--privileged': flag('privileged'),
   '--read-only': flag('read_only'),
   '--init': flag('init'),
@@ -153,7 +153,7 @@ const OPTIONS: Record<string, RunOption> = {
   '--log-opt': named((options) => ({ logging: { options } })),
   '--log-driver': {
     type: 'value',
-    read: (value) => ({ logging: { driver: textOf(value) ?? '' } }),
+    read: (value) => ({ logging: { driver: scalarText(value) ?? '' } }),
   },
   '--health-cmd': health('test'),
   '--health-interval': health('interval'),

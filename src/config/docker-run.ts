@@ -1,16 +1,23 @@
 import { Scalar } from 'yaml'
-import type { WrittenChild } from './child-keys.ts'
-import { type Word, wordsOf } from './command-words.ts'
-import { type RunOption, runOption, runOptionNames } from './docker-run-options.ts'
-import { dollarsIn, NOT_REPLACED } from './dollars.ts'
-import { RUN_OPTIONS } from './foreign-words.ts'
-import { quoted } from './printable.ts'
+import type { RawChild } from './child-keys.ts'
+import { type CommandToken, tokenizeCommand } from './command-words.ts'
+import { type DockerRunOption, findRunOption, runOptionNames } from './docker-run-options.ts'
+import { interpolationWarning, NOT_REPLACED } from './dollars.ts'
+import { UNSUPPORTED_RUN_OPTIONS } from './foreign-words.ts'
+import { quoteValue } from './printable.ts'
 import { imageName } from './scalars.ts'
-import type { Shape } from './shape.ts'
+import type { ValueParser } from './shape.ts'
 import { suggest } from './suggest.ts'
-import { refuse, report, type Source, textOf, type Value, warn } from './yaml-value.ts'
+import {
+  report,
+  reportInvalid,
+  scalarText,
+  warn,
+  type YamlSource,
+  type YamlValue,
+} from './yaml-value.ts'
 
-type Written = Partial<WrittenChild>
+type Written = Partial<RawChild>
 
 const EXPECTED = 'options of docker run, an image, its command'
 
@@ -18,11 +25,11 @@ const EXPECTED = 'options of docker run, an image, its command'
  * A child as `docker run` takes it: `-e A=b -p 8080:80 nginx:1.27 nginx-debug`. An option that a
  * child cannot have is refused by name; the values of options may be passwords and are not shown.
  */
-export const dockerRun: Shape<Written> = {
+export const dockerRun: ValueParser<Written> = {
   expected: EXPECTED,
   schema: { type: 'string' },
   read: (value) => {
-    const words = wordsOf(textOf(value) ?? '')
+    const words = tokenizeCommand(scalarText(value) ?? '')
     if (!Array.isArray(words)) return report(placed(value, words.at), words.problem)
     const [first, second] = words
     if (first?.text === 'docker' && second?.text === 'run') {
@@ -34,7 +41,7 @@ export const dockerRun: Shape<Written> = {
     if (image === undefined) return report(value, `no image, expected ${EXPECTED}`)
     const whole = words.map(({ text }) => text).join(' ')
     for (const { text, at } of words) {
-      if (dollarsIn(text, whole) === NOT_REPLACED) warn(placed(value, at), NOT_REPLACED)
+      if (interpolationWarning(text, whole) === NOT_REPLACED) warn(placed(value, at), NOT_REPLACED)
     }
     const name = readImage(placed(value, image.at, 'image'), image.text, read.next > 0)
     return {
@@ -47,8 +54,8 @@ export const dockerRun: Shape<Written> = {
 
 /** All up to the image; what follows a refused option cannot be told apart, so that ends it. */
 const readOptions = (
-  value: Value,
-  words: readonly Word[],
+  value: YamlValue,
+  words: readonly CommandToken[],
 ): { written: Written; next: number } | undefined => {
   const found: Written[] = []
   let next = 0
@@ -67,13 +74,13 @@ const readOptions = (
   return { written: found.reduce(merge, {}), next }
 }
 
-type Usable = Exclude<RunOption, { type: 'refused' }>
+type Usable = Exclude<DockerRunOption, { type: 'refused' }>
 
-const usable = (at: Value, name: string): Usable | undefined => {
-  const option = runOption(name)
+const usable = (at: YamlValue, name: string): Usable | undefined => {
+  const option = findRunOption(name)
   if (option === undefined) {
-    const near = RUN_OPTIONS.includes(name) ? '' : suggest(name, runOptionNames())
-    return report(at, `option ${quoted(name)} is not supported for a child${near}`)
+    const near = UNSUPPORTED_RUN_OPTIONS.includes(name) ? '' : suggest(name, runOptionNames())
+    return report(at, `option ${quoteValue(name)} is not supported for a child${near}`)
   }
   if (option.type !== 'refused') return option
   return report(at, `option ${name} is not for a child; ${option.advice}`)
@@ -90,7 +97,7 @@ const optionsOf = (word: string): Option[] => {
   const options: Option[] = []
   for (let at = 1; at < word.length; at++) {
     const name = `-${word[at]}`
-    const isLast = runOption(name)?.type !== 'flag' || word[at + 1] === '='
+    const isLast = findRunOption(name)?.type !== 'flag' || word[at + 1] === '='
     const rest = isLast ? word.slice(at + 1).replace(/^=/, '') : ''
     options.push({ name, inline: rest === '' ? undefined : rest })
     if (isLast) break
@@ -123,17 +130,17 @@ const merge = (written: Written, next: Written): Written => {
 }
 
 /** After options it may be the rest of a variable's value that was to be quoted, so it is not shown. */
-const readImage = (at: Value, text: string, afterOptions: boolean): string | undefined => {
+const readImage = (at: YamlValue, text: string, afterOptions: boolean): string | undefined => {
   const image = { ...at, node: new Scalar(text) }
   const isName = imageName.read({ ...image, source: silent(at.source) }) !== undefined
   if (isName || !(afterOptions || text.includes('='))) return imageName.read(image)
-  return refuse(image, `an image's name; quote a value that has spaces`, { secret: true })
+  return reportInvalid(image, `an image's name; quote a value that has spaces`, { secret: true })
 }
 
-const placed = (value: Value, at: number, name = '', text = ''): Value => ({
+const placed = (value: YamlValue, at: number, name = '', text = ''): YamlValue => ({
   ...value,
   node: new Scalar(text),
   path: `${value.path}, character ${at + 1}${name === '' ? '' : `: ${name}`}`,
 })
 
-const silent = (source: Source): Source => ({ ...source, report: () => {}, warn: () => {} })
+const silent = (source: YamlSource): YamlSource => ({ ...source, report: () => {}, warn: () => {} })

@@ -1,5 +1,5 @@
 import { replaceVariables } from '../lib/replace-variables.ts'
-import { IDENTITY } from './identity.ts'
+import { IDENTITY_VARIABLES } from './identity.ts'
 
 export const NOT_REPLACED = 'variables are not replaced here: write the value itself'
 const TWO_DOLLARS = '"$$" stays two dollars here'
@@ -9,7 +9,7 @@ const TWO_DOLLARS = '"$$" stays two dollars here'
  * before a word may belong to a password, unless there is nothing else. The shell of a `command`
  * does replace variables, and has a meaning of its own for `$$`.
  */
-export const dollarsIn = (written: string, command = written): string | undefined => {
+export const interpolationWarning = (written: string, command = written): string | undefined => {
   const text = replaceVariables(written, KNOWN)
   if (SHELL.test(command)) return /\$\$[\w{(]/.test(text) ? TWO_DOLLARS : undefined
   if (/\$\{[A-Za-z_]|^\$[A-Z][A-Z0-9_]+$/.test(text)) return NOT_REPLACED
@@ -17,12 +17,12 @@ export const dollarsIn = (written: string, command = written): string | undefine
 }
 
 /** These are replaced. */
-const KNOWN = Object.fromEntries(IDENTITY.map((name) => [name, name]))
+const KNOWN = Object.fromEntries(IDENTITY_VARIABLES.map((name) => [name, name]))
 
 const SHELL = /(?:^|[\s/])(?:ba|da|a|k|z)?sh(?:\s+-[-\w]+)*\s+-\w*c\b/
 
 /** The variable of the node that `A: ${A}` or `A=${A}` is meant to take. */
-export const ownVariable = (text: string, key: string): string | undefined => {
+export const findPassThroughVariable = (text: string, key: string): string | undefined => {
   const [, before = key, name] = /^(?:(\w+)=)?\$\{?(\w+)(?:[:?+-].*)?\}?$/s.exec(text) ?? []
   return before === name ? name : undefined
 }

@@ -1,19 +1,25 @@
 import { filePath } from './file-path.ts'
-import { flag } from './scalars.ts'
-import { type Fields, fieldsSchema, readFields, type Shape, shortOrLong } from './shape.ts'
+import { boolean } from './scalars.ts'
+import {
+  type FieldSpecs,
+  fieldsSchema,
+  readFields,
+  shortOrLong,
+  type ValueParser,
+} from './shape.ts'
 
 /** An entry of `env_file`. */
-export type EnvFile = { path: string; required: boolean }
+export type EnvFileEntry = { path: string; required: boolean }
 
-const fields: Fields<EnvFile> = {
+const fields: FieldSpecs<EnvFileEntry> = {
   path: { shape: filePath, meaning: 'The file.', required: true },
-  required: { shape: flag, meaning: 'false: the file may be absent.' },
+  required: { shape: boolean, meaning: 'false: the file may be absent.' },
 }
 
 const advice = { format: 'a value in single quotes stays as it is written' }
 
 /** A path, or Compose's long form. */
-export const envFile: Shape<EnvFile> = shortOrLong(
+export const envFile: ValueParser<EnvFileEntry> = shortOrLong(
   {
     ...filePath,
     read: (value) => {
@@ -25,7 +31,7 @@ export const envFile: Shape<EnvFile> = shortOrLong(
     expected: filePath.expected,
     schema: fieldsSchema(fields),
     read: (value) => {
-      const { path, required = true } = readFields<EnvFile>(value, fields, { advice }) ?? {}
+      const { path, required = true } = readFields<EnvFileEntry>(value, fields, { advice }) ?? {}
       return path === undefined ? undefined : { path, required }
     },
   },

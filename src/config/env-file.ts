@@ -1,12 +1,17 @@
-import type { Problem } from './config-error.ts'
-import { dollarsIn } from './dollars.ts'
-import { type EnvValue, quotedValue } from './env-value.ts'
-import { isNoBareName, isPadding, type Open, openAfter } from './env-wrap.ts'
+import type { ConfigProblem } from './config-error.ts'
+import { interpolationWarning } from './dollars.ts'
+import { parseQuotedValue, type QuotedValue } from './env-value.ts'
+import {
+  type Continuation,
+  continuationAfter,
+  isBase64Padding,
+  isValueFragment,
+} from './env-wrap.ts'
 
 /** A variable of an env_file; `value` undefined: taken from the node's environment. */
 export type EnvLine = { name: string; value: string | undefined; line: number }
 
-type Tell = Record<'report' | 'warn', (problem: Problem) => void> & {
+type Tell = Record<'report' | 'warn', (problem: ConfigProblem) => void> & {
   /** Puts in the variables of values that are not in single quotes; absent: they stay as written. */
   replace?(value: string, before: readonly EnvLine[]): string
 }
@@ -22,7 +27,7 @@ export const parseEnvFile = (
 ): EnvLine[] => {
   const whole = text.replace(/^\ufeff/, '').replaceAll('\r\n', '\n')
   const found: EnvLine[] = []
-  let open: Open
+  let open: Continuation
   for (let at = 0, line = 1; at < whole.length; ) {
     const read = readStatement(whole, at, open)
     if (read.problem !== undefined) report({ file, line, message: read.problem })
@@ -42,7 +47,7 @@ export const parseEnvFile = (
 /** What begins at a line's start; `end` is where its last line ends. */
 type Statement = {
   end: number
-  open?: Open
+  open?: Continuation
   /** `isLiteral`: in single quotes. */
   variable?: Omit<EnvLine, 'line'> & { isLiteral?: boolean }
   problem?: string
@@ -60,7 +65,7 @@ const NO_NAME =
 const NOT_CLOSED = 'found a quote that is not closed, expected another at the end of the value'
 const COMMENT = 'the comment is the value here, as in Compose; move it to a line of its own'
 
-const readStatement = (text: string, start: number, open: Open): Statement => {
+const readStatement = (text: string, start: number, open: Continuation): Statement => {
   const end = endOfLine(text, start)
   const written = text.slice(start, end).replace(EXPORT, '')
   if (/^(#|$)/.test(written)) return { end, open: open === 'refused' ? open : undefined }
@@ -74,29 +79,31 @@ const readStatement = (text: string, start: number, open: Open): Statement => {
   const [before, name] = (isInside ? null : COLON.exec(written)) ?? EQUALS.exec(written) ?? []
   if (before === undefined || name === undefined) {
     const [, bare = ''] = BARE.exec(written) ?? []
-    if (isNoBareName(bare, open)) return refused
+    if (isValueFragment(bare, open)) return refused
     return { end, variable: { name: bare, value: undefined } }
   }
   const rest = written.slice(before.length).trimEnd()
-  if (name.includes('://') || isPadding(name, rest, open)) return refused
+  if (name.includes('://') || isBase64Padding(name, rest, open)) return refused
   if (/^['"]/.test(rest)) return readQuoted(text, end - written.length + before.length, name)
   const value = rest.replace(/\s#.*$/s, '').trimEnd()
   const isComment = /\s$/.test(before) && value.startsWith('#')
   return {
     end,
-    open: openAfter(value),
+    open: continuationAfter(value),
     variable: { name, value },
-    warning: isComment ? COMMENT : literally(dollarsIn(value)),
+    warning: isComment ? COMMENT : literally(interpolationWarning(value)),
   }
 }
 
 const readQuoted = (text: string, start: number, name: string): Statement => {
-  const read = quotedValue(text, start)
+  const read = parseQuotedValue(text, start)
   const ownEnd = endOfLine(text, start)
   if (read !== undefined && isLast(text, read)) {
     const raw = text.slice(start + 1, read.end)
     const isLiteral = text[start] === "'"
-    const warning = isLiteral ? undefined : literally(dollarsIn(raw.replace(/\\./gs, '')))
+    const warning = isLiteral
+      ? undefined
+      : literally(interpolationWarning(raw.replace(/\\./gs, '')))
     return {
       end: endOfLine(text, read.end),
       variable: { name, value: read.value, isLiteral },
@@ -118,7 +125,7 @@ const literally = (dollars: string | undefined): string | undefined =>
   dollars && `${dollars}; if it is meant literally, put it in single quotes`
 
 /** Whether nothing but a comment follows the closing quote. */
-const isLast = (text: string, { end }: EnvValue): boolean =>
+const isLast = (text: string, { end }: QuotedValue): boolean =>
   /^\s*(?:#|$)/.test(text.slice(end + 1, endOfLine(text, end)))
 
 const endOfLine = (text: string, at: number): number => {

@@ -1,8 +1,8 @@
 /** A value of an env_file and where it ends: at its closing quote, or at the end of its line. */
-export type EnvValue = { value: string; end: number }
+export type QuotedValue = { value: string; end: number }
 
 /** The value that begins with the quote at `start`, over as many lines as it takes. */
-export const quotedValue = (text: string, start: number): EnvValue | undefined => {
+export const parseQuotedValue = (text: string, start: number): QuotedValue | undefined => {
   const quote = text[start]
   let at = start + 1
   while (at < text.length && text[at] !== quote) at += text[at] === '\\' ? 2 : 1

@@ -2,10 +2,10 @@
  * Whether the lines after a value may still belong to it, though it has no quotes. `refused`: one
  * of them was found already.
  */
-export type Open = 'long' | 'words' | 'joined' | 'pem' | 'refused' | undefined
+export type Continuation = 'long' | 'words' | 'joined' | 'pem' | 'refused' | undefined
 
 /** What an unquoted value leaves open: it was wrapped, or goes on after a backslash. */
-export const openAfter = (value: string): Open => {
+export const continuationAfter = (value: string): Continuation => {
   if (value.endsWith('\\')) return 'joined'
   if (/^-----BEGIN (?!.*-----END )/.test(value)) return 'pem'
   if (/[\w+/-]{32}$/.test(value)) return 'long'
@@ -13,7 +13,7 @@ export const openAfter = (value: string): Open => {
 }
 
 /** Whether a `NAME` without a value is a part of some value, and not to be taken for a name. */
-export const isNoBareName = (name: string, open: Open): boolean => {
+export const isValueFragment = (name: string, open: Continuation): boolean => {
   if (!/^[\p{L}_][\p{L}\p{N}_.[\]-]*$/u.test(name)) return true
   if (name.split(/[_.-]/).some((word) => word.length > LONGEST_WORD)) return true
   if (open === 'words') return /^\p{L}\p{Ll}+$/u.test(name)
@@ -22,7 +22,7 @@ export const isNoBareName = (name: string, open: Open): boolean => {
 }
 
 /** As isNoBareName, for `NAME=` with nothing, or only another `=`, behind it: the end of base64. */
-export const isPadding = (name: string, rest: string, open: Open): boolean => {
+export const isBase64Padding = (name: string, rest: string, open: Continuation): boolean => {
   if (rest !== '' && rest !== '=') return false
   if (/^[A-Za-z0-9+/]*[+/][A-Za-z0-9+/]*$/.test(name) && rest === '=') return true
   const isWhole = (name.length + 1 + rest.length) % 4 === 0 && /^[A-Za-z0-9+/]+$/.test(name)

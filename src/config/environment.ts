@@ -1,17 +1,17 @@
-import { unquoted } from '../lib/unquoted.ts'
-import type { Findings } from './config-error.ts'
+import { stripQuotes } from '../lib/unquoted.ts'
+import type { Diagnostics } from './config-error.ts'
 import { parseYaml } from './parse-yaml.ts'
 import type { Setting } from './setting.ts'
 import { type NodeValues, settingList } from './settings.ts'
 import { suggest } from './suggest.ts'
 import type { Environment } from './types.ts'
-import { textValue } from './yaml-value.ts'
+import { stringValue } from './yaml-value.ts'
 
 /** The settings that the variables give; an empty variable counts as not given. */
-export const readEnvironment = (given: Environment, findings: Findings): Partial<NodeValues> => {
+export const readEnvironment = (given: Environment, findings: Diagnostics): Partial<NodeValues> => {
   refuseUnknown(given, findings)
   const env: Environment = Object.fromEntries(
-    Object.entries(given).map(([name, text]) => [name, text && unquoted(text)]),
+    Object.entries(given).map(([name, text]) => [name, text && stripQuotes(text)]),
   )
   const found = settingList.flatMap((setting) => {
     const names = setting.variables.filter((name) => (env[name] ?? '').trim() !== '')
@@ -34,16 +34,16 @@ const readVariable = (
   name: string,
   text: string,
   { yaml = false, shape }: Setting<unknown>,
-  findings: Findings,
+  findings: Diagnostics,
 ): unknown => {
   const tell = { report: findings.problem, warn: findings.warning }
   const value = yaml
     ? parseYaml({ file: 'environment', text, ...tell, variable: name })
-    : textValue(text.trim(), name, tell)
+    : stringValue(text.trim(), name, tell)
   return value === undefined ? undefined : shape.read(value)
 }
 
-const refuseUnknown = (env: Environment, findings: Findings): void => {
+const refuseUnknown = (env: Environment, findings: Diagnostics): void => {
   const known = variableNames()
   for (const name of Object.keys(env).sort()) {
     if (env[name] === undefined || known.includes(name)) continue

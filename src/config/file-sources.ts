@@ -1,7 +1,13 @@
 import { filePath } from './file-path.ts'
-import { flag, line, matching, text } from './scalars.ts'
-import { type Fields, fieldsSchema, type JsonSchema, readFields, type Shape } from './shape.ts'
-import { entriesOf, refuse, report, type Value } from './yaml-value.ts'
+import { boolean, matching, singleLine, string } from './scalars.ts'
+import {
+  type FieldSpecs,
+  fieldsSchema,
+  readFields,
+  type ValueParser,
+  type YamlJsonSchema,
+} from './shape.ts'
+import { mapEntries, report, reportInvalid, type YamlValue } from './yaml-value.ts'
 
 /** Where the content of a config or secret comes from: one of `file`, `environment`, `content` and `external`. */
 export type FileSource = {
@@ -16,21 +22,21 @@ export type FileSource = {
 }
 
 /** One entry of `configs:` or `secrets:`. */
-export type WrittenSource = { source: Partial<FileSource>; at: Value }
+export type RawFileSource = { source: Partial<FileSource>; at: YamlValue }
 
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,63}$/
 
 export const sourceName = matching('a name of letters, digits, _, . and -', NAME)
 
-const fields: Fields<FileSource> = {
+const fields: FieldSpecs<FileSource> = {
   file: {
     shape: filePath,
     meaning: 'A file beside serfnode.yml, or an absolute path in the node.',
   },
-  environment: { shape: line("a variable's name", 255), meaning: 'A variable of the node.' },
-  content: { shape: text('a text', 500_000), meaning: 'The content itself.' },
+  environment: { shape: singleLine("a variable's name", 255), meaning: 'A variable of the node.' },
+  content: { shape: string('a text', 500_000), meaning: 'The content itself.' },
   external: {
-    shape: flag,
+    shape: boolean,
     meaning: 'true: the node has it, from Docker Swarm or by a mount at the same place.',
   },
   name: { shape: sourceName, meaning: 'Its name there, if it is another one.' },
@@ -40,12 +46,12 @@ const EXPECTED = 'a map with one of file, environment, content and external'
 const KINDS = ['file', 'environment', 'content', 'external'] as const
 
 /** `configs:` or `secrets:` beside `children:`. */
-export const fileSources: Shape<ReadonlyMap<string, WrittenSource>> = {
+export const fileSources: ValueParser<ReadonlyMap<string, RawFileSource>> = {
   expected: 'a map of names',
   schema: sourcesSchema(),
   read: (value) => {
-    const entries = entriesOf(value)
-    if (entries === undefined) return refuse(value, 'a map of names')
+    const entries = mapEntries(value)
+    if (entries === undefined) return reportInvalid(value, 'a map of names')
     return new Map(
       entries.flatMap(({ key, at, value: below }) => {
         if (sourceName.read(at) === undefined) return []
@@ -60,7 +66,7 @@ export const fileSources: Shape<ReadonlyMap<string, WrittenSource>> = {
   },
 }
 
-function sourcesSchema(): JsonSchema {
+function sourcesSchema(): YamlJsonSchema {
   return {
     type: ['object', 'null'],
     patternProperties: { [NAME.source]: fieldsSchema(fields) },

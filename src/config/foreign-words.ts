@@ -4,7 +4,7 @@ const words = (text: string): readonly string[] => text.split(/\s+/).filter(Bool
  * Words of Compose and `docker run` that no child has. They are no typing mistakes: `pid` is not
  * `cpus`, so nothing near is suggested for them.
  */
-export const COMPOSE_KEYS = words(`
+export const UNSUPPORTED_COMPOSE_KEYS = words(`
   annotations attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota
   cpu_rt_period cpu_rt_runtime cpu_shares cpuset credential_spec develop device_cgroup_rules
   external_links   ipc isolation label_file log_driver log_opt 
@@ -12,7 +12,7 @@ export const COMPOSE_KEYS = words(`
   pids_limit platform post_start pre_stop profiles provider runtime  
   storage_opt   use_api_socket userns_mode uts volume_driver`)
 
-export const RUN_OPTIONS = words(`
+export const UNSUPPORTED_RUN_OPTIONS = words(`
   --annotation --blkio-weight --cgroup-parent --cgroupns --cpu-count --cpu-percent --cpu-period
   --cpu-quota --cpu-rt-period --cpu-rt-runtime --cpu-shares -c --cpuset-cpus --cpuset-mems
   --device-cgroup-rule --disable-content-trust --ipc --isolation

@@ -1,33 +1,39 @@
 import { posix } from 'node:path'
-import { type FileSource, sourceName, type WrittenSource } from './file-sources.ts'
-import { line } from './scalars.ts'
+import { type FileSource, type RawFileSource, sourceName } from './file-sources.ts'
+import { singleLine } from './scalars.ts'
 import {
-  type At,
-  at,
-  type Fields,
+  type FieldSpecs,
   fieldsSchema,
+  type Located,
   listOf,
-  parsed,
+  located,
   readFields,
-  type Shape,
+  scalar,
   shortOrLong,
+  type ValueParser,
 } from './shape.ts'
-import { readingBytes } from './text-file.ts'
-import type { Environment, GivenFile } from './types.ts'
+import { tryReadBytes } from './text-file.ts'
+import type { Environment, InjectedFile } from './types.ts'
 import { report, warn } from './yaml-value.ts'
 
 /** An entry of `configs` or `secrets` of a child. */
-export type FileUse = { source: string; target: string; uid: number; gid: number; mode: number }
+export type FileReference = {
+  source: string
+  target: string
+  uid: number
+  gid: number
+  mode: number
+}
 
 /** The number of an owner or group. */
-export const fileId = parsed<number>({
+export const fileId = scalar<number>({
   expected: 'the number of a user or group',
   schema: { type: ['integer', 'string'], pattern: '^\\d{1,10}$' },
   parse: (found) => (/^\d{1,10}$/.test(found) ? Number(found) : undefined),
 })
 
 /** Rights in octal digits. */
-export const fileMode = parsed<number>({
+export const fileMode = scalar<number>({
   expected: 'a mode such as 0440',
   schema: { type: ['integer', 'string'] },
   parse: (found) => {
@@ -36,52 +42,54 @@ export const fileMode = parsed<number>({
   },
 })
 
-const fields: Fields<FileUse> = {
+const fields: FieldSpecs<FileReference> = {
   source: { shape: sourceName, meaning: 'Its name at the top.', required: true },
-  target: { shape: line('a path', 4096), meaning: 'Where the child has it.' },
+  target: { shape: singleLine('a path', 4096), meaning: 'Where the child has it.' },
   uid: { shape: fileId, meaning: 'The owner.' },
   gid: { shape: fileId, meaning: 'The group.' },
   mode: { shape: fileMode, meaning: 'Who may read it; 0444 if absent.' },
 }
 
-const oneUse: Shape<Partial<FileUse>> = shortOrLong(
+const oneUse: ValueParser<Partial<FileReference>> = shortOrLong(
   { ...sourceName, read: (value) => sourceOnly(sourceName.read(value)) },
   {
     expected: sourceName.expected,
     schema: fieldsSchema(fields),
-    read: (value) => readFields<FileUse>(value, fields),
+    read: (value) => readFields<FileReference>(value, fields),
   },
 )
 
-const sourceOnly = (source: string | undefined): Partial<FileUse> | undefined =>
+const sourceOnly = (source: string | undefined): Partial<FileReference> | undefined =>
   source === undefined ? undefined : { source }
 
-export const fileUses: Shape<At<Partial<FileUse>>[]> = listOf(at(oneUse))
+export const fileReferences: ValueParser<Located<Partial<FileReference>>[]> = listOf(
+  located(oneUse),
+)
 
 type Kind = 'configs' | 'secrets'
-type Uses = { [K in Kind]?: At<Partial<FileUse>>[] }
+type Uses = { [K in Kind]?: Located<Partial<FileReference>>[] }
 
 /** The content of `configs:` and `secrets:`, and where to look for it. */
-export type FileSurroundings = {
+export type FileResolveContext = {
   /** The folder of serfnode.yml. */
   folder: string
   /** The node's environment; absent when there is no node yet, as in `validate`. */
   env?: Environment
   readBytes: (path: string) => Promise<Buffer>
-  sources: Readonly<Record<Kind, ReadonlyMap<string, WrittenSource>>>
+  sources: Readonly<Record<Kind, ReadonlyMap<string, RawFileSource>>>
 }
 
 /** Where Docker Swarm puts them, and where a child finds them if it does not say where. */
 const PLACES: Readonly<Record<Kind, string>> = { configs: '/', secrets: '/run/secrets' }
 
 /** The files that a child is given. Those whose content only a node has are left out without one. */
-export const givenFiles = async (
+export const resolveInjectedFiles = async (
   uses: Uses,
-  around: FileSurroundings,
+  around: FileResolveContext,
   /** Why a file at this path cannot be given. */
   whyNot: (path: string) => string | undefined,
-): Promise<GivenFile[]> => {
-  const found: GivenFile[] = []
+): Promise<InjectedFile[]> => {
+  const found: InjectedFile[] = []
   for (const kind of ['configs', 'secrets'] as const) {
     for (const { is, at: place } of uses[kind] ?? []) {
       const { source = '', target = source, uid = 0, gid = 0, mode = 0o444 } = is
@@ -110,9 +118,9 @@ const pathOf = (
 ): string => file ?? posix.join(PLACES[kind], name ?? key)
 
 const contentOf = async (
-  { source, at: place }: WrittenSource,
+  { source, at: place }: RawFileSource,
   { kind, key }: { kind: Kind; key: string },
-  { folder, env, readBytes }: FileSurroundings,
+  { folder, env, readBytes }: FileResolveContext,
 ): Promise<Buffer | undefined> => {
   if (source.content !== undefined) return Buffer.from(source.content)
   if (source.environment !== undefined) {
@@ -127,6 +135,6 @@ const contentOf = async (
   if (env === undefined && isOfNode) return undefined
   if (kind === 'secrets' && !isOfNode) warn(place, IN_IMAGE)
   const file = isOfNode ? path : posix.join(folder, path)
-  const { bytes, problem } = await readingBytes(file, readBytes)
+  const { bytes, problem } = await tryReadBytes(file, readBytes)
   return bytes ?? report(place, `cannot read ${file}: ${problem}`)
 }

@@ -1,24 +1,24 @@
 import { isSeq } from 'yaml'
-import { count, duration, flag, text } from './scalars.ts'
-import { type Fields, fieldsSchema, listOf, readFields, type Shape } from './shape.ts'
+import { boolean, count, duration, string } from './scalars.ts'
+import { type FieldSpecs, fieldsSchema, listOf, readFields, type ValueParser } from './shape.ts'
 import type { HealthCheck } from './types.ts'
-import { refuse, report, textOf } from './yaml-value.ts'
+import { report, reportInvalid, scalarText } from './yaml-value.ts'
 
 type Written = HealthCheck & { disable: boolean }
 
 const KINDS = ['NONE', 'CMD', 'CMD-SHELL']
 const EXPECTED = 'a command, or a list that begins with CMD, CMD-SHELL or NONE'
 
-const words = listOf(text('a word of the command'))
+const words = listOf(string('a word of the command'))
 
 /** A text is run by the shell of the image, as in Compose. */
-const test: Shape<string[]> = {
+const test: ValueParser<string[]> = {
   expected: EXPECTED,
   schema: { type: ['string', 'array'], items: { type: ['string', 'number', 'boolean'] } },
   read: (value) => {
-    const line = textOf(value)
+    const line = scalarText(value)
     if (line) return ['CMD-SHELL', line]
-    if (!isSeq(value.node)) return refuse(value, EXPECTED)
+    if (!isSeq(value.node)) return reportInvalid(value, EXPECTED)
     const found = words.read(value) ?? []
     const [kind = '', ...rest] = found
     if (!KINDS.includes(kind)) {
@@ -29,18 +29,18 @@ const test: Shape<string[]> = {
   },
 }
 
-export const healthFields: Fields<Written> = {
+export const healthFields: FieldSpecs<Written> = {
   test: { shape: test, meaning: 'The command; it exits with code 0 if the child is healthy.' },
   interval: { shape: duration, meaning: 'Time between two checks.' },
   timeout: { shape: duration, meaning: 'A check that takes longer has failed.' },
   retries: { shape: count(100), meaning: 'So many failures in a row make the child unhealthy.' },
   start_period: { shape: duration, meaning: 'Failures in this time after a start do not count.' },
   start_interval: { shape: duration, meaning: 'Time between two checks in the start period.' },
-  disable: { shape: flag, meaning: "true: the image's own check is not run either." },
+  disable: { shape: boolean, meaning: "true: the image's own check is not run either." },
 }
 
 /** Compose's `healthcheck`. What is not written is as the image has it. */
-export const healthcheck: Shape<HealthCheck> = {
+export const healthcheck: ValueParser<HealthCheck> = {
   expected: 'a map with test, interval, timeout and retries',
   schema: fieldsSchema(healthFields),
   read: (value) => {

@@ -1,28 +1,28 @@
 import { isIP } from 'node:net'
-import { device, extraHosts, gpus, logging, options, ulimits } from './host-shapes.ts'
-import type { HostSettings } from './host-types.ts'
-import { line, matching, size } from './scalars.ts'
-import { type At, at, type Fields, listOf, parsed } from './shape.ts'
+import { device, extraHosts, gpus, logging, stringMap, ulimits } from './host-shapes.ts'
+import type { HostConfigSettings } from './host-types.ts'
+import { byteSize, matching, singleLine } from './scalars.ts'
+import { type FieldSpecs, type Located, listOf, located, scalar } from './shape.ts'
 
 /** As written; what `security_opt` names may be a file. */
-export type WrittenHost = Required<Omit<HostSettings, 'security_opt'>> & {
-  security_opt: At<string>[]
+export type RawHostConfig = Required<Omit<HostConfigSettings, 'security_opt'>> & {
+  security_opt: Located<string>[]
 }
 
-const address = parsed({
+const address = scalar({
   expected: 'the address of a DNS server',
   parse: (found) => (isIP(found) > 0 ? found : undefined),
 })
 
 /** Keys of a child that give it something of its host, each as in Compose. */
-export const hostKeys: Fields<WrittenHost> = {
-  shm_size: { shape: size, meaning: 'The size of `/dev/shm`, such as `256m`.' },
+export const hostConfigKeys: FieldSpecs<RawHostConfig> = {
+  shm_size: { shape: byteSize, meaning: 'The size of `/dev/shm`, such as `256m`.' },
   ulimits: {
     shape: ulimits,
     meaning: 'Limits: `{nofile: 65535}`, or `{nofile: {soft: 1024, hard: 65535}}`.',
   },
   sysctls: {
-    shape: options('kernel parameters as a map, or as a list of name=value'),
+    shape: stringMap('kernel parameters as a map, or as a list of name=value'),
     meaning:
       "Kernel parameters of the child, such as `kernel.shmmax: 68719476736`. Those of the network are the node's: give them to its `docker run`.",
   },
@@ -39,7 +39,9 @@ export const hostKeys: Fields<WrittenHost> = {
     meaning: 'More groups of the user that the command runs as.',
   },
   security_opt: {
-    shape: listOf(at(line('an option such as no-new-privileges', 4096)), { orOne: true }),
+    shape: listOf(located(singleLine('an option such as no-new-privileges', 4096)), {
+      orOne: true,
+    }),
     meaning:
       'Security options, such as `no-new-privileges`, `label=disable`, or `seccomp=profile.json` with a file beside serfnode.yml.',
   },

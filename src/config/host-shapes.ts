@@ -1,22 +1,22 @@
 import { isIP } from 'node:net'
 import { isMap } from 'yaml'
 import type { Device, ExtraHost, Gpu, Logging, Ulimit } from './host-types.ts'
-import { checkLabelName, pairs } from './pairs.ts'
-import { line, matching, text } from './scalars.ts'
+import { checkLabelName, keyValues } from './pairs.ts'
+import { matching, singleLine, string } from './scalars.ts'
 import {
-  Advice,
-  type Fields,
+  type FieldSpecs,
   fieldsSchema,
+  Hint,
   listOf,
-  parsed,
   readFields,
-  type Shape,
+  scalar,
   shortOrLong,
+  type ValueParser,
 } from './shape.ts'
 import { suggest } from './suggest.ts'
-import { entriesOf, refuse, textOf, type Value } from './yaml-value.ts'
+import { mapEntries, reportInvalid, scalarText, type YamlValue } from './yaml-value.ts'
 
-const limit = parsed<number>({
+const limit = scalar<number>({
   expected: 'a number, or -1 for no limit',
   schema: { type: ['integer', 'string'], pattern: '^(-1|\\d+|unlimited)$' },
   parse: (found) => {
@@ -25,7 +25,7 @@ const limit = parsed<number>({
   },
 })
 
-const limits: Fields<{ soft: number; hard: number }> = {
+const limits: FieldSpecs<{ soft: number; hard: number }> = {
   soft: { shape: limit, meaning: 'What applies at first.', required: true },
   hard: { shape: limit, meaning: 'How far the child may raise it.', required: true },
 }
@@ -49,7 +49,7 @@ const ULIMITS = [
 ]
 
 /** `nofile: 65535`, or `nofile: {soft: 1024, hard: 65535}`. */
-export const ulimits: Shape<Ulimit[]> = {
+export const ulimits: ValueParser<Ulimit[]> = {
   expected: 'a map such as nofile: 65535',
   schema: {
     type: 'object',
@@ -57,18 +57,18 @@ export const ulimits: Shape<Ulimit[]> = {
     additionalProperties: { anyOf: [limit.schema, fieldsSchema(limits)] },
   },
   read: (value) => {
-    const entries = entriesOf(value)
-    if (entries === undefined) return refuse(value, 'a map such as nofile: 65535')
+    const entries = mapEntries(value)
+    if (entries === undefined) return reportInvalid(value, 'a map such as nofile: 65535')
     return entries.flatMap(({ key, at, value: below }) => {
       if (!ULIMITS.includes(key)) {
         const advice = suggest(key, ULIMITS).replace(/^; /, '')
-        return refuse(at, 'a limit such as nofile or memlock', { advice }) ?? []
+        return reportInvalid(at, 'a limit such as nofile or memlock', { advice }) ?? []
       }
       const both = isMap(below.node) ? readFields(below, limits) : bothOf(limit.read(below))
       const { soft, hard } = both ?? {}
       if (soft === undefined || hard === undefined) return []
       const isAbove = hard !== -1 && (soft === -1 || soft > hard)
-      if (isAbove) return refuse(below, 'a soft limit that is not above the hard one') ?? []
+      if (isAbove) return reportInvalid(below, 'a soft limit that is not above the hard one') ?? []
       return [{ name: key, soft, hard }]
     })
   },
@@ -78,8 +78,8 @@ const bothOf = (found: number | undefined) =>
   found === undefined ? undefined : { soft: found, hard: found }
 
 /** `name=value` as texts; what has no value is refused. */
-export const options = (expected: string): Shape<Record<string, string>> => {
-  const shape = pairs(expected, checkLabelName)
+export const stringMap = (expected: string): ValueParser<Record<string, string>> => {
+  const shape = keyValues(expected, checkLabelName)
   return {
     ...shape,
     read: (value) => {
@@ -94,15 +94,19 @@ const PERMISSIONS = /^[rwm]{1,3}$/
 
 const permissions = matching('some of the letters r, w and m', PERMISSIONS)
 
-const longDevice: Fields<Required<Device>> = {
-  source: { shape: line('a path of the host', 4096), meaning: 'On the host.', required: true },
-  target: { shape: line('a path', 4096), meaning: 'In the child; the same if it is absent.' },
+const longDevice: FieldSpecs<Required<Device>> = {
+  source: {
+    shape: singleLine('a path of the host', 4096),
+    meaning: 'On the host.',
+    required: true,
+  },
+  target: { shape: singleLine('a path', 4096), meaning: 'In the child; the same if it is absent.' },
   permissions: { shape: permissions, meaning: 'rwm if it is absent.' },
 }
 
 /** `/dev/ttyUSB0`, `/dev/ttyUSB0:/dev/modem:rw`, or a map. */
-export const device: Shape<Device> = shortOrLong(
-  parsed({
+export const device: ValueParser<Device> = shortOrLong(
+  scalar({
     expected: 'a device such as /dev/ttyUSB0 or /dev/ttyUSB0:/dev/modem:rw',
     parse: (found) => {
       if (CDI.test(found)) return { source: found }
@@ -112,7 +116,7 @@ export const device: Shape<Device> = shortOrLong(
       // `/dev/fuse:rwm` has no place in the child.
       const isPlace = second.startsWith('/')
       const rights = isPlace ? third : second
-      if (rights !== undefined && !PERMISSIONS.test(rights)) return new Advice('only r, w and m')
+      if (rights !== undefined && !PERMISSIONS.test(rights)) return new Hint('only r, w and m')
       return {
         source,
         ...(isPlace && { target: second }),
@@ -130,7 +134,7 @@ export const device: Shape<Device> = shortOrLong(
   },
 )
 
-const gpuCount = parsed<number>({
+const gpuCount = scalar<number>({
   expected: 'a number, or all',
   schema: { type: ['integer', 'string'], pattern: '^(all|-1|\\d+)$' },
   parse: (found) => {
@@ -139,12 +143,15 @@ const gpuCount = parsed<number>({
   },
 })
 
-const gpuFields: Fields<Required<Gpu>> = {
-  driver: { shape: line('a driver such as nvidia', 64), meaning: 'The driver.' },
+const gpuFields: FieldSpecs<Required<Gpu>> = {
+  driver: { shape: singleLine('a driver such as nvidia', 64), meaning: 'The driver.' },
   count: { shape: gpuCount, meaning: 'How many; all if neither this nor device_ids is given.' },
-  device_ids: { shape: listOf(line('the id of a device', 128)), meaning: 'Which ones.' },
-  capabilities: { shape: listOf(line('a capability', 64)), meaning: 'Such as `[utility]`.' },
-  options: { shape: options('options of the driver as a map'), meaning: 'Options of the driver.' },
+  device_ids: { shape: listOf(singleLine('the id of a device', 128)), meaning: 'Which ones.' },
+  capabilities: { shape: listOf(singleLine('a capability', 64)), meaning: 'Such as `[utility]`.' },
+  options: {
+    shape: stringMap('options of the driver as a map'),
+    meaning: 'Options of the driver.',
+  },
 }
 
 const gpuList = listOf<Gpu>({
@@ -154,18 +161,24 @@ const gpuList = listOf<Gpu>({
 })
 
 /** `all`, or a list of requests, as in Compose. */
-export const gpus: Shape<Gpu[]> = {
+export const gpus: ValueParser<Gpu[]> = {
   expected: 'all, or a list of maps with count or device_ids',
   schema: { anyOf: [{ enum: ['all'] }, gpuList.schema] },
-  read: (value) => (textOf(value) === 'all' ? [{ count: -1 }] : gpuList.read(value)),
+  read: (value) => (scalarText(value) === 'all' ? [{ count: -1 }] : gpuList.read(value)),
 }
 
-const loggingFields: Fields<Required<Logging>> = {
-  driver: { shape: line('a log driver such as json-file', 128), meaning: "Docker's log driver." },
-  options: { shape: options('options of the driver as a map'), meaning: 'Options of the driver.' },
+const loggingFields: FieldSpecs<Required<Logging>> = {
+  driver: {
+    shape: singleLine('a log driver such as json-file', 128),
+    meaning: "Docker's log driver.",
+  },
+  options: {
+    shape: stringMap('options of the driver as a map'),
+    meaning: 'Options of the driver.',
+  },
 }
 
-export const logging: Shape<Logging> = {
+export const logging: ValueParser<Logging> = {
   expected: 'a map with driver and options',
   schema: fieldsSchema(loggingFields),
   read: (value) => readFields<Required<Logging>>(value, loggingFields),
@@ -174,15 +187,15 @@ export const logging: Shape<Logging> = {
 const HOST = /^(?!\d+$)[a-z0-9_](?:[a-z0-9_.-]{0,251}[a-z0-9_])?$/i
 const EXTRA_HOST = 'a name with its address, such as "printer=10.0.0.9"'
 
-const extraHost = (name: string, found: string): ExtraHost | Advice => {
+const extraHost = (name: string, found: string): ExtraHost | Hint => {
   const ip = found.trim().replace(/^\[(.*)\]$/, '$1')
-  if (!HOST.test(name)) return new Advice(`"${name}" is not a valid host name`)
+  if (!HOST.test(name)) return new Hint(`"${name}" is not a valid host name`)
   return isIP(ip) > 0 || ip === 'host-gateway'
     ? { name, ip }
-    : new Advice(`"${ip}" is not an IP address`)
+    : new Hint(`"${ip}" is not an IP address`)
 }
 
-const shortHost = parsed<ExtraHost>({
+const shortHost = scalar<ExtraHost>({
   expected: EXTRA_HOST,
   parse: (found) => {
     const [, name, ip] = /^([^=:]+)[=:](.+)$/.exec(found) ?? []
@@ -193,21 +206,21 @@ const shortHost = parsed<ExtraHost>({
 const hostList = listOf(shortHost, { orOne: true })
 
 /** A list of `name=address`, or a map; an address may be in brackets. */
-export const extraHosts: Shape<ExtraHost[]> = {
+export const extraHosts: ValueParser<ExtraHost[]> = {
   expected: EXTRA_HOST,
-  schema: { anyOf: [hostList.schema, { type: 'object', additionalProperties: text('').schema }] },
+  schema: { anyOf: [hostList.schema, { type: 'object', additionalProperties: string('').schema }] },
   read: (value) => {
     if (!isMap(value.node)) return hostList.read(value)
-    return entriesOf(value)?.flatMap(({ key, value: below }) => {
-      const found = textOf(below)
-      if (found === undefined) return refuse(below, 'an address') ?? []
+    return mapEntries(value)?.flatMap(({ key, value: below }) => {
+      const found = scalarText(below)
+      if (found === undefined) return reportInvalid(below, 'an address') ?? []
       return readAs(below, key, found)
     })
   },
 }
 
-const readAs = (value: Value, name: string, ip: string): ExtraHost[] => {
+const readAs = (value: YamlValue, name: string, ip: string): ExtraHost[] => {
   const found = extraHost(name, ip)
-  if (!(found instanceof Advice)) return [found]
-  return refuse(value, 'an address', { advice: found.text }) ?? []
+  if (!(found instanceof Hint)) return [found]
+  return reportInvalid(value, 'an address', { advice: found.text }) ?? []
 }

@@ -1,5 +1,5 @@
 /** What a child may have of its host, under the YAML keys; what is absent is as the engine has it. */
-export type HostSettings = {
+export type HostConfigSettings = {
   /** Bytes. */
   shm_size?: number
   ulimits?: Ulimit[]

@@ -1,23 +1,23 @@
 import { posix } from 'node:path'
-import { readApi } from './api.ts'
-import { checkPorts, hasDnsPort } from './check-ports.ts'
-import type { Surroundings } from './child-environment.ts'
-import type { WrittenChildren } from './children.ts'
-import { addOfNode, completeChild } from './complete-child.ts'
-import { createFindings, type Findings } from './config-error.ts'
+import { resolveApiSettings } from './api.ts'
+import { checkPorts, usesDnsPort } from './check-ports.ts'
+import type { ResolveContext } from './child-environment.ts'
+import type { RawChildren } from './children.ts'
+import { addNodeWideOptions, resolveChild } from './complete-child.ts'
+import { createDiagnostics, type Diagnostics } from './config-error.ts'
 import { readEnvironment } from './environment.ts'
-import { completeHandlers } from './handlers.ts'
+import { resolveHandlers } from './handlers.ts'
 import { isTokenLike } from './peers.ts'
-import { quoted } from './printable.ts'
-import { checkNeeds, orderChildren, withEnds } from './relations.ts'
+import { quoteValue } from './printable.ts'
+import { applyCompletionPolicies, checkNeeds, orderChildren } from './relations.ts'
 import { isHostName } from './scalars.ts'
 import { readSerfnodeYml } from './serfnode-yml.ts'
 import { type NodeValues, settingList } from './settings.ts'
-import { reading } from './text-file.ts'
+import { tryReadText } from './text-file.ts'
 import type { Environment, Settings } from './types.ts'
 import { report } from './yaml-value.ts'
 
-export type LoadOptions = {
+export type LoadSettingsOptions = {
   /** The node's environment; absent: there is no node yet, only the file is checked. */
   env?: Environment
   /** serfnode.yml, when there is one. */
@@ -30,15 +30,15 @@ export type LoadOptions = {
   isFile?: (path: string) => Promise<boolean>
 }
 
-export type Loaded = { settings: Settings; warnings: string[] }
+export type LoadedSettings = { settings: Settings; warnings: string[] }
 
 /**
  * All settings of a node: the environment beats serfnode.yml beats the defaults.
  * @throws ConfigError naming everything that is wrong; nothing else.
  */
-export const loadSettings = async (options: LoadOptions): Promise<Loaded> => {
+export const loadSettings = async (options: LoadSettingsOptions): Promise<LoadedSettings> => {
   const { env, file, readFile, isFile } = options
-  const findings = createFindings()
+  const findings = createDiagnostics()
   const given = readEnvironment(env ?? {}, findings)
   const written = file === undefined ? undefined : readSerfnodeYml(file, findings)
   const values: Values = { ...defaults(), ...written?.serfnode, ...given }
@@ -60,8 +60,8 @@ export const loadSettings = async (options: LoadOptions): Promise<Loaded> => {
     ...(env && { env }),
   }
   const children = await loadChildren(withDockerRun(written?.children, values), values, around)
-  const api = await readApi(values, { children, readFile, findings })
-  const handlers = await completeHandlers(written?.handlers ?? [], around.folder, isFile)
+  const api = await resolveApiSettings(values, { children, readFile, findings })
+  const handlers = await resolveHandlers(written?.handlers ?? [], around.folder, isFile)
   findings.throwIfAny()
   const taken = [...children.flatMap(portsOf), api.port, api.publish?.port]
   const peer_port = values.peer_port ?? freePort(PEER_PORT, values, taken)
@@ -91,7 +91,7 @@ export const loadSettings = async (options: LoadOptions): Promise<Loaded> => {
     host_prefix: values.host_prefix,
     drain: values.drain,
     host: values.host,
-    dns: values.dns && !children.some(hasDnsPort),
+    dns: values.dns && !children.some(usesDnsPort),
     reconnect_timeout: values.reconnect_timeout,
     log_level: values.log_level,
     children,
@@ -128,9 +128,9 @@ const defaults = (): Values => {
 
 /** The children of the file, and after them the one of DOCKER_RUN. */
 const withDockerRun = (
-  written: WrittenChildren | undefined,
+  written: RawChildren | undefined,
   { docker_run, docker_name: name }: Values,
-): WrittenChildren | undefined => {
+): RawChildren | undefined => {
   if (docker_run === undefined) return written
   const { ordered = false, children = [] } = written ?? {}
   if (children.some((child) => child.name === name)) {
@@ -141,17 +141,17 @@ const withDockerRun = (
 }
 
 const loadChildren = async (
-  written: WrittenChildren | undefined,
+  written: RawChildren | undefined,
   values: Values,
-  around: Surroundings,
+  around: ResolveContext,
 ): Promise<Settings['children']> => {
   if (written === undefined) return []
-  const added = written.children.map((child) => addOfNode(child, values))
-  const children = withEnds(orderChildren({ ...written, children: added }))
+  const added = written.children.map((child) => addNodeWideOptions(child, values))
+  const children = applyCompletionPolicies(orderChildren({ ...written, children: added }))
   checkNeeds(children, values.role)
   checkPorts(children, values)
   const complete = []
-  for (const child of children) complete.push(await completeChild(child, values, around))
+  for (const child of children) complete.push(await resolveChild(child, values, around))
   return complete
 }
 
@@ -173,7 +173,7 @@ const freePort = (
   return port
 }
 
-const checkTogether = (values: Values, findings: Findings): void => {
+const checkTogether = (values: Values, findings: Diagnostics): void => {
   const ports = [
     { name: 'SERF_PORT', port: values.serf_port },
     { name: 'RPC_PORT', port: values.rpc_port },
@@ -195,9 +195,9 @@ const checkTogether = (values: Values, findings: Findings): void => {
   }
 }
 
-const checkRole = (role: string, findings: Findings, file = 'environment'): void => {
+const checkRole = (role: string, findings: Diagnostics, file = 'environment'): void => {
   if (isHostName(role)) return
-  const message = `role ${quoted(role)} is not a valid host name: other nodes find it only in the files in /serfnode`
+  const message = `role ${quoteValue(role)} is not a valid host name: other nodes find it only in the files in /serfnode`
   findings.warning({ file, message })
 }
 
@@ -206,7 +206,7 @@ const DOCKER_SECRET = '/run/secrets/serfnode_token'
 
 const withDockerSecret = async (
   values: Values,
-  { env, isFile }: Pick<LoadOptions, 'env' | 'isFile'>,
+  { env, isFile }: Pick<LoadSettingsOptions, 'env' | 'isFile'>,
 ): Promise<Values> => {
   const isGiven =
     values.insecure ||
@@ -218,14 +218,14 @@ const withDockerSecret = async (
 
 const readToken = async (
   { token, token_file }: Values,
-  readFile: LoadOptions['readFile'],
-  findings: Findings,
+  readFile: LoadSettingsOptions['readFile'],
+  findings: Diagnostics,
 ): Promise<string | undefined> => {
   if (token_file === undefined || token !== undefined) return token
   const fail = (what: string): undefined => {
     findings.problem({ file: 'environment', message: `SERFNODE_TOKEN_FILE: ${what}` })
   }
-  const { text, problem } = await reading(token_file, readFile)
+  const { text, problem } = await tryReadText(token_file, readFile)
   if (text === undefined) return fail(`cannot read ${token_file}: ${problem}`)
   const found = text.trim()
   if (isTokenLike(found)) return found

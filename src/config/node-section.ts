@@ -1,8 +1,14 @@
 import { type NodeValues, settingList } from './settings.ts'
-import { type Field, type Fields, fieldsSchema, readFields, type Shape } from './shape.ts'
+import {
+  type FieldSpec,
+  type FieldSpecs,
+  fieldsSchema,
+  readFields,
+  type ValueParser,
+} from './shape.ts'
 
 /** What stands under `serfnode:`. */
-export const nodeSection = (): Shape<Partial<NodeValues>> => {
+export const nodeSection = (): ValueParser<Partial<NodeValues>> => {
   const fields = nodeFields()
   return {
     expected: 'a map of settings',
@@ -11,11 +17,12 @@ export const nodeSection = (): Shape<Partial<NodeValues>> => {
   }
 }
 
-const nodeFields = (): Fields<NodeValues> => {
-  const fields = settingList.flatMap(({ name, key, shape, meaning }): [string, Field<unknown>][] =>
-    key === false ? [] : [[name, { shape: key === true ? shape : key, meaning }]],
+const nodeFields = (): FieldSpecs<NodeValues> => {
+  const fields = settingList.flatMap(
+    ({ name, key, shape, meaning }): [string, FieldSpec<unknown>][] =>
+      key === false ? [] : [[name, { shape: key === true ? shape : key, meaning }]],
   )
-  return Object.fromEntries(fields) as unknown as Fields<NodeValues>
+  return Object.fromEntries(fields) as unknown as FieldSpecs<NodeValues>
 }
 
 const byVariable = (variable: string): string =>

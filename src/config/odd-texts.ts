@@ -1,39 +1,39 @@
 import { isMap, isNode, isScalar, isSeq, Scalar } from 'yaml'
-import { dollarsIn, ownVariable } from './dollars.ts'
-import { hasStrangeEnd, hasStrangeSpace } from './strange-space.ts'
-import { pathOf, textOf, type Value, warn } from './yaml-value.ts'
+import { findPassThroughVariable, interpolationWarning } from './dollars.ts'
+import { hasUnicodeSpace, hasUnicodeSpaceAtEdge } from './strange-space.ts'
+import { joinPath, scalarText, warn, type YamlValue } from './yaml-value.ts'
 
 /**
  * Warns of texts in serfnode.yml that are legal and hardly what was meant, each at its place. No
  * value is shown, as it may be a password.
  */
-export const warnOfTexts = (value: Value, command?: string): void => {
+export const lintStrings = (value: YamlValue, command?: string): void => {
   const { node, path } = value
-  const below = (under: unknown, name: string): Value => ({ ...value, node: under, path: name })
+  const below = (under: unknown, name: string): YamlValue => ({ ...value, node: under, path: name })
   if (isSeq(node)) {
     // A child is called by its name, in a list too.
     const nameOf = (index: number) => (path === 'children' ? path : `${path}[${index}]`)
     for (const [index, item] of node.items.entries()) {
-      warnOfTexts(below(item, nameOf(index)), command)
+      lintStrings(below(item, nameOf(index)), command)
     }
   } else if (isMap(node)) {
     const words = COMMAND.flatMap((key) => wordsOf(below(node.get(key, true), ''))).join(' ')
     for (const { key, value: under } of node.items) {
-      const name = textOf(below(key, '')) ?? ''
+      const name = scalarText(below(key, '')) ?? ''
       // Passed over, unless it is there to be used elsewhere.
       if (name.startsWith('x-') && !(isNode(under) && under.anchor)) continue
-      warnOfTexts(below(under, pathOf(path, name)), COMMAND.includes(name) ? words : undefined)
+      lintStrings(below(under, joinPath(path, name)), COMMAND.includes(name) ? words : undefined)
     }
   } else if (isScalar(node)) {
     for (const check of [dollars, space, quotes, comment, lines]) {
-      const found = check({ value, node, text: textOf(value) ?? '', command })
+      const found = check({ value, node, text: scalarText(value) ?? '', command })
       if (found !== undefined) warn(value, found)
     }
   }
 }
 
 type Check = (text: {
-  value: Value
+  value: YamlValue
   node: Scalar
   text: string
   /** The command of the child, when the text is a part of it. */
@@ -42,22 +42,23 @@ type Check = (text: {
 
 const COMMAND = ['entrypoint', 'command']
 
-const wordsOf = (value: Value): string[] => {
+const wordsOf = (value: YamlValue): string[] => {
   const items = isSeq(value.node) ? value.node.items : [value.node]
-  return items.flatMap((node) => textOf({ ...value, node }) ?? [])
+  return items.flatMap((node) => scalarText({ ...value, node }) ?? [])
 }
 
 const ENVIRONMENT = /\.environment(?:\.([^.]*)|\[\d+\])$/
 
 const dollars: Check = ({ value: { path }, text, command }) => {
-  const found = dollarsIn(text, command)
+  const found = interpolationWarning(text, command)
   const [inEnvironment, key = ''] = ENVIRONMENT.exec(path) ?? []
-  const name = inEnvironment && found && ownVariable(text, key)
+  const name = inEnvironment && found && findPassThroughVariable(text, key)
   return name ? `${found}; write ${name} without a value to take the node's own` : found
 }
 
 const space: Check = ({ node, text, command }) =>
-  node.type === Scalar.PLAIN && (command === undefined ? hasStrangeEnd : hasStrangeSpace)(text)
+  node.type === Scalar.PLAIN &&
+  (command === undefined ? hasUnicodeSpaceAtEdge : hasUnicodeSpace)(text)
     ? 'there is a no-break space in this text; type it again if a plain one is meant'
     : undefined
 

@@ -1,7 +1,7 @@
 import { Composer, type CST, type Document, Lexer, LineCounter, Parser, type Tags } from 'yaml'
 import { indexAliases } from './yaml-anchors.ts'
-import { explainYaml } from './yaml-slips.ts'
-import type { Place, Source, Value } from './yaml-value.ts'
+import { explainSyntaxError } from './yaml-slips.ts'
+import type { YamlPosition, YamlSource, YamlValue } from './yaml-value.ts'
 
 const MOST_BYTES = 1024 * 1024
 const MOST_TOKENS = 200_000
@@ -14,8 +14,8 @@ export type YamlFile = {
   /** As shown in messages. */
   file: string
   text: string
-  report: Source['report']
-  warn: Source['warn']
+  report: YamlSource['report']
+  warn: YamlSource['warn']
   /** For YAML in a variable: the path that replaces line and column. */
   variable?: string
   /** Tags such as `!reset` that have a meaning here. */
@@ -23,16 +23,16 @@ export type YamlFile = {
 }
 
 /** The root of the only YAML document, or undefined when it cannot be read: then it was reported. */
-export const parseYaml = (yaml: YamlFile): Value | undefined => parse(yaml, { most: 1 })?.[0]
+export const parseYaml = (yaml: YamlFile): YamlValue | undefined => parse(yaml, { most: 1 })?.[0]
 
 /** The same for a file that may have several documents, with `---` between them. */
-export const parseYamls = (yaml: YamlFile): Value[] | undefined =>
+export const parseYamlDocuments = (yaml: YamlFile): YamlValue[] | undefined =>
   parse(yaml, { most: Number.POSITIVE_INFINITY })
 
 /** Limits hold before the library builds anything: deep nesting makes it use up the stack, or Node abort. */
-const parse = (yaml: YamlFile, { most }: { most: number }): Value[] | undefined => {
+const parse = (yaml: YamlFile, { most }: { most: number }): YamlValue[] | undefined => {
   const lines = new LineCounter()
-  const place = (offset: number): Place => {
+  const place = (offset: number): YamlPosition => {
     if (yaml.variable !== undefined) return {}
     const { line, col } = lines.linePos(offset)
     return { line, column: col }
@@ -57,14 +57,14 @@ const parse = (yaml: YamlFile, { most }: { most: number }): Value[] | undefined 
   for (const document of documents.slice(0, most)) {
     const [error] = [...document.errors, ...document.warnings]
     if (error === undefined) continue
-    const { message, at } = explainYaml(text, error, document)
+    const { message, at } = explainSyntaxError(text, error, document)
     return fail(message, at)
   }
   const tooMany = documents[most]
   if (tooMany !== undefined) {
     return fail('found a second document, expected one; remove the "---"', tooMany.range[0])
   }
-  const source: Source = {
+  const source: YamlSource = {
     file: yaml.file,
     text,
     place,
@@ -74,7 +74,7 @@ const parse = (yaml: YamlFile, { most }: { most: number }): Value[] | undefined 
     budget: { left: MOST_VALUES },
   }
   const roots = documents.map((document) => {
-    const root: Value = { node: document.contents, path: yaml.variable ?? '', source }
+    const root: YamlValue = { node: document.contents, path: yaml.variable ?? '', source }
     return indexAliases(document, root) ? root : undefined
   })
   return roots.includes(undefined) ? undefined : roots.filter((root) => root !== undefined)

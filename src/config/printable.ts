@@ -7,18 +7,18 @@ const LONGEST = 60
  * The text as it may be shown: control and direction characters escaped, and whatever looks like
  * a join token masked, because errors end in logs.
  */
-export const printable = (text: string): string =>
+export const sanitize = (text: string): string =>
   text.replace(TOKEN, 'SN1-(masked)').replace(UNPRINTABLE, escaped)
 
 /** Quoted, printable and short. */
-export const quoted = (text: string): string => {
+export const quoteValue = (text: string): string => {
   // All that follows, before it is cut: a part of a token is still a part of a secret.
-  const whole = printable(text.replace(/SN1-.*$/is, 'SN1-(masked)'))
+  const whole = sanitize(text.replace(/SN1-.*$/is, 'SN1-(masked)'))
   return `"${whole.length > LONGEST ? `${whole.slice(0, LONGEST)}...` : whole}"`
 }
 
 /** For values that are, or may be, a secret gone wrong: nothing of it but its length. */
-export const masked = (text: string): string => `${text.length} masked characters`
+export const maskValue = (text: string): string => `${text.length} masked characters`
 
 /** Whether `text` is fit for names that people read: no control or direction characters. */
 export const isPrintable = (text: string): boolean => text.search(UNPRINTABLE) < 0

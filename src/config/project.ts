@@ -9,7 +9,7 @@ import type { ChildSettings, HandlerSettings } from './types.ts'
 export const SERFNODE_YML = 'serfnode.yml'
 
 /** What `validate` and `build` know of a folder, without a node's environment. */
-export type Project = {
+export type NodeProject = {
   /** The path of serfnode.yml. */
   path: string
   role: string
@@ -28,11 +28,11 @@ export type Project = {
  * Reads and checks the project in `folder`.
  * @throws ConfigError when serfnode.yml is missing, unreadable or wrong.
  */
-export const readProject = async (folder: string): Promise<Project> =>
-  readProjectFile(join(folder, SERFNODE_YML))
+export const readNodeProject = async (folder: string): Promise<NodeProject> =>
+  readNodeProjectFile(join(folder, SERFNODE_YML))
 
 /** As readProject, for the path of a file that may have any name. */
-export const readProjectFile = async (path: string): Promise<Project> => {
+export const readNodeProjectFile = async (path: string): Promise<NodeProject> => {
   const files: string[] = []
   const folder = dirname(resolve(path))
   const noted =

@@ -1,13 +1,13 @@
-import type { NamedChild, WrittenChildren } from './children.ts'
-import type { At } from './shape.ts'
+import type { NamedChild, RawChildren } from './children.ts'
+import type { Located } from './shape.ts'
 import { suggest } from './suggest.ts'
-import { refuse, report, type Value, warn } from './yaml-value.ts'
+import { report, reportInvalid, warn, type YamlValue } from './yaml-value.ts'
 
 /**
  * The children in the order of their start: as listed, or, written as a map, those first that
  * others name in `depends_on`, `links` and `volumes_from`. Unknown names and cycles are reported.
  */
-export const orderChildren = ({ ordered, children: written }: WrittenChildren): NamedChild[] => {
+export const orderChildren = ({ ordered, children: written }: RawChildren): NamedChild[] => {
   const names = written.map(({ name }) => name)
   const children = written.map((child) => onlyThere(nameContainers(child, names), names))
   const byName = new Map(children.map((child) => [child.name, child]))
@@ -43,7 +43,7 @@ const onlyThere = (child: NamedChild, names: readonly string[]): NamedChild => {
   return { ...child, written: { ...child.written, depends_on: there } }
 }
 
-type Edge = { to: string; at: Value; type: 'depends_on' | 'links' | 'volumes_from' }
+type Edge = { to: string; at: YamlValue; type: 'depends_on' | 'links' | 'volumes_from' }
 
 const edges = ({ written }: NamedChild): Edge[] => {
   const { depends_on = [], links = [], volumes_from = [] } = written
@@ -113,7 +113,7 @@ const checkListOrder = (children: readonly NamedChild[]): void => {
  * Children whose end others wait for. One that says nothing of `restart` ends when it has succeeded; one that
  * is started again for ever would keep them waiting.
  */
-export const withEnds = (children: readonly NamedChild[]): NamedChild[] => {
+export const applyCompletionPolicies = (children: readonly NamedChild[]): NamedChild[] => {
   const awaited = new Map(
     children.flatMap(({ written: { depends_on = [] } }) =>
       depends_on
@@ -136,9 +136,9 @@ export const withEnds = (children: readonly NamedChild[]): NamedChild[] => {
 /** A child that needs the node's own role would wait for itself: a role shows when all run. */
 export const checkNeeds = (children: readonly NamedChild[], role: string): void => {
   for (const { written } of children) {
-    for (const need of (written.needs ?? []) as At<string>[]) {
+    for (const need of (written.needs ?? []) as Located<string>[]) {
       if (need.is !== role) continue
-      refuse(need.at, "another node's role", {
+      reportInvalid(need.at, "another node's role", {
         advice: `cycle ${role} -> ${role}: this node has that role, the child would wait for itself`,
       })
     }

@@ -1,12 +1,19 @@
 import { count, duration } from './scalars.ts'
-import { Advice, type Fields, fieldsSchema, parsed, readFields, type Shape } from './shape.ts'
+import {
+  type FieldSpecs,
+  fieldsSchema,
+  Hint,
+  readFields,
+  scalar,
+  type ValueParser,
+} from './shape.ts'
 import type { RestartPolicy, UnhealthyRestarts } from './types.ts'
-import { textOf } from './yaml-value.ts'
+import { scalarText } from './yaml-value.ts'
 
 const POLICY = /^(always|unless-stopped|on-failure|no|false)(?::(\d{1,4}))?$/
 
 /** In Docker's words. YAML of older versions makes `false` of a `no` without quotes. */
-export const restart = parsed<RestartPolicy>({
+export const restart = scalar<RestartPolicy>({
   expected: 'always, unless-stopped, on-failure, on-failure:3 or no',
   schema: {
     anyOf: [
@@ -18,7 +25,7 @@ export const restart = parsed<RestartPolicy>({
     const [, policy, times] = POLICY.exec(found) ?? []
     if (policy === undefined) return undefined
     if (times !== undefined && policy !== 'on-failure') {
-      return new Advice('only on-failure has a number')
+      return new Hint('only on-failure has a number')
     }
     if (policy === 'false') return { policy: 'no' }
     return {
@@ -31,23 +38,23 @@ export const restart = parsed<RestartPolicy>({
 
 const DEFAULT: UnhealthyRestarts = { after: 60_000, times: 3 }
 
-const fields: Fields<UnhealthyRestarts> = {
+const fields: FieldSpecs<UnhealthyRestarts> = {
   after: { shape: duration, meaning: 'How long it may be unhealthy.' },
   times: { shape: count(1000), meaning: 'The maximum number of restarts in a row.' },
 }
 
-const short = parsed<UnhealthyRestarts>({
+const short = scalar<UnhealthyRestarts>({
   expected: 'a duration such as 2m, or never',
   schema: { anyOf: [{ enum: ['never'] }, duration.schema] },
   parse: (found) => (found === 'never' ? { ...DEFAULT, times: 0 } : undefined),
 })
 
 /** When a child that stays unhealthy is restarted. */
-export const restartUnhealthy: Shape<UnhealthyRestarts> = {
+export const restartUnhealthy: ValueParser<UnhealthyRestarts> = {
   expected: short.expected,
   schema: { anyOf: [short.schema, fieldsSchema(fields)] },
   read: (value) => {
-    const line = textOf(value)
+    const line = scalarText(value)
     if (line === undefined) {
       const found = readFields<UnhealthyRestarts>(value, fields)
       return found && { ...DEFAULT, ...found }
@@ -58,4 +65,4 @@ export const restartUnhealthy: Shape<UnhealthyRestarts> = {
   },
 }
 
-export const UNHEALTHY_RESTARTS = DEFAULT
+export const DEFAULT_UNHEALTHY_RESTARTS = DEFAULT

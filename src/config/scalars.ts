@@ -1,22 +1,22 @@
 import { isIP } from 'node:net'
 import { NOT_REPLACED } from './dollars.ts'
 import { isPrintable } from './printable.ts'
-import { Advice, parsed, type Shape } from './shape.ts'
+import { Hint, scalar, type ValueParser } from './shape.ts'
 import { suggest } from './suggest.ts'
 
 const TEXT_OR_NUMBER = { type: ['string', 'number'] }
 
 /** Any text; `limit` in bytes. Numbers are taken as they are written. */
-export const text = (expected: string, limit = 32_768): Shape<string> =>
-  parsed({
+export const string = (expected: string, limit = 32_768): ValueParser<string> =>
+  scalar({
     expected,
     schema: { type: ['string', 'number', 'boolean'] },
     parse: (found) => (Buffer.byteLength(found) <= limit ? found : undefined),
   })
 
 /** A text that people read: one line, no control characters, not empty; `limit` in bytes. */
-export const line = (expected: string, limit: number): Shape<string> =>
-  parsed({
+export const singleLine = (expected: string, limit: number): ValueParser<string> =>
+  scalar({
     expected,
     schema: TEXT_OR_NUMBER,
     parse: (found) => {
@@ -26,15 +26,15 @@ export const line = (expected: string, limit: number): Shape<string> =>
     },
   })
 
-export const matching = (expected: string, pattern: RegExp): Shape<string> =>
-  parsed({
+export const matching = (expected: string, pattern: RegExp): ValueParser<string> =>
+  scalar({
     expected,
     schema: { ...TEXT_OR_NUMBER, pattern: pattern.source },
     parse: (found) => (pattern.test(found) ? found : undefined),
   })
 
 /** `yes`, `on` and `1` too: 2015's YAML knew them. */
-export const flag: Shape<boolean> = parsed({
+export const boolean: ValueParser<boolean> = scalar({
   expected: 'true or false',
   schema: { type: 'boolean' },
   parse: (found) => FLAGS.get(found.toLowerCase()),
@@ -45,21 +45,21 @@ const FLAGS = new Map([
   ...['false', 'no', 'off', '0'].map((word) => [word, false] as const),
 ])
 
-export const oneOf = <T extends string>(words: readonly T[]): Shape<T> => {
+export const oneOf = <T extends string>(words: readonly T[]): ValueParser<T> => {
   const last = words.length - 1
-  return parsed({
+  return scalar({
     expected: `${words.slice(0, last).join(', ')} or ${words[last]}`,
     schema: { enum: words },
     parse: (found) => {
       const hint = suggest(found, words).replace(/^; /, '')
-      return words.find((word) => word === found) ?? (hint ? new Advice(hint) : undefined)
+      return words.find((word) => word === found) ?? (hint ? new Hint(hint) : undefined)
     },
   })
 }
 
 /** A whole number from 1 to `most`. */
-export const count = (most: number): Shape<number> =>
-  parsed({
+export const count = (most: number): ValueParser<number> =>
+  scalar({
     expected: `a number from 1 to ${most}`,
     schema: { type: 'integer', minimum: 1, maximum: most },
     parse: (found) => {
@@ -68,8 +68,8 @@ export const count = (most: number): Shape<number> =>
     },
   })
 
-export const portNumber = (lowest: 0 | 1): Shape<number> =>
-  parsed({
+export const portNumber = (lowest: 0 | 1): ValueParser<number> =>
+  scalar({
     expected: `a port from ${lowest} to 65535`,
     schema: { type: 'integer', minimum: lowest, maximum: 65_535 },
     parse: (found) => parsePort(found, lowest),
@@ -81,10 +81,10 @@ export const parsePort = (found: string, lowest = 1): number | undefined => {
 }
 
 /** An address that other nodes can use. */
-export const address: Shape<string> = parsed({
+export const address: ValueParser<string> = scalar({
   expected: 'an IP address that other nodes reach',
   parse: (found) => {
-    if (isIP(found) === 0) return new Advice('names are not resolved here')
+    if (isIP(found) === 0) return new Hint('names are not resolved here')
     return NOT_FOR_OTHERS.test(found) ? undefined : found
   },
 })
@@ -92,29 +92,29 @@ export const address: Shape<string> = parsed({
 // Unspecified, loopback, link-local and multicast: other nodes refuse a member that says these.
 const NOT_FOR_OTHERS = /^(0\.|127\.|169\.254\.|22[4-9]\.|2[3-5]\d\.|::1?$|fe[89ab]|ff|::ffff:)/i
 
-export const absolutePath: Shape<string> = parsed({
+export const absolutePath: ValueParser<string> = scalar({
   expected: 'an absolute path',
   parse: (found) => (found.startsWith('/') ? found : undefined),
 })
 
 /** Milliseconds from `10s` or `1m30s`. */
-export const duration: Shape<number> = parsed({
+export const duration: ValueParser<number> = scalar({
   expected: 'a duration such as 10s or 1m30s',
   schema: { type: 'string', pattern: '^(\\d+(\\.\\d+)?(ms|s|m|h))+$' },
   parse: (found) => {
-    if (/^\d+$/.test(found)) return new Advice(`add the unit: ${found}s`)
+    if (/^\d+$/.test(found)) return new Hint(`add the unit: ${found}s`)
     if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(found)) return undefined
     const parts = found.matchAll(/([\d.]+)(ms|s|m|h)/g)
     const total = [...parts].reduce((sum, [, many, unit]) => sum + Number(many) * MS[unit!]!, 0)
-    return total <= 24 * MS.h! ? Math.round(total) : new Advice('24h at most')
+    return total <= 24 * MS.h! ? Math.round(total) : new Hint('24h at most')
   },
 })
 
 const MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
 
 /** Bytes from `256m`. */
-const bytesFrom = (least: number, expected: string): Shape<number> =>
-  parsed({
+const bytesFrom = (least: number, expected: string): ValueParser<number> =>
+  scalar({
     expected,
     schema: { type: ['string', 'integer'], pattern: '^\\d+(\\.\\d+)? ?([kKmMgG]?i?[bB]?)?$' },
     parse: (found) => {
@@ -125,12 +125,12 @@ const bytesFrom = (least: number, expected: string): Shape<number> =>
   })
 
 /** Docker takes no less than 6 MiB as the limit of a container. */
-export const bytes = bytesFrom(6 * 1024 ** 2, 'an amount of memory such as 256m, 6m at least')
-export const size = bytesFrom(1, 'an amount of memory such as 64m')
+export const memoryLimit = bytesFrom(6 * 1024 ** 2, 'an amount of memory such as 256m, 6m at least')
+export const byteSize = bytesFrom(1, 'an amount of memory such as 64m')
 
 const BYTES: Record<string, number> = { b: 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3 }
 
-export const cpuShare: Shape<number> = parsed({
+export const cpuCount: ValueParser<number> = scalar({
   expected: 'a number of CPUs such as 0.5',
   schema: { type: ['number', 'string'] },
   parse: (found) => {
@@ -140,7 +140,7 @@ export const cpuShare: Shape<number> = parsed({
 })
 
 /** `SIGTERM` from `SIGTERM`, `term` or `15`. */
-export const signal: Shape<string> = parsed({
+export const signal: ValueParser<string> = scalar({
   expected: 'a signal such as SIGTERM',
   schema: TEXT_OR_NUMBER,
   parse: (found) => {
@@ -148,7 +148,7 @@ export const signal: Shape<string> = parsed({
     const name = found.toUpperCase().replace(/^(SIG)?/, 'SIG')
     if (/^SIGRT(MIN(\+\d{1,2})?|MAX(-\d{1,2})?)$/.test(name) || SIGNALS.includes(name)) return name
     const hint = suggest(name, SIGNALS).replace(/^; /, '')
-    return hint ? new Advice(hint) : undefined
+    return hint ? new Hint(hint) : undefined
   },
 })
 
@@ -158,7 +158,7 @@ const SIGNALS =
     .map((name) => `SIG${name}`)
 
 /** `NET_ADMIN` from `net_admin` or `CAP_NET_ADMIN`. */
-export const capability: Shape<string> = parsed({
+export const capability: ValueParser<string> = scalar({
   expected: 'a capability such as NET_ADMIN',
   parse: (found) => {
     const name = found.toUpperCase().replace(/^CAP_/, '')
@@ -167,13 +167,13 @@ export const capability: Shape<string> = parsed({
 })
 
 /** An image's name as Docker takes it, or an image id. */
-export const imageName: Shape<string> = parsed({
+export const imageName: ValueParser<string> = scalar({
   expected: "an image's name such as nginx:1.27",
   parse: (found) => {
     if (found.length <= 500 && IMAGE.test(found)) return found
-    if (found.includes('$')) return new Advice(NOT_REPLACED)
+    if (found.includes('$')) return new Hint(NOT_REPLACED)
     return /[A-Z]/.test(found) && IMAGE.test(found.toLowerCase())
-      ? new Advice('names of images are lower case')
+      ? new Hint('names of images are lower case')
       : undefined
   },
 })

@@ -1,16 +1,16 @@
 import { posix } from 'node:path'
-import type { Surroundings } from './child-environment.ts'
-import type { At } from './shape.ts'
-import { reading } from './text-file.ts'
-import { report, type Value } from './yaml-value.ts'
+import type { ResolveContext } from './child-environment.ts'
+import type { Located } from './shape.ts'
+import { tryReadText } from './text-file.ts'
+import { report, type YamlValue } from './yaml-value.ts'
 
 /**
  * As Docker takes them: `label=disable`, and the text of a seccomp profile in the place of its file. Both `:`
  * and `=` may stand after the name.
  */
-export const securityOptions = async (
-  written: readonly At<string>[],
-  around: Surroundings,
+export const resolveSecurityOptions = async (
+  written: readonly Located<string>[],
+  around: ResolveContext,
 ): Promise<string[]> => {
   const found = await Promise.all(
     written.map(async ({ is, at }) => {
@@ -28,14 +28,14 @@ export const securityOptions = async (
 
 const readProfile = async (
   path: string,
-  at: Value,
-  { folder, env, readFile }: Surroundings,
+  at: YamlValue,
+  { folder, env, readFile }: ResolveContext,
 ): Promise<string | undefined> => {
   const isOfNode = posix.isAbsolute(path)
   // What is absolute exists only in the node.
   if (env === undefined && isOfNode) return undefined
   const file = isOfNode ? path : posix.join(folder, path)
-  const { text, problem } = await reading(file, readFile)
+  const { text, problem } = await tryReadText(file, readFile)
   if (text === undefined) return report(at, `cannot read ${file}: ${problem}`)
   try {
     return JSON.stringify(JSON.parse(text))

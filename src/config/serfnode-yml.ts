@@ -1,33 +1,33 @@
 import { isMap } from 'yaml'
-import { childrenShape, childSchema, type WrittenChildren } from './children.ts'
-import type { Findings } from './config-error.ts'
-import { fileSources, type WrittenSource } from './file-sources.ts'
-import { handlersShape, type WrittenHandlers } from './handlers.ts'
+import { childrenParser, childSchema, type RawChildren } from './children.ts'
+import type { Diagnostics } from './config-error.ts'
+import { fileSources, type RawFileSource } from './file-sources.ts'
+import { handlersParser, type RawHandlers } from './handlers.ts'
 import { nodeSection } from './node-section.ts'
-import { warnOfTexts } from './odd-texts.ts'
+import { lintStrings } from './odd-texts.ts'
 import { parseYaml } from './parse-yaml.ts'
 import type { NodeValues } from './settings.ts'
-import { type Fields, fieldsSchema, type JsonSchema, readFields } from './shape.ts'
-import { isNothing, type Value } from './yaml-value.ts'
+import { type FieldSpecs, fieldsSchema, readFields, type YamlJsonSchema } from './shape.ts'
+import { isNull, type YamlValue } from './yaml-value.ts'
 
 /** The sections of serfnode.yml; each may be absent. */
 export type SerfnodeYml = {
   serfnode: Partial<NodeValues>
-  children: WrittenChildren
-  handlers: WrittenHandlers
-  configs: ReadonlyMap<string, WrittenSource>
-  secrets: ReadonlyMap<string, WrittenSource>
+  children: RawChildren
+  handlers: RawHandlers
+  configs: ReadonlyMap<string, RawFileSource>
+  secrets: ReadonlyMap<string, RawFileSource>
 }
 
 /** An empty file is a legal one. Undefined when the file cannot be read: then it was reported. */
 export const readSerfnodeYml = (
   { path, text }: { path: string; text: string },
-  findings: Findings,
+  findings: Diagnostics,
 ): Partial<SerfnodeYml> | undefined => {
   const report = findings.problem
   const root = parseYaml({ file: path, text, report, warn: findings.warning })
-  if (root === undefined || isNothing(root)) return {}
-  warnOfTexts(root)
+  if (root === undefined || isNull(root)) return {}
+  lintStrings(root)
   return readFields<SerfnodeYml>(root, sections(), {
     advice: { ...adviceForChildren(root), ...advice },
     extensions: true,
@@ -35,7 +35,7 @@ export const readSerfnodeYml = (
 }
 
 /** The JSON Schema of serfnode.yml, for editors. */
-export const serfnodeSchema = (): JsonSchema => ({
+export const serfnodeSchema = (): YamlJsonSchema => ({
   $schema: 'http://json-schema.org/draft-07/schema#',
   title: 'serfnode.yml',
   description: 'What a serfnode image wraps: the node and its children.',
@@ -44,11 +44,11 @@ export const serfnodeSchema = (): JsonSchema => ({
   definitions: { child: childSchema() },
 })
 
-const sections = (): Fields<SerfnodeYml> => ({
+const sections = (): FieldSpecs<SerfnodeYml> => ({
   serfnode: { shape: nodeSection(), meaning: 'The settings of the node.' },
-  children: { shape: childrenShape, meaning: 'The containers that the node runs.' },
+  children: { shape: childrenParser, meaning: 'The containers that the node runs.' },
   handlers: {
-    shape: handlersShape,
+    shape: handlersParser,
     meaning: 'Your code that handles events and answers queries, as a map from event to file.',
   },
   configs: {
@@ -64,7 +64,7 @@ const sections = (): Fields<SerfnodeYml> => ({
 })
 
 /** A child at the top stands too far to the left, or in a file of the first Compose. */
-const adviceForChildren = ({ node }: Value): Record<string, string> => {
+const adviceForChildren = ({ node }: YamlValue): Record<string, string> => {
   const pairs = isMap(node) ? node.items : []
   const children = pairs.filter(({ value }) => isMap(value) && value.has('image'))
   return Object.fromEntries(

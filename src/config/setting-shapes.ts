@@ -1,6 +1,6 @@
 import { isTokenLike } from './peers.ts'
 import { matching } from './scalars.ts'
-import { Advice, parsed } from './shape.ts'
+import { Hint, scalar } from './shape.ts'
 
 const NAME =
   /^(?!localhost|ip6-|broadcasthost|.*\.localhost$|.*\.\.)[a-zA-Z0-9](?:[a-zA-Z0-9_.-]{0,61}[a-zA-Z0-9])?$/i
@@ -12,7 +12,7 @@ export const plainName = matching(
 )
 
 /** `{host}` stands for the name of the host, of which nothing is known here. */
-export const nodeName = parsed({
+export const nodeName = scalar({
   expected: plainName.expected,
   parse: (found) => {
     const named = found.replaceAll('{host}', 'h')
@@ -20,17 +20,17 @@ export const nodeName = parsed({
   },
 })
 
-export const token = parsed({
+export const token = scalar({
   expected: 'a token SN1-..., the output of "serfnode token"',
   secret: true,
   parse: (found) => (isTokenLike(found.trim()) ? found.trim() : undefined),
 })
 
-export const socketPath = parsed({
+export const socketPath = scalar({
   expected: "the absolute path of Docker's socket",
   parse: (found) => {
     const path = found.replace(/^unix:\/\//, '')
     if (path.startsWith('/')) return path
-    return found.includes('://') ? new Advice('only a unix socket is supported') : undefined
+    return found.includes('://') ? new Hint('only a unix socket is supported') : undefined
   },
 })

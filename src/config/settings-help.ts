@@ -8,14 +8,14 @@ export const settingsHelp = (width = 80): string => {
   return rows
     .map((setting) => {
       const names = `  ${setting.variables.join(', ')}`.padEnd(indent)
-      const words = `${plain(setting.meaning)} (default: ${defaultText(setting)})`
+      const words = `${plain(setting.meaning)} (default: ${formatDefault(setting)})`
       return names + wrap(words, width - indent).join(`\n${' '.repeat(indent)}`)
     })
     .join('\n')
 }
 
 /** The default as people read it. */
-export const defaultText = (setting: Setting<unknown>): string =>
+export const formatDefault = (setting: Setting<unknown>): string =>
   setting.otherwise ?? String(setting.default)
 
 const plain = (text: string): string => text.replaceAll('`', '')

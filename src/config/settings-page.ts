@@ -2,8 +2,8 @@ import { childKeys } from './child-keys.ts'
 import { handlerKeys } from './handlers.ts'
 import type { Setting } from './setting.ts'
 import { settingList } from './settings.ts'
-import { defaultText } from './settings-help.ts'
-import type { Field } from './shape.ts'
+import { formatDefault } from './settings-help.ts'
+import type { FieldSpec } from './shape.ts'
 
 /** docs/settings.md, made of the tables; `npm test` fails when the file differs. */
 export const settingsPage = (): string =>
@@ -25,7 +25,7 @@ export const settingsPage = (): string =>
     CHILDREN,
     table(
       ['key', 'meaning'],
-      Object.entries<Field<never>>(childKeys as never).map(([name, { meaning, required }]) => [
+      Object.entries<FieldSpec<never>>(childKeys as never).map(([name, { meaning, required }]) => [
         code(name),
         `${meaning}${required ? ' Required.' : ''}`,
       ]),
@@ -34,10 +34,12 @@ export const settingsPage = (): string =>
     HANDLERS,
     table(
       ['key', 'meaning'],
-      Object.entries<Field<never>>(handlerKeys as never).map(([name, { meaning, required }]) => [
-        code(name),
-        `${meaning}${required ? ' Required.' : ''}`,
-      ]),
+      Object.entries<FieldSpec<never>>(handlerKeys as never).map(
+        ([name, { meaning, required }]) => [
+          code(name),
+          `${meaning}${required ? ' Required.' : ''}`,
+        ],
+      ),
     ),
     END,
   ].join('\n\n')
@@ -50,7 +52,7 @@ const table = (head: string[], rows: string[][]): string =>
 const code = (text: string): string => `\`${text}\``
 
 const defaultOf = (setting: Setting<unknown>): string =>
-  setting.otherwise === undefined ? code(defaultText(setting)) : defaultText(setting)
+  setting.otherwise === undefined ? code(formatDefault(setting)) : formatDefault(setting)
 
 const INTRODUCTION = `# Settings
 

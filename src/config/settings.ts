@@ -1,35 +1,29 @@
 import { type ApiValues, apiSettings } from './api.ts'
-import {
-  CHILD_NAME,
-  environmentPairs,
-  roleName,
-  volumesFrom,
-  type WrittenChild,
-} from './child-keys.ts'
+import { CHILD_NAME, environmentPairs, type RawChild, roleName, volumesFrom } from './child-keys.ts'
 import { dockerRun } from './docker-run.ts'
-import type { Pair } from './pairs.ts'
+import type { KeyValueEntry } from './pairs.ts'
 import { peers, peersWithoutTokens } from './peers.ts'
 import { ports } from './ports.ts'
 import {
   absolutePath,
   address,
+  boolean,
   count,
   duration,
-  flag,
   matching,
   oneOf,
   portNumber,
 } from './scalars.ts'
 import type { Setting } from './setting.ts'
 import { nodeName, plainName, socketPath, token } from './setting-shapes.ts'
-import { type At, at, listOf } from './shape.ts'
-import type { Mount, Peer, Port } from './types.ts'
+import { type Located, listOf, located } from './shape.ts'
+import type { ChildMount, ChildPort, PeerSetting } from './types.ts'
 import { volume } from './volumes.ts'
 
 /** The settings of a node as they are merged, before children are completed. */
 export type NodeValues = ApiValues & {
   role: string
-  peer: Peer[]
+  peer: PeerSetting[]
   cluster: string
   node_name: string
   token: string
@@ -45,11 +39,11 @@ export type NodeValues = ApiValues & {
   founders: number
   drain: number
   host: boolean
-  ports: At<Port[]>[]
-  volumes: At<Mount>[]
-  volumes_from: At<string>[]
-  environment: Pair[]
-  docker_run: At<Partial<WrittenChild>>
+  ports: Located<ChildPort[]>[]
+  volumes: Located<ChildMount>[]
+  volumes_from: Located<string>[]
+  environment: KeyValueEntry[]
+  docker_run: Located<Partial<RawChild>>
   docker_name: string
   host_prefix: string
   docker_socket: string
@@ -110,7 +104,7 @@ export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]
     key: true,
     default: false,
     meaning: '`1` turns encryption off: anybody who reaches the port can join.',
-    shape: flag,
+    shape: boolean,
   },
   serf_ip: {
     variables: ['SERF_IP', 'IP'],
@@ -177,7 +171,7 @@ export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]
     default: false,
     meaning:
       '`1`: the node runs the services of Compose files on its host. `serfnode up` starts such a node. See docs/compose.md.',
-    shape: flag,
+    shape: boolean,
   },
   drain: {
     variables: ['SERFNODE_DRAIN'],
@@ -194,7 +188,7 @@ export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]
     key: true,
     otherwise: 'none',
     meaning: 'Added to `ports` of every child. The variable holds a YAML list.',
-    shape: listOf(at(ports), { orOne: true }),
+    shape: listOf(located(ports), { orOne: true }),
   },
   volumes: {
     variables: ['APP_VOLUMES'],
@@ -203,7 +197,7 @@ export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]
     otherwise: 'none',
     meaning:
       'Added to `volumes` of every child. It wins if a child mounts the same path. The variable holds a YAML list.',
-    shape: listOf(at(volume), { orOne: true }),
+    shape: listOf(located(volume), { orOne: true }),
   },
   volumes_from: {
     variables: ['APP_VOLUMES_FROM'],
@@ -211,7 +205,7 @@ export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]
     key: true,
     otherwise: 'none',
     meaning: 'Added to `volumes_from` of every other child. The variable holds a YAML list.',
-    shape: listOf(at(volumesFrom), { orOne: true }),
+    shape: listOf(located(volumesFrom), { orOne: true }),
   },
   environment: {
     variables: [],
@@ -226,7 +220,7 @@ export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]
     otherwise: 'none',
     meaning:
       'One more child, written as for `docker run`: options, an image, its command. It starts after the children in serfnode.yml and works like them.',
-    shape: at(dockerRun),
+    shape: located(dockerRun),
   },
   docker_name: {
     variables: ['DOCKER_NAME'],
@@ -256,7 +250,7 @@ export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]
     default: true,
     meaning:
       '`false` or `off`: the names of the cluster are only in the hosts file, not in DNS. DNS turns itself off when a child has port 53.',
-    shape: flag,
+    shape: boolean,
   },
   reconnect_timeout: {
     variables: ['SERFNODE_RECONNECT_TIMEOUT'],

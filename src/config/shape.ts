@@ -1,23 +1,31 @@
 import { isMap, isSeq } from 'yaml'
-import { quoted } from './printable.ts'
+import { quoteValue } from './printable.ts'
 import { suggest } from './suggest.ts'
-import { slipInMap } from './text-slips.ts'
-import { entriesOf, isNothing, itemsOf, refuse, report, textOf, type Value } from './yaml-value.ts'
+import { findTypoInMap } from './text-slips.ts'
+import {
+  isNull,
+  listItems,
+  mapEntries,
+  report,
+  reportInvalid,
+  scalarText,
+  type YamlValue,
+} from './yaml-value.ts'
 
-export type JsonSchema = Readonly<Record<string, unknown>>
+export type YamlJsonSchema = Readonly<Record<string, unknown>>
 
 /**
  * What a value must look like. `read` gives the value, or reports what is wrong at its place and
  * gives undefined; `schema` says the same to an editor.
  */
-export type Shape<T> = {
+export type ValueParser<T> = {
   expected: string
-  schema: JsonSchema
-  read: (value: Value) => T | undefined
+  schema: YamlJsonSchema
+  read: (value: YamlValue) => T | undefined
 }
 
 /** Why a text is refused, when `expected` alone would not help. */
-export class Advice {
+export class Hint {
   readonly text: string
   readonly expected: string | undefined
 
@@ -28,48 +36,51 @@ export class Advice {
 }
 
 /** A scalar, understood by `parse`: its value, an Advice, or undefined when it is malformed. */
-export const parsed = <T>(options: {
+export const scalar = <T>(options: {
   expected: string
-  parse: (text: string) => T | Advice | undefined
-  schema?: JsonSchema
+  parse: (text: string) => T | Hint | undefined
+  schema?: YamlJsonSchema
   secret?: boolean
-}): Shape<T> => {
+}): ValueParser<T> => {
   const { expected, parse, schema = { type: 'string' }, secret = false } = options
   return {
     expected,
     schema,
     read: (value) => {
-      const text = textOf(value)
-      if (text === undefined) return refuse(value, expected)
+      const text = scalarText(value)
+      if (text === undefined) return reportInvalid(value, expected)
       const result = text.includes('\0') ? undefined : parse(text)
-      if (result === undefined) return refuse(value, expected, { secret })
-      if (!(result instanceof Advice)) return result
-      return refuse(value, result.expected ?? expected, { advice: result.text, secret })
+      if (result === undefined) return reportInvalid(value, expected, { secret })
+      if (!(result instanceof Hint)) return result
+      return reportInvalid(value, result.expected ?? expected, { advice: result.text, secret })
     },
   }
 }
 
 /** A list of items; with `orOne` a single item may stand without a list. */
-export const listOf = <T>(item: Shape<T>, options: { orOne?: boolean } = {}): Shape<T[]> => {
+export const listOf = <T>(
+  item: ValueParser<T>,
+  options: { orOne?: boolean } = {},
+): ValueParser<T[]> => {
   const list = { type: 'array', items: item.schema }
   const expected = options.orOne ? `${item.expected}, or a list of such` : 'a list'
   return {
     expected,
     schema: options.orOne ? { anyOf: [item.schema, list] } : list,
     read: (value) => {
-      if (isNothing(value)) return []
+      if (isNull(value)) return []
       const alone = options.orOne && !isSeq(value.node) && !isMap(value.node)
-      const items = alone ? [value] : itemsOf(value)
-      if (items === undefined) return refuse(value, expected)
+      const items = alone ? [value] : listItems(value)
+      if (items === undefined) return reportInvalid(value, expected)
       return items.map(item.read).filter((each) => each !== undefined)
     },
   }
 }
 
 /** Keeps the value beside what was read, for checks that need more than the value itself. */
-export type At<T> = { is: T; at: Value }
+export type Located<T> = { is: T; at: YamlValue }
 
-export const at = <T>(shape: Shape<T>): Shape<At<T>> => ({
+export const located = <T>(shape: ValueParser<T>): ValueParser<Located<T>> => ({
   ...shape,
   read: (value) => {
     const is = shape.read(value)
@@ -78,16 +89,16 @@ export const at = <T>(shape: Shape<T>): Shape<At<T>> => ({
 })
 
 /** A short spelling as a scalar, a long one as a map. */
-export const shortOrLong = <T>(short: Shape<T>, long: Shape<T>): Shape<T> => ({
+export const shortOrLong = <T>(short: ValueParser<T>, long: ValueParser<T>): ValueParser<T> => ({
   expected: short.expected,
   schema: { anyOf: [short.schema, long.schema] },
   read: (value) => (isMap(value.node) ? long : short).read(value),
 })
 
-export type Field<T> = { shape: Shape<T>; meaning: string; required?: boolean }
-export type Fields<R> = { readonly [K in keyof R]-?: Field<Exclude<R[K], undefined>> }
+export type FieldSpec<T> = { shape: ValueParser<T>; meaning: string; required?: boolean }
+export type FieldSpecs<R> = { readonly [K in keyof R]-?: FieldSpec<Exclude<R[K], undefined>> }
 
-export type FieldsOptions = {
+export type ReadFieldsOptions = {
   /** What to do instead, for keys that people know from elsewhere. */
   advice?: Readonly<Record<string, string>>
   /** Whether keys beginning with `x-` are passed over. */
@@ -99,26 +110,26 @@ export type FieldsOptions = {
  * a required key is missing.
  */
 export const readFields = <R extends object>(
-  value: Value,
-  fields: Fields<R>,
-  { advice = {}, extensions = false }: FieldsOptions = {},
+  value: YamlValue,
+  fields: FieldSpecs<R>,
+  { advice = {}, extensions = false }: ReadFieldsOptions = {},
 ): Partial<R> | undefined => {
-  const entries = entriesOf(value)
+  const entries = mapEntries(value)
   const names = Object.keys(fields)
   if (entries === undefined) {
-    return refuse(value, `a map with ${oneOf(names)}`, {
-      advice: slipInMap(textOf(value) ?? '', names),
+    return reportInvalid(value, `a map with ${oneOf(names)}`, {
+      advice: findTypoInMap(scalarText(value) ?? '', names),
     })
   }
   const read = new Map<string, unknown>()
   let hinted = ''
   for (const { key, at: place, value: below } of entries) {
     if (Object.hasOwn(fields, key)) {
-      const result = isNothing(below) ? undefined : fields[key as keyof R].shape.read(below)
+      const result = isNull(below) ? undefined : fields[key as keyof R].shape.read(below)
       if (result !== undefined) read.set(key, result)
     } else if (!extensions || !key.startsWith('x-')) {
       const hint = Object.hasOwn(advice, key) ? `; ${advice[key]}` : suggest(key, names)
-      report(place, `unknown key ${quoted(key)}${hint}`)
+      report(place, `unknown key ${quoteValue(key)}${hint}`)
       hinted += hint
     }
   }
@@ -131,8 +142,8 @@ export const readFields = <R extends object>(
   return Object.fromEntries(read) as Partial<R>
 }
 
-export const fieldsSchema = (fields: Fields<object>, extensions = false): JsonSchema => {
-  const all = Object.entries(fields) as [string, Field<unknown>][]
+export const fieldsSchema = (fields: FieldSpecs<object>, extensions = false): YamlJsonSchema => {
+  const all = Object.entries(fields) as [string, FieldSpec<unknown>][]
   const required = all.filter(([, field]) => field.required).map(([name]) => name)
   return {
     type: 'object',
@@ -145,8 +156,8 @@ export const fieldsSchema = (fields: Fields<object>, extensions = false): JsonSc
   }
 }
 
-const lacks = (entries: { key: string; value: Value }[], name: string): boolean =>
-  !entries.some(({ key, value }) => key === name && !isNothing(value))
+const lacks = (entries: { key: string; value: YamlValue }[], name: string): boolean =>
+  !entries.some(({ key, value }) => key === name && !isNull(value))
 
 const oneOf = (names: string[]): string =>
   names.length > 4

@@ -1,50 +1,58 @@
 import { posix } from 'node:path'
 import { describeError } from '../lib/errors.ts'
-import { readTemplate } from '../lib/template.ts'
-import { commandWords } from './command-words.ts'
+import { compileTemplate } from '../lib/template.ts'
+import { commandParser } from './command-words.ts'
 import { filePath } from './file-path.ts'
 import { fileId, fileMode } from './given-files.ts'
-import { absolutePath, duration, signal, text } from './scalars.ts'
-import { type At, at, type Fields, fieldsSchema, listOf, readFields, type Shape } from './shape.ts'
-import { reading } from './text-file.ts'
+import { absolutePath, duration, signal, string } from './scalars.ts'
+import {
+  type FieldSpecs,
+  fieldsSchema,
+  type Located,
+  listOf,
+  located,
+  readFields,
+  type ValueParser,
+} from './shape.ts'
+import { tryReadText } from './text-file.ts'
 import type { TemplateSettings } from './types.ts'
 import { report } from './yaml-value.ts'
 
 /** An entry of `templates`. */
-export type WrittenTemplate = Omit<TemplateSettings, 'text' | 'path'> & {
+export type RawTemplate = Omit<TemplateSettings, 'text' | 'path'> & {
   source: string
   content: string
   target: string
 }
 
-const fields: Fields<Required<WrittenTemplate>> = {
+const fields: FieldSpecs<Required<RawTemplate>> = {
   source: { shape: filePath, meaning: 'The template, a file beside serfnode.yml.' },
-  content: { shape: text('a template', 500_000), meaning: 'Or the template itself.' },
+  content: { shape: string('a template', 500_000), meaning: 'Or the template itself.' },
   target: { shape: absolutePath, meaning: 'The file in the child.', required: true },
   check: {
-    shape: commandWords,
+    shape: commandParser,
     meaning:
       'Runs in the child before the new file replaces the old one, with the path of the new one for `{file}`. If it fails, the old file stays.',
   },
   signal: { shape: signal, meaning: 'What the child gets after a change, such as HUP.' },
-  command: { shape: commandWords, meaning: 'What runs in the child after a change.' },
+  command: { shape: commandParser, meaning: 'What runs in the child after a change.' },
   every: { shape: duration, meaning: 'At most one change in this time; 1s if absent.' },
   uid: { shape: fileId, meaning: 'The owner.' },
   gid: { shape: fileId, meaning: 'The group.' },
   mode: { shape: fileMode, meaning: 'Who may read it; 0644 if absent.' },
 }
 
-const one: Shape<Partial<WrittenTemplate>> = {
+const one: ValueParser<Partial<RawTemplate>> = {
   expected: 'a map with source and target',
   schema: fieldsSchema(fields),
-  read: (value) => readFields<Required<WrittenTemplate>>(value, fields),
+  read: (value) => readFields<Required<RawTemplate>>(value, fields),
 }
 
-export const templates: Shape<At<Partial<WrittenTemplate>>[]> = listOf(at(one))
+export const templates: ValueParser<Located<Partial<RawTemplate>>[]> = listOf(located(one))
 
 /** The templates with their texts; one that cannot be read is reported. */
-export const completeTemplates = async (
-  written: readonly At<Partial<WrittenTemplate>>[],
+export const resolveTemplates = async (
+  written: readonly Located<Partial<RawTemplate>>[],
   { folder, readFile }: { folder: string; readFile: (path: string) => Promise<string> },
   /** Why a file at this path cannot be written. */
   whyNot: (path: string) => string | undefined,
@@ -62,12 +70,12 @@ export const completeTemplates = async (
     }
     const file = posix.resolve(folder, source ?? '')
     const { text = content, problem } =
-      source === undefined ? { problem: '' } : await reading(file, readFile)
+      source === undefined ? { problem: '' } : await tryReadText(file, readFile)
     if (text === undefined) {
       report(place, `cannot read ${file}: ${problem}`)
       continue
     }
-    await readTemplate(text).catch((error: unknown) => {
+    await compileTemplate(text).catch((error: unknown) => {
       report(place, `${source ?? 'content'}: ${describeError(error)}`)
     })
     found.push({ ...rest, text, path, every, uid, gid, mode })

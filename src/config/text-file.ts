@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises'
 
-export const MOST_BYTES = 1024 * 1024
+export const MAX_FILE_BYTES = 1024 * 1024
 
 /**
  * The text of a settings file; at most a little more than `MOST_BYTES` is read, which the checks
@@ -9,7 +9,7 @@ export const MOST_BYTES = 1024 * 1024
  */
 export const readTextFile = async (path: string): Promise<string> => {
   const bytes = await readBytesFile(path)
-  return bytes.toString(bytes.length > MOST_BYTES ? 'latin1' : 'utf8')
+  return bytes.toString(bytes.length > MAX_FILE_BYTES ? 'latin1' : 'utf8')
 }
 
 /** As `readTextFile`, for a file of any kind. */
@@ -17,8 +17,8 @@ export const readBytesFile = async (path: string): Promise<Buffer> => {
   const file = await open(path, 'r')
   try {
     const { size } = await file.stat()
-    if (size <= MOST_BYTES) return await file.readFile()
-    const start = Buffer.alloc(MOST_BYTES + 1)
+    if (size <= MAX_FILE_BYTES) return await file.readFile()
+    const start = Buffer.alloc(MAX_FILE_BYTES + 1)
     const { bytesRead } = await file.read(start, 0, start.length, 0)
     return start.subarray(0, bytesRead)
   } finally {
@@ -27,7 +27,7 @@ export const readBytesFile = async (path: string): Promise<Buffer> => {
 }
 
 /** The text, or the reason in words why there is none; never throws. */
-export const reading = async (
+export const tryReadText = async (
   path: string,
   readFile: (path: string) => Promise<string>,
 ): Promise<
@@ -36,7 +36,7 @@ export const reading = async (
 > => {
   try {
     const text = await readFile(path)
-    if (Buffer.byteLength(text) > MOST_BYTES) return { problem: 'more than 1 MiB' }
+    if (Buffer.byteLength(text) > MAX_FILE_BYTES) return { problem: 'more than 1 MiB' }
     if (/[\0\ufffd]/.test(text)) return { problem: 'it is not UTF-8 text; save it as UTF-8' }
     return { text }
   } catch (error) {
@@ -46,13 +46,13 @@ export const reading = async (
 }
 
 /** As `reading`, for a file of any kind. */
-export const readingBytes = async (
+export const tryReadBytes = async (
   path: string,
   readBytes: (path: string) => Promise<Buffer>,
 ): Promise<{ bytes: Buffer; problem?: never } | { bytes?: never; problem: string }> => {
   try {
     const bytes = await readBytes(path)
-    return bytes.length > MOST_BYTES ? { problem: 'more than 1 MiB' } : { bytes }
+    return bytes.length > MAX_FILE_BYTES ? { problem: 'more than 1 MiB' } : { bytes }
   } catch (error) {
     return { problem: reasonOf(error) }
   }

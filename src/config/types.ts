@@ -1,7 +1,7 @@
-import type { HostSettings } from './host-types.ts'
+import type { HostConfigSettings } from './host-types.ts'
 
 /** One mount of a child. `source` absent: an anonymous volume, or a folder in memory. */
-export type Mount = {
+export type ChildMount = {
   type: 'bind' | 'volume' | 'tmpfs'
   source?: string
   target: string
@@ -14,7 +14,7 @@ export type Mount = {
 }
 
 /** One port a child serves, as the node should publish it. */
-export type Port = {
+export type ChildPort = {
   container: number
   protocol: 'tcp' | 'udp'
   /** The host's port; absent: any free one. */
@@ -24,7 +24,7 @@ export type Port = {
 }
 
 /** `sibling:alias`: `alias` resolves to the own node in its children. */
-export type Link = { child: string; alias: string }
+export type ChildLink = { child: string; alias: string }
 
 /** How the engine finds out whether a child is well; what is absent is as the image has it. Durations in ms. */
 export type HealthCheck = {
@@ -47,13 +47,13 @@ export type RestartPolicy = {
 export type UnhealthyRestarts = { after: number; times: number }
 
 /** What must be true of another child before this one starts. */
-export type Dependency = {
+export type ChildDependency = {
   child: string
   condition: 'service_started' | 'service_healthy' | 'service_completed_successfully'
 }
 
 /** A config or secret, as the child gets it before each start. */
-export type GivenFile = { path: string; content: Buffer; uid: number; gid: number; mode: number }
+export type InjectedFile = { path: string; content: Buffer; uid: number; gid: number; mode: number }
 
 /** A file in a child that is made from the members of the cluster, and made anew when they change. */
 export type TemplateSettings = {
@@ -71,7 +71,7 @@ export type TemplateSettings = {
 }
 
 /** One child as `serfnode.yml` asks for it, checked and filled up. Field names are the YAML keys. */
-export type ChildSettings = HostSettings & {
+export type ChildSettings = HostConfigSettings & {
   name: string
   image: string
   /** When to pull: always, when the engine lacks the image, or never. */
@@ -80,7 +80,7 @@ export type ChildSettings = HostSettings & {
   entrypoint?: string[]
   /** env_file and environment merged, with `serfnode.environment` winning. */
   environment: Record<string, string>
-  volumes: Mount[]
+  volumes: ChildMount[]
   /** Names of sibling children; `container:NAME` is any other container of the engine. */
   volumes_from: string[]
   working_dir?: string
@@ -88,8 +88,8 @@ export type ChildSettings = HostSettings & {
   privileged: boolean
   cap_add: string[]
   cap_drop: string[]
-  links: Link[]
-  depends_on: Dependency[]
+  links: ChildLink[]
+  depends_on: ChildDependency[]
   restart: RestartPolicy
   /** Absent: as the image has it. */
   healthcheck?: HealthCheck
@@ -98,8 +98,8 @@ export type ChildSettings = HostSettings & {
   needs: string[]
   /** Roles this child uses when they are there; declared only. */
   wants: string[]
-  ports: Port[]
-  expose: Port[]
+  ports: ChildPort[]
+  expose: ChildPort[]
   stop_signal?: string
   /** Milliseconds between the stop signal and SIGKILL. */
   stop_grace_period?: number
@@ -107,7 +107,7 @@ export type ChildSettings = HostSettings & {
   tmpfs: Record<string, string>
   labels: Record<string, string>
   /** Of `configs` and `secrets`. */
-  files: GivenFile[]
+  files: InjectedFile[]
   templates: TemplateSettings[]
   read_only: boolean
   init: boolean
@@ -134,7 +134,7 @@ export type HandlerSettings = {
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /** Where to look for the cluster: an address, a name to resolve, or a token. */
-export type Peer =
+export type PeerSetting =
   | { type: 'address'; host: string; port: number }
   | { type: 'token'; token: string }
 
@@ -155,7 +155,7 @@ export type Settings = {
   /** The human name (NODE_NAME); absent: made from role and container id. */
   node_name?: string
   cluster: string
-  peers: Peer[]
+  peers: PeerSetting[]
   /** The token's text, from SERFNODE_TOKEN or the file that SERFNODE_TOKEN_FILE names. */
   token?: string
   insecure: boolean

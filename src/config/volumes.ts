@@ -1,16 +1,16 @@
 import { posix } from 'node:path'
 import { NOT_REPLACED } from './dollars.ts'
-import { flag, oneOf, size } from './scalars.ts'
+import { boolean, byteSize, oneOf } from './scalars.ts'
 import {
-  Advice,
-  type Fields,
+  type FieldSpecs,
   fieldsSchema,
-  parsed,
+  Hint,
   readFields,
-  type Shape,
+  scalar,
   shortOrLong,
+  type ValueParser,
 } from './shape.ts'
-import type { Mount } from './types.ts'
+import type { ChildMount } from './types.ts'
 import { report } from './yaml-value.ts'
 
 const EXPECTED = 'a volume such as "data:/var/lib/data", "/host/path:/path:ro" or "/path"'
@@ -28,7 +28,7 @@ type BindOptions = {
   create_host_path: boolean
 }
 type LongVolume = {
-  type: Mount['type']
+  type: ChildMount['type']
   source: string
   target: string
   read_only: boolean
@@ -38,20 +38,20 @@ type LongVolume = {
   consistency: string
 }
 
-const bindFields: Fields<BindOptions> = {
+const bindFields: FieldSpecs<BindOptions> = {
   propagation: { shape: oneOf(PROPAGATIONS), meaning: 'Whether mounts below it are shared.' },
   selinux: { shape: oneOf(['z', 'Z']), meaning: 'z: shared between containers; Z: for this one.' },
-  create_host_path: { shape: flag, meaning: 'true, as always: the folder is made if missing.' },
+  create_host_path: { shape: boolean, meaning: 'true, as always: the folder is made if missing.' },
 }
 
-const volumeFields: Fields<{ nocopy: boolean }> = {
-  nocopy: { shape: flag, meaning: "true: a new volume does not get the image's files." },
+const volumeFields: FieldSpecs<{ nocopy: boolean }> = {
+  nocopy: { shape: boolean, meaning: "true: a new volume does not get the image's files." },
 }
 
-const tmpfsFields: Fields<{ size: number; mode: number }> = {
-  size: { shape: size, meaning: 'The most it may hold, such as 64m.' },
+const tmpfsFields: FieldSpecs<{ size: number; mode: number }> = {
+  size: { shape: byteSize, meaning: 'The most it may hold, such as 64m.' },
   mode: {
-    shape: parsed({
+    shape: scalar({
       expected: 'a mode such as 01777',
       schema: { type: ['integer', 'string'] },
       parse: (found) =>
@@ -61,24 +61,24 @@ const tmpfsFields: Fields<{ size: number; mode: number }> = {
   },
 }
 
-const map = <T extends object>(fields: Fields<T>, advice = {}): Shape<Partial<T>> => ({
+const map = <T extends object>(fields: FieldSpecs<T>, advice = {}): ValueParser<Partial<T>> => ({
   expected: 'a map',
   schema: fieldsSchema(fields),
   read: (value) => readFields<T>(value, fields, { advice }),
 })
 
-const longVolume: Fields<LongVolume> = {
+const longVolume: FieldSpecs<LongVolume> = {
   type: { shape: oneOf(['bind', 'volume', 'tmpfs']), meaning: 'The kind.', required: true },
   source: {
-    shape: parsed({ expected: "a volume's name or a path", parse: (found) => found }),
+    shape: scalar({ expected: "a volume's name or a path", parse: (found) => found }),
     meaning: "A volume's name, or the host's absolute path; absent: an anonymous volume.",
   },
   target: {
-    shape: parsed({ expected: 'a path', parse: (found) => found }),
+    shape: scalar({ expected: 'a path', parse: (found) => found }),
     meaning: 'The absolute path in the child.',
     required: true,
   },
-  read_only: { shape: flag, meaning: 'true: the child cannot write there.' },
+  read_only: { shape: boolean, meaning: 'true: the child cannot write there.' },
   bind: { shape: map(bindFields), meaning: 'For the type bind.' },
   volume: {
     shape: map(volumeFields, { subpath: 'mount the whole volume' }),
@@ -89,8 +89,8 @@ const longVolume: Fields<LongVolume> = {
 }
 
 /** One entry of `volumes`, short `source:target[:ro,z]` or long. */
-export const volume: Shape<Mount> = shortOrLong(
-  parsed({ expected: EXPECTED, parse: parseVolume }),
+export const volume: ValueParser<ChildMount> = shortOrLong(
+  scalar({ expected: EXPECTED, parse: parseVolume }),
   {
     expected: EXPECTED,
     schema: fieldsSchema(longVolume),
@@ -107,7 +107,7 @@ export const volume: Shape<Mount> = shortOrLong(
         read_only,
         options: options.filter((option) => option !== undefined),
       })
-      if (mount instanceof Advice) return report(value, mount.text)
+      if (mount instanceof Hint) return report(value, mount.text)
       if (type === 'tmpfs') return { type, target: mount.target, read_only, ...long.tmpfs }
       if (mount.type === type) return mount
       return report(value, `found type ${type}, but the source is that of a ${mount.type}`)
@@ -116,11 +116,11 @@ export const volume: Shape<Mount> = shortOrLong(
 )
 
 /** What the mount hands to the child beyond data: the engine, and with it the host. */
-export const givesEngine = ({ source = '' }: Mount): boolean =>
+export const exposesDockerSocket = ({ source = '' }: ChildMount): boolean =>
   ['/', '/var', '/run', '/var/run'].includes(source) || /\/docker\.sock$/.test(source)
 
-function parseVolume(found: string): Mount | Advice | undefined {
-  if (/^\$/.test(found)) return new Advice(NOT_REPLACED)
+function parseVolume(found: string): ChildMount | Hint | undefined {
+  if (/^\$/.test(found)) return new Hint(NOT_REPLACED)
   const [first, second, third = '', ...more] = found.split(':')
   if (first === undefined || more.length > 0) return undefined
   if (second === undefined) return createMount(undefined, first, { read_only: false, options: [] })
@@ -129,7 +129,7 @@ function parseVolume(found: string): Mount | Advice | undefined {
   const options = all.filter((option) => option !== 'ro' && option !== 'rw')
   const odd = options.find((option) => !OPTIONS.includes(option))
   if (odd !== undefined || modes.length > 1) {
-    return new Advice(`"${odd ?? third}" is not supported`, 'ro, rw, z or Z at the end')
+    return new Hint(`"${odd ?? third}" is not supported`, 'ro, rw, z or Z at the end')
   }
   return createMount(first, second, { read_only: modes[0] === 'ro', options })
 }
@@ -138,23 +138,23 @@ const createMount = (
   source: string | undefined,
   to: string,
   how: { read_only: boolean; options: string[] },
-): Mount | Advice => {
-  if (!to.startsWith('/')) return new Advice('the path in the child must be absolute')
+): ChildMount | Hint => {
+  if (!to.startsWith('/')) return new Hint('the path in the child must be absolute')
   const target = clean(to)
-  if (target === '/') return new Advice('the path in the child must not be /')
-  if (target === '/serfnode') return new Advice('/serfnode is the folder shared with the node')
+  if (target === '/') return new Hint('the path in the child must not be /')
+  if (target === '/serfnode') return new Hint('/serfnode is the folder shared with the node')
   const { read_only } = how
   if (source === undefined) return { type: 'volume', target, read_only }
   const rest = { target, read_only, ...(how.options.length > 0 && { options: how.options }) }
   if (source.startsWith('/')) return { type: 'bind', source: clean(source), ...rest }
   if (/^[.~]/.test(source)) {
-    return new Advice(
+    return new Hint(
       'a relative path has no meaning once the image is built; you can COPY the files into an image instead',
       "an absolute path of the host or a volume's name",
     )
   }
   if (VOLUME_NAME.test(source)) return { type: 'volume', source, ...rest }
-  return new Advice(`"${source}" is not a valid volume name`, "a volume's name or an absolute path")
+  return new Hint(`"${source}" is not a valid volume name`, "a volume's name or an absolute path")
 }
 
 const clean = (path: string): string => {

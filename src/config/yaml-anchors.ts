@@ -8,16 +8,16 @@ import {
   visit,
   type YAMLMap,
 } from 'yaml'
-import { quoted } from './printable.ts'
-import { hasStrangeEnd, NO_BREAK } from './strange-space.ts'
+import { quoteValue } from './printable.ts'
+import { hasUnicodeSpaceAtEdge, NO_BREAK_SPACE } from './strange-space.ts'
 import { needsQuotes } from './yaml-slips.ts'
-import { report, type Value, warn } from './yaml-value.ts'
+import { report, warn, type YamlValue } from './yaml-value.ts'
 
 /**
  * One walk over the document: finds the node of every alias and any key that is there twice.
  * The library does both in quadratic time. False when something was reported.
  */
-export const indexAliases = (document: Document.Parsed, root: Value): boolean => {
+export const indexAliases = (document: Document.Parsed, root: YamlValue): boolean => {
   const { source } = root
   const anchors = new Map<string, Node>()
   let good = true
@@ -36,12 +36,13 @@ export const indexAliases = (document: Document.Parsed, root: Value): boolean =>
       if (node.anchor !== undefined) anchors.set(node.anchor, node)
       if (isMap(node)) {
         for (const { key } of node.items) {
-          if (isScalar(key) && hasStrangeEnd(String(key.value))) wrong(key as Node, NO_BREAK)
+          if (isScalar(key) && hasUnicodeSpaceAtEdge(String(key.value)))
+            wrong(key as Node, NO_BREAK_SPACE)
         }
         for (const { key, first } of twice(node)) {
           const line = source.place(first.range![0]).line
           const where = line === undefined ? '' : ` (first on line ${line})`
-          wrong(key, `key ${quoted(String(key.value))} is here twice${where}; keep one`)
+          wrong(key, `key ${quoteValue(String(key.value))} is here twice${where}; keep one`)
         }
       }
     },

@@ -1,15 +1,19 @@
 import { type Document, isCollection, isNode, isPair, isScalar, type Node, visit } from 'yaml'
-import { NO_BREAK, strangeSpaceIn } from './strange-space.ts'
+import { findUnicodeSpace, NO_BREAK_SPACE } from './strange-space.ts'
 import { COLON_INSIDE } from './text-slips.ts'
 
 /** What is wrong, in words that say what to change, and where. */
-export type Slip = { message: string; at: number }
+export type SyntaxProblem = { message: string; at: number }
 
 type YamlError = { code: string; message: string; pos: readonly [number, number] }
 type Line = { start: number; text: string; indent: number }
 
 /** What the YAML library found, told by its cause: most mistakes show only further down. */
-export const explainYaml = (text: string, error: YamlError, document: Document): Slip => {
+export const explainSyntaxError = (
+  text: string,
+  error: YamlError,
+  document: Document,
+): SyntaxProblem => {
   const [at] = error.pos
   const line = lineAt(text, at)
   const found =
@@ -32,7 +36,7 @@ type Rule = (found: {
   line: Line
   document: Document
   told: string
-}) => Slip | undefined
+}) => SyntaxProblem | undefined
 
 const lineAt = (text: string, at: number): Line => {
   // A mistake that shows at the end of the file belongs to its last line.
@@ -58,7 +62,7 @@ const nextLine = (text: string, from: Line, step: -1 | 1): Line | undefined => {
 const keyOf = ({ text }: Line): string | undefined =>
   /^\s*(?:- +)*["']?([\w.][\w. /-]{0,40}?)["']?\s*(?::|$)/.exec(text)?.[1]
 
-const pastedMark = (text: string, line: Line): Slip | undefined => {
+const pastedMark = (text: string, line: Line): SyntaxProblem | undefined => {
   const first = lineAt(text, text.search(/\S/))
   const fence = [line, first].find((one) => /^\s*(?:```|~~~)/.test(one.text))
   if (fence) return { at: fence.start, message: 'found a Markdown fence; remove this line' }
@@ -69,9 +73,9 @@ const pastedMark = (text: string, line: Line): Slip | undefined => {
   }
 }
 
-const strangeSpace = ({ start, text }: Line): Slip | undefined => {
-  const at = strangeSpaceIn(text)
-  return at < 0 ? undefined : { at: start + at, message: NO_BREAK }
+const strangeSpace = ({ start, text }: Line): SyntaxProblem | undefined => {
+  const at = findUnicodeSpace(text)
+  return at < 0 ? undefined : { at: start + at, message: NO_BREAK_SPACE }
 }
 
 const firstLetter: Rule = ({ text, at }) => ({ at, message: needsQuotes(text[at]) })

@@ -25,7 +25,7 @@ const BY_WORDS: [RegExp, string][] = [
 ]
 
 /** What to do about what the engine said, to `error` or to its cause; undefined if not known. */
-export const engineAdvice = (error: unknown): string | undefined => {
+export const findEngineHint = (error: unknown): string | undefined => {
   const message = inChain(error)?.message ?? ''
   return BY_WORDS.find(([words]) => words.test(message))?.[1]
 }
@@ -35,7 +35,7 @@ export const isDiskFull = (error: unknown): boolean =>
   /no space left on device/i.test(inChain(error)?.message ?? '')
 
 /** Whether a registry refuses an image without a login, or with this one. */
-export const wantsLogin = (message: string): boolean => WANTS_LOGIN.test(message)
+export const requiresLogin = (message: string): boolean => WANTS_LOGIN.test(message)
 
 const inChain = (error: unknown): DockerError | undefined => {
   for (let at = error; at instanceof Error; at = at.cause) {

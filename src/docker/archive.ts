@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream'
-import { type Connection, gather, impatient, type Opened } from './connection.ts'
+import { type EngineConnection, type EngineStream, readAll, withIdleTimeout } from './connection.ts'
 import { DockerError, isDockerError } from './errors.ts'
-import { pathOf } from './path.ts'
-import { garbled } from './wire-errors.ts'
+import { apiPath } from './path.ts'
+import { malformedError } from './wire-errors.ts'
 
 const FILE_CAP = 1 << 20
 // Headers and padding around one file.
@@ -23,7 +23,7 @@ export type FileToWrite = {
   gid?: number
 }
 
-export type Archives = {
+export type ArchiveApi = {
   /** Unpacks a tar (bytes, or a stream of them) into folder `path`, which must be there. The container may be stopped. */
   putArchive(id: string, path: string, tar: Uint8Array | AsyncIterable<unknown>): Promise<void>
   /** A tar of the file or folder at `path`. Tmpfs mounts are not in it. */
@@ -42,15 +42,20 @@ const tarStream = () => import('tar-stream')
 
 type Stat = { name: string; size: number; mode: number; linkTarget: string }
 
-export const archives = ({ json, open, timeoutMs, slowMs }: Connection): Archives => {
-  const get = (deed: string, id: string, path: string): Promise<Opened> =>
-    open({ deed, path: pathOf('containers', id, 'archive'), query: { path }, timeoutMs: slowMs })
+export const createArchiveApi = ({
+  json,
+  open,
+  timeoutMs,
+  slowMs,
+}: EngineConnection): ArchiveApi => {
+  const get = (deed: string, id: string, path: string): Promise<EngineStream> =>
+    open({ deed, path: apiPath('containers', id, 'archive'), query: { path }, timeoutMs: slowMs })
 
-  const putArchive: Archives['putArchive'] = async (id, path, tar) => {
+  const putArchive: ArchiveApi['putArchive'] = async (id, path, tar) => {
     await json({
       deed: `write into ${path} of container ${id}`,
       method: 'PUT',
-      path: pathOf('containers', id, 'archive'),
+      path: apiPath('containers', id, 'archive'),
       query: { path, noOverwriteDirNonDir: true },
       headers: { 'Content-Type': 'application/x-tar' },
       body: tar instanceof Uint8Array ? Buffer.from(tar) : tar,
@@ -65,7 +70,7 @@ export const archives = ({ json, open, timeoutMs, slowMs }: Connection): Archive
     const stat = statOf(opened, deed)
     const regular = !has(stat.mode, GO_SYMLINK) && !GO_NOT_A_FILE.some((bit) => has(stat.mode, bit))
     if (regular && stat.size <= FILE_CAP) {
-      const { data } = await gather(impatient(opened, timeoutMs), deed, TAR_CAP)
+      const { data } = await readAll(withIdleTimeout(opened, timeoutMs), deed, TAR_CAP)
       return onlyFile(data, deed)
     }
     opened.close()
@@ -81,7 +86,7 @@ export const archives = ({ json, open, timeoutMs, slowMs }: Connection): Archive
 
     async getArchive(id, path) {
       const opened = await get(`read ${path} of container ${id}`, id, path)
-      return Readable.from(impatient(opened, timeoutMs), { objectMode: false })
+      return Readable.from(withIdleTimeout(opened, timeoutMs), { objectMode: false })
     },
 
     readFile: (id, path) => readFile(id, path),
@@ -107,7 +112,7 @@ const undefinedIfNoFile = (error: unknown): undefined => {
   throw error
 }
 
-const statOf = ({ headers }: Opened, deed: string): Stat => {
+const statOf = ({ headers }: EngineStream, deed: string): Stat => {
   const header = String(headers['x-docker-container-path-stat'] ?? '')
   try {
     const stat = JSON.parse(Buffer.from(header, 'base64').toString('utf8'))
@@ -115,7 +120,7 @@ const statOf = ({ headers }: Opened, deed: string): Stat => {
   } catch {
     // Told below, with the header.
   }
-  throw garbled(deed, 'the answer has no valid file metadata', header)
+  throw malformedError(deed, 'the answer has no valid file metadata', header)
 }
 
 const onlyFile = async (tar: Buffer, deed: string): Promise<string> => {
@@ -123,11 +128,11 @@ const onlyFile = async (tar: Buffer, deed: string): Promise<string> => {
   unpacked.end(tar)
   try {
     for await (const entry of unpacked) {
-      const { text } = await gather(entry as AsyncIterable<Buffer>, deed, FILE_CAP)
+      const { text } = await readAll(entry as AsyncIterable<Buffer>, deed, FILE_CAP)
       if (entry.header.type === 'file' || entry.header.type === 'contiguous-file') return text
     }
   } catch (error) {
-    throw garbled(deed, 'the archive is cut off', '', error)
+    throw malformedError(deed, 'the archive is cut off', '', error)
   }
-  throw garbled(deed, 'the archive is empty', '')
+  throw malformedError(deed, 'the archive is empty', '')
 }

@@ -6,7 +6,7 @@ import type { PortBinding } from './container-types.ts'
  * The bindings of a port by which other hosts find it at `address`. Docker publishes it for IPv4 and for
  * IPv6, and when it chooses the number itself, these may be two: each leads there by its own protocol only.
  */
-export const bindingsAt = (
+export const findReachableBindings = (
   bindings: readonly PortBinding[] | null | undefined,
   address: string,
 ): PortBinding[] => {

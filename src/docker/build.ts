@@ -1,13 +1,13 @@
-import { readTrace } from './buildkit/trace.ts'
-import { type Connection, impatient } from './connection.ts'
-import { type Logins, loginHeader } from './logins.ts'
-import { isNoSuchImage, progress } from './progress.ts'
-import { garbled } from './wire-errors.ts'
+import { createTraceReader } from './buildkit/trace.ts'
+import { type EngineConnection, withIdleTimeout } from './connection.ts'
+import { type CredentialStore, encodeAuthHeader } from './logins.ts'
+import { isNoSuchImage, readProgress } from './progress.ts'
+import { malformedError } from './wire-errors.ts'
 
 const QUIET_MS = 20 * 60_000
 const TRACE = 'moby.buildkit.trace'
 
-export type BuildOptions = {
+export type ImageBuildOptions = {
   tag: string
   /** Within the context; default `Dockerfile`. */
   dockerfile?: string
@@ -37,14 +37,14 @@ export type BuildProgress = {
   aux?: { ID?: string }
 }
 
-export type Build = {
+export type BuildApi = {
   /**
    * Builds the tar `context` (a stream of bytes) and resolves to the image's id. A failing step rejects with
    * `bad-request`, the engine's words and `facts.step` (`Step 2/5 : RUN make`).
    */
   buildImage(
     context: AsyncIterable<unknown>,
-    options: BuildOptions,
+    options: ImageBuildOptions,
     control?: {
       onProgress?: (line: BuildProgress) => void
       /** How long a step may say nothing; default 20 min. */
@@ -54,7 +54,10 @@ export type Build = {
   ): Promise<string>
 }
 
-export const build = (connection: Connection, logins?: Logins): Build => ({
+export const createBuildApi = (
+  connection: EngineConnection,
+  logins?: CredentialStore,
+): BuildApi => ({
   async buildImage(context, options, { onProgress, quietMs = QUIET_MS, signal } = {}) {
     const deed = `build image ${options.tag}`
     const known = await logins?.all()
@@ -69,7 +72,7 @@ export const build = (connection: Connection, logins?: Logins): Build => ({
         query: { ...queryOf(options), ...session?.query },
         headers: {
           'Content-Type': 'application/x-tar',
-          ...(known && { 'X-Registry-Config': loginHeader(known) }),
+          ...(known && { 'X-Registry-Config': encodeAuthHeader(known) }),
         },
         body: session ? undefined : context,
         timeoutMs: quietMs,
@@ -77,12 +80,12 @@ export const build = (connection: Connection, logins?: Logins): Build => ({
       })
       let step: string | undefined
       let id: string | undefined
-      const trace = readTrace(deed)
+      const trace = createTraceReader(deed)
       const failed = (message: string) => ({
         code: isNoSuchImage(message) ? ('not-found' as const) : ('bad-request' as const),
         facts: { step: trace.failed() ?? step },
       })
-      for await (const answer of progress(impatient(opened, quietMs), deed, failed)) {
+      for await (const answer of readProgress(withIdleTimeout(opened, quietMs), deed, failed)) {
         const lines = answer['id'] === TRACE ? trace.lines(String(answer['aux'])) : [answer]
         for (const line of lines as BuildProgress[]) {
           if (line.stream?.startsWith('Step ')) step = line.stream.trim()
@@ -91,7 +94,7 @@ export const build = (connection: Connection, logins?: Logins): Build => ({
         }
       }
       if (id !== undefined) return id
-      throw garbled(deed, 'the build finished without an image', '')
+      throw malformedError(deed, 'the build finished without an image', '')
     } finally {
       session?.close()
     }
@@ -102,7 +105,7 @@ export const build = (connection: Connection, logins?: Logins): Build => ({
 const openSession: typeof import('./buildkit/session.ts').openSession = async (...args) =>
   (await import('./buildkit/session.ts')).openSession(...args)
 
-const queryOf = (options: BuildOptions) => {
+const queryOf = (options: ImageBuildOptions) => {
   const { tag, dockerfile, buildArgs, labels, platform, noCache = false, pull = false } = options
   return {
     version: options.buildkit ? '2' : undefined,

@@ -1,50 +1,50 @@
-import { type Archives, archives } from './archive.ts'
-import { type Build, build } from './build.ts'
-import { connection } from './connection.ts'
-import { type Containers, containers } from './containers.ts'
-import { type Endpoint, unixEndpoint } from './endpoint.ts'
-import { type Events, events } from './events.ts'
-import { type Exec, exec } from './exec.ts'
-import { type ImageArchives, imageArchives } from './image-archive.ts'
-import { type Images, images } from './images.ts'
-import type { Logins } from './logins.ts'
-import { type Logs, logs } from './logs.ts'
-import { type Networks, networks } from './networks.ts'
-import { type Pull, pull } from './pull.ts'
-import { type ReadText, readText } from './read-text.ts'
-import { type Stats, stats } from './stats.ts'
-import { type System, system } from './system.ts'
-import { type Volumes, volumes } from './volumes.ts'
+import { type ArchiveApi, createArchiveApi } from './archive.ts'
+import { type BuildApi, createBuildApi } from './build.ts'
+import { createConnection } from './connection.ts'
+import { type ContainerApi, createContainerApi } from './containers.ts'
+import { type EngineEndpoint, unixEndpoint } from './endpoint.ts'
+import { createEventApi, type EventApi } from './events.ts'
+import { createExecApi, type ExecApi } from './exec.ts'
+import { createImageArchiveApi, type ImageArchiveApi } from './image-archive.ts'
+import { createImageApi, type ImageApi } from './images.ts'
+import type { CredentialStore } from './logins.ts'
+import { createLogApi, type LogApi } from './logs.ts'
+import { createNetworkApi, type NetworkApi } from './networks.ts'
+import { createPullApi, type PullApi } from './pull.ts'
+import { createReadTextApi, type ReadTextApi } from './read-text.ts'
+import { createStatsApi, type StatsApi } from './stats.ts'
+import { createSystemApi, type SystemApi } from './system.ts'
+import { createVolumeApi, type VolumeApi } from './volumes.ts'
 
 export type { FileToWrite } from './archive.ts'
-export type { BuildOptions, BuildProgress } from './build.ts'
+export type { BuildProgress, ImageBuildOptions } from './build.ts'
 export type * from './container-types.ts'
 export { DockerError, type DockerErrorCode, isDockerError } from './errors.ts'
-export type { DockerEvent, DockerEvents, EventsOptions } from './events.ts'
+export type { DockerEvent, DockerEvents, DockerEventsOptions } from './events.ts'
 export type { ExecOptions, ExecStream, ExecStreamOptions } from './exec.ts'
 export type { ImageInspect, ImageSummary } from './images.ts'
-export type { LogsOptions } from './logs.ts'
-export type { Network } from './networks.ts'
+export type { ContainerLogsOptions } from './logs.ts'
+export type { DockerNetwork } from './networks.ts'
 export type { OutputChunk } from './output-chunk.ts'
 export type { PullOptions, PullProgress } from './pull.ts'
-export type { Info, Version } from './system.ts'
-export type { Volume } from './volumes.ts'
+export type { EngineInfo, EngineVersion } from './system.ts'
+export type { DockerVolume } from './volumes.ts'
 
 /** Every method rejects with DockerError, or with the signal's reason after an abort. */
-export type Docker = System &
-  Containers &
-  Logs &
-  Stats &
-  Exec &
-  Archives &
-  ReadText &
-  Images &
-  ImageArchives &
-  Pull &
-  Build &
-  Events &
-  Volumes &
-  Networks
+export type Docker = SystemApi &
+  ContainerApi &
+  LogApi &
+  StatsApi &
+  ExecApi &
+  ArchiveApi &
+  ReadTextApi &
+  ImageApi &
+  ImageArchiveApi &
+  PullApi &
+  BuildApi &
+  EventApi &
+  VolumeApi &
+  NetworkApi
 
 /**
  * A client of the engine at `socketPath` or `endpoint`. Nothing happens until the first call; only
@@ -55,25 +55,28 @@ export const connectDocker = ({
   timeoutMs = 5000,
   logins,
   ...to
-}: ({ socketPath: string } | { endpoint: Endpoint }) & {
+}: ({ socketPath: string } | { endpoint: EngineEndpoint }) & {
   timeoutMs?: number
-  logins?: Logins
+  logins?: CredentialStore
 }): Docker => {
-  const engine = connection('endpoint' in to ? to.endpoint : unixEndpoint(to.socketPath), timeoutMs)
-  const inside = { ...exec(engine), ...archives(engine) }
+  const engine = createConnection(
+    'endpoint' in to ? to.endpoint : unixEndpoint(to.socketPath),
+    timeoutMs,
+  )
+  const inside = { ...createExecApi(engine), ...createArchiveApi(engine) }
   return {
-    ...system(engine),
-    ...containers(engine),
-    ...logs(engine),
-    ...stats(engine),
+    ...createSystemApi(engine),
+    ...createContainerApi(engine),
+    ...createLogApi(engine),
+    ...createStatsApi(engine),
     ...inside,
-    ...readText(inside),
-    ...images(engine),
-    ...imageArchives(engine),
-    ...pull(engine, logins),
-    ...build(engine, logins),
-    ...events(engine),
-    ...volumes(engine),
-    ...networks(engine),
+    ...createReadTextApi(inside),
+    ...createImageApi(engine),
+    ...createImageArchiveApi(engine),
+    ...createPullApi(engine, logins),
+    ...createBuildApi(engine, logins),
+    ...createEventApi(engine),
+    ...createVolumeApi(engine),
+    ...createNetworkApi(engine),
   }
 }

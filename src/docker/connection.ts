@@ -1,16 +1,16 @@
 import type { Duplex } from 'node:stream'
 import { deferred } from '../lib/deferred.ts'
 import type { Deadline } from './deadline.ts'
-import type { Endpoint } from './endpoint.ts'
+import type { EngineEndpoint } from './endpoint.ts'
 import { DockerError, isDockerError } from './errors.ts'
-import { type Answer, bytesOf, send } from './request.ts'
-import { garbled, refusal } from './wire-errors.ts'
+import { type EngineResponse, readResponseBytes, sendRequest } from './request.ts'
+import { malformedError, toResponseError } from './wire-errors.ts'
 
 const NEWEST = '1.47'
 const BODY_CAP = 32 << 20
 const REFUSAL_CAP = 64 << 10
 
-export type Call = {
+export type EngineCall = {
   /** For messages: `inspect container web`. */
   deed: string
   method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'
@@ -29,7 +29,7 @@ export type Call = {
 }
 
 /** An answer that goes on: its bytes, and the deadline of the silence between them (stopped). */
-export type Opened = {
+export type EngineStream = {
   headers: Record<string, string | string[] | undefined>
   bytes: AsyncGenerator<Buffer, void, undefined>
   /** Where to write, after an upgrade. */
@@ -39,7 +39,7 @@ export type Opened = {
   close(): void
 }
 
-export type Connection = {
+export type EngineConnection = {
   /** For calls that read. */
   timeoutMs: number
   /** For calls that create, start or remove. */
@@ -49,22 +49,26 @@ export type Connection = {
   /** Asks each time. */
   ping(): Promise<string>
   /** The parsed answer; undefined when there is none (204, 304). */
-  json(call: Call): Promise<unknown>
-  open(call: Call): Promise<Opened>
+  json(call: EngineCall): Promise<unknown>
+  open(call: EngineCall): Promise<EngineStream>
   /** As open, on a connection that carries bytes both ways. */
-  upgrade(call: Call): Promise<Opened>
+  upgrade(call: EngineCall): Promise<EngineStream>
 }
 
 /** The road to one engine: the version agreed on, a deadline on each call, answers checked. */
-export const connection = (endpoint: Endpoint, timeoutMs: number): Connection => {
+export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): EngineConnection => {
   let agreed: Promise<string> | undefined
 
-  const bytes = (answer: Answer, call: Call) =>
-    bytesOf(answer, { deed: call.deed, at: endpoint.at, signal: call.signal })
+  const bytes = (answer: EngineResponse, call: EngineCall) =>
+    readResponseBytes(answer, { deed: call.deed, at: endpoint.at, signal: call.signal })
 
-  const ask = async (call: Call, prefix: string, upgrade = false): Promise<Answer> => {
+  const ask = async (
+    call: EngineCall,
+    prefix: string,
+    upgrade = false,
+  ): Promise<EngineResponse> => {
     const json = call.json === undefined ? undefined : Buffer.from(JSON.stringify(call.json))
-    const answer = await send(endpoint, {
+    const answer = await sendRequest(endpoint, {
       deed: call.deed,
       method: call.method ?? 'GET',
       path: `${prefix}${call.path}${queryOf(call.query)}`,
@@ -77,14 +81,14 @@ export const connection = (endpoint: Endpoint, timeoutMs: number): Connection =>
     })
     const status = answer.response.statusCode ?? 0
     if ((status >= 200 && status < 300) || status === 304 || answer.socket) return answer
-    const { text } = await gather(bytes(answer, call), call.deed, REFUSAL_CAP)
-    throw refusal(call.deed, status, text)
+    const { text } = await readAll(bytes(answer, call), call.deed, REFUSAL_CAP)
+    throw toResponseError(call.deed, status, text)
   }
 
   const negotiate = async (): Promise<string> => {
-    const call: Call = { deed: 'ping the Docker engine', path: '/_ping' }
+    const call: EngineCall = { deed: 'ping the Docker engine', path: '/_ping' }
     const answer = await ask(call, '')
-    await gather(bytes(answer, call), call.deed, REFUSAL_CAP)
+    await readAll(bytes(answer, call), call.deed, REFUSAL_CAP)
     const theirs = answer.response.headers['api-version']
     if (typeof theirs === 'string' && /^\d+\.\d+$/.test(theirs)) return older(theirs, NEWEST)
     throw new DockerError(
@@ -105,7 +109,7 @@ export const connection = (endpoint: Endpoint, timeoutMs: number): Connection =>
   const apiVersion = (): Promise<string> => agreed ?? ping()
 
   /** After a lost connection another engine, of another version, may answer there. */
-  const asked = async (call: Call, upgrade = false): Promise<Answer> => {
+  const asked = async (call: EngineCall, upgrade = false): Promise<EngineResponse> => {
     const version = await unlessAborted(apiVersion(), call.signal)
     try {
       return await ask(call, `/v${version}`, upgrade)
@@ -115,7 +119,7 @@ export const connection = (endpoint: Endpoint, timeoutMs: number): Connection =>
     }
   }
 
-  const open = async (call: Call, upgrade = false): Promise<Opened> => {
+  const open = async (call: EngineCall, upgrade = false): Promise<EngineStream> => {
     const answer = await asked(call, upgrade)
     const { response, socket, deadline } = answer
     deadline.within(undefined)
@@ -137,20 +141,20 @@ export const connection = (endpoint: Endpoint, timeoutMs: number): Connection =>
     upgrade: (call) => open(call, true),
     async json(call) {
       const answer = await asked(call)
-      const { text } = await gather(bytes(answer, call), call.deed, BODY_CAP)
+      const { text } = await readAll(bytes(answer, call), call.deed, BODY_CAP)
       if (text === '') return undefined
       try {
         return JSON.parse(text)
       } catch (error) {
-        throw garbled(call.deed, 'the answer is cut off or not JSON', text, error)
+        throw malformedError(call.deed, 'the answer is cut off or not JSON', text, error)
       }
     },
   }
 }
 
 /** The bytes of `opened`, when silences longer than `quietMs` are a `timeout`. */
-export async function* impatient(
-  { bytes, deadline }: Opened,
+export async function* withIdleTimeout(
+  { bytes, deadline }: EngineStream,
   quietMs: number,
 ): AsyncGenerator<Buffer, void, undefined> {
   try {
@@ -168,7 +172,7 @@ export async function* impatient(
 }
 
 /** All of `bytes`, up to `cap`. */
-export const gather = async (
+export const readAll = async (
   bytes: AsyncIterable<Buffer>,
   deed: string,
   cap: number,
@@ -184,7 +188,7 @@ export const gather = async (
   return { data, text: data.toString('utf8') }
 }
 
-const queryOf = (query: Call['query'] = {}): string => {
+const queryOf = (query: EngineCall['query'] = {}): string => {
   const pairs = Object.entries(query).flatMap(([key, value]) =>
     value === undefined ? [] : [`${key}=${encodeURIComponent(value)}`],
   )

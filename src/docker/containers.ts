@@ -1,9 +1,9 @@
-import type { Call, Connection } from './connection.ts'
+import type { EngineCall, EngineConnection } from './connection.ts'
 import type { ContainerCreate, ContainerInspect, ContainerSummary } from './container-types.ts'
-import { exactly, filtersOf, pathOf } from './path.ts'
+import { apiPath, encodeFilters, exactNamePattern } from './path.ts'
 import { shaped, shapedList } from './shape.ts'
 
-export type Containers = {
+export type ContainerApi = {
   /** `labels`: `key` or `key=value`, all must fit. `names`: exact, any may fit. */
   listContainers(query?: {
     all?: boolean
@@ -44,22 +44,22 @@ const INSPECT = {
 } as const
 const SUMMARY = { Id: 'string', Names: 'array', State: 'string', Created: 'number' } as const
 
-export const containers = ({ json, slowMs }: Connection): Containers => {
+export const createContainerApi = ({ json, slowMs }: EngineConnection): ContainerApi => {
   const act = async (
     deed: string,
     id: string,
     verb: string,
-    query: Call['query'] = {},
+    query: EngineCall['query'] = {},
     timeoutMs = slowMs,
   ): Promise<void> => {
-    const path = pathOf('containers', id, verb)
+    const path = apiPath('containers', id, verb)
     await json({ deed: `${deed} container ${id}`, method: 'POST', path, query, timeoutMs })
   }
 
   return {
     async listContainers({ all = false, labels, names } = {}) {
       const deed = 'list containers'
-      const filters = filtersOf({ label: labels, name: names?.map(exactly) })
+      const filters = encodeFilters({ label: labels, name: names?.map(exactNamePattern) })
       const answer = await json({ deed, path: '/containers/json', query: { all, filters } })
       return shapedList<ContainerSummary>(deed, answer, SUMMARY).map((one) => ({
         ...one,
@@ -73,7 +73,7 @@ export const containers = ({ json, slowMs }: Connection): Containers => {
 
     async inspectContainer(id) {
       const deed = `inspect container ${id}`
-      const answer = await json({ deed, path: pathOf('containers', id, 'json') })
+      const answer = await json({ deed, path: apiPath('containers', id, 'json') })
       return filled(shaped<ContainerInspect>(deed, answer, INSPECT))
     },
 
@@ -106,7 +106,7 @@ export const containers = ({ json, slowMs }: Connection): Containers => {
       await json({
         deed: `remove container ${id}`,
         method: 'DELETE',
-        path: pathOf('containers', id),
+        path: apiPath('containers', id),
         query: { force, v: volumes },
         timeoutMs: slowMs,
       })

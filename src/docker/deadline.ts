@@ -15,7 +15,7 @@ export type Deadline = {
  * Destroys its target when the clock runs out or `signal` aborts. The error it was destroyed with
  * is what the waiting side gets.
  */
-export const watch = (
+export const createDeadline = (
   first: Target,
   late: (ms: number) => DockerError,
   signal?: AbortSignal,
@@ -23,7 +23,7 @@ export const watch = (
   let target = first
   let timer: NodeJS.Timeout | undefined
   let over = false
-  const onAbort = () => target.destroy(reasonOf(signal))
+  const onAbort = () => target.destroy(toAbortError(signal))
   signal?.addEventListener('abort', onAbort, { once: true })
   return {
     aim(next) {
@@ -42,5 +42,5 @@ export const watch = (
 }
 
 /** The reason of an abort as an Error: destroying needs one. */
-export const reasonOf = (signal?: AbortSignal): Error =>
+export const toAbortError = (signal?: AbortSignal): Error =>
   signal?.reason instanceof Error ? signal.reason : new Error('aborted', { cause: signal?.reason })

@@ -1,6 +1,6 @@
 import { DockerError } from './errors.ts'
 import type { OutputChunk } from './output-chunk.ts'
-import { garbled } from './wire-errors.ts'
+import { malformedError } from './wire-errors.ts'
 
 const HEADER = 8
 const FRAME_CAP = 16 << 20
@@ -41,20 +41,21 @@ export async function* demux(
       else yield { stream: 'stdout', data }
     }
   }
-  if (frame || header.length > 0) throw garbled(deed, 'the output is cut off within a frame', '')
+  if (frame || header.length > 0)
+    throw malformedError(deed, 'the output is cut off within a frame', '')
 }
 
 const readHeader = (header: Buffer, deed: string): { stream: string; left: number } => {
   const stream = STREAMS[header.readUInt8(0)]
   const left = header.readUInt32BE(4)
   if (!stream || header.readUIntBE(1, 3) !== 0 || left > FRAME_CAP) {
-    throw garbled(deed, 'the output has no frames', header.toString('hex'))
+    throw malformedError(deed, 'the output has no frames', header.toString('hex'))
   }
   return { stream, left }
 }
 
 /** The one stream of a terminal. */
-export async function* raw(
+export async function* readTtyOutput(
   bytes: AsyncIterable<Buffer>,
 ): AsyncGenerator<OutputChunk, void, undefined> {
   for await (const data of bytes) yield { stream: 'stdout', data }

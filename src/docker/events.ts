@@ -1,7 +1,7 @@
-import type { Connection } from './connection.ts'
+import type { EngineConnection } from './connection.ts'
 import { DockerError } from './errors.ts'
 import { jsonLines } from './json-lines.ts'
-import { filtersOf } from './path.ts'
+import { encodeFilters } from './path.ts'
 import { shaped } from './shape.ts'
 import { endOnAbort } from './stream-end.ts'
 
@@ -23,7 +23,7 @@ export type DockerEvent = {
   timeNano: number
 }
 
-export type EventsOptions = {
+export type DockerEventsOptions = {
   /** `{ type: ['container'], label: ['k=v'], event: ['die'], container: [...] }` */
   filters?: Record<string, string[]>
   /** Unix seconds, fractions allowed: events from then on that the engine still has (256). */
@@ -36,18 +36,18 @@ export type DockerEvents = AsyncIterable<DockerEvent> & {
   opened: Promise<void>
 }
 
-export type Events = {
+export type EventApi = {
   /**
    * Subscribes at once. Ends on abort; throws a DockerError when the stream breaks, also when the
    * engine ends it. To be iterated once.
    */
-  events(options: EventsOptions): DockerEvents
+  events(options: DockerEventsOptions): DockerEvents
 }
 
-export const events = ({ open }: Connection): Events => ({
+export const createEventApi = ({ open }: EngineConnection): EventApi => ({
   events({ filters = {}, since, signal }) {
     const deed = "follow the engine's events"
-    const query = { filters: filtersOf(withPodmanWords(filters)), since: since?.toFixed(9) }
+    const query = { filters: encodeFilters(withPodmanWords(filters)), since: since?.toFixed(9) }
     const opening = open({ deed, path: '/events', query, lasts: true, signal })
     const opened = opening.then(() => {})
     opened.catch(() => {

@@ -1,9 +1,9 @@
 import { Duplex, PassThrough, Readable } from 'node:stream'
-import type { Exec, ExecStreamOptions } from './exec.ts'
+import type { ExecApi, ExecStreamOptions } from './exec.ts'
 
 /** The input and output of a program in a container as one connection. It fails when the program complains. */
 export const execSocket = async (
-  docker: Pick<Exec, 'execStream'>,
+  docker: Pick<ExecApi, 'execStream'>,
   id: string,
   options: Pick<ExecStreamOptions, 'cmd' | 'signal'>,
   explain = (said: string): string => said,

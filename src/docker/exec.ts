@@ -1,10 +1,10 @@
 import { type Duplex, Readable } from 'node:stream'
 import { pause } from '../lib/wait.ts'
-import { type Connection, gather, type Opened } from './connection.ts'
+import { type EngineConnection, type EngineStream, readAll } from './connection.ts'
 import { demux } from './demux.ts'
 import { DockerError } from './errors.ts'
 import type { OutputChunk } from './output-chunk.ts'
-import { pathOf } from './path.ts'
+import { apiPath } from './path.ts'
 import { shaped } from './shape.ts'
 import { endOnAbort } from './stream-end.ts'
 
@@ -41,7 +41,7 @@ export type ExecTerminal = {
   exitCode(): Promise<number>
 }
 
-export type Exec = {
+export type ExecApi = {
   /**
    * Runs `cmd` and gathers up to 8 MiB of output. A `timeout` or an abort ends the wait, not the
    * process: the engine has no call for that. `conflict` when the container is not running. A
@@ -63,7 +63,7 @@ export type Exec = {
   execStream(id: string, options: ExecStreamOptions): Promise<ExecStream>
 }
 
-export const exec = (connection: Connection): Exec => {
+export const createExecApi = (connection: EngineConnection): ExecApi => {
   const { json, timeoutMs } = connection
 
   const start = async (id: string, options: ExecStreamOptions, lasts: boolean) => {
@@ -77,7 +77,7 @@ export const exec = (connection: Connection): Exec => {
       AttachStdout: true,
       AttachStderr: true,
     }
-    const path = pathOf('containers', id, 'exec')
+    const path = apiPath('containers', id, 'exec')
     const created = await json({ deed, method: 'POST', path, json: body, signal })
     const { Id } = shaped<{ Id: string }>(deed, created, { Id: 'string' })
     const opened = await attach(connection, { deed, execId: Id, lasts }, options)
@@ -87,7 +87,7 @@ export const exec = (connection: Connection): Exec => {
   const exitCodeOf = async (execId: string, deed: string): Promise<number> => {
     // The output may end a moment before the engine has noted the end of the process.
     for (const until = performance.now() + timeoutMs; ; await pause(20)) {
-      const answer = await json({ deed, path: pathOf('exec', execId, 'json') })
+      const answer = await json({ deed, path: apiPath('exec', execId, 'json') })
       const state = shaped<{ Running: boolean; ExitCode: number | null }>(deed, answer, {
         Running: 'boolean',
       })
@@ -109,7 +109,7 @@ export const exec = (connection: Connection): Exec => {
           yield data
         }
       }
-      await gather(taken(), deed, OUTPUT_CAP)
+      await readAll(taken(), deed, OUTPUT_CAP)
       const text = (chunks: Buffer[]) => Buffer.concat(chunks).toString('utf8')
       return { exitCode: await exitCode(), stdout: text(parts.stdout), stderr: text(parts.stderr) }
     },
@@ -118,14 +118,14 @@ export const exec = (connection: Connection): Exec => {
       const deed = `run ${cmd[0]} in container ${id}`
       const all = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true }
       const body = { Cmd: cmd, Env: env, User: user, ...all }
-      const path = pathOf('containers', id, 'exec')
+      const path = apiPath('containers', id, 'exec')
       const created = await json({ deed, method: 'POST', path, json: body, signal })
       const { Id } = shaped<{ Id: string }>(deed, created, { Id: 'string' })
       const start = { Detach: false, Tty: true }
       const { bytes, socket } = await connection.upgrade({
         deed,
         method: 'POST',
-        path: pathOf('exec', Id, 'start'),
+        path: apiPath('exec', Id, 'start'),
         json: start,
         lasts: true,
         signal,
@@ -137,7 +137,7 @@ export const exec = (connection: Connection): Exec => {
         exitCode: () => exitCodeOf(Id, deed),
         resize: async (columns, rows) => {
           const query = { w: columns, h: rows }
-          await json({ deed, method: 'POST', path: pathOf('exec', Id, 'resize'), query })
+          await json({ deed, method: 'POST', path: apiPath('exec', Id, 'resize'), query })
         },
       }
     },
@@ -151,11 +151,11 @@ export const exec = (connection: Connection): Exec => {
 
 /** Standard input needs a connection in both directions, of which we close our side. */
 const attach = async (
-  { open, upgrade }: Connection,
+  { open, upgrade }: EngineConnection,
   { deed, execId, lasts }: { deed: string; execId: string; lasts: boolean },
   { stdin, holdsStdin, signal }: ExecStreamOptions,
-): Promise<Opened> => {
-  const path = pathOf('exec', execId, 'start')
+): Promise<EngineStream> => {
+  const path = apiPath('exec', execId, 'start')
   const call = { deed, method: 'POST' as const, path, json: { Detach: false }, lasts, signal }
   if (stdin === undefined && !holdsStdin) return open(call)
   const opened = await upgrade(call)

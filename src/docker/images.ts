@@ -1,7 +1,7 @@
-import type { Connection } from './connection.ts'
+import type { EngineConnection } from './connection.ts'
 import { isDockerError } from './errors.ts'
 import { splitTag } from './image-ref.ts'
-import { filtersOf, imagePath } from './path.ts'
+import { encodeFilters, imagePath } from './path.ts'
 import { shaped, shapedList } from './shape.ts'
 
 export type ImageInspect = {
@@ -38,7 +38,7 @@ export type ImageSummary = {
   Labels: Record<string, string>
 }
 
-export type Images = {
+export type ImageApi = {
   inspectImage(ref: string): Promise<ImageInspect | undefined>
   /** `labels`: `key` or `key=value`. `reference`: `name[:tag]` with `*`. */
   listImages(query?: { labels?: string[]; reference?: string }): Promise<ImageSummary[]>
@@ -47,7 +47,7 @@ export type Images = {
   removeImage(ref: string, options?: { force?: boolean }): Promise<void>
 }
 
-export const images = ({ json, slowMs }: Connection): Images => ({
+export const createImageApi = ({ json, slowMs }: EngineConnection): ImageApi => ({
   async inspectImage(ref) {
     const deed = `inspect image ${ref}`
     try {
@@ -76,7 +76,7 @@ export const images = ({ json, slowMs }: Connection): Images => ({
 
   async listImages({ labels, reference } = {}) {
     const deed = 'list images'
-    const filters = filtersOf({ label: labels, reference: reference ? [reference] : undefined })
+    const filters = encodeFilters({ label: labels, reference: reference ? [reference] : undefined })
     const answer = await json({ deed, path: '/images/json', query: { filters } })
     return shapedList<ImageSummary>(deed, answer, { Id: 'string', Created: 'number' }).map(
       (one) => ({ ...one, RepoTags: one.RepoTags ?? [], Labels: one.Labels ?? {} }),

@@ -3,7 +3,7 @@ import type { ContainerInspect } from './container-types.ts'
 import { isDockerError } from './errors.ts'
 
 /** The container of this id or name; undefined when there is none. */
-export const inspectIfThere = async (
+export const inspectIfExists = async (
   docker: Pick<Docker, 'inspectContainer'>,
   id: string,
 ): Promise<ContainerInspect | undefined> => {

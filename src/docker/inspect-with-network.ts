@@ -1,6 +1,6 @@
 import type { Docker } from './client.ts'
 import type { ContainerInspect } from './container-types.ts'
-import { inspectIfThere } from './inspect-if-there.ts'
+import { inspectIfExists } from './inspect-if-there.ts'
 
 /**
  * A container with the addresses and ports that it is reached at. Of one on the network of another
@@ -12,6 +12,6 @@ export const inspectWithNetwork = async (
 ): Promise<ContainerInspect> => {
   const found = await docker.inspectContainer(id)
   const lender = /^container:(.+)$/.exec(found.HostConfig.NetworkMode)?.[1]
-  const other = lender === undefined ? undefined : await inspectIfThere(docker, lender)
+  const other = lender === undefined ? undefined : await inspectIfExists(docker, lender)
   return other ? { ...found, NetworkSettings: other.NetworkSettings } : found
 }

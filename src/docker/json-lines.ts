@@ -1,4 +1,4 @@
-import { garbled } from './wire-errors.ts'
+import { malformedError } from './wire-errors.ts'
 
 const LINE_CAP = 4 << 20
 
@@ -15,9 +15,9 @@ export async function* jsonLines(
       const value = JSON.parse(line)
       if (typeof value === 'object' && value !== null) return value
     } catch (error) {
-      throw garbled(deed, 'a line is cut off or not JSON', line, error)
+      throw malformedError(deed, 'a line is cut off or not JSON', line, error)
     }
-    throw garbled(deed, 'a line is not a JSON object', line)
+    throw malformedError(deed, 'a line is not a JSON object', line)
   }
 
   // Split as bytes: a character may be cut, a newline byte is never part of another one.
@@ -35,7 +35,7 @@ export async function* jsonLines(
     if (from === chunk.length) continue
     parts.push(chunk.subarray(from))
     size += chunk.length - from
-    if (size > LINE_CAP) throw garbled(deed, `a line is longer than ${LINE_CAP} bytes`, '')
+    if (size > LINE_CAP) throw malformedError(deed, `a line is longer than ${LINE_CAP} bytes`, '')
   }
   const rest = Buffer.concat(parts).toString('utf8')
   if (rest.trim() !== '') yield parse(rest)

@@ -1,7 +1,7 @@
 import type { OutputChunk } from './output-chunk.ts'
 
 /** One line of a container's log. */
-export type LogLine = {
+export type ContainerLogLine = {
   stream: 'stdout' | 'stderr'
   /** When the engine got it, RFC 3339 with nanoseconds; empty when it does not say. */
   time: string
@@ -17,7 +17,7 @@ export const createLineSplitter = () => {
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() }
   /** The time of a line of which only the beginning was given. */
   const begun: { stdout?: string | undefined; stderr?: string | undefined } = {}
-  const parse = (stream: LogLine['stream'], line: string): LogLine => {
+  const parse = (stream: ContainerLogLine['stream'], line: string): ContainerLogLine => {
     const at = line.indexOf(' ')
     const time = at > 0 ? line.slice(0, at) : line
     const before = begun[stream] ?? ''
@@ -27,7 +27,7 @@ export const createLineSplitter = () => {
       : { stream, time: before, text: line }
   }
   return {
-    push(stream: LogLine['stream'], data: Uint8Array): LogLine[] {
+    push(stream: ContainerLogLine['stream'], data: Uint8Array): ContainerLogLine[] {
       const lines = (rest[stream] + decoders[stream].decode(data, { stream: true })).split('\n')
       rest[stream] = lines.pop() ?? ''
       const parsed = lines.map((line) => parse(stream, line.replace(/\r$/, '')))
@@ -40,7 +40,7 @@ export const createLineSplitter = () => {
       return parsed
     },
     /** What a container wrote last without ending its line. */
-    end: (): LogLine[] =>
+    end: (): ContainerLogLine[] =>
       (['stdout', 'stderr'] as const)
         .filter((stream) => rest[stream] !== '')
         .map((stream) => parse(stream, rest[stream])),
@@ -50,7 +50,7 @@ export const createLineSplitter = () => {
 /** The lines of what a container has written, also the last one if it was not ended. */
 export async function* logLines(
   chunks: AsyncIterable<OutputChunk>,
-): AsyncGenerator<LogLine, void, undefined> {
+): AsyncGenerator<ContainerLogLine, void, undefined> {
   const splitter = createLineSplitter()
   for await (const { stream, data } of chunks) yield* splitter.push(stream, data)
   yield* splitter.end()

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { DockerError } from './errors.ts'
-import type { Login } from './login.ts'
+import type { RegistryCredentials } from './login.ts'
 
 const HELPER_MS = 30_000
 /** What a helper says of a registry that it has no login for. */
@@ -54,7 +54,10 @@ const ask = (name: string, verb: 'get' | 'list', input: string): Promise<unknown
     child.stdin.end(input)
   })
 
-export const helperLogin = async (name: string, registry: string): Promise<Login | undefined> => {
+export const getHelperCredentials = async (
+  name: string,
+  registry: string,
+): Promise<RegistryCredentials | undefined> => {
   const found = (await ask(name, 'get', registry)) as
     | { Username?: unknown; Secret?: unknown }
     | undefined
@@ -63,5 +66,5 @@ export const helperLogin = async (name: string, registry: string): Promise<Login
   return { username: String(found.Username ?? ''), password: found.Secret }
 }
 
-export const helperRegistries = async (name: string): Promise<string[]> =>
+export const listHelperRegistries = async (name: string): Promise<string[]> =>
   Object.keys(((await ask(name, 'list', '')) as object | undefined) ?? {})

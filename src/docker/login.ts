@@ -1,2 +1,2 @@
 /** How a registry knows who asks. */
-export type Login = { username: string; password: string } | { identitytoken: string }
+export type RegistryCredentials = { username: string; password: string } | { identitytoken: string }

@@ -1,14 +1,14 @@
-import { readIfThere } from '../lib/files.ts'
+import { readFileIfExists } from '../lib/files.ts'
 import { DockerError } from './errors.ts'
-import type { Login } from './login.ts'
-import { helperLogin, helperRegistries } from './login-helper.ts'
+import type { RegistryCredentials } from './login.ts'
+import { getHelperCredentials, listHelperRegistries } from './login-helper.ts'
 
 /** The logins that `docker login` has kept; what a registry does not ask for is never sent there. */
-export type Logins = {
+export type CredentialStore = {
   /** For the registry of an image. */
-  forImage(ref: string): Promise<Login | undefined>
+  forImage(ref: string): Promise<RegistryCredentials | undefined>
   /** For each registry, as a build needs them. */
-  all(): Promise<Record<string, Login>>
+  all(): Promise<Record<string, RegistryCredentials>>
 }
 
 /** Under this name Docker's client keeps the login of Docker Hub. */
@@ -27,7 +27,7 @@ type ConfigFile = {
 }
 
 /** The registry of an image's name, as Docker's client calls it. */
-export const registryOf = (ref: string): string => {
+export const registryName = (ref: string): string => {
   const [first = '', ...rest] = ref.split('/')
   const isRegistry = rest.length > 0 && (/[.:]/.test(first) || first === 'localhost')
   return !isRegistry || /^(index\.)?docker\.io$/.test(first) ? HUB : first
@@ -61,31 +61,34 @@ const parse = (file: string, text: string): ConfigFile => {
  * question: somebody may log in meanwhile. A registry has a credential helper of its own, or that of all, or
  * an entry in the file.
  */
-export const loginsIn = (files: readonly string[]): Logins => {
+export const createCredentialStore = (files: readonly string[]): CredentialStore => {
   const read = async (): Promise<ConfigFile> => {
     for (const file of files) {
-      const text = await readIfThere(file)
+      const text = await readFileIfExists(file)
       if (text !== undefined) return parse(file, text)
     }
     return {}
   }
-  const loginTo = async (config: ConfigFile, registry: string): Promise<Login | undefined> => {
+  const loginTo = async (
+    config: ConfigFile,
+    registry: string,
+  ): Promise<RegistryCredentials | undefined> => {
     const { auths = {}, credsStore, credHelpers = {} } = config
     const helper = credHelpers[registry === HUB ? 'docker.io' : registry] ?? credHelpers[registry]
-    if (helper || credsStore) return helperLogin(helper || credsStore || '', registry)
+    if (helper || credsStore) return getHelperCredentials(helper || credsStore || '', registry)
     const entry =
       auths[registry] ??
       Object.entries(auths).find(([name]) => hostIn(name) === hostIn(registry))?.[1]
     return entry && loginIn(entry)
   }
   return {
-    forImage: async (ref) => loginTo(await read(), registryOf(ref)),
+    forImage: async (ref) => loginTo(await read(), registryName(ref)),
     all: async () => {
       const config = await read()
       const { auths = {}, credsStore, credHelpers = {} } = config
       // A helper that fails may be that of a registry which this build does not need.
       const none = () => undefined
-      const kept = (credsStore && (await helperRegistries(credsStore).catch(none))) || []
+      const kept = (credsStore && (await listHelperRegistries(credsStore).catch(none))) || []
       const names = new Set([...Object.keys(auths), ...Object.keys(credHelpers), ...kept])
       const found = await Promise.all(
         [...names].map(async (name) => [name, await loginTo(config, name).catch(none)] as const),
@@ -96,5 +99,5 @@ export const loginsIn = (files: readonly string[]): Logins => {
 }
 
 /** A header of the engine, which reads it as base64 for addresses, with its padding. */
-export const loginHeader = (value: unknown): string =>
+export const encodeAuthHeader = (value: unknown): string =>
   Buffer.from(JSON.stringify(value)).toString('base64').replaceAll('+', '-').replaceAll('/', '_')

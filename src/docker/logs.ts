@@ -1,11 +1,11 @@
-import { type Connection, impatient } from './connection.ts'
-import { demux, raw } from './demux.ts'
+import { type EngineConnection, withIdleTimeout } from './connection.ts'
+import { demux, readTtyOutput } from './demux.ts'
 import type { OutputChunk } from './output-chunk.ts'
-import { pathOf } from './path.ts'
+import { apiPath } from './path.ts'
 import { shaped } from './shape.ts'
 import { endOnAbort } from './stream-end.ts'
 
-export type LogsOptions = {
+export type ContainerLogsOptions = {
   /** Go on with what comes, until the container stops or `signal` aborts. */
   follow?: boolean
   /** Last lines; absent: all. */
@@ -16,19 +16,19 @@ export type LogsOptions = {
   signal?: AbortSignal
 }
 
-export type Logs = {
+export type LogApi = {
   /** Ends on abort. With a TTY there is one raw stream, called stdout. */
-  logs(id: string, options?: LogsOptions): AsyncIterable<OutputChunk>
+  logs(id: string, options?: ContainerLogsOptions): AsyncIterable<OutputChunk>
 }
 
-export const logs = ({ json, open, timeoutMs }: Connection): Logs => {
+export const createLogApi = ({ json, open, timeoutMs }: EngineConnection): LogApi => {
   const read = async function* (
     id: string,
-    { follow = false, tail, since, timestamps = false, signal }: LogsOptions,
+    { follow = false, tail, since, timestamps = false, signal }: ContainerLogsOptions,
   ): AsyncGenerator<OutputChunk, void, undefined> {
     const deed = `read logs of container ${id}`
     // Without a TTY the answer has frames; only API 1.42 and later declare that in it.
-    const answer = await json({ deed, path: pathOf('containers', id, 'json'), signal })
+    const answer = await json({ deed, path: apiPath('containers', id, 'json'), signal })
     const { Config } = shaped<{ Config: { Tty: boolean } }>(deed, answer, {
       'Config.Tty': 'boolean',
     })
@@ -42,13 +42,13 @@ export const logs = ({ json, open, timeoutMs }: Connection): Logs => {
     }
     const opened = await open({
       deed,
-      path: pathOf('containers', id, 'logs'),
+      path: apiPath('containers', id, 'logs'),
       query,
       lasts: follow,
       signal,
     })
-    const bytes = follow ? opened.bytes : impatient(opened, timeoutMs)
-    yield* Config.Tty ? raw(bytes) : demux(bytes, deed)
+    const bytes = follow ? opened.bytes : withIdleTimeout(opened, timeoutMs)
+    yield* Config.Tty ? readTtyOutput(bytes) : demux(bytes, deed)
   }
 
   return { logs: (id, options = {}) => endOnAbort(read(id, options), options.signal) }

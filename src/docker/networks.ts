@@ -1,8 +1,8 @@
-import type { Connection } from './connection.ts'
-import { exactly, filtersOf, pathOf } from './path.ts'
+import type { EngineConnection } from './connection.ts'
+import { apiPath, encodeFilters, exactNamePattern } from './path.ts'
 import { shaped, shapedList } from './shape.ts'
 
-export type Network = {
+export type DockerNetwork = {
   Id: string
   Name: string
   Driver: string
@@ -16,7 +16,7 @@ export type Network = {
   Containers: Record<string, { Name: string; IPv4Address: string }>
 }
 
-export type NetworkOptions = {
+export type NetworkCreateOptions = {
   driver?: string
   internal?: boolean
   labels?: Record<string, string>
@@ -24,11 +24,11 @@ export type NetworkOptions = {
   addresses?: { Subnet: string; Gateway?: string; IPRange?: string }
 }
 
-export type Networks = {
-  listNetworks(query?: { labels?: string[]; names?: string[] }): Promise<Network[]>
-  inspectNetwork(id: string): Promise<Network>
+export type NetworkApi = {
+  listNetworks(query?: { labels?: string[]; names?: string[] }): Promise<DockerNetwork[]>
+  inspectNetwork(id: string): Promise<DockerNetwork>
   /** Returns the id. `conflict` when the name is taken. */
-  createNetwork(name: string, options?: NetworkOptions): Promise<string>
+  createNetwork(name: string, options?: NetworkCreateOptions): Promise<string>
   /** `conflict` when it is connected already; `aliases` are more names of it on that network. */
   connectNetwork(
     id: string,
@@ -41,18 +41,18 @@ export type Networks = {
 
 const NETWORK = { Id: 'string', Name: 'string', Driver: 'string' } as const
 
-export const networks = ({ json, slowMs: timeoutMs }: Connection): Networks => ({
+export const createNetworkApi = ({ json, slowMs: timeoutMs }: EngineConnection): NetworkApi => ({
   async listNetworks({ labels, names } = {}) {
     const deed = 'list networks'
-    const filters = filtersOf({ label: labels, name: names?.map(exactly) })
+    const filters = encodeFilters({ label: labels, name: names?.map(exactNamePattern) })
     const answer = await json({ deed, path: '/networks', query: { filters } })
-    return shapedList<Network>(deed, answer, NETWORK).map(filled)
+    return shapedList<DockerNetwork>(deed, answer, NETWORK).map(filled)
   },
 
   async inspectNetwork(id) {
     const deed = `inspect network ${id}`
-    const answer = await json({ deed, path: pathOf('networks', id) })
-    return filled(shaped<Network>(deed, answer, NETWORK))
+    const answer = await json({ deed, path: apiPath('networks', id) })
+    return filled(shaped<DockerNetwork>(deed, answer, NETWORK))
   },
 
   async createNetwork(name, options = {}) {
@@ -79,25 +79,25 @@ export const networks = ({ json, slowMs: timeoutMs }: Connection): Networks => (
         ...(aliases && { Aliases: aliases }),
       },
     }
-    const path = pathOf('networks', id, 'connect')
+    const path = apiPath('networks', id, 'connect')
     const deed = `connect container ${container} to network ${id}`
     await json({ deed, method: 'POST', path, json: body, timeoutMs })
   },
 
   async disconnectNetwork(id, container) {
-    const path = pathOf('networks', id, 'disconnect')
+    const path = apiPath('networks', id, 'disconnect')
     const deed = `disconnect container ${container} from network ${id}`
     const body = { Container: container, Force: true }
     await json({ deed, method: 'POST', path, json: body, timeoutMs })
   },
 
   async removeNetwork(id) {
-    const path = pathOf('networks', id)
+    const path = apiPath('networks', id)
     await json({ deed: `remove network ${id}`, method: 'DELETE', path, timeoutMs })
   },
 })
 
-const filled = (one: Network): Network => ({
+const filled = (one: DockerNetwork): DockerNetwork => ({
   ...one,
   Labels: one.Labels ?? {},
   IPAM: { ...one.IPAM, Config: one.IPAM?.Config ?? [] },

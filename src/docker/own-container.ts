@@ -8,7 +8,7 @@ import type { ContainerSummary } from './container-types.ts'
  * `overlay-containers/ID`. The mount point has to be exactly these, since `-v /:/host` brings the files
  * of other containers into view.
  */
-export const containerIdOf = (mountinfo: string): string | undefined => {
+export const parseContainerId = (mountinfo: string): string | undefined => {
   for (const wanted of ['/etc/hosts', '/etc/resolv.conf', '/etc/hostname']) {
     for (const { root, mountPoint } of mountsIn(mountinfo)) {
       if (mountPoint !== wanted) continue
@@ -23,11 +23,11 @@ export const containerIdOf = (mountinfo: string): string | undefined => {
  * Which of the engine's containers this is. With `--network container:NAME`, a container has the network files
  * of the other one. Then its own volumes show which of the two it is.
  */
-export const ownAmong = (
+export const findSelfContainer = (
   all: readonly Pick<ContainerSummary, 'Id' | 'HostConfig' | 'Mounts'>[],
   mountinfo: string,
 ): string | undefined => {
-  const id = containerIdOf(mountinfo)
+  const id = parseContainerId(mountinfo)
   const mounts = mountsIn(mountinfo)
   const isHere = ({ Mounts }: Pick<ContainerSummary, 'Mounts'>): boolean =>
     Mounts.some(({ Name, Destination }) =>
@@ -42,13 +42,13 @@ export const ownAmong = (
 }
 
 /** The id of the own container, undefined outside one; exact only with the engine that runs it. */
-export const ownContainerId = async (
+export const getSelfContainerId = async (
   docker?: Pick<Docker, 'listContainers'>,
 ): Promise<string | undefined> => {
   const mountinfo = await readFile('/proc/self/mountinfo', 'utf8')
-  const id = containerIdOf(mountinfo)
+  const id = parseContainerId(mountinfo)
   if (id === undefined || !docker) return id
-  return ownAmong(await docker.listContainers({ all: true }), mountinfo)
+  return findSelfContainer(await docker.listContainers({ all: true }), mountinfo)
 }
 
 const mountsIn = (mountinfo: string): { root: string; mountPoint: string }[] =>

@@ -4,7 +4,7 @@ import { DockerError } from './errors.ts'
  * A path of the Engine API. An empty or dotted part would reach another call (`/containers//json`
  * lists), so it is refused.
  */
-export const pathOf = (...parts: string[]): string =>
+export const apiPath = (...parts: string[]): string =>
   parts
     .map((part) => {
       if (part === '' || part === '.' || part === '..') {
@@ -19,13 +19,15 @@ export const pathOf = (...parts: string[]): string =>
 
 /** As pathOf, for an image, whose name keeps its slashes. */
 export const imagePath = (ref: string, ...rest: string[]): string =>
-  `/images${pathOf(...ref.split('/'))}${rest.map((part) => `/${part}`).join('')}`
+  `/images${apiPath(...ref.split('/'))}${rest.map((part) => `/${part}`).join('')}`
 
 /** The engine's `filters` parameter; absent when nothing is filtered. */
-export const filtersOf = (filters: Record<string, string[] | undefined>): string | undefined => {
+export const encodeFilters = (
+  filters: Record<string, string[] | undefined>,
+): string | undefined => {
   const given = Object.entries(filters).filter(([, values]) => values && values.length > 0)
   return given.length > 0 ? JSON.stringify(Object.fromEntries(given)) : undefined
 }
 
 /** The engine matches names by pattern; this one fits exactly `name`. */
-export const exactly = (name: string): string => `^/?${name.replace(/[^\w-]/g, '\\$&')}$`
+export const exactNamePattern = (name: string): string => `^/?${name.replace(/[^\w-]/g, '\\$&')}$`

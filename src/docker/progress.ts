@@ -9,7 +9,7 @@ const NO_SUCH_IMAGE =
  * a failure is a line with `errorDetail` or `error`, and becomes a DockerError of code `otherwise`, or `not-found`
  * when the registry lacks an image.
  */
-export async function* progress(
+export async function* readProgress(
   bytes: AsyncIterable<Buffer>,
   deed: string,
   failed: (message: string) => { code: DockerErrorCode; facts?: Record<string, unknown> },

@@ -1,9 +1,9 @@
-import { wantsLogin } from './advice.ts'
-import { type Connection, impatient } from './connection.ts'
+import { requiresLogin } from './advice.ts'
+import { type EngineConnection, withIdleTimeout } from './connection.ts'
 import { DockerError, isDockerError } from './errors.ts'
 import { splitTag } from './image-ref.ts'
-import { type Logins, loginHeader } from './logins.ts'
-import { isNoSuchImage, progress } from './progress.ts'
+import { type CredentialStore, encodeAuthHeader } from './logins.ts'
+import { isNoSuchImage, readProgress } from './progress.ts'
 
 const QUIET_MS = 60_000
 
@@ -22,7 +22,7 @@ export type PullOptions = {
   signal?: AbortSignal
 }
 
-export type Pull = {
+export type PullApi = {
   /**
    * Without a tag it is `latest`, as in `docker pull`. Rejects with `not-found` when the registry
    * has no such image, with `denied` when it wants a login, or another one, and with `server` (retryable)
@@ -31,7 +31,7 @@ export type Pull = {
   pullImage(ref: string, options?: PullOptions): Promise<void>
 }
 
-export const pull = ({ open }: Connection, logins?: Logins): Pull => ({
+export const createPullApi = ({ open }: EngineConnection, logins?: CredentialStore): PullApi => ({
   async pullImage(ref, { platform, onProgress, quietMs = QUIET_MS, signal } = {}) {
     const deed = `pull image ${ref}`
     // Most images need no login. A problem with the logins is reported only if the registry refuses.
@@ -50,11 +50,11 @@ export const pull = ({ open }: Connection, logins?: Logins): Pull => ({
         method: 'POST',
         path: '/images/create',
         query: { fromImage, tag, platform },
-        ...(login && { headers: { 'X-Registry-Auth': loginHeader(login) } }),
+        ...(login && { headers: { 'X-Registry-Auth': encodeAuthHeader(login) } }),
         timeoutMs: quietMs,
         signal,
       })
-      const lines = progress(impatient(opened, quietMs), deed, failed)
+      const lines = readProgress(withIdleTimeout(opened, quietMs), deed, failed)
       for await (const line of lines) onProgress?.(line)
     } catch (error) {
       throw refused(error, problem)
@@ -67,6 +67,6 @@ const refused = (error: unknown, problem: unknown): unknown => {
   if (!isDockerError(error) || error.facts['message'] === undefined) return error
   const { code, message, facts } = error
   const isMissing = code === 'not-found'
-  if (!isMissing && !wantsLogin(message)) return error
+  if (!isMissing && !requiresLogin(message)) return error
   return new DockerError(isMissing ? code : 'denied', message, { cause: problem, facts })
 }

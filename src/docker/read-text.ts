@@ -1,11 +1,11 @@
-import type { Archives } from './archive.ts'
+import type { ArchiveApi } from './archive.ts'
 import { DockerError, isDockerError } from './errors.ts'
-import type { Exec } from './exec.ts'
+import type { ExecApi } from './exec.ts'
 
 const FILE_CAP = 1 << 20
 const READ_MS = 5_000
 
-export type ReadText = {
+export type ReadTextApi = {
   /**
    * One file of up to 1 MiB as text, undefined when there is none: as `readFile`, but a running
    * container is asked itself, by `cat`. Each archive that the engine (20.10, moby#38995) makes of a
@@ -15,10 +15,10 @@ export type ReadText = {
   readText(id: string, path: string): Promise<string | undefined>
 }
 
-export const readText = ({
+export const createReadTextApi = ({
   exec,
   readFile,
-}: Pick<Exec, 'exec'> & Pick<Archives, 'readFile'>): ReadText => ({
+}: Pick<ExecApi, 'exec'> & Pick<ArchiveApi, 'readFile'>): ReadTextApi => ({
   async readText(id, path) {
     const options = { cmd: ['cat', '--', path], env: ['LC_ALL=C'], timeoutMs: READ_MS }
     const ran = await exec(id, options).catch((error: unknown) => {

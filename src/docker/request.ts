@@ -1,11 +1,11 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { type Duplex, Readable } from 'node:stream'
-import { type Deadline, watch } from './deadline.ts'
-import type { Endpoint } from './endpoint.ts'
+import { createDeadline, type Deadline } from './deadline.ts'
+import type { EngineEndpoint } from './endpoint.ts'
 import { DockerError } from './errors.ts'
-import { wireError } from './wire-errors.ts'
+import { toConnectionError } from './wire-errors.ts'
 
-export type Request = {
+export type EngineRequest = {
   /** For messages: `inspect container web`. */
   deed: string
   method: string
@@ -20,7 +20,7 @@ export type Request = {
   signal?: AbortSignal | undefined
 }
 
-export type Answer = {
+export type EngineResponse = {
   response: IncomingMessage
   /** The bare connection, when the engine agreed to one. */
   socket?: Duplex
@@ -29,7 +29,10 @@ export type Answer = {
 }
 
 /** One request on a connection of its own, up to the answer's headers. */
-export const send = (endpoint: Endpoint, ask: Request): Promise<Answer> =>
+export const sendRequest = (
+  endpoint: EngineEndpoint,
+  ask: EngineRequest,
+): Promise<EngineResponse> =>
   new Promise((resolve, reject) => {
     const { deed, method, path, headers, body, signal } = ask
     if (signal?.aborted) return reject(signal.reason)
@@ -42,12 +45,12 @@ export const send = (endpoint: Endpoint, ask: Request): Promise<Answer> =>
       path,
       headers: { Host: 'docker', Connection: 'keep-alive', ...upgrade, ...headers, ...length },
     })
-    const deadline = watch(request, (ms) => late(deed, ms), signal)
+    const deadline = createDeadline(request, (ms) => late(deed, ms), signal)
     deadline.within(ask.timeoutMs)
 
     request.on('error', (error) => {
       deadline.end()
-      reject(wireError(deed, error, { at: endpoint.at, signal }))
+      reject(toConnectionError(deed, error, { at: endpoint.at, signal }))
     })
     request.on('response', (response) => {
       // Destroying needs a listener; the error itself reaches whoever reads.
@@ -88,15 +91,15 @@ const late = (deed: string, ms: number): DockerError =>
   new DockerError('timeout', `${deed}: no answer within ${ms} ms`, { facts: { timeoutMs: ms } })
 
 /** The answer's bytes as they come; the errors are ours. */
-export async function* bytesOf(
-  answer: Answer,
+export async function* readResponseBytes(
+  answer: EngineResponse,
   ask: { deed: string; at: string; signal?: AbortSignal | undefined },
 ): AsyncGenerator<Buffer, void, undefined> {
   const source: Readable = answer.socket ?? answer.response
   try {
     for await (const chunk of source) yield chunk
   } catch (error) {
-    throw wireError(ask.deed, error, ask)
+    throw toConnectionError(ask.deed, error, ask)
   } finally {
     answer.deadline.end()
     source.destroy()

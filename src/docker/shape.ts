@@ -1,5 +1,5 @@
 import { DockerError } from './errors.ts'
-import { garbled } from './wire-errors.ts'
+import { malformedError } from './wire-errors.ts'
 
 type Kind = 'string' | 'number' | 'boolean' | 'object' | 'array'
 
@@ -13,7 +13,7 @@ const kindOf = (value: unknown): string => {
  * is not as it should be. The caller may then read the answer as T.
  */
 export const shaped = <T>(deed: string, answer: unknown, fields: Record<string, Kind>): T => {
-  if (answer === undefined) throw garbled(deed, 'the answer is empty', '')
+  if (answer === undefined) throw malformedError(deed, 'the answer is empty', '')
   if (kindOf(answer) !== 'object') {
     throw new DockerError('malformed', `${deed}: expected an object, got ${kindOf(answer)}`)
   }
@@ -30,7 +30,7 @@ export const shaped = <T>(deed: string, answer: unknown, fields: Record<string, 
 /** As shaped, for each element of a list; the engine says null for an empty one. */
 export const shapedList = <T>(deed: string, answer: unknown, fields: Record<string, Kind>): T[] => {
   if (answer === null) return []
-  if (answer === undefined) throw garbled(deed, 'the answer is empty', '')
+  if (answer === undefined) throw malformedError(deed, 'the answer is empty', '')
   if (!Array.isArray(answer)) {
     throw new DockerError('malformed', `${deed}: expected a list, got ${kindOf(answer)}`)
   }

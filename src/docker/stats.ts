@@ -1,8 +1,8 @@
-import type { Connection } from './connection.ts'
-import { pathOf } from './path.ts'
+import type { EngineConnection } from './connection.ts'
+import { apiPath } from './path.ts'
 import { shaped } from './shape.ts'
 
-export type Stats = {
+export type StatsApi = {
   /** Processor time since the container's start, and bytes of memory as `docker stats` counts them. */
   stats(id: string): Promise<{ cpuMs: number; memory: number }>
 }
@@ -12,11 +12,11 @@ type Answer = {
   memory_stats?: { usage?: number; stats?: Record<string, number> | null }
 }
 
-export const stats = ({ json }: Connection): Stats => ({
+export const createStatsApi = ({ json }: EngineConnection): StatsApi => ({
   async stats(id) {
     const deed = `read what container ${id} uses`
     const query = { stream: false, 'one-shot': true }
-    const answer = await json({ deed, path: pathOf('containers', id, 'stats'), query })
+    const answer = await json({ deed, path: apiPath('containers', id, 'stats'), query })
     const { cpu_stats, memory_stats: { usage = 0, stats } = {} } = shaped<Answer>(deed, answer, {
       'cpu_stats.cpu_usage.total_usage': 'number',
     })

@@ -1,9 +1,9 @@
-import type { Connection } from './connection.ts'
+import type { EngineConnection } from './connection.ts'
 import { shaped } from './shape.ts'
 
-export type Version = { Version: string; ApiVersion: string; Os: string; Arch: string }
+export type EngineVersion = { Version: string; ApiVersion: string; Os: string; Arch: string }
 
-export type Info = {
+export type EngineInfo = {
   ID: string
   Name: string
   ServerVersion: string
@@ -17,25 +17,29 @@ export type Info = {
   MemTotal: number
 }
 
-export type System = {
+export type SystemApi = {
   /** Whether an engine answers; resolves to the API version that calls use. */
   ping(): Promise<string>
-  version(): Promise<Version>
-  info(): Promise<Info>
+  version(): Promise<EngineVersion>
+  info(): Promise<EngineInfo>
 }
 
-export const system = ({ json, ping }: Connection): System => ({
+export const createSystemApi = ({ json, ping }: EngineConnection): SystemApi => ({
   ping,
 
   async version() {
     const deed = "ask for the engine's version"
     const answer = await json({ deed, path: '/version' })
-    return shaped<Version>(deed, answer, { Version: 'string', ApiVersion: 'string' })
+    return shaped<EngineVersion>(deed, answer, { Version: 'string', ApiVersion: 'string' })
   },
 
   async info() {
     const deed = 'ask for information on the engine'
     const answer = await json({ deed, path: '/info' })
-    return shaped<Info>(deed, answer, { ID: 'string', Name: 'string', ServerVersion: 'string' })
+    return shaped<EngineInfo>(deed, answer, {
+      ID: 'string',
+      Name: 'string',
+      ServerVersion: 'string',
+    })
   },
 })

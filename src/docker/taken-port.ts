@@ -9,7 +9,9 @@ const PORT = /(?:^|\s)(?:[\d.]+|\[[^\]]*\]):(\d+)(?=[ :/]|$)/
  * What the engine said when a container did not start because a port of its host is taken, and the
  * port if it named one; undefined for every other failure.
  */
-export const takenPort = (error: unknown): { message: string; port?: number } | undefined => {
+export const parsePortConflict = (
+  error: unknown,
+): { message: string; port?: number } | undefined => {
   const message = isDockerError(error) ? String(error.facts['message']) : ''
   if (!TAKEN.test(message)) return undefined
   const port = PORT.exec(message)?.[1]

@@ -18,7 +18,7 @@ const BY_ERRNO: Record<string, [DockerErrorCode, string]> = {
 }
 
 /** What a failed connection means; an error that is ours already, or the caller's abort, stays. */
-export const wireError = (
+export const toConnectionError = (
   deed: string,
   error: unknown,
   { at, signal }: { at: string; signal?: AbortSignal | undefined },
@@ -56,7 +56,7 @@ const codeOf = (status: number): DockerErrorCode => {
 }
 
 /** The engine said no: its `{"message": ...}`, or whatever text a proxy sent instead. */
-export const refusal = (deed: string, status: number, body: string): DockerError => {
+export const toResponseError = (deed: string, status: number, body: string): DockerError => {
   const message = messageOf(body) ?? (body.trim().slice(0, 500) || `HTTP status ${status}`)
   const code = codeOf(status)
   return new DockerError(code, `${deed}: ${message}`, {
@@ -84,7 +84,12 @@ const messageOf = (body: string): string | undefined => {
 }
 
 /** A cut or garbled answer may come whole the next time. */
-export const garbled = (deed: string, what: string, body: string, cause?: unknown): DockerError =>
+export const malformedError = (
+  deed: string,
+  what: string,
+  body: string,
+  cause?: unknown,
+): DockerError =>
   new DockerError('malformed', `${deed}: ${what}`, {
     cause,
     retryable: true,

@@ -1,7 +1,7 @@
 import { isMemberName } from '../catalog/fields.ts'
 import type { Member } from '../catalog/member.ts'
-import { EventError, QUERY_LIMIT, rawSize } from './limits.ts'
-import type { AskFilter } from './types.ts'
+import { EventError, MAX_QUERY_BYTES, msgpackSize } from './limits.ts'
+import type { MemberQueryFilter } from './types.ts'
 
 /** A filter in Serf's words: exact names, and Go regular expressions by tag. */
 export type SerfFilter = { filterNodes?: string[]; filterTags?: Record<string, string> }
@@ -17,7 +17,7 @@ const EXPECTED_TEXT = '1 to 512 characters without control characters'
  * The one check of a filter, whoever asks. Throws EventError `filter`. An empty list or text is
  * refused, since it would fit everybody or nobody by mistake, and can crash every Serf that gets it.
  */
-export const checkFilter = ({ nodes, role, tags }: AskFilter): void => {
+export const checkFilter = ({ nodes, role, tags }: MemberQueryFilter): void => {
   if (nodes !== undefined && !(Array.isArray(nodes) && areTexts(nodes, NODES_MAX))) {
     throw wrong('nodes', `a list of 1 to ${NODES_MAX} names, each of ${EXPECTED_TEXT}`)
   }
@@ -46,7 +46,10 @@ const wrong = (part: string, expected: string): EventError =>
  * Live members that every given filter fits. Throws EventError `no-member` for a name that nobody
  * alive has.
  */
-export const fitting = (members: readonly Member[], filter: AskFilter): Member[] => {
+export const matchingMembers = (
+  members: readonly Member[],
+  filter: MemberQueryFilter,
+): Member[] => {
   const { nodes, role, tags = {} } = filter
   const alive = members.filter(({ status }) => status === 'alive')
   for (const name of nodes ?? []) {
@@ -72,7 +75,10 @@ const isCalled = ({ id, name }: Member, wanted: string): boolean =>
  * plain Serf agent without a handler stays silent, so it is waited for only when it is named or when
  * no Serfnode is asked.
  */
-export const awaited = (asked: readonly Member[], { nodes }: AskFilter): Member[] => {
+export const expectedResponders = (
+  asked: readonly Member[],
+  { nodes }: MemberQueryFilter,
+): Member[] => {
   const sure = asked.filter(isSerfnode)
   return nodes || sure.length === 0 ? [...asked] : sure
 }
@@ -83,7 +89,7 @@ const isSerfnode = ({ id, tags }: Member): boolean =>
 const quoted = (text: string): string => `^${text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&')}$`
 
 /** The filter for Serf, where names that people see are replaced by member names. */
-export const serfFilter = (filter: AskFilter, asked: readonly Member[]): SerfFilter => {
+export const toSerfFilter = (filter: MemberQueryFilter, asked: readonly Member[]): SerfFilter => {
   const wanted = Object.entries({
     ...filter.tags,
     ...(filter.role !== undefined && { role: filter.role }),
@@ -101,15 +107,15 @@ const KEYS = 'xLTimexIDxAddrxPortxSourceNodexFiltersxFlagsxRelayFactorxTimeoutxN
 const ENVELOPE = 1 + 1 + KEYS + 5 + 5 + 5 + 3 + 3 + 1 + 1 + 9
 
 /** The most payload bytes of a query of this name and filter, asked by the member `self`. */
-export const queryRoom = (name: string, self: string, filter: SerfFilter): number => {
-  const size = (text: string): number => rawSize(Buffer.byteLength(text))
+export const maxQueryBytes = (name: string, self: string, filter: SerfFilter): number => {
+  const size = (text: string): number => msgpackSize(Buffer.byteLength(text))
   const { filterNodes, filterTags = {} } = filter
   const nodes = filterNodes
-    ? rawSize(1 + 3 + filterNodes.reduce((sum, id) => sum + size(id), 0))
+    ? msgpackSize(1 + 3 + filterNodes.reduce((sum, id) => sum + size(id), 0))
     : 0
   const tags = Object.entries(filterTags).map(([tag, expression]) =>
-    rawSize(1 + 1 + size('Tag') + size(tag) + size('Expr') + size(expression)),
+    msgpackSize(1 + 1 + size('Tag') + size(tag) + size('Expr') + size(expression)),
   )
   const filters = tags.reduce((sum, one) => sum + one, nodes)
-  return QUERY_LIMIT - ENVELOPE - size(self) - filters - size(name) - 3
+  return MAX_QUERY_BYTES - ENVELOPE - size(self) - filters - size(name) - 3
 }

@@ -1,24 +1,24 @@
 import type { NodeInfo, Ports } from '../catalog/catalog.ts'
-import { answerPart, readAsked } from '../catalog/port-parts.ts'
+import { encodePortChunk, parseChunkRequest } from '../catalog/port-parts.ts'
 import { sortedPortKeys } from '../catalog/ports.ts'
-import { answerRoom } from './limits.ts'
+import { maxAnswerBytes } from './limits.ts'
 
 /** What this node answers to the queries of 2015 that every node knows. */
-export type OwnAnswer = NodeInfo & { rpc_port: number }
+export type LocalNodeInfo = NodeInfo & { rpc_port: number }
 
 /** The role that a query of 2015 asks for: nobody else answers it, so nobody else need be asked. */
-export const askedRole = (name: string, payload: string): string | undefined => {
-  if (!isOfEveryNode(name)) return undefined
+export const queriedRole = (name: string, payload: string): string | undefined => {
+  if (!isBuiltinQuery(name)) return undefined
   const { role } = parse(payload)
   return typeof role === 'string' && role !== '' ? role : undefined
 }
 
 /** Whether every node answers this query by itself. */
-export const isOfEveryNode = (name: string): boolean => name === 'where' || name === 'ports'
+export const isBuiltinQuery = (name: string): boolean => name === 'where' || name === 'ports'
 
 /** Whether this is a node's question for ports without room in the tags: of no interest to people. */
-export const isForParts = (name: string, payload: string): boolean =>
-  name === 'ports' && readAsked(parse(payload)) !== undefined
+export const isPortChunkQuery = (name: string, payload: string): boolean =>
+  name === 'ports' && parseChunkRequest(parse(payload)) !== undefined
 
 /**
  * The answer to `where` and `ports` with payload `{"role": r}` (empty: every role), undefined when
@@ -26,11 +26,15 @@ export const isForParts = (name: string, payload: string): boolean =>
  * and `ports`; both have all fields of the node's info besides, as far as they fit. Nodes ask each
  * other for ports without room in the tags, part by part; see `catalog/port-parts`.
  */
-export const answerQuery = (name: string, payload: string, own: OwnAnswer): string | undefined => {
-  if (!isOfEveryNode(name)) return undefined
+export const answerBuiltinQuery = (
+  name: string,
+  payload: string,
+  own: LocalNodeInfo,
+): string | undefined => {
+  if (!isBuiltinQuery(name)) return undefined
   const asked = parse(payload)
-  const part = name === 'ports' ? readAsked(asked) : undefined
-  if (part) return answerPart(part, own.ports)
+  const part = name === 'ports' ? parseChunkRequest(asked) : undefined
+  if (part) return encodePortChunk(part, own.ports)
   if (asked.role !== own.role && payload.trim() !== '') return undefined
   const { rpc_port, ...info } = own
   const needed =
@@ -43,13 +47,13 @@ export const answerQuery = (name: string, payload: string, own: OwnAnswer): stri
         }
       : { ip: own.service_ip, ports: own.ports }
   const full = JSON.stringify({ ...info, ...needed })
-  if (Buffer.byteLength(full) <= answerRoom(own.id)) return full
+  if (Buffer.byteLength(full) <= maxAnswerBytes(own.id)) return full
   const { ports, ...small } = info
   return name === 'ports' ? portsThatFit(own) : JSON.stringify({ ...small, ...needed })
 }
 
 /** `more_ports` says how many there are besides, in a plain answer that cannot carry them all. */
-const portsThatFit = ({ id, service_ip, ports }: OwnAnswer): string => {
+const portsThatFit = ({ id, service_ip, ports }: LocalNodeInfo): string => {
   const keys = sortedPortKeys(ports)
   const fitted: Record<string, Ports[string]> = {}
   const text = (count: number): string => {
@@ -60,7 +64,7 @@ const portsThatFit = ({ id, service_ip, ports }: OwnAnswer): string => {
   for (const [at, key] of keys.entries()) {
     fitted[key] = ports[key] ?? []
     const next = text(at + 1)
-    if (Buffer.byteLength(next) > answerRoom(id)) break
+    if (Buffer.byteLength(next) > maxAnswerBytes(id)) break
     answer = next
   }
   return answer

@@ -1,17 +1,23 @@
 import type { Member } from '../catalog/member.ts'
-import { showText } from '../catalog/show-text.ts'
+import { escapeText } from '../catalog/show-text.ts'
 import { pause } from '../lib/wait.ts'
-import { awaited, checkFilter, fitting, queryRoom, serfFilter } from './addressees.ts'
-import { askedRole } from './answers.ts'
+import {
+  checkFilter,
+  expectedResponders,
+  matchingMembers,
+  maxQueryBytes,
+  toSerfFilter,
+} from './addressees.ts'
+import { queriedRole } from './answers.ts'
 import { checkQueryName, EventError } from './limits.ts'
-import { type AskingSerf, queryTwice } from './query-twice.ts'
-import type { Ask, AskRecord, AskRequest } from './types.ts'
+import { type QuerySerf, queryWithRetry } from './query-twice.ts'
+import type { MemberQueryRecord, MemberQueryRequest, RunQuery } from './types.ts'
 
-export type AskOptions = {
+export type QueryRunnerOptions = {
   /** The member name of the node that asks. */
   self: string
   /** Throws when there is no connection. */
-  serf(): AskingSerf
+  serf(): QuerySerf
   /** As they are now. */
   members(): Promise<readonly Member[]> | readonly Member[]
   /** How often it is looked whether those who have not answered are still alive. */
@@ -27,8 +33,8 @@ const TIMEOUT_MAX = 3_600_000
 type Someone = { id: string; name: string }
 
 /** Asks the members that fit, and does not wait for anybody who has answered. */
-export const createAsk =
-  (options: AskOptions): Ask =>
+export const createQueryRunner =
+  (options: QueryRunnerOptions): RunQuery =>
   (request, signal) => {
     const { name, filter = {}, timeoutMs } = request
     checkQueryName(name)
@@ -41,20 +47,23 @@ export const createAsk =
   }
 
 async function* askThem(
-  { name, payload, filter = {}, timeoutMs }: AskRequest,
-  { self, serf, members, lookMs = LOOK_MS, againMs }: AskOptions,
+  { name, payload, filter = {}, timeoutMs }: MemberQueryRequest,
+  { self, serf, members, lookMs = LOOK_MS, againMs }: QueryRunnerOptions,
   signal: AbortSignal,
-): AsyncGenerator<AskRecord, void, undefined> {
+): AsyncGenerator<MemberQueryRecord, void, undefined> {
   const known = await members()
-  const role = askedRole(name, Buffer.from(payload).toString())
-  const asked = fitting(known, filter).filter(
+  const role = queriedRole(name, Buffer.from(payload).toString())
+  const asked = matchingMembers(known, filter).filter(
     ({ tags }) => role === undefined || tags['role'] === role,
   )
-  const toSerf = serfFilter({ ...filter, ...(role !== undefined && { role }) }, asked)
-  checkSize(name, payload, queryRoom(name, self, toSerf))
+  const toSerf = toSerfFilter({ ...filter, ...(role !== undefined && { role }) }, asked)
+  checkSize(name, payload, maxQueryBytes(name, self, toSerf))
   const names = new Map(known.map((member) => [member.id, member.name]))
   const waiting = new Map<string, Someone>(
-    awaited(asked, filter).map((member) => [member.id, { id: member.id, name: member.name }]),
+    expectedResponders(asked, filter).map((member) => [
+      member.id,
+      { id: member.id, name: member.name },
+    ]),
   )
   const gone: Someone[] = []
   const heard = new Set<string>()
@@ -85,9 +94,12 @@ async function* askThem(
     const request = { name, payload, ...toSerf, ...(timeoutMs !== undefined && { timeoutMs }) }
     try {
       const options = { serf: serf(), self, waiting: () => waiting.keys(), signal: either }
-      const records = queryTwice(request, { ...options, ...(againMs !== undefined && { againMs }) })
+      const records = queryWithRetry(request, {
+        ...options,
+        ...(againMs !== undefined && { againMs }),
+      })
       for await (const record of records) {
-        const id = showText(record.from)
+        const id = escapeText(record.from)
         isDone ||= record.type === 'done'
         if (record.type !== 'response' || heard.has(id)) continue
         heard.add(id)

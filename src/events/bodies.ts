@@ -10,8 +10,8 @@ import {
 import { join } from 'node:path'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { steadyNow } from '../lib/steady-now.ts'
-import { digestOf } from './large.ts'
+import { monotonicNow } from '../lib/steady-now.ts'
+import { payloadDigest } from './large.ts'
 
 /** On disk, all together; handlers may be behind, and other nodes have to come for them. */
 const BYTES_KEPT = 32 * 1024 * 1024
@@ -22,7 +22,7 @@ const FRESH_MS = 60_000
 const OWN = '.own'
 const NAME = /^([\w-]{43})(\.own)?$/
 
-export type BodiesOptions = {
+export type PayloadStoreOptions = {
   /** A folder of its own, closed to others. */
   dir: string
   log: Logger
@@ -31,7 +31,7 @@ export type BodiesOptions = {
 }
 
 /** Payloads of large events, by their digests. */
-export type Bodies = {
+export type PayloadStore = {
   /** Keeps one that this node raises; gives how long to wait, in ms, when there is no room: else 0. */
   offer(bytes: Uint8Array): number
   /** Keeps one that was fetched; the oldest make room. */
@@ -43,7 +43,11 @@ export type Bodies = {
 type Kept = { bytes: number; at: number; isOwn: boolean }
 
 /** They are files, so that a queue of events costs no memory and an agent that is killed has them. */
-export const openBodies = ({ dir, log, now = steadyNow }: BodiesOptions): Bodies => {
+export const openPayloadStore = ({
+  dir,
+  log,
+  now = monotonicNow,
+}: PayloadStoreOptions): PayloadStore => {
   const kept = new Map<string, Kept>()
   // The name tells whose it is, also to the next agent.
   const pathOf = (digest: string, isOwn: boolean): string =>
@@ -58,7 +62,7 @@ export const openBodies = ({ dir, log, now = steadyNow }: BodiesOptions): Bodies
   const isFresh = ({ isOwn, at }: Kept): boolean => isOwn && now() - at < FRESH_MS
 
   const write = (bytes: Uint8Array, isOwn: boolean): void => {
-    const digest = digestOf(bytes)
+    const digest = payloadDigest(bytes)
     const before = kept.get(digest)
     let held = sum() - (before?.bytes ?? 0) + bytes.length
     for (const [other, one] of kept) {
@@ -80,7 +84,7 @@ export const openBodies = ({ dir, log, now = steadyNow }: BodiesOptions): Bodies
   return {
     offer: (bytes) => {
       const fresh = [...kept.values()].filter(isFresh)
-      const before = kept.get(digestOf(bytes))
+      const before = kept.get(payloadDigest(bytes))
       const already = before && isFresh(before) ? before.bytes : 0
       if (sum(isFresh) - already + bytes.length > FRESH_BYTES) {
         return Math.max(1, Math.min(...fresh.map(({ at }) => at + FRESH_MS - now())))

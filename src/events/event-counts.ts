@@ -1,9 +1,9 @@
-import type { Ask, Raise } from './types.ts'
+import type { EmitEvent, RunQuery } from './types.ts'
 
 /** Counts the events and queries that this node has sent since its agent started. */
-export const countEvents = ({ raise, ask }: { raise: Raise; ask: Ask }) => {
+export const countEvents = ({ raise, ask }: { raise: EmitEvent; ask: RunQuery }) => {
   const counts = { raised: 0, refused: 0, queries: 0 }
-  const counted: { raise: Raise; ask: Ask } = {
+  const counted: { raise: EmitEvent; ask: RunQuery } = {
     raise: async (...event) => {
       try {
         await raise(...event)

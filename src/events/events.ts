@@ -1,45 +1,52 @@
 import type { Member } from '../catalog/member.ts'
-import type { Snapshot } from '../catalog/snapshot.ts'
+import type { CatalogSnapshot } from '../catalog/snapshot.ts'
 import type { Logger } from '../lib/log.ts'
-import { answerQueries } from './answer-queries.ts'
-import type { OwnAnswer } from './answers.ts'
-import { createAsk } from './ask.ts'
-import { openBodies } from './bodies.ts'
-import { createFetchBodies, type FetchBodiesOptions } from './fetch-bodies.ts'
-import { createHistory } from './history.ts'
-import { createIncoming, type SerfMessage } from './incoming.ts'
-import type { AskingSerf } from './query-twice.ts'
-import { createRaise, createRaised } from './raise.ts'
-import { createRate } from './rate.ts'
+import { createQueryResponder } from './answer-queries.ts'
+import type { LocalNodeInfo } from './answers.ts'
+import { createQueryRunner } from './ask.ts'
+import { openPayloadStore } from './bodies.ts'
+import { createPayloadFetcher, type PayloadFetcherOptions } from './fetch-bodies.ts'
+import { createEventHistory } from './history.ts'
+import { createEventReceiver, type SerfMessage } from './incoming.ts'
+import type { QuerySerf } from './query-twice.ts'
+import { createEmitter, createPendingEvents } from './raise.ts'
+import { createRateLimiter } from './rate.ts'
 import { createSupervisorEvents } from './supervisor.ts'
 import type { WatchedChild } from './supervisor-payload.ts'
-import { tellMembers } from './tell-members.ts'
-import type { Ask, EventHandlers, EventHistory, Handled, Raise, SplitEvent } from './types.ts'
+import { emitMemberEvents } from './tell-members.ts'
+import type {
+  EmitEvent,
+  EventHandlers,
+  EventHistory,
+  HandlerResult,
+  PartitionEvent,
+  RunQuery,
+} from './types.ts'
 
 /** What events need of Serf. */
-export type EventsSerf = AskingSerf & { event(name: string, payload: Uint8Array): Promise<void> }
+export type EventBusSerf = QuerySerf & { event(name: string, payload: Uint8Array): Promise<void> }
 
-export type EventsOptions = {
+export type EventBusOptions = {
   /** The member name and the human one. */
   self: { id: string; name: string }
   /** Where the history lives, as long as the node. */
   path: string
   isAgentRestart: boolean
   /** The connection for commands; throws when serf does not run. */
-  serf(): EventsSerf
+  serf(): EventBusSerf
   respond(serfId: number, payload: Uint8Array): Promise<void>
   /** Whether the present serf had joined when an event of this Lamport time was brought. */
   isSettled(ltime: number): boolean
   /** Whether a member may bring events of long ago even so; undefined: certainly not. */
-  bringsOld?(): Promise<boolean> | undefined
-  catalog: { snapshot(): Snapshot; changes(signal: AbortSignal): AsyncIterable<unknown> }
-  own(): OwnAnswer
+  mayReplayOldEvents?(): Promise<boolean> | undefined
+  catalog: { snapshot(): CatalogSnapshot; changes(signal: AbortSignal): AsyncIterable<unknown> }
+  own(): LocalNodeInfo
   handlers: EventHandlers
   /** How payloads above gossip's limit go from node to node; absent: they do not. */
   large?: {
     /** Where they are kept; a folder of its own. */
     dir: string
-    get: FetchBodiesOptions['get']
+    get: PayloadFetcherOptions['get']
     /** Whether others can fetch from this node. */
     isReady(): boolean
   }
@@ -49,9 +56,9 @@ export type EventsOptions = {
 }
 
 /** Events and queries of one node, with their history. */
-export type NodeEvents = {
-  raise: Raise
-  ask: Ask
+export type EventBus = {
+  raise: EmitEvent
+  ask: RunQuery
   history: EventHistory
   /** The payload of a large event; undefined when it is not kept (any more). */
   body(digest: string): Buffer | undefined
@@ -64,26 +71,26 @@ export type NodeEvents = {
   /** The node stops. */
   stop(): void
   /** This node misses members, or misses nobody any more. */
-  split(event: SplitEvent): void
+  split(event: PartitionEvent): void
   /** Waits until all that is known of the children is told, at most so long. */
   settle(ms: number): Promise<void>
   /** Notes what handled an event. */
-  onHandled(id: string, by: Handled): void
+  onHandled(id: string, by: HandlerResult): void
   /** Each runs until the signal aborts, and may be run again when it fails. */
   parts: { members(): Promise<void>; supervisor(): Promise<void> }
 }
 
 /** Plugs the parts of events together. */
-export const createEvents = (options: EventsOptions): NodeEvents => {
+export const createEventBus = (options: EventBusOptions): EventBus => {
   const { self, path, serf, catalog, handlers, log, signal } = options
   const clock = options.now ?? (() => performance.now())
-  const history = createHistory({ path, log })
-  const raised = createRaised(clock)
+  const history = createEventHistory({ path, log })
+  const raised = createPendingEvents(clock)
   const members = (): readonly Member[] => catalog.snapshot().members
   const { large } = options
-  const kept = large && { ...large, bodies: openBodies({ dir: large.dir, log }) }
-  const fetch = kept && createFetchBodies({ ...kept, self: self.id, members, log, signal })
-  const incoming = createIncoming({
+  const kept = large && { ...large, bodies: openPayloadStore({ dir: large.dir, log }) }
+  const fetch = kept && createPayloadFetcher({ ...kept, self: self.id, members, log, signal })
+  const incoming = createEventReceiver({
     self: self.name,
     history,
     raised,
@@ -96,11 +103,11 @@ export const createEvents = (options: EventsOptions): NodeEvents => {
       return version > 0 && !members.some(({ id, status }) => id !== self.id && status === 'alive')
     },
     isSettled: options.isSettled,
-    ...(options.bringsOld && { bringsOld: options.bringsOld }),
+    ...(options.mayReplayOldEvents && { mayReplayOldEvents: options.mayReplayOldEvents }),
     log,
     signal,
   })
-  const answer = answerQueries({
+  const answer = createQueryResponder({
     own: options.own,
     answer: handlers.answer,
     respond: options.respond,
@@ -110,8 +117,8 @@ export const createEvents = (options: EventsOptions): NodeEvents => {
     signal,
     now: clock,
   })
-  const rate = createRate({ now: clock })
-  const raise = createRaise({
+  const rate = createRateLimiter({ now: clock })
+  const raise = createEmitter({
     serf,
     rate,
     raised,
@@ -119,7 +126,7 @@ export const createEvents = (options: EventsOptions): NodeEvents => {
   })
   const supervisor = createSupervisorEvents({
     node: self.id,
-    raise: createRaise({ serf, rate: { take: rate.takeInTurn }, raised }),
+    raise: createEmitter({ serf, rate: { take: rate.takeInTurn }, raised }),
     records: history.since(0),
     isNewNode: !options.isAgentRestart,
     log,
@@ -127,7 +134,7 @@ export const createEvents = (options: EventsOptions): NodeEvents => {
   })
   return {
     raise,
-    ask: createAsk({ self: self.id, serf, members }),
+    ask: createQueryRunner({ self: self.id, serf, members }),
     history,
     body: (digest) => kept?.bodies.get(digest),
     message: incoming.message,
@@ -139,7 +146,7 @@ export const createEvents = (options: EventsOptions): NodeEvents => {
     onHandled: history.handled,
     parts: {
       members: () =>
-        tellMembers({
+        emitMemberEvents({
           catalog,
           told: history.told,
           tell: (event) => incoming.tell(event),

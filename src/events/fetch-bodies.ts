@@ -3,18 +3,18 @@ import { deferred } from '../lib/deferred.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { within } from '../lib/within.ts'
-import type { Bodies } from './bodies.ts'
-import { digestOf, type LargeRef } from './large.ts'
+import { createTimeoutSignal } from '../lib/within.ts'
+import type { PayloadStore } from './bodies.ts'
+import { type PayloadReference, payloadDigest } from './large.ts'
 import { EventError } from './limits.ts'
 
-export type FetchBodiesOptions = {
+export type PayloadFetcherOptions = {
   /** The member name of this node. */
   self: string
-  bodies: Bodies
+  bodies: PayloadStore
   members(): readonly Member[]
   /** The answer to GET `path` of that member, of `mostBytes` at most; rejects with what is wrong. */
-  get(member: Member, path: string, mostBytes: number, signal: AbortSignal): Promise<Buffer>
+  get(member: Member, path: string, maxBytes: number, signal: AbortSignal): Promise<Buffer>
   log: Logger
   signal: AbortSignal
   wait?: typeof pause
@@ -31,7 +31,7 @@ const RETRY = { firstMs: 200, maxMs: 4_000 }
  * Fetches payloads from the member that raised them or, while that is not reached or is busy, from
  * another that may have them by now. Resolves to whether it is here; never rejects.
  */
-export const createFetchBodies = (options: FetchBodiesOptions) => {
+export const createPayloadFetcher = (options: PayloadFetcherOptions) => {
   const { self, bodies, log, signal } = options
   const { wait = pause, random = Math.random } = options
   const coming = new Map<string, Promise<boolean>>()
@@ -49,14 +49,18 @@ export const createFetchBodies = (options: FetchBodiesOptions) => {
   }
 
   /** False when it is another one than the event promises. */
-  const fetchOnce = async (ref: LargeRef, from: Member, until: AbortSignal): Promise<boolean> => {
+  const fetchOnce = async (
+    ref: PayloadReference,
+    from: Member,
+    until: AbortSignal,
+  ): Promise<boolean> => {
     const bytes = await options.get(from, `/v1/bodies/${ref.digest}`, ref.bytes, until)
-    if (bytes.length !== ref.bytes || digestOf(bytes) !== ref.digest) return false
+    if (bytes.length !== ref.bytes || payloadDigest(bytes) !== ref.digest) return false
     bodies.keep(bytes)
     return true
   }
 
-  const tryUntil = async (ref: LargeRef, until: AbortSignal): Promise<boolean> => {
+  const tryUntil = async (ref: PayloadReference, until: AbortSignal): Promise<boolean> => {
     const liars = new Set<string>()
     let problem = 'there is no other member'
     for (let tries = 0; !until.aborted; tries++) {
@@ -82,8 +86,8 @@ export const createFetchBodies = (options: FetchBodiesOptions) => {
     return false
   }
 
-  const fetch = async (ref: LargeRef): Promise<boolean> => {
-    const until = within(signal, GIVEN_UP_MS, tooLate)
+  const fetch = async (ref: PayloadReference): Promise<boolean> => {
+    const until = createTimeoutSignal(signal, GIVEN_UP_MS, tooLate)
     try {
       return await tryUntil(ref, until.signal)
     } finally {
@@ -91,7 +95,7 @@ export const createFetchBodies = (options: FetchBodiesOptions) => {
     }
   }
 
-  return (ref: LargeRef): Promise<boolean> => {
+  return (ref: PayloadReference): Promise<boolean> => {
     if (bodies.has(ref.digest)) return Promise.resolve(true)
     const before = coming.get(ref.digest)
     if (before) return before

@@ -2,9 +2,9 @@ import { createFeed } from '../catalog/feed.ts'
 import type { Member } from '../catalog/member.ts'
 import type { Logger } from '../lib/log.ts'
 import { contentHash, eventId } from './event-id.ts'
-import { type Entry, openJournal, readJournal } from './journal.ts'
-import { recordOf } from './record.ts'
-import type { EventHistory, EventRecord, Handled, Happening, NodeEvent } from './types.ts'
+import { type JournalEntry, openJournal, readJournal } from './journal.ts'
+import { toEventRecord } from './record.ts'
+import type { EventHistory, EventRecord, HandlerResult, NodeEvent, RawEvent } from './types.ts'
 
 const EVENTS_KEPT = 1_000
 /** Of their JSON: strangers may send larger events than we do. */
@@ -13,16 +13,16 @@ const BYTES_KEPT = 2 * 1024 * 1024
 const IDS_KEPT = 4_096
 const HANDLERS_KEPT = 32
 
-export type HistoryOptions = {
+export type EventHistoryOptions = {
   /** Lives as long as the node; absent: in memory alone. */
   path?: string
   log: Logger
   now?: () => number
 }
 
-export type History = EventHistory & {
+export type WritableEventHistory = EventHistory & {
   /** Numbers and notes what happened, before anybody acts on it. */
-  add<H extends Happening>(
+  add<H extends RawEvent>(
     happening: H,
     by?: { origin?: string; via?: string },
   ): H & Pick<NodeEvent, 'id' | 'index' | 'time'>
@@ -33,14 +33,18 @@ export type History = EventHistory & {
   newest(): number
   /** Members as they were told last, by their ids. */
   told(): ReadonlyMap<string, Member>
-  handled(id: string, by: Handled): void
+  handled(id: string, by: HandlerResult): void
   close(): void
 }
 
 type Kept = { record: EventRecord; bytes: number }
 
 /** The last events of a node's life, also over restarts of its agent. */
-export const createHistory = ({ path, log, now = Date.now }: HistoryOptions): History => {
+export const createEventHistory = ({
+  path,
+  log,
+  now = Date.now,
+}: EventHistoryOptions): WritableEventHistory => {
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
   const seen = new Set<string>()
   const members = new Map<string, Member>()
@@ -75,7 +79,11 @@ export const createHistory = ({ path, log, now = Date.now }: HistoryOptions): Hi
     }
     if (drop > 0) kept = kept.slice(drop)
   }
-  const note = (id: string, index: number | undefined, by: Handled): EventRecord | undefined => {
+  const note = (
+    id: string,
+    index: number | undefined,
+    by: HandlerResult,
+  ): EventRecord | undefined => {
     const at = kept.findLastIndex(
       ({ record }) => record.id === id && (index === undefined || record.index === index),
     )
@@ -92,7 +100,7 @@ export const createHistory = ({ path, log, now = Date.now }: HistoryOptions): Hi
     for (const member of changed) members.set(member.id, member)
     for (const id of gone) members.delete(id)
   }
-  const recall = (entry: Entry): void => {
+  const recall = (entry: JournalEntry): void => {
     if (entry.kind === 'handled') note(entry.id, entry.index, entry.handled)
     if (entry.kind === 'event') {
       keep(entry.record)
@@ -106,11 +114,11 @@ export const createHistory = ({ path, log, now = Date.now }: HistoryOptions): Hi
       tell(entry.members)
     }
   }
-  const whole = (): Entry[] => {
+  const whole = (): JournalEntry[] => {
     const state = { last: kept[0] ? kept[0].record.index - 1 : last, started, newest }
     return [
       { kind: 'state', ...state, seen: [...seen], members: [...members.values()] },
-      ...kept.map(({ record }): Entry => ({ kind: 'event', record })),
+      ...kept.map(({ record }): JournalEntry => ({ kind: 'event', record })),
     ]
   }
   if (path !== undefined) for (const entry of readJournal(path, log)) recall(entry)
@@ -135,7 +143,7 @@ export const createHistory = ({ path, log, now = Date.now }: HistoryOptions): Hi
         index,
         time: new Date(now()).toISOString(),
       }
-      const record = recordOf(event, by)
+      const record = toEventRecord(event, by)
       keep(record)
       const news = memberNews(happening)
       tell(news.members, news.gone)
@@ -157,12 +165,12 @@ export const createHistory = ({ path, log, now = Date.now }: HistoryOptions): Hi
   }
 }
 
-const idOf = (happening: Happening, index: number): string =>
+const idOf = (happening: RawEvent, index: number): string =>
   'payload' in happening
     ? eventId(happening.ltime, contentHash(happening.name, happening.payload))
     : `${happening.type}-${index}`
 
-const memberNews = (happening: Happening): { members?: readonly Member[]; gone?: string[] } => {
+const memberNews = (happening: RawEvent): { members?: readonly Member[]; gone?: string[] } => {
   if (!('members' in happening)) return {}
   // Whom this node misses is its own view, and no change of a member.
   if (happening.type === 'split' || happening.type === 'healed') return {}

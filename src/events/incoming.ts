@@ -1,18 +1,18 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import type { Bodies } from './bodies.ts'
+import type { PayloadStore } from './bodies.ts'
 import { contentHash, eventId } from './event-id.ts'
-import type { History } from './history.ts'
-import { type LargeRef, readLarge } from './large.ts'
+import type { WritableEventHistory } from './history.ts'
+import { type PayloadReference, parseReference } from './large.ts'
 import { EventError } from './limits.ts'
-import type { Raised } from './raise.ts'
+import type { PendingEvents } from './raise.ts'
 import type {
   EventHandlers,
-  Happening,
   NodeEvent,
   NodeQuery,
   QueryEvent,
+  RawEvent,
   UserEvent,
 } from './types.ts'
 
@@ -21,14 +21,16 @@ export type SerfMessage =
   | { type: 'user'; name: string; ltime: number; payload: Uint8Array }
   | { type: 'query'; id: number; name: string; ltime: number; payload: Uint8Array }
 
-export type IncomingOptions = {
+export type EventReceiverOptions = {
   /** The node's human name. */
   self: string
-  history: History
-  raised: Raised
+  history: WritableEventHistory
+  raised: PendingEvents
   dispatch: EventHandlers['dispatch']
   /** Payloads of large events; absent: they are handed on as gossip brings them. */
-  large?: { fetch(ref: LargeRef): Promise<boolean>; bodies: Pick<Bodies, 'get'> } | undefined
+  large?:
+    | { fetch(ref: PayloadReference): Promise<boolean>; bodies: Pick<PayloadStore, 'get'> }
+    | undefined
   answer(query: QueryEvent, key: string): Promise<void>
   /** Whether no other member is alive. */
   alone(): boolean
@@ -38,7 +40,7 @@ export type IncomingOptions = {
    */
   isSettled(ltime: number): boolean
   /** Whether there is a member who may do so still; undefined, and absent: certainly not. */
-  bringsOld?(): Promise<boolean> | undefined
+  mayReplayOldEvents?(): Promise<boolean> | undefined
   log: Logger
   signal: AbortSignal
   wait?: typeof pause
@@ -52,13 +54,13 @@ const WAITING_MAX = 64
 const SEEN_WITHIN_MS = 1_000
 
 /** What Serf brings, each event handed on at most once in the node's life. */
-export const createIncoming = (options: IncomingOptions) => {
+export const createEventReceiver = (options: EventReceiverOptions) => {
   const { self, history, raised, dispatch, alone, log, signal, wait = pause } = options
   const coming = new Set<string>()
   let waiting = 0
   let refused = 0
 
-  const tell = (happening: Happening, by?: { origin?: string; via?: string }): void => {
+  const tell = (happening: RawEvent, by?: { origin?: string; via?: string }): void => {
     const event = history.add(happening, by)
     try {
       dispatch(options.large ? withPayload(event, options.large.bodies) : event)
@@ -75,7 +77,7 @@ export const createIncoming = (options: IncomingOptions) => {
 
   /** A large event is heard when its payload is here. */
   const hear = (event: UserEvent, by?: By): void => {
-    const ref = options.large && readLarge(event.payload)
+    const ref = options.large && parseReference(event.payload)
     if (!ref) {
       tell(event, by)
       return
@@ -123,7 +125,7 @@ export const createIncoming = (options: IncomingOptions) => {
     const isSettled = options.isSettled(event.ltime)
     const isOld = history.hasSeen(eventId(event.ltime, hash)) || (!isSettled && mayBeOld(event))
     if (isOld && !ours) return void unlessRepeated(event)
-    const asked = !ours && mayBeOld(event) ? options.bringsOld?.() : undefined
+    const asked = !ours && mayBeOld(event) ? options.mayReplayOldEvents?.() : undefined
     if (asked) void unlessOld(event, asked)
     else hear(event, ours && { origin: self, ...(ours.via !== undefined && { via: ours.via }) })
   }
@@ -160,7 +162,7 @@ export const createIncoming = (options: IncomingOptions) => {
 }
 
 /** Its real payload is read when somebody wants it: many may wait for a handler that is behind. */
-const withPayload = (event: NodeEvent, bodies: Pick<Bodies, 'get'>): NodeEvent => {
+const withPayload = (event: NodeEvent, bodies: Pick<PayloadStore, 'get'>): NodeEvent => {
   const large = event.type === 'user' ? event.large : undefined
   if (!large) return event
   const read = (): Uint8Array => {

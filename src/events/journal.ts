@@ -2,10 +2,10 @@ import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync
 import type { Member } from '../catalog/member.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import type { EventRecord, Handled } from './types.ts'
+import type { EventRecord, HandlerResult } from './types.ts'
 
 /** A line of the journal. `members` are as they were told last; `gone` those that were forgotten. */
-export type Entry =
+export type JournalEntry =
   | {
       kind: 'state'
       last: number
@@ -15,7 +15,7 @@ export type Entry =
       members: Member[]
     }
   | { kind: 'event'; record: EventRecord; members?: readonly Member[]; gone?: readonly string[] }
-  | { kind: 'handled'; index: number; id: string; handled: Handled }
+  | { kind: 'handled'; index: number; id: string; handled: HandlerResult }
 
 const KINDS: readonly string[] = ['state', 'event', 'handled']
 const LINES_MAX = 4_000
@@ -23,9 +23,9 @@ const BYTES_MAX = 4 * 1024 * 1024
 const RETRY_MS = 5_000
 
 /** The entry in a line; undefined when it was cut off, or is of another version's making. */
-export const parseEntry = (line: string): Entry | undefined => {
+export const parseJournalEntry = (line: string): JournalEntry | undefined => {
   try {
-    const found: Entry | null = JSON.parse(line)
+    const found: JournalEntry | null = JSON.parse(line)
     return found && KINDS.includes(found.kind) ? found : undefined
   } catch {
     // The agent was killed while it wrote: what the line would say was not acted upon.
@@ -36,17 +36,17 @@ export const parseEntry = (line: string): Entry | undefined => {
 export type JournalOptions = {
   path: string
   /** All that is worth keeping, for a shorter file. */
-  whole(): readonly Entry[]
+  whole(): readonly JournalEntry[]
   log: Logger
   now(): number
 }
 
 /** What the file says; nothing when there is none, or it cannot be read. */
-export const readJournal = (path: string, log: Logger): Entry[] => {
+export const readJournal = (path: string, log: Logger): JournalEntry[] => {
   try {
     return readFileSync(path, 'utf8')
       .split('\n')
-      .flatMap((line) => parseEntry(line) ?? [])
+      .flatMap((line) => parseJournalEntry(line) ?? [])
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
       log.warn({ path, error: describeError(error) }, 'could not read the history of events')
@@ -108,7 +108,7 @@ export const openJournal = ({ path, whole, log, now }: JournalOptions) => {
 
   return {
     /** Never throws: with a full disk the node goes on from memory. */
-    append: (entry: Entry): void => {
+    append: (entry: JournalEntry): void => {
       if (fd === undefined) {
         recover()
         return

@@ -3,22 +3,22 @@ import { EventError } from './errors.ts'
 export { EventError } from './errors.ts'
 
 /** What Serf's gossip carries in one user event: bytes of the encoded message (its default). */
-export const USER_EVENT_LIMIT = 512
+export const MAX_USER_EVENT_BYTES = 512
 /** And in one query, its filters included. */
-export const QUERY_LIMIT = 1024
+export const MAX_QUERY_BYTES = 1024
 /** The largest payload of an event, in bytes; above gossip's limit nodes fetch it from each other. */
-export const LARGE_LIMIT = 1_000_000
+export const MAX_LARGE_PAYLOAD_BYTES = 1_000_000
 
 // Serf's messageUserEvent: type byte, map header, the four keys, a Lamport time of up to 32 bits
 // and the coalesce flag.
 const ENVELOPE = 1 + 1 + 'xLTimexNamexPayloadxCC'.length + 5 + 1
 
 /** Serf's msgpack of the old spec: a text or bytes take 1 byte more up to 31, 3 above. */
-export const rawSize = (bytes: number): number => bytes + (bytes <= 31 ? 1 : 3)
+export const msgpackSize = (bytes: number): number => bytes + (bytes <= 31 ? 1 : 3)
 
 /** The most payload bytes that an event of this name can carry. */
-export const payloadRoom = (name: string): number =>
-  USER_EVENT_LIMIT - ENVELOPE - rawSize(Buffer.byteLength(name)) - 3
+export const maxPayloadBytes = (name: string): number =>
+  MAX_USER_EVENT_BYTES - ENVELOPE - msgpackSize(Buffer.byteLength(name)) - 3
 
 const NAME = /^[!-~]{1,64}$/
 const expectedName = 'expected 1 to 64 printable ASCII characters without spaces'
@@ -31,7 +31,7 @@ export const checkEvent = (name: string, payload: Uint8Array): void => {
   if (!NAME.test(name)) {
     throw new EventError('name', `event name ${shown(name)}: ${expectedName}`)
   }
-  const room = payloadRoom(name)
+  const room = maxPayloadBytes(name)
   if (payload.length > room) {
     throw new EventError(
       'payload-size',
@@ -51,4 +51,4 @@ export const checkQueryName = (name: string): void => {
 const shown = (name: string): string => JSON.stringify(name.slice(0, 80))
 
 /** The most bytes that an answer of the member `id` can have; Serf's own words take the rest. */
-export const answerRoom = (id: string): number => 1024 - 49 - Buffer.byteLength(id)
+export const maxAnswerBytes = (id: string): number => 1024 - 49 - Buffer.byteLength(id)

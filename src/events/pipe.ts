@@ -4,7 +4,7 @@ import { lstat } from 'node:fs/promises'
 import { Socket } from 'node:net'
 import { promisify } from 'node:util'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
-import { clearPlace } from '../lib/files.ts'
+import { removePath } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
 
@@ -54,7 +54,7 @@ export const lineSplitter = (onLine: (line: string) => void, onTooLong: () => vo
   }
 }
 
-export type PipeOptions = {
+export type EventPipeOptions = {
   path: string
   /** Raises the event; its rejection is logged and the next line is read. */
   raise(name: string, payload: string): Promise<void>
@@ -66,7 +66,7 @@ export type PipeOptions = {
  * The event pipe of 2015: any process in the node or its children writes `["name", {payload}]`,
  * one a line. Made anew when somebody removes it. Returns on abort.
  */
-export const servePipe = async ({ path, raise, log, signal }: PipeOptions): Promise<void> => {
+export const servePipe = async ({ path, raise, log, signal }: EventPipeOptions): Promise<void> => {
   while (!signal.aborted) {
     try {
       await makePipe(path)
@@ -81,12 +81,12 @@ export const servePipe = async ({ path, raise, log, signal }: PipeOptions): Prom
 const makePipe = async (path: string): Promise<void> => {
   const found = await lstat(path).catch(() => undefined)
   if (found?.isFIFO()) return
-  if (found) await clearPlace(path)
+  if (found) await removePath(path)
   // Node has no mkfifo of its own. Its mode is not touched later: that would follow a link.
   await promisify(execFile)('mkfifo', ['-m', '0666', path], { timeout: 5_000 })
 }
 
-const readPipe = async ({ path, raise, log, signal }: PipeOptions): Promise<void> => {
+const readPipe = async ({ path, raise, log, signal }: EventPipeOptions): Promise<void> => {
   // Opened for writing too, so that the reader never sees the end when a writer closes.
   const { O_RDWR, O_NONBLOCK, O_NOFOLLOW } = constants
   // A bare descriptor, since the socket closes it; opening a FIFO like this never blocks.

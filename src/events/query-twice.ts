@@ -1,6 +1,6 @@
 import { isMemberName } from '../catalog/fields.ts'
 import { pause } from '../lib/wait.ts'
-import { queryRoom, type SerfFilter } from './addressees.ts'
+import { maxQueryBytes, type SerfFilter } from './addressees.ts'
 
 export type SerfQuery = SerfFilter & {
   name: string
@@ -11,12 +11,12 @@ export type SerfQuery = SerfFilter & {
 export type SerfAnswer = { type: 'ack' | 'response' | 'done'; from: string; payload: Uint8Array }
 
 /** What asking needs of Serf. */
-export type AskingSerf = {
+export type QuerySerf = {
   query(request: SerfQuery, signal: AbortSignal): AsyncIterable<SerfAnswer>
 }
 
-export type QueryTwiceOptions = {
-  serf: AskingSerf
+export type QueryWithRetryOptions = {
+  serf: QuerySerf
   /** The member that asks. */
   self: string
   /** The members that have not answered yet. */
@@ -33,9 +33,9 @@ const AGAIN_MS = 1_000
  * in 150 does not reach everybody. Serf reports which members have received it. The others are asked once
  * more, by name.
  */
-export async function* queryTwice(
+export async function* queryWithRetry(
   request: SerfQuery,
-  { serf, self, waiting, signal, againMs = AGAIN_MS }: QueryTwiceOptions,
+  { serf, self, waiting, signal, againMs = AGAIN_MS }: QueryWithRetryOptions,
 ): AsyncGenerator<SerfAnswer, void, undefined> {
   const over = new AbortController()
   const either = AbortSignal.any([signal, over.signal])
@@ -97,7 +97,7 @@ const namesThatFit = (
   const names: string[] = []
   for (const id of waiting) {
     if (heard.has(id) || !isMemberName(id)) continue
-    if (queryRoom(name, self, { filterNodes: [...names, id] }) < payload.length) break
+    if (maxQueryBytes(name, self, { filterNodes: [...names, id] }) < payload.length) break
     names.push(id)
   }
   return names

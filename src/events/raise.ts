@@ -1,21 +1,21 @@
-import type { Bodies } from './bodies.ts'
+import type { PayloadStore } from './bodies.ts'
 import { contentHash } from './event-id.ts'
-import { digestOf, encodeLarge, looksLarge } from './large.ts'
-import { checkEvent, EventError, LARGE_LIMIT, payloadRoom } from './limits.ts'
-import { EVENTS_AT_ONCE, EVENTS_PER_SECOND, type Rate } from './rate.ts'
-import type { Raise } from './types.ts'
+import { encodeReference, hasReferencePrefix, payloadDigest } from './large.ts'
+import { checkEvent, EventError, MAX_LARGE_PAYLOAD_BYTES, maxPayloadBytes } from './limits.ts'
+import { EVENT_BURST, EVENTS_PER_SECOND, type RateLimiter } from './rate.ts'
+import type { EmitEvent } from './types.ts'
 
-export type RaiseOptions = {
+export type EmitterOptions = {
   /** Serf's connection for commands; throws when there is none. */
   serf(): { event(name: string, payload: Uint8Array): Promise<void> }
-  rate: Pick<Rate, 'take'>
-  raised: Raised
+  rate: Pick<RateLimiter, 'take'>
+  raised: PendingEvents
   /** Where large payloads are kept for the others to fetch. */
-  large?: LargeOptions | undefined
+  large?: LargePayloadOptions | undefined
 }
 
-export type LargeOptions = {
-  bodies: Pick<Bodies, 'offer'>
+export type LargePayloadOptions = {
+  bodies: Pick<PayloadStore, 'offer'>
   /** The member id of this node. */
   self: string
   /** Whether others can come for them. */
@@ -23,13 +23,13 @@ export type LargeOptions = {
 }
 
 /** What was raised here and has not come back from Serf yet. */
-export type Raised = ReturnType<typeof createRaised>
+export type PendingEvents = ReturnType<typeof createPendingEvents>
 
 /** Serf gives an event that we raise back within milliseconds; later it was lost. */
 const COMES_BACK_MS = 10_000
 
 /** Remembers what this node raises, so that it is known again when Serf gives it back. */
-export const createRaised = (now: () => number) => {
+export const createPendingEvents = (now: () => number) => {
   const waiting = new Map<string, { since: number; via: string | undefined }[]>()
   const drop = (hash: string, test: (at: number) => boolean): void => {
     const rest = (waiting.get(hash) ?? []).filter(({ since }, at) => !test(at) && isFresh(since))
@@ -53,13 +53,13 @@ export const createRaised = (now: () => number) => {
 }
 
 /** Raises user events within the limits of Serf, which itself drops without a word. */
-export const createRaise =
-  ({ serf, rate, raised, large }: RaiseOptions): Raise =>
+export const createEmitter =
+  ({ serf, rate, raised, large }: EmitterOptions): EmitEvent =>
   async (name, payload, { origin } = {}) => {
-    const isLarge = payload.length > payloadRoom(name) && large?.isReady() === true
+    const isLarge = payload.length > maxPayloadBytes(name) && large?.isReady() === true
     checkEvent(name, isLarge ? NOTHING : payload)
     if (isLarge) checkLarge(name, payload)
-    if (looksLarge(payload)) {
+    if (hasReferencePrefix(payload)) {
       throw new EventError(
         'payload',
         `event ${name}: the payload begins with bytes that are reserved`,
@@ -68,7 +68,7 @@ export const createRaise =
     const connection = serf()
     const waitMs = rate.take()
     if (waitMs > 0) {
-      const limits = `${EVENTS_PER_SECOND} events a second, ${EVENTS_AT_ONCE} at once`
+      const limits = `${EVENTS_PER_SECOND} events a second, ${EVENT_BURST} at once`
       throw tooMany(name, `a node can send ${limits}`, waitMs)
     }
     const sent = isLarge ? keep(name, payload, large) : payload
@@ -91,18 +91,24 @@ const tooMany = (name: string, why: string, waitMs: number): EventError =>
     facts: {
       retry_after_ms: waitMs,
       per_second: EVENTS_PER_SECOND,
-      at_once: EVENTS_AT_ONCE,
+      at_once: EVENT_BURST,
     },
   })
 
 const checkLarge = (name: string, { length }: Uint8Array): void => {
-  if (length <= LARGE_LIMIT) return
-  const message = `event ${name}: the payload has ${length} bytes, at most ${LARGE_LIMIT} are possible`
-  throw new EventError('payload-size', message, { facts: { bytes: length, limit: LARGE_LIMIT } })
+  if (length <= MAX_LARGE_PAYLOAD_BYTES) return
+  const message = `event ${name}: the payload has ${length} bytes, at most ${MAX_LARGE_PAYLOAD_BYTES} are possible`
+  throw new EventError('payload-size', message, {
+    facts: { bytes: length, limit: MAX_LARGE_PAYLOAD_BYTES },
+  })
 }
 
 /** Keeps a large payload, and gives what stands in for it. */
-const keep = (name: string, payload: Uint8Array, { bodies, self }: LargeOptions): Uint8Array => {
+const keep = (
+  name: string,
+  payload: Uint8Array,
+  { bodies, self }: LargePayloadOptions,
+): Uint8Array => {
   let waitMs: number
   try {
     waitMs = bodies.offer(payload)
@@ -112,5 +118,5 @@ const keep = (name: string, payload: Uint8Array, { bodies, self }: LargeOptions)
   }
   if (waitMs > 0)
     throw tooMany(name, 'other nodes are still fetching earlier large payloads', waitMs)
-  return encodeLarge({ digest: digestOf(payload), bytes: payload.length, origin: self })
+  return encodeReference({ digest: payloadDigest(payload), bytes: payload.length, origin: self })
 }

@@ -1,8 +1,8 @@
 /** What gossip carries to all members without loss: more is dropped by Serf in silence. */
 export const EVENTS_PER_SECOND = 10
-export const EVENTS_AT_ONCE = 50
+export const EVENT_BURST = 50
 
-export type RateOptions = {
+export type RateLimiterOptions = {
   /** Milliseconds of a clock that never goes back. */
   now(): number
   perSecond?: number
@@ -10,11 +10,11 @@ export type RateOptions = {
 }
 
 /** A token bucket: full at first, filled again evenly. */
-export const createRate = ({
+export const createRateLimiter = ({
   now,
   perSecond = EVENTS_PER_SECOND,
-  atOnce = EVENTS_AT_ONCE,
-}: RateOptions) => {
+  atOnce = EVENT_BURST,
+}: RateLimiterOptions) => {
   let tokens = atOnce
   let filled = now()
   let turn: number | undefined
@@ -46,4 +46,4 @@ export const createRate = ({
   }
 }
 
-export type Rate = ReturnType<typeof createRate>
+export type RateLimiter = ReturnType<typeof createRateLimiter>

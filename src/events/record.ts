@@ -1,11 +1,11 @@
-import { payloadFields } from '../lib/payload-fields.ts'
-import type { EventRecord, Happening, NodeEvent } from './types.ts'
+import { toPayloadFields } from '../lib/payload-fields.ts'
+import type { EventRecord, NodeEvent, RawEvent } from './types.ts'
 
 /** A record lists at most so many members, since a whole cluster may join at once. */
 const MEMBERS_SHOWN = 100
 
 /** An event as the history shows it. */
-export const recordOf = (
+export const toEventRecord = (
   event: NodeEvent,
   by: { origin?: string; via?: string } = {},
 ): EventRecord => {
@@ -13,7 +13,7 @@ export const recordOf = (
   return { index, id, time, type, ...details(event), ...by, handled: [] }
 }
 
-const details = (event: Happening): Partial<EventRecord> => {
+const details = (event: RawEvent): Partial<EventRecord> => {
   if ('members' in event) {
     const more_members = event.members.length - MEMBERS_SHOWN
     const members = event.members
@@ -24,6 +24,6 @@ const details = (event: Happening): Partial<EventRecord> => {
   if (!('payload' in event)) return {}
   const { name, ltime, payload } = event
   const large = event.type === 'user' ? event.large : undefined
-  if (!large) return { name, ltime, ...payloadFields(payload) }
+  if (!large) return { name, ltime, ...toPayloadFields(payload) }
   return { name, ltime, payload_bytes: large.bytes, payload_digest: large.digest }
 }

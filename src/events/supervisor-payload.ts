@@ -1,4 +1,4 @@
-import { payloadRoom } from './limits.ts'
+import { maxPayloadBytes } from './limits.ts'
 import type { EventRecord } from './types.ts'
 
 /** What the event of 2015 needs to know of a child. */
@@ -100,12 +100,12 @@ export const supervisorPayload = (
 const withOutput = (payload: SupervisorPayload, written: string): SupervisorPayload => {
   const output = written.replace(/[^ -~]+/g, ' ').slice(0, OUTPUT_MAX)
   const whole = { ...payload, output }
-  const isTooLong = JSON.stringify(whole).length > payloadRoom(SUPERVISOR_EVENT)
+  const isTooLong = JSON.stringify(whole).length > maxPayloadBytes(SUPERVISOR_EVENT)
   return output === '' || isTooLong ? payload : whole
 }
 
 /** What `node` told of its children, from the history. */
-export const toldStates = (
+export const lastReportedStates = (
   records: readonly EventRecord[],
   node: string,
 ): Map<string, ProcessState> => {

@@ -1,23 +1,23 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import { waker } from '../lib/waker.ts'
+import { createWaker } from '../lib/waker.ts'
 import { EventError } from './limits.ts'
 import {
+  lastReportedStates,
   processState,
   SUPERVISOR_EVENT,
   supervisorPayload,
-  toldStates,
   type WatchedChild,
 } from './supervisor-payload.ts'
-import type { EventRecord, Raise } from './types.ts'
+import type { EmitEvent, EventRecord } from './types.ts'
 
 const SETTLE_CHECK_MS = 10
 
-export type SupervisorOptions = {
+export type SupervisorEventsOptions = {
   /** The member name. */
   node: string
-  raise: Raise
+  raise: EmitEvent
   /** What was told before this agent was started. */
   records: readonly EventRecord[]
   /** Whether a child that nothing was told of is new; else it is as its predecessor saw it. */
@@ -31,11 +31,11 @@ export type SupervisorOptions = {
  * Raises 2015's event `supervisor` when a child's state changes. While it cannot be raised the
  * newest state of each child wins; what is left out is counted and said.
  */
-export const createSupervisorEvents = (options: SupervisorOptions) => {
+export const createSupervisorEvents = (options: SupervisorEventsOptions) => {
   const { node, raise, log, signal, retryMs = 1_000 } = options
-  const told = toldStates(options.records, node)
+  const told = lastReportedStates(options.records, node)
   const waiting = new Map<string, WatchedChild>()
-  const wake = waker()
+  const wake = createWaker()
   let leftOut = 0
   let telling: string | undefined
 

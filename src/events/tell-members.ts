@@ -1,11 +1,11 @@
-import { changeTypeOf, type MemberChangeType } from '../catalog/change.ts'
+import { classifyChange, type MemberChangeType } from '../catalog/change.ts'
 import type { Member } from '../catalog/member.ts'
-import type { Snapshot } from '../catalog/snapshot.ts'
-import { atEachChange } from '../lib/at-each-change.ts'
+import type { CatalogSnapshot } from '../catalog/snapshot.ts'
+import { runOnEachChange } from '../lib/at-each-change.ts'
 import type { MemberEvent } from './types.ts'
 
-export type TellMembersOptions = {
-  catalog: { snapshot(): Snapshot; changes(signal: AbortSignal): AsyncIterable<unknown> }
+export type MemberEventsOptions = {
+  catalog: { snapshot(): CatalogSnapshot; changes(signal: AbortSignal): AsyncIterable<unknown> }
   /** Members as they were told last, by their ids; `tell` changes it. */
   told(): ReadonlyMap<string, Member>
   tell(event: MemberEvent): void
@@ -25,18 +25,18 @@ const ORDER: readonly MemberChangeType[] = [
  * What was told last is compared with what is now, and not change by change: so an agent that was
  * restarted, or is slow, tells what really changed meanwhile.
  */
-export const tellMembers = async (options: TellMembersOptions): Promise<void> => {
+export const emitMemberEvents = async (options: MemberEventsOptions): Promise<void> => {
   const { catalog, told, tell, signal } = options
   const look = (): void => {
     const { version, members } = catalog.snapshot()
     // Before the first list nothing is known, which is not the same as nobody being there.
-    if (version > 0) for (const event of memberEvents(told(), members)) tell(event)
+    if (version > 0) for (const event of diffMembers(told(), members)) tell(event)
   }
-  await atEachChange(catalog.changes(signal), look)
+  await runOnEachChange(catalog.changes(signal), look)
 }
 
 /** What changed between the members that were told and those that are there now. */
-export const memberEvents = (
+export const diffMembers = (
   told: ReadonlyMap<string, Member>,
   members: readonly Member[],
 ): MemberEvent[] => {
@@ -46,7 +46,7 @@ export const memberEvents = (
     here.add(member.id)
     const before = told.get(member.id)
     if (before && isSame(before, member)) continue
-    changed.get(changeTypeOf(before?.status, member.status))?.push(member)
+    changed.get(classifyChange(before?.status, member.status))?.push(member)
   }
   for (const member of told.values()) {
     if (!here.has(member.id)) changed.get('member-reap')?.push(member)

@@ -32,20 +32,20 @@ export type QueryEvent = {
  * Of this node alone. `split`: it misses these members, whom it did not miss before; `healed`: it
  * misses nobody any more, and these are back.
  */
-export type SplitEvent = { type: 'split' | 'healed'; members: readonly Member[] }
+export type PartitionEvent = { type: 'split' | 'healed'; members: readonly Member[] }
 
 /** Of this node alone: it is up and its children run (once a life of the node), and: it stops. */
-export type LifeEvent = { type: 'start' | 'stop' }
+export type LifecycleEvent = { type: 'start' | 'stop' }
 
 /** What happened, before this node has numbered it. */
-export type Happening = MemberEvent | UserEvent | QueryEvent | LifeEvent | SplitEvent
+export type RawEvent = MemberEvent | UserEvent | QueryEvent | LifecycleEvent | PartitionEvent
 
 /**
  * What a node hears. `id` is the same on every node for user events and queries:
  * `<ltime>-<8 hex of name and payload>`; for others `<type>-<index>`. `index` grows by one with each
  * event of this node, and `time` is when it was heard, ISO 8601.
  */
-export type NodeEvent = { id: string; index: number; time: string } & Happening
+export type NodeEvent = { id: string; index: number; time: string } & RawEvent
 
 /** A question on its way to whoever answers it. */
 export type NodeQuery = Extract<NodeEvent, { type: 'query' }>
@@ -59,10 +59,10 @@ export type EventHandlers = {
 }
 
 /** How a handler fared with an event: `dropped` when its queue was full, `refused` by its breaker. */
-export type Outcome = 'ok' | 'failed' | 'timeout' | 'dropped' | 'refused'
+export type HandlerOutcome = 'ok' | 'failed' | 'timeout' | 'dropped' | 'refused'
 
 /** What one handler made of one event. */
-export type Handled = { handler: string; outcome: Outcome; ms: number; error?: string }
+export type HandlerResult = { handler: string; outcome: HandlerOutcome; ms: number; error?: string }
 
 /** A member in an event of the history. */
 export type RecordedMember = Pick<Member, 'id' | 'name' | 'role' | 'addr' | 'status'>
@@ -89,7 +89,7 @@ export type EventRecord = {
   origin?: string
   /** How this node came to raise it, such as `pipe`. */
   via?: string
-  handled: readonly Handled[]
+  handled: readonly HandlerResult[]
 }
 
 /** The last events of this node, oldest first. */
@@ -103,23 +103,23 @@ export type EventHistory = {
 }
 
 /** Who is asked: all live members that every given filter fits. Names are member names or human ones. */
-export type AskFilter = {
+export type MemberQueryFilter = {
   nodes?: readonly string[]
   role?: string
   /** Tag to the exact value. */
   tags?: Readonly<Record<string, string>>
 }
 
-export type AskRequest = {
+export type MemberQueryRequest = {
   name: string
   payload: Uint8Array
-  filter?: AskFilter
+  filter?: MemberQueryFilter
   /** Without it Serf's own, which grows with the cluster: 3.2 s up to 9 members. */
   timeoutMs?: number
 }
 
 /** Answers as they come, then who said nothing in time; `none`: how many have no answer to give. */
-export type AskRecord =
+export type MemberQueryRecord =
   | { type: 'answer'; id: string; name: string; payload: Uint8Array }
   | { type: 'end'; answered: number; none: number; silent: readonly { id: string; name: string }[] }
 
@@ -127,7 +127,7 @@ export type AskRecord =
  * Raises a user event; `origin` says by what way it came, such as `pipe`. Rejects with EventError:
  * `name`, `payload-size`, `rate`, or with Serf's own error.
  */
-export type Raise = (
+export type EmitEvent = (
   name: string,
   payload: Uint8Array,
   options?: { origin?: string },
@@ -138,4 +138,7 @@ export type Raise = (
  * aborts. Throws EventError at the call, or from the loop: `no-member` before anything is sent, `lost`
  * when serf goes away meanwhile.
  */
-export type Ask = (request: AskRequest, signal: AbortSignal) => AsyncIterable<AskRecord>
+export type RunQuery = (
+  request: MemberQueryRequest,
+  signal: AbortSignal,
+) => AsyncIterable<MemberQueryRecord>

@@ -1,4 +1,4 @@
-import type { Snapshot } from '../catalog/snapshot.ts'
+import type { CatalogSnapshot } from '../catalog/snapshot.ts'
 import { pause } from '../lib/wait.ts'
 
 /** A node that has found nobody for so long may be the first one. */
@@ -6,7 +6,7 @@ const JOINS_WITHIN_MS = 3_000
 const OTHERS_JOIN_MS = 500
 
 type Known = {
-  snapshot(): Pick<Snapshot, 'counts'>
+  snapshot(): Pick<CatalogSnapshot, 'counts'>
   changes(signal: AbortSignal): AsyncIterable<unknown>
 }
 

@@ -1,6 +1,6 @@
 export type BreakerState = 'closed' | 'open' | 'half-open'
 
-export type BreakerOptions = {
+export type CircuitBreakerOptions = {
   now: () => number
   /** Failures in a row that open it. */
   failures?: number
@@ -13,7 +13,7 @@ export type BreakerOptions = {
  * row it opens and refuses; after a pause one run is tried: when it succeeds all is as before, when
  * not the next pause is twice as long.
  */
-export const createBreaker = (options: BreakerOptions) => {
+export const createCircuitBreaker = (options: CircuitBreakerOptions) => {
   const { now, failures: limit = 5, firstMs = 10_000, maxMs = 300_000 } = options
   let failures = 0
   let pauses = 0
@@ -53,4 +53,4 @@ export const createBreaker = (options: BreakerOptions) => {
   }
 }
 
-export type Breaker = ReturnType<typeof createBreaker>
+export type CircuitBreaker = ReturnType<typeof createCircuitBreaker>

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream'
 
 /** The beginning and the end of what a stream said; how much it was in all. */
-export type Captured = { head: Buffer; tail: Buffer; bytes: number }
+export type CapturedOutput = { head: Buffer; tail: Buffer; bytes: number }
 
 /**
  * Reads a stream to its end and keeps little of it: `headBytes` of its beginning, and of the rest
@@ -37,11 +37,11 @@ export const capture = (
   })
   // A pipe that breaks is an end like any other.
   stream.on('error', () => {})
-  return (): Captured => ({ head: Buffer.concat(head), tail, bytes })
+  return (): CapturedOutput => ({ head: Buffer.concat(head), tail, bytes })
 }
 
 /** The longest beginning of `text` within `limit` bytes that does not cut a character. */
-export const cutText = (text: Uint8Array, limit: number): Uint8Array => {
+export const truncateUtf8 = (text: Uint8Array, limit: number): Uint8Array => {
   if (text.length <= limit) return text
   let end = Math.max(0, limit)
   while (end > 0 && ((text[end] ?? 0) & 0xc0) === 0x80) end--
@@ -51,7 +51,7 @@ export const cutText = (text: Uint8Array, limit: number): Uint8Array => {
 const SAYS_WHY = /^(FATAL ERROR|(\w+\.)*\w*(Error|Exception)\b)/
 
 /** For a message: the line that names an error, else the last lines that say something. */
-export const lastWords = ({ head, tail }: Captured, limit = 400): string => {
+export const summarizeOutput = ({ head, tail }: CapturedOutput, limit = 400): string => {
   const text = Buffer.concat([head, tail]).toString('utf8')
   const said = text.split('\n').flatMap((line) => line.trim() || [])
   const why = said.findLast((line) => SAYS_WHY.test(line))

@@ -5,24 +5,27 @@ import { pause } from '../lib/wait.ts'
 import type { HandlerSpec } from './types.ts'
 
 /** Where one handler's code runs, apart from everybody else: a uid, a folder, an environment. */
-export type Cell = {
+export type Sandbox = {
   dir: string
   /**
    * Starts a command in it with pipes for stdin, stdout, stderr and, for a resident one, a
    * fourth in both directions. What is not resident ends with all that it has forked.
    */
-  start(command: readonly string[], options: { env: Environment; resident?: boolean }): ChildProcess
+  start(
+    command: readonly string[],
+    options: { env: SandboxEnvironment; resident?: boolean },
+  ): ChildProcess
   /** Kills all that runs in it, whatever it forked. */
   kill(): Promise<void>
 }
 
 /** The cells of a handler, one for each run that may go on at once. */
-export type CellMaker = (spec: HandlerSpec) => readonly Cell[]
+export type SandboxLookup = (spec: HandlerSpec) => readonly Sandbox[]
 
-export type Environment = Readonly<Record<string, string>>
+export type SandboxEnvironment = Readonly<Record<string, string>>
 
 /** Debian's own, and nothing that the node was given: a token may be in there. */
-export const PLAIN_ENVIRONMENT: Environment = {
+export const BASE_ENVIRONMENT: SandboxEnvironment = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   LANG: 'C.UTF-8',
 }
@@ -39,13 +42,13 @@ const ONCE = `${PREPARE}; "$@"; status=$?; kill -KILL -1 2>/dev/null; exit $stat
 const NICE = 5
 const KILL_MS = 2_000
 
-export type CellOptions = {
+export type SandboxOptions = {
   uid: number
   gid: number
   groups: readonly number[]
   dir: string
   /** What its code finds besides. */
-  env: Environment
+  env: SandboxEnvironment
 }
 
 /**
@@ -53,7 +56,7 @@ export type CellOptions = {
  * No extra groups (a low gid may be the host's docker group), no way back to root by a setuid
  * program. `dir` has to be there.
  */
-export const createCell = ({ uid, gid, groups, dir, env: own }: CellOptions): Cell => {
+export const createSandbox = ({ uid, gid, groups, dir, env: own }: SandboxOptions): Sandbox => {
   const become = [
     '/usr/bin/setpriv',
     `--reuid=${uid}`,
@@ -69,7 +72,7 @@ export const createCell = ({ uid, gid, groups, dir, env: own }: CellOptions): Ce
       const [file = '', ...args] = [...become, '--pdeathsig=KILL', '/bin/sh', '-c', script, 'sh']
       const child = spawn(file, [...args, ...command], {
         cwd: dir,
-        env: { ...PLAIN_ENVIRONMENT, HOME: dir, ...own, ...env },
+        env: { ...BASE_ENVIRONMENT, HOME: dir, ...own, ...env },
         stdio: ['pipe', 'pipe', 'pipe', ...(resident ? (['pipe'] as const) : [])],
         detached: true,
       })
@@ -84,7 +87,7 @@ export const createCell = ({ uid, gid, groups, dir, env: own }: CellOptions): Ce
       const late = new AbortController()
       let killer: ChildProcess | undefined
       try {
-        killer = spawn(file, args, { cwd: '/', env: PLAIN_ENVIRONMENT, stdio: 'ignore' })
+        killer = spawn(file, args, { cwd: '/', env: BASE_ENVIRONMENT, stdio: 'ignore' })
         const ended = once(killer, 'exit', { signal: late.signal })
         ended.catch(() => {})
         await Promise.race([ended, pause(KILL_MS, late.signal)])

@@ -20,7 +20,7 @@ const ENDINGS = new Set(
  * `query` (all of them), `*`; besides `start`, `stop`, `split` and `healed`, and the short names
  * `join`, `leave`, `fail`, `update`, `reap`, `supervisor` and `all`. Undefined for anything else.
  */
-export const readEventKey = (text: string): string | undefined => {
+export const parseEventKey = (text: string): string | undefined => {
   if (Object.hasOwn(SHORT, text)) return SHORT[text]
   return WORDS.includes(text) || /^(user|query):[!-~]{1,64}$/.test(text) ? text : undefined
 }
@@ -29,25 +29,28 @@ export const readEventKey = (text: string): string | undefined => {
  * What the file's name says: `member-join.sh`, `user.deploy.sh`, `query.load.py`, `all.sh`,
  * `user.sh` (every user event). Undefined when it names no event.
  */
-export const eventKeyOfFile = (file: string): string | undefined => {
+export const eventKeyFromFileName = (file: string): string | undefined => {
   const parts = file.split('.')
   if (parts.length > 1 && ENDINGS.has(parts.at(-1) ?? '')) parts.pop()
   const [first = '', ...rest] = parts
   const ofName = (first === 'user' || first === 'query') && rest.length > 0
-  return readEventKey(ofName ? `${first}:${rest.join('.')}` : parts.join('.'))
+  return parseEventKey(ofName ? `${first}:${rest.join('.')}` : parts.join('.'))
 }
 
 /** What says who hears an event. */
-export type Heard = Readonly<{ type: string; name?: string }>
+export type EventSelector = Readonly<{ type: string; name?: string }>
 
 /** The keys that an event goes by, the most special one first. */
-export const keysOf = (event: Heard): readonly string[] =>
+export const eventKeys = (event: EventSelector): readonly string[] =>
   event.type === 'user' || event.type === 'query'
     ? [`${event.type}:${event.name}`, event.type, '*']
     : [event.type, '*']
 
 /** The most special of `keys` that fits the event; undefined when it is not for them. */
-export const keyFor = (keys: Iterable<string>, event: Heard): string | undefined => {
+export const findMatchingKey = (
+  keys: Iterable<string>,
+  event: EventSelector,
+): string | undefined => {
   const known = new Set(keys)
-  return keysOf(event).find((key) => known.has(key))
+  return eventKeys(event).find((key) => known.has(key))
 }

@@ -1,13 +1,13 @@
 import { open, readdir, stat } from 'node:fs/promises'
 import { basename, extname, join } from 'node:path'
 import { describeError } from '../lib/errors.ts'
-import { BUNDLE_ENDING } from './bundle-ending.ts'
-import { cellCount, FIRST_UID, LAST_UID } from './cells.ts'
-import { eventKeyOfFile } from './event-keys.ts'
+import { BUNDLE_SUFFIX } from './bundle-ending.ts'
+import { FIRST_UID, LAST_UID, sandboxCount } from './cells.ts'
+import { eventKeyFromFileName } from './event-keys.ts'
 import type { HandlerSpec } from './types.ts'
 
 /** One handler of serfnode.yml: what it hears, and how it is run. */
-export type WrittenHandler = {
+export type DeclaredHandler = {
   /** As it is written there. */
   name: string
   /** Absolute. */
@@ -19,7 +19,7 @@ export type WrittenHandler = {
   dockerSocket?: boolean
 }
 
-export type FoundHandlers = { specs: HandlerSpec[]; warnings: string[] }
+export type DiscoveredHandlers = { specs: HandlerSpec[]; warnings: string[] }
 
 const TIMEOUT_MS = 30_000
 const CELLS = LAST_UID - FIRST_UID + 1
@@ -33,11 +33,11 @@ const IS_HELPER = /^[._]|\.d\.[mc]?ts$|\.(md|txt|json)$/
  */
 export const findHandlers = async (
   dir: string,
-  written: readonly WrittenHandler[] = [],
-): Promise<FoundHandlers> => {
+  written: readonly DeclaredHandler[] = [],
+): Promise<DiscoveredHandlers> => {
   const specs: HandlerSpec[] = []
   const warnings: string[] = []
-  const add = async (one: WrittenHandler, inFolder: boolean): Promise<void> => {
+  const add = async (one: DeclaredHandler, inFolder: boolean): Promise<void> => {
     try {
       const kind = await kindOf(one.file)
       const events = inFolder && kind === 'module' ? ['*'] : one.events
@@ -51,7 +51,7 @@ export const findHandlers = async (
         concurrency: one.concurrency ?? 1,
         dockerSocket: one.dockerSocket ?? false,
       }
-      const used = [...specs, spec].reduce((sum, other) => sum + cellCount(other), 0)
+      const used = [...specs, spec].reduce((sum, other) => sum + sandboxCount(other), 0)
       if (used > CELLS)
         throw new Error(`all handlers together may have at most ${CELLS} runs at once`)
       specs.push(spec)
@@ -70,7 +70,7 @@ export const findHandlers = async (
     if (files.has(file)) continue
     const own = basename(file)
     const name = names.has(own) ? join(basename(dir), own) : own
-    const key = eventKeyOfFile(own)
+    const key = eventKeyFromFileName(own)
     await add({ name, file, events: key === undefined ? [] : [key] }, true)
   }
   return { specs, warnings }
@@ -86,7 +86,7 @@ const filesIn = async (dir: string): Promise<string[]> => {
   })
   return entries
     .filter((entry) => !entry.isDirectory() && !IS_HELPER.test(entry.name))
-    .filter(({ name }) => !name.endsWith(BUNDLE_ENDING))
+    .filter(({ name }) => !name.endsWith(BUNDLE_SUFFIX))
     .map(({ name }) => join(dir, name))
     .sort()
 }

@@ -1,19 +1,19 @@
-import type { Handled, NodeEvent } from '../events/types.ts'
+import type { HandlerResult, NodeEvent } from '../events/types.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { createBreaker } from './breaker.ts'
+import { createCircuitBreaker } from './breaker.ts'
 import { HandlerError } from './errors.ts'
-import { type Heard, keyFor } from './event-keys.ts'
-import { createQueue } from './queue.ts'
+import { type EventSelector, findMatchingKey } from './event-keys.ts'
+import { createJobQueue } from './queue.ts'
 import { createRunTimes } from './run-times.ts'
-import { saySeldom } from './say-seldom.ts'
-import type { HandlerReport, HandlerSpec, Job, Runner } from './types.ts'
+import { createThrottledWarning } from './say-seldom.ts'
+import type { HandlerJob, HandlerReport, HandlerRunner, HandlerSpec } from './types.ts'
 
 export type HandlerOptions = {
   spec: HandlerSpec
-  runner: Runner
+  runner: HandlerRunner
   /** Notes what became of an event. */
-  onHandled: (eventId: string, handled: Handled) => void
+  onHandled: (eventId: string, handled: HandlerResult) => void
   log: Logger
   /** Milliseconds that never go back, and the time of day. */
   now?: () => number
@@ -27,15 +27,19 @@ const MESSAGE_LIMIT = 500
 export const createHandler = (options: HandlerOptions) => {
   const { spec, runner, onHandled, log, signal } = options
   const { now = () => performance.now(), date = () => new Date() } = options
-  const queue = createQueue()
-  const breaker = createBreaker({ now })
+  const queue = createJobQueue()
+  const breaker = createCircuitBreaker({ now })
   const times = createRunTimes()
-  const say = saySeldom(log, now)
+  const say = createThrottledWarning(log, now)
   const free = Array.from({ length: spec.concurrency }, (_, slot) => slot)
   const counts = { runs: 0, failures: 0, timeouts: 0, dropped: 0, refused: 0 }
   let last: Pick<HandlerReport, 'last_run' | 'last_error'> = {}
 
-  const finish = (job: Job, handled: Omit<Handled, 'handler'>, answer?: Uint8Array): void => {
+  const finish = (
+    job: HandlerJob,
+    handled: Omit<HandlerResult, 'handler'>,
+    answer?: Uint8Array,
+  ): void => {
     for (const id of job.ids) onHandled(id, { handler: spec.name, ...handled })
     job.onAnswer?.(answer)
   }
@@ -53,19 +57,19 @@ export const createHandler = (options: HandlerOptions) => {
     }
   }
 
-  const refuse = (job: Job): void => {
+  const refuse = (job: HandlerJob): void => {
     counts.refused++
     finish(job, { outcome: 'refused', ms: 0 })
   }
 
-  const drop = (job: Job): void => {
+  const drop = (job: HandlerJob): void => {
     counts.dropped++
     const facts = { handler: spec.name, event: nameOf(job.event) }
     say('dropped', facts, 'handler is too slow and its queue is full: an event was lost')
     finish(job, { outcome: 'dropped', ms: 0 })
   }
 
-  const run = async (job: Job, slot: number): Promise<void> => {
+  const run = async (job: HandlerJob, slot: number): Promise<void> => {
     const ended = new AbortController()
     const timer = setTimeout(() => {
       ended.abort(new HandlerError('timeout', `not done after ${spec.timeoutMs} ms`))
@@ -134,8 +138,8 @@ export const createHandler = (options: HandlerOptions) => {
     }
   }
 
-  const push = (event: NodeEvent, onAnswer?: Job['onAnswer']): void => {
-    const job: Job = { event, ids: [event.id], ...(onAnswer && { onAnswer }) }
+  const push = (event: NodeEvent, onAnswer?: HandlerJob['onAnswer']): void => {
+    const job: HandlerJob = { event, ids: [event.id], ...(onAnswer && { onAnswer }) }
     if (breaker.gate() === 'refuse') refuse(job)
     else if (queue.push(job)) pump()
     else drop(job)
@@ -143,8 +147,8 @@ export const createHandler = (options: HandlerOptions) => {
 
   return {
     spec,
-    hears: (event: Heard): boolean | undefined =>
-      keyFor(spec.events, event) === undefined ? false : runner.hears(event),
+    hears: (event: EventSelector): boolean | undefined =>
+      findMatchingKey(spec.events, event) === undefined ? false : runner.hears(event),
     push,
     /** Asks; the answer is undefined when it failed, was dropped or gave none. */
     ask: (event: NodeEvent): Promise<Uint8Array | undefined> =>

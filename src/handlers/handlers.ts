@@ -1,30 +1,30 @@
-import type { Handled, NodeEvent } from '../events/types.ts'
+import type { HandlerResult, NodeEvent } from '../events/types.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause, untilAborted } from '../lib/wait.ts'
-import type { CellMaker } from './cell.ts'
+import type { SandboxLookup } from './cell.ts'
 import { createHandler, type Handler } from './handler.ts'
 import type { ModuleClient } from './module-calls.ts'
-import { createModule } from './module-process.ts'
-import { createExecutable } from './run-executable.ts'
-import type { OwnMember } from './serf-input.ts'
-import type { HandlerReport, HandlerSpec, Runner } from './types.ts'
+import { createModuleRunner } from './module-process.ts'
+import { createExecutableRunner } from './run-executable.ts'
+import type { SelfMember } from './serf-input.ts'
+import type { HandlerReport, HandlerRunner, HandlerSpec } from './types.ts'
 
 export type { ModuleClient } from './module-calls.ts'
 export type { HandlerReport, HandlerSpec } from './types.ts'
 
-export type HandlersOptions = {
+export type DispatcherOptions = {
   specs: readonly HandlerSpec[]
   /** This node as Serf knows it now. */
-  self: () => OwnMember
+  self: () => SelfMember
   /** What modules may do and read. */
   client: ModuleClient
   /** Where each handler's code runs. */
-  cells: CellMaker
+  sandboxes: SandboxLookup
   /** The command that loads the module whose path follows. */
   host: readonly string[]
   /** Bytes of an answer that Serf carries. */
-  answerRoom: number
-  onHandled: (eventId: string, handled: Handled) => void
+  maxAnswerBytes: number
+  onHandled: (eventId: string, handled: HandlerResult) => void
   log: Logger
   signal: AbortSignal
 }
@@ -34,23 +34,23 @@ const LOADING_MS = 1_000
 const IDLE_CHECK_MS = 20
 
 /** The user's code: hears events, answers queries; each handler apart from all others. */
-export const createHandlers = (options: HandlersOptions) => {
-  const { specs, self, client, cells, host, answerRoom, onHandled, log, signal } = options
+export const createHandlerDispatcher = (options: DispatcherOptions) => {
+  const { specs, self, client, sandboxes, host, maxAnswerBytes, onHandled, log, signal } = options
   const runs: (() => Promise<void>)[] = []
 
   const build = (spec: HandlerSpec): Handler => {
-    const cellsOfIt = cells(spec)
-    let runner: Runner
+    const cellsOfIt = sandboxes(spec)
+    let runner: HandlerRunner
     if (spec.kind === 'module') {
-      const [cell] = cellsOfIt
-      if (!cell) throw new RangeError(`${spec.name} has no cell`)
-      const module = createModule({
+      const [sandbox] = cellsOfIt
+      if (!sandbox) throw new RangeError(`${spec.name} has no cell`)
+      const module = createModuleRunner({
         spec,
-        cell,
+        sandbox,
         client,
         self,
         host,
-        answerRoom,
+        maxAnswerBytes,
         onReady: () => handler.pump(),
         onBroken: (...how) => handler.broke(...how),
         log,
@@ -59,7 +59,7 @@ export const createHandlers = (options: HandlersOptions) => {
       runner = module
       runs.push(module.keepAlive)
     } else {
-      runner = createExecutable({ spec, cells: cellsOfIt, self, answerRoom, log })
+      runner = createExecutableRunner({ spec, sandboxes: cellsOfIt, self, maxAnswerBytes, log })
     }
     const handler = createHandler({ spec, runner, onHandled, log, signal })
     return handler
@@ -108,12 +108,12 @@ export const createHandlers = (options: HandlersOptions) => {
     run: async (): Promise<void> => {
       const all = runs.map((run) => run())
       await Promise.all([...all, untilAborted(signal)])
-      await Promise.all(specs.flatMap((spec) => cells(spec).map((cell) => cell.kill())))
+      await Promise.all(specs.flatMap((spec) => sandboxes(spec).map((sandbox) => sandbox.kill())))
     },
   }
 }
 
-export type Handlers = ReturnType<typeof createHandlers>
+export type HandlerDispatcher = ReturnType<typeof createHandlerDispatcher>
 
 const NONE = new Uint8Array()
 

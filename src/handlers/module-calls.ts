@@ -1,15 +1,15 @@
-import type { Snapshot } from '../catalog/snapshot.ts'
+import type { CatalogSnapshot } from '../catalog/snapshot.ts'
 import type { HandlerChild } from '../client/handler-types.ts'
-import type { Ask, AskFilter, AskRequest, Raise } from '../events/types.ts'
+import type { EmitEvent, MemberQueryFilter, MemberQueryRequest, RunQuery } from '../events/types.ts'
 import { describeError } from '../lib/errors.ts'
 import { HandlerError } from './errors.ts'
 import type { ToModule } from './wire.ts'
 
 /** What modules may do and read; the agent provides it. */
 export type ModuleClient = {
-  raise: Raise
-  ask: Ask
-  snapshot(): Snapshot
+  raise: EmitEvent
+  ask: RunQuery
+  snapshot(): CatalogSnapshot
   children(): readonly HandlerChild[]
   restartChild(name: string): Promise<void>
   lead(): Promise<{ role: string; epoch: number }>
@@ -17,7 +17,7 @@ export type ModuleClient = {
 
 const CALLS_AT_ONCE = 64
 
-export type CallsOptions = {
+export type ModuleCallsOptions = {
   client: ModuleClient
   /** The origin of the events that the module raises. */
   origin: string
@@ -25,7 +25,7 @@ export type CallsOptions = {
 }
 
 /** Performs the calls of one module; `end` aborts those that still run. */
-export const createCalls = ({ client, origin, send }: CallsOptions) => {
+export const createModuleCalls = ({ client, origin, send }: ModuleCallsOptions) => {
   const running = new Map<number, AbortController>()
 
   const perform = async (
@@ -72,7 +72,7 @@ export const createCalls = ({ client, origin, send }: CallsOptions) => {
 }
 
 /** The catalog, or undefined when the module has this version already. */
-const newerThan = (version: unknown, snapshot: Snapshot): Snapshot | undefined =>
+const newerThan = (version: unknown, snapshot: CatalogSnapshot): CatalogSnapshot | undefined =>
   version === snapshot.version ? undefined : snapshot
 
 const onWire = <T extends object>(record: T): object =>
@@ -94,9 +94,9 @@ const bytes = (value: unknown): Uint8Array => {
 }
 
 /** The options as they came; `ask` checks them. */
-const askOptions = (value: unknown): Pick<AskRequest, 'filter' | 'timeoutMs'> => {
+const askOptions = (value: unknown): Pick<MemberQueryRequest, 'filter' | 'timeoutMs'> => {
   if (value === undefined || value === null) return {}
   if (typeof value !== 'object') throw wrong('options')
-  const { timeoutMs, ...filter } = value as AskFilter & { timeoutMs?: unknown }
+  const { timeoutMs, ...filter } = value as MemberQueryFilter & { timeoutMs?: unknown }
   return { filter, ...(timeoutMs !== undefined && { timeoutMs: Number(timeoutMs) }) }
 }

@@ -1,12 +1,12 @@
 import type { ChildProcess } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
-import { capture, lastWords } from './capture.ts'
-import type { Cell } from './cell.ts'
+import { capture, summarizeOutput } from './capture.ts'
+import type { Sandbox } from './cell.ts'
 import { HandlerError } from './errors.ts'
-import { type SayLine, sayOutput } from './say-output.ts'
-import { readSlowly } from './slow-reader.ts'
-import { type FromModule, lineCutter, readFromModule, type ToModule } from './wire.ts'
+import { type LineLogger, logOutput } from './say-output.ts'
+import { readThrottled } from './slow-reader.ts'
+import { createLineReader, type FromModule, parseModuleMessage, type ToModule } from './wire.ts'
 
 /** Loading may compile a large bundle on a small, busy machine; after it nothing may block for so long. */
 const LOAD_MS = 60_000
@@ -23,17 +23,17 @@ const ERROR_BYTES = 4_096
 const MEMORY_MB = 256
 const PAGE_BYTES = 4_096
 
-export type LifeOptions = {
-  cell: Cell
+export type ModuleProcessOptions = {
+  sandbox: Sandbox
   /** The module host and its argument. */
   command: readonly string[]
   onMessage: (message: FromModule) => void
   /** What it prints. */
-  say: SayLine
+  say: LineLogger
   signal: AbortSignal
 }
 
-export type Life = {
+export type ModuleProcess = {
   pid: number | undefined
   send(message: ToModule): void
   /** Resolves when nothing of it is left, with the reason. */
@@ -41,10 +41,10 @@ export type Life = {
 }
 
 /** One process of a module, from its start to its end, with the watchdog that may end it. */
-export const startLife = (options: LifeOptions): Life => {
-  const { cell, command, onMessage, say, signal } = options
+export const startModuleProcess = (options: ModuleProcessOptions): ModuleProcess => {
+  const { sandbox, command, onMessage, say, signal } = options
   const env = { MALLOC_TRIM_THRESHOLD_: '131072' }
-  const child = cell.start(command, { env, resident: true })
+  const child = sandbox.start(command, { env, resident: true })
   const pipe = child.stdio[3] as Duplex
   let why: HandlerError | undefined
   let heardAt = performance.now()
@@ -53,13 +53,13 @@ export const startLife = (options: LifeOptions): Life => {
   const end = (reason: HandlerError): void => {
     if (why) return
     why = reason
-    void cell.kill()
+    void sandbox.kill()
   }
   const onLine = (line: string): void => {
     if (why) return
     heardAt = performance.now()
     try {
-      const message = readFromModule(line)
+      const message = parseModuleMessage(line)
       if (message.type === 'ready') loaded = true
       if (message.type === 'broken') end(new HandlerError('failed', message.message))
       else onMessage(message)
@@ -67,8 +67,8 @@ export const startLife = (options: LifeOptions): Life => {
       end(error as HandlerError)
     }
   }
-  const cut = lineCutter(LINE_LIMIT, onLine)
-  readSlowly(pipe, {
+  const cut = createLineReader(LINE_LIMIT, onLine)
+  readThrottled(pipe, {
     most: READ_EACH_SECOND,
     weigh: (chunk) => countLines(chunk) + chunk.length / 1024,
     onData: (chunk) => {
@@ -79,7 +79,7 @@ export const startLife = (options: LifeOptions): Life => {
   pipe.once('close', () => end(new HandlerError('failed', 'ended')))
   child.stdin?.destroy()
   const { stdout, stderr } = child
-  if (stdout && stderr) sayOutput({ stdout, stderr }, say)
+  if (stdout && stderr) logOutput({ stdout, stderr }, say)
   const errors = capture(stderr!, {
     headBytes: ERROR_BYTES,
     tailBytes: ERROR_BYTES,
@@ -120,10 +120,10 @@ export const startLife = (options: LifeOptions): Life => {
     watch.stop()
     signal.removeEventListener('abort', onAbort)
     // What it forked has no master any more.
-    await cell.kill()
+    await sandbox.kill()
     pipe.destroy()
     if (why && why.message !== 'ended') return why
-    const words = lastWords(errors())
+    const words = summarizeOutput(errors())
     return new HandlerError('failed', words ? `${how}: ${words}` : how)
   })
   return { pid: child.pid, send, ended }

@@ -3,25 +3,25 @@ import { type Deferred, deferred } from '../lib/deferred.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { cutText } from './capture.ts'
-import type { Cell } from './cell.ts'
+import { truncateUtf8 } from './capture.ts'
+import type { Sandbox } from './cell.ts'
 import { HandlerError } from './errors.ts'
-import { keyFor, readEventKey } from './event-keys.ts'
-import { createCalls, type ModuleClient } from './module-calls.ts'
-import { type Life, startLife } from './module-life.ts'
-import { sayLines } from './say-output.ts'
-import type { OwnMember } from './serf-input.ts'
-import type { HandlerSpec, Runner, RunResult } from './types.ts'
+import { findMatchingKey, parseEventKey } from './event-keys.ts'
+import { createModuleCalls, type ModuleClient } from './module-calls.ts'
+import { type ModuleProcess, startModuleProcess } from './module-life.ts'
+import { createLineLogger } from './say-output.ts'
+import type { SelfMember } from './serf-input.ts'
+import type { HandlerRunner, HandlerRunResult, HandlerSpec } from './types.ts'
 import type { FromModule, WireEvent } from './wire.ts'
 
-export type ModuleOptions = {
+export type ModuleRunnerOptions = {
   spec: HandlerSpec
-  cell: Cell
+  sandbox: Sandbox
   client: ModuleClient
-  self: () => OwnMember
+  self: () => SelfMember
   /** The command that loads the module whose path follows. */
   host: readonly string[]
-  answerRoom: number
+  maxAnswerBytes: number
   /** It has loaded, for the first time or again. */
   onReady: () => void
   /** It ended; `isCounted`: while it ran something, which has failed of it. */
@@ -34,13 +34,14 @@ export type ModuleOptions = {
 const HEALTHY_MS = 60_000
 
 /** A module in a process of its own that stays: loaded once, started again whenever it ends. */
-export const createModule = (options: ModuleOptions) => {
-  const { spec, cell, client, self, host, answerRoom, onReady, onBroken, log, signal } = options
-  const runs = new Map<number, Deferred<RunResult>>()
-  let life: Life | undefined
+export const createModuleRunner = (options: ModuleRunnerOptions) => {
+  const { spec, sandbox, client, self, host, maxAnswerBytes, onReady, onBroken, log, signal } =
+    options
+  const runs = new Map<number, Deferred<HandlerRunResult>>()
+  let life: ModuleProcess | undefined
   let isReady = false
   let keys: readonly string[] | undefined
-  const say = sayLines(spec.name, log)
+  const say = createLineLogger(spec.name, log)
   let seq = 0
   let lives = 0
   let failures = 0
@@ -49,12 +50,12 @@ export const createModule = (options: ModuleOptions) => {
     const run = runs.get(seq)
     runs.delete(seq)
     if (error !== undefined) run?.reject(new HandlerError('failed', error))
-    else run?.resolve(resultOf(answer, answerRoom))
+    else run?.resolve(resultOf(answer, maxAnswerBytes))
   }
 
   const onKeys = (found: readonly string[]): void => {
-    const known = found.flatMap((key) => readEventKey(key) ?? [])
-    const unknown = found.filter((key) => readEventKey(key) === undefined)
+    const known = found.flatMap((key) => parseEventKey(key) ?? [])
+    const unknown = found.filter((key) => parseEventKey(key) === undefined)
     if (unknown.length > 0) {
       log.warn(
         { handler: spec.name, unknown: unknown.slice(0, 5) },
@@ -68,8 +69,8 @@ export const createModule = (options: ModuleOptions) => {
 
   const live = async (): Promise<{ why: HandlerError; isCounted: boolean }> => {
     lives++
-    const mine = startLife({
-      cell,
+    const mine = startModuleProcess({
+      sandbox,
       command: [...host, spec.file],
       onMessage: (message) => {
         if (message.type === 'ready') onKeys(message.keys)
@@ -80,7 +81,7 @@ export const createModule = (options: ModuleOptions) => {
       say,
       signal,
     })
-    const calls = createCalls({ client, origin: `handler ${spec.name}`, send: mine.send })
+    const calls = createModuleCalls({ client, origin: `handler ${spec.name}`, send: mine.send })
     life = mine
     const { id, name, role } = self()
     mine.send({ type: 'hello', self: { id, name, role } })
@@ -94,9 +95,9 @@ export const createModule = (options: ModuleOptions) => {
     return { why, isCounted }
   }
 
-  const runner: Runner = {
+  const runner: HandlerRunner = {
     hears: (event) => {
-      if (keys) return keyFor(keys, event) !== undefined
+      if (keys) return findMatchingKey(keys, event) !== undefined
       // One that cannot be loaded must not make those wait who ask.
       return failures > 0 && event.type === 'query' ? false : undefined
     },
@@ -112,7 +113,7 @@ export const createModule = (options: ModuleOptions) => {
       // Before it counts as a run: the payload may be lost.
       const told = wireEvent(event)
       const mine = ++seq
-      const run = deferred<RunResult>()
+      const run = deferred<HandlerRunResult>()
       runs.set(mine, run)
       const onAbort = (): void => {
         runs.delete(mine)
@@ -154,11 +155,11 @@ export const createModule = (options: ModuleOptions) => {
 const asHandlerError = (cause: unknown): HandlerError =>
   new HandlerError('failed', `cannot be started: ${describeError(cause)}`, { cause })
 
-const resultOf = (answer: string | undefined, room: number): RunResult => {
+const resultOf = (answer: string | undefined, room: number): HandlerRunResult => {
   if (answer === undefined) return {}
   const whole = Buffer.from(answer, 'base64')
   const cut = whole.length > room ? whole.length : 0
-  return { answer: cutText(whole, room), ...(cut && { cut }) }
+  return { answer: truncateUtf8(whole, room), ...(cut && { cut }) }
 }
 
 const wireEvent = (event: NodeEvent): WireEvent => {
@@ -169,4 +170,4 @@ const wireEvent = (event: NodeEvent): WireEvent => {
   return { id, time, type, name, ltime, payload: Buffer.from(payload).toString('base64') }
 }
 
-export type Module = ReturnType<typeof createModule>
+export type ModuleRunner = ReturnType<typeof createModuleRunner>

@@ -1,7 +1,7 @@
 import type { NodeEvent } from '../events/types.ts'
-import type { Job } from './types.ts'
+import type { HandlerJob } from './types.ts'
 
-export const QUEUE_LIMIT = 1_000
+export const MAX_QUEUED_JOBS = 1_000
 /** Members in waiting events, all together; merging must not grow without end either. */
 const MEMBERS_LIMIT = 10_000
 
@@ -9,8 +9,8 @@ const MEMBERS_LIMIT = 10_000
  * What waits for one handler. Member events of one type that wait behind each other become one,
  * as Serf does it; the last word on a member counts.
  */
-export const createQueue = ({ limit = QUEUE_LIMIT, membersLimit = MEMBERS_LIMIT } = {}) => {
-  let waiting: Job[] = []
+export const createJobQueue = ({ limit = MAX_QUEUED_JOBS, membersLimit = MEMBERS_LIMIT } = {}) => {
+  let waiting: HandlerJob[] = []
   let members = 0
 
   return {
@@ -18,7 +18,7 @@ export const createQueue = ({ limit = QUEUE_LIMIT, membersLimit = MEMBERS_LIMIT 
       return waiting.length
     },
     /** False when there is no room: the event is lost for this handler. */
-    push: (job: Job): boolean => {
+    push: (job: HandlerJob): boolean => {
       const last = waiting.at(-1)
       const merged = last && merge(last, job)
       const more = membersOf(merged ?? job) - (merged ? membersOf(last) : 0)
@@ -30,13 +30,13 @@ export const createQueue = ({ limit = QUEUE_LIMIT, membersLimit = MEMBERS_LIMIT 
       members += more
       return true
     },
-    shift: (): Job | undefined => {
+    shift: (): HandlerJob | undefined => {
       const job = waiting.shift()
       if (job) members -= membersOf(job)
       return job
     },
     /** Takes all that waits. */
-    clear: (): Job[] => {
+    clear: (): HandlerJob[] => {
       const all = waiting
       waiting = []
       members = 0
@@ -45,11 +45,11 @@ export const createQueue = ({ limit = QUEUE_LIMIT, membersLimit = MEMBERS_LIMIT 
   }
 }
 
-const membersOf = ({ event }: Job): number => ('members' in event ? event.members.length : 0)
+const membersOf = ({ event }: HandlerJob): number => ('members' in event ? event.members.length : 0)
 
-const merge = (before: Job, after: Job): Job | undefined => {
+const merge = (before: HandlerJob, after: HandlerJob): HandlerJob | undefined => {
   // Members that flap behind a handler that hangs are few, and their events are many.
-  if (before.ids.length >= QUEUE_LIMIT) return undefined
+  if (before.ids.length >= MAX_QUEUED_JOBS) return undefined
   const [a, b] = [before.event, after.event]
   if (!('members' in a) || !('members' in b) || a.type !== b.type) return undefined
   const members = new Map([...a.members, ...b.members].map((member) => [member.id, member]))

@@ -1,20 +1,20 @@
 import type { ChildProcess } from 'node:child_process'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import { capture, cutText, lastWords } from './capture.ts'
-import type { Cell } from './cell.ts'
+import { capture, summarizeOutput, truncateUtf8 } from './capture.ts'
+import type { Sandbox } from './cell.ts'
 import { HandlerError } from './errors.ts'
-import { keyFor } from './event-keys.ts'
-import { sayLines } from './say-output.ts'
-import { type OwnMember, serfEnvironment, serfInput } from './serf-input.ts'
-import type { HandlerSpec, Job, Runner, RunResult } from './types.ts'
+import { findMatchingKey } from './event-keys.ts'
+import { createLineLogger } from './say-output.ts'
+import { type SelfMember, serfEnvironment, serfInput } from './serf-input.ts'
+import type { HandlerJob, HandlerRunner, HandlerRunResult, HandlerSpec } from './types.ts'
 
-export type ExecutableOptions = {
+export type ExecutableRunnerOptions = {
   spec: HandlerSpec
   /** One for each run at once. */
-  cells: readonly Cell[]
-  self: () => OwnMember
-  answerRoom: number
+  sandboxes: readonly Sandbox[]
+  self: () => SelfMember
+  maxAnswerBytes: number
   log: Logger
 }
 
@@ -25,22 +25,22 @@ const ERROR_TAIL = 2_048
 const END_MS = 3_000
 
 /** A program that is started for each event, called as Serf calls its event handlers. */
-export const createExecutable = (options: ExecutableOptions): Runner => {
-  const { spec, cells, self, answerRoom, log } = options
-  const say = sayLines(spec.name, log)
+export const createExecutableRunner = (options: ExecutableRunnerOptions): HandlerRunner => {
+  const { spec, sandboxes, self, maxAnswerBytes, log } = options
+  const say = createLineLogger(spec.name, log)
   return {
-    hears: (event) => keyFor(spec.events, event) !== undefined,
+    hears: (event) => findMatchingKey(spec.events, event) !== undefined,
     isReady: () => true,
     about: () => ({ events: spec.events }),
     run: async ({ event }, { slot, signal }) => {
-      const cell = cells[slot]
-      if (!cell) throw new RangeError(`${spec.name} has no cell ${slot}`)
+      const sandbox = sandboxes[slot]
+      if (!sandbox) throw new RangeError(`${spec.name} has no cell ${slot}`)
       const result = await runOnce({
         file: spec.file,
-        cell,
+        sandbox,
         event,
         self: self(),
-        answerRoom,
+        maxAnswerBytes,
         signal,
       })
       say('stderr', result.errors)
@@ -52,23 +52,25 @@ export const createExecutable = (options: ExecutableOptions): Runner => {
 
 type RunOptions = {
   file: string
-  cell: Cell
-  event: Job['event']
-  self: OwnMember
-  answerRoom: number
+  sandbox: Sandbox
+  event: HandlerJob['event']
+  self: SelfMember
+  maxAnswerBytes: number
   signal: AbortSignal
 }
 
-const runOnce = async (run: RunOptions): Promise<RunResult & { said: string; errors: string }> => {
-  const { file, cell, event, self, answerRoom, signal } = run
+const runOnce = async (
+  run: RunOptions,
+): Promise<HandlerRunResult & { said: string; errors: string }> => {
+  const { file, sandbox, event, self, maxAnswerBytes, signal } = run
   signal.throwIfAborted()
   // Before anything runs: the payload may be lost.
   const input = serfInput(event)
-  const child = cell.start([file], { env: serfEnvironment(event, self) })
+  const child = sandbox.start([file], { env: serfEnvironment(event, self) })
   // One that comes late would meet the next run of this cell.
   const kills: Promise<void>[] = []
   const kill = (): Promise<void> => {
-    const killing = cell.kill()
+    const killing = sandbox.kill()
     kills.push(killing)
     return killing
   }
@@ -79,7 +81,7 @@ const runOnce = async (run: RunOptions): Promise<RunResult & { said: string; err
   }
   const flood = (): void =>
     end(new HandlerError('output', `printed more than ${FLOOD_BYTES} bytes`))
-  const headBytes = Math.max(answerRoom + 4, ERROR_HEAD)
+  const headBytes = Math.max(maxAnswerBytes + 4, ERROR_HEAD)
   const said = capture(child.stdout!, { headBytes, floodBytes: FLOOD_BYTES, onFlood: flood })
   const errors = capture(child.stderr!, {
     headBytes: ERROR_HEAD,
@@ -96,7 +98,7 @@ const runOnce = async (run: RunOptions): Promise<RunResult & { said: string; err
     const { code, killedBy } = await untilGone(child, kill, signal)
     if (broken) throw stopped(broken)
     if (killedBy || code !== 0) {
-      const words = lastWords(errors())
+      const words = summarizeOutput(errors())
       const how = killedBy ? `killed by ${killedBy}` : `exit ${code}`
       throw new HandlerError('failed', words ? `${how}: ${words}` : how)
     }
@@ -105,13 +107,13 @@ const runOnce = async (run: RunOptions): Promise<RunResult & { said: string; err
     await Promise.all(kills)
   }
   const { head, tail, bytes } = said()
-  const answer = event.type === 'query' ? cutText(head, answerRoom) : undefined
-  const cut = answer && bytes > answerRoom ? bytes : 0
+  const answer = event.type === 'query' ? truncateUtf8(head, maxAnswerBytes) : undefined
+  const cut = answer && bytes > maxAnswerBytes ? bytes : 0
   return {
     ...(answer && { answer }),
     ...(cut && { cut }),
-    said: lastWords({ head, tail, bytes }),
-    errors: lastWords(errors()),
+    said: summarizeOutput({ head, tail, bytes }),
+    errors: summarizeOutput(errors()),
   }
 }
 

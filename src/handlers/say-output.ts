@@ -1,13 +1,13 @@
 import type { Readable } from 'node:stream'
 import type { Logger } from '../lib/log.ts'
-import { readSlowly } from './slow-reader.ts'
+import { readThrottled } from './slow-reader.ts'
 
 const LINES_EACH_SECOND = 20
 const LINE_LIMIT = 1_000
 const BYTES_EACH_SECOND = 1024 * 1024
 
 /** Puts a line of a handler into the node's log, 20 in a second; the others as a number. */
-export const sayLines = (handler: string, log: Logger) => {
+export const createLineLogger = (handler: string, log: Logger) => {
   let began = performance.now()
   let said = 0
   let more = 0
@@ -26,16 +26,16 @@ export const sayLines = (handler: string, log: Logger) => {
   }
 }
 
-export type SayLine = ReturnType<typeof sayLines>
+export type LineLogger = ReturnType<typeof createLineLogger>
 
 /** Says what a module prints, a line at a time; no more than 1 MB in a second is read at all. */
-export const sayOutput = (
+export const logOutput = (
   streams: Readonly<Record<'stdout' | 'stderr', Readable>>,
-  say: SayLine,
+  say: LineLogger,
 ): void => {
   for (const [name, stream] of Object.entries(streams)) {
     let rest = ''
-    readSlowly(stream, {
+    readThrottled(stream, {
       most: BYTES_EACH_SECOND,
       weigh: (chunk) => chunk.length,
       onData: (chunk) => {

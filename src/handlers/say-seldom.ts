@@ -6,7 +6,7 @@ const EVERY_MS = 10_000
  * Warns of each kind of trouble once, then at most every 10 s with how often it came meanwhile: a
  * handler that fails a thousand times a second must not fill the log.
  */
-export const saySeldom = (log: Logger, now: () => number) => {
+export const createThrottledWarning = (log: Logger, now: () => number) => {
   const kinds = new Map<string, { saidAt: number; more: number }>()
   return (kind: string, facts: object, message: string): void => {
     const before = kinds.get(kind)
@@ -19,4 +19,4 @@ export const saySeldom = (log: Logger, now: () => number) => {
   }
 }
 
-export type SaySeldom = ReturnType<typeof saySeldom>
+export type SaySeldom = ReturnType<typeof createThrottledWarning>

@@ -1,8 +1,8 @@
 import type { NodeEvent } from '../events/types.ts'
-import type { Environment } from './cell.ts'
+import type { SandboxEnvironment } from './cell.ts'
 
 /** This node as its handlers are told. */
-export type OwnMember = {
+export type SelfMember = {
   /** Serf's member name. */
   id: string
   name: string
@@ -14,7 +14,7 @@ export type OwnMember = {
  * The variables that Serf gives its event handlers (its `invoke.go`): names of tags in capitals,
  * whatever is no letter, digit or `_` as `_`.
  */
-export const serfEnvironment = (event: NodeEvent, self: OwnMember): Environment => {
+export const serfEnvironment = (event: NodeEvent, self: SelfMember): SandboxEnvironment => {
   const tags = Object.entries(self.tags).map(([name, value]) => [
     `SERF_TAG_${name.toUpperCase().replace(/[^A-Z0-9_]/g, '_')}`,
     value,

@@ -6,7 +6,7 @@ const WINDOW_MS = 1_000
  * Reads a stream no faster than `most` in a second, measured by `weigh`: whoever floods it waits,
  * and the agent has its time for others. `onData` false ends the reading.
  */
-export const readSlowly = (
+export const readThrottled = (
   stream: Readable,
   {
     most,

@@ -1,6 +1,6 @@
 import type { NodeEvent } from '../events/types.ts'
 import type { BreakerState } from './breaker.ts'
-import type { Heard } from './event-keys.ts'
+import type { EventSelector } from './event-keys.ts'
 
 /** A handler that was found, checked. */
 export type HandlerSpec = {
@@ -18,7 +18,7 @@ export type HandlerSpec = {
 }
 
 /** One run, waiting or under way. `ids`: the events it stands for, several where they merged. */
-export type Job = {
+export type HandlerJob = {
   event: NodeEvent
   ids: readonly string[]
   /** Told how it ended; only of queries. */
@@ -26,16 +26,16 @@ export type Job = {
 }
 
 /** What a run gave: its answer, if it was a query, and how many bytes were too many. */
-export type RunResult = { answer?: Uint8Array; cut?: number }
+export type HandlerRunResult = { answer?: Uint8Array; cut?: number }
 
 /** How one handler's code is run; `slot` is below the handler's concurrency. */
-export type Runner = {
+export type HandlerRunner = {
   /** Undefined while a module that was never loaded has not said what it hears. */
-  hears(event: Heard): boolean | undefined
+  hears(event: EventSelector): boolean | undefined
   /** Whether a run may begin now. */
   isReady(): boolean
   /** Settles soon after `signal` aborts. Rejects with HandlerError. */
-  run(job: Job, options: { slot: number; signal: AbortSignal }): Promise<RunResult>
+  run(job: HandlerJob, options: { slot: number; signal: AbortSignal }): Promise<HandlerRunResult>
   /** Facts of the runner for the report. */
   about(): Pick<HandlerReport, 'pid' | 'restarts' | 'events'> & { down?: string }
 }

@@ -35,7 +35,7 @@ export type FromModule =
 const KEYS_LIMIT = 1_000
 
 /** What a line from a module says. Throws HandlerError `wire`. */
-export const readFromModule = (line: string): FromModule => {
+export const parseModuleMessage = (line: string): FromModule => {
   const found = parse(line)
   const { type, keys, message, seq, answer, error, id, method, args } = found
   if (type === 'pong') return { type }
@@ -75,7 +75,7 @@ const isTexts = (value: unknown): value is string[] =>
 const NEWLINE = 0x0a
 
 /** Cuts bytes into lines; false when one is longer than `limit` bytes, and then no more are read. */
-export const lineCutter = (limit: number, onLine: (line: string) => void) => {
+export const createLineReader = (limit: number, onLine: (line: string) => void) => {
   let parts: Buffer[] = []
   let length = 0
   return (chunk: Buffer): boolean => {

@@ -1,5 +1,5 @@
 /** Looks at once and again after each change. `changes` collects already, so that none in between is missed. */
-export const atEachChange = async (
+export const runOnEachChange = async (
   changes: AsyncIterable<unknown>,
   look: () => void | Promise<void>,
 ): Promise<void> => {

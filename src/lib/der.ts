@@ -6,9 +6,10 @@ export const der = (tag: number, ...parts: readonly Uint8Array[]): Buffer => {
   return Buffer.concat([Buffer.from([tag, ...(size ?? [0x82, length >> 8, length & 0xff])]), body])
 }
 
-export const sequence = (...parts: readonly Uint8Array[]): Buffer => der(0x30, ...parts)
+export const derSequence = (...parts: readonly Uint8Array[]): Buffer => der(0x30, ...parts)
 
 /** An object identifier, in the bytes that DER has for it. */
-export const oid = (hex: string): Buffer => der(0x06, Buffer.from(hex, 'hex'))
+export const derOid = (hex: string): Buffer => der(0x06, Buffer.from(hex, 'hex'))
 
-export const text = (tag: number, value: string): Buffer => der(tag, Buffer.from(value, 'latin1'))
+export const derString = (tag: number, value: string): Buffer =>
+  der(tag, Buffer.from(value, 'latin1'))

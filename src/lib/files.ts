@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
  * folder may be one that a container we do not trust writes to: Node's own recursive removal goes
  * by path and can be led out of it by a link put in at the right moment, GNU's never follows one.
  */
-export const clearPlace = async (path: string): Promise<void> => {
+export const removePath = async (path: string): Promise<void> => {
   try {
     await unlink(path)
   } catch (error) {
@@ -45,7 +45,7 @@ export const saveJson = async (path: string, value: unknown): Promise<void> => {
 }
 
 /** `writeAtomic`, and on the disk when it resolves: after a crash too, all of it is there. */
-export const writeLasting = async (path: string, text: string, mode = 0o644): Promise<void> => {
+export const writeDurable = async (path: string, text: string, mode = 0o644): Promise<void> => {
   await replaceBy(path, mode, async (file) => {
     await file.writeFile(text)
     await file.sync()
@@ -60,7 +60,7 @@ const replaceBy = async (
   fill: (file: FileHandle) => Promise<void>,
 ): Promise<void> => {
   const beside = `${path}.new`
-  await clearPlace(beside)
+  await removePath(beside)
   const { O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW } = constants
   const file = await open(beside, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, mode)
   try {
@@ -74,7 +74,7 @@ const replaceBy = async (
 }
 
 /** The file's text, or undefined when there is none. */
-export const readIfThere = async (
+export const readFileIfExists = async (
   path: string,
   encoding: BufferEncoding = 'utf8',
 ): Promise<string | undefined> => {
@@ -92,6 +92,6 @@ export const readIfThere = async (
  */
 export const replaceFile = async (path: string, text: string | Buffer): Promise<void> => {
   const found = await lstat(path).catch(() => undefined)
-  if (found?.isDirectory()) await clearPlace(path)
+  if (found?.isDirectory()) await removePath(path)
   await writeAtomic(path, text)
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 
 /** Of plain data: another one when, and only when, something in it is other than before. */
-export const hashOf = (value: unknown): string =>
+export const stableHash = (value: unknown): string =>
   createHash('sha256')
     .update(JSON.stringify(sorted(value)))
     .digest('hex')

@@ -1,5 +1,5 @@
 /** `make`, called once for each frozen object. Of a thousand members, all but one are the same after a change. */
-export const onceEach = <Key extends object, Value>(make: (key: Key) => Value) => {
+export const memoizeFrozen = <Key extends object, Value>(make: (key: Key) => Value) => {
   const made = new WeakMap<Key, Value>()
   return (key: Key): Value => {
     const kept = made.get(key)

@@ -1,5 +1,5 @@
 /** Unix ms by a clock that nobody sets: it only goes forward, at the pace of time. */
-export const steadyNow = (): number => performance.timeOrigin + performance.now()
+export const monotonicNow = (): number => performance.timeOrigin + performance.now()
 
 const STEP_MS = 10_000
 
@@ -7,4 +7,5 @@ const STEP_MS = 10_000
  * How many ms the clock that people see is ahead of the steady one, in steps of 10 s: it is set, and
  * goes on while the machine sleeps.
  */
-export const clockAhead = (): number => Math.round((Date.now() - steadyNow()) / STEP_MS) * STEP_MS
+export const wallClockOffsetMs = (): number =>
+  Math.round((Date.now() - monotonicNow()) / STEP_MS) * STEP_MS

@@ -5,7 +5,11 @@ import { splitHostPort } from './host-port.ts'
  * Whether somebody takes a TCP connection at `address` (`ip:port`) within `ms`; nothing is sent.
  * Never rejects: what is no address answers nothing.
  */
-export const tcpAnswers = (address: string, ms: number, signal?: AbortSignal): Promise<boolean> =>
+export const canConnectTcp = (
+  address: string,
+  ms: number,
+  signal?: AbortSignal,
+): Promise<boolean> =>
   new Promise((resolve) => {
     const { host, port } = splitHostPort(address)
     // From a token or a file, so it may be anything.

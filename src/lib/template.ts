@@ -1,10 +1,10 @@
 /** Fills a template with data. Rejects with the line and the reason. */
-export type FillTemplate = (data: object) => Promise<string>
+export type TemplateRenderer = (data: object) => Promise<string>
 
 const [RENDER_MS, MEMORY] = [2_000, 50_000_000]
 
 /** Reads a template in the language Liquid. Rejects with the line and the reason when it cannot be read. */
-export const readTemplate = async (text: string): Promise<FillTemplate> => {
+export const compileTemplate = async (text: string): Promise<TemplateRenderer> => {
   // Loaded when there is a template: few nodes have one.
   const { Liquid } = await import('liquidjs')
   const liquid = new Liquid({

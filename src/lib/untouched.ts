@@ -17,7 +17,7 @@ const stampOf = (paths: readonly string[]): Stamp => {
  * Spares looking into files that nobody has touched since they were found right. To open and read a small file
  * costs Node a dozen times as much as to ask for its state.
  */
-export const createUntouched = (paths: readonly string[]) => {
+export const createFileChangeGuard = (paths: readonly string[]) => {
   let right: string | undefined
   return {
     /** `look` says whether all was right; it is not called when nothing can have changed. */

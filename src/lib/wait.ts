@@ -11,7 +11,7 @@ export const pause = async (ms: number, signal?: AbortSignal): Promise<void> => 
  * About `ms`, until a moment at which others look too: several looks at a time wake the process, and the
  * processor, once.
  */
-export const together = (ms: number): number => {
+export const alignedDelayMs = (ms: number): number => {
   const rest = ms - (performance.now() % ms)
   return rest < ms / 2 ? rest + ms : rest
 }

@@ -1,5 +1,5 @@
 /** Wakes a loop that waits. While it is busy, any number of calls of `now()` end its next wait. */
-export const waker = () => {
+export const createWaker = () => {
   let resolve: (() => void) | undefined
   let pending = false
   return {

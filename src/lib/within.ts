@@ -1,5 +1,5 @@
 /** A signal for one call, and its end, which frees what waits for it. */
-export type Within = {
+export type TimeoutSignal = {
   signal: AbortSignal
   /** The time does not run any more. */
   began(): void
@@ -11,7 +11,11 @@ export type Within = {
  * come every second of a node's life: each `AbortSignal.any` leaves 64 bytes with the signal that
  * lives longer (Node 20).
  */
-export const within = (signal: AbortSignal, ms: number, late: () => unknown): Within => {
+export const createTimeoutSignal = (
+  signal: AbortSignal,
+  ms: number,
+  late: () => unknown,
+): TimeoutSignal => {
   const own = new AbortController()
   const onAbort = (): void => own.abort(signal.reason)
   const timer = setTimeout(() => own.abort(late()), ms)

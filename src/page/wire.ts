@@ -1,20 +1,20 @@
-import type { Level, Moment } from '../past/moments.ts'
-import type { Minute } from '../past/usage.ts'
+import type { StatusLevel, TimelineEntry } from '../past/moments.ts'
+import type { UsageMinute } from '../past/usage.ts'
 
 // All that the browser gets. It shows every text as text.
 
-export type Verb = 'restart' | 'scale' | 'rollback' | 'drain' | 'undrain'
+export type ActionVerb = 'restart' | 'scale' | 'rollback' | 'drain' | 'undrain'
 
 /** Without `host` it is on the machine that serves the page. */
 export type PortLink = { label: string; host?: string | undefined; port: number }
 
 /** Anything that has a page of its own. Other items are named by their ids. */
-export type Item = {
+export type DashboardItem = {
   /** `KIND/...`. */
   id: string
   kind: 'host' | 'service' | 'replica' | 'role' | 'node' | 'child'
   name: string
-  level: Level
+  level: StatusLevel
   /** Goes on from the name: `is gone`, `has 1 of 3 ready`. */
   state: string
   reason?: string | undefined
@@ -34,7 +34,7 @@ export type Item = {
   /** What it wrote before it failed last. */
   lines?: readonly string[] | undefined
   ports?: readonly PortLink[]
-  verbs?: readonly Verb[]
+  verbs?: readonly ActionVerb[]
   /** The version to which a rollback goes. */
   previous?: string | undefined
   /** The member that has its log and figures, and what it is called in each. */
@@ -42,27 +42,32 @@ export type Item = {
 }
 
 /** One line of the stream: what has changed. The first one has everything. */
-export type News = {
+export type DashboardUpdate = {
   cluster: string
   /** The name of the node that is asked. */
   via: string
   mayControl: boolean
   /** Why no node answers; the items are what was known last. */
   lost?: string | undefined
-  items: readonly Item[]
+  items: readonly DashboardItem[]
   gone: readonly string[]
-  moments?: readonly Moment[]
+  moments?: readonly TimelineEntry[]
 }
 
-export type Details = { minutes: readonly Minute[]; ports: readonly PortLink[] }
+export type ItemDetails = { minutes: readonly UsageMinute[]; ports: readonly PortLink[] }
 
 /** `note`: no output, but a word about it. */
-export type LogLine = { time: string; stream: 'stdout' | 'stderr' | 'note'; line: string }
+export type DashboardLogLine = { time: string; stream: 'stdout' | 'stderr' | 'note'; line: string }
 
-export type Deed = { verb: Verb; id: string; replicas?: number; version?: string | undefined }
+export type DashboardAction = {
+  verb: ActionVerb
+  id: string
+  replicas?: number
+  version?: string | undefined
+}
 
 /** What will happen; `refusal`: why it cannot be done from here. */
-export type Preview = { steps: readonly string[]; refusal?: string | undefined }
+export type ActionPreview = { steps: readonly string[]; refusal?: string | undefined }
 
 /** The stream says something at least this often. */
-export const BEAT_MS = 2_000
+export const HEARTBEAT_MS = 2_000

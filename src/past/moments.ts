@@ -1,34 +1,39 @@
 /** `busy`: on its way to `ok`; `warn`: it works in part; `off`: at rest, as was wanted. */
-export const LEVELS = ['down', 'warn', 'busy', 'ok', 'off'] as const
-export type Level = (typeof LEVELS)[number]
+export const STATUS_LEVELS = ['down', 'warn', 'busy', 'ok', 'off'] as const
+export type StatusLevel = (typeof STATUS_LEVELS)[number]
 
 /** A change, with its time in ISO 8601. `about`: `host/ID`, `service/PROJECT/NAME`, `replica/...`; the first is its subject. */
-export type Moment = { time: string; level: Level; text: string; about: readonly string[] }
+export type TimelineEntry = {
+  time: string
+  level: StatusLevel
+  text: string
+  about: readonly string[]
+}
 
 /** Something that is so. It is news when its `gist` changes; without one, its text. */
-export type Statement = Omit<Moment, 'time'> & { gist?: string | undefined }
+export type Observation = Omit<TimelineEntry, 'time'> & { gist?: string | undefined }
 
 /** By topic. Undefined: nothing worth saying, so what was said last still counts. */
-export type Statements = ReadonlyMap<string, Statement | undefined>
+export type Observations = ReadonlyMap<string, Observation | undefined>
 
-export const MOST_MOMENTS = 500
+export const MAX_TIMELINE_ENTRIES = 500
 const LONGEST = 300
 
-export const isTrouble = ({ level }: { level: Level }): boolean =>
+export const isProblem = ({ level }: { level: StatusLevel }): boolean =>
   level === 'down' || level === 'warn'
 
 /** The last changes, oldest first. Of what is so at the first look, only trouble is news. */
-export const createMoments = () => {
+export const createTimeline = () => {
   let said: ReadonlyMap<string, string | undefined> | undefined
-  let moments: readonly Moment[] = []
+  let moments: readonly TimelineEntry[] = []
   return {
     /** `clock` in Unix ms. */
-    look: (now: Statements, clock: number): void => {
+    look: (now: Observations, clock: number): void => {
       const next = new Map<string, string | undefined>()
-      const news: Moment[] = []
+      const news: TimelineEntry[] = []
       for (const [topic, one] of now) {
         next.set(topic, one?.gist ?? one?.text ?? said?.get(topic))
-        if (!one || (said ? said.get(topic) === next.get(topic) : !isTrouble(one))) continue
+        if (!one || (said ? said.get(topic) === next.get(topic) : !isProblem(one))) continue
         const { level, text, about } = one
         news.push({
           time: new Date(clock).toISOString(),
@@ -38,8 +43,8 @@ export const createMoments = () => {
         })
       }
       said = next
-      if (news.length > 0) moments = [...moments, ...news].slice(-MOST_MOMENTS)
+      if (news.length > 0) moments = [...moments, ...news].slice(-MAX_TIMELINE_ENTRIES)
     },
-    list: (): readonly Moment[] => moments,
+    list: (): readonly TimelineEntry[] => moments,
   }
 }

@@ -1,5 +1,5 @@
 /** The counters of one container. Those with the same `name`, such as two versions of a replica, add up. */
-export type Reading = {
+export type UsageReading = {
   id: string
   name: string
   cpuMs: number
@@ -9,24 +9,24 @@ export type Reading = {
 }
 
 /** One minute, by its start in Unix ms. `cpu`: percent of a core; `memory`: the most bytes. */
-export type Minute = { at: number; cpu: number; memory: number; connections: number }
+export type UsageMinute = { at: number; cpu: number; memory: number; connections: number }
 
 /** By the name of a child, by `PROJECT/SERVICE/NUMBER`, and with an empty name the node itself. */
-export type Usage = Readonly<Record<string, readonly Minute[]>>
+export type UsageHistory = Readonly<Record<string, readonly UsageMinute[]>>
 
 export const MINUTE_MS = 60_000
-export const MINUTES = 60
-export const MOST_NAMES = 200
+export const HISTORY_MINUTES = 60
+export const MAX_USAGE_NAMES = 200
 
-type Sums = Omit<Minute, 'cpu'> & { ms: number; cpuMs: number }
+type Sums = Omit<UsageMinute, 'cpu'> & { ms: number; cpuMs: number }
 
 /** A counter that has gone down has begun anew. */
 const growth = (now: number, before = 0): number => (now < before ? now : now - before)
 
 /** What the containers of a node have used in the last hour. */
-export const createUsage = () => {
+export const createUsageHistory = () => {
   const kept = new Map<string, Sums[]>()
-  let last: { clock: number; readings: ReadonlyMap<string, Reading> } | undefined
+  let last: { clock: number; readings: ReadonlyMap<string, UsageReading> } | undefined
 
   const sumsOf = (name: string, at: number): Sums => {
     const all = kept.get(name) ?? []
@@ -39,13 +39,16 @@ export const createUsage = () => {
     }
     // At the end, so that the names that were not seen longest go first.
     kept.delete(name)
-    kept.set(name, [...all.filter((one) => one.at < at && one.at > at - MINUTES * MINUTE_MS), sums])
+    kept.set(name, [
+      ...all.filter((one) => one.at < at && one.at > at - HISTORY_MINUTES * MINUTE_MS),
+      sums,
+    ])
     return sums
   }
 
   return {
     /** The first call only notes the counters. `clock` in Unix ms. */
-    add: (readings: readonly Reading[], clock: number): void => {
+    add: (readings: readonly UsageReading[], clock: number): void => {
       const before = last
       last = { clock, readings: new Map(readings.map((one) => [one.id, one])) }
       if (!before || clock <= before.clock) return
@@ -64,11 +67,11 @@ export const createUsage = () => {
         sums.memory = Math.max(sums.memory, memory)
       }
       for (const [name, all] of kept) {
-        const isOld = all.every((one) => one.at <= at - MINUTES * MINUTE_MS)
-        if (isOld || kept.size > MOST_NAMES) kept.delete(name)
+        const isOld = all.every((one) => one.at <= at - HISTORY_MINUTES * MINUTE_MS)
+        if (isOld || kept.size > MAX_USAGE_NAMES) kept.delete(name)
       }
     },
-    show: (): Usage =>
+    show: (): UsageHistory =>
       Object.fromEntries(
         [...kept].map(([name, all]) => [
           name,

@@ -1,18 +1,18 @@
-import { isGone } from '../placement/presence.ts'
-import { byService, type Slot } from '../placement/slots.ts'
-import type { View } from '../placement/view.ts'
-import { hostName, type Service } from '../placement/work.ts'
-import type { Level, Statement, Statements } from './moments.ts'
+import { isDown } from '../placement/presence.ts'
+import { groupByService, type Slot } from '../placement/slots.ts'
+import type { ClusterView } from '../placement/view.ts'
+import { hostName, type ServiceRecord } from '../placement/work.ts'
+import type { Observation, Observations, StatusLevel } from './moments.ts'
 
-type Said = [level: Level, text: string, gist?: string] | undefined
+type Said = [level: StatusLevel, text: string, gist?: string] | undefined
 
-const ofHost = (id: string, { work, presence }: View): Said => {
-  if (isGone(presence.get(id))) return ['down', 'is gone']
+const ofHost = (id: string, { work, presence }: ClusterView): Said => {
+  if (isDown(presence.get(id))) return ['down', 'is gone']
   if (presence.get(id) !== 'here') return undefined
   return work.orders.get(id)?.isDrained ? ['off', 'is drained'] : ['ok', 'is up']
 }
 
-const ofVersion = ({ spec, before, refused, isGoing, isBack }: Service): Said => {
+const ofVersion = ({ spec, before, refused, isGoing, isBack }: ServiceRecord): Said => {
   const version = `${spec.image}, version ${spec.version.slice(0, 6)}`
   if (isGoing) return ['off', 'is removed']
   if (refused)
@@ -22,7 +22,7 @@ const ofVersion = ({ spec, before, refused, isGoing, isBack }: Service): Said =>
     : ['off', `uses ${version}`]
 }
 
-const ofPlace = ({ owner }: Slot, { work, presence }: View): Said => {
+const ofPlace = ({ owner }: Slot, { work, presence }: ClusterView): Said => {
   if (owner?.claim.phase !== 'held' || presence.get(owner.host) !== 'here') return undefined
   const host = hostName(work, owner.host)
   // One that is ready at once has run there all along, as through a cut; its reason is of long ago.
@@ -33,7 +33,7 @@ const ofPlace = ({ owner }: Slot, { work, presence }: View): Said => {
   ]
 }
 
-const ofReplica = ({ owner, stuck }: Slot, { work, presence }: View): Said => {
+const ofReplica = ({ owner, stuck }: Slot, { work, presence }: ClusterView): Said => {
   const copy = presence.get(owner?.host ?? '') === 'here' ? owner?.claim.copy : undefined
   if (!owner || !copy) return stuck === undefined ? undefined : ['down', `runs nowhere: ${stuck}`]
   const { state, health, last_reason = '' } = copy.status
@@ -47,9 +47,9 @@ const ofReplica = ({ owner, stuck }: Slot, { work, presence }: View): Said => {
 }
 
 /** What is worth remembering about hosts, services and replicas whenever it changes. */
-export const workStatements = (view: View): Statements => {
+export const observeCluster = (view: ClusterView): Observations => {
   const { work } = view
-  const all = new Map<string, Statement | undefined>()
+  const all = new Map<string, Observation | undefined>()
   const about =
     (name: string, ...ids: string[]) =>
     (topic: string, said: Said) =>
@@ -59,7 +59,7 @@ export const workStatements = (view: View): Statements => {
       )
 
   for (const [id, { name }] of work.hosts) about(name, `host/${id}`)('state', ofHost(id, view))
-  const slots = byService(view.slots)
+  const slots = groupByService(view.slots)
   for (const [name, service] of work.services) {
     const { replicas, placement } = service.spec
     const say = about(name, `service/${name}`)

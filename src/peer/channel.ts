@@ -2,14 +2,20 @@ import type { TlsOptions } from 'node:tls'
 import type { Member } from '../catalog/member.ts'
 import { deferred } from '../lib/deferred.ts'
 import type { Logger } from '../lib/log.ts'
-import { createDial, type Dial, type PeerAnswer, type PeerCall, type PeerPlace } from './dial.ts'
+import {
+  createPeerClient,
+  type PeerAddress,
+  type PeerClient,
+  type PeerRequest,
+  type PeerResponse,
+} from './dial.ts'
 import { PeerError } from './errors.ts'
-import { peerPlace } from './place.ts'
-import { createProbe, type OnTime } from './probe.ts'
-import { type Credentials, serverTls } from './tls.ts'
+import { findPeerAddress } from './place.ts'
+import { createProbe, type PeerTimeListener } from './probe.ts'
+import { type PeerCredentials, serverTls } from './tls.ts'
 
 /** What the end that is called listens with, and who is told when a handshake fails. */
-export type SecureEnd = {
+export type PeerListenerTls = {
   tls: TlsOptions
   /** `code` is Node's, such as `ERR_SSL_...` or `ERR_TLS_HANDSHAKE_TIMEOUT`. */
   onRefused(code: string, address: string): void
@@ -26,12 +32,12 @@ export const createChannel = ({
   log,
   signal,
 }: {
-  onTime?: OnTime | undefined
+  onTime?: PeerTimeListener | undefined
   log: Logger
   signal: AbortSignal
 }) => {
-  const credentials = deferred<Credentials | undefined>()
-  let dial: Dial | undefined
+  const credentials = deferred<PeerCredentials | undefined>()
+  let dial: PeerClient | undefined
   let why = WAITING
   let refused = 0
 
@@ -46,12 +52,12 @@ export const createChannel = ({
     const message = `peer channel: ${address} ${what} of this cluster and is refused`
     log.warn({ address, code, refused }, message)
   }
-  const secureOf = async (): Promise<SecureEnd | undefined> => {
+  const secureOf = async (): Promise<PeerListenerTls | undefined> => {
     const known = await credentials.promise
     return known && { tls: serverTls(known), onRefused }
   }
-  const reach = (member: Member): { by: Dial; place: PeerPlace } => {
-    const place = peerPlace(member)
+  const reach = (member: Member): { by: PeerClient; place: PeerAddress } => {
+    const place = findPeerAddress(member)
     if (!dial) throw new PeerError('peer-none', `ask ${member.name}: ${why}`)
     if (place) return { by: dial, place }
     const none = member.refused ? 'its tags are invalid' : 'it is a plain Serf agent'
@@ -61,28 +67,28 @@ export const createChannel = ({
 
   return {
     /** Opens it; undefined when there is no secret to prove. Only the first call counts. */
-    use: (known: Credentials | undefined): void => {
+    use: (known: PeerCredentials | undefined): void => {
       if (dial || why !== WAITING) return
       if (known === undefined) {
         why = INSECURE
         credentials.resolve(undefined)
         return
       }
-      dial = createDial(known)
+      dial = createPeerClient(known)
       credentials.resolve(known)
     },
     /** How others are let in; undefined when they are not. */
     secure: secureOf(),
     /** Calls to other nodes; undefined as long as there is no secret. */
-    dial: (): Dial | undefined => dial,
+    dial: (): PeerClient | undefined => dial,
     isOpen: (): boolean => dial !== undefined,
     probe: createProbe(() => dial, onTime),
     /** Rejects with PeerError. */
-    get: async (member: Member, call: PeerCall): Promise<PeerAnswer> => {
+    get: async (member: Member, call: PeerRequest): Promise<PeerResponse> => {
       const { by, place } = reach(member)
       return by.open(place, call)
     },
-    tunnel: async (member: Member, call: PeerCall) => {
+    tunnel: async (member: Member, call: PeerRequest) => {
       const { by, place } = reach(member)
       return by.tunnel(place, call)
     },
@@ -90,11 +96,11 @@ export const createChannel = ({
     fetch: async (
       member: Member,
       path: string,
-      mostBytes: number,
+      maxBytes: number,
       until: AbortSignal,
     ): Promise<Buffer> => {
       const { by, place } = reach(member)
-      const call = { path, mostBytes, answerMs: FETCH_MS, signal: until }
+      const call = { path, maxBytes, answerMs: FETCH_MS, signal: until }
       const { status, body } = await by.read(place, call)
       if (status === 200) return body
       throw new PeerError('peer-answer', `ask ${member.name} for ${path}: status ${status}`)

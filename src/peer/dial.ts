@@ -3,14 +3,14 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { MEMBER_HEADER } from '../catalog/member-header.ts'
-import { type Within, within } from '../lib/within.ts'
-import { PeerError, peerErrorOf } from './errors.ts'
-import { type Credentials, clientTls } from './tls.ts'
+import { createTimeoutSignal, type TimeoutSignal } from '../lib/within.ts'
+import { PeerError, toPeerError } from './errors.ts'
+import { clientTls, type PeerCredentials } from './tls.ts'
 
 /** Where a channel is; `id` absent: any member of the cluster may answer there, as at a seed. */
-export type PeerPlace = { host: string; port: number; id?: string }
+export type PeerAddress = { host: string; port: number; id?: string }
 
-export type PeerCall = {
+export type PeerRequest = {
   /** With its query. */
   path: string
   headers?: Readonly<Record<string, string>>
@@ -19,7 +19,7 @@ export type PeerCall = {
   signal: AbortSignal
 }
 
-export type PeerAnswer = {
+export type PeerResponse = {
   status: number
   headers: IncomingHttpHeaders
   /** As it comes, no faster than it is read. */
@@ -27,16 +27,16 @@ export type PeerAnswer = {
 }
 
 /** All calls to other nodes; each rejects with PeerError, or with the reason of an abort. */
-export type Dial = {
+export type PeerClient = {
   /** GET; the body must be read, or the signal aborted. */
-  open(place: PeerPlace, call: PeerCall): Promise<PeerAnswer>
+  open(place: PeerAddress, call: PeerRequest): Promise<PeerResponse>
   /** GET, with the whole body; `answerMs` is for all of it. */
   read(
-    place: PeerPlace,
-    call: PeerCall & { mostBytes: number },
+    place: PeerAddress,
+    call: PeerRequest & { maxBytes: number },
   ): Promise<{ status: number; headers: IncomingHttpHeaders; body: Buffer }>
   /** CONNECT: a bare connection to what `path` names there. */
-  tunnel(place: PeerPlace, call: PeerCall): Promise<Duplex>
+  tunnel(place: PeerAddress, call: PeerRequest): Promise<Duplex>
   close(): void
 }
 
@@ -47,7 +47,7 @@ const MOST_CONNECTIONS = 256
 const TRIES = 3
 
 /** Connections to the channels of other nodes, kept for a while and used again. */
-export const createDial = (credentials: Credentials): Dial => {
+export const createPeerClient = (credentials: PeerCredentials): PeerClient => {
   const tls = clientTls(credentials)
   const agent = new Agent({
     ...tls,
@@ -57,8 +57,8 @@ export const createDial = (credentials: Credentials): Dial => {
     maxTotalSockets: MOST_CONNECTIONS,
   })
 
-  const open = async (place: PeerPlace, call: PeerCall): Promise<PeerAnswer> => {
-    const until = within(call.signal, call.answerMs, () => timedOut(place, call))
+  const open = async (place: PeerAddress, call: PeerRequest): Promise<PeerResponse> => {
+    const until = createTimeoutSignal(call.signal, call.answerMs, () => timedOut(place, call))
     const { signal } = until
     try {
       const answer = await openOnce(agent, place, { ...call, signal })
@@ -71,17 +71,19 @@ export const createDial = (credentials: Credentials): Dial => {
   }
   return {
     open,
-    read: async (place, { mostBytes, ...call }) => {
-      const until = within(call.signal, call.answerMs, () => timedOut(place, call))
+    read: async (place, { maxBytes, ...call }) => {
+      const until = createTimeoutSignal(call.signal, call.answerMs, () => timedOut(place, call))
       try {
         const { body, ...answer } = await open(place, { ...call, signal: until.signal })
-        return { ...answer, body: await gather(body, place, mostBytes) }
+        return { ...answer, body: await gather(body, place, maxBytes) }
       } finally {
         until.end()
       }
     },
     tunnel: async (place, call) => {
-      const { signal, end } = within(call.signal, call.answerMs, () => timedOut(place, call))
+      const { signal, end } = createTimeoutSignal(call.signal, call.answerMs, () =>
+        timedOut(place, call),
+      )
       try {
         // Not on a kept connection, which may have ended.
         const how = { agent: new Agent(tls), method: 'CONNECT', path: call.path, signal }
@@ -102,7 +104,7 @@ export const createDial = (credentials: Credentials): Dial => {
 
 type Opened = { status: number; headers: IncomingHttpHeaders; body: IncomingMessage }
 
-const openOnce = async (agent: Agent, place: PeerPlace, call: PeerCall): Promise<Opened> => {
+const openOnce = async (agent: Agent, place: PeerAddress, call: PeerRequest): Promise<Opened> => {
   for (let tries = 1; ; tries++) {
     const { answer, wasKept } = ask(agent, place, call)
     try {
@@ -119,7 +121,7 @@ const openOnce = async (agent: Agent, place: PeerPlace, call: PeerCall): Promise
   }
 }
 
-const ask = (agent: Agent, { host, port }: PeerPlace, { path, headers, signal }: PeerCall) => {
+const ask = (agent: Agent, { host, port }: PeerAddress, { path, headers, signal }: PeerRequest) => {
   const asked = request({
     agent,
     host,
@@ -141,8 +143,8 @@ const ask = (agent: Agent, { host, port }: PeerPlace, { path, headers, signal }:
 /** What breaks it off is told as ours. */
 async function* bodyOf(
   body: IncomingMessage,
-  place: PeerPlace,
-  { signal, end }: Within,
+  place: PeerAddress,
+  { signal, end }: TimeoutSignal,
 ): AsyncGenerator<Buffer, void, undefined> {
   try {
     yield* body as AsyncIterable<Buffer>
@@ -156,15 +158,15 @@ async function* bodyOf(
 
 const gather = async (
   body: AsyncIterable<Buffer>,
-  place: PeerPlace,
-  mostBytes: number,
+  place: PeerAddress,
+  maxBytes: number,
 ): Promise<Buffer> => {
   const pieces: Buffer[] = []
   let bytes = 0
   for await (const piece of body) {
     bytes += piece.length
-    if (bytes > mostBytes) {
-      const why = `it sends more than ${mostBytes} bytes`
+    if (bytes > maxBytes) {
+      const why = `it sends more than ${maxBytes} bytes`
       throw new PeerError('peer-answer', `${deed(place)}: ${why}`)
     }
     pieces.push(piece)
@@ -172,15 +174,15 @@ const gather = async (
   return Buffer.concat(pieces)
 }
 
-const deed = ({ host, port, id }: PeerPlace): string => {
+const deed = ({ host, port, id }: PeerAddress): string => {
   const address = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
   return id === undefined ? `ask the node at ${address}` : `ask ${id} at ${address}`
 }
 
-const timedOut = (place: PeerPlace, { answerMs }: Pick<PeerCall, 'answerMs'>): PeerError =>
+const timedOut = (place: PeerAddress, { answerMs }: Pick<PeerRequest, 'answerMs'>): PeerError =>
   new PeerError('peer-timeout', `${deed(place)}: no answer within ${answerMs} ms`, {
     retryable: true,
   })
 
-const failureOf = (place: PeerPlace, error: unknown, signal: AbortSignal): unknown =>
-  signal.aborted ? signal.reason : peerErrorOf(deed(place), error)
+const failureOf = (place: PeerAddress, error: unknown, signal: AbortSignal): unknown =>
+  signal.aborted ? signal.reason : toPeerError(deed(place), error)

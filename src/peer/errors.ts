@@ -20,7 +20,7 @@ export class PeerError extends SerfnodeError<PeerErrorCode> {}
 const isHandshake = (code: string): boolean => /^ERR_(SSL|TLS)_/.test(code) || code === 'EPROTO'
 
 /** What went wrong with a connection, in our words; `deed` is the beginning of the message. */
-export const peerErrorOf = (deed: string, cause: unknown): PeerError => {
+export const toPeerError = (deed: string, cause: unknown): PeerError => {
   if (cause instanceof PeerError) return cause
   const code = String((cause as NodeJS.ErrnoException)?.code ?? '')
   if (isHandshake(code)) {

@@ -1,5 +1,5 @@
-import type { Dial } from './dial.ts'
-import { type PeerMember, peerPlace } from './place.ts'
+import type { PeerClient } from './dial.ts'
+import { findPeerAddress, type PeerMember } from './place.ts'
 
 /** How long a member may take to answer. */
 const PROBE_MS = 1_000
@@ -9,18 +9,18 @@ const MOST_BYTES = 4_096
 export type Probe = (member: PeerMember, signal: AbortSignal) => Promise<boolean> | undefined
 
 /** What time it is at a member, in unix ms, to the second. */
-export type OnTime = (id: string, time: number) => void
+export type PeerTimeListener = (id: string, time: number) => void
 
 /**
  * Asks the channel of a member for `/healthz`, within a second. `dial` gives undefined as long as the
  * secret is not known, and in a cluster that has none.
  */
 export const createProbe =
-  (dial: () => Dial | undefined, onTime: OnTime = () => {}): Probe =>
+  (dial: () => PeerClient | undefined, onTime: PeerTimeListener = () => {}): Probe =>
   (member, signal) => {
-    const [place, by] = [peerPlace(member), dial()]
+    const [place, by] = [findPeerAddress(member), dial()]
     if (place === undefined || by === undefined) return undefined
-    const call = { path: '/healthz', answerMs: PROBE_MS, mostBytes: MOST_BYTES, signal }
+    const call = { path: '/healthz', answerMs: PROBE_MS, maxBytes: MOST_BYTES, signal }
     return by.read(place, call).then(
       ({ status, headers }) => {
         const time = Date.parse(headers.date ?? '')

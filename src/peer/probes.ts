@@ -1,9 +1,9 @@
 import { createFeed } from '../catalog/feed.ts'
-import { steadyNow } from '../lib/steady-now.ts'
+import { monotonicNow } from '../lib/steady-now.ts'
 import { pause } from '../lib/wait.ts'
 
 /** A member as probing needs it. */
-export type Probed = { id: string }
+export type ProbeTarget = { id: string }
 
 /** Whether one member was reached lately, on the peer channel or at the port of its gossip. */
 export type ProbeState = {
@@ -19,18 +19,18 @@ export type ProbeState = {
 }
 
 /** What the probes tell the rest of the node. */
-export type Probes = {
+export type ProbeResults = {
   of(id: string): ProbeState
   /**
    * Since when this node has reached less than half of those it asked (unix ms); undefined while it
    * reaches more, and until it is so in three rounds in a row.
    */
-  lonelySince(): number | undefined
+  isolatedSince(): number | undefined
   /** An item after each round that changed something; ends when the signal aborts. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
 }
 
-export type ProbesOptions<Member extends Probed> = {
+export type ProberOptions<Member extends ProbeTarget> = {
   /** Whom to ask: all others that are there or missing. */
   members(): readonly Member[]
   /** Whether its channel answers; undefined when it has none. */
@@ -64,9 +64,9 @@ const UNKNOWN: ProbeState = {
  * itself cut off, and never says so. Who does not answer on the channel is tried at the port of
  * its gossip, so that a closed port is not taken for a cut.
  */
-export const createProbes = <Member extends Probed>(options: ProbesOptions<Member>) => {
+export const createProber = <Member extends ProbeTarget>(options: ProberOptions<Member>) => {
   const { members, channel, gossip, signal } = options
-  const { now = steadyNow, random = Math.random, wait = pause } = options
+  const { now = monotonicNow, random = Math.random, wait = pause } = options
   const states = new Map<string, ProbeState & { channelMisses: number }>()
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
   let turn: string[] = []
@@ -139,7 +139,7 @@ export const createProbes = <Member extends Probed>(options: ProbesOptions<Membe
 
   return {
     of: (id: string): ProbeState => states.get(id) ?? UNKNOWN,
-    lonelySince: () => (isLonely() ? lastGood : undefined),
+    isolatedSince: () => (isLonely() ? lastGood : undefined),
     changes: (until: AbortSignal) => feed.read(until),
     /** Asks until the signal aborts. */
     run: async (): Promise<void> => {
@@ -150,7 +150,7 @@ export const createProbes = <Member extends Probed>(options: ProbesOptions<Membe
         await wait(Math.max(0, ROUND_MS - (now() - start)), signal)
       }
     },
-  } satisfies Probes & { run(): Promise<void> }
+  } satisfies ProbeResults & { run(): Promise<void> }
 }
 
 const verdict = (

@@ -2,7 +2,7 @@ import { constants } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
 
 /** Who this node is on the channel, and the key by which it proves it. */
-export type Credentials = {
+export type PeerCredentials = {
   /** 32 bytes derived from the cluster's secret. */
   key: Buffer
   /** `<cluster id>/<member id>`. */
@@ -25,26 +25,26 @@ const SUITE: SecureContextOptions = {
 const IDENTITY = /^([0-9a-f]{16})\/([\w.-]{1,128})$/
 
 /** The cluster and the member in an identity; undefined when it is none. */
-export const readIdentity = (text: string): { cluster: string; member: string } | undefined => {
+export const parseIdentity = (text: string): { cluster: string; member: string } | undefined => {
   const [, cluster, member] = IDENTITY.exec(text) ?? []
   return cluster === undefined || member === undefined ? undefined : { cluster, member }
 }
 
-export const identityOf = (cluster: string, member: string): string => `${cluster}/${member}`
+export const formatIdentity = (cluster: string, member: string): string => `${cluster}/${member}`
 
 /** Options of the end that is called: only members of the same cluster come through. */
-export const serverTls = ({ key, identity }: Credentials): TlsOptions => {
-  const own = readIdentity(identity)?.cluster
+export const serverTls = ({ key, identity }: PeerCredentials): TlsOptions => {
+  const own = parseIdentity(identity)?.cluster
   return {
     ...SUITE,
     handshakeTimeout: 3_000,
     // One that names another cluster, or nothing of ours, need not be tried.
-    pskCallback: (_socket, text) => (readIdentity(text)?.cluster === own ? key : null),
+    pskCallback: (_socket, text) => (parseIdentity(text)?.cluster === own ? key : null),
   }
 }
 
 /** Options of the end that calls, for `https.Agent`. */
-export const clientTls = ({ key, identity }: Credentials) => ({
+export const clientTls = ({ key, identity }: PeerCredentials) => ({
   secureContext: createSecureContext(SUITE),
   servername: '',
   pskCallback: () => ({ psk: key, identity }),

@@ -1,14 +1,18 @@
-import { misfit } from './fit.ts'
+import { checkConstraints } from './fit.ts'
 import type { Slot } from './slots.ts'
-import type { View } from './view.ts'
-import { type Host, hostName, type Service, type Work } from './work.ts'
+import type { ClusterView } from './view.ts'
+import { type ClusterState, type HostRecord, hostName, type ServiceRecord } from './work.ts'
 
-type Known = Pick<View, 'work' | 'slots'>
+type Known = Pick<ClusterView, 'work' | 'slots'>
 
 const folderOf = (replica: string): string => `${replica}/folder`
 
 /** Of the hosts that have some data, the one that used it last; all of them if none ever did. */
-const lastUsers = (work: Work, datum: string, has: (host: Host) => boolean): string[] => {
+const lastUsers = (
+  work: ClusterState,
+  datum: string,
+  has: (host: HostRecord) => boolean,
+): string[] => {
   const all = [...work.hosts].filter(([, host]) => has(host))
   const last = Math.max(...all.map(([, { used }]) => used[datum] ?? 0))
   return all.flatMap(([id, { used }]) => ((used[datum] ?? 0) === last ? id : []))
@@ -26,12 +30,12 @@ const withVolume = (volume: string, { work, slots }: Known): string[] => {
 }
 
 /** For each part of a replica's data that exists, the hosts that have it. */
-export const dataOf = ({ key, service, only }: Slot, known: Known): string[][] => {
+export const locateData = ({ key, service, only }: Slot, known: Known): string[][] => {
   const { volumes, has_data, has_folder, constraints } = service.spec.placement
   if (!has_data || only !== undefined) return []
   // Nobody sees that a folder was moved, so the file has to name its new host.
   const isNamed = constraints.some((one) => one.key === 'node.hostname' && one.is)
-  const hasOwn = ({ data, claims, used }: Host): boolean =>
+  const hasOwn = ({ data, claims, used }: HostRecord): boolean =>
     data.includes(key) ||
     claims[key]?.copy !== undefined ||
     (has_folder && !isNamed && used[folderOf(key)] !== undefined)
@@ -42,12 +46,12 @@ export const dataOf = ({ key, service, only }: Slot, known: Known): string[][] =
 }
 
 /** What a host has used, after it has begun to hold these replicas. */
-export const usedAfter = (
-  used: Host['used'],
+export const recordDataUse = (
+  used: HostRecord['used'],
   begun: readonly Slot[],
-  work: Work,
+  work: ClusterState,
   clock: number,
-): Host['used'] => {
+): HostRecord['used'] => {
   const data = begun.flatMap(({ key, service: { spec } }) =>
     spec.placement.has_data
       ? [key, ...spec.placement.volumes, ...(spec.placement.has_folder ? [folderOf(key)] : [])]
@@ -59,9 +63,9 @@ export const usedAfter = (
 }
 
 /** Why the replicas of a service would get an empty volume or folder by this change; undefined: they would not. */
-export const whyEmpty = (
+export const checkDataLoss = (
   name: string,
-  next: Pick<Service, 'spec' | 'home'>,
+  next: Pick<ServiceRecord, 'spec' | 'home'>,
   known: Known,
 ): string | undefined => {
   const { work, slots } = known
@@ -72,13 +76,15 @@ export const whyEmpty = (
   const lacks = (id: string): string | undefined => {
     const volume = volumes.find((one) => {
       const there = withVolume(one, known)
-      const first = misfit(next, next.home, work) ? hosts[0] : next.home
+      const first = checkConstraints(next, next.home, work) ? hosts[0] : next.home
       return (
         !before.volumes.includes(one) && (there.length > 0 ? !there.includes(id) : id !== first)
       )
     })
     if (volume !== undefined) return `does not have the volume ${volume}`
-    return of_home.some((one) => !before.of_home.includes(one)) ? misfit(next, id, work) : undefined
+    return of_home.some((one) => !before.of_home.includes(one))
+      ? checkConstraints(next, id, work)
+      : undefined
   }
   const wrong = hosts.find(lacks)
   return wrong && `${name} runs on ${hostName(work, wrong)}, which ${lacks(wrong)}`

@@ -1,24 +1,30 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../records/table.ts'
-import { usedAfter } from './data.ts'
-import { followUp } from './follow-up.ts'
-import { afterStart, type Claims, type Local, ownClaims, withLocal } from './own-claims.ts'
-import { place } from './place.ts'
-import { createPresence, type SeenMember } from './presence.ts'
-import { createReadWork } from './read-work.ts'
-import type { View } from './view.ts'
-import { overruled } from './wishes.ts'
-import type { HostFacts, Work } from './work.ts'
+import { recordDataUse } from './data.ts'
+import { advanceRollouts } from './follow-up.ts'
+import {
+  advanceClaims,
+  type Claims,
+  type LocalReplicas,
+  suspendAfterRestart,
+  syncWithContainers,
+} from './own-claims.ts'
+import { placeReplicas } from './place.ts'
+import { createLivenessTracker, type ObservedMember } from './presence.ts'
+import { createStateDecoder } from './read-work.ts'
+import type { ClusterView } from './view.ts'
+import { findLostEdits } from './wishes.ts'
+import type { ClusterState, HostFacts } from './work.ts'
 
 /** Long enough for a claim to reach all hosts. */
 const SETTLE_MS = 600
 /** A claim is made, and held; its service is settled. */
 const MOST_ROUNDS = 5
 
-export type Look = {
+export type SchedulerInput = {
   facts: HostFacts
-  local: Local
-  members: readonly SeenMember[]
+  local: LocalReplicas
+  members: readonly ObservedMember[]
   /** Ms of a clock that nobody sets. */
   now: number
   /** Unix ms. */
@@ -29,7 +35,7 @@ export type Look = {
  * All that the host `self` decides, for one life of its agent. It reads and writes the table and touches nothing
  * else. The result is to be called after every change, and at `wakeAt`.
  */
-export const createDecider = ({
+export const createScheduler = ({
   self,
   table,
   hasPeer,
@@ -38,28 +44,28 @@ export const createDecider = ({
   table: Table
   hasPeer: boolean
 }) => {
-  const readWork = createReadWork()
-  const findPresence = createPresence(self, hasPeer, table.hasHeard)
+  const readWork = createStateDecoder()
+  const findPresence = createLivenessTracker(self, hasPeer, table.hasHeard)
   const newSince = new Map<string, number>()
-  let known: Work = readWork(table.all())
+  let known: ClusterState = readWork(table.all())
   const kept = known.hosts.get(self)?.claims ?? {}
   let used = known.hosts.get(self)?.used ?? {}
   let claims: Claims | undefined
 
-  const round = ({ facts, local, members, now, clock }: Look) => {
+  const round = ({ facts, local, members, now, clock }: SchedulerInput) => {
     const notice = (key: string, text: string) => table.put(`notice/${key}`, { text, at: clock })
     const read = readWork(table.all())
-    for (const { name, text } of overruled(known, read)) notice(`overruled/${name}`, text)
+    for (const { name, text } of findLostEdits(known, read)) notice(`overruled/${name}`, text)
     known = read
-    const seen = withLocal(claims ?? afterStart(kept, local), local, read)
+    const seen = syncWithContainers(claims ?? suspendAfterRestart(kept, local), local, read)
     const own = { ...facts, isWaking: true, used, claims: seen }
     const work = { ...read, hosts: new Map(read.hosts).set(self, own) }
     const { presence, isWaking, wakeAt } = findPresence(work, members, now)
     own.isWaking = isWaking
-    const view: View = { self, work, presence, slots: place(work, presence) }
+    const view: ClusterView = { self, work, presence, slots: placeReplicas(work, presence) }
 
     for (const key of newSince.keys()) if (seen[key]?.phase !== 'new') newSince.delete(key)
-    claims = ownClaims(view, {
+    claims = advanceClaims(view, {
       clock,
       hasWaited: (key) => {
         const since = newSince.get(key) ?? now
@@ -75,15 +81,15 @@ export const createDecider = ({
     const begun = view.slots.filter(
       ({ key }) => seen[key]?.phase === 'new' && claims?.[key]?.phase === 'held',
     )
-    used = usedAfter(used, begun, work, clock)
-    const amendments = isWaking ? [] : followUp(view)
+    used = recordDataUse(used, begun, work, clock)
+    const amendments = isWaking ? [] : advanceRollouts(view)
     for (const { name, value, weight } of amendments) table.amend(`service/${name}`, value, weight)
     const ends = [...newSince.values()].map((since) => since + SETTLE_MS).filter((at) => at > now)
     const isOver = amendments.length === 0 && isDeepStrictEqual(claims, seen)
     return { view, own, isOver, wakeAt: isOver ? Math.min(wakeAt, ...ends) : now }
   }
 
-  return (look: Look): { view: View; wakeAt: number } => {
+  return (look: SchedulerInput): { view: ClusterView; wakeAt: number } => {
     let found = round(look)
     for (let rounds = 1; !found.isOver && rounds < MOST_ROUNDS; rounds++) found = round(look)
     const key = `host/${self}`

@@ -1,20 +1,20 @@
-import type { Elsewhere } from '../replicas/service-ways.ts'
-import type { View } from './view.ts'
-import { serviceOf } from './work.ts'
+import type { RemoteReplicas } from '../replicas/service-ways.ts'
+import type { ClusterView } from './view.ts'
+import { replicaService } from './work.ts'
 
 /** By service: the other hosts on which it runs. `addresses` are by member name. */
-export const elsewhere = (
-  { self, work, presence }: View,
+export const findRemoteBackends = (
+  { self, work, presence }: ClusterView,
   addresses: ReadonlyMap<string, string>,
-): Map<string, Elsewhere[]> => {
-  const found = new Map<string, Elsewhere[]>()
+): Map<string, RemoteReplicas[]> => {
+  const found = new Map<string, RemoteReplicas[]>()
   for (const [id, { member, forwarder: port, claims }] of work.hosts) {
     const ip = addresses.get(member)
     if (id === self || presence.get(id) !== 'here' || !ip || !port) continue
     const ready = new Map<string, number>()
     for (const [key, { phase, copy }] of Object.entries(claims)) {
       if (phase === 'going' || !copy?.serves) continue
-      const name = serviceOf(key)
+      const name = replicaService(key)
       ready.set(name, (ready.get(name) ?? 0) + Number(copy.serves === 'ready'))
     }
     for (const [name, count] of ready) {

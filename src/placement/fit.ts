@@ -1,11 +1,16 @@
-import type { Constraint } from '../replicas/spec.ts'
-import { type Host, hostName, type Service, type Work } from './work.ts'
+import type { PlacementConstraint } from '../replicas/spec.ts'
+import { type ClusterState, type HostRecord, hostName, type ServiceRecord } from './work.ts'
 
 export const DRAINED = 'is drained'
 
 const ARCHS: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' }
 
-const holds = ({ key, is, value }: Constraint, id: string, host: Host, work: Work): boolean => {
+const holds = (
+  { key, is, value }: PlacementConstraint,
+  id: string,
+  host: HostRecord,
+  work: ClusterState,
+): boolean => {
   // No host is a manager, and each does what a manager and a worker of Swarm do.
   if (key === 'node.role') return true
   if (key === 'node.platform.arch') return (host.arch === (ARCHS[value] ?? value)) === is
@@ -18,10 +23,10 @@ const holds = ({ key, is, value }: Constraint, id: string, host: Host, work: Wor
 }
 
 /** Why a service cannot run on a host, whatever else runs there; undefined: it can. */
-export const misfit = (
-  { spec, home }: Pick<Service, 'spec' | 'home'>,
+export const checkConstraints = (
+  { spec, home }: Pick<ServiceRecord, 'spec' | 'home'>,
   id: string,
-  work: Work,
+  work: ClusterState,
 ): string | undefined => {
   const host = work.hosts.get(id)
   if (!host) return 'is not known'
@@ -38,11 +43,11 @@ export const misfit = (
 }
 
 /** What the replicas of a host add up to. */
-export type Load = { count: number; memory: number; cpus: number; of: Map<string, number> }
+export type HostLoad = { count: number; memory: number; cpus: number; of: Map<string, number> }
 
-export const noLoad = (): Load => ({ count: 0, memory: 0, cpus: 0, of: new Map() })
+export const emptyLoad = (): HostLoad => ({ count: 0, memory: 0, cpus: 0, of: new Map() })
 
-export const addLoad = (load: Load, name: string, { spec }: Service, times = 1): void => {
+export const addLoad = (load: HostLoad, name: string, { spec }: ServiceRecord, times = 1): void => {
   load.count += times
   load.memory += times * spec.placement.memory
   load.cpus += times * spec.placement.cpus
@@ -50,11 +55,11 @@ export const addLoad = (load: Load, name: string, { spec }: Service, times = 1):
 }
 
 /** Why a host has no room for one more replica; undefined: it has. */
-export const noRoom = (
+export const checkCapacity = (
   name: string,
-  { spec }: Service,
-  host: Host,
-  load: Load,
+  { spec }: ServiceRecord,
+  host: HostRecord,
+  load: HostLoad,
 ): string | undefined => {
   const { memory, cpus, most_per_host = Number.POSITIVE_INFINITY } = spec.placement
   if ((load.of.get(name) ?? 0) >= most_per_host) return 'has max_replicas_per_node already'

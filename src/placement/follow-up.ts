@@ -1,42 +1,46 @@
-import type { Trouble } from '../replicas/copies.ts'
-import { servicesLeft } from './own-share.ts'
-import { byService, isSettled } from './slots.ts'
-import type { View } from './view.ts'
-import { namesOf, type Service } from './work.ts'
+import type { ReplicaFailure } from '../replicas/copies.ts'
+import { servicesWithClaims } from './own-share.ts'
+import { groupByService, isUpToDate } from './slots.ts'
+import type { ClusterView } from './view.ts'
+import { type ServiceRecord, splitServiceKey } from './work.ts'
 
 /** A change that any host may make to the record of a service. A failure weighs more than a success. */
-export type Amendment = { name: string; value: Service | Pick<Service, 'wishes'>; weight: 1 | 2 }
+export type ServiceAmendment = {
+  name: string
+  value: ServiceRecord | Pick<ServiceRecord, 'wishes'>
+  weight: 1 | 2
+}
 
 /** Updates that are done, or have failed and go back; services that have ended. */
-export const followUp = (view: View): Amendment[] => {
+export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
   const { services } = view.work
-  const slots = byService(view.slots)
+  const slots = groupByService(view.slots)
 
   const troubleOf = (
     name: string,
-    { spec: { version, needs }, isBack }: Service,
-  ): Trouble | undefined => {
+    { spec: { version, needs }, isBack }: ServiceRecord,
+  ): ReplicaFailure | undefined => {
     const troubles = (slots.get(name) ?? []).map(({ owner }) => owner?.claim.copy?.trouble)
     // A new version must not start on the success of the old version of its migration.
     const job = needs.find(
       ({ service, condition }) =>
         condition === 'service_completed_successfully' &&
-        services.get(`${namesOf(name)[0]}/${service}`)?.refused,
+        services.get(`${splitServiceKey(name)[0]}/${service}`)?.refused,
     )
     if (job && !isBack) return { version, reason: `${job.service} has failed`, lines: [] }
     return troubles.find((one) => one?.version === version)
   }
 
-  return [...services].flatMap(([name, service]): Amendment | [] => {
+  return [...services].flatMap(([name, service]): ServiceAmendment | [] => {
     if (service.isGoing) {
-      return servicesLeft(view).has(name)
+      return servicesWithClaims(view).has(name)
         ? []
         : { name, value: { wishes: service.wishes }, weight: 2 }
     }
     if (service.isProven) return []
     const { before, homeBefore: home = service.home, ...rest } = service
     const all = slots.get(name) ?? []
-    if (all.every(isSettled) && (all.length > 0 || before)) {
+    if (all.every(isUpToDate) && (all.length > 0 || before)) {
       const previous = before && { previous: { spec: before, home } }
       return { name, value: { ...rest, ...previous, isProven: true }, weight: 1 }
     }

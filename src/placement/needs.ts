@@ -1,7 +1,7 @@
-import type { ServiceNeed } from '../replicas/spec.ts'
-import type { Presence } from './presence.ts'
+import type { ServiceDependency } from '../replicas/spec.ts'
+import type { LivenessMap } from './presence.ts'
 import type { Slot } from './slots.ts'
-import { namesOf, type Service } from './work.ts'
+import { type ServiceRecord, splitServiceKey } from './work.ts'
 
 const WORDS = {
   service_started: '',
@@ -9,7 +9,7 @@ const WORDS = {
   service_completed_successfully: ' to succeed',
 }
 
-const meets = ({ owner, service }: Slot, { condition }: ServiceNeed): boolean => {
+const meets = ({ owner, service }: Slot, { condition }: ServiceDependency): boolean => {
   const copy = owner?.claim.copy
   if (copy?.version !== service.spec.version) return false
   if (condition === 'service_started') return copy.hasRun || copy.isReady
@@ -17,14 +17,14 @@ const meets = ({ owner, service }: Slot, { condition }: ServiceNeed): boolean =>
 }
 
 /** What a service waits for before it starts, on any host: each other service with the words for it. */
-export const unmetNeeds = (
+export const unmetDependencies = (
   name: string,
-  { spec, isProven }: Service,
+  { spec, isProven }: ServiceRecord,
   slots: ReadonlyMap<string, readonly Slot[]>,
-  presence: Presence,
+  presence: LivenessMap,
 ): { name: string; text: string }[] =>
   spec.needs.flatMap((need) => {
-    const other = `${namesOf(name)[0]}/${need.service}`
+    const other = `${splitServiceKey(name)[0]}/${need.service}`
     const all = slots.get(other) ?? []
     const isMet = (slot: Slot): boolean => meets(slot, need)
     const isLost = ({ owner, stuck }: Slot): boolean =>

@@ -1,20 +1,23 @@
 import { hasFields, isFlag, isLike, isMapOf, mayBe } from '../lib/is.ts'
 import type { Table } from '../records/table.ts'
-import type { View } from './view.ts'
-import { WishError } from './wishes.ts'
+import type { ClusterView } from './view.ts'
+import { SchedulerError } from './wishes.ts'
 
 /** The id of the host with this name or id. Throws WishError. */
-export const hostCalled = ({ work: { hosts } }: View, wanted: string): string => {
+export const resolveHostId = ({ work: { hosts } }: ClusterView, wanted: string): string => {
   const [found, second] = [...hosts].filter(([id, { name }]) => id === wanted || name === wanted)
   if (found && second) {
-    throw new WishError(
+    throw new SchedulerError(
       'conflict',
       `several hosts are called ${wanted}; give an id: ${found[0]}, ${second[0]}`,
     )
   }
   if (found) return found[0]
   const names = [...hosts.values()].map(({ name }) => name).join(', ')
-  throw new WishError('not-found', `there is no host ${wanted.slice(0, 70)}; there are: ${names}`)
+  throw new SchedulerError(
+    'not-found',
+    `there is no host ${wanted.slice(0, 70)}; there are: ${names}`,
+  )
 }
 
 /** A label with an empty text is removed. */
@@ -27,17 +30,22 @@ const isGiven = hasFields({
 }) as (value: unknown) => value is Given
 
 /** Writes what a person wants of a host. Throws WishError. */
-export const order = (table: Table, view: View, host: string, given: unknown): void => {
+export const updateHostSpec = (
+  table: Table,
+  view: ClusterView,
+  host: string,
+  given: unknown,
+): void => {
   if (!isGiven(given)) {
-    throw new WishError(
+    throw new SchedulerError(
       'payload',
       'drained and forget are true or false, and labels are short texts',
     )
   }
-  const id = hostCalled(view, host)
+  const id = resolveHostId(view, host)
   if (given.forget) {
     if (view.presence.get(id) === 'here') {
-      throw new WishError('conflict', `${host} is up; first run there: serfnode leave`)
+      throw new SchedulerError('conflict', `${host} is up; first run there: serfnode leave`)
     }
     const births = Object.values(view.work.hosts.get(id)?.claims ?? {}).map(({ born }) => born)
     table.put(`order/${id}`, { forgotten: Math.max(0, ...births) })

@@ -1,20 +1,27 @@
-import type { Copy } from '../replicas/copies.ts'
-import { isGone, majorityOf } from './presence.ts'
+import type { ReplicaReport } from '../replicas/copies.ts'
+import { isDown, quorumMargin } from './presence.ts'
 import { isAtRest, type Slot } from './slots.ts'
-import type { View } from './view.ts'
-import { type Claim, hostName, namesOf, serviceOf, type Work, wishOf } from './work.ts'
+import type { ClusterView } from './view.ts'
+import {
+  type Claim,
+  type ClusterState,
+  hostName,
+  replicaService,
+  serviceRevision,
+  splitServiceKey,
+} from './work.ts'
 
 export type Claims = Readonly<Record<string, Claim>>
 
 /** What is on this host's engine, by the keys of replicas. */
-export type Local = {
+export type LocalReplicas = {
   containers: ReadonlyMap<string, { createdAt: number; isRunning: boolean }>
   /** Absent until the supervision has looked at them. */
-  copies?: ReadonlyMap<string, Copy> | undefined
+  copies?: ReadonlyMap<string, ReplicaReport> | undefined
 }
 
 /** The claims of a host that starts: what does not run may have been taken over meanwhile. */
-export const afterStart = (claims: Claims, { containers }: Local): Claims =>
+export const suspendAfterRestart = (claims: Claims, { containers }: LocalReplicas): Claims =>
   Object.fromEntries(
     Object.entries(claims).map(([key, claim]) => {
       if (claim.phase === 'going' || containers.get(key)?.isRunning) return [key, claim]
@@ -24,19 +31,28 @@ export const afterStart = (claims: Claims, { containers }: Local): Claims =>
   )
 
 /** The claims with what is seen of their containers. A container without a claim gets one. */
-export const withLocal = (claims: Claims, { containers, copies }: Local, work: Work): Claims => {
+export const syncWithContainers = (
+  claims: Claims,
+  { containers, copies }: LocalReplicas,
+  work: ClusterState,
+): Claims => {
   const all = { ...claims }
   for (const [key, { createdAt, isRunning }] of containers) {
-    if (all[key] || !work.projects.has(namesOf(key)[0])) continue
+    if (all[key] || !work.projects.has(splitServiceKey(key)[0])) continue
     const phase = isRunning ? 'held' : 'asleep'
     all[key] = { phase, born: createdAt, why: 'its container was there', wish: 0 }
   }
   return Object.fromEntries(
     Object.entries(all).flatMap(([key, { copy: before, ...claim }]) => {
       if (claim.phase === 'going' && !containers.has(key)) return []
-      const service = work.services.get(serviceOf(key))
+      const service = work.services.get(replicaService(key))
       const copy = copies && claim.phase !== 'going' ? copies.get(key) : before
-      return [[key, { ...claim, ...(service && { wish: wishOf(service) }), ...(copy && { copy }) }]]
+      return [
+        [
+          key,
+          { ...claim, ...(service && { wish: serviceRevision(service) }), ...(copy && { copy }) },
+        ],
+      ]
     }),
   )
 }
@@ -51,16 +67,19 @@ type Moment = {
 }
 
 /** What this host claims, keeps and gives up after a look at the cluster. Unchanged claims are the same objects. */
-export const ownClaims = ({ self, work, presence, slots }: View, moment: Moment): Claims => {
+export const advanceClaims = (
+  { self, work, presence, slots }: ClusterView,
+  moment: Moment,
+): Claims => {
   const { claims = {}, isWaking = true } = work.hosts.get(self) ?? {}
-  const majority = majorityOf(presence)
+  const majority = quorumMargin(presence)
 
   const decide = (slot: Slot): Claim | undefined => {
     const { key, service, holders, owner, next, only } = slot
     const mine = holders.find(({ host, claim }) => host === self && claim.phase !== 'going')
     if (!mine && next?.host !== self) return undefined
     const born = Math.max(moment.clock, ...holders.map(({ claim }) => claim.born + 1))
-    if (!mine) return { phase: 'new', born, why: next?.why ?? '', wish: wishOf(service) }
+    if (!mine) return { phase: 'new', born, why: next?.why ?? '', wish: serviceRevision(service) }
     const { claim } = mine
     const { has_data, is_once } = service.spec.placement
     const isBound = has_data || only !== undefined
@@ -83,7 +102,7 @@ export const ownClaims = ({ self, work, presence, slots }: View, moment: Moment)
       const isSafe = !isGuarded || majority > 0 || presence.size <= 2
       return isSafe ? { ...claim, phase: 'held', born } : claim
     }
-    const isFree = holders.every(({ host }) => host === self || isGone(presence.get(host)))
+    const isFree = holders.every(({ host }) => host === self || isDown(presence.get(host)))
     const isSure = only !== undefined || presence.size === 1 || moment.hasWaited(key)
     return isSure && (mayOverlap || isFree) ? { ...claim, phase: 'held' } : claim
   }

@@ -1,36 +1,40 @@
-import type { Projects, ServiceShare } from '../replicas/share.ts'
-import { DRAINED, misfit } from './fit.ts'
-import { unmetNeeds } from './needs.ts'
-import { byService, isSettled } from './slots.ts'
-import type { View } from './view.ts'
-import { namesOf, type Service, serviceOf } from './work.ts'
+import type { HostAssignments, ServiceAssignment } from '../replicas/share.ts'
+import { checkConstraints, DRAINED } from './fit.ts'
+import { unmetDependencies } from './needs.ts'
+import { groupByService, isUpToDate } from './slots.ts'
+import type { ClusterView } from './view.ts'
+import { replicaService, type ServiceRecord, splitServiceKey } from './work.ts'
 
 /** The services of which a host that is here has a replica, or only one that is about to go. */
-export const servicesLeft = ({ work, presence }: View, phase?: 'going'): Set<string> => {
+export const servicesWithClaims = (
+  { work, presence }: ClusterView,
+  phase?: 'going',
+): Set<string> => {
   const left = new Set<string>()
   for (const [id, { claims }] of work.hosts) {
     if (presence.get(id) !== 'here') continue
     for (const [key, claim] of Object.entries(claims)) {
-      if (phase === undefined || claim.phase === phase) left.add(serviceOf(key))
+      if (phase === undefined || claim.phase === phase) left.add(replicaService(key))
     }
   }
   return left
 }
 
 /** What this host is to run now. */
-export const ownShare = (view: View): Projects => {
+export const localAssignments = (view: ClusterView): HostAssignments => {
   const { self, work, presence } = view
-  const slots = byService(view.slots)
+  const slots = groupByService(view.slots)
 
   const isNeeded = (name: string): boolean =>
-    [...servicesLeft(view)].some((other) => {
+    [...servicesWithClaims(view)].some((other) => {
       const { isGoing, spec } = work.services.get(other) ?? {}
       return (
-        isGoing && spec?.needs.some(({ service }) => `${namesOf(other)[0]}/${service}` === name)
+        isGoing &&
+        spec?.needs.some(({ service }) => `${splitServiceKey(other)[0]}/${service}` === name)
       )
     })
 
-  const shareOf = (name: string, service: Service): ServiceShare => {
+  const shareOf = (name: string, service: ServiceRecord): ServiceAssignment => {
     const { spec } = service
     if (service.isGoing) return { spec, numbers: [], ends: isNeeded(name) ? 'later' : 'now' }
     const all = slots.get(name) ?? []
@@ -44,12 +48,12 @@ export const ownShare = (view: View): Projects => {
       const isLeaving = leaves !== undefined && !(leaves === DRAINED && stuck)
       if (hasRun) waits[number] = []
       else if (isLeaving) waits[number] = ['another host']
-      else waits[number] = unmetNeeds(name, service, slots, presence).map(({ text }) => text)
+      else waits[number] = unmetDependencies(name, service, slots, presence).map(({ text }) => text)
     }
     const numbers = Object.keys(waits).map(Number)
     // No process drives an update: it is the turn of the first replica that is not done and whose host is here.
     const first = all.find(
-      (one) => !isSettled(one) && presence.get(one.owner?.host ?? '') === 'here',
+      (one) => !isUpToDate(one) && presence.get(one.owner?.host ?? '') === 'here',
     )
     return {
       spec,
@@ -57,15 +61,16 @@ export const ownShare = (view: View): Projects => {
       waits,
       ...(first &&
         numbers.length > 0 && { turn: (first.only ?? self) === self ? first.number : 0 }),
-      mayCome: all.length > 0 && !spec.placement.has_data && !misfit(service, self, work),
+      isStandby:
+        all.length > 0 && !spec.placement.has_data && !checkConstraints(service, self, work),
     }
   }
 
   const projects = new Map(
-    [...work.projects].map((name) => [name, { services: {} as Record<string, ServiceShare> }]),
+    [...work.projects].map((name) => [name, { services: {} as Record<string, ServiceAssignment> }]),
   )
   for (const [key, service] of work.services) {
-    const [project, name] = namesOf(key)
+    const [project, name] = splitServiceKey(key)
     Object.assign(projects.get(project)?.services ?? {}, { [name]: shareOf(key, service) })
   }
   return Object.fromEntries(projects)

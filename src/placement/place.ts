@@ -1,17 +1,17 @@
 import { quickHash } from '../lib/hash.ts'
-import { dataOf } from './data.ts'
-import { addLoad, type Load, misfit, noLoad, noRoom } from './fit.ts'
-import { isGone, majorityOf, type Presence } from './presence.ts'
-import { type Slot, slotsOf } from './slots.ts'
-import { hostName, type Work } from './work.ts'
+import { locateData } from './data.ts'
+import { addLoad, checkCapacity, checkConstraints, emptyLoad, type HostLoad } from './fit.ts'
+import { isDown, type LivenessMap, quorumMargin } from './presence.ts'
+import { buildSlots, type Slot } from './slots.ts'
+import { type ClusterState, hostName } from './work.ts'
 
 const MOVING = 'see "Moving data" in docs/hosts.md'
 
 /** What each host has, of the replicas that stay where they are. */
-export const loadsOf = (slots: readonly Slot[]): ((host: string) => Load) => {
-  const loads = new Map<string, Load>()
-  const loadOf = (host: string): Load => {
-    const load = loads.get(host) ?? noLoad()
+export const computeLoads = (slots: readonly Slot[]): ((host: string) => HostLoad) => {
+  const loads = new Map<string, HostLoad>()
+  const loadOf = (host: string): HostLoad => {
+    const load = loads.get(host) ?? emptyLoad()
     loads.set(host, load)
     return load
   }
@@ -25,11 +25,11 @@ export const loadsOf = (slots: readonly Slot[]): ((host: string) => Load) => {
  * The rule. Every host applies it to the same records, so nobody has to be asked. A replica stays where it is. One
  * without a host goes to its data, else to the host with the fewest replicas of its service, then the fewest in all.
  */
-export const place = (work: Work, presence: Presence): Slot[] => {
-  const slots = slotsOf(work, presence)
-  const loadOf = loadsOf(slots)
+export const placeReplicas = (work: ClusterState, presence: LivenessMap): Slot[] => {
+  const slots = buildSlots(work, presence)
+  const loadOf = computeLoads(slots)
   const called = (id: string): string => hostName(work, id)
-  const hasMajority = majorityOf(presence) > 0
+  const hasMajority = quorumMargin(presence) > 0
 
   const choose = (slot: Slot): Pick<Slot, 'next' | 'stuck'> => {
     const { key, name, service, only, owner } = slot
@@ -37,7 +37,7 @@ export const place = (work: Work, presence: Presence): Slot[] => {
     if (is_once && !only && !hasMajority) {
       return { stuck: 'waits until more than half of the hosts are there (on_cut: majority)' }
     }
-    const parts = dataOf(slot, { work, slots })
+    const parts = locateData(slot, { work, slots })
     const data = parts[0]?.filter((id) => parts.every((hosts) => hosts.includes(id))) ?? []
     if (parts.length > 0 && data.length === 0) {
       return {
@@ -47,9 +47,9 @@ export const place = (work: Work, presence: Presence): Slot[] => {
     const among = only ? [only] : data.length > 0 ? data : [...work.hosts.keys()]
     const whyNot = (id: string): string | undefined => {
       const host = work.hosts.get(id)
-      if (!host || isGone(presence.get(id))) return 'is gone'
+      if (!host || isDown(presence.get(id))) return 'is gone'
       if (id === owner?.host) return owner.leaves
-      return misfit(service, id, work) ?? noRoom(name, service, host, loadOf(id))
+      return checkConstraints(service, id, work) ?? checkCapacity(name, service, host, loadOf(id))
     }
     const fitting = among.filter((id) => whyNot(id) === undefined)
     if (fitting.length === 0) {
@@ -61,8 +61,9 @@ export const place = (work: Work, presence: Presence): Slot[] => {
     }
     // New volumes are made on one host that all agree on, also during a cut.
     const { home } = service
-    const isForHome = volumes.length > 0 && among.includes(home) && !misfit(service, home, work)
-    if (isForHome && isGone(presence.get(home))) {
+    const isForHome =
+      volumes.length > 0 && among.includes(home) && !checkConstraints(service, home, work)
+    if (isForHome && isDown(presence.get(home))) {
       return { stuck: `waits for ${called(home)}, which may have its data` }
     }
     const wished = isForHome ? home : owner && work.moves.get(key)?.to

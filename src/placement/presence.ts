@@ -1,15 +1,15 @@
-import type { Host, Work } from './work.ts'
+import type { ClusterState, HostRecord } from './work.ts'
 
 /**
  * `here`: alive, and its record is of this life. `unsure`: it keeps what it has, and gets nothing new. `gone`: others
  * take over. `fenced`: gone for so long that it has stopped what must not run twice, should it be cut off.
  */
-export type HostState = 'here' | 'unsure' | 'gone' | 'fenced'
+export type HostLiveness = 'here' | 'unsure' | 'gone' | 'fenced'
 
-export type Presence = ReadonlyMap<string, HostState>
+export type LivenessMap = ReadonlyMap<string, HostLiveness>
 
 /** A member of the cluster; `host`: the id in its tags, if it takes replicas. */
-export type SeenMember = { id: string; status: string; host?: string | undefined }
+export type ObservedMember = { id: string; status: string; host?: string | undefined }
 
 const FAILED_MS = 2_000
 /** A node that leaves may only be restarted, while its replicas go on. */
@@ -20,28 +20,32 @@ const FENCE_MS = 30_000
 /** The record of a host that is back may be outdated; a newer one comes within this time. */
 const NEWS_MS = 1_500
 
-export const isGone = (state: HostState | undefined): boolean =>
+export const isDown = (state: HostLiveness | undefined): boolean =>
   state === 'gone' || state === 'fenced'
 
 /** Above 0 where more than half of all hosts are on this side, below 0 where fewer are. */
-export const majorityOf = (presence: Presence): number =>
-  2 * [...presence.values()].filter((state) => !isGone(state)).length - presence.size
+export const quorumMargin = (presence: LivenessMap): number =>
+  2 * [...presence.values()].filter((state) => !isDown(state)).length - presence.size
 
 /** Finds which hosts are there, as the host `self` sees it. Times are ms of a clock that nobody sets. */
-export const createPresence = (self: string, hasPeer: boolean, hasHeard: () => boolean) => {
-  const away = new Map<string, { since: number; record: Host; backAt?: number }>()
+export const createLivenessTracker = (self: string, hasPeer: boolean, hasHeard: () => boolean) => {
+  const away = new Map<string, { since: number; record: HostRecord; backAt?: number }>()
   const met = new Set<string>()
   let startedAt: number | undefined
   let isWaking = true
 
-  return ({ hosts }: Pick<Work, 'hosts'>, members: readonly SeenMember[], now: number) => {
+  return (
+    { hosts }: Pick<ClusterState, 'hosts'>,
+    members: readonly ObservedMember[],
+    now: number,
+  ) => {
     startedAt ??= now
     const statuses = new Map(members.map(({ id, status }) => [id, status]))
     const alive = members.filter(({ status }) => status === 'alive')
     const tagged = new Set(alive.flatMap(({ host }) => host ?? []))
     const times = [startedAt + START_MS]
 
-    const stateOf = (id: string, record: Host): HostState => {
+    const stateOf = (id: string, record: HostRecord): HostLiveness => {
       if (id === self) return 'here'
       const status = statuses.get(record.member)
       const before = away.get(id)
@@ -61,7 +65,9 @@ export const createPresence = (self: string, hasPeer: boolean, hasHeard: () => b
       times.push(goneAt, since + FENCE_MS)
       return now >= since + FENCE_MS ? 'fenced' : now >= goneAt ? 'gone' : 'unsure'
     }
-    const presence: Presence = new Map([...hosts].map(([id, record]) => [id, stateOf(id, record)]))
+    const presence: LivenessMap = new Map(
+      [...hosts].map(([id, record]) => [id, stateOf(id, record)]),
+    )
     const knowsAll =
       [...presence.keys(), ...tagged].every((id) => presence.get(id) === 'here') &&
       (presence.size === 1 || hasHeard()) &&

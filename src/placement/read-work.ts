@@ -9,9 +9,9 @@ import {
   isText,
   mayBe,
 } from '../lib/is.ts'
-import type { Entry } from '../records/entry.ts'
-import { isServiceKey, isSpec } from '../replicas/check-spec.ts'
-import { namesOf, type Work } from './work.ts'
+import type { TableEntry } from '../records/entry.ts'
+import { isServiceKey, isServiceSpec } from '../replicas/check-spec.ts'
+import { type ClusterState, splitServiceKey } from './work.ts'
 
 const texts = isListOf(isText)
 const isTrouble = hasFields({ version: isText, reason: isText, lines: texts })
@@ -37,12 +37,12 @@ const isPort: Is = (port) => Number.isInteger(port) && Number(port) > 0 && Numbe
 
 const KINDS = {
   service: hasFields({
-    spec: isSpec,
+    spec: isServiceSpec,
     wishes: isMapOf(isNumber),
     home: isText,
-    before: mayBe(isSpec),
+    before: mayBe(isServiceSpec),
     refused: mayBe(isTrouble),
-    previous: mayBe(hasFields({ spec: isSpec, home: isText })),
+    previous: mayBe(hasFields({ spec: isServiceSpec, home: isText })),
   }),
   host: hasFields({
     name: isText,
@@ -64,15 +64,15 @@ const KINDS = {
 }
 
 /** Reads the records of the hosts. One that is not as it should be counts as absent; each is checked once. */
-export const createReadWork = () => {
-  const checked = new WeakMap<Entry, boolean>()
-  return (records: readonly Entry[]): Work => {
+export const createStateDecoder = () => {
+  const checked = new WeakMap<TableEntry, boolean>()
+  return (records: readonly TableEntry[]): ClusterState => {
     const all = records
       .filter(({ key }) => !key.startsWith('service/') || isServiceKey(rest(key)))
       .sort((a, b) => (a.key < b.key ? -1 : 1))
     const under = (kind: string) => all.filter(({ key }) => key.startsWith(`${kind}/`))
     const of = <Value>(kind: keyof typeof KINDS): Map<string, Value> => {
-      const isRight = (entry: Entry): boolean => {
+      const isRight = (entry: TableEntry): boolean => {
         const is = checked.get(entry) ?? KINDS[kind](entry.value)
         checked.set(entry, is)
         return is
@@ -82,7 +82,7 @@ export const createReadWork = () => {
     }
     return {
       services: of('service'),
-      projects: new Set(under('service').map(({ key }) => namesOf(rest(key))[0])),
+      projects: new Set(under('service').map(({ key }) => splitServiceKey(rest(key))[0])),
       hosts: of('host'),
       orders: of('order'),
       moves: of('move'),

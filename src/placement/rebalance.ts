@@ -1,14 +1,14 @@
-import { addLoad, misfit, noRoom } from './fit.ts'
-import { loadsOf } from './place.ts'
+import { addLoad, checkCapacity, checkConstraints } from './fit.ts'
+import { computeLoads } from './place.ts'
 import { isAtRest, type Slot } from './slots.ts'
-import type { View } from './view.ts'
-import type { Move } from './work.ts'
+import type { ClusterView } from './view.ts'
+import type { MoveRequest } from './work.ts'
 
 /** The moves that spread each service over the hosts, and then even out the hosts. Data stays where it is. */
-export const rebalance = ({ work, presence, slots }: View): Map<string, Move> => {
-  const loadOf = loadsOf(slots)
+export const planRebalance = ({ work, presence, slots }: ClusterView): Map<string, MoveRequest> => {
+  const loadOf = computeLoads(slots)
   const hosts = [...work.hosts].filter(([id]) => presence.get(id) === 'here')
-  const moves = new Map<string, Move>()
+  const moves = new Map<string, MoveRequest>()
 
   const tryToMove = ({ key, name, service, owner, only }: Slot, isForLoad: boolean): void => {
     if (!owner || only || moves.has(key) || owner.leaves !== undefined) return
@@ -16,7 +16,8 @@ export const rebalance = ({ work, presence, slots }: View): Map<string, Move> =>
     const same = (id: string): number => loadOf(id).of.get(name) ?? 0
     const [to] = hosts
       .filter(
-        ([id, host]) => !misfit(service, id, work) && !noRoom(name, service, host, loadOf(id)),
+        ([id, host]) =>
+          !checkConstraints(service, id, work) && !checkCapacity(name, service, host, loadOf(id)),
       )
       .map(([id]) => id)
       .sort((a, b) => same(a) - same(b) || loadOf(a).count - loadOf(b).count)

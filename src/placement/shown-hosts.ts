@@ -1,11 +1,11 @@
-import type { ChildStatus } from '../children/status.ts'
-import { misfit } from './fit.ts'
-import { isGone } from './presence.ts'
+import type { TaskStatus } from '../children/status.ts'
+import { checkConstraints } from './fit.ts'
+import { isDown } from './presence.ts'
 import type { Slot } from './slots.ts'
-import type { View } from './view.ts'
-import { hostName, namesOf } from './work.ts'
+import type { ClusterView } from './view.ts'
+import { hostName, splitServiceKey } from './work.ts'
 
-export type ShownHost = {
+export type HostView = {
   id: string
   name: string
   /** The member name of its node. */
@@ -19,7 +19,7 @@ export type ShownHost = {
   warnings: readonly string[]
 }
 
-export type ShownReplica = {
+export type ReplicaView = {
   project: string
   service: string
   number: number
@@ -37,34 +37,34 @@ export type ShownReplica = {
   stuck?: string
   /** By id: why a host cannot have it. */
   unfit: Readonly<Record<string, string>>
-  status?: ChildStatus
+  status?: TaskStatus
 }
 
 /** Which replica runs where, and why. */
-export type ShownHosts = {
+export type PlacementView = {
   self: string
-  hosts: readonly ShownHost[]
-  replicas: readonly ShownReplica[]
+  hosts: readonly HostView[]
+  replicas: readonly ReplicaView[]
   notices: readonly { text: string; time: string }[]
 }
 
 const NOTICE_MS = 24 * 3_600_000
 
 /** What people should know of the last day; `clock` in Unix ms. */
-export const shownNotices = ({ work }: View, clock: number): ShownHosts['notices'] =>
+export const currentNotices = ({ work }: ClusterView, clock: number): PlacementView['notices'] =>
   [...work.notices].flatMap(([key, { text, at }]) => {
     const isCurrent = at > clock - NOTICE_MS && work.services.has(key.slice(key.indexOf('/') + 1))
     return isCurrent ? { text, time: new Date(at).toISOString() } : []
   })
 
-const shownReplica = (slot: Slot, { work, presence }: View): ShownReplica => {
+const shownReplica = (slot: Slot, { work, presence }: ClusterView): ReplicaView => {
   const { name, number, service, owner, next, holders } = slot
-  const [project, called] = namesOf(name)
+  const [project, called] = splitServiceKey(name)
   const isHere = presence.get(owner?.host ?? '') === 'here'
   const copy = !next && (isHere || !owner?.claim.copy?.serves) ? owner?.claim.copy : undefined
   const unfit: Record<string, string> = {}
   for (const id of work.hosts.keys()) {
-    const why = misfit(service, id, work)
+    const why = checkConstraints(service, id, work)
     if (why !== undefined) unfit[id] = why
   }
   const isBound = owner && service.spec.placement.has_data && unfit[owner.host] !== undefined
@@ -95,12 +95,12 @@ const shownReplica = (slot: Slot, { work, presence }: View): ShownReplica => {
   }
 }
 
-export const shownHosts = (view: View, clock: number): ShownHosts => {
+export const toPlacementView = (view: ClusterView, clock: number): PlacementView => {
   const { self, work, presence, slots } = view
-  const hosts = [...work.hosts].map(([id, host]): ShownHost => {
+  const hosts = [...work.hosts].map(([id, host]): HostView => {
     const { isDrained, labels = {} } = work.orders.get(id) ?? {}
     const isHere = presence.get(id) === 'here'
-    const away = isGone(presence.get(id)) ? 'gone' : 'missing'
+    const away = isDown(presence.get(id)) ? 'gone' : 'missing'
     return {
       id,
       name: host.name,
@@ -118,6 +118,6 @@ export const shownHosts = (view: View, clock: number): ShownHosts => {
     self,
     hosts: hosts.sort((a, b) => (a.name < b.name ? -1 : 1)),
     replicas: slots.map((slot) => shownReplica(slot, view)),
-    notices: shownNotices(view, clock),
+    notices: currentNotices(view, clock),
   }
 }

@@ -1,16 +1,16 @@
-import type { ChildStatus } from '../children/status.ts'
-import type { Trouble } from '../replicas/copies.ts'
-import { differences } from '../replicas/differences.ts'
-import type { OpenPorts } from '../replicas/open-ports.ts'
-import { DRAINED, misfit } from './fit.ts'
-import { unmetNeeds } from './needs.ts'
-import { servicesLeft } from './own-share.ts'
-import { byService, isSettled } from './slots.ts'
-import type { View } from './view.ts'
-import { namesOf, previousOf, type Service } from './work.ts'
+import type { TaskStatus } from '../children/status.ts'
+import type { ReplicaFailure } from '../replicas/copies.ts'
+import { diffSpecs } from '../replicas/differences.ts'
+import type { ProjectPorts } from '../replicas/open-ports.ts'
+import { checkConstraints, DRAINED } from './fit.ts'
+import { unmetDependencies } from './needs.ts'
+import { servicesWithClaims } from './own-share.ts'
+import { groupByService, isUpToDate } from './slots.ts'
+import type { ClusterView } from './view.ts'
+import { previousVersion, type ServiceRecord, splitServiceKey } from './work.ts'
 
 /** A service as `serfnode up` and the HTTP API show it. */
-export type ShownService = {
+export type ServiceView = {
   project: string
   name: string
   image: string
@@ -23,28 +23,28 @@ export type ShownService = {
   wanted: number
   ready: number
   /** Why it failed, or why its last update was taken back. */
-  trouble?: Trouble
+  trouble?: ReplicaFailure
   /** Its ports that this host has open, each with the place there: `8080`, `127.0.0.1:8080`. */
   open_at: readonly { port: number; at: string }[]
   /** The services of its project on which it depends. */
   needs: readonly string[]
-  replicas: readonly ChildStatus[]
+  replicas: readonly TaskStatus[]
 }
 
-type Verdict = Pick<ShownService, 'state' | 'trouble'>
+type Verdict = Pick<ServiceView, 'state' | 'trouble'>
 
 /** All services, on all hosts. `ports`: what this host has opened for each project. */
-export const shownServices = (
-  view: View,
-  ports: ReadonlyMap<string, OpenPorts>,
-): ShownService[] => {
+export const toServiceViews = (
+  view: ClusterView,
+  ports: ReadonlyMap<string, ProjectPorts>,
+): ServiceView[] => {
   const { work, presence } = view
-  const slots = byService(view.slots)
-  const going = servicesLeft(view, 'going')
+  const slots = groupByService(view.slots)
+  const going = servicesWithClaims(view, 'going')
   const here = [...work.hosts].filter(([id]) => presence.get(id) === 'here')
   const verdicts = new Map<string, Verdict>()
 
-  const judge = (name: string, service: Service): Verdict => {
+  const judge = (name: string, service: ServiceRecord): Verdict => {
     if (service.isGoing) return { state: 'stopping' }
     const { version } = service.spec
     const failed = (reason: string): Verdict => ({
@@ -54,18 +54,18 @@ export const shownServices = (
     const all = slots.get(name) ?? []
     if (all.length === 0 && service.spec.placement.is_global) {
       return failed(
-        `no host fits: ${here.map(([id, host]) => `${host.name} ${misfit(service, id, work)}`).join(', ')}`,
+        `no host fits: ${here.map(([id, host]) => `${host.name} ${checkConstraints(service, id, work)}`).join(', ')}`,
       )
     }
     const stuck = all.find(({ stuck, owner }) => stuck !== undefined && owner?.leaves !== DRAINED)
     if (stuck?.stuck) return failed(stuck.stuck)
     const open = all.filter(
       (one) =>
-        !isSettled(one) ||
+        !isUpToDate(one) ||
         one.next ||
         (presence.get(one.owner?.host ?? '') !== 'here' && one.owner?.claim.copy?.serves),
     )
-    for (const need of open.length > 0 ? unmetNeeds(name, service, slots, presence) : []) {
+    for (const need of open.length > 0 ? unmetDependencies(name, service, slots, presence) : []) {
       const { state } = verdictOf(need.name)
       if (state === 'failed' || state === 'stopped')
         return failed(`waits for ${need.text}, which has ${state}`)
@@ -77,7 +77,7 @@ export const shownServices = (
     if (service.before) return { state: 'updating' }
     const trouble = copies.find((one) => one.trouble?.version === version)?.trouble
     if (trouble) return { state: 'failed', trouble }
-    const [project] = namesOf(name)
+    const [project] = splitServiceKey(name)
     const own = service.spec.ports.length > 0 ? ports.get(project) : undefined
     if (own?.trouble !== undefined) return failed(own.trouble)
     const isOpen = !own || here.every(([, host]) => host.ports[project]?.of === own.of)
@@ -97,8 +97,8 @@ export const shownServices = (
 
   return [...work.services].map(([key, service]) => {
     const { spec, refused } = service
-    const back = previousOf(service)?.spec
-    const [project, name] = namesOf(key)
+    const back = previousVersion(service)?.spec
+    const [project, name] = splitServiceKey(key)
     const all = slots.get(key) ?? []
     const copies = all.flatMap(({ owner }) => {
       const copy = owner?.claim.copy
@@ -115,7 +115,7 @@ export const shownServices = (
           image: back.image,
           version: back.version,
           in_place: back.in_place,
-          differs: differences(spec, back),
+          differs: diffSpecs(spec, back),
         },
       }),
       ...(refused && { trouble: refused }),
@@ -129,7 +129,10 @@ export const shownServices = (
 }
 
 /** The services while no news come from a host that is alive: what is not done would never be seen to end. */
-export const withoutNews = (services: readonly ShownService[], reason: string): ShownService[] =>
+export const failUnfinishedServices = (
+  services: readonly ServiceView[],
+  reason: string,
+): ServiceView[] =>
   services.map((one) =>
     ['starting', 'updating', 'stopping'].includes(one.state)
       ? { ...one, state: 'failed', trouble: { version: one.version, reason, lines: [] } }

@@ -1,6 +1,11 @@
-import type { Presence } from './presence.ts'
+import type { LivenessMap } from './presence.ts'
 import type { Slot } from './slots.ts'
-import type { Work } from './work.ts'
+import type { ClusterState } from './work.ts'
 
 /** The cluster as the host `self` sees it at one moment. */
-export type View = { self: string; work: Work; presence: Presence; slots: readonly Slot[] }
+export type ClusterView = {
+  self: string
+  work: ClusterState
+  presence: LivenessMap
+  slots: readonly Slot[]
+}

@@ -2,20 +2,29 @@ import { isDeepStrictEqual } from 'node:util'
 import { SerfnodeError } from '../lib/errors.ts'
 import type { Table } from '../records/table.ts'
 import type { ProjectSpec, ServiceSpec } from '../replicas/spec.ts'
-import { whyEmpty } from './data.ts'
-import type { View } from './view.ts'
-import { hostName, namesOf, previousOf, type Service, type Wishes, type Work } from './work.ts'
+import { checkDataLoss } from './data.ts'
+import type { ClusterView } from './view.ts'
+import {
+  type ClusterState,
+  hostName,
+  previousVersion,
+  type ServiceRecord,
+  splitServiceKey,
+  type VersionVector,
+} from './work.ts'
 
 /** In the codes of the HTTP API. */
-export class WishError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
+export class SchedulerError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
 
-type Wanted = Omit<Service, 'wishes'>
-type Known = Pick<View, 'self' | 'work' | 'slots'>
+type Wanted = Omit<ServiceRecord, 'wishes'>
+type Known = Pick<ClusterView, 'self' | 'work' | 'slots'>
 
 /** Writes what a person wants of services, by their names. */
 const wish = (table: Table, self: string, all: readonly (readonly [string, Wanted])[]): void => {
   for (const [name, wanted] of all) {
-    const { wishes = {} } = (table.get(`service/${name}`)?.value ?? {}) as { wishes?: Wishes }
+    const { wishes = {} } = (table.get(`service/${name}`)?.value ?? {}) as {
+      wishes?: VersionVector
+    }
     table.put(`service/${name}`, {
       ...wanted,
       wishes: { ...wishes, [self]: (wishes[self] ?? 0) + 1 },
@@ -24,7 +33,7 @@ const wish = (table: Table, self: string, all: readonly (readonly [string, Wante
 }
 
 /** Services that are not named stay. Throws WishError, and then changes nothing. */
-export const wishUp = (
+export const applyProject = (
   table: Table,
   known: Known,
   project: string,
@@ -47,10 +56,10 @@ const checkPorts = (services: ReadonlyMap<string, Wanted>, project: string): voi
       if (
         !other ||
         !/^[1-9]\d*$/.test(published) ||
-        ![name, other].some((one) => namesOf(one)[0] === project)
+        ![name, other].some((one) => splitServiceKey(one)[0] === project)
       )
         continue
-      throw new WishError(
+      throw new SchedulerError(
         'conflict',
         `${name} and ${other} both want port ${published}; give one of them another, or add --remove-orphans if one is no longer in the file`,
       )
@@ -58,42 +67,51 @@ const checkPorts = (services: ReadonlyMap<string, Wanted>, project: string): voi
   }
 }
 
-export const wishScale = (
+export const scaleServices = (
   table: Table,
   { self, work }: Known,
   project: string,
   replicas: Readonly<Record<string, number>>,
 ): void => {
   const all = Object.entries(replicas).map(
-    ([name, count]) => [`${project}/${name}`, scaled(`${project}/${name}`, count, work)] as const,
+    ([name, count]) =>
+      [`${project}/${name}`, withReplicaCount(`${project}/${name}`, count, work)] as const,
   )
   wish(table, self, all)
 }
 
 /** An update to the version before, if that is `version`, with as many replicas as there are. Throws WishError. */
-export const wishBack = (table: Table, known: Known, name: string, version?: string): void => {
+export const rollbackService = (
+  table: Table,
+  known: Known,
+  name: string,
+  version?: string,
+): void => {
   const kept = needService(name, known.work)
-  const { spec, home } = previousOf(kept) ?? {}
-  if (!spec || !home) throw new WishError('conflict', `${name} has no earlier version`)
+  const { spec, home } = previousVersion(kept) ?? {}
+  if (!spec || !home) throw new SchedulerError('conflict', `${name} has no earlier version`)
   if (spec.version !== (version ?? spec.version))
-    throw new WishError('conflict', `${name} has changed meanwhile; look at it again`)
+    throw new SchedulerError('conflict', `${name} has changed meanwhile; look at it again`)
   const replicas = whyOne(spec) ? spec.replicas : kept.spec.replicas
   // Its paths are those of the host on which it was started then.
   const wanted = updated(name, { ...spec, replicas }, { ...known, self: home })
-  checkPorts(new Map<string, Wanted>([...known.work.services, [name, wanted]]), namesOf(name)[0])
+  checkPorts(
+    new Map<string, Wanted>([...known.work.services, [name, wanted]]),
+    splitServiceKey(name)[0],
+  )
   wish(table, known.self, [
     [name, { ...wanted, isBack: true, ...(kept.inFile !== undefined && { inFile: kept.inFile }) }],
   ])
 }
 
-export const wishDown = (
+export const deleteServices = (
   table: Table,
   { self, work }: Known,
   project: string,
   only?: readonly string[],
 ): void => {
   const all = [...work.services].flatMap(([key, service]) => {
-    const [of, name] = namesOf(key)
+    const [of, name] = splitServiceKey(key)
     return of === project && (only?.includes(name) ?? true)
       ? [[key, { ...service, isGoing: true }] as const]
       : []
@@ -113,9 +131,9 @@ const updated = (name: string, given: ServiceSpec, known: Known): Wanted => {
     ...(isScaled && { inFile: given.replicas }),
     ...(kept.previous && { previous: kept.previous }),
   }
-  const why = whyEmpty(name, same, known)
+  const why = checkDataLoss(name, same, known)
   if (why)
-    throw new WishError(
+    throw new SchedulerError(
       'conflict',
       `${why}; to place it from scratch: serfnode down, then serfnode up`,
     )
@@ -128,7 +146,7 @@ const updated = (name: string, given: ServiceSpec, known: Known): Wanted => {
 /** Paths mean something on one host only: with those of another, a service would start on empty folders. */
 const homeOf = (
   name: string,
-  kept: Service,
+  kept: ServiceRecord,
   { placement }: ServiceSpec,
   { self, work }: Known,
 ): string => {
@@ -139,7 +157,7 @@ const homeOf = (
   if (!has_data) return self
   const there = hostName(work, kept.home)
   const why = `${name} has data and was started on ${there}, but the ${added} is on this host`
-  throw new WishError('conflict', `${why}; run serfnode up on ${there}`)
+  throw new SchedulerError('conflict', `${why}; run serfnode up on ${there}`)
 }
 
 const whyOne = ({ placement, container_name, host }: ServiceSpec): string | undefined => {
@@ -148,28 +166,36 @@ const whyOne = ({ placement, container_name, host }: ServiceSpec): string | unde
   return host.PortBindings ? 'a UDP port' : undefined
 }
 
-const needService = (name: string, { services }: Work): Service => {
+const needService = (name: string, { services }: ClusterState): ServiceRecord => {
   const kept = services.get(name)
-  if (!kept || kept.isGoing) throw new WishError('not-found', `there is no service ${name}`)
+  if (!kept || kept.isGoing) throw new SchedulerError('not-found', `there is no service ${name}`)
   return kept
 }
 
 /** A service with another number of replicas. Throws WishError. */
-export const scaled = (name: string, replicas: number, work: Work): Service => {
+export const withReplicaCount = (
+  name: string,
+  replicas: number,
+  work: ClusterState,
+): ServiceRecord => {
   const kept = needService(name, work)
   const why = whyOne(kept.spec)
   if (why && (replicas > 1 || kept.spec.placement.is_global)) {
-    throw new WishError('conflict', `${name} cannot be scaled, because it has ${why}`)
+    throw new SchedulerError('conflict', `${name} cannot be scaled, because it has ${why}`)
   }
   return { ...kept, spec: { ...kept.spec, replicas }, inFile: kept.inFile ?? kept.spec.replicas }
 }
 
 /** Services whose record has lost to another change that did not know of it. */
-export const overruled = (before: Work, after: Work): { name: string; text: string }[] =>
+export const findLostEdits = (
+  before: ClusterState,
+  after: ClusterState,
+): { name: string; text: string }[] =>
   [...after.services].flatMap(([name, next]) => {
     const lost = before.services.get(name)
     if (!lost || lost === next) return []
-    const ahead = (a: Wishes, b: Wishes) => Object.keys(a).find((id) => (a[id] ?? 0) > (b[id] ?? 0))
+    const ahead = (a: VersionVector, b: VersionVector) =>
+      Object.keys(a).find((id) => (a[id] ?? 0) > (b[id] ?? 0))
     const [loser, winner] = [ahead(lost.wishes, next.wishes), ahead(next.wishes, lost.wishes)]
     if (!loser || !winner || isDeepStrictEqual(lost.spec, next.spec)) return []
     const [a, b] = [hostName(after, loser), hostName(after, winner)]

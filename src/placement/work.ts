@@ -1,13 +1,13 @@
-import type { Copy, Trouble } from '../replicas/copies.ts'
+import type { ReplicaFailure, ReplicaReport } from '../replicas/copies.ts'
 import type { ServiceSpec } from '../replicas/spec.ts'
 
 /** How often each host has changed a service for a person. It shows whether one change knew of another. */
-export type Wishes = Readonly<Record<string, number>>
+export type VersionVector = Readonly<Record<string, number>>
 
 /** The record `service/PROJECT/NAME`: what people want. Of a removed service only `wishes` stays. */
-export type Service = {
+export type ServiceRecord = {
   spec: ServiceSpec
-  wishes: Wishes
+  wishes: VersionVector
   /** The host on which it was started first, and whose folders it means. */
   home: string
   /** How many replicas its file has, where `scale` has set another number. */
@@ -22,7 +22,7 @@ export type Service = {
   /** This version was asked for by a rollback. */
   isBack?: boolean
   /** Why the last update was taken back. */
-  refused?: Trouble
+  refused?: ReplicaFailure
   isGoing?: boolean
 }
 
@@ -37,7 +37,7 @@ export type Claim = {
   why: string
   /** The sum of the service's wishes, as the host knew them last. */
   wish: number
-  copy?: Copy
+  copy?: ReplicaReport
 }
 
 /** What a host knows of itself. */
@@ -61,7 +61,7 @@ export type HostFacts = {
 }
 
 /** The record `host/ID`, which only that host writes. `claims` are by `PROJECT/SERVICE/NUMBER`. */
-export type Host = HostFacts & {
+export type HostRecord = HostFacts & {
   /** It has just started, and takes nothing yet. */
   isWaking: boolean
   /** When it began to use a volume, or the data of a replica; later than any other host before it. */
@@ -70,7 +70,7 @@ export type Host = HostFacts & {
 }
 
 /** The record `order/ID`: what people want of a host. */
-export type Order = {
+export type HostSpec = {
   isDrained?: boolean
   labels?: Readonly<Record<string, string>>
   /** It was given up: should it come back, its claims up to this birth lose to all others. */
@@ -78,37 +78,42 @@ export type Order = {
 }
 
 /** The record `move/PROJECT/SERVICE/NUMBER`: the claim of this birth is to give way. */
-export type Move = { born: number; to: string }
+export type MoveRequest = { born: number; to: string }
 
 /** The record `notice/...`: something that people should know, and its time in Unix ms. */
-export type Notice = { text: string; at: number }
+export type ClusterNotice = { text: string; at: number }
 
 /** All that hosts share, each by the rest of its record's key. */
-export type Work = {
-  services: ReadonlyMap<string, Service>
+export type ClusterState = {
+  services: ReadonlyMap<string, ServiceRecord>
   /** Also those that were removed. */
   projects: ReadonlySet<string>
-  hosts: ReadonlyMap<string, Host>
-  orders: ReadonlyMap<string, Order>
-  moves: ReadonlyMap<string, Move>
-  notices: ReadonlyMap<string, Notice>
+  hosts: ReadonlyMap<string, HostRecord>
+  orders: ReadonlyMap<string, HostSpec>
+  moves: ReadonlyMap<string, MoveRequest>
+  notices: ReadonlyMap<string, ClusterNotice>
 }
 
-export const wishOf = ({ wishes }: Pick<Service, 'wishes'>): number =>
+export const serviceRevision = ({ wishes }: Pick<ServiceRecord, 'wishes'>): number =>
   Object.values(wishes).reduce((sum, count) => sum + count, 0)
 
 /** What a person goes back to; undefined: there was no other version. */
-export const previousOf = ({ before, homeBefore, home, previous }: Service): Service['previous'] =>
+export const previousVersion = ({
+  before,
+  homeBefore,
+  home,
+  previous,
+}: ServiceRecord): ServiceRecord['previous'] =>
   before ? { spec: before, home: homeBefore ?? home } : previous
 
-export const hostName = ({ hosts }: Pick<Work, 'hosts'>, id: string): string =>
+export const hostName = ({ hosts }: Pick<ClusterState, 'hosts'>, id: string): string =>
   hosts.get(id)?.name ?? id
 
 /** `shop/web` of `shop/web/2`. */
-export const serviceOf = (key: string): string => key.slice(0, key.lastIndexOf('/'))
+export const replicaService = (key: string): string => key.slice(0, key.lastIndexOf('/'))
 
 /** Project and name of `shop/web`. */
-export const namesOf = (service: string): [project: string, name: string] => {
+export const splitServiceKey = (service: string): [project: string, name: string] => {
   const [project = '', name = ''] = service.split('/')
   return [project, name]
 }

@@ -1,12 +1,12 @@
 import type { PortMap } from '../docker/container-types.ts'
-import type { Decision, ReachName } from './decide.ts'
-import type { OwnReachFacts } from './find-facts.ts'
-import { gossipPlace, placesOf } from './published.ts'
+import type { Reachability, ReachabilityDecision } from './decide.ts'
+import type { LocalNetworkFacts } from './find-facts.ts'
+import { findGossipBinding, findHostBindings } from './published.ts'
 import type { RelayPort } from './relay-ports.ts'
 
 /** How this node is reached, and what it advertises about that; it holds as long as its address. */
-export type OwnReach = {
-  reach: ReachName
+export type Advertisement = {
+  reach: Reachability
   /** Where others reach serf; it listens at `bind_port` in the node. */
   serf_ip: string
   serf_port: number
@@ -26,27 +26,27 @@ export type OwnReach = {
 }
 
 /** `serf_ip` is absent when the node has no network at all. */
-export type FoundReach = {
-  own: Omit<OwnReach, 'serf_ip'> & { serf_ip?: string }
+export type AdvertiseResult = {
+  own: Omit<Advertisement, 'serf_ip'> & { serf_ip?: string }
   warnings: string[]
   /** Frees the node's ports, for serf and the peer channel to listen there. */
   release(): void
 }
 
 /** What the node advertises after a decision; `published` is what its relay publishes by now. */
-export const advertised = (
-  { listen, rpc_port, release }: OwnReachFacts,
-  { reach, at, relay, warnings, ...decided }: Decision,
+export const toAdvertisement = (
+  { listen, rpc_port, release }: LocalNetworkFacts,
+  { reach, at, relay, warnings, ...decided }: ReachabilityDecision,
   { serf_ip, published = {} }: { serf_ip?: string; published?: PortMap } = {},
-): FoundReach => {
+): AdvertiseResult => {
   const peer_bind = listen.peer ?? 0
   const ip = serf_ip ?? decided.serf_ip
   const serf_port =
-    decided.serf_port ?? gossipPlace(published, listen.gossip)?.port ?? listen.gossip
+    decided.serf_port ?? findGossipBinding(published, listen.gossip)?.port ?? listen.gossip
   const peer_port =
-    decided.peer_port ?? placesOf(published, `${peer_bind}/tcp`)[0]?.port ?? peer_bind
+    decided.peer_port ?? findHostBindings(published, `${peer_bind}/tcp`)[0]?.port ?? peer_bind
   const forwarder_port =
-    decided.forwarder_port ?? placesOf(published, `${listen.forwarder}/tcp`)[0]?.port
+    decided.forwarder_port ?? findHostBindings(published, `${listen.forwarder}/tcp`)[0]?.port
   // A relay that replaces this one has to publish the same ports, because others know them.
   const fixed = { gossip: serf_port, peer: peer_port, forwarder: forwarder_port }
   const ports = (relay?.ports ?? []).map((port): RelayPort => {

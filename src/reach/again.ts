@@ -4,7 +4,7 @@ import { pause } from '../lib/wait.ts'
 const WITHIN_MS = 6_000
 
 /** Repeats a call that fails for a reason that may pass, for up to six seconds. */
-export const again = async <T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> => {
+export const retryBriefly = async <T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> => {
   const until = performance.now() + WITHIN_MS
   for (let tries = 1; ; tries++) {
     try {

@@ -1,23 +1,23 @@
 import type { PortMap } from '../docker/container-types.ts'
-import { type Beside, type Meeting, meet } from './meet.ts'
-import { isOutside, type OwnNetwork } from './networks.ts'
-import { gossipPlace, placesOf } from './published.ts'
-import { type RelayPort, relayPorts, type WantedPort } from './relay-ports.ts'
+import { chooseSharedNetwork, type Neighbor, type SharedNetwork } from './meet.ts'
+import { type AttachedNetwork, isOutside } from './networks.ts'
+import { findGossipBinding, findHostBindings } from './published.ts'
+import { findUnpublishedPorts, type RelayPort, type RequestedPort } from './relay-ports.ts'
 
 /** From where a node can be reached: its own engine, or every host of the cluster. */
-export type ReachName = 'engine' | 'hosts'
+export type Reachability = 'engine' | 'hosts'
 
 /** All that the decision depends on. */
-export type ReachFacts = {
+export type ReachabilityFacts = {
   /** What the user said; it wins. */
-  given: { reach?: ReachName; serf_ip?: string; serf_port?: number }
+  given: { reach?: Reachability; serf_ip?: string; serf_port?: number }
   /**
    * Where serf, the peer channel and the forwarder listen in the node; no `peer`: there is no channel, no
    * `forwarder`: it has nothing to serve.
    */
   listen: { gossip: number; peer?: number; forwarder?: number }
   /** The own container; undefined when there is no engine to ask. */
-  container?: { networks: readonly OwnNetwork[]; published: PortMap }
+  container?: { networks: readonly AttachedNetwork[]; published: PortMap }
   /** The container's own address: of the interface that the default route leaves by. */
   address?: string
   /** IP addresses at which others of the cluster are or may be. */
@@ -25,13 +25,13 @@ export type ReachFacts = {
   /** Whether `given.serf_ip` is not an address of this container. */
   isToldElsewhere: boolean
   /** Nodes of the cluster on this engine, as far as it matters where they are. */
-  beside: readonly Beside[]
+  neighbors: readonly Neighbor[]
   /** `ports` of the children. */
-  ports: readonly WantedPort[]
+  ports: readonly RequestedPort[]
 }
 
-export type Decision = {
-  reach: ReachName
+export type ReachabilityDecision = {
+  reach: Reachability
   /** For the log. */
   why: string
   /**
@@ -51,7 +51,12 @@ export type Decision = {
 }
 
 /** Networks that lead to other hosts by themselves. */
-export const DIRECT: ReadonlySet<string> = new Set(['host', 'overlay', 'macvlan', 'ipvlan'])
+export const MULTI_HOST_DRIVERS: ReadonlySet<string> = new Set([
+  'host',
+  'overlay',
+  'macvlan',
+  'ipvlan',
+])
 
 const NO_ENGINE =
   'without a Docker socket, this node cannot find out the address of its host; for other hosts to reach it, set SERF_IP and publish its ports'
@@ -60,14 +65,14 @@ const NO_ENGINE =
  * From where the node is to be reached and what it tells of itself. `hosts` when it was asked for, when
  * gossip is published, when somebody of the cluster is elsewhere, and on networks that span hosts.
  */
-export const decide = (facts: ReachFacts): Decision => {
-  const { given, container, beside, address } = facts
-  const direct = container?.networks.find(({ driver }) => DIRECT.has(driver))
+export const decideReachability = (facts: ReachabilityFacts): ReachabilityDecision => {
+  const { given, container, neighbors, address } = facts
+  const direct = container?.networks.find(({ driver }) => MULTI_HOST_DRIVERS.has(driver))
   if (direct) {
     const why = `the network ${direct.name} (${direct.driver}) leads to other hosts`
     return atOwn(facts, { reach: given.reach ?? 'hosts', why }, direct.ip || facts.address)
   }
-  const { ip, apart } = meet(container?.networks ?? [], beside, address)
+  const { ip, apart } = chooseSharedNetwork(container?.networks ?? [], neighbors, address)
   if (given.reach === 'engine') {
     const found = atOwn(facts, { reach: 'engine', why: 'it was asked for' }, ip)
     const cure = `${CONNECT}, or leave out SERFNODE_REACH=engine`
@@ -87,30 +92,32 @@ const LOOPBACK = { ip: '127.0.0.0', prefix: 8 }
 
 const CONNECT = 'connect both nodes to one network with: docker network connect'
 
-const isApart = ({ name }: Beside): string =>
+const isApart = ({ name }: Neighbor): string =>
   `${name} is on another Docker network and cannot reach this node`
 
 /** Why the node has to be reached from other hosts; undefined when nothing says so. */
-const whyHosts = (facts: ReachFacts, apart: Meeting['apart']): string | undefined => {
-  const { given, listen, container, seeds, beside } = facts
+const whyHosts = (facts: ReachabilityFacts, apart: SharedNetwork['apart']): string | undefined => {
+  const { given, listen, container, seeds, neighbors } = facts
   if (given.reach === 'hosts') return 'it was asked for'
   const published = container?.published ?? {}
-  const [gossip] = ['tcp', 'udp'].flatMap((each) => placesOf(published, `${listen.gossip}/${each}`))
+  const [gossip] = ['tcp', 'udp'].flatMap((each) =>
+    findHostBindings(published, `${listen.gossip}/${each}`),
+  )
   if (gossip) return `gossip is published at port ${gossip.port}`
   if (facts.isToldElsewhere) return `SERF_IP ${given.serf_ip} is not an address of this container`
   const outside = seeds.find(isOutside([LOOPBACK, ...(container?.networks ?? [])]))
   if (container && outside !== undefined) return `${outside} is outside of this node's networks`
-  if (beside.some(({ reach }) => reach === 'hosts')) {
+  if (neighbors.some(({ reach }) => reach === 'hosts')) {
     return 'another node on this engine is reachable from other hosts'
   }
   return apart && `${apart.name} is on another Docker network`
 }
 
 const atOwn = (
-  { given, listen, address }: ReachFacts,
-  what: Pick<Decision, 'reach' | 'why'>,
+  { given, listen, address }: ReachabilityFacts,
+  what: Pick<ReachabilityDecision, 'reach' | 'why'>,
   own = address,
-): Decision => ({
+): ReachabilityDecision => ({
   ...what,
   at: 'own',
   ...tellIp(given.serf_ip ?? own),
@@ -120,16 +127,19 @@ const atOwn = (
 })
 
 const atHost = (
-  facts: ReachFacts,
+  facts: ReachabilityFacts,
   why: string,
-  { networks, published }: NonNullable<ReachFacts['container']>,
-): Decision => {
+  { networks, published }: NonNullable<ReachabilityFacts['container']>,
+): ReachabilityDecision => {
   const { given, listen } = facts
-  const gossip = gossipPlace(published, listen.gossip)
-  const peer = listen.peer === undefined ? undefined : placesOf(published, `${listen.peer}/tcp`)[0]
+  const gossip = findGossipBinding(published, listen.gossip)
+  const peer =
+    listen.peer === undefined ? undefined : findHostBindings(published, `${listen.peer}/tcp`)[0]
   const forwarder =
-    listen.forwarder === undefined ? undefined : placesOf(published, `${listen.forwarder}/tcp`)[0]
-  const missing = relayPorts(facts, { gossip, peer, forwarder, published })
+    listen.forwarder === undefined
+      ? undefined
+      : findHostBindings(published, `${listen.forwarder}/tcp`)[0]
+  const missing = findUnpublishedPorts(facts, { gossip, peer, forwarder, published })
   const network = networks.find((one) => one.driver === 'bridge' && !one.internal && one.ip !== '')
   const warnings = halfPublished(published, listen.gossip, gossip !== undefined)
   if (missing.length > 0 && !network) {
@@ -160,7 +170,7 @@ const nameOf = ({ container, protocol }: RelayPort): string => `${container}/${p
 
 const halfPublished = (published: PortMap, port: number, isWhole: boolean): string[] => {
   const found = ['tcp', 'udp'].flatMap((protocol) =>
-    placesOf(published, `${port}/${protocol}`).map((place) => `${place.port}/${protocol}`),
+    findHostBindings(published, `${port}/${protocol}`).map((place) => `${place.port}/${protocol}`),
   )
   if (isWhole || found.length === 0) return []
   return [

@@ -6,6 +6,6 @@ import { SerfnodeError } from '../lib/errors.ts'
  * - `redirect`: the kernel does not hand over connections to the forwarder
  * - `no-port`: no port of the host's network is free
  */
-export type ReachErrorCode = 'host-address' | 'relay' | 'redirect' | 'no-port'
+export type NetworkErrorCode = 'host-address' | 'relay' | 'redirect' | 'no-port'
 
-export class ReachError extends SerfnodeError<ReachErrorCode> {}
+export class NetworkError extends SerfnodeError<NetworkErrorCode> {}

@@ -1,9 +1,9 @@
 import type { ContainerSummary } from '../docker/container-types.ts'
-import type { Beside } from './meet.ts'
+import type { Neighbor } from './meet.ts'
 import { RELAY_OF } from './relay-body.ts'
 
 /** A running container on this engine that was made of our image. */
-export type BesideContainer = Pick<
+export type NeighborContainer = Pick<
   ContainerSummary,
   'Id' | 'Names' | 'Labels' | 'Ports' | 'HostConfig' | 'NetworkSettings'
 > & {
@@ -13,15 +13,15 @@ export type BesideContainer = Pick<
 }
 
 /** What a node has noted about itself. */
-type Note = { cluster?: string; reach?: Beside['reach'] }
+type Note = { cluster?: string; reach?: Neighbor['reach'] }
 
-export type FindBesideOptions = {
+export type NeighborFinderOptions = {
   /** Id of this node's container. */
   self: string
   cluster: string
-  containers(): Promise<readonly BesideContainer[]>
+  containers(): Promise<readonly NeighborContainer[]>
   /** Whether this container is certainly of another cluster. */
-  isOfAnother(id: string): Promise<boolean>
+  isInOtherCluster(id: string): Promise<boolean>
   /** The note of the node in this container; undefined when there is none yet, or it cannot be read. */
   readNote(id: string): Promise<Note | undefined>
 }
@@ -33,12 +33,12 @@ const MOST_LOOKS = 4
  * Finds the nodes of the cluster on this engine that matter for where this one is to be reached: those
  * that other hosts reach, and those that are not on all of its networks. Ends with the first that decides.
  */
-export const createFindBeside = (options: FindBesideOptions) => {
-  const { self, cluster, containers, isOfAnother, readNote } = options
+export const createNeighborFinder = (options: NeighborFinderOptions) => {
+  const { self, cluster, containers, isInOtherCluster, readNote } = options
   const notes = new Map<string, Note>()
   const silent = new Set<string>()
 
-  const noteOf = async (one: BesideContainer, mayLook: boolean): Promise<Note | undefined> => {
+  const noteOf = async (one: NeighborContainer, mayLook: boolean): Promise<Note | undefined> => {
     const known = notes.get(keyOf(one))
     if (known || !mayLook) return known
     const note = await readNote(one.Id)
@@ -48,7 +48,7 @@ export const createFindBeside = (options: FindBesideOptions) => {
   }
 
   /** `own`: the names of this node's networks. */
-  return async (own: readonly string[]): Promise<Beside[]> => {
+  return async (own: readonly string[]): Promise<Neighbor[]> => {
     const others = (await containers()).filter(
       ({ Id, Labels }) => Id !== self && Labels[RELAY_OF] !== self,
     )
@@ -60,23 +60,23 @@ export const createFindBeside = (options: FindBesideOptions) => {
     for (const key of notes.keys()) if (!there.has(key)) notes.delete(key)
     for (const key of silent) if (!there.has(key)) silent.delete(key)
 
-    const found: Beside[] = []
-    const isOnAll = (one: BesideContainer) => own.every((name) => networksOf(one).includes(name))
+    const found: Neighbor[] = []
+    const isOnAll = (one: NeighborContainer) => own.every((name) => networksOf(one).includes(name))
     const matters = others.filter((one) => one.isNode && (mayBeOnHosts(one) || !isOnAll(one)))
     let looks = 0
     // One that cannot be read must not keep the others from being read.
     for (const one of matters.sort((a, b) => +silent.has(keyOf(a)) - +silent.has(keyOf(b)))) {
-      if (await isOfAnother(one.Id)) continue
+      if (await isInOtherCluster(one.Id)) continue
       const isKnown = notes.has(keyOf(one))
       const note = await noteOf(one, looks < MOST_LOOKS)
       if (!isKnown) looks++
       if (note && note.cluster !== cluster) continue
-      const beside = { ...besideOf(one), ...(note?.reach && { reach: note.reach }) }
+      const neighbors = { ...besideOf(one), ...(note?.reach && { reach: note.reach }) }
       // The host itself reaches every network, and one that uses another container's shows none.
-      const isEverywhere = HOST.has(beside.networks[0])
+      const isEverywhere = HOST.has(neighbors.networks[0])
       if (isEverywhere && note?.reach !== 'hosts') continue
-      found.push(beside)
-      const isApart = !beside.networks.some((name) => own.includes(name))
+      found.push(neighbors)
+      const isApart = !neighbors.networks.some((name) => own.includes(name))
       if (note?.reach === 'hosts' || (note?.reach && isApart)) break
     }
     return found
@@ -85,18 +85,18 @@ export const createFindBeside = (options: FindBesideOptions) => {
 
 const HOST = new Set([undefined, 'host'])
 
-const networksOf = ({ NetworkSettings }: BesideContainer) => Object.keys(NetworkSettings.Networks)
+const networksOf = ({ NetworkSettings }: NeighborContainer) => Object.keys(NetworkSettings.Networks)
 
-const besideOf = (one: BesideContainer): Beside => ({
+const besideOf = (one: NeighborContainer): Neighbor => ({
   name: (one.Names[0] ?? one.Id.slice(0, 12)).replace(/^\//, ''),
   networks: networksOf(one),
 })
 
 /** Another one after each start: an endpoint is new then. */
-const keyOf = ({ Id, NetworkSettings }: BesideContainer): string =>
+const keyOf = ({ Id, NetworkSettings }: NeighborContainer): string =>
   [Id, ...Object.values(NetworkSettings.Networks).map(({ EndpointID }) => EndpointID)].join(' ')
 
 /** A node usually publishes nothing but gossip over UDP; and a host's own network leads everywhere. */
-const mayBeOnHosts = ({ Ports, HostConfig }: BesideContainer): boolean =>
+const mayBeOnHosts = ({ Ports, HostConfig }: NeighborContainer): boolean =>
   HostConfig.NetworkMode === 'host' ||
   Ports.some(({ Type, PublicPort }) => Type === 'udp' && PublicPort !== undefined)

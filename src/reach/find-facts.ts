@@ -1,14 +1,14 @@
 import type { ContainerInspect } from '../docker/container-types.ts'
-import type { Network } from '../docker/networks.ts'
-import { DIRECT, type ReachFacts, type ReachName } from './decide.ts'
-import type { Beside } from './meet.ts'
-import { networksOf } from './networks.ts'
-import { isOwn, ownAddress, ownHostAddress } from './own-address.ts'
-import { ownPorts, type PortSettings } from './own-ports.ts'
-import { needsForwarder, type WantedPort } from './relay-ports.ts'
+import type { DockerNetwork } from '../docker/networks.ts'
+import { MULTI_HOST_DRIVERS, type Reachability, type ReachabilityFacts } from './decide.ts'
+import type { Neighbor } from './meet.ts'
+import { inspectAttachedNetworks } from './networks.ts'
+import { findHostAddress, findLocalAddress, isLocalAddress } from './own-address.ts'
+import { type ListenPortSettings, reserveListenPorts } from './own-ports.ts'
+import { needsProxyPort, type RequestedPort } from './relay-ports.ts'
 
 /** The facts of a decision, and where the node's own RPC listens. */
-export type OwnReachFacts = ReachFacts & {
+export type LocalNetworkFacts = ReachabilityFacts & {
   rpc_port: number
   /** Frees the ports, right before serf and the peer channel listen there. */
   release(): void
@@ -16,50 +16,52 @@ export type OwnReachFacts = ReachFacts & {
   isUnsure: boolean
 }
 
-export type FindFactsOptions = {
-  settings: PortSettings & {
-    reach?: ReachName
+export type CollectFactsOptions = {
+  settings: ListenPortSettings & {
+    reach?: Reachability
     serf_ip?: string
     /** Gossip in the clear: there is no peer channel. */
     insecure: boolean
     forwarder_port: number
   }
   /** The ports that the children publish. */
-  ports: readonly WantedPort[]
+  ports: readonly RequestedPort[]
   /** What else the children or their images name; undefined: an image is not there yet. */
-  exposed(): Promise<Pick<WantedPort, 'container' | 'protocol'>[] | undefined>
+  exposed(): Promise<Pick<RequestedPort, 'container' | 'protocol'>[] | undefined>
   /** The engine and the node's own container on it. */
   engine:
     | {
-        docker: { inspectNetwork(id: string): Promise<Network> }
+        docker: { inspectNetwork(id: string): Promise<DockerNetwork> }
         inspect: Pick<ContainerInspect, 'NetworkSettings'>
       }
     | undefined
   /** IP addresses at which others of the cluster are or may be. */
   seeds(): Promise<string[]>
   /** The nodes of the cluster on this engine that matter to one on these networks. */
-  beside(networks: readonly string[]): Promise<Beside[]>
+  neighbors(networks: readonly string[]): Promise<Neighbor[]>
   /** The address that the node tells now; it stays while it is right. */
-  told?: string | undefined
+  advertised?: string | undefined
 }
 
 /** Collects everything that the decision about this node's reach depends on. */
-export const findFacts = async (options: FindFactsOptions): Promise<OwnReachFacts> => {
+export const collectNetworkFacts = async (
+  options: CollectFactsOptions,
+): Promise<LocalNetworkFacts> => {
   const { settings, engine, ports } = options
-  const networks = engine && (await networksOf(engine.docker, engine.inspect))
+  const networks = engine && (await inspectAttachedNetworks(engine.docker, engine.inspect))
   const isOnHost = networks?.some(({ driver }) => driver === 'host') ?? false
-  const { rpc_port, release, ...listen } = await ownPorts(settings, isOnHost)
+  const { rpc_port, release, ...listen } = await reserveListenPorts(settings, isOnHost)
   const seeds = await options.seeds()
-  const ofHost = isOnHost ? await ownHostAddress(seeds) : undefined
-  const isToldStill = options.told !== undefined && isOwn(options.told)
-  const address = isToldStill ? options.told : (ofHost ?? (await ownAddress()))
-  const isDirect = networks?.some(({ driver }) => DIRECT.has(driver)) ?? true
+  const ofHost = isOnHost ? await findHostAddress(seeds) : undefined
+  const isToldStill = options.advertised !== undefined && isLocalAddress(options.advertised)
+  const address = isToldStill ? options.advertised : (ofHost ?? (await findLocalAddress()))
+  const isDirect = networks?.some(({ driver }) => MULTI_HOST_DRIVERS.has(driver)) ?? true
   const container = engine &&
     networks && { networks, published: engine.inspect.NetworkSettings.Ports }
   const exposed = await options.exposed()
   const hasHidden =
     container !== undefined &&
-    (exposed === undefined || needsForwarder([...ports, ...exposed], container.published))
+    (exposed === undefined || needsProxyPort([...ports, ...exposed], container.published))
   return {
     given: {
       ...(settings.reach !== undefined && { reach: settings.reach }),
@@ -75,11 +77,11 @@ export const findFacts = async (options: FindFactsOptions): Promise<OwnReachFact
     ...(address !== undefined && { address }),
     isUnsure: isOnHost && ofHost === undefined,
     seeds,
-    isToldElsewhere: settings.serf_ip !== undefined && !isOwn(settings.serf_ip),
-    beside:
+    isToldElsewhere: settings.serf_ip !== undefined && !isLocalAddress(settings.serf_ip),
+    neighbors:
       isDirect || settings.reach === 'hosts'
         ? []
-        : await options.beside((networks ?? []).map(({ name }) => name)),
+        : await options.neighbors((networks ?? []).map(({ name }) => name)),
     ports,
   }
 }

@@ -6,7 +6,7 @@ const LONGEST = 4_096
  * The first line that a container prints, on either stream; undefined when it ends without one or
  * when the signal aborts.
  */
-export const firstLine = async (
+export const readFirstLogLine = async (
   docker: Pick<Docker, 'logs'>,
   id: string,
   signal: AbortSignal,

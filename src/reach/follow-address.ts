@@ -1,12 +1,12 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { backoffMs, pause, together, untilAborted } from '../lib/wait.ts'
+import { alignedDelayMs, backoffMs, pause, untilAborted } from '../lib/wait.ts'
 
-export type FollowAddressOptions = {
+export type WatchAddressOptions = {
   /** What is told to others, and whose address it is. */
-  told: { serf_ip: string; serf_port: number; at: 'own' | 'host' }
+  advertised: { serf_ip: string; serf_port: number; at: 'own' | 'host' }
   /** The addresses of the own network; none while it is taken away. */
-  ownAddresses(): readonly string[]
+  localAddresses(): readonly string[]
   /** Whether somebody takes a TCP connection there. */
   answers(address: string): Promise<boolean>
   /** What the address of the host is now. */
@@ -36,26 +36,26 @@ const MOVE_WAIT_MS = (failures: number) =>
  * signal aborts. One of the host cannot be seen from a container: it is tried from there, and the
  * host is asked only when nobody takes the connection.
  */
-export const followAddress = async (options: FollowAddressOptions): Promise<void> => {
-  const { told, signal, everyMs = EVERY_MS, waitMs = MOVE_WAIT_MS } = options
-  const look = told.at === 'own' ? lookAtOwn(options) : lookAtHost(options)
+export const watchAdvertiseAddress = async (options: WatchAddressOptions): Promise<void> => {
+  const { advertised, signal, everyMs = EVERY_MS, waitMs = MOVE_WAIT_MS } = options
+  const look = advertised.at === 'own' ? lookAtOwn(options) : lookAtHost(options)
   const moved = mover(options)
   let misses = 0
   let failures = 0
   while (!signal.aborted) {
-    await pause(together(everyMs), signal)
+    await pause(alignedDelayMs(everyMs), signal)
     if (signal.aborted) return
     const now = await look()
-    misses = now === told.serf_ip ? 0 : misses + 1
-    if (now === told.serf_ip) failures = 0
-    if (now === undefined || now === told.serf_ip || misses < MISSES) continue
+    misses = now === advertised.serf_ip ? 0 : misses + 1
+    if (now === advertised.serf_ip) failures = 0
+    if (now === undefined || now === advertised.serf_ip || misses < MISSES) continue
     if (await moved(now)) return untilAborted(signal)
     await pause(waitMs(failures++), signal)
   }
 }
 
 /** An address that is not to be seen from here, such as one that is translated, may still be right. */
-const mover = ({ onMoved, log }: FollowAddressOptions) => {
+const mover = ({ onMoved, log }: WatchAddressOptions) => {
   let said = ''
   return async (now: string): Promise<boolean> => {
     try {
@@ -72,14 +72,14 @@ const mover = ({ onMoved, log }: FollowAddressOptions) => {
 
 /** The address that is told while it is there, else another; undefined while there is none. */
 const lookAtOwn =
-  ({ told, ownAddresses }: FollowAddressOptions) =>
+  ({ advertised, localAddresses }: WatchAddressOptions) =>
   async (): Promise<string | undefined> => {
-    const addresses = ownAddresses()
-    return addresses.includes(told.serf_ip) ? told.serf_ip : addresses[0]
+    const addresses = localAddresses()
+    return addresses.includes(advertised.serf_ip) ? advertised.serf_ip : addresses[0]
   }
 
-const lookAtHost = ({ told, answers, hostAddress, log }: FollowAddressOptions) => {
-  const { serf_ip, serf_port } = told
+const lookAtHost = ({ advertised, answers, hostAddress, log }: WatchAddressOptions) => {
+  const { serf_ip, serf_port } = advertised
   let misses = 0
   let waitMs = FIRST_ASK_MS
   let askAgain = 0

@@ -1,20 +1,20 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause, untilAborted } from '../lib/wait.ts'
-import type { waker } from '../lib/waker.ts'
-import type { Decision } from './decide.ts'
+import type { createWaker } from '../lib/waker.ts'
+import type { ReachabilityDecision } from './decide.ts'
 
-export type FollowReachOptions = {
+export type WatchReachabilityOptions = {
   /** What is told to others. */
-  told: { reach: Decision['reach']; serf_ip: string }
+  advertised: { reach: ReachabilityDecision['reach']; serf_ip: string }
   /** What would be decided now. */
-  decide(): Promise<Decision>
+  decide(): Promise<ReachabilityDecision>
   /** The node is to be reached in another way from now on. False, and a rejection: nothing came of it. */
   onChanged(): Promise<boolean>
   /** Why others may not reach the node, and undefined when they do. */
   onWarning(warning: string | undefined): void
   /** Rings when a node has started on this engine, or this one has another network. */
-  wake: ReturnType<typeof waker>
+  wake: ReturnType<typeof createWaker>
   /** How many nodes may look at the same engine. */
   members(): number
   log: Logger
@@ -33,8 +33,8 @@ const MOST_REST_MS = 30_000
  * For a node that is reached on its engine only: decides anew whenever something starts there, until
  * others have to reach it in another way or the signal aborts.
  */
-export const followReach = async (options: FollowReachOptions): Promise<void> => {
-  const { told, wake, signal, waitMs = WAIT_MS } = options
+export const watchReachability = async (options: WatchReachabilityOptions): Promise<void> => {
+  const { advertised, wake, signal, waitMs = WAIT_MS } = options
   let said: string | undefined
   const say = (warning: string | undefined): void => {
     if (warning !== undefined && warning !== said) options.log.warn({}, warning)
@@ -62,7 +62,7 @@ export const followReach = async (options: FollowReachOptions): Promise<void> =>
     if (signal.aborted) return
     if (decided) {
       const { reach, at, serf_ip, warnings } = decided
-      const isSame = reach === told.reach && at === 'own' && serf_ip === told.serf_ip
+      const isSame = reach === advertised.reach && at === 'own' && serf_ip === advertised.serf_ip
       say(reach === 'engine' && warnings.length > 0 ? warnings.join('; ') : undefined)
       if (!isSame && (await changed())) return untilAborted(signal)
     }

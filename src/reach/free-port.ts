@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram'
 import { createServer } from 'node:net'
-import { ReachError } from './errors.ts'
+import { NetworkError } from './errors.ts'
 
 /** So many ports are tried. */
 const MOST = 1_000
@@ -30,7 +30,7 @@ export const holdPort = async (
     if (!udp || (await canBind(port, host))) return held
     held.release()
   }
-  throw new ReachError('no-port', `find a free port: there is none from ${first} on`)
+  throw new NetworkError('no-port', `find a free port: there is none from ${first} on`)
 }
 
 const hold = (port: number, host: string): Promise<HeldPort | undefined> =>

@@ -1,8 +1,8 @@
 import { isIPv4 } from 'node:net'
-import { ReachError } from './errors.ts'
-import { type Helper, runHelper } from './run-helper.ts'
+import { NetworkError } from './errors.ts'
+import { type HelperContext, runHelper } from './run-helper.ts'
 
-export type HostAddressOptions = Helper & {
+export type HostAddressOptions = HelperContext & {
   /** Addresses of other hosts: the address is wanted by which this one reaches them. */
   towards: readonly string[]
 }
@@ -11,7 +11,7 @@ export type HostAddressOptions = Helper & {
  * The IPv4 address of the engine's host, as a short-lived container on the host's own network sees
  * it. Throws ReachError `host-address`, or what the engine said.
  */
-export const hostAddress = async (options: HostAddressOptions): Promise<string> => {
+export const probeHostAddress = async (options: HostAddressOptions): Promise<string> => {
   const line = await runHelper(options, 'host-address', {
     Entrypoint: ['/usr/local/bin/node', '/usr/lib/serfnode/host-address.cjs'],
     Cmd: options.towards.slice(0, 16),
@@ -22,7 +22,7 @@ export const hostAddress = async (options: HostAddressOptions): Promise<string> 
     line === undefined
       ? 'the helper container printed nothing'
       : `"${line.slice(0, 80)}" is not an address`
-  throw new ReachError('host-address', `find out the address of the host: ${what}`, {
+  throw new NetworkError('host-address', `find out the address of the host: ${what}`, {
     retryable: true,
   })
 }

@@ -3,12 +3,12 @@ import type { PortMap } from '../docker/container-types.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs } from '../lib/wait.ts'
-import type { waker } from '../lib/waker.ts'
+import type { createWaker } from '../lib/waker.ts'
 import { ensureRelay, type RelayDocker, removeRelays } from './relay.ts'
 import { RELAY_OF, type RelaySpec } from './relay-body.ts'
-import { ringOn } from './ring-on.ts'
+import { wakeOnDockerEvent } from './ring-on.ts'
 
-export type KeepRelayOptions = {
+export type SuperviseRelayOptions = {
   docker: RelayDocker & Pick<Docker, 'events'>
   nodeId: string
   /** What is wanted now; undefined: nothing can be forwarded to at the moment. */
@@ -18,7 +18,7 @@ export type KeepRelayOptions = {
   /** Why there is none, and undefined when there is one again. */
   onProblem(problem: string | undefined): void
   /** Rings when the node's address may have changed. */
-  wake: ReturnType<typeof waker>
+  wake: ReturnType<typeof createWaker>
   log: Logger
   signal: AbortSignal
 }
@@ -26,10 +26,10 @@ export type KeepRelayOptions = {
 const LOOK_MS = 30_000
 
 /** Keeps the node's relay running and right; runs until the signal aborts, and leaves it then. */
-export const keepRelay = async (options: KeepRelayOptions): Promise<void> => {
+export const superviseRelay = async (options: SuperviseRelayOptions): Promise<void> => {
   const { docker, nodeId, wake, log, signal } = options
   // A relay that dies is replaced at once.
-  const watching = ringOn({ ...options, event: 'die', label: `${RELAY_OF}=${nodeId}` })
+  const watching = wakeOnDockerEvent({ ...options, event: 'die', label: `${RELAY_OF}=${nodeId}` })
   let problem: string | undefined
   const say = (text: string | undefined): void => {
     if (text === problem) return

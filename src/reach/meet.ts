@@ -1,7 +1,7 @@
-import type { OwnNetwork } from './networks.ts'
+import type { AttachedNetwork } from './networks.ts'
 
 /** Another node of the cluster on this engine. */
-export type Beside = {
+export type Neighbor = {
   /** Of its container. */
   name: string
   /** The names of its Docker networks. */
@@ -10,25 +10,25 @@ export type Beside = {
   reach?: 'engine' | 'hosts'
 }
 
-export type Meeting = {
+export type SharedNetwork = {
   /** This node's address on the network on which most of them are. */
   ip?: string
   /** One that is on another network, and so cannot reach this node there. */
-  apart?: Beside
+  apart?: Neighbor
 }
 
 /** Where the nodes beside this one reach it; `address` counts when it makes no difference to them. */
-export const meet = (
-  networks: readonly OwnNetwork[],
-  beside: readonly Beside[],
+export const chooseSharedNetwork = (
+  networks: readonly AttachedNetwork[],
+  neighbors: readonly Neighbor[],
   address: string | undefined,
-): Meeting => {
+): SharedNetwork => {
   const [best] = networks
     .filter(({ ip }) => ip !== '')
-    .map(({ name, ip }) => ({ ip, there: beside.filter((one) => one.networks.includes(name)) }))
+    .map(({ name, ip }) => ({ ip, there: neighbors.filter((one) => one.networks.includes(name)) }))
     .sort((a, b) => b.there.length - a.there.length || +(b.ip === address) - +(a.ip === address))
   const ip = best && best.there.length > 0 ? best.ip : address
   // One that says nothing yet may be of another cluster, and one that other hosts reach is not met here.
-  const apart = best && beside.find((one) => one.reach === 'engine' && !best.there.includes(one))
+  const apart = best && neighbors.find((one) => one.reach === 'engine' && !best.there.includes(one))
   return { ...(ip !== undefined && { ip }), ...(apart && { apart }) }
 }

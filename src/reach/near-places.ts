@@ -1,5 +1,5 @@
 import type { ContainerSummary } from '../docker/container-types.ts'
-import { addressesOf } from './node-places.ts'
+import { containerAddresses } from './node-places.ts'
 import { RELAY_OF } from './relay-body.ts'
 
 /**
@@ -7,7 +7,7 @@ import { RELAY_OF } from './relay-body.ts'
  * this node is on, too: there each port is itself. `self` is the container of this node, `hostAddress` where
  * others reach what this host publishes.
  */
-export const createNearPlaces = (
+export const createLocalAddressLookup = (
   running: readonly ContainerSummary[],
   self: string,
   hostAddress: string | undefined,
@@ -17,7 +17,7 @@ export const createNearPlaces = (
   const ids = new Map<string, string>()
   for (const one of running) {
     const id = one.Labels[RELAY_OF] ?? one.Id
-    if (id === one.Id) for (const address of addressesOf(one)) ids.set(address, id)
+    if (id === one.Id) for (const address of containerAddresses(one)) ids.set(address, id)
     for (const { Type, PublicPort } of one.Ports) {
       if (Type === 'udp' && PublicPort !== undefined && hostAddress !== undefined) {
         ids.set(`${hostAddress}:${PublicPort}`, id)

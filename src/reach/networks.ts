@@ -1,10 +1,10 @@
 import { BlockList, isIPv4 } from 'node:net'
 import type { ContainerInspect } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
-import type { Network } from '../docker/networks.ts'
+import type { DockerNetwork } from '../docker/networks.ts'
 
 /** A network that the node's container is on. */
-export type OwnNetwork = {
+export type AttachedNetwork = {
   name: string
   /** `bridge`, `host`, `overlay`, `macvlan`, `ipvlan`, ... */
   driver: string
@@ -15,16 +15,16 @@ export type OwnNetwork = {
   prefix: number
 }
 
-type Asked = { inspectNetwork(id: string): Promise<Network> }
+type Asked = { inspectNetwork(id: string): Promise<DockerNetwork> }
 
 /**
  * The networks of a container, as the engine tells of them; one that is just removed is left out. That
  * of Docker Swarm's published ports comes last: of other nodes only those that publish are on it.
  */
-export const networksOf = async (
+export const inspectAttachedNetworks = async (
   docker: Asked,
   { NetworkSettings }: Pick<ContainerInspect, 'NetworkSettings'>,
-): Promise<OwnNetwork[]> => {
+): Promise<AttachedNetwork[]> => {
   const found = await Promise.all(
     Object.entries(NetworkSettings.Networks).map(async ([name, endpoint]) => {
       const network = await docker.inspectNetwork(endpoint.NetworkID || name).catch((error) => {
@@ -44,19 +44,25 @@ export const networksOf = async (
 const ownNetwork = (
   name: string,
   { IPAddress = '', IPPrefixLen = 0 }: { IPAddress?: string; IPPrefixLen?: number },
-  { Driver, Internal }: Network,
-): OwnNetwork => ({ name, driver: Driver, internal: Internal, ip: IPAddress, prefix: IPPrefixLen })
+  { Driver, Internal }: DockerNetwork,
+): AttachedNetwork => ({
+  name,
+  driver: Driver,
+  internal: Internal,
+  ip: IPAddress,
+  prefix: IPPrefixLen,
+})
 
 /** Tells IPv4 addresses that are in none of these networks. */
-export const isOutside = (networks: readonly Pick<OwnNetwork, 'ip' | 'prefix'>[]) => {
+export const isOutside = (networks: readonly Pick<AttachedNetwork, 'ip' | 'prefix'>[]) => {
   const inside = new BlockList()
   for (const { ip, prefix } of networks) if (isIPv4(ip)) inside.addSubnet(ip, prefix)
   return (address: string): boolean => isIPv4(address) && !inside.check(address)
 }
 
 /** Those of the addresses that are on none of the bridges of an engine with these networks. */
-export const outsideOf = (
-  networks: readonly Pick<Network, 'Driver' | 'IPAM'>[],
+export const addressesOutsideBridges = (
+  networks: readonly Pick<DockerNetwork, 'Driver' | 'IPAM'>[],
   addresses: readonly string[],
 ): string[] => {
   const bridges = networks.filter(({ Driver }) => Driver === 'bridge')

@@ -5,7 +5,7 @@ import { RELAY_OF } from './relay-body.ts'
  * Remembers where the nodes of this engine are reached: a container that has died shows no address any
  * more. `hostAddress` is where others reach what this host publishes; undefined when that is not certain.
  */
-export const createNodePlaces = (hostAddress: string | undefined) => {
+export const createNodeAddressCache = (hostAddress: string | undefined) => {
   const addresses = new Map<string, string[]>()
   // Published ports, by the node that they lead to: a relay dies at the same moment as its node.
   const ports = new Map<number, string>()
@@ -15,7 +15,7 @@ export const createNodePlaces = (hostAddress: string | undefined) => {
       addresses.clear()
       ports.clear()
       for (const { Id, Labels, Ports, ...node } of running) {
-        addresses.set(Id, addressesOf(node))
+        addresses.set(Id, containerAddresses(node))
         for (const { Type, PublicPort } of Ports) {
           if (Type === 'udp' && PublicPort !== undefined) {
             ports.set(PublicPort, Labels[RELAY_OF] ?? Id)
@@ -25,7 +25,7 @@ export const createNodePlaces = (hostAddress: string | undefined) => {
     },
     /** A container has started. */
     add: (id: string, found: ContainerInspect): void => {
-      addresses.set(id, addressesOf(found))
+      addresses.set(id, containerAddresses(found))
       for (const port of udpPorts(found)) ports.set(port, found.Config.Labels?.[RELAY_OF] ?? id)
     },
     /**
@@ -46,7 +46,7 @@ export const createNodePlaces = (hostAddress: string | undefined) => {
 }
 
 /** The addresses of a container; it has none on the host's network. */
-export const addressesOf = ({
+export const containerAddresses = ({
   NetworkSettings,
 }: Pick<ContainerSummary, 'NetworkSettings'>): string[] =>
   Object.values(NetworkSettings.Networks).flatMap(({ IPAddress }) => IPAddress || [])

@@ -9,8 +9,8 @@ type Interfaces = NodeJS.Dict<NetworkInterfaceInfo[]>
  * The IPv4 address of the interface that the default route leaves by, else the first that is not
  * loopback; undefined without a network. `routes` is /proc/net/route.
  */
-export const addressFrom = (interfaces: Interfaces, routes: string): string | undefined =>
-  routedFrom(interfaces, routes) ?? ownAddresses(interfaces)[0]
+export const chooseLocalAddress = (interfaces: Interfaces, routes: string): string | undefined =>
+  routedFrom(interfaces, routes) ?? localAddresses(interfaces)[0]
 
 const routedFrom = (interfaces: Interfaces, routes: string): string | undefined => {
   const defaultRoute = routes
@@ -27,38 +27,41 @@ const BRIDGE = /^(docker\d+|docker_gwbridge|br-[0-9a-f]{12})$/
  * The address at which other hosts reach this one: the first in `towards` that belongs to this host and
  * not to one of Docker's bridges, else that of the default route; undefined while there is neither.
  */
-export const hostAddressFrom = (
+export const chooseHostAddress = (
   interfaces: Interfaces,
   routes: string,
   towards: readonly (string | undefined)[],
 ): string | undefined => {
   const names = Object.keys(interfaces).filter((name) => !BRIDGE.test(name))
-  const own = ownAddresses(Object.fromEntries(names.map((name) => [name, interfaces[name]])))
+  const own = localAddresses(Object.fromEntries(names.map((name) => [name, interfaces[name]])))
   return towards.find((address) => own.includes(address ?? '')) ?? routedFrom(interfaces, routes)
 }
 
 const readRoutes = () => readFile('/proc/net/route', 'utf8')
 
-export const ownAddress = async (): Promise<string | undefined> =>
-  addressFrom(networkInterfaces(), await readRoutes())
+export const findLocalAddress = async (): Promise<string | undefined> =>
+  chooseLocalAddress(networkInterfaces(), await readRoutes())
 
 /**
  * For a process on the host's own network: the host's address from which it reaches the first of the
  * `targets` that it has a way to.
  */
-export const ownHostAddress = async (targets: readonly string[]): Promise<string | undefined> => {
-  const towards = await Promise.all(targets.map(addressTowards))
-  return hostAddressFrom(networkInterfaces(), await readRoutes(), towards)
+export const findHostAddress = async (targets: readonly string[]): Promise<string | undefined> => {
+  const towards = await Promise.all(targets.map(sourceAddressFor))
+  return chooseHostAddress(networkInterfaces(), await readRoutes(), towards)
 }
 
 /** All IPv4 addresses of this network, except loopback. */
-export const ownAddresses = (interfaces: Interfaces = networkInterfaces()): string[] =>
+export const localAddresses = (interfaces: Interfaces = networkInterfaces()): string[] =>
   Object.values(interfaces).flatMap((some) =>
     (some ?? []).filter(isOfNetwork).map(({ address }) => address),
   )
 
 /** Whether an IP address is one of this network, in whatever way it is written. */
-export const isOwn = (address: string, interfaces: Interfaces = networkInterfaces()): boolean => {
+export const isLocalAddress = (
+  address: string,
+  interfaces: Interfaces = networkInterfaces(),
+): boolean => {
   const own = new BlockList()
   for (const one of Object.values(interfaces).flatMap((some) => some ?? [])) {
     own.addAddress(one.address, one.family === 'IPv6' ? 'ipv6' : 'ipv4')
@@ -73,7 +76,7 @@ const isOfNetwork = ({ family, internal }: NetworkInterfaceInfo): boolean =>
  * The own address by which the kernel would send to `target`; undefined when there is no way to it.
  * Nothing is sent: a UDP socket that is connected only chooses its addresses.
  */
-export const addressTowards = (target: string): Promise<string | undefined> =>
+export const sourceAddressFor = (target: string): Promise<string | undefined> =>
   new Promise((resolve) => {
     if (!isIPv4(target)) return resolve(undefined)
     const socket = createSocket('udp4')

@@ -1,7 +1,7 @@
 import { type FreePortOptions, type HeldPort, holdPort } from './free-port.ts'
 
 /** Where serf, its RPC and the peer channel listen in the node. */
-export type OwnPorts = {
+export type ListenPorts = {
   gossip: number
   rpc_port: number
   peer: number
@@ -12,13 +12,16 @@ export type OwnPorts = {
 type Name = 'serf_port' | 'rpc_port' | 'peer_port'
 
 /** The ports of the settings, and which of them the user chose. */
-export type PortSettings = Readonly<Record<Name, number>> & { given_ports: readonly Name[] }
+export type ListenPortSettings = Readonly<Record<Name, number>> & { given_ports: readonly Name[] }
 
 /**
  * The ports of the settings. On the host's network other nodes may have taken them: a port that the
  * user did not choose is then replaced by the next free one.
  */
-export const ownPorts = async (settings: PortSettings, isOnHost: boolean): Promise<OwnPorts> => {
+export const reserveListenPorts = async (
+  settings: ListenPortSettings,
+  isOnHost: boolean,
+): Promise<ListenPorts> => {
   const { given_ports } = settings
   const not: number[] = given_ports.map((name) => settings[name])
   const held: HeldPort[] = []

@@ -1,26 +1,26 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { advertised, type FoundReach } from './advertised.ts'
-import { again } from './again.ts'
-import { type Decision, decide } from './decide.ts'
-import { ReachError } from './errors.ts'
-import type { OwnReachFacts } from './find-facts.ts'
-import { hostAddress } from './host-address.ts'
+import { type AdvertiseResult, toAdvertisement } from './advertised.ts'
+import { retryBriefly } from './again.ts'
+import { decideReachability, type ReachabilityDecision } from './decide.ts'
+import { NetworkError } from './errors.ts'
+import type { LocalNetworkFacts } from './find-facts.ts'
+import { probeHostAddress } from './host-address.ts'
 import { ensureRelay, type RelayDocker } from './relay.ts'
 import type { RelaySpec } from './relay-body.ts'
 import { changeSourcePort } from './source-port.ts'
 
 /** The engine of this node, and what the containers get that the node starts to be reached. */
-export type ReachEngine = {
+export type AdvertiseEngine = {
   docker: RelayDocker
   node: RelaySpec['node']
   labels: Record<'relay' | 'hostAddress' | 'sourcePort' | 'redirect', Record<string, string>>
 }
 
-export type OwnReachOptions = {
+export type MakeReachableOptions = {
   /** Everything that the decision depends on, as it is now. */
-  facts(): Promise<OwnReachFacts>
-  engine: ReachEngine | undefined
+  facts(): Promise<LocalNetworkFacts>
+  engine: AdvertiseEngine | undefined
   log: Logger
   signal: AbortSignal
 }
@@ -28,46 +28,51 @@ export type OwnReachOptions = {
 const ENGINE_ONLY = 'other hosts cannot reach this node'
 
 /** Finds out how this node is to be reached and sees to it. Rejects when that is not possible now. */
-export const ownReach = async (options: OwnReachOptions): Promise<FoundReach> => {
+export const makeReachable = async (options: MakeReachableOptions): Promise<AdvertiseResult> => {
   const facts = await options.facts()
-  return make(options, facts, decide(facts))
+  return make(options, facts, decideReachability(facts))
 }
 
 /**
  * As `ownReach`, for a node that starts and does not wait for what is not possible now: it begins on its
  * own engine only, and `problem` says why.
  */
-export const firstReach = async (options: OwnReachOptions): Promise<FoundReach> => {
-  const facts = await again(options.facts, options.signal)
-  const found = decide(facts)
+export const makeReachableAtStartup = async (
+  options: MakeReachableOptions,
+): Promise<AdvertiseResult> => {
+  const facts = await retryBriefly(options.facts, options.signal)
+  const found = decideReachability(facts)
   try {
     return await make(options, facts, found)
   } catch (error) {
     if (options.signal.aborted) throw error
     const problem = `${ENGINE_ONLY}: ${describeError(error)}`
-    const onEngine = decide({ ...facts, given: { ...facts.given, reach: 'engine' } })
-    const { own, release } = advertised(facts, onEngine)
+    const onEngine = decideReachability({ ...facts, given: { ...facts.given, reach: 'engine' } })
+    const { own, release } = toAdvertisement(facts, onEngine)
     return { own: { ...own, problem }, warnings: found.warnings, release }
   }
 }
 
 /** The host's address, asked for again when the engine is busy. */
-export const askHost = (
-  { docker, node, labels }: ReachEngine,
+export const probeHostAddressWithRetry = (
+  { docker, node, labels }: AdvertiseEngine,
   { towards, signal }: { towards: readonly string[]; signal: AbortSignal },
 ): Promise<string> =>
-  again(() => hostAddress({ docker, node, labels: labels.hostAddress, towards, signal }), signal)
+  retryBriefly(
+    () => probeHostAddress({ docker, node, labels: labels.hostAddress, towards, signal }),
+    signal,
+  )
 
 const make = async (
-  options: OwnReachOptions,
-  facts: OwnReachFacts,
-  found: Decision,
-): Promise<FoundReach> => {
+  options: MakeReachableOptions,
+  facts: LocalNetworkFacts,
+  found: ReachabilityDecision,
+): Promise<AdvertiseResult> => {
   const { engine, log } = options
   const isOwn = found.at === 'own' || !engine
   if (isOwn && facts.isUnsure && facts.given.serf_ip === undefined) throw noAddress()
   const made = isOwn
-    ? advertised(facts, found)
+    ? toAdvertisement(facts, found)
     : await publish({ ...options, engine }, facts, found)
   const { reach, serf_ip, serf_port, peer_port, relay } = made.own
   const relayed = relay?.ports.map(({ container, protocol }) => `${container}/${protocol}`)
@@ -75,8 +80,8 @@ const make = async (
   return made
 }
 
-const noAddress = (): ReachError =>
-  new ReachError(
+const noAddress = (): NetworkError =>
+  new NetworkError(
     'host-address',
     'find out the address of this node: there is no default route; set SERF_IP',
     {
@@ -85,23 +90,23 @@ const noAddress = (): ReachError =>
   )
 
 const publish = async (
-  { engine, log, signal }: OwnReachOptions & { engine: ReachEngine },
-  facts: OwnReachFacts,
-  decision: Decision,
-): Promise<FoundReach> => {
+  { engine, log, signal }: MakeReachableOptions & { engine: AdvertiseEngine },
+  facts: LocalNetworkFacts,
+  decision: ReachabilityDecision,
+): Promise<AdvertiseResult> => {
   const { docker, node, labels } = engine
   const { relay } = decision
   const target = facts.container?.networks.find(({ name }) => name === relay?.network)?.ip ?? ''
   const sourcePort = { docker, node, labels: labels.sourcePort, signal }
   // The engine has to start a container for each of them.
   const [address, made] = await Promise.allSettled([
-    decision.serf_ip ?? askHost(engine, { towards: facts.seeds, signal }),
+    decision.serf_ip ?? probeHostAddressWithRetry(engine, { towards: facts.seeds, signal }),
     relay &&
-      again(
+      retryBriefly(
         () => ensureRelay(docker, { node, labels: labels.relay, ...relay, target }, signal),
         signal,
       ),
-    again(() => changeSourcePort(sourcePort, facts.listen.gossip), signal).catch((error) => {
+    retryBriefly(() => changeSourcePort(sourcePort, facts.listen.gossip), signal).catch((error) => {
       // Gossip falls back to TCP where it matters.
       log.warn({ error: describeError(error) }, 'UDP from other hosts may be lost after a restart')
     }),
@@ -109,8 +114,9 @@ const publish = async (
   // A relay that was made is found at the next try.
   if (address.status === 'rejected') throw address.reason
   const serf_ip = address.value
-  if (made.status === 'fulfilled') return advertised(facts, decision, { serf_ip, ...made.value })
+  if (made.status === 'fulfilled')
+    return toAdvertisement(facts, decision, { serf_ip, ...made.value })
   if (decision.serf_port === undefined) throw made.reason
   // Gossip comes through without the relay, which `keepRelay` tries again and reports.
-  return advertised(facts, decision, { serf_ip })
+  return toAdvertisement(facts, decision, { serf_ip })
 }

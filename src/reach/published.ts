@@ -1,8 +1,8 @@
-import { bindingsAt } from '../docker/bindings-at.ts'
+import { findReachableBindings } from '../docker/bindings-at.ts'
 import type { PortMap } from '../docker/container-types.ts'
 
 /** Where a port of the container is found on its host; `ip` absent: at every address of it. */
-export type Place = { port: number; ip?: string }
+export type HostBinding = { port: number; ip?: string }
 
 const EVERYWHERE = new Set(['', '0.0.0.0', '::'])
 
@@ -10,9 +10,9 @@ const EVERYWHERE = new Set(['', '0.0.0.0', '::'])
  * Where other hosts find the port `key`, such as `80/tcp`; none when it is on loopback only. By IPv6 only
  * when it is not published for IPv4, as the address of a host is one of IPv4 unless the user says otherwise.
  */
-export const placesOf = (published: PortMap, key: string): Place[] => {
-  const ofIPv4 = bindingsAt(published[key], '0.0.0.0')
-  const bindings = ofIPv4.length > 0 ? ofIPv4 : bindingsAt(published[key], '::')
+export const findHostBindings = (published: PortMap, key: string): HostBinding[] => {
+  const ofIPv4 = findReachableBindings(published[key], '0.0.0.0')
+  const bindings = ofIPv4.length > 0 ? ofIPv4 : findReachableBindings(published[key], '::')
   return bindings.map(({ HostIp = '', HostPort }) => ({
     port: Number(HostPort),
     ...(EVERYWHERE.has(HostIp) ? {} : { ip: HostIp }),
@@ -27,15 +27,15 @@ export const boundPorts = (ports: PortMap): PortMap =>
  * Where other hosts find gossip, which is at `port` in the container: the same number over TCP and
  * UDP, as Serf tells only one.
  */
-export const gossipPlace = (published: PortMap, port: number): Place | undefined => {
-  const udp = placesOf(published, `${port}/udp`)
-  return placesOf(published, `${port}/tcp`).find((tcp) =>
+export const findGossipBinding = (published: PortMap, port: number): HostBinding | undefined => {
+  const udp = findHostBindings(published, `${port}/udp`)
+  return findHostBindings(published, `${port}/tcp`).find((tcp) =>
     udp.some((each) => each.port === tcp.port && each.ip === tcp.ip),
   )
 }
 
 /** Whether gossip is published at one address of the host, and that is told. */
-export const isBound = (
+export const isGossipBoundToAddress = (
   { bind_port, serf_ip }: { bind_port: number; serf_ip: string },
   published: PortMap = {},
-): boolean => gossipPlace(published, bind_port)?.ip === serf_ip
+): boolean => findGossipBinding(published, bind_port)?.ip === serf_ip

@@ -30,14 +30,14 @@ const specOf = ({ network, target, ports }: RelaySpec): string =>
 
 const keyOf = ({ container, protocol }: RelayPort): string => `${container}/${protocol}`
 
-export const isOfSpec = (labels: Record<string, string>, spec: RelaySpec): boolean =>
+export const matchesRelaySpec = (labels: Record<string, string>, spec: RelaySpec): boolean =>
   labels[SPEC] === specOf(spec)
 
 /**
  * The relay's container. It lives in the node's process namespace, so that the kernel ends it
  * together with the node, however the node ends; and it holds no more than its own network.
  */
-export const relayBody = (spec: RelaySpec): ContainerCreate => {
+export const relayContainerConfig = (spec: RelaySpec): ContainerCreate => {
   const { node, network, target, ports, labels } = spec
   const bindings: PortMap = {}
   for (const port of ports) {

@@ -1,8 +1,8 @@
 import type { PortMap } from '../docker/container-types.ts'
-import { type Place, placesOf } from './published.ts'
+import { findHostBindings, type HostBinding } from './published.ts'
 
 /** A port of the node for other hosts; `host` absent: any free one of the host. */
-export type WantedPort = {
+export type RequestedPort = {
   container: number
   protocol: 'tcp' | 'udp'
   host?: number
@@ -11,25 +11,25 @@ export type WantedPort = {
 }
 
 /** A port that a relay publishes. */
-export type RelayPort = WantedPort & {
+export type RelayPort = RequestedPort & {
   use: 'gossip' | 'peer' | 'forwarder' | 'service'
   /** The user chose the host's port: no other will do. */
   fixed?: boolean
 }
 
 /** Whether a TCP port is not published under its own number, so that other hosts need the forwarder for it. */
-export const needsForwarder = (
-  ports: readonly Pick<WantedPort, 'container' | 'protocol'>[],
+export const needsProxyPort = (
+  ports: readonly Pick<RequestedPort, 'container' | 'protocol'>[],
   published: PortMap,
 ): boolean =>
   ports.some(
     ({ container, protocol }) =>
       protocol === 'tcp' &&
-      !placesOf(published, `${container}/tcp`).some(({ port }) => port === container),
+      !findHostBindings(published, `${container}/tcp`).some(({ port }) => port === container),
   )
 
 /** What has to be reached from other hosts, and is published nowhere. */
-export const relayPorts = (
+export const findUnpublishedPorts = (
   {
     given,
     listen,
@@ -37,14 +37,14 @@ export const relayPorts = (
   }: {
     given: { serf_port?: number }
     listen: { gossip: number; peer?: number; forwarder?: number }
-    ports: readonly WantedPort[]
+    ports: readonly RequestedPort[]
   },
   {
     gossip,
     peer,
     forwarder,
     published,
-  }: { [K in 'gossip' | 'peer' | 'forwarder']: Place | undefined } & { published: PortMap },
+  }: { [K in 'gossip' | 'peer' | 'forwarder']: HostBinding | undefined } & { published: PortMap },
 ): RelayPort[] => {
   const missing: RelayPort[] = []
   if (!gossip) {
@@ -75,7 +75,7 @@ export const relayPorts = (
  * gossip and the channel get the first free one from their own on. What is `taken` is given to
  * nobody: a service then gets any free port of the host.
  */
-export const withHostPorts = (
+export const assignHostPorts = (
   ports: readonly RelayPort[],
   taken: ReadonlySet<number>,
 ): RelayPort[] => {

@@ -1,13 +1,19 @@
 import type { Docker } from '../docker/client.ts'
 import type { PortMap } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
-import { inspectIfThere } from '../docker/inspect-if-there.ts'
-import { takenPort } from '../docker/taken-port.ts'
-import { ReachError } from './errors.ts'
-import { firstLine } from './first-line.ts'
+import { inspectIfExists } from '../docker/inspect-if-there.ts'
+import { parsePortConflict } from '../docker/taken-port.ts'
+import { NetworkError } from './errors.ts'
+import { readFirstLogLine } from './first-line.ts'
 import { boundPorts } from './published.ts'
-import { isOfSpec, RELAY_OF, type RelaySpec, relayBody, relayName } from './relay-body.ts'
-import { withHostPorts } from './relay-ports.ts'
+import {
+  matchesRelaySpec,
+  RELAY_OF,
+  type RelaySpec,
+  relayContainerConfig,
+  relayName,
+} from './relay-body.ts'
+import { assignHostPorts } from './relay-ports.ts'
 
 export type RelayDocker = Pick<
   Docker,
@@ -39,7 +45,7 @@ export const startRelay = async (
   const taken = await takenPorts(docker)
   for (let tries = 0; ; tries++) {
     signal.throwIfAborted()
-    const ports = withHostPorts(spec.ports, taken)
+    const ports = assignHostPorts(spec.ports, taken)
     const id = await createRelay(docker, { ...spec, ports })
     try {
       await docker.startContainer(id)
@@ -48,7 +54,7 @@ export const startRelay = async (
       return { id, published: boundPorts(NetworkSettings.Ports) }
     } catch (error) {
       await removeContainer(docker, id)
-      const found = takenPort(error)
+      const found = parsePortConflict(error)
       // An engine that does not say which port it is may mean any of those that can be others.
       const free = ports.flatMap(({ fixed, host }) => (fixed || host === undefined ? [] : [host]))
       const others = free.filter((host) => found?.port === undefined || host === found.port)
@@ -71,8 +77,8 @@ export const findRelay = async (
   spec: RelaySpec,
 ): Promise<Relay | undefined> => {
   const [found] = await relaysOf(docker, spec.node.id)
-  if (found?.State !== 'running' || !isOfSpec(found.Labels, spec)) return undefined
-  const inspect = await inspectIfThere(docker, found.Id)
+  if (found?.State !== 'running' || !matchesRelaySpec(found.Labels, spec)) return undefined
+  const inspect = await inspectIfExists(docker, found.Id)
   return inspect?.State.Running
     ? { id: inspect.Id, published: boundPorts(inspect.NetworkSettings.Ports) }
     : undefined
@@ -92,18 +98,18 @@ const relaysOf = (docker: Pick<RelayDocker, 'listContainers'>, nodeId: string) =
 const createRelay = async (docker: RelayDocker, spec: RelaySpec): Promise<string> => {
   const name = relayName(spec)
   try {
-    return (await docker.createContainer(name, relayBody(spec))).Id
+    return (await docker.createContainer(name, relayContainerConfig(spec))).Id
   } catch (error) {
     if (!isDockerError(error, 'conflict')) throw error
-    const holder = await inspectIfThere(docker, name)
+    const holder = await inspectIfExists(docker, name)
     // Of a container of this name that is gone; or the engine is still removing our last one.
     const isRelay = holder?.Config.Labels[RELAY_OF] !== undefined
     if (holder && isRelay) await removeContainer(docker, holder.Id)
     if (holder && !isRelay) {
       const why = `another container has the name ${name}; rename or remove it`
-      throw new ReachError('relay', `start the relay: ${why}`, { cause: error })
+      throw new NetworkError('relay', `start the relay: ${why}`, { cause: error })
     }
-    throw new ReachError('relay', `start the relay: the name ${name} was still in use`, {
+    throw new NetworkError('relay', `start the relay: the name ${name} was still in use`, {
       cause: error,
       retryable: true,
     })
@@ -131,9 +137,13 @@ const takenPorts = async (docker: Pick<RelayDocker, 'listContainers'>): Promise<
 }
 
 const untilReady = async (docker: RelayDocker, id: string, signal: AbortSignal): Promise<void> => {
-  const line = await firstLine(docker, id, AbortSignal.any([signal, AbortSignal.timeout(READY_MS)]))
+  const line = await readFirstLogLine(
+    docker,
+    id,
+    AbortSignal.any([signal, AbortSignal.timeout(READY_MS)]),
+  )
   if (line === 'ready') return
   // A busy engine may be slow; rules that the kernel does not take stay so.
   const retryable = line === undefined
-  throw new ReachError('relay', `start the relay: ${line ?? 'it printed nothing'}`, { retryable })
+  throw new NetworkError('relay', `start the relay: ${line ?? 'it printed nothing'}`, { retryable })
 }

@@ -3,7 +3,7 @@ import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
 
-export type RingOnOptions = {
+export type WakeOnDockerEventOptions = {
   docker: Pick<Docker, 'events'>
   /** Of containers with `label`; `volume`: one is made or removed. */
   event: 'start' | 'die' | 'volume'
@@ -14,7 +14,7 @@ export type RingOnOptions = {
 }
 
 /** Rings at each such event of the engine, until the signal aborts. */
-export const ringOn = async (options: RingOnOptions): Promise<void> => {
+export const wakeOnDockerEvent = async (options: WakeOnDockerEventOptions): Promise<void> => {
   const { docker, event, label = '', wake, log, signal } = options
   const filters: Record<string, string[]> =
     event === 'volume'

@@ -2,14 +2,14 @@ import type { Docker } from '../docker/client.ts'
 import type { ContainerCreate } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { firstLine } from './first-line.ts'
+import { readFirstLogLine } from './first-line.ts'
 
 export type HelperDocker = Pick<
   Docker,
   'createContainer' | 'startContainer' | 'removeContainer' | 'logs'
 >
 
-export type Helper = {
+export type HelperContext = {
   docker: HelperDocker
   /** The node's container. */
   node: { id: string; image: string }
@@ -23,7 +23,7 @@ const AGAIN = { firstMs: 1_000, maxMs: 30_000 }
 const underWay = new Set<Promise<unknown>>()
 
 /** Resolves when this process has no helper. If it ended before, the helper's container would stay. */
-export const untilNoHelper = async (): Promise<void> => {
+export const waitForHelpers = async (): Promise<void> => {
   while (underWay.size > 0) await Promise.allSettled(underWay)
 }
 
@@ -38,7 +38,7 @@ export const runHelper: typeof runOnce = (...args) => {
 }
 
 const runOnce = async (
-  { docker, node, labels, signal }: Helper,
+  { docker, node, labels, signal }: HelperContext,
   what: string,
   { HostConfig, ...body }: Pick<ContainerCreate, 'Entrypoint' | 'Cmd' | 'HostConfig'>,
 ): Promise<string | undefined> => {
@@ -66,7 +66,11 @@ const runOnce = async (
   })
   try {
     await docker.startContainer(id)
-    return await firstLine(docker, id, AbortSignal.any([signal, AbortSignal.timeout(WITHIN_MS)]))
+    return await readFirstLogLine(
+      docker,
+      id,
+      AbortSignal.any([signal, AbortSignal.timeout(WITHIN_MS)]),
+    )
   } finally {
     await remove(id).catch((error) => {
       if (!isDockerError(error)) throw error

@@ -1,5 +1,5 @@
-import { ReachError } from './errors.ts'
-import { type Helper, runHelper } from './run-helper.ts'
+import { NetworkError } from './errors.ts'
+import { type HelperContext, runHelper } from './run-helper.ts'
 
 /** Neither what Docker publishes at random ports nor what nodes publish. */
 const PORTS = '32768-49151'
@@ -18,7 +18,7 @@ echo "$problem" | tr '\\n' ' '`
  * takes what comes in there for answers to it, and leads that to the address which this node had before a
  * restart, or to another node on the host. The rule is in the node's own network and ends with that.
  */
-export const changeSourcePort = async (helper: Helper, port: number): Promise<void> => {
+export const changeSourcePort = async (helper: HelperContext, port: number): Promise<void> => {
   const line = await runHelper(helper, 'source-port', {
     Entrypoint: ['/bin/sh', '-c', SCRIPT, 'sh'],
     Cmd: [String(port)],
@@ -26,7 +26,7 @@ export const changeSourcePort = async (helper: Helper, port: number): Promise<vo
   })
   if (line === 'ready') return
   const what = line ?? 'the helper container printed nothing'
-  throw new ReachError('relay', `change the source port of gossip: ${what}`, {
+  throw new NetworkError('relay', `change the source port of gossip: ${what}`, {
     retryable: line === undefined,
   })
 }

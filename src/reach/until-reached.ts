@@ -2,11 +2,11 @@ import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause, untilAborted } from '../lib/wait.ts'
 
-export type UntilReachedOptions = {
+export type RetryUntilReachableOptions = {
   /** Why the node is not reached as it should be. */
   problem: string
   /** Tries once more; true: it is reached now, and the agent is started again. */
-  reached(): Promise<boolean>
+  tryAgain(): Promise<boolean>
   onProblem(problem: string): void
   log: Logger
   signal: AbortSignal
@@ -19,15 +19,15 @@ const WAIT_MS = (failures: number) => backoffMs(failures, { firstMs: 2_000, maxM
  * For a node that other hosts could not reach when it started, because its engine was busy or its host
  * had no address yet: tries again until they can, or until the signal aborts.
  */
-export const untilReached = async (options: UntilReachedOptions): Promise<void> => {
-  const { problem, reached, log, signal, waitMs = WAIT_MS } = options
+export const retryUntilReachable = async (options: RetryUntilReachableOptions): Promise<void> => {
+  const { problem, tryAgain, log, signal, waitMs = WAIT_MS } = options
   log.warn({}, problem)
   options.onProblem(problem)
   for (let failures = 0; !signal.aborted; failures++) {
     await pause(waitMs(failures), signal)
     if (signal.aborted) return
     try {
-      if (await reached()) return untilAborted(signal)
+      if (await tryAgain()) return untilAborted(signal)
     } catch (error) {
       log.debug(
         { error: describeError(error) },

@@ -1,7 +1,7 @@
 import { describeError } from '../lib/errors.ts'
 import { isMap } from '../lib/is.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { isEntry } from './entry.ts'
+import { isTableEntry } from './entry.ts'
 import type { Table } from './table.ts'
 
 const NEIGHBOURS = 6
@@ -19,7 +19,7 @@ export const peersToFollow = (self: string, others: readonly string[]): string[]
   return ring.filter((_, at) => at < NEIGHBOURS || Number.isInteger(Math.log2(at + 1)))
 }
 
-export type FollowOptions = {
+export type ReplicationOptions = {
   table: Pick<Table, 'merge'>
   /** Resolves with the peer's answer when it has news after `index`, or after a while. */
   ask(peer: string, index: string | undefined, signal: AbortSignal): Promise<unknown>
@@ -29,7 +29,7 @@ export type FollowOptions = {
 }
 
 /** Keeps a table up to date with those of peers. The result is called with the peers whenever they change. */
-export const followPeers = ({ table, ask, onProblem, signal }: FollowOptions) => {
+export const followPeers = ({ table, ask, onProblem, signal }: ReplicationOptions) => {
   const following = new Map<string, AbortController>()
 
   const follow = async (peer: string, until: AbortSignal): Promise<void> => {
@@ -39,7 +39,7 @@ export const followPeers = ({ table, ask, onProblem, signal }: FollowOptions) =>
       try {
         const news = await ask(peer, index, until)
         if (!isMap(news) || !Array.isArray(news['records'])) throw new Error('it sends no records')
-        table.merge(news['records'].filter(isEntry))
+        table.merge(news['records'].filter(isTableEntry))
         index = String(news['index'])
         if (failures > 0) onProblem(peer, undefined)
         failures = 0

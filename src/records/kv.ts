@@ -1,5 +1,5 @@
 import { SerfnodeError } from '../lib/errors.ts'
-import type { KeptTable } from './table-file.ts'
+import type { PersistedTable } from './table-file.ts'
 
 /** In the codes of the HTTP API. */
 export class KvError extends SerfnodeError<'name' | 'payload' | 'payload-size'> {}
@@ -12,7 +12,7 @@ const VALUE_BYTES = 64 * 1024
 const [MOST_KEYS, MOST_BYTES] = [10_000, 8 * 1024 * 1024]
 
 /** A table as a store of texts for users. */
-export const createKv = (table: KeptTable) => {
+export const createKv = (table: PersistedTable) => {
   const list = (prefix = ''): KvItem[] =>
     table
       .all()

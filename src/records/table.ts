@@ -1,8 +1,8 @@
 import { createFeed } from '../catalog/feed.ts'
-import { type Entry, wins } from './entry.ts'
+import { supersedes, type TableEntry } from './entry.ts'
 
 /** What has changed, and the index to ask with next time. */
-export type News = { index: string; records: Entry[] }
+export type TableChanges = { index: string; records: TableEntry[] }
 
 export type TableOptions = {
   /** Who writes here. */
@@ -11,7 +11,7 @@ export type TableOptions = {
   life: string
   /** Unix ms. */
   now(): number
-  records?: Iterable<Entry>
+  records?: Iterable<TableEntry>
 }
 
 /** A write is at least so far above the one before it; what is between is left to `amend`. */
@@ -19,31 +19,31 @@ const ROOM = 10
 
 /** This node's copy of a table that several nodes share. For each key the last write wins. */
 export const createTable = ({ by, life, now, records = [] }: TableOptions) => {
-  const rows = new Map<string, { entry: Entry; count: number }>()
+  const rows = new Map<string, { entry: TableEntry; count: number }>()
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
   let count = 0
   let hasHeard = false
 
-  const get = (key: string): Entry | undefined => rows.get(key)?.entry
-  const merge = (entries: Iterable<Entry>): void => {
+  const get = (key: string): TableEntry | undefined => rows.get(key)?.entry
+  const merge = (entries: Iterable<TableEntry>): void => {
     const before = count
     for (const entry of entries) {
-      if (wins(entry, get(entry.key))) rows.set(entry.key, { entry, count: ++count })
+      if (supersedes(entry, get(entry.key))) rows.set(entry.key, { entry, count: ++count })
     }
     if (count > before) feed.publish(['news'])
   }
   const write = (key: string, epoch: number, value: unknown): void =>
     merge([{ key, epoch, by, ...(value !== undefined && { value }) }])
-  const after = (known: number): Entry[] =>
+  const after = (known: number): TableEntry[] =>
     [...rows.values()].filter((row) => row.count > known).map(({ entry }) => entry)
   const index = (): string => `${life}.${count}`
 
   merge(records)
   return {
     get,
-    all: (): Entry[] => after(0),
+    all: (): TableEntry[] => after(0),
     /** Takes in what another node has. */
-    merge: (entries: Iterable<Entry>): void => {
+    merge: (entries: Iterable<TableEntry>): void => {
       merge(entries)
       if (!hasHeard) feed.publish(['news'])
       hasHeard = true
@@ -58,7 +58,7 @@ export const createTable = ({ by, life, now, records = [] }: TableOptions) => {
       write(key, (get(key)?.epoch ?? 0) + weight, value),
     index,
     /** All records for an index that is not one of this table. */
-    since: (known = ''): News => ({
+    since: (known = ''): TableChanges => ({
       index: index(),
       records: after(known.startsWith(`${life}.`) ? Number(known.slice(life.length + 1)) || 0 : 0),
     }),

@@ -1,7 +1,7 @@
 import { quickHash } from '../lib/hash.ts'
 
 /** The network of a host's replicas: the engine gives addresses of the lower half, services have the upper one. */
-export type HostNet = {
+export type HostSubnet = {
   subnet: string
   gateway: string
   /** From which the engine takes the addresses of containers. */
@@ -18,7 +18,7 @@ const toIp = (number: number): string =>
   [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join('.')
 
 /** Divides a subnet such as `172.18.0.0/16`; undefined: it is too small, or no IPv4. */
-export const divide = (subnet: string): HostNet | undefined => {
+export const splitSubnet = (subnet: string): HostSubnet | undefined => {
   const [, ip = '', bits = ''] = /^(\d+(?:\.\d+){3})\/(\d+)$/.exec(subnet) ?? []
   const length = Number(bits)
   if (ip === '' || length > 27) return undefined
@@ -37,10 +37,10 @@ export const divide = (subnet: string): HostNet | undefined => {
  * An address of the upper half for each name. Programs may keep it, so a name that has one keeps it for ever,
  * even if nobody has the name for a while. Names for which there is no room are left out.
  */
-export const addressesFor = (
+export const allocateAddresses = (
   names: Iterable<string>,
   known: Readonly<Record<string, string>>,
-  { upper, node }: Pick<HostNet, 'upper' | 'node'>,
+  { upper, node }: Pick<HostSubnet, 'upper' | 'node'>,
 ): Record<string, string> => {
   const [ip = '', bits] = upper.split('/')
   const first = toNumber(ip)

@@ -50,7 +50,7 @@ const FIELDS: { readonly [K in keyof Required<ServiceSpec>]: (value: unknown) =>
   in_place: isFlag,
 }
 
-export const isSpec = hasFields(FIELDS)
+export const isServiceSpec = hasFields(FIELDS)
 
 /** `shop/web`. */
 export const isServiceKey = (key: string): boolean => {
@@ -65,7 +65,7 @@ export const checkProjectName = (name: string): string => {
 }
 
 /** The services that somebody sent. Throws SpecError. */
-export const checkProject = (services: unknown): ProjectSpec => {
+export const parseProjectSpec = (services: unknown): ProjectSpec => {
   const wrong = (what: string): SpecError => new SpecError('payload', `services: ${what}`)
   if (!isMap(services)) throw wrong('expected a map of services')
   const all = Object.entries(services)
@@ -81,7 +81,7 @@ export const checkProject = (services: unknown): ProjectSpec => {
 }
 
 /** Numbers of replicas that somebody sent. Throws SpecError. */
-export const checkReplicas = (replicas: unknown): Record<string, number> => {
+export const parseReplicaCounts = (replicas: unknown): Record<string, number> => {
   if (isMap(replicas) && Object.values(replicas).every(isCount)) {
     return replicas as Record<string, number>
   }

@@ -1,6 +1,6 @@
 import type { ChildSettings } from '../config/types.ts'
-import type { Images } from './images.ts'
-import { OPENER } from './open-ports.ts'
+import type { LocalImageNames } from './images.ts'
+import { PORT_PUBLISHER } from './open-ports.ts'
 import type { Replica } from './rollout.ts'
 
 /** As with Compose, where nothing says when an unhealthy container is to be started again. */
@@ -9,14 +9,14 @@ const UNHEALTHY = { after: 60_000, times: 3 }
 /** A replica as the supervision of children takes it. */
 export const childOfReplica = (
   { id, service, spec, as }: Replica,
-  images: Images,
+  images: LocalImageNames,
 ): ChildSettings => ({
   name: id,
   image: images.get(spec.version) ?? spec.image,
   pull: 'never',
   // What is about to go is not started again.
   restart: as === 'drain' ? { policy: 'no' } : spec.restart,
-  restart_unhealthy: service === OPENER ? { ...UNHEALTHY, times: 0 } : UNHEALTHY,
+  restart_unhealthy: service === PORT_PUBLISHER ? { ...UNHEALTHY, times: 0 } : UNHEALTHY,
   depends_on: [],
   environment: {},
   volumes: [],

@@ -1,27 +1,30 @@
 import { LABEL } from '../children/labels.ts'
-import type { ChildStatus } from '../children/status.ts'
+import type { TaskStatus } from '../children/status.ts'
 import { replicaKey } from './rollout.ts'
-import type { Sight } from './sight.ts'
+import type { ObservedReplicas } from './sight.ts'
 
 /** Why a version does not run. */
-export type Trouble = { version: string; reason: string; lines: readonly string[] }
+export type ReplicaFailure = { version: string; reason: string; lines: readonly string[] }
 
 /** How a replica is on one host, where it may have two containers during an update. */
-export type Copy = {
+export type ReplicaReport = {
   /** Of its newest container, which the next three are about; empty while it has none. */
   version: string
   hasRun: boolean
   /** It may get connections, or has done its work. */
   isReady: boolean
-  status: ChildStatus
+  status: TaskStatus
   /** The best that any of its containers does for connections. */
   serves?: 'ready' | 'runs'
-  trouble?: Trouble
+  trouble?: ReplicaFailure
 }
 
 /** The replicas that were seen, by their keys. */
-export const copiesOf = ({ rollout, replicas }: Sight): Map<string, Copy> => {
-  const copies = new Map<string, Copy>()
+export const toReplicaReports = ({
+  rollout,
+  replicas,
+}: ObservedReplicas): Map<string, ReplicaReport> => {
+  const copies = new Map<string, ReplicaReport>()
   // The wanted container of a replica comes first.
   for (const replica of rollout.replicas) {
     const seen = replicas.get(replica.id)

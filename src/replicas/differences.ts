@@ -17,7 +17,7 @@ const partsOf = ({
 })
 
 /** The main things in which two versions differ, without their values, which may be secret. */
-export const differences = (one: ServiceSpec, other: ServiceSpec): string[] => {
+export const diffSpecs = (one: ServiceSpec, other: ServiceSpec): string[] => {
   const [a, b] = [partsOf(one), partsOf(other)]
   return Object.keys({ ...a, ...b }).filter((part) => !isDeepStrictEqual(a[part], b[part]))
 }

@@ -1,4 +1,4 @@
-import { engineTime } from '../children/types.ts'
+import { parseEngineTime } from '../children/types.ts'
 import type { ContainerInspect } from '../docker/container-types.ts'
 
 /** An engine that stops ends all containers, one a little after the other. */
@@ -9,6 +9,6 @@ const TOGETHER_MS = 15_000
  * node did, the last time that it was started again. 0: its container is new.
  */
 export const engineDownUntil = ({ State }: Pick<ContainerInspect, 'State'>): number => {
-  const finishedAt = engineTime(State.FinishedAt)
-  return finishedAt === 0 ? 0 : Math.min(engineTime(State.StartedAt), finishedAt + TOGETHER_MS)
+  const finishedAt = parseEngineTime(State.FinishedAt)
+  return finishedAt === 0 ? 0 : Math.min(parseEngineTime(State.StartedAt), finishedAt + TOGETHER_MS)
 }

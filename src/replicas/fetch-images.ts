@@ -2,9 +2,9 @@ import type { Docker } from '../docker/client.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { findImage, type WantedImage } from './images.ts'
+import { findImage, type ImageIdentity } from './images.ts'
 
-export type FetchImagesOptions = {
+export type ImageFetcherOptions = {
   docker: Pick<Docker, 'inspectImage' | 'pullImage' | 'loadImages' | 'tagImage'>
   /** The engines of the other hosts that are there. */
   others(): { name: string; docker: Pick<Docker, 'inspectImage' | 'saveImages'> }[]
@@ -14,7 +14,7 @@ export type FetchImagesOptions = {
 }
 
 /** `isStuck`: it has failed so often that nobody should wait for it. */
-export type Fetching = { doing: string; isStuck: boolean }
+export type ImageFetchProgress = { doing: string; isStuck: boolean }
 
 const RETRY = { firstMs: 1_000, maxMs: 30_000 }
 const [STUCK_AFTER, PROGRESS_MS, REGISTRY_MS] = [4, 1_000, 15_000]
@@ -22,12 +22,12 @@ const [STUCK_AFTER, PROGRESS_MS, REGISTRY_MS] = [4, 1_000, 15_000]
 const megabytes = (bytes: number): number => Math.round(bytes / 1e6)
 
 /** Gets images that this engine lacks: from their registry, else from another host. */
-export const createImageFetcher = (options: FetchImagesOptions) => {
+export const createImageFetcher = (options: ImageFetcherOptions) => {
   const { docker, log, onChange } = options
-  const running = new Map<string, { end: AbortController; state: Fetching }>()
+  const running = new Map<string, { end: AbortController; state: ImageFetchProgress }>()
 
   /** By its digest alone: a registry may have another image by the name of one that was built here. */
-  const pull = async ({ image, image_digest }: WantedImage, signal: AbortSignal) => {
+  const pull = async ({ image, image_digest }: ImageIdentity, signal: AbortSignal) => {
     if (image_digest === undefined) return
     await docker.pullImage(image_digest, { signal, quietMs: REGISTRY_MS }).catch(async (error) => {
       // The pull is ended as soon as the engine has the image, which may be before its last line.
@@ -36,7 +36,7 @@ export const createImageFetcher = (options: FetchImagesOptions) => {
     if (!image.includes('@')) await docker.tagImage(image_digest, image)
   }
 
-  const get = async (wanted: WantedImage, show: (how: string) => void, signal: AbortSignal) => {
+  const get = async (wanted: ImageIdentity, show: (how: string) => void, signal: AbortSignal) => {
     const problems: string[] = []
     await pull(wanted, signal).catch((error: unknown) => problems.push(describeError(error)))
     if (await findImage(docker, wanted)) return
@@ -56,7 +56,11 @@ export const createImageFetcher = (options: FetchImagesOptions) => {
     throw new Error(problems.join('; ') || 'no host that is up has it; build it with: serfnode up')
   }
 
-  const keepTrying = async (wanted: WantedImage, state: Fetching, signal: AbortSignal) => {
+  const keepTrying = async (
+    wanted: ImageIdentity,
+    state: ImageFetchProgress,
+    signal: AbortSignal,
+  ) => {
     const show = (how: string): void => {
       state.doing = `image ${wanted.image} (${how})`
       onChange()
@@ -77,7 +81,7 @@ export const createImageFetcher = (options: FetchImagesOptions) => {
 
   return {
     /** Fetches these, and no others any more. Gives how far each is, by the image's id. */
-    want: (images: readonly WantedImage[]): ReadonlyMap<string, Fetching> => {
+    want: (images: readonly ImageIdentity[]): ReadonlyMap<string, ImageFetchProgress> => {
       for (const [id, { end }] of running) {
         if (images.some(({ image_id }) => image_id === id)) continue
         end.abort()

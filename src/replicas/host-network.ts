@@ -1,25 +1,25 @@
 import { LABEL } from '../children/labels.ts'
-import type { Docker, Network } from '../docker/client.ts'
+import type { Docker, DockerNetwork } from '../docker/client.ts'
 import { isDockerError } from '../docker/errors.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { pause } from '../lib/wait.ts'
-import { divide, type HostNet } from './addresses.ts'
-import { NETWORK } from './replica-container.ts'
+import { type HostSubnet, splitSubnet } from './addresses.ts'
+import { REPLICA_NETWORK } from './replica-container.ts'
 
-export class NetworkError extends SerfnodeError<'taken' | 'small'> {}
+export class HostNetworkError extends SerfnodeError<'taken' | 'small'> {}
 
 type Asked = Pick<Docker, 'listNetworks' | 'inspectNetwork' | 'createNetwork' | 'removeNetwork'>
 
 /** The network of this host's replicas, which is made if there is none. */
-export const ensureHostNetwork = async (docker: Asked): Promise<HostNet> => {
+export const ensureHostNetwork = async (docker: Asked): Promise<HostSubnet> => {
   const network = (await findNetwork(docker)) ?? (await makeNetwork(docker))
   const [{ Subnet = '', IPRange } = {}] = network.IPAM.Config
-  const net = divide(Subnet)
+  const net = splitSubnet(Subnet)
   if (net && IPRange === net.lower && network.Labels[LABEL.helper] !== undefined) return net
   const advice = 'remove or rename it: docker network rm serfnode'
-  throw new NetworkError(
+  throw new HostNetworkError(
     'taken',
-    `the Docker network ${NETWORK} was made by somebody else; ${advice}`,
+    `the Docker network ${REPLICA_NETWORK} was made by somebody else; ${advice}`,
   )
 }
 
@@ -27,16 +27,16 @@ export const ensureHostNetwork = async (docker: Asked): Promise<HostNet> => {
 export const joinHostNetwork = async (
   docker: Pick<Docker, 'connectNetwork'>,
   nodeId: string,
-  { node }: HostNet,
+  { node }: HostSubnet,
 ): Promise<void> => {
-  await docker.connectNetwork(NETWORK, nodeId, { address: node }).catch((error) => {
+  await docker.connectNetwork(REPLICA_NETWORK, nodeId, { address: node }).catch((error) => {
     // A container that was started again has it already.
     if (!/already exists in network/.test(String(error))) throw error
   })
 }
 
-const findNetwork = async (docker: Asked): Promise<Network | undefined> => {
-  const [found] = await docker.listNetworks({ names: [NETWORK] })
+const findNetwork = async (docker: Asked): Promise<DockerNetwork | undefined> => {
+  const [found] = await docker.listNetworks({ names: [REPLICA_NETWORK] })
   return found && docker.inspectNetwork(found.Id)
 }
 
@@ -47,14 +47,14 @@ const AGAIN_MS = 200
 const MOST_TRIES = 20
 
 /** The engine chooses the subnet, of which it then gets only the lower half for its containers. */
-const makeNetwork = async (docker: Asked): Promise<Network> => {
+const makeNetwork = async (docker: Asked): Promise<DockerNetwork> => {
   for (let tries = 1; ; tries++) {
     try {
-      const first = await docker.createNetwork(NETWORK, { labels: LABELS })
+      const first = await docker.createNetwork(REPLICA_NETWORK, { labels: LABELS })
       const { IPAM } = await docker.inspectNetwork(first)
       await docker.removeNetwork(first)
       const addresses = addressesOf(IPAM)
-      const made = await docker.createNetwork(NETWORK, { labels: LABELS, addresses })
+      const made = await docker.createNetwork(REPLICA_NETWORK, { labels: LABELS, addresses })
       return await docker.inspectNetwork(made)
     } catch (error) {
       if (!isDockerError(error) || error.code === 'unreachable' || tries >= MOST_TRIES) throw error
@@ -65,9 +65,9 @@ const makeNetwork = async (docker: Asked): Promise<Network> => {
   }
 }
 
-const addressesOf = ({ Config }: Network['IPAM']) => {
-  const [net] = Config.flatMap(({ Subnet = '' }) => divide(Subnet) ?? [])
+const addressesOf = ({ Config }: DockerNetwork['IPAM']) => {
+  const [net] = Config.flatMap(({ Subnet = '' }) => splitSubnet(Subnet) ?? [])
   if (net) return { Subnet: net.subnet, Gateway: net.gateway, IPRange: net.lower }
   const has = Config.map(({ Subnet }) => Subnet).join(', ')
-  throw new NetworkError('small', `the Docker engine gives networks that are too small: ${has}`)
+  throw new HostNetworkError('small', `the Docker engine gives networks that are too small: ${has}`)
 }

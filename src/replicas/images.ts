@@ -1,11 +1,11 @@
 import type { Docker } from '../docker/client.ts'
-import { imageMark } from '../docker/image-mark.ts'
+import { imageFingerprint } from '../docker/image-mark.ts'
 import type { ServiceSpec } from './spec.ts'
 
-export type WantedImage = Pick<ServiceSpec, 'image' | 'image_id' | 'image_mark' | 'image_digest'>
+export type ImageIdentity = Pick<ServiceSpec, 'image' | 'image_id' | 'image_mark' | 'image_digest'>
 
 /** What this engine calls the image of each version of a service; absent: it does not have it. */
-export type Images = ReadonlyMap<string, string>
+export type LocalImageNames = ReadonlyMap<string, string>
 
 /**
  * What an engine calls exactly this image: its name, unless that stands for another one there, such as after an
@@ -13,11 +13,11 @@ export type Images = ReadonlyMap<string, string>
  */
 export const findImage = async (
   docker: Pick<Docker, 'inspectImage'>,
-  { image, image_id, image_mark, image_digest }: WantedImage,
+  { image, image_id, image_mark, image_digest }: ImageIdentity,
 ): Promise<string | undefined> => {
   if (image_id === '') return image
   const named = await docker.inspectImage(image)
-  if (named && imageMark(named) === image_mark) return image
+  if (named && imageFingerprint(named) === image_mark) return image
   for (const other of [image_id, image_digest]) {
     if (other !== undefined && (await docker.inspectImage(other))) return other
   }

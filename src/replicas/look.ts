@@ -1,43 +1,43 @@
-import type { ChildDocker } from '../children/docker.ts'
-import { isAnonymous, LABEL } from '../children/labels.ts'
-import { leftVolumes } from '../children/left-volumes.ts'
+import type { RuntimeDocker } from '../children/docker.ts'
+import { isAnonymousVolume, LABEL } from '../children/labels.ts'
+import { findLeftoverVolumes } from '../children/left-volumes.ts'
 import type { ContainerInspect } from '../docker/container-types.ts'
-import { inspectIfThere } from '../docker/inspect-if-there.ts'
-import { findImage, type Images } from './images.ts'
-import { placeOf, replicaKey } from './rollout.ts'
-import type { Projects } from './share.ts'
+import { inspectIfExists } from '../docker/inspect-if-there.ts'
+import { findImage, type LocalImageNames } from './images.ts'
+import { parseReplicaId, replicaKey } from './rollout.ts'
+import type { HostAssignments } from './share.ts'
 
 /** All containers of services on this engine. */
-export const lookAtContainers = async (
-  docker: Pick<ChildDocker, 'listContainers' | 'inspectContainer'>,
+export const inspectReplicas = async (
+  docker: Pick<RuntimeDocker, 'listContainers' | 'inspectContainer'>,
 ): Promise<ContainerInspect[]> => {
   const listed = await docker.listContainers({ all: true, labels: [LABEL.replica] })
-  const found = await Promise.all(listed.map(({ Id }) => inspectIfThere(docker, Id)))
+  const found = await Promise.all(listed.map(({ Id }) => inspectIfExists(docker, Id)))
   return found.filter((one) => one !== undefined)
 }
 
 /** The data on this engine: names of volumes, and keys of replicas that have left a volume without a name. */
-const lookAtData = async (docker: Pick<ChildDocker, 'listVolumes'>): Promise<string[]> => {
+const lookAtData = async (docker: Pick<RuntimeDocker, 'listVolumes'>): Promise<string[]> => {
   const all = await docker.listVolumes()
-  const named = all.filter(({ Name, Labels }) => !isAnonymous(Name) && !Labels[LABEL.left])
-  const left = leftVolumes(all).flatMap(({ child }) =>
-    child?.includes('/') ? replicaKey(placeOf(child)) : [],
+  const named = all.filter(({ Name, Labels }) => !isAnonymousVolume(Name) && !Labels[LABEL.left])
+  const left = findLeftoverVolumes(all).flatMap(({ child }) =>
+    child?.includes('/') ? replicaKey(parseReplicaId(child)) : [],
   )
   return [...new Set([...named.map(({ Name }) => Name), ...left])].sort()
 }
 
 /** The services whose images this host needs. */
-export const needingImages = (projects: Projects) =>
+export const assignmentsNeedingImages = (projects: HostAssignments) =>
   Object.values(projects)
     .flatMap(({ services }) => Object.values(services))
-    .filter(({ numbers, mayCome }) => numbers.length > 0 || mayCome)
+    .filter(({ numbers, isStandby }) => numbers.length > 0 || isStandby)
 
 const lookAtImages = async (
-  docker: Pick<ChildDocker, 'inspectImage'>,
-  projects: Projects,
-): Promise<Images> => {
+  docker: Pick<RuntimeDocker, 'inspectImage'>,
+  projects: HostAssignments,
+): Promise<LocalImageNames> => {
   const asked = new Map<string, Promise<string | undefined>>()
-  const found = needingImages(projects).map(async ({ spec }) => {
+  const found = assignmentsNeedingImages(projects).map(async ({ spec }) => {
     const key = `${spec.image} ${spec.image_id}`
     asked.set(key, asked.get(key) ?? findImage(docker, spec))
     const name = await asked.get(key)
@@ -50,9 +50,9 @@ const lookAtImages = async (
 const FRESH_MS = 1_000
 
 /** Looks at volumes and images, once a second at most unless a container has gone or an image is missing. */
-export const createLooks = (docker: Pick<ChildDocker, 'listVolumes' | 'inspectImage'>) => {
+export const createEngineCache = (docker: Pick<RuntimeDocker, 'listVolumes' | 'inspectImage'>) => {
   let data: { at: number; ids: readonly string[]; found: string[] } | undefined
-  let images: { at: number; found: Images } | undefined
+  let images: { at: number; found: LocalImageNames } | undefined
   let changedAt = 0
   const isFresh = ({ at }: { at: number }): boolean => performance.now() - at < FRESH_MS
   return {
@@ -66,8 +66,10 @@ export const createLooks = (docker: Pick<ChildDocker, 'listVolumes' | 'inspectIm
     forgetData: (): void => {
       changedAt = performance.now()
     },
-    images: async (projects: Projects): Promise<Images> => {
-      const hasAll = needingImages(projects).every(({ spec }) => images?.found.has(spec.version))
+    images: async (projects: HostAssignments): Promise<LocalImageNames> => {
+      const hasAll = assignmentsNeedingImages(projects).every(({ spec }) =>
+        images?.found.has(spec.version),
+      )
       if (!images || !hasAll || !isFresh(images))
         images = { at: performance.now(), found: await lookAtImages(docker, projects) }
       return images.found

@@ -1,21 +1,21 @@
 import { LABEL } from '../children/labels.ts'
-import { hashOf } from '../lib/hash.ts'
-import { NETWORK } from './replica-container.ts'
-import type { Projects } from './share.ts'
-import type { Sight } from './sight.ts'
-import { ANYWHERE, type ServiceSpec } from './spec.ts'
+import { stableHash } from '../lib/hash.ts'
+import { REPLICA_NETWORK } from './replica-container.ts'
+import type { HostAssignments } from './share.ts'
+import type { ObservedReplicas } from './sight.ts'
+import { DEFAULT_PLACEMENT, type ServiceSpec } from './spec.ts'
 
 /** By which the container that opens the ports of a project is known among its services. */
-export const OPENER = ''
+export const PORT_PUBLISHER = ''
 
 /**
  * The projects, each with one container more that opens the ports of all its services on the host. The kernel
  * hands connections on to the address of the service, so nothing of them goes through a program.
  */
-export const withOpenPorts = (
-  projects: Projects,
+export const withPortPublishers = (
+  projects: HostAssignments,
   { image, addressOf }: { image: string; addressOf(project: string, service: string): string },
-): Projects =>
+): HostAssignments =>
   Object.fromEntries(
     Object.entries(projects).map(([project, kept]) => {
       const spec = openerOf(project, kept.services, { image, addressOf })
@@ -23,20 +23,20 @@ export const withOpenPorts = (
         project,
         {
           ...kept,
-          services: { ...kept.services, ...(spec && { [OPENER]: { spec, numbers: [1] } }) },
+          services: { ...kept.services, ...(spec && { [PORT_PUBLISHER]: { spec, numbers: [1] } }) },
         },
       ]
     }),
   )
 
 /** Also of services without a replica: any change ends the connections to the others. */
-const portsOf = (services: Projects[string]['services']) =>
+const portsOf = (services: HostAssignments[string]['services']) =>
   Object.entries(services).flatMap(([service, { spec, ends }]) =>
     ends ? [] : spec.ports.map((port) => ({ service, ...port })),
   )
 
 /** The ports of a project on this host. `of` is the same on all hosts that know the same ports. */
-export type OpenPorts = {
+export type ProjectPorts = {
   of: string
   isOpen: boolean
   trouble?: string
@@ -45,10 +45,13 @@ export type OpenPorts = {
 }
 
 /** What has come of `withOpenPorts`, by project. */
-export const openPorts = (projects: Projects, sight: Sight | undefined): Map<string, OpenPorts> => {
-  const found = new Map<string, OpenPorts>()
+export const observePublishedPorts = (
+  projects: HostAssignments,
+  sight: ObservedReplicas | undefined,
+): Map<string, ProjectPorts> => {
+  const found = new Map<string, ProjectPorts>()
   for (const [project, { services }] of Object.entries(projects)) {
-    const version = services[OPENER]?.spec.version
+    const version = services[PORT_PUBLISHER]?.spec.version
     if (version === undefined) continue
     const replica = sight?.rollout.replicas.find(({ spec }) => spec.version === version)
     const { container, isReady = false, trouble } = sight?.replicas.get(replica?.id ?? '') ?? {}
@@ -65,14 +68,19 @@ export const openPorts = (projects: Projects, sight: Sight | undefined): Map<str
         ...[...new Set(places)].map((at) => ({ port, at })),
       ])
     }
-    found.set(project, { of: hashOf(ports), isOpen, at, ...(!isOpen && trouble && { trouble }) })
+    found.set(project, {
+      of: stableHash(ports),
+      isOpen,
+      at,
+      ...(!isOpen && trouble && { trouble }),
+    })
   }
   return found
 }
 
 const openerOf = (
   project: string,
-  services: Projects[string]['services'],
+  services: HostAssignments[string]['services'],
   { image, addressOf }: { image: string; addressOf(project: string, service: string): string },
 ): ServiceSpec | undefined => {
   const ports = portsOf(services)
@@ -91,7 +99,7 @@ const openerOf = (
     StopSignal: 'SIGKILL',
   }
   const host = {
-    NetworkMode: NETWORK,
+    NetworkMode: REPLICA_NETWORK,
     PortBindings: Object.fromEntries(
       ports.map(({ published = '', address }, at) => [
         inside(at),
@@ -109,7 +117,7 @@ const openerOf = (
     image,
     image_id: '',
     image_mark: '',
-    placement: ANYWHERE,
+    placement: DEFAULT_PLACEMENT,
     container,
     host,
     replicas: 1,
@@ -123,7 +131,7 @@ const openerOf = (
     needs: [],
     restart: { policy: 'always' },
     in_place: true,
-    version: hashOf([container, host]),
+    version: stableHash([container, host]),
     container_name: `${project}_ports`,
   }
 }

@@ -1,8 +1,8 @@
-import type { Seen } from '../children/types.ts'
+import type { ObservedContainer } from '../children/types.ts'
 import { pause } from '../lib/wait.ts'
 
 /** A container without a health check, and where its programs should answer. */
-export type Listening = Pick<Seen, 'id' | 'startedAt' | 'child'> & {
+export type Listening = Pick<ObservedContainer, 'id' | 'startedAt' | 'child'> & {
   places: readonly string[]
   /** After this time it counts as ready anyway. */
   mostMs: number

@@ -1,11 +1,11 @@
-import { isSteady } from '../children/history.ts'
-import { isWell } from '../children/illness.ts'
-import { historyOf, type Memory } from '../children/roster.ts'
-import type { Seen } from '../children/types.ts'
+import { hasSettled } from '../children/history.ts'
+import { isHealthy } from '../children/illness.ts'
+import { getHistory, type ReconcilerMemory } from '../children/roster.ts'
+import type { ObservedContainer } from '../children/types.ts'
 import type { ContainerInspect } from '../docker/container-types.ts'
 import { joinHostPort } from '../lib/host-port.ts'
 import type { Listening } from './port-checks.ts'
-import { NETWORK } from './replica-container.ts'
+import { REPLICA_NETWORK } from './replica-container.ts'
 import type { Replica } from './rollout.ts'
 
 /** A large program may take a minute until it listens where its file says. */
@@ -17,22 +17,26 @@ const EXPOSED_MS = 1_000
  * Whether a container may get connections, or has done its work. One without a health check was asked at its
  * ports first.
  */
-export const isReady = (container: Seen, memory: Memory, now: number): boolean => {
-  const history = historyOf(memory, container.child)
+export const isReady = (
+  container: ObservedContainer,
+  memory: ReconcilerMemory,
+  now: number,
+): boolean => {
+  const history = getHistory(memory, container.child)
   const end = memory.ends.get(container.id)
   if (end?.finishedAt === container.finishedAt) return end.state === 'done'
-  if (container.status !== 'running' || !isSteady(history, now)) return false
-  if (container.health) return isWell(container, history)
+  if (container.status !== 'running' || !hasSettled(history, now)) return false
+  if (container.health) return isHealthy(container, history)
   return history.run?.isChecked === true
 }
 
 /** Where the programs of a container are reached from the host's node; undefined: nowhere. */
-export const addressOf = (
+export const containerAddress = (
   { HostConfig, NetworkSettings }: Pick<ContainerInspect, 'HostConfig' | 'NetworkSettings'>,
   gateway: string,
 ): string | undefined => {
   if (HostConfig.NetworkMode === 'host') return gateway
-  return NetworkSettings.Networks[NETWORK]?.IPAddress || undefined
+  return NetworkSettings.Networks[REPLICA_NETWORK]?.IPAddress || undefined
 }
 
 /** Containers that run and have no health check, each with the places where it should answer. */
@@ -44,8 +48,8 @@ export const placesToCheck = (
     inspectOf,
     gateway,
   }: {
-    containers: readonly Seen[]
-    memory: Memory
+    containers: readonly ObservedContainer[]
+    memory: ReconcilerMemory
     inspectOf: ReadonlyMap<string, ContainerInspect>
     gateway: string
   },
@@ -54,9 +58,9 @@ export const placesToCheck = (
     const { id, child, startedAt, status, health } = container
     const replica = replicas.find((one) => one.id === child)
     const inspect = inspectOf.get(id)
-    const isChecked = historyOf(memory, child).run?.isChecked
+    const isChecked = getHistory(memory, child).run?.isChecked
     if (!replica || !inspect || status !== 'running' || health || isChecked) return []
-    const address = addressOf(inspect, gateway)
+    const address = containerAddress(inspect, gateway)
     const { listens, exposes } = replica.spec
     const isSure = listens.length > 0
     const ports = address === undefined ? [] : isSure ? listens : exposes

@@ -1,45 +1,45 @@
 import { LABEL } from '../children/labels.ts'
-import type { Wanted } from '../children/wanted.ts'
+import type { DesiredContainer } from '../children/wanted.ts'
 import type { ContainerConfig, HostConfig } from '../docker/container-types.ts'
-import type { Images } from './images.ts'
-import { type Place, type Replica, replicaId } from './rollout.ts'
+import type { LocalImageNames } from './images.ts'
+import { type Replica, type ReplicaSlot, replicaId } from './rollout.ts'
 
 /** The network that all replicas of a host share. */
-export const NETWORK = 'serfnode'
+export const REPLICA_NETWORK = 'serfnode'
 
 /** Whose the volumes are that replicas leave, whatever the node of the host is called at that time. */
-export const HOME = 'serfnode-host'
+export const HOST_VOLUME_SCOPE = 'serfnode-host'
 
 /** `shop-web-1`, or the name that the file gives. */
-export const nameOfReplica = ({
+export const replicaName = ({
   project,
   service,
   number,
   spec,
-}: Place & { spec: { container_name?: string } }): string =>
+}: ReplicaSlot & { spec: { container_name?: string } }): string =>
   spec.container_name ?? `${project}-${service}-${number}`
 
-export type Surroundings = {
+export type ReplicaEnvironment = {
   /** Where replicas ask for names: the host's node. */
   dns: string
   /** For a service that says nothing about its logs. */
   logConfig: HostConfig['LogConfig']
   /** Names of containers that are taken. */
   taken: ReadonlySet<string>
-  images: Images
+  images: LocalImageNames
 }
 
 /** The container of a replica as the engine gets it. */
 export const replicaContainer = (
   replica: Replica,
-  { dns, logConfig, taken, images }: Surroundings,
-): Wanted => {
+  { dns, logConfig, taken, images }: ReplicaEnvironment,
+): DesiredContainer => {
   const { project, service, number, spec } = replica
   const { host, container } = spec
   const hasNames = host.NetworkMode === undefined
-  const name = nameOfReplica(replica)
+  const name = replicaName(replica)
   const ofNames: HostConfig = {
-    NetworkMode: NETWORK,
+    NetworkMode: REPLICA_NETWORK,
     Dns: [dns],
     DnsSearch: [`${project}.serf`, 'serf', ...(host.DnsSearch ?? [])],
     // With none, programs of Alpine look for names without a dot nowhere but at the root.
@@ -75,7 +75,7 @@ export const replicaContainer = (
       ...(hasNames &&
         spec.has_udp && {
           NetworkingConfig: {
-            EndpointsConfig: { [NETWORK]: { Aliases: [`${service}.${project}.serf`] } },
+            EndpointsConfig: { [REPLICA_NETWORK]: { Aliases: [`${service}.${project}.serf`] } },
           },
         }),
     },

@@ -1,52 +1,52 @@
-import type { Seen } from '../children/types.ts'
-import type { Projects } from './share.ts'
+import type { ObservedContainer } from '../children/types.ts'
+import type { HostAssignments } from './share.ts'
 import type { ServiceSpec } from './spec.ts'
 
 /** Which of the replicas of a service a container is. */
-export type Place = { project: string; service: string; number: number }
+export type ReplicaSlot = { project: string; service: string; number: number }
 
 /**
  * A container that is to be there. `leave`: as it is, since it gives way to another one; `drain`: the same, but
  * it gets no new connections, and is about to go.
  */
-export type Replica = Place & {
+export type Replica = ReplicaSlot & {
   id: string
   spec: ServiceSpec
   as: 'wanted' | 'leave' | 'drain'
 }
 
 /** By container id: since when it drains. */
-export type Draining = ReadonlyMap<string, number>
+export type DrainingContainers = ReadonlyMap<string, number>
 
-export type Rollout = {
+export type RolloutPlan = {
   replicas: readonly Replica[]
-  draining: Draining
+  draining: DrainingContainers
   /** When time alone may change this. */
   wakeAt: number
 }
 
 /** What a replica's containers have in common. One that starts beside the old one has an id of its own. */
 export const replicaId = (
-  { project, service, number }: Place,
+  { project, service, number }: ReplicaSlot,
   { in_place, version }: Pick<ServiceSpec, 'in_place' | 'version'>,
 ): string => [project, service, number, ...(in_place ? [] : [version])].join('/')
 
-export const placeOf = (id: string): Place => {
+export const parseReplicaId = (id: string): ReplicaSlot => {
   const [project = '', service = '', number] = id.split('/')
   return { project, service, number: Number(number) }
 }
 
 /** By what all hosts know a replica: `shop/web/2`. */
-export const replicaKey = ({ project, service, number }: Place): string =>
+export const replicaKey = ({ project, service, number }: ReplicaSlot): string =>
   `${project}/${service}/${number}`
 
-export type RolloutFacts = {
-  containers: readonly Seen[]
+export type RolloutInput = {
+  containers: readonly ObservedContainer[]
   /** Whether the container may get connections, or has done its work. */
-  isReady(container: Seen): boolean
+  isReady(container: ObservedContainer): boolean
   /** Whether connections still go to the container. */
-  isUsed(container: Seen): boolean
-  draining: Draining
+  isUsed(container: ObservedContainer): boolean
+  draining: DrainingContainers
   /** How long others may go on using a container that is about to go. */
   drainMs: number
   now: number
@@ -57,28 +57,32 @@ const USED_MS = 10_000
 const LOOK_MS = 500
 
 /** Which containers are to be there now. A replica that runs is updated when it is its turn. */
-export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
+export const planRollout = (projects: HostAssignments, facts: RolloutInput): RolloutPlan => {
   const replicas: Replica[] = []
   const draining = new Map<string, number>()
   let wakeAt = Number.POSITIVE_INFINITY
-  const drain = (container: Seen, spec: ServiceSpec, drainMs = facts.drainMs): void => {
+  const drain = (
+    container: ObservedContainer,
+    spec: ServiceSpec,
+    drainMs = facts.drainMs,
+  ): void => {
     const since = facts.draining.get(container.id) ?? facts.now
     draining.set(container.id, since)
     const ms = facts.now - since
     const isWaitedFor = drainMs > 0 && ms < USED_MS && facts.isUsed(container)
     if (container.status !== 'running' || (ms >= drainMs && !isWaitedFor)) return
     wakeAt = Math.min(wakeAt, ms < drainMs ? since + drainMs : facts.now + LOOK_MS)
-    replicas.push({ ...placeOf(container.child), id: container.child, spec, as: 'drain' })
+    replicas.push({ ...parseReplicaId(container.child), id: container.child, spec, as: 'drain' })
   }
 
   for (const [project, kept] of Object.entries(projects)) {
     for (const [service, { spec, numbers, turn, ends }] of Object.entries(kept.services)) {
       const own = facts.containers.filter(({ child }) => {
-        const place = placeOf(child)
+        const place = parseReplicaId(child)
         return place.project === project && place.service === service
       })
       for (const number of numbersOf(own, numbers)) {
-        const there = own.filter(({ child }) => placeOf(child).number === number)
+        const there = own.filter(({ child }) => parseReplicaId(child).number === number)
         if (!numbers.includes(number)) {
           for (const one of there) {
             if (ends === 'later') {
@@ -107,8 +111,11 @@ export const rollout = (projects: Projects, facts: RolloutFacts): Rollout => {
   return { replicas, draining, wakeAt }
 }
 
-const numbersOf = (containers: readonly Seen[], wanted: readonly number[]): number[] => {
-  const there = containers.map(({ child }) => placeOf(child).number)
+const numbersOf = (
+  containers: readonly ObservedContainer[],
+  wanted: readonly number[],
+): number[] => {
+  const there = containers.map(({ child }) => parseReplicaId(child).number)
   const all = new Set([...wanted, ...there])
   return [...all].sort((a, b) => a - b)
 }

@@ -1,77 +1,84 @@
-import { hashOf } from '../lib/hash.ts'
-import type { Forwarded, Target } from '../ways/way.ts'
-import { OPENER } from './open-ports.ts'
-import { addressOf } from './ready.ts'
-import type { Projects } from './share.ts'
-import type { Sight } from './sight.ts'
+import { stableHash } from '../lib/hash.ts'
+import type { Backend, ProxyRoute } from '../ways/way.ts'
+import { PORT_PUBLISHER } from './open-ports.ts'
+import { containerAddress } from './ready.ts'
+import type { HostAssignments } from './share.ts'
+import type { ObservedReplicas } from './sight.ts'
 
 /** The forwarder of another host on which a service runs, and how many replicas are ready there. */
-export type Elsewhere = { id: string; ip: string; port: number; ready: number }
+export type RemoteReplicas = { id: string; ip: string; port: number; ready: number }
 
 /** Nobody answers there: connections are kept for a while, until there is a container again. */
-const NOBODY: Target = { id: '', ip: '127.0.0.1', port: 1, isForwarder: false }
+const NOBODY: Backend = { id: '', ip: '127.0.0.1', port: 1, isRemoteProxy: false }
 
-export const serviceKey = (project: string, service: string): string => `${service}.${project}`
+export const serviceAddressKey = (project: string, service: string): string =>
+  `${service}.${project}`
 
 /**
  * Where the address of each service leads: to the replicas that are ready, on any host. While none is, to those that run, for
  * a program may answer before its health check says so.
  */
-export const serviceWays = (
-  projects: Projects,
+export const serviceEndpoints = (
+  projects: HostAssignments,
   addresses: Readonly<Record<string, string>>,
   {
     sight,
     gateway,
     elsewhere,
-  }: { sight: Sight; gateway: string; elsewhere: ReadonlyMap<string, readonly Elsewhere[]> },
-): Forwarded[] =>
+  }: {
+    sight: ObservedReplicas
+    gateway: string
+    elsewhere: ReadonlyMap<string, readonly RemoteReplicas[]>
+  },
+): ProxyRoute[] =>
   Object.entries(projects).flatMap(([project, { services }]) =>
     Object.keys(services).flatMap((service) => {
-      const own = addresses[serviceKey(project, service)]
-      if (own === undefined || service === OPENER) return []
+      const virtualAddress = addresses[serviceAddressKey(project, service)]
+      if (virtualAddress === undefined || service === PORT_PUBLISHER) return []
       const found = sight.rollout.replicas.flatMap((replica) => {
         const seen = sight.replicas.get(replica.id)
         const isOurs = replica.project === project && replica.service === service
-        const ip = seen?.container && addressOf(seen.container, gateway)
+        const ip = seen?.container && containerAddress(seen.container, gateway)
         if (!isOurs || !seen?.container?.State.Running || ip === undefined) return []
-        const target: Target = { id: replica.id, ip, isForwarder: false }
+        const target: Backend = { id: replica.id, ip, isRemoteProxy: false }
         return [{ target, isReady: seen.isReady && replica.as !== 'drain' }]
       })
       const far = (elsewhere.get(`${project}/${service}`) ?? []).map(({ ready, ...place }) => ({
-        target: { ...place, isForwarder: true, weight: Math.max(1, ready) },
+        target: { ...place, isRemoteProxy: true, weight: Math.max(1, ready) },
         isReady: ready > 0,
       }))
-      const served = { id: hashOf(serviceKey(project, service)), here: best(found) }
-      return [{ own, targets: best([...found, ...far]), ports: new Map(), service: served }]
+      const served = { id: stableHash(serviceAddressKey(project, service)), here: best(found) }
+      return [
+        { virtualAddress, backends: best([...found, ...far]), ports: new Map(), service: served },
+      ]
     }),
   )
 
-const best = (all: readonly { target: Target; isReady: boolean }[]): Target[] => {
+const best = (all: readonly { target: Backend; isReady: boolean }[]): Backend[] => {
   const ready = all.filter(({ isReady }) => isReady)
   return all.length === 0 ? [NOBODY] : (ready.length > 0 ? ready : all).map(({ target }) => target)
 }
 
 /** For the time before anything is known: connections to all addresses wait. */
-export const waitingWays = (addresses: Readonly<Record<string, string>>): Forwarded[] =>
-  Object.entries(addresses).map(([key, own]) => {
+export const pendingEndpoints = (addresses: Readonly<Record<string, string>>): ProxyRoute[] =>
+  Object.entries(addresses).map(([key, virtualAddress]) => {
     return {
-      own,
-      targets: [NOBODY],
+      virtualAddress,
+      backends: [NOBODY],
       ports: new Map(),
-      service: { id: hashOf(key), here: [NOBODY] },
+      service: { id: stableHash(key), here: [NOBODY] },
     }
   })
 
 /** Lines of a hosts file with the names of services, as replicas ask for them. */
-export const serviceNames = (
-  projects: Projects,
+export const formatServiceNames = (
+  projects: HostAssignments,
   addresses: Readonly<Record<string, string>>,
 ): string =>
   Object.entries(projects)
     .flatMap(([project, { services }]) =>
       Object.entries(services).flatMap(([service, { spec }]) => {
-        const address = addresses[serviceKey(project, service)]
+        const address = addresses[serviceAddressKey(project, service)]
         const names = [service, ...spec.aliases].map((name) =>
           `${name}.${project}.serf`.toLowerCase(),
         )

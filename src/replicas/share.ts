@@ -1,7 +1,7 @@
 import type { ServiceSpec } from './spec.ts'
 
 /** What this host is to do about a service. */
-export type ServiceShare = {
+export type ServiceAssignment = {
   spec: ServiceSpec
   /** Its replicas here. */
   numbers: readonly number[]
@@ -12,10 +12,10 @@ export type ServiceShare = {
   /** It is being removed; `later`: others still need it. */
   ends?: 'now' | 'later'
   /** It may come here when another host dies, so its image has to be here before. */
-  mayCome?: boolean
+  isStandby?: boolean
 }
 
 /** This host's share of all projects. Containers of other projects are left alone. */
-export type Projects = Readonly<
-  Record<string, { services: Readonly<Record<string, ServiceShare>> }>
+export type HostAssignments = Readonly<
+  Record<string, { services: Readonly<Record<string, ServiceAssignment>> }>
 >

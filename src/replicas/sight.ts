@@ -1,9 +1,9 @@
-import type { ChildStatus } from '../children/status.ts'
+import type { TaskStatus } from '../children/status.ts'
 import type { ContainerInspect } from '../docker/container-types.ts'
-import type { Rollout } from './rollout.ts'
+import type { RolloutPlan } from './rollout.ts'
 
-export type SeenReplica = {
-  status: ChildStatus
+export type ObservedReplica = {
+  status: TaskStatus
   /** It may get connections, or has done its work. */
   isReady: boolean
   /** Its container has run since this agent started. */
@@ -14,10 +14,10 @@ export type SeenReplica = {
 }
 
 /** What one look at the engine came to. */
-export type Sight = {
-  rollout: Rollout
+export type ObservedReplicas = {
+  rollout: RolloutPlan
   /** By their ids. */
-  replicas: ReadonlyMap<string, SeenReplica>
+  replicas: ReadonlyMap<string, ObservedReplica>
   /** Images that are on their way. */
   fetching: readonly string[]
 }

@@ -2,7 +2,7 @@ import type { RestartPolicy } from '../config/types.ts'
 import type { ContainerConfig, HostConfig } from '../docker/container-types.ts'
 
 /** A file that a replica gets before each start. */
-export type GivenText = {
+export type ReplicaFile = {
   path: string
   /** In base64. */
   content: string
@@ -12,28 +12,28 @@ export type GivenText = {
 }
 
 /** A TCP port of the host that leads to all replicas of a service. */
-export type HostPort = {
+export type ServicePort = {
   target: number
   /** One port, or a range of which any will do; absent: any. */
   published?: string
   address?: string
 }
 
-export type ServiceNeed = {
+export type ServiceDependency = {
   service: string
   condition: 'service_started' | 'service_healthy' | 'service_completed_successfully'
 }
 
 /** `node.labels.disk == ssd`. */
-export type Constraint = { key: string; is: boolean; value: string }
+export type PlacementConstraint = { key: string; is: boolean; value: string }
 
 /** What decides on which hosts a service runs. */
-export type Placement = {
+export type PlacementSpec = {
   /** One replica on each host. */
   is_global: boolean
   /** During a cut it runs only where most hosts are. */
   is_once: boolean
-  constraints: readonly Constraint[]
+  constraints: readonly PlacementConstraint[]
   most_per_host?: number
   /** What each replica reserves: bytes and processors. */
   memory: number
@@ -62,24 +62,24 @@ export type ServiceSpec = {
   image_mark: string
   /** `name@sha256:...`, if a registry has it. */
   image_digest?: string
-  placement: Placement
+  placement: PlacementSpec
   container: ContainerConfig
   host: HostConfig
   /** The container's name in place of `project-service-1`. */
   container_name?: string
-  files: readonly GivenText[]
+  files: readonly ReplicaFile[]
   /** TCP ports at which its programs listen, as the file says. */
   listens: readonly number[]
   /** Those that its image names; a program of the same image may listen nowhere. */
   exposes: readonly number[]
   /** It has UDP ports, which only its own address has. */
   has_udp: boolean
-  ports: readonly HostPort[]
+  ports: readonly ServicePort[]
   /** Networks of other programs that it is on, too. */
   networks: readonly { name: string; aliases: readonly string[] }[]
   /** More names for it in its project. */
   aliases: readonly string[]
-  needs: readonly ServiceNeed[]
+  needs: readonly ServiceDependency[]
   restart: RestartPolicy
   /** The old container ends before the new one starts: both would have the same data, or the same port. */
   in_place: boolean
@@ -89,7 +89,7 @@ export type ServiceSpec = {
 export type ProjectSpec = { services: Readonly<Record<string, ServiceSpec>> }
 
 /** Of a service that may run on any host. */
-export const ANYWHERE: Placement = {
+export const DEFAULT_PLACEMENT: PlacementSpec = {
   is_global: false,
   is_once: false,
   constraints: [],

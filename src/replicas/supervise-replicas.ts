@@ -1,44 +1,44 @@
-import { announce, type Logged } from '../children/announce.ts'
-import type { ChildDocker } from '../children/docker.ts'
+import { type LoggedStatus, logStatusChange } from '../children/announce.ts'
+import type { RuntimeDocker } from '../children/docker.ts'
 import { createEarlyChecks } from '../children/early-checks.ts'
-import { lastingEnds } from '../children/ends.ts'
-import { readEnds, saveEnds } from '../children/ends-file.ts'
-import { noteHand } from '../children/hand.ts'
-import { sawCheck } from '../children/history.ts'
+import { finalStatesToPersist } from '../children/ends.ts'
+import { readFinalStates, saveFinalStates } from '../children/ends-file.ts'
+import { recordManualAction } from '../children/hand.ts'
+import { recordProbeSuccess } from '../children/history.ts'
 import { LABEL } from '../children/labels.ts'
 import { readLastLines } from '../children/last-lines.ts'
-import { type Decision, plan } from '../children/plan.ts'
-import { forgetOthers, historyOf, match, newMemory } from '../children/roster.ts'
-import { type ChildStatus, childStatus } from '../children/status.ts'
-import { createTasks } from '../children/tasks.ts'
-import { type Seen, seen } from '../children/types.ts'
+import { plan, type TaskDecision } from '../children/plan.ts'
+import { forgetOthers, getHistory, match, newMemory } from '../children/roster.ts'
+import { type TaskStatus, toTaskStatus } from '../children/status.ts'
+import { createExecutor } from '../children/tasks.ts'
+import { type ObservedContainer, toObservedContainer } from '../children/types.ts'
 import { watchContainers } from '../children/watch.ts'
-import type { ChildFacts } from '../children/world.ts'
+import type { TrackedTask } from '../children/world.ts'
 import type { ContainerInspect, HostConfig } from '../docker/container-types.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs } from '../lib/wait.ts'
-import { waker } from '../lib/waker.ts'
+import { createWaker } from '../lib/waker.ts'
 import { childOfReplica } from './child-of-replica.ts'
-import { createImageFetcher, type FetchImagesOptions } from './fetch-images.ts'
-import { createLooks, lookAtContainers, needingImages } from './look.ts'
+import { createImageFetcher, type ImageFetcherOptions } from './fetch-images.ts'
+import { assignmentsNeedingImages, createEngineCache, inspectReplicas } from './look.ts'
 import { createPortChecks } from './port-checks.ts'
-import { addressOf, isReady, placesToCheck } from './ready.ts'
-import { HOME, nameOfReplica, replicaContainer } from './replica-container.ts'
-import { type Draining, placeOf, type Replica, rollout } from './rollout.ts'
-import type { Projects } from './share.ts'
-import type { SeenReplica, Sight } from './sight.ts'
+import { containerAddress, isReady, placesToCheck } from './ready.ts'
+import { HOST_VOLUME_SCOPE, replicaContainer, replicaName } from './replica-container.ts'
+import { type DrainingContainers, parseReplicaId, planRollout, type Replica } from './rollout.ts'
+import type { HostAssignments } from './share.ts'
+import type { ObservedReplica, ObservedReplicas } from './sight.ts'
 import { troubleOf } from './trouble.ts'
 
 export type SuperviseReplicasOptions = {
-  docker: ChildDocker & FetchImagesOptions['docker']
-  others: FetchImagesOptions['others']
+  docker: RuntimeDocker & ImageFetcherOptions['docker']
+  others: ImageFetcherOptions['others']
   /** The host's node. */
   own: ContainerInspect
   /** Before this, in Unix ms, containers ended because the engine did. */
   engineDownUntil: number
   /** What is to run here, given the containers and the data that are here. */
-  projects(containers: readonly Seen[], data: readonly string[]): Projects
+  projects(containers: readonly ObservedContainer[], data: readonly string[]): HostAssignments
   /** Where replicas ask for names. */
   dns: string
   /** The address of the host on the network of the replicas. */
@@ -49,7 +49,7 @@ export type SuperviseReplicasOptions = {
   usedAddresses(): Promise<ReadonlySet<string>>
   endsFile: string
   answers(place: string, ms: number, signal: AbortSignal): Promise<boolean>
-  onSight(sight: Sight): void
+  onObserved(sight: ObservedReplicas): void
   log: Logger
   signal: AbortSignal
 }
@@ -62,14 +62,14 @@ const DOCKER_RETRY = { firstMs: 500, maxMs: 10_000 }
 export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   const { docker, own, log, signal, endsFile } = options
   const now = (): number => performance.timeOrigin + performance.now()
-  const wake = waker()
+  const wake = createWaker()
   const memory = newMemory()
-  const logged = new Map<string, Logged>()
-  let draining: Draining = new Map()
+  const logged = new Map<string, LoggedStatus>()
+  let draining: DrainingContainers = new Map()
   let readyBefore = ''
 
   const specOf = new Map<string, Replica>()
-  const tasks = createTasks({
+  const tasks = createExecutor({
     docker,
     memory,
     log,
@@ -83,8 +83,12 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
         content: Buffer.from(content, 'base64'),
       })),
   })
-  const onChecked = ({ child, id, startedAt }: Pick<Seen, 'child' | 'id' | 'startedAt'>): void => {
-    memory.histories.set(child, sawCheck(historyOf(memory, child), { id, startedAt }))
+  const onChecked = ({
+    child,
+    id,
+    startedAt,
+  }: Pick<ObservedContainer, 'child' | 'id' | 'startedAt'>): void => {
+    memory.histories.set(child, recordProbeSuccess(getHistory(memory, child), { id, startedAt }))
     wake.now()
   }
   const early = createEarlyChecks({
@@ -94,12 +98,12 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   })
   const ports = createPortChecks({ answers: options.answers, onReady: onChecked, signal })
 
-  const looks = createLooks(docker)
+  const looks = createEngineCache(docker)
   const fetcher = createImageFetcher({ ...options, onChange: wake.now })
 
-  const statusOf = (replica: Replica, child: ChildFacts, decision: Decision): ChildStatus => {
+  const statusOf = (replica: Replica, child: TrackedTask, decision: TaskDecision): TaskStatus => {
     const before = logged.get(replica.id)
-    const found = childStatus(child, decision, {
+    const found = toTaskStatus(child, decision, {
       now: now(),
       nodeContainer: '',
       stoppedByHand: decision.state === 'stopped',
@@ -107,20 +111,23 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
       lastLines: memory.lines.get(replica.id)?.lines,
       ...(before && { before: before.status }),
     })
-    const name = nameOfReplica(replica)
+    const name = replicaName(replica)
     const status = { ...found, name, container: decision.container?.name ?? name }
     const { failures, heldMs, image } = child.history
     const after = { status, failures: failures + image.failures, heldMs }
     logged.set(replica.id, after)
-    if (before) announce(log, before, after)
+    if (before) logStatusChange(log, before, after)
     return status
   }
 
   /** A container that began beside the one before it gets the name of that when it is free. */
-  const giveNames = async (replicas: readonly Replica[], containers: readonly Seen[]) => {
+  const giveNames = async (
+    replicas: readonly Replica[],
+    containers: readonly ObservedContainer[],
+  ) => {
     const taken = new Set(containers.map(({ name }) => name))
     for (const replica of replicas) {
-      const name = nameOfReplica(replica)
+      const name = replicaName(replica)
       const container = containers.find(({ child }) => child === replica.id)
       if (replica.as !== 'wanted' || !container || container.name === name || taken.has(name))
         continue
@@ -134,16 +141,18 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
 
   const round = async (): Promise<number> => {
     const ended = tasks.ended()
-    const inspects = await lookAtContainers(docker)
-    const all = inspects.map(seen)
+    const inspects = await inspectReplicas(docker)
+    const all = inspects.map(toObservedContainer)
     const projects = options.projects(all, await looks.data(all.map(({ id }) => id)))
     const images = await looks.images(projects)
     const used = draining.size > 0 ? await options.usedAddresses() : undefined
     signal.throwIfAborted()
     // A step that ended meanwhile is not in what was seen: it would be planned a second time.
     if (tasks.ended() !== ended) return now()
-    const containers = all.filter(({ child }) => Object.hasOwn(projects, placeOf(child).project))
-    const specs = needingImages(projects).map(({ spec }) => spec)
+    const containers = all.filter(({ child }) =>
+      Object.hasOwn(projects, parseReplicaId(child).project),
+    )
+    const specs = assignmentsNeedingImages(projects).map(({ spec }) => spec)
     const fetching = fetcher.want(specs.filter(({ version }) => !images.has(version)))
     const waitsFor = (id: string): string[] => {
       const replica = specOf.get(id)
@@ -156,15 +165,17 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
         ...(projects[project]?.services[service]?.waits?.[number] ?? []),
       ]
     }
-    const isWell = (one: Seen): boolean => isReady(one, memory, now())
-    const rolled = rollout(projects, {
+    const isWell = (one: ObservedContainer): boolean => isReady(one, memory, now())
+    const rolled = planRollout(projects, {
       containers,
       draining,
       drainMs: options.drainMs,
       now: now(),
       isReady: isWell,
       isUsed: ({ id }) =>
-        inspects.some((one) => one.Id === id && used?.has(addressOf(one, options.gateway) ?? '')),
+        inspects.some(
+          (one) => one.Id === id && used?.has(containerAddress(one, options.gateway) ?? ''),
+        ),
     })
     draining = rolled.draining
     const ids = new Set([...rolled.replicas.map(({ id }) => id), ...containers.map((c) => c.child)])
@@ -199,19 +210,21 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     early.want(world.children, decisions)
     const inspectOf = new Map(inspects.map((one) => [one.Id, one]))
     ports.want(placesToCheck(rolled.replicas, { containers, memory, inspectOf, ...options }))
-    const ends = lastingEnds(memory.ends, world.children, decisions, { keepsStopped: true })
+    const ends = finalStatesToPersist(memory.ends, world.children, decisions, {
+      keepsStopped: true,
+    })
     const isEnd = ends !== memory.ends
     if (isEnd) {
       memory.ends = ends
-      await saveEnds(endsFile, ends)
+      await saveFinalStates(endsFile, ends)
     }
     const ready = containers.filter(isWell).map(({ id }) => id)
     // First: what goes must get no connections any more.
-    options.onSight({
+    options.onObserved({
       rollout: rolled,
       fetching: [...fetching.values()].map(({ doing }) => doing),
       replicas: new Map(
-        world.children.flatMap((child): [string, SeenReplica][] => {
+        world.children.flatMap((child): [string, ObservedReplica][] => {
           const id = child.settings.name
           const [replica, decision] = [specOf.get(id), decisions.get(id)]
           if (!replica || !decision) return []
@@ -235,7 +248,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
         }),
       ),
     })
-    for (const step of steps) tasks.begin(step, { ...own, Name: HOME })
+    for (const step of steps) tasks.begin(step, { ...own, Name: HOST_VOLUME_SCOPE })
     await giveNames(rolled.replicas, containers)
     // Who is ready decides who is next.
     const readyNow = ready.join()
@@ -245,7 +258,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   }
 
   const run = async (): Promise<void> => {
-    memory.ends = await readEnds(endsFile)
+    memory.ends = await readFinalStates(endsFile)
     for (let failures = 0; !signal.aborted; ) {
       let waitMs = RELIST_MS
       try {
@@ -268,7 +281,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
       since: now() / 1000,
       onOpen: wake.now,
       onEvent: (event) => {
-        noteHand(memory.hands, event, tasks.isOurs)
+        recordManualAction(memory.hands, event, tasks.isOurs)
         wake.now()
       },
       log,
@@ -278,7 +291,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   return {
     wake: wake.now,
     /** A volume was made or removed. */
-    onVolume: (): void => {
+    onVolumeChange: (): void => {
       looks.forgetData()
       wake.now()
     },

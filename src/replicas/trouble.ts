@@ -1,13 +1,13 @@
-import type { Decision } from '../children/plan.ts'
-import type { ChildFacts } from '../children/world.ts'
+import type { TaskDecision } from '../children/plan.ts'
+import type { TrackedTask } from '../children/world.ts'
 
 /** In a row: then it will not get better by itself. */
 const FAILURES = 3
 
 /** Why a replica does not get on by itself; undefined: it runs, or may do so soon. */
 export const troubleOf = (
-  { history, wanted }: Pick<ChildFacts, 'history' | 'wanted'>,
-  decision: Pick<Decision, 'state' | 'container'> | undefined,
+  { history, wanted }: Pick<TrackedTask, 'history' | 'wanted'>,
+  decision: Pick<TaskDecision, 'state' | 'container'> | undefined,
 ): string | undefined => {
   const { state, container } = decision ?? {}
   const { reason, failures, image } = history

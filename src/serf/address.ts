@@ -3,7 +3,7 @@
  * form of RFC 5952 for other IPv6. Anything else is an empty text: it came from another member,
  * and one bad member must not end the connection.
  */
-export const addressText = (bytes: Uint8Array): string => {
+export const formatIpBytes = (bytes: Uint8Array): string => {
   if (bytes.length === 4) return bytes.join('.')
   if (bytes.length !== 16) return ''
   if (isMapped(bytes)) return bytes.subarray(12).join('.')

@@ -1,7 +1,7 @@
 import { deferred } from '../lib/deferred.ts'
-import type { Command } from './command.ts'
+import type { SerfCommand } from './command.ts'
 import { SerfError } from './errors.ts'
-import { endsConnection, type Line, refusal } from './line.ts'
+import { endsConnection, type RpcChannel, toRefusalError } from './line.ts'
 
 // A Serf that owes this many answers hangs: the connection is closed, so that they do not pile up.
 const MAX_ABANDONED = 64
@@ -11,8 +11,8 @@ const MAX_ABANDONED = 64
  * answer is recognised by its Seq, read and thrown away, and other waiters and streams go on.
  */
 export const call = async <Request, Response>(
-  line: Line,
-  command: Command<Request, Response>,
+  line: RpcChannel,
+  command: SerfCommand<Request, Response>,
   request: Request,
   timeoutMs: number = line.timeoutMs + (command.slowMs ?? 0),
 ): Promise<Response> => {
@@ -28,7 +28,7 @@ export const call = async <Request, Response>(
       line.waiters.remove(seq)
       if (!errorText) return answer.resolve(reply as Response)
       const facts = body === undefined ? {} : command.facts?.(reply as Response, errorText)
-      const error = refusal(command.name, errorText, { facts, heals: command.heals })
+      const error = toRefusalError(command.name, errorText, { facts, heals: command.heals })
       answer.reject(error)
       if (endsConnection(errorText)) line.close(error)
     },
@@ -52,7 +52,7 @@ export const call = async <Request, Response>(
 }
 
 const closedError = <Request, Response>(
-  command: Command<Request, Response>,
+  command: SerfCommand<Request, Response>,
   cause: SerfError,
   ours: boolean,
 ): SerfError => {

@@ -1,5 +1,5 @@
 import { call } from './call.ts'
-import type { Command, Payload } from './command.ts'
+import type { SerfCommand, SerfPayload } from './command.ts'
 import { auth } from './commands/auth.ts'
 import { event } from './commands/event.ts'
 import { forceLeave } from './commands/force-leave.ts'
@@ -25,7 +25,7 @@ import type { SerfKeyReply } from './key-reply.ts'
 import type { SerfMember } from './member.ts'
 import { type SerfStream, subscribe } from './subscription.ts'
 
-export type { Payload } from './command.ts'
+export type { SerfPayload } from './command.ts'
 export type { SerfCoordinate } from './commands/get-coordinate.ts'
 export type { SerfLogLevel } from './commands/monitor.ts'
 export type { QueryRecord, QueryRequest } from './commands/query.ts'
@@ -79,11 +79,11 @@ export type SerfConnection = {
   /** For members that failed. `prune` forgets them; pruning a live one stalls the cluster. */
   forceLeave: (name: string, options?: { prune?: boolean }) => Promise<void>
   /** `coalesce` is false unless given: true keeps only the newest event of a name. */
-  event: (name: string, payload?: Payload, options?: { coalesce?: boolean }) => Promise<void>
+  event: (name: string, payload?: SerfPayload, options?: { coalesce?: boolean }) => Promise<void>
   /** Always lasts until its deadline; the last record is `done`. Leaving the loop early is fine. */
   query: (request: QueryRequest, signal?: AbortSignal) => SerfStream<QueryRecord>
   /** Answers a `query` event. Only on the connection whose stream brought it, which knows the id. */
-  respond: (id: number, payload?: Payload) => Promise<void>
+  respond: (id: number, payload?: SerfPayload) => Promise<void>
   tags: (change: TagsRequest) => Promise<void>
   stats: () => Promise<SerfStats>
   /**
@@ -122,7 +122,7 @@ export const connectSerf = async ({
   signal,
 }: SerfConnectOptions): Promise<SerfConnection> => {
   const { line, closed, close } = await openConnection({ host, port, timeoutMs, signal })
-  const ask = <Request, Response>(command: Command<Request, Response>, request: Request) =>
+  const ask = <Request, Response>(command: SerfCommand<Request, Response>, request: Request) =>
     call(line, command, request)
 
   try {

@@ -2,10 +2,10 @@ import { DecodeError, Decoder, encode } from '@msgpack/msgpack'
 import { SerfError } from './errors.ts'
 
 /** What goes into a request: plain data, payloads as bytes. */
-export type Wire = { readonly [field: string]: unknown }
+export type RequestBody = { readonly [field: string]: unknown }
 
 /** The header and, for commands that have one, the body: two msgpack values, no frame around. */
-export const encodeRequest = (command: string, seq: number, body?: Wire): Uint8Array => {
+export const encodeRequest = (command: string, seq: number, body?: RequestBody): Uint8Array => {
   const header = encode({ Command: command, Seq: seq })
   return body === undefined ? header : Buffer.concat([header, encode(body)])
 }

@@ -3,10 +3,10 @@ import { deferred } from '../lib/deferred.ts'
 import { decodeValues, encodeRequest } from './codec.ts'
 import { SerfError } from './errors.ts'
 import { asFields, countField, textField } from './fields.ts'
-import type { Line } from './line.ts'
-import { Waiters } from './waiters.ts'
+import type { RpcChannel } from './line.ts'
+import { PendingRequests } from './waiters.ts'
 
-export type ConnectionOptions = {
+export type RpcConnectionOptions = {
   host: string
   port: number
   timeoutMs: number
@@ -14,17 +14,17 @@ export type ConnectionOptions = {
 }
 
 /** A TCP connection on which requests and answers find each other; nothing has been said yet. */
-export type Connection = {
-  line: Line
+export type RpcConnection = {
+  line: RpcChannel
   /** Resolves when the connection is over: with the reason, or nothing when we closed it. */
   closed: Promise<SerfError | undefined>
   close: () => void
 }
 
 /** Connects; `signal` ends the attempt and, later, the connection. Throws SerfError `connect`. */
-export const openConnection = async (options: ConnectionOptions): Promise<Connection> => {
+export const openConnection = async (options: RpcConnectionOptions): Promise<RpcConnection> => {
   const socket = await openSocket(options)
-  const waiters = new Waiters()
+  const waiters = new PendingRequests()
   const closed = deferred<SerfError | undefined>()
   let reason: SerfError | undefined
 
@@ -40,7 +40,7 @@ export const openConnection = async (options: ConnectionOptions): Promise<Connec
   options.signal?.addEventListener('abort', close, { once: true })
   if (options.signal?.aborted) close()
 
-  const line: Line = {
+  const line: RpcChannel = {
     waiters,
     timeoutMs: options.timeoutMs,
     assertOpen: () => {
@@ -61,7 +61,7 @@ export const openConnection = async (options: ConnectionOptions): Promise<Connec
 }
 
 /** Hands every answer to its waiter and never waits for one; returns at the end of the stream. */
-const readAnswers = async (socket: Socket, waiters: Waiters): Promise<void> => {
+const readAnswers = async (socket: Socket, waiters: PendingRequests): Promise<void> => {
   let open: { seq: number; errorText: string } | undefined
   for await (const value of decodeValues(socket)) {
     const header = open ?? readHeader(value)
@@ -84,7 +84,7 @@ const readHeader = (value: unknown) => {
   return { seq: countField(fields, 'Seq'), errorText: textField(fields, 'Error') }
 }
 
-const openSocket = ({ host, port, timeoutMs, signal }: ConnectionOptions): Promise<Socket> =>
+const openSocket = ({ host, port, timeoutMs, signal }: RpcConnectionOptions): Promise<Socket> =>
   new Promise((resolve, reject) => {
     const socket = connect({ host, port, noDelay: true })
     const settle = () => {

@@ -1,15 +1,15 @@
-import type { Wire } from './codec.ts'
+import type { RequestBody } from './codec.ts'
 import { SerfError } from './errors.ts'
-import type { Waiters } from './waiters.ts'
+import type { PendingRequests } from './waiters.ts'
 
 /** What calls and subscriptions need of the connection they run on. */
-export type Line = {
-  waiters: Waiters
+export type RpcChannel = {
+  waiters: PendingRequests
   /** How long an ordinary answer may take. */
   timeoutMs: number
   /** Throws the reason once the connection is closed. */
   assertOpen: () => void
-  send: (command: string, seq: number, body: Wire | undefined) => void
+  send: (command: string, seq: number, body: RequestBody | undefined) => void
   close: (error: SerfError) => void
 }
 
@@ -22,7 +22,7 @@ const bodiless = new Set([AUTH_REQUIRED, 'Handshake required', 'Unsupported comm
 export const endsConnection = (errorText: string): boolean => bodiless.has(errorText)
 
 /** Serf's error text as an error. */
-export const refusal = (
+export const toRefusalError = (
   command: string,
   errorText: string,
   { facts, heals = false }: { facts?: Record<string, unknown>; heals?: boolean } = {},

@@ -1,4 +1,4 @@
-import { type RefusalReason, refusalReason } from './refusal-reason.ts'
+import { parseRefusalReason, type RefusalReason } from './refusal-reason.ts'
 
 type Reported =
   /** A member joined, left, failed or changed; without its name when the text may hide another. */
@@ -33,7 +33,7 @@ const UDP_BLOCKED = /^memberlist: Was able to connect to (.{1,128}) over TCP but
 const SUSPECT = /^memberlist: Suspect ([\w.-]{1,128}) has failed/
 
 /** Reads a line of Serf's log, which is indented where Serf prints it itself. */
-export const readLogLine = (text: string): SerfLogLine => {
+export const parseLogLine = (text: string): SerfLogLine => {
   const [, at, level, message = ''] = LINE.exec(text.trim()) ?? []
   const head = { message, ...(at && { at }), ...(level && { level }) }
   return { ...head, ...reported(message, level === 'WARN' || level === 'ERR') }
@@ -49,7 +49,7 @@ const reported = (message: string, isProblem: boolean): Reported => {
   if (!isProblem) return { type: 'other' }
   const [, what, from] = REFUSED.exec(message) ?? []
   if (what !== undefined && from !== undefined) {
-    const reason = refusalReason(what) ?? 'unreadable'
+    const reason = parseRefusalReason(what) ?? 'unreadable'
     return { type: 'refused', from, isJoin: what.startsWith('failed to receive'), reason }
   }
   const id = UDP_BLOCKED.exec(message)?.[1]
@@ -58,6 +58,6 @@ const reported = (message: string, isProblem: boolean): Reported => {
 }
 
 /** Reads the lines of a log as they come. */
-export async function* readLogLines(lines: AsyncIterable<string>): AsyncGenerator<SerfLogLine> {
-  for await (const line of lines) yield readLogLine(line)
+export async function* parseLogLines(lines: AsyncIterable<string>): AsyncGenerator<SerfLogLine> {
+  for await (const line of lines) yield parseLogLine(line)
 }

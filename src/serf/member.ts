@@ -1,4 +1,4 @@
-import { addressText } from './address.ts'
+import { formatIpBytes } from './address.ts'
 import { SerfError } from './errors.ts'
 import {
   asFields,
@@ -37,7 +37,7 @@ export const readMember = (value: unknown, what: string): SerfMember => {
   const fields = asFields(value, what)
   return {
     name: textField(fields, 'Name'),
-    addr: addressText(bytesField(fields, 'Addr')),
+    addr: formatIpBytes(bytesField(fields, 'Addr')),
     port: countField(fields, 'Port', 0xffff),
     tags: mapField(fields, 'Tags', asText),
     status: readStatus(textField(fields, 'Status')),

@@ -13,5 +13,5 @@ const WORDS: readonly (readonly [RefusalReason, RegExp])[] = [
 ]
 
 /** The reason that a text of Serf gives; undefined when it gives none of these. */
-export const refusalReason = (text: string): RefusalReason | undefined =>
+export const parseRefusalReason = (text: string): RefusalReason | undefined =>
   WORDS.find(([, words]) => words.test(text))?.[0]

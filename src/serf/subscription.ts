@@ -1,9 +1,9 @@
 import { deferred } from '../lib/deferred.ts'
 import { call } from './call.ts'
-import type { StreamCommand } from './command.ts'
+import type { SerfStreamCommand } from './command.ts'
 import { stop } from './commands/stop.ts'
 import { SerfError } from './errors.ts'
-import { endsConnection, type Line, refusal } from './line.ts'
+import { endsConnection, type RpcChannel, toRefusalError } from './line.ts'
 import { RecordQueue } from './record-queue.ts'
 
 /**
@@ -34,8 +34,8 @@ const NO_STREAM = 0
 
 /** Sends a command that is answered by records; the request goes out at once. */
 export const subscribe = <Request, Item>(
-  line: Line,
-  command: StreamCommand<Request, Item>,
+  line: RpcChannel,
+  command: SerfStreamCommand<Request, Item>,
   request: Request,
   { signal, limit = 4096, endsWithinMs }: SubscribeOptions = {},
 ): SerfStream<Item> => {
@@ -97,7 +97,7 @@ export const subscribe = <Request, Item>(
       }
       if (errorText) {
         line.waiters.remove(seq)
-        const error = refusal(command.name, errorText)
+        const error = toRefusalError(command.name, errorText)
         fail(error)
         if (endsConnection(errorText)) line.close(error)
         return

@@ -1,7 +1,7 @@
 import type { SerfError } from './errors.ts'
 
 /** Somebody who sent a request and waits for what comes back under its Seq. */
-export type Waiter = {
+export type PendingRequest = {
   /** Whether a body follows a header with this error text; asked before the body is read. */
   wantsBody: (errorText: string) => boolean
   /** Throws SerfError `malformed` when the body is not what this command has. */
@@ -11,18 +11,18 @@ export type Waiter = {
 }
 
 /** Who waits for which Seq, on one connection. */
-export class Waiters {
-  readonly #waiting = new Map<number, Waiter>()
+export class PendingRequests {
+  readonly #waiting = new Map<number, PendingRequest>()
   #lastSeq = 0
   #abandoned = 0
 
-  add(create: (seq: number) => Waiter): number {
+  add(create: (seq: number) => PendingRequest): number {
     this.#lastSeq += 1
     this.#waiting.set(this.#lastSeq, create(this.#lastSeq))
     return this.#lastSeq
   }
 
-  get(seq: number): Waiter | undefined {
+  get(seq: number): PendingRequest | undefined {
     return this.#waiting.get(seq)
   }
 

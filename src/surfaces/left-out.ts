@@ -1,7 +1,7 @@
 import type { Logger } from '../lib/log.ts'
 
 /** Says of a surface which names it cannot show: each once, as long as it stays left out. */
-export const sayLeftOut = (surface: string, log: Logger) => {
+export const createOmittedNamesWarning = (surface: string, log: Logger) => {
   let warned = new Set<string>()
   return (leftOut: readonly { name: string; reason: string }[]): void => {
     const fresh = leftOut.filter(({ name }) => !warned.has(name))

@@ -3,54 +3,54 @@ import type { NodeInfo } from '../catalog/node-info.ts'
 import { deferred } from '../lib/deferred.ts'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { together } from '../lib/wait.ts'
-import type { Way } from '../ways/way.ts'
+import { alignedDelayMs } from '../lib/wait.ts'
+import type { Endpoint } from '../ways/way.ts'
 
 /**
  * What a surface needs of the catalog. `ways`: where names lead from here; one that is not in it does not
  * lead anywhere yet. Absent: each leads to the address of its service.
  */
-export type Shown = {
+export type CatalogView = {
   readonly services: readonly NodeInfo[]
-  readonly ways?: ReadonlyMap<string, Way>
+  readonly endpoints?: ReadonlyMap<string, Endpoint>
 }
 
 /** Whether the name of a role that somebody serves leads there already. */
-export const hasWay = ({ ways }: Shown, role: string): boolean =>
-  !ways || !isHostName(role) || ways.has(role)
+export const hasEndpoint = ({ endpoints }: CatalogView, role: string): boolean =>
+  !endpoints || !isHostName(role) || endpoints.has(role)
 
 /** Whether there is a service of this role, and its name leads there. */
-export const leads = (shown: Shown, role: string): boolean =>
-  shown.services.some((service) => service.role === role) && hasWay(shown, role)
+export const isRoleResolvable = (shown: CatalogView, role: string): boolean =>
+  shown.services.some((service) => service.role === role) && hasEndpoint(shown, role)
 
 /** Whether nothing has changed between two sights. */
-export const isSameShown = (one: Shown, other: Shown): boolean =>
-  one.services === other.services && one.ways === other.ways
+export const isSameView = (one: CatalogView, other: CatalogView): boolean =>
+  one.services === other.services && one.endpoints === other.endpoints
 
-export type ShownCatalog = {
+export type CatalogSource = {
   /** Its parts are the same objects as long as nothing changes. */
-  snapshot(): Shown
+  snapshot(): CatalogView
   changes(signal: AbortSignal): AsyncIterable<unknown>
 }
 
-export type SurfaceContext = { catalog: ShownCatalog; signal: AbortSignal; log: Logger }
+export type OutputContext = { catalog: CatalogSource; signal: AbortSignal; log: Logger }
 
 /** A way to read the catalog: `run` returns on abort and throws when it cannot go on. */
-export type Surface<Options extends object = object> = {
+export type CatalogOutput<Options extends object = object> = {
   name: string
-  run(context: SurfaceContext & Options): Promise<void>
+  run(context: OutputContext & Options): Promise<void>
 }
 
-export type SurfaceErrorCode = 'catalog-ended' | 'not-written'
+export type OutputErrorCode = 'catalog-ended' | 'not-written'
 
-export class SurfaceError extends SerfnodeError<SurfaceErrorCode> {}
+export class OutputError extends SerfnodeError<OutputErrorCode> {}
 
 /**
  * Calls `show` at once, after each change and every `checkMs`, until `signal` aborts; never two
  * at a time. When `show` throws, this is said once and tried again. Throws when the catalog ends.
  */
-export const keepShown = async (
-  { catalog, signal, log }: SurfaceContext,
+export const runOutputLoop = async (
+  { catalog, signal, log }: OutputContext,
   { name, checkMs, show }: { name: string; checkMs: number; show: () => Promise<void> },
 ): Promise<void> => {
   const ended = new AbortController()
@@ -61,14 +61,14 @@ export const keepShown = async (
   const changes = catalog.changes(running)
   const listen = async (): Promise<void> => {
     for await (const _ of changes) wake.resolve()
-    if (!running.aborted) throw new SurfaceError('catalog-ended', `show ${name}: catalog ended`)
+    if (!running.aborted) throw new OutputError('catalog-ended', `show ${name}: catalog ended`)
   }
   const say = sayOnce(name, log)
   const repeat = async (): Promise<void> => {
     while (!running.aborted) {
       wake = deferred()
       await show().then(() => say(undefined), say)
-      const timer = setTimeout(() => wake.resolve(), together(checkMs))
+      const timer = setTimeout(() => wake.resolve(), alignedDelayMs(checkMs))
       await wake.promise
       clearTimeout(timer)
     }

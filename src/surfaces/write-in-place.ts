@@ -1,6 +1,6 @@
 import { constants } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
-import { SurfaceError } from './surface.ts'
+import { OutputError } from './surface.ts'
 
 /** More than any hosts file or resolv.conf; a bigger one is a mistake that we do not make worse. */
 const MAX_BYTES = 16 * 1024 * 1024
@@ -30,7 +30,7 @@ export const writeInPlace = async (
       await replace(file, current, next)
       if ((await readAll(file, next.length)) === next) return
     }
-    throw new SurfaceError('not-written', `write ${path}: another program keeps changing it`, {
+    throw new OutputError('not-written', `write ${path}: another program keeps changing it`, {
       retryable: true,
     })
   } finally {
@@ -42,7 +42,7 @@ const stateOf = async (file: FileHandle, path: string) => {
   const state = await file.stat({ bigint: true })
   if (state.isFile() && state.size <= MAX_BYTES) return state
   const why = state.isFile() ? `${state.size} bytes are too many` : 'not a plain file'
-  throw new SurfaceError('not-written', `write ${path}: ${why}`, { retryable: true })
+  throw new OutputError('not-written', `write ${path}: ${why}`, { retryable: true })
 }
 
 const replace = async (file: FileHandle, current: string, next: string): Promise<void> => {

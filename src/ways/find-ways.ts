@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isHostName } from '../catalog/host-name.ts'
-import { leaderOf } from '../catalog/leader.ts'
+import { electLeader } from '../catalog/leader.ts'
 import type { NodeInfo } from '../catalog/node-info.ts'
-import { nodeNames } from '../catalog/node-names.ts'
-import { byRole } from '../catalog/oldest.ts'
-import { loopbackAddresses } from './loopback.ts'
+import { nodeDnsNames } from '../catalog/node-names.ts'
+import { groupByRole } from '../catalog/oldest.ts'
+import { assignVirtualAddresses } from './loopback.ts'
 import { type ServicePort, servicePorts } from './service-ports.ts'
-import type { Place, Target, Way } from './way.ts'
+import type { Backend, Endpoint, MemberLocation } from './way.ts'
 
 /** The name that shares connections over all members of a role. */
-export const allOf = (role: string): string => `all.${role}`
+export const allMembersName = (role: string): string => `all.${role}`
 
 /** The name of the member that leads a role; where nobody has claimed that, it is the oldest, and has no way. */
 export const leaderName = (role: string): string => `leader.${role}`
@@ -17,7 +17,7 @@ export const leaderName = (role: string): string => `leader.${role}`
 /** A member, and what this node knows of it. */
 type Known = {
   service: NodeInfo
-  place: Place
+  place: MemberLocation
   ports: readonly ServicePort[]
   /** The TCP ports that it listens on, and those that its host has for them. */
   inside: ReadonlyMap<number, readonly number[]>
@@ -27,12 +27,16 @@ type Known = {
 /** Of a name; each of them is a part of the forwarder's configuration. */
 const MOST_OWN_PORTS = 200
 /** A connection there is refused at once. */
-const NOBODY: Target = { id: '', ip: '127.0.0.1', port: 1, isForwarder: false }
-const UNKNOWN: Place = { nodePorts: new Set() }
+const NOBODY: Backend = { id: '', ip: '127.0.0.1', port: 1, isRemoteProxy: false }
+const UNKNOWN: MemberLocation = { nodePorts: new Set() }
 
-type Places = ReadonlyMap<string, Place>
+type Places = ReadonlyMap<string, MemberLocation>
 /** The ways to a role, and what they were made of. */
-type Kept = { members: readonly NodeInfo[]; places: readonly Place[]; ways: readonly Way[] }
+type Kept = {
+  members: readonly NodeInfo[]
+  places: readonly MemberLocation[]
+  endpoints: readonly Endpoint[]
+}
 
 /**
  * Finds where the name of each role leads from this node: to its oldest member, `all.ROLE` to all of them,
@@ -40,36 +44,41 @@ type Kept = { members: readonly NodeInfo[]; places: readonly Place[]; ways: read
  * has each port under its own number is reached without the forwarder. What has not changed since the last time
  * is the same object, since there may be a thousand members.
  */
-export const createFindWays = () => {
+export const createEndpointResolver = () => {
   let kept = new Map<string, Kept>()
-  let ways: readonly Way[] = []
+  let endpoints: readonly Endpoint[] = []
   let addresses: ReadonlyMap<string, string> = new Map()
-  return (services: readonly NodeInfo[], places: Places): readonly Way[] => {
-    const roles = [...byRole(services)].filter(([role]) => isHostName(role))
+  return (services: readonly NodeInfo[], places: Places): readonly Endpoint[] => {
+    const roles = [...groupByRole(services)].filter(([role]) => isHostName(role))
     const names = roles.flatMap(([role, members]) => {
       const isClaimed = members.some(({ id }) => places.get(id)?.lead !== undefined)
       const ofNodes = namedNodes(members, places).values()
-      return [role, allOf(role), ...(isClaimed ? [leaderName(role)] : []), ...ofNodes]
+      return [role, allMembersName(role), ...(isClaimed ? [leaderName(role)] : []), ...ofNodes]
     })
     if (names.length !== addresses.size || names.some((name) => !addresses.has(name))) {
-      addresses = loopbackAddresses(names)
+      addresses = assignVirtualAddresses(names)
     }
     const found = new Map(
       roles.map(([role, members]): [string, Kept] => {
         const before = kept.get(role)
         const known = members.map(({ id }) => places.get(id) ?? UNKNOWN)
         const isSame =
-          before?.ways.every(({ name, own }) => own === addresses.get(name)) &&
+          before?.endpoints.every(
+            ({ name, virtualAddress }) => virtualAddress === addresses.get(name),
+          ) &&
           isEqual(before?.members, members) &&
           isEqual(before?.places, known)
         if (before && isSame) return [role, before]
-        return [role, { members, places: known, ways: waysTo(role, members, places, addresses) }]
+        return [
+          role,
+          { members, places: known, endpoints: waysTo(role, members, places, addresses) },
+        ]
       }),
     )
     kept = found
-    const now = [...found.values()].flatMap((one) => one.ways)
-    if (!isEqual(ways, now)) ways = now
-    return ways
+    const now = [...found.values()].flatMap((one) => one.endpoints)
+    if (!isEqual(endpoints, now)) endpoints = now
+    return endpoints
   }
 }
 
@@ -81,7 +90,7 @@ const namedNodes = (
   const isNamed = ({ id }: NodeInfo) => places.get(id)?.isNamed === true
   if (!members.some(isNamed)) return new Map()
   return new Map(
-    [...nodeNames(members)].flatMap(([service, [name]]): [NodeInfo, string][] =>
+    [...nodeDnsNames(members)].flatMap(([service, [name]]): [NodeInfo, string][] =>
       name !== undefined && isNamed(service) ? [[service, name]] : [],
     ),
   )
@@ -95,9 +104,9 @@ const waysTo = (
   members: readonly NodeInfo[],
   places: Places,
   addresses: ReadonlyMap<string, string>,
-): Way[] => {
+): Endpoint[] => {
   const all = members.map((service) => knownOf(service, places.get(service.id) ?? UNKNOWN))
-  const leader = leaderOf(members, (id) => places.get(id)?.lead)
+  const leader = electLeader(members, (id) => places.get(id)?.lead)
   const claimed = all.filter(
     ({ service }) => leader?.epoch !== undefined && service === leader.service,
   )
@@ -109,25 +118,25 @@ const waysTo = (
     // What an address is called is the first name there.
     ...nodes,
     { name: role, known: all.slice(0, 1), others: all },
-    { name: allOf(role), known: all, others: all },
+    { name: allMembersName(role), known: all, others: all },
     ...(claimed.length > 0 ? [{ name: leaderName(role), known: claimed, others: all }] : []),
   ].map(({ name, known, others }) => {
     const addressesOf = known.map(directAddress)
     const direct = known.length === 1 ? addressesOf[0] : undefined
-    const own = addresses.get(name) ?? ''
+    const virtualAddress = addresses.get(name) ?? ''
     return {
       name,
       members: known.map(({ service }) => service.id),
-      ip: direct ?? own,
-      isForwarded: direct === undefined,
+      ip: direct ?? virtualAddress,
+      isProxied: direct === undefined,
       isWhole: known.every(({ service }, at) => addressesOf[at] === service.service_ip),
-      own,
+      virtualAddress,
       ...targetsOf(known, others),
     }
   })
 }
 
-const knownOf = (service: NodeInfo, place: Place): Known => {
+const knownOf = (service: NodeInfo, place: MemberLocation): Known => {
   const ports = servicePorts(service, place)
   const tcp = ports.filter(({ protocol }) => protocol === 'tcp')
   return {
@@ -140,19 +149,25 @@ const knownOf = (service: NodeInfo, place: Place): Known => {
   }
 }
 
-const chosenPlace = ({ nodePorts, out }: Place): Place => ({ nodePorts, ...(out && { out }) })
+const chosenPlace = ({ nodePorts, out }: MemberLocation): MemberLocation => ({
+  nodePorts,
+  ...(out && { out }),
+})
 
 /**
  * What is left without a forwarder: each name leads to the address of its service, where some ports may be
  * others. There is no name for all members.
  */
-export const directOnly = (services: readonly NodeInfo[], ways: readonly Way[]): Way[] => {
+export const endpointsWithoutProxy = (
+  services: readonly NodeInfo[],
+  endpoints: readonly Endpoint[],
+): Endpoint[] => {
   const byId = new Map(services.map((service) => [service.id, service]))
-  return ways.flatMap((way) => {
+  return endpoints.flatMap((way) => {
     const service = byId.get(way.members[0] ?? '')
-    if (!way.isForwarded || !service) return [way]
-    return way.name !== allOf(service.role)
-      ? [{ ...way, ip: service.service_ip, isForwarded: false }]
+    if (!way.isProxied || !service) return [way]
+    return way.name !== allMembersName(service.role)
+      ? [{ ...way, ip: service.service_ip, isProxied: false }]
       : []
   })
 }
@@ -161,19 +176,19 @@ export const directOnly = (services: readonly NodeInfo[], ways: readonly Way[]):
  * What is right until the forwarder has changed: a name that only now needs it leads where it led before, as long
  * as all are there to whom it did.
  */
-export const meanwhile = (
-  ways: readonly Way[],
-  before: ReadonlyMap<string, Way>,
+export const endpointsUntilProxyUpdate = (
+  endpoints: readonly Endpoint[],
+  before: ReadonlyMap<string, Endpoint>,
   services: readonly NodeInfo[],
-): Way[] => {
+): Endpoint[] => {
   const there = new Set(services.map(({ id }) => id))
-  const isRunning = [...before.values()].some(({ isForwarded }) => isForwarded)
-  const forwarded = new Set(ways.flatMap(({ name, isForwarded }) => (isForwarded ? name : [])))
-  return ways.flatMap((way) => {
+  const isRunning = [...before.values()].some(({ isProxied }) => isProxied)
+  const forwarded = new Set(endpoints.flatMap(({ name, isProxied }) => (isProxied ? name : [])))
+  return endpoints.flatMap((way) => {
     const old = before.get(way.name)
     // The names of a new role come together: a child that `needs` it may use any of them at once.
-    if (!old && forwarded.has(allOf(way.name))) return []
-    if (!way.isForwarded || old?.isForwarded) return [way]
+    if (!old && forwarded.has(allMembersName(way.name))) return []
+    if (!way.isProxied || old?.isProxied) return [way]
     if (old?.members.every((id) => there.has(id))) return [old]
     // A forwarder that runs has had this name all along.
     return old && isRunning ? [way] : []
@@ -194,8 +209,8 @@ const directAddress = ({ service, place, ports }: Known): string | undefined => 
 const targetsOf = (
   members: readonly Known[],
   others: readonly Known[],
-): Pick<Way, 'targets' | 'ports'> => {
-  const targets = members.map((one) => targetOf(one))
+): Pick<Endpoint, 'backends' | 'ports'> => {
+  const backends = members.map((one) => targetOf(one))
   const numbers = new Set(
     members.flatMap(({ inside, outside, place }) => [
       ...inside.keys(),
@@ -203,7 +218,7 @@ const targetsOf = (
       ...(place.out ?? []),
     ]),
   )
-  const atPort = (port: number): Target[] => {
+  const atPort = (port: number): Backend[] => {
     const answers = ({ place }: Known) => !place.out?.has(port)
     const some = members.filter(answers)
     const other = others.find((one) => answers(one) && one.inside.has(port))
@@ -212,22 +227,22 @@ const targetsOf = (
   }
   const ports = [...numbers]
     .map((port) => [port, atPort(port)] as const)
-    .filter(([, own]) => !isDeepStrictEqual(own, targets))
-  return { targets, ports: new Map(ports.slice(0, MOST_OWN_PORTS)) }
+    .filter(([, virtualAddress]) => !isDeepStrictEqual(virtualAddress, backends))
+  return { backends, ports: new Map(ports.slice(0, MOST_OWN_PORTS)) }
 }
 
-const targetOf = ({ service, place, inside, outside }: Known, port = 0): Target => {
+const targetOf = ({ service, place, inside, outside }: Known, port = 0): Backend => {
   const { id, serf_ip, service_ip } = service
   const numbers = inside.get(port)
   // What the host has under this number is reached there. People also use the number that the host has for
   // another port, together with the name.
   const isPublished = numbers ? numbers.includes(port) : outside.has(port)
   if (place.near !== undefined && (numbers || !isPublished)) {
-    return { id, ip: place.near, isForwarder: false }
+    return { id, ip: place.near, isRemoteProxy: false }
   }
   if (place.forwarder !== undefined && !isPublished) {
-    return { id, ip: serf_ip, port: place.forwarder, isForwarder: true }
+    return { id, ip: serf_ip, port: place.forwarder, isRemoteProxy: true }
   }
   const [moved] = isPublished ? [] : (numbers ?? [])
-  return { id, ip: service_ip, isForwarder: false, ...(moved !== undefined && { port: moved }) }
+  return { id, ip: service_ip, isRemoteProxy: false, ...(moved !== undefined && { port: moved }) }
 }

@@ -1,6 +1,6 @@
 /** All of 127.0.0.0/8 is a machine's own; nobody else is known to use this part of it. */
-export const FORWARD_PREFIX = '127.77.'
-export const FORWARD_NET = `${FORWARD_PREFIX}0.0/16`
+export const VIRTUAL_PREFIX = '127.77.'
+export const VIRTUAL_SUBNET = `${VIRTUAL_PREFIX}0.0/16`
 
 const PLACES = 0x10000
 
@@ -14,13 +14,13 @@ const placeOf = (name: string): number => {
   return (hash ^ (hash >>> 13)) & 0xffff
 }
 
-const ipOf = (place: number): string => `${FORWARD_PREFIX}${place >> 8}.${place & 0xff}`
+const ipOf = (place: number): string => `${VIRTUAL_PREFIX}${place >> 8}.${place & 0xff}`
 
 /**
  * An address for each name, the same on every node and at every time: programs may keep it. Where two
  * names meet, which is rare, the one that comes later in the alphabet gets the next address.
  */
-export const loopbackAddresses = (names: Iterable<string>): ReadonlyMap<string, string> => {
+export const assignVirtualAddresses = (names: Iterable<string>): ReadonlyMap<string, string> => {
   const taken = new Set<number>()
   const found = new Map<string, string>()
   for (const name of [...new Set(names)].sort()) {

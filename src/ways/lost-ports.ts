@@ -1,18 +1,18 @@
 import type { NodeInfo } from '../catalog/node-info.ts'
 import { servicePorts } from './service-ports.ts'
-import type { Place, Way } from './way.ts'
+import type { Endpoint, MemberLocation } from './way.ts'
 
 /**
  * Names of roles that do not lead to each port of their service from here, with the reason and what to do.
  */
-export const lostPorts = (
+export const findUnreachablePorts = (
   services: readonly NodeInfo[],
-  ways: readonly Way[],
-  places: ReadonlyMap<string, Place>,
+  endpoints: readonly Endpoint[],
+  places: ReadonlyMap<string, MemberLocation>,
 ): ReadonlyMap<string, string> => {
   const byId = new Map(services.map((service) => [service.id, service]))
   return new Map(
-    ways.flatMap((way) => {
+    endpoints.flatMap((way) => {
       const service = byId.get(way.members[0] ?? '')
       const place = places.get(service?.id ?? '')
       if (!service || !place || way.name !== service.role) return []
@@ -23,18 +23,18 @@ export const lostPorts = (
 }
 
 const problemOf = (
-  { name, isForwarded }: Way,
+  { name, isProxied }: Endpoint,
   service: NodeInfo,
-  place: Place,
+  place: MemberLocation,
 ): string | undefined => {
   if (place.near !== undefined) return undefined
   const at = `${service.name} (${service.service_ip})`
   const lost = servicePorts(service, place).filter(
     ({ inside, outside, protocol }) =>
-      !outside.includes(inside) && !(isForwarded && protocol === 'tcp'),
+      !outside.includes(inside) && !(isProxied && protocol === 'tcp'),
   )
   const hidden =
-    isForwarded || place.forwarder === undefined
+    isProxied || place.forwarder === undefined
       ? []
       : [`${name} leads only to the published ports of ${at}: publish the others, too`]
   if (lost.length === 0) return hidden[0]

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { watchDeaths } from '../../src/agent/engine-deaths.ts'
+import { watchNodeDeaths } from '../../src/agent/engine-deaths.ts'
 import type { Docker } from '../../src/docker/client.ts'
 import { DockerError } from '../../src/docker/errors.ts'
 import type { DockerEvent } from '../../src/docker/events.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 type Happening = {
   action: 'start' | 'die'
@@ -58,11 +58,11 @@ const toldOf = async (
     },
   } as unknown as Docker
   const stillOpen = () => [...open].filter((signal) => !signal.aborted).length
-  await watchDeaths({
+  await watchNodeDeaths({
     docker,
     onDeath: (...death) => told.push(stillOpen() === 1 ? death : [`${stillOpen()} streams open`]),
     onTaskEnd: (id) => told.push([`task ${id} has ended`]),
-    log: keptLog(),
+    log: recordingLogger(),
     signal: ended.signal,
   })
   return told

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { engineNodes } from '../../src/agent/engine-nodes.ts'
+import { createEngineNodes } from '../../src/agent/engine-nodes.ts'
 import type { Docker } from '../../src/docker/client.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 type Listed = {
   Id: string
@@ -34,14 +34,14 @@ const open = (...listed: Listed[]) => {
       return JSON.stringify({ cluster: 'c', serf_ip, serf_port: 7946 })
     },
   }
-  const nodes = engineNodes({
+  const nodes = createEngineNodes({
     docker: docker as unknown as Docker,
     containerId: 'self',
     imageId: 'image',
     cluster: 'c',
     started: 1_000,
     isMember: () => false,
-    log: keptLog(),
+    log: recordingLogger(),
     now: () => 1_001_000,
   })
   return { ...nodes, read }

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
-import { keepRole, readKeptRole } from '../../src/agent/kept-role.ts'
+import { readSavedRole, saveRole } from '../../src/agent/kept-role.ts'
 
 describe('what a node keeps of its role', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'kept-role-'))
@@ -11,19 +11,19 @@ describe('what a node keeps of its role', async () => {
 
   test('is changed in parts, and each part can go again', async () => {
     const path = join(folder, 'state/role.json')
-    assert.deepEqual(await readKeptRole(path), {})
-    await Promise.all([keepRole({ lead: 7 }, path), keepRole({ isDrained: true }, path)])
-    assert.deepEqual(await readKeptRole(path), { lead: 7, isDrained: true })
-    await keepRole({ lead: undefined }, path)
-    await keepRole({ isDrained: false }, path)
-    assert.deepEqual(await readKeptRole(path), {})
+    assert.deepEqual(await readSavedRole(path), {})
+    await Promise.all([saveRole({ lead: 7 }, path), saveRole({ isDrained: true }, path)])
+    assert.deepEqual(await readSavedRole(path), { lead: 7, isDrained: true })
+    await saveRole({ lead: undefined }, path)
+    await saveRole({ isDrained: false }, path)
+    assert.deepEqual(await readSavedRole(path), {})
   })
 
   test('counts as nothing when it cannot be read', async () => {
     const path = join(folder, 'damaged')
     for (const text of ['', '{"lead":', '[]', 'null', '{"lead":"7","isDrained":1}']) {
       await writeFile(path, text)
-      assert.deepEqual(await readKeptRole(path), {}, text)
+      assert.deepEqual(await readSavedRole(path), {}, text)
     }
   })
 })

@@ -151,7 +151,7 @@ const newsAfter = async (
     port: serf.rpcPort,
     onMessage: async (message) => {
       if (message.type !== 'user') return
-      const isOld = !session.isSettled(message.ltime) || (await session.bringsOld())
+      const isOld = !session.isSettled(message.ltime) || (await session.mayReplayOldEvents())
       if (!isOld) news.push(message.name)
     },
     update: (_, members) => {
@@ -163,7 +163,7 @@ const newsAfter = async (
   await meet(session, { serf, twin, old, come: () => raiser.join([serf.address]) })
   await eventually(() => assert.ok(others > 0))
   // It has met the old one by then, however they met.
-  await eventually(() => assert.equal(session.bringsOld(), undefined))
+  await eventually(() => assert.equal(session.mayReplayOldEvents(), undefined))
   await raiser.event('now')
   await eventually(() => assert.equal(news.includes('now'), true))
   return news

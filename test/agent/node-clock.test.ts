@@ -3,16 +3,16 @@ import { uptime } from 'node:os'
 import { test } from 'node:test'
 import { createNodeClock } from '../../src/agent/node-clock.ts'
 import { createCatalog } from '../../src/catalog/catalog.ts'
-import { answering, caller } from '../peer/channel.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { createTestClient, startPeerServer } from '../peer/channel.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 test('a node whose clock is behind asks for the time before it joins, and tells its true start', async () => {
   const hour = 3_600_000
-  using seed = await answering((_request, response) => {
+  using seed = await startPeerServer((_request, response) => {
     response.setHeader('date', new Date(Date.now() + 5 * hour).toUTCString())
     response.end('{}')
   })
-  using dial = caller()
+  using dial = createTestClient()
   const told: string[] = []
   const started = Date.now()
   const clock = createNodeClock({
@@ -22,7 +22,7 @@ test('a node whose clock is behind asks for the time before it joins, and tells 
     dial: () => dial,
     onTimestamp: (timestamp) => told.push(timestamp),
     onProblem: () => {},
-    log: keptLog(),
+    log: recordingLogger(),
     signal: new AbortController().signal,
   })
   const nobody = { address: '127.0.0.1:7946', peer_port: 1 }

@@ -3,21 +3,21 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import type { Boot } from '../../src/agent/boot.ts'
-import { createNodeEvents } from '../../src/agent/node-events.ts'
+import type { BootRecord } from '../../src/agent/boot.ts'
+import { createAgentEvents } from '../../src/agent/node-events.ts'
 import { createCatalog, type ListedMember } from '../../src/catalog/catalog.ts'
-import { createOwnFacts } from '../../src/catalog/own-facts.ts'
+import { createLocalNodeState } from '../../src/catalog/own-facts.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { REACHED } from './reached.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { ADVERTISED } from './reached.ts'
 
-const boot: Boot = {
+const boot: BootRecord = {
   id: 'web-1.abc123',
   name: 'web-1',
   cluster: 'test',
   role: 'web',
   rpcAuth: '',
-  ...REACHED,
+  ...ADVERTISED,
   timestamp: '1.000',
   hostUp: 1,
 }
@@ -35,11 +35,11 @@ describe('the events of a node', () => {
     const heard: string[] = []
     const catalog = createCatalog({ self: boot.id })
     const ended = new AbortController()
-    const events = createNodeEvents({
+    const events = createAgentEvents({
       boot,
       isAgentRestart,
       catalog,
-      own: createOwnFacts({ service_port: 0 }, boot),
+      own: createLocalNodeState({ service_port: 0 }, boot),
       path,
       bodies: `${path}-bodies`,
       session: () => ({
@@ -57,7 +57,7 @@ describe('the events of a node', () => {
         answer: async () => undefined,
       },
       channel: { fetch: () => assert.fail(), isOpen: () => false },
-      log: keptLog(),
+      log: recordingLogger(),
       signal: ended.signal,
     })
     return { path, raised, heard, catalog, events, end: () => ended.abort() }
@@ -75,14 +75,14 @@ describe('the events of a node', () => {
   test('begin with `start` when serf is up and the children run, whichever is first', () => {
     for (const isChildrenFirst of [true, false]) {
       const { events, heard } = node()
-      const both = [events.serfUp, () => events.showChildren(running)]
-      events.showChildren(waiting)
+      const both = [events.serfUp, () => events.updateChildren(running)]
+      events.updateChildren(waiting)
       for (const each of isChildrenFirst ? both.reverse() : both) {
         assert.deepEqual(heard, [])
         each()
       }
-      events.showChildren(waiting)
-      events.showChildren(running)
+      events.updateChildren(waiting)
+      events.updateChildren(running)
       events.serfUp()
       assert.deepEqual(heard, ['start-1'])
     }
@@ -91,10 +91,10 @@ describe('the events of a node', () => {
   test('have no second `start` when only the agent was restarted', () => {
     const first = node()
     first.events.serfUp()
-    first.events.showChildren(running)
+    first.events.updateChildren(running)
     const second = node({ path: first.path, isAgentRestart: true })
     second.events.serfUp()
-    second.events.showChildren(running)
+    second.events.updateChildren(running)
     assert.deepEqual([first.heard, second.heard], [['start-1'], []])
   })
 
@@ -119,7 +119,7 @@ describe('the events of a node', () => {
   test('tell of the children once somebody is there to hear it', async () => {
     const { events, raised, catalog, end } = node()
     const done = events.parts.supervisor()
-    events.showChildren(running)
+    events.updateChildren(running)
     catalog.apply([listed('web-1')])
     events.serfUp()
     await new Promise((next) => setImmediate(next))

@@ -3,19 +3,19 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { createNodeSplit, type NodeSplitOptions } from '../../src/agent/node-split.ts'
+import { createNodePartition, type NodePartitionOptions } from '../../src/agent/node-split.ts'
 import { createCatalog, type MemberStatus } from '../../src/catalog/catalog.ts'
 import { createFeed } from '../../src/catalog/feed.ts'
 import { readPeers, savePeers } from '../../src/cluster/peers.ts'
 import type { Partition } from '../../src/cluster/split/partition.ts'
-import type { SplitEvent } from '../../src/events/types.ts'
-import { steadyNow } from '../../src/lib/steady-now.ts'
-import { readLogLine } from '../../src/serf/log-line.ts'
-import { listed } from '../catalog/random.ts'
+import type { PartitionEvent } from '../../src/events/types.ts'
+import { monotonicNow } from '../../src/lib/steady-now.ts'
+import { parseLogLine } from '../../src/serf/log-line.ts'
+import { listedMember } from '../catalog/random.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
-const SELF = listed(1)
+const SELF = listedMember(1)
 
 describe('a node that may be cut off', () => {
   let dir: string
@@ -25,14 +25,14 @@ describe('a node that may be cut off', () => {
   after(() => rm(dir, { recursive: true }))
 
   /** Its split view over a catalog of plain lists; nobody is probed. */
-  const running = (name: string, change: Partial<NodeSplitOptions> = {}) => {
+  const running = (name: string, change: Partial<NodePartitionOptions> = {}) => {
     const ended = new AbortController()
     const catalog = createCatalog({ self: SELF.name })
     const path = join(dir, `${name}.json`)
-    const told: SplitEvent[] = []
+    const told: PartitionEvent[] = []
     const shown: Partition[] = []
-    const log = keptLog()
-    const split = createNodeSplit({
+    const log = recordingLogger()
+    const split = createNodePartition({
       self: SELF.name,
       isAgentRestart: false,
       remembered: [],
@@ -60,7 +60,7 @@ describe('a node that may be cut off', () => {
       see: (...statuses: (MemberStatus | undefined)[]) =>
         catalog.apply([
           SELF,
-          ...statuses.flatMap((status, at) => (status ? [listed(at + 2, { status })] : [])),
+          ...statuses.flatMap((status, at) => (status ? [listedMember(at + 2, { status })] : [])),
         ]),
       file: async (): Promise<Partition> => JSON.parse(await readFile(path, 'utf8')),
       /** Waits until it has looked at so many. */
@@ -113,10 +113,10 @@ describe('a node that may be cut off', () => {
     const unreachable = { channel: 'unreachable', reach: 'unreachable' } as const
     const silent = { ...unreachable, misses: 1, hasAnswered: true }
     const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
-    let lonelySince: number | undefined
+    let isolatedSince: number | undefined
     const probes = {
-      of: () => ({ ...silent, answeredAt: steadyNow() }),
-      lonelySince: () => lonelySince,
+      of: () => ({ ...silent, answeredAt: monotonicNow() }),
+      isolatedSince: () => isolatedSince,
       changes: (until: AbortSignal) => feed.read(until),
       run: async () => {},
     }
@@ -128,12 +128,12 @@ describe('a node that may be cut off', () => {
     node.see('failed', 'failed')
     await eventually(() => assert.equal(node.news().length, 2))
     assert.equal((await node.file()).isolated, false)
-    lonelySince = steadyNow() - 20_000
+    isolatedSince = monotonicNow() - 20_000
     feed.publish(['news'])
     await eventually(() => assert.equal(node.news().length, 3))
     assert.deepEqual(node.news()[2], ['split', 'web-2', 'web-3'])
     assert.equal((await node.file()).isolated, true)
-    lonelySince = undefined
+    isolatedSince = undefined
     node.see('alive', 'alive')
     await eventually(() => assert.deepEqual(node.news()[3], ['healed', 'web-2', 'web-3']))
     assert.equal(node.news().length, 4)
@@ -145,9 +145,9 @@ describe('a node that may be cut off', () => {
     const probes = {
       of: (id: string) => {
         const answers = { ...silent, reach: 'reachable', misses: 0 } as const
-        return { ...(id === listed(2).name ? silent : answers), answeredAt: 0 }
+        return { ...(id === listedMember(2).name ? silent : answers), answeredAt: 0 }
       },
-      lonelySince: () => undefined,
+      isolatedSince: () => undefined,
       changes: (until: AbortSignal) =>
         createFeed<'news'>({ limit: 1, instead: 'news' }).read(until),
       run: async () => {},
@@ -157,8 +157,8 @@ describe('a node that may be cut off', () => {
     node.see('alive', 'alive')
     await node.untilKnown(3)
     assert.ok(served().includes('web-2'))
-    const suspect = `memberlist: Suspect ${listed(2).name} has failed, no acks received`
-    node.split.line(readLogLine(suspect))
+    const suspect = `memberlist: Suspect ${listedMember(2).name} has failed, no acks received`
+    node.split.line(parseLogLine(suspect))
     await eventually(() => assert.deepEqual(served(), ['web-1', 'web-3']))
   })
 
@@ -191,7 +191,7 @@ describe('a node that may be cut off', () => {
         time: '2030-01-01T00:00:00Z',
         handled: [],
         type: 'split' as const,
-        members: [{ ...listed(3), id: listed(3).name, name: 'web-3', role: 'web' }],
+        members: [{ ...listedMember(3), id: listedMember(3).name, name: 'web-3', role: 'web' }],
       },
     ]
     await using node = running('former', { isAgentRestart: true, remembered, records })

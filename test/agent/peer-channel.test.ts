@@ -4,12 +4,12 @@ import { describe, test } from 'node:test'
 import { createPeerChannel } from '../../src/agent/peer-channel.ts'
 import type { Member } from '../../src/catalog/member.ts'
 import { freePort } from '../support/free-port.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { serving, smallNode } from '../surfaces/http/small-node.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { createFakeNode, startServer } from '../surfaces/http/small-node.ts'
 
 const channel = (id: string) => {
   const stop = new AbortController()
-  const log = keptLog()
+  const log = recordingLogger()
   return {
     ...createPeerChannel({ boot: { id }, log, signal: stop.signal }),
     log,
@@ -38,11 +38,11 @@ describe('the peer channel of a node', () => {
     one.useSecret(secret)
     other.useSecret(secret)
     const port = await freePort()
-    const node = smallNode()
+    const node = createFakeNode()
     const digest = 'd'.repeat(43)
     node.bodies.set(digest, Buffer.from('large'))
     const place = { host: '127.0.0.1', port }
-    await using _served = await serving(node, [{ place, secure: other.secure, right: 'peer' }])
+    await using _served = await startServer(node, [{ place, secure: other.secure, right: 'peer' }])
     const { status, body } = await one.get(memberAt(port), call)
     let text = ''
     for await (const piece of body) text += piece
@@ -63,7 +63,9 @@ describe('the peer channel of a node', () => {
     own.useSecret(randomBytes(32))
     const port = await freePort()
     const place = { host: '127.0.0.1', port }
-    await using _served = await serving(smallNode(), [{ place, secure: own.secure, right: 'peer' }])
+    await using _served = await startServer(createFakeNode(), [
+      { place, secure: own.secure, right: 'peer' },
+    ])
     for (let at = 0; at < 12; at++) {
       await assert.rejects(stranger.get(memberAt(port), call), { code: 'peer-key' })
     }

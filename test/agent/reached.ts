@@ -1,7 +1,7 @@
-import type { OwnReach } from '../../src/reach/advertised.ts'
+import type { Advertisement } from '../../src/reach/advertised.ts'
 
 /** A node that is reached on its own engine. */
-export const REACHED: OwnReach = {
+export const ADVERTISED: Advertisement = {
   reach: 'engine',
   serf_ip: '10.0.0.1',
   serf_port: 7946,

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createSerfLog } from '../../src/agent/serf-log.ts'
-import { readLogLine } from '../../src/serf/log-line.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { parseLogLine } from '../../src/serf/log-line.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const AT = '2026/01/01 00:00:00'
 const REFUTING = 'memberlist: Refuting a suspect message (from: web-1.3fa9c1)'
 
 const said = (...lines: string[]) => {
-  const log = keptLog()
+  const log = recordingLogger()
   const line = createSerfLog(log)
-  for (const each of lines) line(readLogLine(each))
+  for (const each of lines) line(parseLogLine(each))
   return log.lines.map(({ level, message }) => `${level} ${message}`)
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, test } from 'node:test'
-import { listenerAt } from '../../src/agent/serf-service.ts'
+import { findListenerInode } from '../../src/agent/serf-service.ts'
 
 const HEAD =
   '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode'
@@ -19,18 +19,18 @@ describe('who listens at the port of the RPC', () => {
       line('00000000:1CCD', '0A', 13),
       line('0100007F:1CCD', '0A', 14),
     ]
-    assert.equal(listenerAt(table.join('\n'), 7373), '14')
-    assert.equal(listenerAt(table.slice(0, 4).join('\n'), 7373), '13')
-    assert.equal(listenerAt(table.slice(0, 3).join('\n'), 7373), undefined)
-    assert.equal(listenerAt(table.join('\n'), 7374), undefined)
+    assert.equal(findListenerInode(table.join('\n'), 7373), '14')
+    assert.equal(findListenerInode(table.slice(0, 4).join('\n'), 7373), '13')
+    assert.equal(findListenerInode(table.slice(0, 3).join('\n'), 7373), undefined)
+    assert.equal(findListenerInode(table.join('\n'), 7374), undefined)
   })
 
   test('is found in the table of this very machine', async () => {
     const server = createServer()
     await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
     const { port } = server.address() as AddressInfo
-    assert.match(listenerAt(await readFile('/proc/net/tcp', 'utf8'), port) ?? '', /^\d+$/)
+    assert.match(findListenerInode(await readFile('/proc/net/tcp', 'utf8'), port) ?? '', /^\d+$/)
     await new Promise((done) => server.close(done))
-    assert.equal(listenerAt(await readFile('/proc/net/tcp', 'utf8'), port), undefined)
+    assert.equal(findListenerInode(await readFile('/proc/net/tcp', 'utf8'), port), undefined)
   })
 })

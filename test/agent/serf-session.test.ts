@@ -5,14 +5,14 @@ import { pause } from '../../src/lib/wait.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 import { eventually } from '../support/eventually.ts'
 import { startSerf } from '../support/serf.ts'
-import { runningSession, sessionOf } from '../support/serf-session.ts'
+import { createTestSession, runningSession } from '../support/serf-session.ts'
 
 test('a query that arrives while the tags are being told is not lost', async () => {
   await using serf = await startSerf()
   using asker = await connectSerf({ port: serf.rpcPort })
   const ended = new AbortController()
   const heard: string[] = []
-  const session = sessionOf({
+  const session = createTestSession({
     port: serf.rpcPort,
     onConnected: async () => {
       await asker.query({ name: 'ports', timeoutMs: 100 }).ready
@@ -58,7 +58,7 @@ test('an event that is on its way while a member is joined once more is not lost
   const ended = new AbortController()
   const heard: string[] = []
   let alive = 0
-  const session = sessionOf({
+  const session = createTestSession({
     port: serf.rpcPort,
     apply: (members) => {
       alive = members.length
@@ -90,7 +90,7 @@ test('an answer that comes after serf was restarted does not go to another quest
   const ended = new AbortController()
   const heard = new Map<string, number>()
   let connected = 0
-  const session = sessionOf({
+  const session = createTestSession({
     port: rpcPort,
     onConnected: async () => {
       connected++
@@ -133,7 +133,7 @@ test('an answer that comes after serf was restarted does not go to another quest
 test('what stands apart does not wait for the join of a host that accepts and says nothing', async () => {
   await using serf = await startSerf({ profile: 'lan' })
   const ended = new AbortController()
-  const session = sessionOf({ port: serf.rpcPort, signal: ended.signal })
+  const session = createTestSession({ port: serf.rpcPort, signal: ended.signal })
   const done = session.run()
   const sockets: Socket[] = []
   const silent = createServer((socket) => sockets.push(socket)).listen(0, '127.0.0.1')
@@ -170,7 +170,7 @@ test("lines of Serf's log of before the connection are told as old", async () =>
   await pause(2_100)
   const ended = new AbortController()
   const lines: { message: string; isOld: boolean }[] = []
-  const session = sessionOf({
+  const session = createTestSession({
     port: serf.rpcPort,
     onLogLine: ({ message }, isOld) => lines.push({ message, isOld }),
     signal: ended.signal,

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { createStatusFile, type NodeStatus } from '../../src/agent/status.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const first: NodeStatus = {
   id: 'web-1.abc123',
@@ -35,7 +35,7 @@ describe('the status file', () => {
 
   test('ends with what was set last, however the changes come', async () => {
     const path = join(folder, 'status.json')
-    const status = createStatusFile(first, keptLog(), path)
+    const status = createStatusFile(first, recordingLogger(), path)
     status.set({})
     await status.flushed()
     // A change to what is written already, and another one in the same breath.
@@ -43,10 +43,10 @@ describe('the status file', () => {
     status.set({ phase: 'up' })
     await eventually(async () => assert.equal((await read(path)).phase, 'up'))
     for (let n = 0; n < 50; n++) {
-      status.about(`topic ${n % 5}`, `warning ${n}`)
+      status.setWarning(`topic ${n % 5}`, `warning ${n}`)
       if (n % 7 === 0) await status.flushed()
     }
-    status.about('topic 0', undefined)
+    status.setWarning('topic 0', undefined)
     await status.flushed()
     const { warnings } = await read(path)
     assert.deepEqual(warnings, ['old', 'warning 46', 'warning 47', 'warning 48', 'warning 49'])
@@ -55,7 +55,7 @@ describe('the status file', () => {
 
   test('tells what is told to others, and that nothing is any more', async () => {
     const path = join(folder, 'told.json')
-    const status = createStatusFile(first, keptLog(), path)
+    const status = createStatusFile(first, recordingLogger(), path)
     const {
       id: _,
       cluster: _c,
@@ -65,17 +65,17 @@ describe('the status file', () => {
       children: _ch,
       ...facts
     } = first
-    status.told({ ...facts, service_ip: '172.17.0.2', ports: { '80/tcp': ['80'] } })
+    status.setAdvertised({ ...facts, service_ip: '172.17.0.2', ports: { '80/tcp': ['80'] } })
     await status.flushed()
     const { service_ip, ports } = await read(path)
     assert.deepEqual([service_ip, ports], ['172.17.0.2', { '80/tcp': ['80'] }])
-    status.told(facts)
+    status.setAdvertised(facts)
     await status.flushed()
     assert.equal('service_ip' in (await read(path)), false)
   })
 
   test('that cannot be written is said and does not throw', async () => {
-    const log = keptLog()
+    const log = recordingLogger()
     const path = join(folder, 'later', 'status.json')
     const status = createStatusFile(first, log, path)
     status.set({ phase: 'waiting' })

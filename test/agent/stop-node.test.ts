@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { stopNode } from '../../src/agent/stop-node.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 type Options = Parameters<typeof stopNode>[0]
 
 /** How long handlers were given for `stop`; unless told otherwise, serf hangs. */
 const settleMs = async (
   givenMs: number,
-  tell: () => Promise<void> = () => new Promise(() => {}),
+  publish: () => Promise<void> = () => new Promise(() => {}),
 ): Promise<number> => {
   let given = Number.NaN
   await stopNode({
@@ -18,12 +18,12 @@ const settleMs = async (
         given = ms
       },
     },
-    membership: { tell },
-    own: { become: () => ({}) } as unknown as Options['own'],
+    membership: { publish },
+    own: { update: () => ({}) } as unknown as Options['own'],
     status: { set: () => {}, told: () => {} } as unknown as Options['status'],
     supervision: { givenMs: async () => givenMs, stop: async () => {}, done: Promise.resolve() },
     drainMs: 0,
-    log: keptLog(),
+    log: recordingLogger(),
   })
   return given
 }
@@ -40,10 +40,10 @@ test('in a short stop neither a serf that hangs nor a handler takes all of the t
 test('handlers have 3 s for the event stop from when it is told', async (t) => {
   let now = 0
   t.mock.method(performance, 'now', () => now)
-  const tell = async () => {
+  const publish = async () => {
     now += 700
   }
-  assert.equal(await settleMs(10_000, tell), 2_300)
+  assert.equal(await settleMs(10_000, publish), 2_300)
 })
 
 test('what is to be told of the children is waited for once they are stopped, if there is time', async () => {
@@ -56,8 +56,8 @@ test('what is to be told of the children is waited for once they are stopped, if
       },
     },
     handlers: { settle: async () => {} },
-    membership: { tell: async () => {} },
-    own: { become: () => ({}) } as unknown as Options['own'],
+    membership: { publish: async () => {} },
+    own: { update: () => ({}) } as unknown as Options['own'],
     status: { set: () => {}, told: () => {} } as unknown as Options['status'],
     supervision: {
       givenMs: async () => 500,
@@ -67,7 +67,7 @@ test('what is to be told of the children is waited for once they are stopped, if
       done: Promise.resolve(),
     },
     drainMs: 0,
-    log: keptLog(),
+    log: recordingLogger(),
   })
   assert.deepEqual(steps, ['stop', 'children', 'settle 150'])
 })

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { type FakeSerf, startFakeSerf } from '../../bench/fake-serf/serf.ts'
-import { readMember } from '../../src/catalog/member.ts'
+import { parseMember } from '../../src/catalog/member.ts'
 import type { SerfConnection } from '../../src/serf/client.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 
@@ -43,7 +43,7 @@ describe('the fake serf', () => {
     const members = await serf.members()
     assert.equal(members.length, 301)
     assert.deepEqual([members[0]?.name, members[0]?.addr], ['hub.000000', '10.1.2.3'])
-    const services = members.slice(1).map((member) => readMember(member).service)
+    const services = members.slice(1).map((member) => parseMember(member).service)
     assert.equal(new Set(services.map((service) => service?.service_ip)).size, 300)
     assert.equal(services[299]?.role, 'role299')
   })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createCatalog, type ListedMember } from '../../src/catalog/catalog.ts'
-import { createChance, HOSTILE, listed } from './random.ts'
+import { createRandom, HOSTILE, listedMember } from './random.ts'
 
 const open = () => createCatalog({ self: 'web-1.000001' })
 
@@ -14,11 +14,11 @@ const changesOf = async (
   catalog.apply(before)
   const changes = catalog.changes(new AbortController().signal)
   catalog.apply(after)
-  catalog.apply([...after, listed(999)])
+  catalog.apply([...after, listedMember(999)])
   const seen: string[] = []
   for await (const change of changes) {
     assert.ok('member' in change)
-    if (change.member.id === listed(999).name) break
+    if (change.member.id === listedMember(999).name) break
     seen.push(`${change.type} ${change.member.name} ${change.member.status}`)
   }
   return seen
@@ -28,12 +28,15 @@ describe('the catalog', () => {
   test('takes some members alone: the others stay, and who is not listed any more is gone', () => {
     const catalog = open()
     const names = () => catalog.snapshot().members.map(({ name, status }) => `${name} ${status}`)
-    catalog.apply([listed(1), listed(2), listed(3)])
+    catalog.apply([listedMember(1), listedMember(2), listedMember(3)])
     const [, second] = catalog.snapshot().members
-    catalog.update([listed(1).name, listed(3).name], [listed(1, { status: 'failed' }), listed(9)])
+    catalog.update(
+      [listedMember(1).name, listedMember(3).name],
+      [listedMember(1, { status: 'failed' }), listedMember(9)],
+    )
     assert.deepEqual(names(), ['web-1 failed', 'web-2 alive'])
     assert.equal(catalog.snapshot().members[1], second)
-    catalog.update([listed(4).name], [listed(4)])
+    catalog.update([listedMember(4).name], [listedMember(4)])
     assert.deepEqual(names(), ['web-1 failed', 'web-2 alive', 'web-4 alive'])
   })
 
@@ -44,7 +47,7 @@ describe('the catalog', () => {
 
   test('shows members and the services of those alive', () => {
     const catalog = open()
-    catalog.apply([listed(2), listed(1), listed(3, { status: 'failed' })])
+    catalog.apply([listedMember(2), listedMember(1), listedMember(3, { status: 'failed' })])
     const { members, services, counts, stale, version } = catalog.snapshot()
     assert.deepEqual(
       members.map(({ name }) => name),
@@ -61,20 +64,20 @@ describe('the catalog', () => {
   test('lets no name lead to a member whose address a newer one has', () => {
     const catalog = open()
     const at = { addr: '10.0.0.9', port: 7946 }
-    const dead = listed(1, at)
-    const hidden = listed(2, at)
+    const dead = listedMember(1, at)
+    const hidden = listedMember(2, at)
     hidden.tags = { ...hidden.tags, timestamp: String(Number(dead.tags['timestamp']) + 60) }
     delete (hidden.tags as Record<string, string>)['service']
-    catalog.apply([dead, hidden, listed(3)])
+    catalog.apply([dead, hidden, listedMember(3)])
     const names = () => catalog.snapshot().services.map(({ name }) => name)
     assert.deepEqual(names(), ['web-3'])
-    catalog.apply([dead, { ...hidden, status: 'failed' }, listed(3)])
+    catalog.apply([dead, { ...hidden, status: 'failed' }, listedMember(3)])
     assert.deepEqual(names(), ['web-1', 'web-3'])
   })
 
   test('keeps its snapshot while nothing changes, in whatever order members are listed', () => {
     const catalog = open()
-    const members = [listed(1), listed(2), listed(3)]
+    const members = [listedMember(1), listedMember(2), listedMember(3)]
     catalog.apply(members)
     const first = catalog.snapshot()
     catalog.apply(members.map((member) => ({ ...member, tags: { ...member.tags } })).reverse())
@@ -83,9 +86,9 @@ describe('the catalog', () => {
 
   test('keeps the objects of members that did not change', () => {
     const catalog = open()
-    catalog.apply([listed(1), listed(2)])
+    catalog.apply([listedMember(1), listedMember(2)])
     const first = catalog.snapshot()
-    catalog.apply([listed(1), listed(2, { status: 'failed' })])
+    catalog.apply([listedMember(1), listedMember(2, { status: 'failed' })])
     assert.equal(catalog.snapshot().members[0], first.members[0])
     assert.equal(catalog.snapshot().services[0], first.services[0])
     assert.equal(first.members[1]?.status, 'alive', 'an old snapshot stays as it was')
@@ -93,8 +96,8 @@ describe('the catalog', () => {
 
   test('gives snapshots that nobody can change', () => {
     const catalog = open()
-    const mine = listed(1)
-    catalog.apply([mine, listed(2, { tags: { role: '__proto__' } })])
+    const mine = listedMember(1)
+    catalog.apply([mine, listedMember(2, { tags: { role: '__proto__' } })])
     const frozen = (value: unknown): boolean =>
       typeof value !== 'object' ||
       value === null ||
@@ -102,20 +105,20 @@ describe('the catalog', () => {
     assert.ok(frozen(catalog.snapshot()))
     const before = catalog.snapshot()
     ;(mine.tags as Record<string, string>)['role'] = 'changed'
-    catalog.apply([mine, listed(2, { tags: { role: '__proto__' } })])
+    catalog.apply([mine, listedMember(2, { tags: { role: '__proto__' } })])
     assert.equal(before.services[0]?.role, 'web')
     assert.equal(catalog.snapshot().services[0]?.role, 'changed')
   })
 
   test('takes a service away with the step in which its member fails, leaves or hides it', () => {
     for (const gone of [
-      [listed(1, { status: 'failed' as const })],
-      [listed(1, { status: 'leaving' as const })],
-      [listed(1, { tags: { service: '' } })],
+      [listedMember(1, { status: 'failed' as const })],
+      [listedMember(1, { status: 'leaving' as const })],
+      [listedMember(1, { tags: { service: '' } })],
       [],
     ]) {
       const catalog = open()
-      catalog.apply([listed(1)])
+      catalog.apply([listedMember(1)])
       catalog.apply(gone)
       assert.deepEqual(catalog.snapshot().services, [])
     }
@@ -123,7 +126,7 @@ describe('the catalog', () => {
 
   test('stays as it was, and says so, while Serf does not answer', async () => {
     const catalog = open()
-    catalog.apply([listed(1)])
+    catalog.apply([listedMember(1)])
     const { services } = catalog.snapshot()
     catalog.markStale()
     assert.equal(catalog.snapshot().stale, true)
@@ -131,18 +134,18 @@ describe('the catalog', () => {
     const stale = catalog.snapshot()
     catalog.markStale()
     assert.equal(catalog.snapshot(), stale)
-    catalog.apply([listed(1)])
+    catalog.apply([listedMember(1)])
     assert.equal(catalog.snapshot().stale, false)
     assert.equal(catalog.snapshot().version, 3)
   })
 
   test('refuses one poisoned member of 50 and keeps the other 49, for every poison', () => {
-    const honest = Array.from({ length: 49 }, (_, number) => listed(number + 1))
+    const honest = Array.from({ length: 49 }, (_, number) => listedMember(number + 1))
     const fields = ['name', 'role', 'ip', 'service', 'ports', 'serf_port', 'timestamp'] as const
     for (const poison of HOSTILE) {
       for (const field of fields) {
         const catalog = open()
-        const bad = listed(50, { tags: { [field]: poison, evil: poison } })
+        const bad = listedMember(50, { tags: { [field]: poison, evil: poison } })
         catalog.apply([...honest.slice(0, 25), bad, ...honest.slice(25)])
         const { services, members } = catalog.snapshot()
         const others = services.filter(({ id }) => id !== bad.name)
@@ -155,28 +158,28 @@ describe('the catalog', () => {
   test('lets no refused member push out another by taking its address', () => {
     const catalog = open()
     const tags = { timestamp: '9999999999', role: '../x' }
-    catalog.apply([listed(1), listed(2, { addr: listed(1).addr, tags })])
+    catalog.apply([listedMember(1), listedMember(2, { addr: listedMember(1).addr, tags })])
     assert.deepEqual(
       catalog.snapshot().services.map(({ id }) => id),
-      [listed(1).name],
+      [listedMember(1).name],
     )
   })
 
   test('counts whom it refused, by field, until they are gone or better', () => {
     const catalog = open()
     catalog.apply([
-      listed(1, { tags: { role: 'localhost' } }),
-      listed(2, { tags: { role: 'a\nb' } }),
-      listed(3, { name: 'a\nb' }),
+      listedMember(1, { tags: { role: 'localhost' } }),
+      listedMember(2, { tags: { role: 'a\nb' } }),
+      listedMember(3, { name: 'a\nb' }),
     ])
     const { refused, counts } = catalog.snapshot()
     assert.deepEqual(refused, [
       { id: 'a\\nb', reason: 'id' },
-      { id: listed(1).name, reason: 'role' },
-      { id: listed(2).name, reason: 'role' },
+      { id: listedMember(1).name, reason: 'role' },
+      { id: listedMember(2).name, reason: 'role' },
     ])
     assert.deepEqual([counts.refused.role, counts.refused.id, counts.refused.ports], [2, 1, 0])
-    catalog.apply([listed(1)])
+    catalog.apply([listedMember(1)])
     assert.deepEqual(catalog.snapshot().refused, [])
     assert.equal(catalog.snapshot().services.length, 1)
   })
@@ -184,32 +187,47 @@ describe('the catalog', () => {
 
 describe('changes of the catalog', () => {
   const cases: [string, ListedMember[], ListedMember, string[]][] = [
-    ['a new member', [], listed(1), ['member-join web-1 alive']],
-    ['a failure', [listed(1)], listed(1, { status: 'failed' }), ['member-failed web-1 failed']],
-    ['a leave', [listed(1)], listed(1, { status: 'left' }), ['member-leave web-1 left']],
+    ['a new member', [], listedMember(1), ['member-join web-1 alive']],
+    [
+      'a failure',
+      [listedMember(1)],
+      listedMember(1, { status: 'failed' }),
+      ['member-failed web-1 failed'],
+    ],
+    [
+      'a leave',
+      [listedMember(1)],
+      listedMember(1, { status: 'left' }),
+      ['member-leave web-1 left'],
+    ],
     [
       'the beginning of a leave',
-      [listed(1)],
-      listed(1, { status: 'leaving' }),
+      [listedMember(1)],
+      listedMember(1, { status: 'leaving' }),
       ['member-update web-1 leaving'],
     ],
     [
       'a leave that was called off',
-      [listed(1, { status: 'leaving' })],
-      listed(1),
+      [listedMember(1, { status: 'leaving' })],
+      listedMember(1),
       ['member-update web-1 alive'],
     ],
-    ['a return', [listed(1, { status: 'failed' })], listed(1), ['member-join web-1 alive']],
+    [
+      'a return',
+      [listedMember(1, { status: 'failed' })],
+      listedMember(1),
+      ['member-join web-1 alive'],
+    ],
     [
       'a failed one that was made to leave',
-      [listed(1, { status: 'failed' })],
-      listed(1, { status: 'left' }),
+      [listedMember(1, { status: 'failed' })],
+      listedMember(1, { status: 'left' }),
       ['member-leave web-1 left'],
     ],
     [
       'other tags',
-      [listed(1)],
-      listed(1, { tags: { ports: '81t81' } }),
+      [listedMember(1)],
+      listedMember(1, { tags: { ports: '81t81' } }),
       ['member-update web-1 alive'],
     ],
   ]
@@ -220,18 +238,18 @@ describe('changes of the catalog', () => {
   }
 
   test('tell of a member that is gone', async () => {
-    assert.deepEqual(await changesOf([listed(1), listed(2)], [listed(2)]), [
+    assert.deepEqual(await changesOf([listedMember(1), listedMember(2)], [listedMember(2)]), [
       'member-reap web-1 alive',
     ])
   })
 
   test('tell to look when the catalog becomes stale and when it is fresh again', async () => {
     const catalog = open()
-    catalog.apply([listed(1)])
+    catalog.apply([listedMember(1)])
     const changes = catalog.changes(new AbortController().signal)[Symbol.asyncIterator]()
     catalog.markStale()
     assert.deepEqual((await changes.next()).value, { type: 'snapshot' })
-    catalog.apply([listed(1)])
+    catalog.apply([listedMember(1)])
     assert.deepEqual((await changes.next()).value, { type: 'snapshot' })
   })
 
@@ -239,14 +257,14 @@ describe('changes of the catalog', () => {
     const catalog = open()
     const stop = new AbortController()
     const changes = catalog.changes(stop.signal)[Symbol.asyncIterator]()
-    catalog.apply([listed(1)])
+    catalog.apply([listedMember(1)])
     await changes.next()
     assert.equal(catalog.snapshot().members.length, 1)
     stop.abort()
   })
 
   test('lead from any snapshot to the next, whatever happens', async () => {
-    const { below, pick } = createChance(5)
+    const { below, pick } = createRandom(5)
     const catalog = open()
     catalog.apply([])
     const stop = new AbortController()
@@ -258,7 +276,8 @@ describe('changes of the catalog', () => {
       const number = 1 + below(20)
       const status = pick(['alive', 'leaving', 'left', 'failed'] as const)
       if (below(4) === 0) truth.delete(number)
-      else truth.set(number, listed(number, { status, tags: { role: pick(['a', 'b', 'c\n']) } }))
+      else
+        truth.set(number, listedMember(number, { status, tags: { role: pick(['a', 'b', 'c\n']) } }))
       const before = catalog.snapshot()
       catalog.apply([...truth.values()])
       if (catalog.snapshot() === before) continue

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createCatalog } from '../../src/catalog/catalog.ts'
-import { leaders, nextEpoch, supersededBy } from '../../src/catalog/leader.ts'
+import { findNewerLeader, listLeaders, nextLeaderEpoch } from '../../src/catalog/leader.ts'
 
 type Given = { name: string; lead?: string; role?: string; isHidden?: boolean }
 
@@ -26,7 +26,7 @@ const clusterOf = (...members: Given[]) => {
   return catalog.snapshot()
 }
 const leaderOf = (...members: Given[]) => {
-  const [first] = leaders(clusterOf(...members))
+  const [first] = listLeaders(clusterOf(...members))
   return first && [first.service.name, first.epoch]
 }
 
@@ -53,14 +53,14 @@ describe('the leader of a role', () => {
       { name: 'b', lead: '7' },
       { name: 'c', lead: '9', role: 'web' },
     )
-    const newer = supersededBy({ id: 'a', role: 'redis', epoch: 5 }, members)
+    const newer = findNewerLeader({ id: 'a', role: 'redis', epoch: 5 }, members)
     assert.deepEqual([newer?.member.name, newer?.epoch], ['b', 7])
-    assert.equal(supersededBy({ id: 'b', role: 'redis', epoch: 7 }, members), undefined)
+    assert.equal(findNewerLeader({ id: 'b', role: 'redis', epoch: 7 }, members), undefined)
   })
 
   test('has an epoch above all before it, also where a clock is behind', () => {
     const { members } = clusterOf({ name: 'a', lead: '5000' })
-    assert.equal(nextEpoch(members, 1_000), 5001)
-    assert.equal(nextEpoch(members, 9_000_000), 9000)
+    assert.equal(nextLeaderEpoch(members, 1_000), 5001)
+    assert.equal(nextLeaderEpoch(members, 9_000_000), 9000)
   })
 })

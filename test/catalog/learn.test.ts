@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createCatalog, type ListedMember, type Ports } from '../../src/catalog/catalog.ts'
 import { encodeMorePorts } from '../../src/catalog/more-ports.ts'
-import { listed } from './random.ts'
+import { listedMember } from './random.ts'
 
 const ALL: Ports = { '53/udp': ['53'], '80/tcp': ['80'], '81/tcp': ['81'] }
 const OTHERS: Ports = { '53/udp': ['53'], '80/tcp': ['80'], '82/tcp': ['82'] }
@@ -10,24 +10,24 @@ const FITTED: Ports = { '80/tcp': ['80'] }
 
 /** A member whose tags have room for port 80 only. */
 const crowded = (all = ALL, changes: Partial<ListedMember> = {}): ListedMember =>
-  listed(1, { ...changes, tags: { more_ports: encodeMorePorts(2, all), ...changes.tags } })
+  listedMember(1, { ...changes, tags: { more_ports: encodeMorePorts(2, all), ...changes.tags } })
 
 const open = (...members: ListedMember[]) => {
   const catalog = createCatalog({ self: 'web-9.000009' })
   catalog.apply(members)
   const portsOf = (number: number): Ports | undefined =>
-    catalog.snapshot().services.find(({ id }) => id === listed(number).name)?.ports
+    catalog.snapshot().services.find(({ id }) => id === listedMember(number).name)?.ports
   const [wanted] = catalog.snapshot().incomplete
   return { ...catalog, portsOf, wanted: wanted! }
 }
 
 describe('a service whose ports do not fit into its tags', () => {
   test('is shown with those that do, until all are learnt in one step', () => {
-    const catalog = open(crowded(), listed(2))
+    const catalog = open(crowded(), listedMember(2))
     assert.deepEqual(catalog.portsOf(1), FITTED)
     assert.deepEqual(
       catalog.snapshot().incomplete.map(({ id, count }) => [id, count]),
-      [[listed(1).name, 3]],
+      [[listedMember(1).name, 3]],
     )
     const { version, services } = catalog.snapshot()
     catalog.learn(catalog.wanted, ALL)
@@ -51,7 +51,7 @@ describe('a service whose ports do not fit into its tags', () => {
     const catalog = open(crowded())
     catalog.learn(catalog.wanted, ALL)
     for (const meanwhile of [
-      listed(1, { tags: { service: '', ports: '' } }),
+      listedMember(1, { tags: { service: '', ports: '' } }),
       crowded(ALL, { status: 'failed' }),
       crowded(ALL, { tags: { service_port: '7' } }),
     ]) {
@@ -82,9 +82,9 @@ describe('a service whose ports do not fit into its tags', () => {
   test('is not asked for while it does not serve, is followed by another, or all fits', () => {
     const failed = open(crowded(ALL, { status: 'failed' }))
     const hidden = open(crowded(ALL, { tags: { service: '' } }))
-    const followed = open(crowded(), listed(2, { addr: listed(1).addr }))
+    const followed = open(crowded(), listedMember(2, { addr: listedMember(1).addr }))
     const refused = open(crowded(ALL, { tags: { role: 'localhost' } }))
-    for (const catalog of [failed, hidden, followed, refused, open(listed(1))]) {
+    for (const catalog of [failed, hidden, followed, refused, open(listedMember(1))]) {
       assert.deepEqual(catalog.snapshot().incomplete, [])
     }
   })

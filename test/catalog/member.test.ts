@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Field } from '../../src/catalog/fields.ts'
-import { type ListedMember, readMember } from '../../src/catalog/member.ts'
-import { createChance, HOSTILE, listed } from './random.ts'
+import type { MemberField } from '../../src/catalog/fields.ts'
+import { type ListedMember, parseMember } from '../../src/catalog/member.ts'
+import { createRandom, HOSTILE, listedMember } from './random.ts'
 
 describe('a listed member', () => {
   test('that is honest gives its service', () => {
-    const { member, service } = readMember(listed(1))
+    const { member, service } = parseMember(listedMember(1))
     assert.equal(member.refused, undefined)
     assert.equal(member.id, 'web-1.000001')
     assert.equal(member.name, 'web-1')
@@ -15,11 +15,11 @@ describe('a listed member', () => {
 
   for (const status of ['leaving', 'left', 'failed', 'none'] as const) {
     test(`that is ${status} gives none`, () => {
-      assert.equal(readMember(listed(1, { status })).service, undefined)
+      assert.equal(parseMember(listedMember(1, { status })).service, undefined)
     })
   }
 
-  const bad: [Field, Partial<ListedMember>][] = [
+  const bad: [MemberField, Partial<ListedMember>][] = [
     ['id', { name: 'a\n1.2.3.4 bank.com' }],
     ['id', { name: '' }],
     ['name', { tags: { name: '../../x' } }],
@@ -45,7 +45,7 @@ describe('a listed member', () => {
   ]
   for (const [field, changes] of bad) {
     test(`is refused for its ${field} in ${JSON.stringify(changes).slice(0, 60)}`, () => {
-      const { member, service } = readMember(listed(1, changes))
+      const { member, service } = parseMember(listedMember(1, changes))
       assert.equal(member.refused, field)
       assert.equal(service, undefined)
     })
@@ -53,7 +53,9 @@ describe('a listed member', () => {
 
   test('is shown without control characters, whatever it sent', () => {
     const name = 'a\n1.2.3.4 bank.com'
-    const { member } = readMember(listed(1, { name, tags: { role: '\x1b[2J', 'x\n': '\x07' } }))
+    const { member } = parseMember(
+      listedMember(1, { name, tags: { role: '\x1b[2J', 'x\n': '\x07' } }),
+    )
     assert.equal(member.id, 'a\\n1.2.3.4 bank.com')
     assert.equal(member.role, '\\x1b[2J')
     assert.equal(member.tags['x\\n'], '\\x07')
@@ -61,13 +63,13 @@ describe('a listed member', () => {
 
   test('with a tag called __proto__ changes no object', () => {
     const tags = JSON.parse('{"__proto__": "x", "constructor": "y"}') as Record<string, string>
-    const { member } = readMember({ ...listed(1), tags })
+    const { member } = parseMember({ ...listedMember(1), tags })
     assert.deepEqual(Object.keys(member.tags), ['__proto__', 'constructor'])
     assert.equal(Object.getPrototypeOf(member.tags), Object.prototype)
   })
 
   test('made of anything at all is read without an error and enters only clean', () => {
-    const { below, pick } = createChance(4)
+    const { below, pick } = createRandom(4)
     const text = (): string =>
       below(2)
         ? pick(HOSTILE)
@@ -84,9 +86,9 @@ describe('a listed member', () => {
     ]
     let entered = 0
     for (let round = 0; round < 20_000; round++) {
-      const honest = listed(round)
+      const honest = listedMember(round)
       const tags: Record<string, string> = { ...honest.tags, [pick(names)]: text() }
-      const { member, service } = readMember({
+      const { member, service } = parseMember({
         ...honest,
         ...(below(4) ? {} : { name: text() }),
         ...(below(4) ? {} : { addr: text() }),
@@ -105,9 +107,12 @@ describe('a listed member', () => {
 
   test('with types that Serf never sends is refused, not thrown', () => {
     const odd = { name: 7, addr: null, port: '7946', tags: null, status: 'odd' }
-    const { member } = readMember(odd as unknown as ListedMember)
+    const { member } = parseMember(odd as unknown as ListedMember)
     assert.equal(member.refused, 'id')
     assert.equal(member.status, 'none')
-    assert.equal(readMember({ ...listed(1), tags: { role: 5 } as never }).member.refused, 'role')
+    assert.equal(
+      parseMember({ ...listedMember(1), tags: { role: 5 } as never }).member.refused,
+      'role',
+    )
   })
 })

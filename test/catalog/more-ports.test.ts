@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import {
-  acceptPorts,
   countMorePorts,
   decodeMorePorts,
   digestPorts,
   encodeMorePorts,
-  wantedPorts,
+  findIncompletePorts,
+  verifyPorts,
 } from '../../src/catalog/more-ports.ts'
 import type { Ports } from '../../src/catalog/node-info.ts'
 import { encodeRanges } from '../../src/catalog/port-ranges.ts'
 
 const ALL = { '53/udp': ['53'], '80/tcp': ['8080'], '81/tcp': ['81'] }
 const tags = { ports: '53u53', more_ports: encodeMorePorts(2, ALL) }
-const wanted = wantedPorts('web-1.000001', tags)!
+const wanted = findIncompletePorts('web-1.000001', tags)!
 
 describe('the tag of ports without room in the tags', () => {
   test('says how many there are, and changes with every one of all', () => {
@@ -43,20 +43,20 @@ describe('the tag of ports without room in the tags', () => {
 
   test('is what to ask for, and nothing is asked without it', () => {
     assert.deepEqual(wanted, { id: 'web-1.000001', count: 3, digest: digestPorts(ALL) })
-    assert.equal(wantedPorts('web-1.000001', { ports: '53u53' }), undefined)
+    assert.equal(findIncompletePorts('web-1.000001', { ports: '53u53' }), undefined)
   })
 })
 
 describe("a member's answer", () => {
   test('is accepted when it is what the tags promise, udp as udp', () => {
-    assert.deepEqual(acceptPorts(wanted, encodeRanges(ALL)), ALL)
-    assert.ok(Object.isFrozen(acceptPorts(wanted, encodeRanges(ALL))))
+    assert.deepEqual(verifyPorts(wanted, encodeRanges(ALL)), ALL)
+    assert.ok(Object.isFrozen(verifyPorts(wanted, encodeRanges(ALL))))
   })
 
   test('is refused when it is anything else', () => {
     const others = [{ ...ALL, '82/tcp': ['82'] }, { ...ALL, '80/tcp': ['8081'] }, {}]
     const codes = [...others.map(encodeRanges), '', 'x', '80t|81t|82t', '1-65535t']
-    for (const code of codes) assert.equal(acceptPorts(wanted, code), undefined, code)
-    assert.equal(acceptPorts({ ...wanted, count: 4 }, encodeRanges(ALL)), undefined)
+    for (const code of codes) assert.equal(verifyPorts(wanted, code), undefined, code)
+    assert.equal(verifyPorts({ ...wanted, count: 4 }, encodeRanges(ALL)), undefined)
   })
 })

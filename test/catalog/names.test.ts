@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { isMemberName, isName, isRole } from '../../src/catalog/fields.ts'
+import { isMemberName, isValidNodeName, isValidRole } from '../../src/catalog/fields.ts'
 import { isHostName } from '../../src/catalog/host-name.ts'
-import { showText } from '../../src/catalog/show-text.ts'
+import { escapeText } from '../../src/catalog/show-text.ts'
 
 describe('names', () => {
   test('a host name is one label', () => {
@@ -29,7 +29,7 @@ describe('names', () => {
 
   test('a role may have spaces and dots, and be no host name', () => {
     for (const role of ['my role', 'a.b', '10', 'x'.repeat(128), 'a#b', 'C++']) {
-      assert.ok(isRole(role), role)
+      assert.ok(isValidRole(role), role)
     }
   })
 
@@ -49,12 +49,13 @@ describe('names', () => {
       'a\n',
     ]
     for (const role of [...bad, 'a\u2028', 'r\u0430bbit', '\x1b[2J', 'x'.repeat(129), 'a\x7f']) {
-      assert.equal(isRole(role), false, JSON.stringify(role))
+      assert.equal(isValidRole(role), false, JSON.stringify(role))
     }
   })
 
   test('the names we make ourselves are accepted', () => {
-    for (const name of ['no_role-0123ab', 'mysql', 'my.host', 'a']) assert.ok(isName(name), name)
+    for (const name of ['no_role-0123ab', 'mysql', 'my.host', 'a'])
+      assert.ok(isValidNodeName(name), name)
     assert.ok(isMemberName('no_role-0123ab.c0ffee'))
   })
 
@@ -71,16 +72,16 @@ describe('names', () => {
       '__proto__',
       'localhost',
     ]) {
-      assert.equal(isName(name), false, JSON.stringify(name))
+      assert.equal(isValidNodeName(name), false, JSON.stringify(name))
     }
-    assert.equal(isName('x'.repeat(64)), false)
+    assert.equal(isValidNodeName('x'.repeat(64)), false)
     assert.equal(isMemberName('x'.repeat(129)), false)
   })
 
   test('a foreign text is shown as printable ASCII and cut', () => {
-    assert.equal(showText('a\nb\t\x1b[2J\\'), 'a\\nb\\t\\x1b[2J\\\\')
-    assert.equal(showText('r\u0430bbit \u{1f600}\ud800'), 'r\\u{430}bbit \\u{1f600}\\u{d800}')
-    assert.equal(showText('my role-1.abc'), 'my role-1.abc')
-    assert.equal(showText('x'.repeat(300), 10), `${'x'.repeat(10)}...(300)`)
+    assert.equal(escapeText('a\nb\t\x1b[2J\\'), 'a\\nb\\t\\x1b[2J\\\\')
+    assert.equal(escapeText('r\u0430bbit \u{1f600}\ud800'), 'r\\u{430}bbit \\u{1f600}\\u{d800}')
+    assert.equal(escapeText('my role-1.abc'), 'my role-1.abc')
+    assert.equal(escapeText('x'.repeat(300), 10), `${'x'.repeat(10)}...(300)`)
   })
 })

@@ -2,9 +2,14 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { digestPorts } from '../../src/catalog/more-ports.ts'
 import type { Ports } from '../../src/catalog/node-info.ts'
-import { answerPart, askPart, readAsked, readPart } from '../../src/catalog/port-parts.ts'
-import { decodeRanges, tellablePorts } from '../../src/catalog/port-ranges.ts'
-import { createChance, randomPorts } from './random.ts'
+import {
+  encodeChunkRequest,
+  encodePortChunk,
+  parseChunkRequest,
+  parsePortChunk,
+} from '../../src/catalog/port-parts.ts'
+import { advertisablePorts, decodeRanges } from '../../src/catalog/port-ranges.ts'
+import { createRandom, randomPorts } from './random.ts'
 
 const bytes = (text: string) => Buffer.from(text)
 
@@ -13,10 +18,10 @@ const readAll = (ports: Ports, digest: string): { code: string; parts: number } 
   let code = ''
   let parts = 0
   for (let from: number | undefined = 0; from !== undefined; parts++) {
-    const asked = readAsked(JSON.parse(askPart({ digest, from })))
-    const answer = answerPart(asked!, ports)
+    const asked = parseChunkRequest(JSON.parse(encodeChunkRequest({ digest, from })))
+    const answer = encodePortChunk(asked!, ports)
     assert.ok(answer && answer.length <= 844, `${answer?.length} bytes`)
-    const part = readPart(bytes(answer), from)
+    const part = parsePortChunk(bytes(answer), from)
     assert.ok(part, answer)
     code += part.code
     from = part.next
@@ -26,9 +31,9 @@ const readAll = (ports: Ports, digest: string): { code: string; parts: number } 
 
 describe('ports in parts', () => {
   test('are together what they were, however many', () => {
-    const chance = createChance(7)
+    const chance = createRandom(7)
     for (const most of [0, 1, 10, 100, 500, 1_000, 5_000]) {
-      const ports = tellablePorts(randomPorts(chance, most))
+      const ports = advertisablePorts(randomPorts(chance, most))
       const { code } = readAll(ports, digestPorts(ports))
       assert.deepEqual(decodeRanges(code), ports)
     }
@@ -49,36 +54,39 @@ describe('ports in parts', () => {
   test('are not given when they are others than those asked for', () => {
     const ports = { '80/tcp': ['80'] }
     assert.equal(
-      answerPart({ digest: digestPorts({ '81/tcp': ['81'] }), from: 0 }, ports),
+      encodePortChunk({ digest: digestPorts({ '81/tcp': ['81'] }), from: 0 }, ports),
       undefined,
     )
-    assert.equal(answerPart({ digest: digestPorts(ports), from: 9_999 }, ports), '{"code":""}')
+    assert.equal(encodePortChunk({ digest: digestPorts(ports), from: 9_999 }, ports), '{"code":""}')
   })
 
   test('are asked for by a digest and a place, and by nothing else', () => {
     for (const wrong of [undefined, null, 7, 'x', [], {}, { digest: 'x' }, { from: 0 }]) {
-      assert.equal(readAsked(wrong), undefined)
+      assert.equal(parseChunkRequest(wrong), undefined)
     }
     for (const from of [-1, 0.5, '0', 16_385, Number.NaN, null]) {
-      assert.equal(readAsked({ digest: 'x', from }), undefined)
+      assert.equal(parseChunkRequest({ digest: 'x', from }), undefined)
     }
-    assert.deepEqual(readAsked({ digest: 'x', from: 820, more: 1 }), { digest: 'x', from: 820 })
+    assert.deepEqual(parseChunkRequest({ digest: 'x', from: 820, more: 1 }), {
+      digest: 'x',
+      from: 820,
+    })
   })
 
   test('of a liar are refused, and lead neither back nor on for ever', () => {
     const wrong = ['', 'null', '[]', '{}', '7', '{"code":7}', '{"code":"80t"', '"code"', '\xff']
     for (const answer of wrong) {
-      assert.equal(readPart(bytes(answer), 820), undefined, answer)
+      assert.equal(parsePortChunk(bytes(answer), 820), undefined, answer)
     }
-    assert.equal(readPart(bytes('{"code":"","next":820}'), 820), undefined)
-    assert.equal(readPart(bytes('{"code":"80t","next":823}'), 820), undefined, 'a crumb')
-    assert.equal(readPart(bytes(`{"code":"${'80t|'.repeat(300)}"}`), 0), undefined)
+    assert.equal(parsePortChunk(bytes('{"code":"","next":820}'), 820), undefined)
+    assert.equal(parsePortChunk(bytes('{"code":"80t","next":823}'), 820), undefined, 'a crumb')
+    assert.equal(parsePortChunk(bytes(`{"code":"${'80t|'.repeat(300)}"}`), 0), undefined)
     const code = '80t|'.repeat(200)
     for (const next of [0, 799, 801, '800', 1e9, null]) {
-      assert.equal(readPart(bytes(JSON.stringify({ code, next })), 0), undefined)
+      assert.equal(parsePortChunk(bytes(JSON.stringify({ code, next })), 0), undefined)
     }
     const good = { code, next: 800 }
-    assert.deepEqual(readPart(bytes(JSON.stringify(good)), 0), good)
-    assert.deepEqual(readPart(bytes('{"code":"80t"}'), 820), { code: '80t' })
+    assert.deepEqual(parsePortChunk(bytes(JSON.stringify(good)), 0), good)
+    assert.deepEqual(parsePortChunk(bytes('{"code":"80t"}'), 820), { code: '80t' })
   })
 })

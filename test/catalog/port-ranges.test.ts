@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Ports } from '../../src/catalog/node-info.ts'
 import {
-  ALL_PORTS_MAX,
+  advertisablePorts,
   decodeRanges,
   encodeRanges,
-  tellablePorts,
+  MAX_PORTS_BYTES,
 } from '../../src/catalog/port-ranges.ts'
 import { encodePorts } from '../../src/catalog/ports.ts'
-import { createChance, randomPorts } from './random.ts'
+import { createRandom, randomPorts } from './random.ts'
 
 const itself = (protocol: string, first: number, last = first): Ports =>
   Object.fromEntries(
@@ -37,7 +37,7 @@ describe('the short code of ports', () => {
   })
 
   test('survives the way there and back, whatever the ports are', () => {
-    const chance = createChance(6)
+    const chance = createRandom(6)
     for (let round = 0; round < 1_000; round++) {
       const first = 1 + chance.below(65_000)
       const run = itself(chance.pick(['tcp', 'udp']), first, first + chance.below(50))
@@ -61,19 +61,19 @@ describe('the short code of ports', () => {
     for (const code of ['1-65535t', '1-9999t|10000-99999u', '1-999t|'.repeat(2_000)]) {
       assert.equal(decodeRanges(code), undefined)
     }
-    assert.equal(decodeRanges('9t|'.repeat(ALL_PORTS_MAX)), undefined)
+    assert.equal(decodeRanges('9t|'.repeat(MAX_PORTS_BYTES)), undefined)
   })
 })
 
 describe('the ports that other nodes can learn', () => {
   test('are all that the code of 2015 can say', () => {
     const ports = { ...itself('tcp', 1, 500), ...itself('udp', 60_000, 60_499) }
-    assert.deepEqual(tellablePorts({ ...ports, '80/sctp': ['80'], '81/sctp': [] }), ports)
+    assert.deepEqual(advertisablePorts({ ...ports, '80/sctp': ['80'], '81/sctp': [] }), ports)
   })
 
   test('are the lowest ones when there are too many', () => {
     const ports = itself('tcp', 20_000, 29_999)
-    const told = tellablePorts(ports)
+    const told = advertisablePorts(ports)
     const count = Object.keys(told).length
     assert.ok(count > 1_300 && count < 10_000, `${count}`)
     assert.deepEqual(told, itself('tcp', 20_000, 20_000 + count - 1))

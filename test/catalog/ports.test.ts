@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { decodePorts, encodePorts } from '../../src/catalog/ports.ts'
-import { createChance, randomPorts } from './random.ts'
+import { createRandom, randomPorts } from './random.ts'
 
 describe('ports', () => {
   test('are coded as in 2015', () => {
@@ -18,7 +18,7 @@ describe('ports', () => {
   })
 
   test('survive the way there and back, whatever they are', () => {
-    const chance = createChance(1)
+    const chance = createRandom(1)
     for (let round = 0; round < 2_000; round++) {
       const ports = randomPorts(chance)
       assert.deepEqual(decodePorts(encodePorts(ports)), ports)
@@ -26,7 +26,7 @@ describe('ports', () => {
   })
 
   test('give one code, in whatever order they were found', () => {
-    const chance = createChance(2)
+    const chance = createRandom(2)
     for (let round = 0; round < 200; round++) {
       const ports = randomPorts(chance)
       const turned = Object.fromEntries(Object.entries(ports).reverse())

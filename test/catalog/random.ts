@@ -2,7 +2,7 @@ import type { ListedMember } from '../../src/catalog/member.ts'
 import type { Ports } from '../../src/catalog/node-info.ts'
 
 /** Seeded chance (mulberry32), so that a failed property fails again. */
-export const createChance = (seed: number) => {
+export const createRandom = (seed: number) => {
   let state = seed >>> 0
   const next = (): number => {
     state = (state + 0x6d2b79f5) >>> 0
@@ -17,9 +17,9 @@ export const createChance = (seed: number) => {
   return { below, pick, times }
 }
 
-export type Chance = ReturnType<typeof createChance>
+export type TestRandom = ReturnType<typeof createRandom>
 
-export const randomPorts = ({ below, pick, times }: Chance, most = 12): Ports =>
+export const randomPorts = ({ below, pick, times }: TestRandom, most = 12): Ports =>
   Object.fromEntries(
     times(most, () => [
       `${1 + below(65_535)}/${pick(['tcp', 'udp'])}`,
@@ -28,7 +28,7 @@ export const randomPorts = ({ below, pick, times }: Chance, most = 12): Ports =>
   )
 
 /** An honest member with a service; `changes` may make it anything else. */
-export const listed = (number: number, changes: Partial<ListedMember> = {}): ListedMember => {
+export const listedMember = (number: number, changes: Partial<ListedMember> = {}): ListedMember => {
   const { tags, ...rest } = changes
   const ip = `172.17.${number >> 8}.${number & 255 || 1}`
   const name = `web-${number}`

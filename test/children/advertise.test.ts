@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { advertisedPorts, forwardedPorts } from '../../src/children/advertise.ts'
-import type { Port } from '../../src/config/types.ts'
+import { advertisedPorts, proxiedPorts } from '../../src/children/advertise.ts'
+import type { ChildPort } from '../../src/config/types.ts'
 
-const port = (container: number, rest: Partial<Port> = {}): Port => ({
+const port = (container: number, rest: Partial<ChildPort> = {}): ChildPort => ({
   container,
   protocol: 'tcp',
   ...rest,
@@ -67,15 +67,15 @@ describe('the ports for which others need the forwarder', () => {
   const child = { ports: [port(80)], expose: [port(5432)] }
 
   test('are all TCP ports of the service when one of them has no number of its own there', () => {
-    assert.deepEqual(forwardedPorts({ '80/tcp': ['80'] }, [child], [image], []), [80, 5432, 9000])
+    assert.deepEqual(proxiedPorts({ '80/tcp': ['80'] }, [child], [image], []), [80, 5432, 9000])
   })
 
   test('are none when each is published as it is', () => {
     const told = { '80/tcp': ['80'], '5432/tcp': ['5432', '1'], '9000/tcp': ['9000'] }
-    assert.deepEqual(forwardedPorts(told, [child], [image], []), [])
+    assert.deepEqual(proxiedPorts(told, [child], [image], []), [])
   })
 
   test('do not include those of the node itself', () => {
-    assert.deepEqual(forwardedPorts({ '7946/tcp': ['7950'] }, [], [], [7946]), [])
+    assert.deepEqual(proxiedPorts({ '7946/tcp': ['7950'] }, [], [], [7946]), [])
   })
 })

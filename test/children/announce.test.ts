@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { changes, type Logged } from '../../src/children/announce.ts'
-import type { ChildStatus } from '../../src/children/status.ts'
+import { describeStatusChange, type LoggedStatus } from '../../src/children/announce.ts'
+import type { TaskStatus } from '../../src/children/status.ts'
 
-const told = (status: Partial<ChildStatus>, rest: Partial<Logged> = {}): Logged => ({
+const told = (status: Partial<TaskStatus>, rest: Partial<LoggedStatus> = {}): LoggedStatus => ({
   failures: 0,
   heldMs: 0,
   ...rest,
@@ -18,7 +18,8 @@ const told = (status: Partial<ChildStatus>, rest: Partial<Logged> = {}): Logged 
     ...status,
   },
 })
-const said = (before: Logged, after: Logged) => changes(before, after).map(({ message }) => message)
+const said = (before: LoggedStatus, after: LoggedStatus) =>
+  describeStatusChange(before, after).map(({ message }) => message)
 
 describe('the log says', () => {
   test('of a crash loop its begin, its slowest pace, its end, and a new reason', () => {

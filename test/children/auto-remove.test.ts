@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { leaveHelper, removeAfter } from '../../src/children/auto-remove.ts'
-import { removeWithTask } from '../../src/children/clear-after-task.ts'
+import { removeChildrenAfterNode, startAutoRemoveHelper } from '../../src/children/auto-remove.ts'
+import { removeChildrenOfSwarmTask } from '../../src/children/clear-after-task.ts'
 import { findOrphans } from '../../src/children/orphans.ts'
 import type { ContainerCreate } from '../../src/docker/container-types.ts'
 import { pause } from '../../src/lib/wait.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { bind, inspected, nodeFacts } from './facts.ts'
-import { smallEngine } from './small-engine.ts'
-import { startNodeOn } from './small-node.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { bind, inspected, parentNode } from './facts.ts'
+import { createFakeEngine } from './small-engine.ts'
+import { startFakeNode } from './small-node.ts'
 
-const engineWithImages = () => smallEngine({ db: ['/data'], plain: [], serfnode: [] })
+const engineWithImages = () => createFakeEngine({ db: ['/data'], plain: [], serfnode: [] })
 const { signal } = new AbortController()
 
 describe('a node that stops', () => {
@@ -34,8 +34,8 @@ describe('a node that stops', () => {
       startContainer: async (id: string) => void started.push(id),
       removeContainer: async () => {},
     }
-    const log = keptLog()
-    await leaveHelper(docker, nodeFacts(mounts), log)
+    const log = recordingLogger()
+    await startAutoRemoveHelper(docker, parentNode(mounts), log)
     assert.deepEqual(log.lines, [])
     assert.equal(started.length, created.length)
     return created[0]
@@ -58,7 +58,7 @@ describe('the helper of a node with `--rm`', () => {
   const start = async () => {
     const engine = engineWithImages()
     const { docker } = engine
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const volume = engine.volumeAt(await node.run('db'), '/data') ?? ''
     const { State } = await docker.inspectContainer(node.id)
     const life = `${node.id}@${State.StartedAt}`
@@ -67,7 +67,7 @@ describe('the helper of a node with `--rm`', () => {
 
   test('removes the children and their data once the node is gone', async () => {
     const { engine, docker, node, life } = await start()
-    const helped = removeAfter(docker, life, keptLog(), signal)
+    const helped = removeChildrenAfterNode(docker, life, recordingLogger(), signal)
     await docker.stopContainer(node.id, { timeoutS: 0 })
     await docker.removeContainer(node.id)
     await helped
@@ -76,7 +76,7 @@ describe('the helper of a node with `--rm`', () => {
 
   test('leaves all as it is when the node was only restarted', async () => {
     const { engine, docker, node, volume, life } = await start()
-    const helped = removeAfter(docker, life, keptLog(), signal)
+    const helped = removeChildrenAfterNode(docker, life, recordingLogger(), signal)
     await docker.stopContainer(node.id, { timeoutS: 0 })
     await docker.startContainer(node.id)
     await helped
@@ -87,7 +87,7 @@ describe('the helper of a node with `--rm`', () => {
   test('keeps the data that the children had from an earlier node', async () => {
     const { engine, docker, node, volume } = await start()
     await docker.removeContainer(node.id, { force: true })
-    const short = await startNodeOn(engine, 'web')
+    const short = await startFakeNode(engine, 'web')
     assert.equal(engine.volumeAt(await short.run('db'), '/data'), volume)
     const more = [{ type: 'volume' as const, target: '/new', read_only: false }]
     const other = await short.run('other', { image: 'plain', volumes: more })
@@ -100,10 +100,10 @@ describe('the helper of a node with `--rm`', () => {
       return docker.stopContainer(id, options)
     }
     const slow = { ...docker, stopContainer: readerLast }
-    await removeAfter(slow, `${short.id}@`, keptLog(), signal)
+    await removeChildrenAfterNode(slow, `${short.id}@`, recordingLogger(), signal)
     assert.deepEqual(await findOrphans(docker), [])
     assert.ok(!engine.volumes().includes(added))
-    const last = await startNodeOn(engine, 'web')
+    const last = await startFakeNode(engine, 'web')
     assert.equal(engine.volumeAt(await last.run('db'), '/data'), volume)
   })
 })
@@ -111,10 +111,14 @@ describe('the helper of a node with `--rm`', () => {
 test('the children of a task of Docker Swarm go with it, without their data', async () => {
   const engine = engineWithImages()
   const task = { 'com.docker.swarm.task.id': 'x', 'com.docker.swarm.task.name': 'web.1.x' }
-  await (await startNodeOn(engine, 'kept')).run('db')
-  const node = await startNodeOn(engine, 'web.1.x', task)
+  await (await startFakeNode(engine, 'kept')).run('db')
+  const node = await startFakeNode(engine, 'web.1.x', task)
   const volume = engine.volumeAt(await node.run('db'), '/data') ?? ''
-  await removeWithTask(engine.docker, { containerId: node.id, cluster: 'default' }, keptLog())
+  await removeChildrenOfSwarmTask(
+    engine.docker,
+    { containerId: node.id, cluster: 'default' },
+    recordingLogger(),
+  )
   assert.ok(engine.volumes().includes(volume))
   assert.deepEqual(engine.containers(), ['db_app_kept', 'kept', 'web.1.x'])
 })

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { History } from '../../src/children/history.ts'
-import type { ChildFacts, World } from '../../src/children/world.ts'
-import type { Dependency } from '../../src/config/types.ts'
+import type { TaskHistory } from '../../src/children/history.ts'
+import type { ReconcileInput, TrackedTask } from '../../src/children/world.ts'
+import type { ChildDependency } from '../../src/config/types.ts'
 import { container } from './facts.ts'
-import { child, NOW, RUN, shown, world } from './worlds.ts'
+import { child, formatPlan, NOW, RUN, reconcileInput } from './worlds.ts'
 
 describe('a child that is looked after', () => {
   const started = { started: true }
-  const cases: [string, ChildFacts, Partial<World>, string][] = [
+  const cases: [string, TrackedTask, Partial<ReconcileInput>, string][] = [
     [
       'a job that ended with 0: done',
       child('a', {
@@ -85,19 +85,19 @@ describe('a child that is looked after', () => {
     ],
   ]
   for (const [name, view, rest, expected] of cases) {
-    test(name, () => assert.deepEqual(shown(world([view], rest)), [expected]))
+    test(name, () => assert.deepEqual(formatPlan(reconcileInput([view], rest)), [expected]))
   }
 })
 
 describe('a child that depends on another one', () => {
-  const needing = (condition: Dependency['condition']) =>
+  const needing = (condition: ChildDependency['condition']) =>
     child('b', { settings: { depends_on: [{ child: 'a', condition }] } })
   const health = (status: 'starting' | 'healthy' | 'unhealthy') => ({
     status,
     checkedAt: 1,
     output: '',
   })
-  const running = (rest: object = {}, history: Partial<History> = {}) =>
+  const running = (rest: object = {}, history: Partial<TaskHistory> = {}) =>
     child('a', {
       containers: [container('a', rest)],
       history: { started: true, run: RUN, ...history },
@@ -108,7 +108,7 @@ describe('a child that depends on another one', () => {
       containers: [container('a', { status: 'exited', finishedAt: 5000, exitCode })],
       history: { started: true },
     })
-  const cases: [Dependency['condition'], ChildFacts, string][] = [
+  const cases: [ChildDependency['condition'], TrackedTask, string][] = [
     ['service_started', running(), 'b starting create'],
     ['service_started', child('a', { history: { notBefore: NOW + 9 } }), 'b waiting (child a)'],
     ['service_healthy', running({ health: health('healthy') }), 'b starting create'],
@@ -133,7 +133,7 @@ describe('a child that depends on another one', () => {
   ]
   for (const [condition, other, expected] of cases) {
     test(`by ${condition}: ${expected}`, () => {
-      assert.equal(shown(world([other, needing(condition)]))[1], expected)
+      assert.equal(formatPlan(reconcileInput([other, needing(condition)]))[1], expected)
     })
   }
 })

@@ -3,21 +3,21 @@ import { describe, test } from 'node:test'
 import { LABEL } from '../../src/children/labels.ts'
 import { findOrphans, removeOrphans } from '../../src/children/orphans.ts'
 import { removeNode } from '../../src/children/remove-node.ts'
-import { findLeftOvers, removeLeftOver } from '../../src/cli/gc/left-over.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { smallEngine } from './small-engine.ts'
-import { startNodeOn } from './small-node.ts'
+import { findLeftovers, removeLeftover } from '../../src/cli/gc/left-over.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { createFakeEngine } from './small-engine.ts'
+import { startFakeNode } from './small-node.ts'
 
 const DATA = '/data'
 const changed = { environment: { LEVEL: 'two' } }
 /** `db` has a VOLUME, `moved` has it elsewhere, `plain` has none. */
 const engineWithImages = () =>
-  smallEngine({ db: [DATA], moved: ['/var/lib/data'], plain: [], serfnode: ['/serfnode'] })
+  createFakeEngine({ db: [DATA], moved: ['/var/lib/data'], plain: [], serfnode: ['/serfnode'] })
 
 describe('the data of a child', () => {
   test('stays with it, however often it is made anew', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
     const before = engine.volumeAt(db, DATA)
     const volumes = engine.volumes()
@@ -30,7 +30,7 @@ describe('the data of a child', () => {
 
   test('also if the settings asked for the volume, as long as they do', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const volumes = [{ type: 'volume' as const, target: '/scratch', read_only: false }]
     const db = await node.run('db', { volumes })
     const before = engine.volumeAt(db, '/scratch')
@@ -47,16 +47,16 @@ describe('the data of a child', () => {
 
   test('goes to the next node of the name, after `docker rm -f`', async () => {
     const engine = engineWithImages()
-    const first = await startNodeOn(engine, 'web')
+    const first = await startFakeNode(engine, 'web')
     const before = engine.volumeAt(await first.run('db'), DATA)
     await engine.docker.removeContainer(first.id, { force: true })
-    const second = await startNodeOn(engine, 'web')
+    const second = await startFakeNode(engine, 'web')
     assert.equal(engine.volumeAt(await second.run('db', changed), DATA), before)
   })
 
   test('is found again when somebody has removed its container, unless with `-v`', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
     const before = engine.volumeAt(db, DATA)
     await engine.docker.removeContainer(db, { force: true, volumes: true })
@@ -70,7 +70,7 @@ describe('the data of a child', () => {
 
   test('stays in use, and its container as it is, while the engine refuses the new one', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
     const before = engine.volumeAt(db, DATA)
     engine.failNext(new Error('no space left'))
@@ -84,13 +84,13 @@ describe('the data of a child', () => {
 
   test('waits, and `gc` keeps it, while there is no container of the child', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
     const before = engine.volumeAt(db, DATA)
     await engine.docker.removeContainer(db, { force: true })
     engine.failNext(new Error('no space left'))
     await assert.rejects(node.run('db', changed), /no space/)
-    const [left] = await findLeftOvers(engine.docker)
+    const [left] = await findLeftovers(engine.docker)
     assert.deepEqual([left?.volume, left?.isAwaited], [before, true])
     await node.run('db', changed)
     assert.equal(engine.volumeAt(db, DATA), before)
@@ -98,7 +98,7 @@ describe('the data of a child', () => {
 
   test('is said to be elsewhere when the settings name another volume', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const named = (source: string) => ({
       volumes: [{ type: 'volume' as const, source, target: DATA, read_only: false }],
     })
@@ -112,7 +112,7 @@ describe('the data of a child', () => {
 
   test('is mounted where it was when the new image keeps its data elsewhere', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
     const before = engine.volumeAt(db, DATA)
     for (const environment of [{ LEVEL: 'one' }, { LEVEL: 'two' }]) {
@@ -124,7 +124,7 @@ describe('the data of a child', () => {
 
   test('is left, and said to be, when something else is mounted there', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
     const before = engine.volumeAt(db, DATA)
     const named = { type: 'volume' as const, source: 'named', target: DATA, read_only: false }
@@ -132,17 +132,17 @@ describe('the data of a child', () => {
     assert.equal(engine.volumeAt(db, DATA), 'named')
     assert.match(node.warnings.get('volumes') ?? '', /something else is mounted there/)
 
-    const [left, ...more] = await findLeftOvers(engine.docker)
+    const [left, ...more] = await findLeftovers(engine.docker)
     assert.ok(left)
     assert.deepEqual([left.volume, left.child, left.isAwaited, more], [before, 'db', false, []])
-    assert.equal(await removeLeftOver(engine.docker, left), undefined)
-    assert.deepEqual(await findLeftOvers(engine.docker), [])
+    assert.equal(await removeLeftover(engine.docker, left), undefined)
+    assert.deepEqual(await findLeftovers(engine.docker), [])
     assert.ok(!engine.volumes().includes(before ?? ''))
   })
 
   test('is not taken by a sibling that only had a part in it', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
     const app = await node.run('app', { volumes_from: ['db'] })
     const before = engine.volumeAt(db, DATA)
@@ -155,17 +155,17 @@ describe('the data of a child', () => {
 
   test('that was used last wins when two nodes have left some', async () => {
     const engine = engineWithImages()
-    const old = await startNodeOn(engine, 'one')
+    const old = await startFakeNode(engine, 'one')
     await old.run('db')
-    const late = await startNodeOn(engine, 'two')
+    const late = await startFakeNode(engine, 'two')
     const before = engine.volumeAt(await late.run('db'), DATA)
     for (const name of ['db_app_one', 'db_app_two'])
       await engine.docker.stopContainer(name, { timeoutS: 0 })
     for (const { id } of [old, late]) await engine.docker.removeContainer(id, { force: true })
     // Both were nodes of this name, in containers of other names.
     const { docker } = engine
-    const heir = await startNodeOn(engine, 'three')
-    await removeOrphans(docker, await findOrphans(docker), keptLog(), { heir: 'three' })
+    const heir = await startFakeNode(engine, 'three')
+    await removeOrphans(docker, await findOrphans(docker), recordingLogger(), { heir: 'three' })
     assert.equal(engine.volumeAt(await heir.run('db'), DATA), before)
     assert.match(heir.warnings.get('volumes') ?? '', /a later one is mounted there/)
   })
@@ -176,30 +176,30 @@ describe('the data of a child', () => {
       'com.docker.swarm.task.id': id,
       'com.docker.swarm.task.name': `web.1.${id}`,
     })
-    const first = await startNodeOn(engine, 'web.1.abc', task('abc'))
+    const first = await startFakeNode(engine, 'web.1.abc', task('abc'))
     const before = engine.volumeAt(await first.run('db'), DATA)
     await engine.docker.stopContainer(first.id, { timeoutS: 0 })
-    const other = await startNodeOn(engine, 'web.2.def', {
+    const other = await startFakeNode(engine, 'web.2.def', {
       'com.docker.swarm.task.id': 'def',
       'com.docker.swarm.task.name': 'web.2.def',
     })
     assert.notEqual(engine.volumeAt(await other.run('db'), DATA), before)
-    const second = await startNodeOn(engine, 'web.1.ghi', task('ghi'))
+    const second = await startFakeNode(engine, 'web.1.ghi', task('ghi'))
     assert.equal(engine.volumeAt(await second.run('db'), DATA), before)
   })
 
   test('goes with `rm -v` only, and then none is left for the next node', async () => {
     const engine = engineWithImages()
     const { docker } = engine
-    const first = await startNodeOn(engine, 'web')
+    const first = await startFakeNode(engine, 'web')
     const before = engine.volumeAt(await first.run('db'), DATA)
     await first.run('db', changed)
     await removeNode(docker, first.id, { volumes: false })
     assert.deepEqual(
-      (await findLeftOvers(docker)).map(({ volume }) => volume),
+      (await findLeftovers(docker)).map(({ volume }) => volume),
       [before],
     )
-    const second = await startNodeOn(engine, 'web')
+    const second = await startFakeNode(engine, 'web')
     assert.equal(engine.volumeAt(await second.run('db'), DATA), before)
     await removeNode(docker, second.id, { volumes: true })
     assert.deepEqual(engine.volumes(), [])
@@ -207,10 +207,10 @@ describe('the data of a child', () => {
 
   test('is not given up because a child of another node has a part in it', async () => {
     const engine = engineWithImages()
-    const node = await startNodeOn(engine, 'web')
+    const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
     const before = engine.volumeAt(db, DATA) ?? ''
-    const other = await startNodeOn(engine, 'api')
+    const other = await startFakeNode(engine, 'api')
     const part = { type: 'volume' as const, source: before, target: DATA, read_only: false }
     await other.run('backup', { volumes: [part] })
     await node.run('db', changed)
@@ -223,12 +223,12 @@ describe('the data of a child', () => {
   test('is not mounted by a second database while the first one runs', async () => {
     const engine = engineWithImages()
     const { docker } = engine
-    const first = await startNodeOn(engine, 'web')
+    const first = await startFakeNode(engine, 'web')
     const before = engine.volumeAt(await first.run('db'), DATA)
     const note = { [LABEL.left]: before ?? '', [LABEL.target]: DATA, [LABEL.byImage]: '1' }
     const whose = { [LABEL.nodeContainer]: 'api', [LABEL.child]: 'db' }
     await docker.createVolume('note', { labels: { ...note, ...whose } })
-    const second = await startNodeOn(engine, 'api')
+    const second = await startFakeNode(engine, 'api')
     assert.notEqual(engine.volumeAt(await second.run('db'), DATA), before)
   })
 })

@@ -1,12 +1,12 @@
-import type { NodeFacts, Seen } from '../../src/children/types.ts'
+import type { ObservedContainer, ParentNode } from '../../src/children/types.ts'
 import type { ContainerInspect, MountPoint } from '../../src/docker/container-types.ts'
 
-export const OWN = 'a'.repeat(64)
+export const NODE_ID = 'a'.repeat(64)
 export const ANONYMOUS = 'f'.repeat(64)
 
 /** A container as the engine would show it. */
 export const inspected = (rest: Partial<ContainerInspect> = {}): ContainerInspect => ({
-  Id: OWN,
+  Id: NODE_ID,
   Name: '/web',
   Created: '2026-01-01T00:00:00Z',
   Image: 'sha256:0',
@@ -31,8 +31,11 @@ export const inspected = (rest: Partial<ContainerInspect> = {}): ContainerInspec
   ...rest,
 })
 
-export const nodeFacts = (mounts: MountPoint[] = [], rest: Partial<NodeFacts> = {}): NodeFacts => ({
-  containerId: OWN,
+export const parentNode = (
+  mounts: MountPoint[] = [],
+  rest: Partial<ParentNode> = {},
+): ParentNode => ({
+  containerId: NODE_ID,
   containerName: 'web',
   node: 'web-1',
   cluster: 'default',
@@ -59,7 +62,10 @@ export const volume = (Name: string, Destination: string, RW = true): MountPoint
 })
 
 /** A child's container that runs since second 2; the node runs since second 1. */
-export const container = (child: string, rest: Partial<Seen> = {}): Seen => ({
+export const container = (
+  child: string,
+  rest: Partial<ObservedContainer> = {},
+): ObservedContainer => ({
   id: `${child}-id`,
   name: `${child}_app_web`,
   child,

@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test'
 import { connectDocker } from '../../src/docker/client.ts'
 import { type DockerProxy, startDockerProxy } from '../support/docker-proxy.ts'
 import { eventually } from '../support/eventually.ts'
-import { childIn, docker, sleeper, startStandIn, sweep } from './stand-in.ts'
+import { docker, inspectChild, sleeper, startStandIn, sweep } from './stand-in.ts'
 
 const SUITE = 'faults'
 /** So long that a test ends only because nothing waits for it. */
@@ -61,7 +61,7 @@ describe('an engine that misbehaves', { concurrency: 2 }, () => {
       /could not ask the Docker engine/.test(message),
     )
     assert.ok(said.length <= 2, JSON.stringify(said))
-    assert.equal((await childIn(node.id)).size, 1)
+    assert.equal((await inspectChild(node.id)).size, 1)
     await run.end()
   })
 

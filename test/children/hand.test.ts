@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type Hand, noteHand } from '../../src/children/hand.ts'
+import { type ManualAction, recordManualAction } from '../../src/children/hand.ts'
 
 describe('the hand of a user', () => {
-  const after = (actions: string[], ours = false): Hand | undefined => {
-    const hands = new Map<string, Hand>()
+  const after = (actions: string[], ours = false): ManualAction | undefined => {
+    const hands = new Map<string, ManualAction>()
     for (const action of actions) {
       const [Action = '', signal = '15'] = action.split(' ')
-      noteHand(hands, { Action, Actor: { ID: 'c', Attributes: { signal } } }, () => ours)
+      recordManualAction(hands, { Action, Actor: { ID: 'c', Attributes: { signal } } }, () => ours)
     }
     return hands.get('c')
   }

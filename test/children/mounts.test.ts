@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { childMounts } from '../../src/children/mounts.ts'
 import { shareableMounts } from '../../src/children/shareable.ts'
 import type { MountPoint } from '../../src/docker/container-types.ts'
-import { ANONYMOUS, bind, nodeFacts, volume } from './facts.ts'
+import { ANONYMOUS, bind, parentNode, volume } from './facts.ts'
 import { childSettings } from './settings.ts'
 
 describe('of the mounts of its node, a child gets', () => {
@@ -59,26 +59,26 @@ describe('of the mounts of its node, a child gets', () => {
   ]
   for (const [name, mounts, expected] of cases) {
     test(name, () => {
-      const places = shareableMounts(mounts, nodeFacts()).map(({ Destination }) => Destination)
+      const places = shareableMounts(mounts, parentNode()).map(({ Destination }) => Destination)
       assert.deepEqual(places, expected)
     })
   }
 
   test('not the files it is told to hide', () => {
     const mounts = [bind('/srv/token', '/run/secrets/token'), bind('/srv/x', '/run/secrets/other')]
-    const facts = nodeFacts(mounts, { privatePaths: ['/run/secrets/token'] })
+    const facts = parentNode(mounts, { privatePaths: ['/run/secrets/token'] })
     assert.deepEqual(shareableMounts(mounts, facts), [mounts[1]])
   })
 
   test('not the socket through the prefix of 2015', () => {
     const mounts = [bind('/rootfs', '/host'), bind('/rootfs/run', '/x')]
-    assert.deepEqual(shareableMounts(mounts, nodeFacts()), [])
+    assert.deepEqual(shareableMounts(mounts, parentNode()), [])
   })
 })
 
 describe('the mounts of a child', () => {
   test('come from the node, its siblings and the YAML, and the later wins at the same place', () => {
-    const own = nodeFacts([
+    const own = parentNode([
       volume('n1', '/a'),
       volume('n2', '/b'),
       volume('n3', '/c'),
@@ -100,7 +100,7 @@ describe('the mounts of a child', () => {
   test('are the same in whatever order the engine lists those of the node', () => {
     const [one, other] = [volume('n1', '/a'), volume('n2', '/b')]
     const of = (mounts: MountPoint[]) =>
-      childMounts(childSettings('app'), nodeFacts(mounts), new Map())
+      childMounts(childSettings('app'), parentNode(mounts), new Map())
     assert.deepEqual(of([one, other]), of([other, one]))
   })
 
@@ -112,7 +112,7 @@ describe('the mounts of a child', () => {
         { type: 'volume', target: '/anonymous', read_only: false },
       ],
     })
-    const { binds, mounts } = childMounts(child, nodeFacts(), new Map())
+    const { binds, mounts } = childMounts(child, parentNode(), new Map())
     assert.deepEqual(binds, ['/srv/a:/a:ro'])
     assert.deepEqual(mounts, [
       { Type: 'volume', Target: '/anonymous' },
@@ -121,7 +121,7 @@ describe('the mounts of a child', () => {
   })
 
   test('name the anonymous volumes that it has from others, but not those the YAML names', () => {
-    const own = nodeFacts([volume(ANONYMOUS, '/serfnode'), volume('named', '/data')])
+    const own = parentNode([volume(ANONYMOUS, '/serfnode'), volume('named', '/data')])
     const asked = 'e'.repeat(64)
     const child = childSettings('app', {
       volumes: [{ type: 'volume', source: asked, target: '/old', read_only: false }],
@@ -132,11 +132,11 @@ describe('the mounts of a child', () => {
   test('from a container that is not ours are not ours to remove', () => {
     const given = new Map([['container:data', [volume(ANONYMOUS, '/data')]]])
     const child = childSettings('app', { volumes_from: ['container:data'] })
-    const { mounts, borrowed } = childMounts(child, nodeFacts(), given)
+    const { mounts, borrowed } = childMounts(child, parentNode(), given)
     assert.deepEqual([mounts[0]?.Source, borrowed], [ANONYMOUS, []])
     const bySibling = new Map([...given, ['db', [volume(ANONYMOUS, '/data')]]])
     const next = childSettings('next', { volumes_from: ['db'] })
-    assert.deepEqual(childMounts(next, nodeFacts(), bySibling).borrowed, [])
+    assert.deepEqual(childMounts(next, parentNode(), bySibling).borrowed, [])
   })
 
   test('hold the socket when the YAML says so, with a warning', () => {
@@ -150,7 +150,7 @@ describe('the mounts of a child', () => {
         },
       ],
     })
-    const { binds, warnings } = childMounts(child, nodeFacts(), new Map())
+    const { binds, warnings } = childMounts(child, parentNode(), new Map())
     assert.deepEqual(binds, ['/var/run/docker.sock:/var/run/docker.sock'])
     assert.match(warnings.join(), /root on this host/)
   })

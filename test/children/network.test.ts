@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { eventually } from '../support/eventually.ts'
 import {
-  childIn,
   docker,
-  factsOf,
-  interfacesOf,
+  inspectChild,
+  inspectParentNode,
+  listInterfaces,
   sleeper,
   startStandIn,
   supervise,
@@ -28,23 +28,23 @@ describe('children of a node that restarts', { concurrency: 2 }, () => {
     const first = node.supervise(children)
     await first.until('stubborn', { state: 'running' })
     await first.end()
-    const before = await childIn(node.id)
+    const before = await inspectChild(node.id)
 
     await docker.restartContainer(node.id, { timeoutS: 1 })
-    const lost = await interfacesOf(before.get('app')?.Id ?? '')
+    const lost = await listInterfaces(before.get('app')?.Id ?? '')
     assert.deepEqual(lost, ['lo'])
     const graces: (number | undefined)[] = []
     const restartContainer: typeof docker.restartContainer = (id, options) => {
       graces.push(options?.timeoutS)
       return docker.restartContainer(id, options)
     }
-    const second = supervise(await factsOf(node.id, SUITE), children, {
+    const second = supervise(await inspectParentNode(node.id, SUITE), children, {
       docker: { ...docker, restartContainer },
     })
     assert.deepEqual(second.view().up, [])
     for (const name of ['app', 'stubborn']) {
       await eventually(async () => {
-        const seen = await interfacesOf(before.get(name)?.Id ?? '')
+        const seen = await listInterfaces(before.get(name)?.Id ?? '')
         assert.ok(seen.includes('eth0'), `${name} sees ${seen}`)
       })
     }
@@ -63,7 +63,7 @@ describe('children of a node that restarts', { concurrency: 2 }, () => {
     const children = [sleeper('c1'), sleeper('c2')]
     const first = node.supervise(children)
     await first.until('c2', { state: 'running' })
-    const before = await childIn(node.id)
+    const before = await inspectChild(node.id)
     await first.stopAll({ deadlineMs: 60_000 })
     const [c1, c2] = await Promise.all(
       ['c1', 'c2'].map((name) => docker.inspectContainer(before.get(name)?.Id ?? '')),
@@ -72,12 +72,12 @@ describe('children of a node that restarts', { concurrency: 2 }, () => {
     assert.ok((c2?.State.FinishedAt ?? '') < (c1?.State.FinishedAt ?? ''))
 
     await docker.restartContainer(node.id, { timeoutS: 1 })
-    const second = supervise(await factsOf(node.id, SUITE), children)
+    const second = supervise(await inspectParentNode(node.id, SUITE), children)
     await second.until('c2', { state: 'running', restarts: 0 })
-    const now = await childIn(node.id)
+    const now = await inspectChild(node.id)
     for (const name of ['c1', 'c2']) {
       assert.equal(now.get(name)?.Id, before.get(name)?.Id)
-      assert.ok((await interfacesOf(now.get(name)?.Id ?? '')).includes('eth0'))
+      assert.ok((await listInterfaces(now.get(name)?.Id ?? '')).includes('eth0'))
     }
     await second.end()
   })
@@ -90,7 +90,7 @@ describe('children of a node that restarts', { concurrency: 2 }, () => {
     // Long enough for the engine to tell first who is there, and far shorter than they want.
     await run.stopAll({ deadlineMs: 15_000 })
     await eventually(async () => {
-      for (const { State } of (await childIn(node.id)).values()) assert.equal(State, 'exited')
+      for (const { State } of (await inspectChild(node.id)).values()) assert.equal(State, 'exited')
     })
   })
 
@@ -100,7 +100,7 @@ describe('children of a node that restarts', { concurrency: 2 }, () => {
       const run = node.supervise([sleeper('c1'), sleeper('c2')])
       await new Promise((resolve) => setTimeout(resolve, ms))
       await run.stopAll({ deadlineMs: 60_000 })
-      const states = [...(await childIn(node.id)).values()].map(({ State }) => State)
+      const states = [...(await inspectChild(node.id)).values()].map(({ State }) => State)
       assert.ok(!states.includes('running'), `after ${ms} ms: ${states}`)
       await docker.removeContainer(node.id, { force: true })
     }

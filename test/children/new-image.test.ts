@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { newHistory } from '../../src/children/history.ts'
-import { observe } from '../../src/children/observe.ts'
+import { observeChildren } from '../../src/children/observe.ts'
 import { plan } from '../../src/children/plan.ts'
-import type { Seen } from '../../src/children/types.ts'
-import type { ChildFacts } from '../../src/children/world.ts'
+import type { ObservedContainer } from '../../src/children/types.ts'
+import type { TrackedTask } from '../../src/children/world.ts'
 import type { ImageInspect } from '../../src/docker/client.ts'
 import { DockerError } from '../../src/docker/errors.ts'
 import { container, inspected } from './facts.ts'
@@ -13,8 +13,8 @@ import { childSettings } from './settings.ts'
 const NODE_STARTED = 1_000
 
 /** What is done about a child whose image has been built anew. */
-const stepFor = (last: Partial<Seen>): string | undefined => {
-  const child: ChildFacts = {
+const stepFor = (last: Partial<ObservedContainer>): string | undefined => {
+  const child: TrackedTask = {
     settings: childSettings('app'),
     wanted: { name: 'app_app_web', body: { Image: 'x' }, spec: 'right', warnings: [] },
     containers: [container('app', { madeOf: 'old', ...last })],
@@ -53,7 +53,7 @@ describe('a child whose image has been built anew', () => {
 
   test('does not keep others from starting when the engine cannot read its image', async () => {
     const own = inspected()
-    const { images } = await observe(
+    const { images } = await observeChildren(
       {
         listContainers: async () => [],
         inspectContainer: async () => own,

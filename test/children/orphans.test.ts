@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { findOrphans, orphansOf, removeOrphans } from '../../src/children/orphans.ts'
+import { findOrphans, removableOrphans, removeOrphans } from '../../src/children/orphans.ts'
 import { removeNode } from '../../src/children/remove-node.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { childIn, docker, sleeper, startStandIn, sweep, TEST } from './stand-in.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { docker, inspectChild, sleeper, startStandIn, sweep, TEST_LABELS } from './stand-in.ts'
 
 const SUITE = 'orphans'
 const SHARED = { Mounts: [{ Type: 'volume' as const, Target: '/serfnode' }] }
@@ -34,7 +34,7 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     const first = node.supervise([...children, sleeper('former')])
     await first.until('former', { state: 'running' })
     await first.end()
-    const { Id: old = '' } = (await childIn(node.id)).get('app') ?? {}
+    const { Id: old = '' } = (await inspectChild(node.id)).get('app') ?? {}
     const [shared, data] = [await volumeAt(old, '/serfnode'), await volumeAt(old, '/scratch')]
     await docker.removeContainer(node.id, { force: true })
 
@@ -53,7 +53,11 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     const node = await startStandIn(SUITE)
     const name = `app_app_${node.name}`
     const labels = { 'io.serfnode.child': 'app', 'io.serfnode.owner': 'd'.repeat(64) }
-    const body = { Image: 'serfnode-base:trixie', Cmd: ['true'], Labels: { ...TEST, ...labels } }
+    const body = {
+      Image: 'serfnode-base:trixie',
+      Cmd: ['true'],
+      Labels: { ...TEST_LABELS, ...labels },
+    }
     const leftover = await docker.createContainer(name, body)
     const run = node.supervise([sleeper('app')])
     await run.until('app', { state: 'running' })
@@ -72,12 +76,12 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     const names = found.map(({ name }) => name)
     assert.ok(names.includes(`app_app_${dead.name}`))
     assert.ok(!names.includes(`app_app_${alive.name}`))
-    const mine = orphansOf(found, dead.facts)
+    const mine = removableOrphans(found, dead.facts)
     assert.deepEqual(
       mine.map(({ name }) => name),
       [`app_app_${dead.name}`],
     )
-    assert.deepEqual(await removeOrphans(docker, mine, keptLog()), [])
+    assert.deepEqual(await removeOrphans(docker, mine, recordingLogger()), [])
     assert.ok(
       !(await findOrphans(docker)).some(
         ({ name }) => names.includes(name) && name.includes(dead.name),
@@ -88,7 +92,7 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
   test('are not taken for ours when a stranger has the name: it stays and the status says so', async () => {
     const node = await startStandIn(SUITE)
     const name = `app_app_${node.name}`
-    const body = { Image: 'serfnode-base:trixie', Cmd: ['sleep', '1000'], Labels: TEST }
+    const body = { Image: 'serfnode-base:trixie', Cmd: ['sleep', '1000'], Labels: TEST_LABELS }
     const stranger = await docker.createContainer(name, body)
     const run = node.supervise([sleeper('app')])
     const status = await run.until('app', { state: 'backoff' })
@@ -108,6 +112,6 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     await removeNode(docker, node.name, { volumes: false, onRemoved: (name) => removed.push(name) })
     assert.deepEqual(removed, [`c2_app_${node.name}`, `c1_app_${node.name}`, node.name])
     await eventually(() => assert.rejects(docker.inspectVolume(volume), { code: 'not-found' }))
-    assert.equal((await childIn(node.id)).size, 0)
+    assert.equal((await inspectChild(node.id)).size, 0)
   })
 })

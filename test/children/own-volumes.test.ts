@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { LABEL } from '../../src/children/labels.ts'
-import { ownVolumes } from '../../src/children/own-volumes.ts'
+import { findOwnedVolumes } from '../../src/children/own-volumes.ts'
 import type { ContainerInspect } from '../../src/docker/container-types.ts'
 
 const [own, given, lent] = ['a', 'b', 'c'].map((letter) => letter.repeat(64))
@@ -10,7 +10,7 @@ const mount = (Name: string | undefined, Destination: string) =>
 
 /** A child with a volume of its own, one that was asked for by name, and one of a sibling. */
 const childWith = (Binds: string[]) =>
-  ownVolumes({
+  findOwnedVolumes({
     Mounts: [mount(own, '/data'), mount(given, '/given'), mount(lent, '/lent')],
     HostConfig: { Binds } as ContainerInspect['HostConfig'],
     Config: { Labels: { [LABEL.volumes]: lent } } as unknown as ContainerInspect['Config'],

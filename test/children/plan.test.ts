@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { childrenUp, plan } from '../../src/children/plan.ts'
-import type { ChildFacts, World } from '../../src/children/world.ts'
+import type { ReconcileInput, TrackedTask } from '../../src/children/world.ts'
 import { container } from './facts.ts'
-import { child, NOW, RUN, shown, world } from './worlds.ts'
+import { child, formatPlan, NOW, RUN, reconcileInput } from './worlds.ts'
 
 describe('what is to be done about one child', () => {
   const started = { started: true }
-  const cases: [string, ChildFacts, Partial<World>, string][] = [
+  const cases: [string, TrackedTask, Partial<ReconcileInput>, string][] = [
     ['nothing there: create', child('a'), {}, 'a starting create'],
     [
       'created: start',
@@ -128,27 +128,27 @@ describe('what is to be done about one child', () => {
     ],
   ]
   for (const [name, view, rest, expected] of cases) {
-    test(name, () => assert.deepEqual(shown(world([view], rest)), [expected]))
+    test(name, () => assert.deepEqual(formatPlan(reconcileInput([view], rest)), [expected]))
   }
 })
 
 describe('of several children', () => {
   test('the next goes when the one before has run', () => {
     const one = child('a', { containers: [container('a', { status: 'created' })] })
-    assert.deepEqual(shown(world([one, child('b'), child('c')])), [
+    assert.deepEqual(formatPlan(reconcileInput([one, child('b'), child('c')])), [
       'a starting start',
       'b waiting (child a)',
       'c waiting (child a)',
     ])
     const ran = child('a', { containers: [container('a')], history: { started: true } })
-    assert.deepEqual(shown(world([ran, child('b'), child('c')])), [
+    assert.deepEqual(formatPlan(reconcileInput([ran, child('b'), child('c')])), [
       'a running',
       'b starting create',
       'c waiting (child b)',
     ])
   })
 
-  const blocked: [string, ChildFacts][] = [
+  const blocked: [string, TrackedTask][] = [
     ['waits for a role', child('a', { settings: { needs: ['x'] } })],
     [
       'has no image',
@@ -168,26 +168,26 @@ describe('of several children', () => {
   for (const [name, view] of blocked) {
     test(`one that ${name} does not hold up the next`, () => {
       const hands = new Map([['hand', 'stopped' as const]])
-      const [, next] = shown(world([view, child('b')], { hands }))
+      const [, next] = formatPlan(reconcileInput([view, child('b')], { hands }))
       assert.equal(next, 'b starting create')
     })
     test(`one that ${name} holds up those that link to it unless it ran`, () => {
       const settings = { links: [{ child: 'a', alias: 'x' }] }
-      const [, next] = shown(world([view, child('b', { settings })]))
+      const [, next] = formatPlan(reconcileInput([view, child('b', { settings })]))
       assert.equal(next, view.history.started ? 'b starting create' : 'b waiting (child a)')
     })
   }
 
   test('one that pulls holds up the next at first', () => {
     const first = child('a', { busy: { state: 'pulling', since: NOW - 1 } })
-    assert.deepEqual(shown(world([first, child('b')]))[1], 'b waiting (child a)')
-    assert.equal(plan(world([first])).wakeAt, NOW - 1 + 60_000)
+    assert.deepEqual(formatPlan(reconcileInput([first, child('b')]))[1], 'b waiting (child a)')
+    assert.equal(plan(reconcileInput([first])).wakeAt, NOW - 1 + 60_000)
   })
 
   test('all that lost the network of their node get it at once', () => {
     const stale = (name: string) =>
       child(name, { containers: [container(name, { startedAt: 900 })], history: { started: true } })
-    assert.deepEqual(shown(world([stale('a'), stale('b')])), [
+    assert.deepEqual(formatPlan(reconcileInput([stale('a'), stale('b')])), [
       'a starting reattach',
       'b starting reattach',
     ])
@@ -195,7 +195,7 @@ describe('of several children', () => {
 
   test('doubles go: the one that is up stays, then the right one, then the oldest', () => {
     const { steps } = plan(
-      world([
+      reconcileInput([
         child('a', {
           history: { started: true },
           containers: [
@@ -213,7 +213,7 @@ describe('of several children', () => {
 
   test('doubles that are all replaced go with that step and not besides it', () => {
     const containers = [container('a', { spec: 'old' }), container('a', { id: 'b', spec: 'old' })]
-    const { steps } = plan(world([child('a', { containers })]))
+    const { steps } = plan(reconcileInput([child('a', { containers })]))
     assert.deepEqual(
       steps.map((step) => step.type === 'create' && step.replaces.length),
       [2],
@@ -222,7 +222,7 @@ describe('of several children', () => {
 
   test('what nobody wants goes, once', () => {
     const unwanted = [container('x'), container('y', { status: 'removing' })]
-    const { steps } = plan(world([], { unwanted }))
+    const { steps } = plan(reconcileInput([], { unwanted }))
     assert.deepEqual(
       steps.map(({ type, child }) => [type, child]),
       [['remove', 'x']],
@@ -231,8 +231,8 @@ describe('of several children', () => {
 })
 
 describe('all children are up', () => {
-  const up = (views: ChildFacts[], rest: Partial<World> = {}) => {
-    const of = world(views, rest)
+  const up = (views: TrackedTask[], rest: Partial<ReconcileInput> = {}) => {
+    const of = reconcileInput(views, rest)
     return childrenUp(of, plan(of).decisions).up.length === views.length
   }
   const good = child('a', { containers: [container('a')], history: { started: true, run: RUN } })
@@ -252,7 +252,7 @@ describe('all children are up', () => {
     const run = { key: 'x', since: NOW, upAt: NOW + 1 }
     const fresh = child('b', { containers: [container('b')], history: { started: true, run } })
     assert.equal(up([fresh]), false)
-    assert.equal(plan(world([fresh])).wakeAt, NOW + 1)
+    assert.equal(plan(reconcileInput([fresh])).wakeAt, NOW + 1)
     assert.equal(up([fresh], { now: NOW + 1 }), true)
   })
 })

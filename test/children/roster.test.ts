@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { failed, newHistory, STEADY_MS } from '../../src/children/history.ts'
+import { newHistory, recordFailure, STABLE_MS } from '../../src/children/history.ts'
 import { LABEL } from '../../src/children/labels.ts'
 import { plan } from '../../src/children/plan.ts'
-import { type Memory, newMemory, takeStock } from '../../src/children/roster.ts'
-import { wantedContainer } from '../../src/children/wanted.ts'
-import { inspected, nodeFacts, OWN } from './facts.ts'
+import { newMemory, type ReconcilerMemory, takeStock } from '../../src/children/roster.ts'
+import { childContainer } from '../../src/children/wanted.ts'
+import { inspected, NODE_ID, parentNode } from './facts.ts'
 import { childSettings } from './settings.ts'
 
 /** The tries to replace a container that runs, in `ms`, if the engine refuses each. */
 const triesIn = (ms: number, spec: (right: string) => string): number => {
   const settings = childSettings('db')
-  const own = nodeFacts()
+  const own = parentNode()
   const { Config } = inspected()
   const Labels = {
     [LABEL.child]: 'db',
-    [LABEL.owner]: OWN,
-    [LABEL.spec]: spec(wantedContainer(settings, own).spec),
+    [LABEL.owner]: NODE_ID,
+    [LABEL.spec]: spec(childContainer(settings, own).spec),
   }
   const child = inspected({ Id: 'db', Name: '/db_app_web', Config: { ...Config, Labels } })
   const observation = {
@@ -26,7 +26,7 @@ const triesIn = (ms: number, spec: (right: string) => string): number => {
     images: new Map(),
     running: [],
   }
-  const memory: Memory = {
+  const memory: ReconcilerMemory = {
     ...newMemory(),
     histories: new Map([['db', { ...newHistory(), started: true }]]),
   }
@@ -38,14 +38,14 @@ const triesIn = (ms: number, spec: (right: string) => string): number => {
     if (steps.length === 0) continue
     tries++
     const history = memory.histories.get('db') ?? newHistory()
-    memory.histories.set('db', failed(history, 'refused', { now, random: () => 0.5 }))
+    memory.histories.set('db', recordFailure(history, 'refused', { now, random: () => 0.5 }))
   }
   return tries
 }
 
 test('a child that runs on, because the engine refuses the new one, is replaced ever more seldom', () => {
   assert.equal(
-    triesIn(STEADY_MS, (right) => right),
+    triesIn(STABLE_MS, (right) => right),
     0,
   )
   const first = triesIn(60_000, () => 'old')

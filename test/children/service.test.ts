@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { serviceOf } from '../../src/children/service.ts'
-import type { ChildStatus } from '../../src/children/status.ts'
+import { toServiceState } from '../../src/children/service.ts'
+import type { TaskStatus } from '../../src/children/status.ts'
 
 const children = ['a', 'b'].map(
-  (name): ChildStatus => ({
+  (name): TaskStatus => ({
     name,
     container: `${name}_app_web`,
     image: 'x',
@@ -20,14 +20,14 @@ const on = new AbortController().signal
 
 describe('the service of a node', () => {
   test('is shown while every child is up, and when it has none', () => {
-    const report = (change: Partial<typeof view> = {}) => serviceOf({ ...view, ...change }, on)
+    const report = (change: Partial<typeof view> = {}) => toServiceState({ ...view, ...change }, on)
     assert.deepEqual(report(), { up: true, ports, out: [] })
     assert.deepEqual(report({ up: ['a'] }), { up: false, ports, out: [] })
     assert.deepEqual(report({ children: [], up: [] }), { up: true, ports, out: [] })
   })
 
   test('stays as it was reported until the engine was asked, and once the node stops', () => {
-    assert.equal(serviceOf({ ...view, looked: false }, on), undefined)
-    assert.equal(serviceOf(view, AbortSignal.abort()), undefined)
+    assert.equal(toServiceState({ ...view, looked: false }, on), undefined)
+    assert.equal(toServiceState(view, AbortSignal.abort()), undefined)
   })
 })

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { LABEL } from '../../src/children/labels.ts'
-import { otherWriters, sharedWarnings } from '../../src/children/shared-data.ts'
+import { concurrentWriterWarnings, findOtherWriters } from '../../src/children/shared-data.ts'
 import type { MountPoint } from '../../src/docker/container-types.ts'
-import { bind, inspected, OWN, volume } from './facts.ts'
+import { bind, inspected, NODE_ID, volume } from './facts.ts'
 import { summary } from './small-engine.ts'
 
 const DATA = '/var/lib/mysql'
@@ -28,7 +28,7 @@ const told = (
     Config: { Image: 'db', Env: [], ExposedPorts: {}, Labels: {}, Volumes: { [DATA]: {} } },
   })
   const running = [{ ...other, Created: NOW / 1000 - ageS }]
-  return sharedWarnings(child, otherWriters(running, OWN, NOW))
+  return concurrentWriterWarnings(child, findOtherWriters(running, NODE_ID, NOW))
 }
 
 describe('a child whose data another container may write to', () => {
@@ -54,7 +54,7 @@ describe('a child whose data another container may write to', () => {
   })
 
   test('says nothing of siblings, of nodes, of other data, and of what is there for a moment', () => {
-    assert.deepEqual(told(data, data, { [LABEL.child]: 'db', [LABEL.owner]: OWN }), [])
+    assert.deepEqual(told(data, data, { [LABEL.child]: 'db', [LABEL.owner]: NODE_ID }), [])
     assert.deepEqual(told(data, data, { [LABEL.image]: '1' }), [])
     assert.deepEqual(told(data, volume('other', DATA)), [])
     assert.deepEqual(told(data, data, {}, 10), [])

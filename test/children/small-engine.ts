@@ -1,4 +1,4 @@
-import type { ChildDocker } from '../../src/children/docker.ts'
+import type { RuntimeDocker } from '../../src/children/docker.ts'
 import type { Docker } from '../../src/docker/client.ts'
 import type {
   ContainerCreate,
@@ -7,7 +7,7 @@ import type {
   MountPoint,
 } from '../../src/docker/container-types.ts'
 import { DockerError } from '../../src/docker/errors.ts'
-import type { Volume } from '../../src/docker/volumes.ts'
+import type { DockerVolume } from '../../src/docker/volumes.ts'
 import { inspected, volume } from './facts.ts'
 
 type Kept = { inspect: ContainerInspect; unnamed: string[] }
@@ -16,14 +16,14 @@ type Kept = { inspect: ContainerInspect; unnamed: string[] }
  * An engine in memory that knows containers and volumes, and does with them what Docker does: makes
  * anonymous volumes, removes these with `-v` only, and refuses names and volumes that are in use.
  */
-export const smallEngine = (images: Record<string, string[]> = {}) => {
+export const createFakeEngine = (images: Record<string, string[]> = {}) => {
   const containers = new Map<string, Kept>()
-  const volumes = new Map<string, Volume>()
+  const volumes = new Map<string, DockerVolume>()
   let made = 0
   const failures: Error[] = []
   const newId = (): string => (++made).toString(16).padStart(8, '0').repeat(8)
 
-  const addVolume = (name: string, labels: Record<string, string> = {}): Volume => {
+  const addVolume = (name: string, labels: Record<string, string> = {}): DockerVolume => {
     const one = volumes.get(name) ?? { Name: name, Driver: 'local', Mountpoint: '', Labels: labels }
     volumes.set(name, one)
     return one
@@ -131,7 +131,7 @@ export const smallEngine = (images: Record<string, string[]> = {}) => {
 
   return {
     // What children need of images and of streams is not here.
-    docker: docker as unknown as ChildDocker & Pick<Docker, 'exec'>,
+    docker: docker as unknown as RuntimeDocker & Pick<Docker, 'exec'>,
     /** The next container cannot be created. */
     failNext: (error: Error): void => void failures.push(error),
     /** The volume that a container has at `target`. */

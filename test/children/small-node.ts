@@ -1,19 +1,19 @@
 import { LABEL } from '../../src/children/labels.ts'
-import { childrenOf } from '../../src/children/observe.ts'
-import { findOrphans, orphansOf, removeOrphans } from '../../src/children/orphans.ts'
-import { homeOfNode } from '../../src/children/own-volumes.ts'
-import { doStep } from '../../src/children/steps.ts'
-import { type Seen, seen } from '../../src/children/types.ts'
-import { wantedContainer } from '../../src/children/wanted.ts'
+import { inspectChildren } from '../../src/children/observe.ts'
+import { findOrphans, removableOrphans, removeOrphans } from '../../src/children/orphans.ts'
+import { nodeVolumeScope } from '../../src/children/own-volumes.ts'
+import { executeStep } from '../../src/children/steps.ts'
+import { type ObservedContainer, toObservedContainer } from '../../src/children/types.ts'
+import { childContainer } from '../../src/children/wanted.ts'
 import type { ChildSettings } from '../../src/config/types.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { nodeFacts } from './facts.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { parentNode } from './facts.ts'
 import { childSettings } from './settings.ts'
-import type { smallEngine } from './small-engine.ts'
+import type { createFakeEngine } from './small-engine.ts'
 
 /** A node on an engine in memory, which makes its children one by one, as a supervision would. */
-export const startNodeOn = async (
-  { docker }: ReturnType<typeof smallEngine>,
+export const startFakeNode = async (
+  { docker }: ReturnType<typeof createFakeEngine>,
   containerName: string,
   labels: Record<string, string> = {},
 ) => {
@@ -23,10 +23,10 @@ export const startNodeOn = async (
   })
   await docker.startContainer(containerId)
   const inspect = await docker.inspectContainer(containerId)
-  const own = nodeFacts([], { containerId, containerName, node: containerName, inspect })
-  const orphans = orphansOf(await findOrphans(docker), own)
-  await removeOrphans(docker, orphans, keptLog(), { heir: homeOfNode(inspect) })
-  const last = new Map<string, Seen>()
+  const own = parentNode([], { containerId, containerName, node: containerName, inspect })
+  const orphans = removableOrphans(await findOrphans(docker), own)
+  await removeOrphans(docker, orphans, recordingLogger(), { heir: nodeVolumeScope(inspect) })
+  const last = new Map<string, ObservedContainer>()
   const warnings = new Map<string, string | undefined>()
 
   return {
@@ -35,11 +35,11 @@ export const startNodeOn = async (
     /** Makes the child anew when it is not as `settings` say, and starts it. */
     run: async (name: string, settings: Partial<ChildSettings> = {}): Promise<string> => {
       const wished = childSettings(name, { image: 'db', ...settings })
-      const children = await childrenOf(docker, containerId)
-      const givers = new Map(children.map((one) => [seen(one).child, one.Mounts]))
-      const wanted = wantedContainer(wished, own, givers)
-      const replaces = children.map(seen).filter(({ child }) => child === name)
-      await doStep(
+      const children = await inspectChildren(docker, containerId)
+      const givers = new Map(children.map((one) => [toObservedContainer(one).child, one.Mounts]))
+      const wanted = childContainer(wished, own, givers)
+      const replaces = children.map(toObservedContainer).filter(({ child }) => child === name)
+      await executeStep(
         { type: 'create', child: name, settings: wished, wanted, replaces },
         {
           docker,
@@ -56,7 +56,7 @@ export const startNodeOn = async (
         },
       )
       await docker.startContainer(wanted.name)
-      last.set(name, seen(await docker.inspectContainer(wanted.name)))
+      last.set(name, toObservedContainer(await docker.inspectContainer(wanted.name)))
       return wanted.name
     },
   }

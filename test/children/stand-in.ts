@@ -1,23 +1,23 @@
 import { randomBytes } from 'node:crypto'
-import type { ChildDocker } from '../../src/children/docker.ts'
+import type { RuntimeDocker } from '../../src/children/docker.ts'
 import { borrowedVolumes, inheritedVolumes } from '../../src/children/labels.ts'
-import { leftVolumes } from '../../src/children/left-volumes.ts'
+import { findLeftoverVolumes } from '../../src/children/left-volumes.ts'
 import { removeVolumeIfFree } from '../../src/children/remove-volume.ts'
-import type { ChildStatus } from '../../src/children/status.ts'
-import { type SuperviseOptions, superviseChildren } from '../../src/children/supervise.ts'
-import type { NodeFacts } from '../../src/children/types.ts'
+import type { TaskStatus } from '../../src/children/status.ts'
+import { type SuperviseChildrenOptions, superviseChildren } from '../../src/children/supervise.ts'
+import type { ParentNode } from '../../src/children/types.ts'
 import type { ChildSettings } from '../../src/config/types.ts'
 import { connectDocker, type HostConfig } from '../../src/docker/client.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 import { childSettings } from './settings.ts'
 
 export const docker = connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: 60_000 })
-export const TEST = { 'io.serfnode.test': '1' }
+export const TEST_LABELS = { 'io.serfnode.test': '1' }
 
 /** A child of a real image that ends on SIGTERM. */
 export const sleeper = (name: string, rest: Partial<ChildSettings> = {}): ChildSettings =>
-  childSettings(name, { init: true, stop_grace_period: 2000, labels: TEST, ...rest })
+  childSettings(name, { init: true, stop_grace_period: 2000, labels: TEST_LABELS, ...rest })
 
 const running = new Set<AbortController>()
 
@@ -34,7 +34,7 @@ export const sweep = async (suite: string): Promise<void> => {
     const volumes = [...borrowedVolumes(Labels), ...inheritedVolumes(Labels)]
     for (const name of volumes) await removeVolumeIfFree(docker, name)
   }
-  const left = leftVolumes(await docker.listVolumes())
+  const left = findLeftoverVolumes(await docker.listVolumes())
   for (const { name, note } of left.filter(({ home }) => home.includes(`sntest-${suite}-`))) {
     for (const one of [name, note]) await removeVolumeIfFree(docker, one)
   }
@@ -45,20 +45,20 @@ const cluster = (suite: string): string => `sntest-${suite}`
 export type StandIn = {
   id: string
   name: string
-  facts: NodeFacts
+  facts: ParentNode
   supervise: (
     children: ChildSettings[],
-    rest?: Partial<SuperviseOptions> & { docker?: ChildDocker },
+    rest?: Partial<SuperviseChildrenOptions> & { docker?: RuntimeDocker },
   ) => Supervised
 }
 
 export type Supervised = ReturnType<typeof superviseChildren> & {
-  log: ReturnType<typeof keptLog>
+  log: ReturnType<typeof recordingLogger>
   /** Ends the supervision as an agent's restart does. */
   end: () => Promise<void>
-  status: (child: string) => ChildStatus
+  status: (child: string) => TaskStatus
   /** Waits until the child's status is as `expected`. */
-  until: (child: string, expected: Partial<ChildStatus>) => Promise<ChildStatus>
+  until: (child: string, expected: Partial<TaskStatus>) => Promise<TaskStatus>
 }
 
 /** A container that stands in for a node: it only sleeps. */
@@ -71,11 +71,11 @@ export const startStandIn = async (
   const { Id } = await docker.createContainer(name, {
     Image: 'serfnode-base:trixie',
     Cmd: ['sleep', '1000'],
-    Labels: { ...TEST, ...labels },
+    Labels: { ...TEST_LABELS, ...labels },
     HostConfig: { Init: true, ...hostConfig },
   })
   await docker.startContainer(Id)
-  const facts = await factsOf(Id, suite)
+  const facts = await inspectParentNode(Id, suite)
   return {
     id: Id,
     name,
@@ -85,7 +85,7 @@ export const startStandIn = async (
 }
 
 /** As an agent finds them when it starts. */
-export const factsOf = async (id: string, suite: string): Promise<NodeFacts> => {
+export const inspectParentNode = async (id: string, suite: string): Promise<ParentNode> => {
   const inspect = await docker.inspectContainer(id)
   return {
     containerId: id,
@@ -100,13 +100,13 @@ export const factsOf = async (id: string, suite: string): Promise<NodeFacts> => 
 }
 
 export const supervise = (
-  own: NodeFacts,
+  own: ParentNode,
   children: ChildSettings[],
-  rest: Partial<SuperviseOptions> = {},
+  rest: Partial<SuperviseChildrenOptions> = {},
 ): Supervised => {
   const control = new AbortController()
   running.add(control)
-  const log = keptLog()
+  const log = recordingLogger()
   const supervisor = superviseChildren({
     docker,
     own,
@@ -118,7 +118,7 @@ export const supervise = (
     onChange: () => {},
     ...rest,
   })
-  const status = (child: string): ChildStatus => {
+  const status = (child: string): TaskStatus => {
     const found = supervisor.view().children.find(({ name }) => name === child)
     if (!found) throw new Error(`no child ${child}`)
     return found
@@ -136,7 +136,7 @@ export const supervise = (
         () => {
           const now = status(child)
           for (const [key, value] of Object.entries(expected)) {
-            if (now[key as keyof ChildStatus] === value) continue
+            if (now[key as keyof TaskStatus] === value) continue
             throw new Error(
               `wanted ${key} ${value}, saw ${JSON.stringify(supervisor.view().children)}`,
             )
@@ -149,12 +149,12 @@ export const supervise = (
 }
 
 /** Names of the interfaces that a container sees. */
-export const interfacesOf = async (id: string): Promise<string[]> => {
+export const listInterfaces = async (id: string): Promise<string[]> => {
   const { stdout } = await docker.exec(id, { cmd: ['cat', '/proc/net/dev'] })
   return stdout.split('\n').flatMap((line) => /^\s*(\w+):/.exec(line)?.[1] ?? [])
 }
 
-export const childIn = async (id: string) => {
+export const inspectChild = async (id: string) => {
   const children = await docker.listContainers({
     all: true,
     labels: [`io.serfnode.owner=${id}`],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { patience, stopInReverse } from '../../src/children/stop.ts'
+import { maxWaitForPreviousMs, stopInReverse } from '../../src/children/stop.ts'
 import { pause } from '../../src/lib/wait.ts'
 import { container } from './facts.ts'
 
@@ -53,7 +53,7 @@ describe('stopping', () => {
     const times = [0]
     for (let at = 1; at < all.length; at++) {
       const leftMs = deadlineMs - (times.at(-1) ?? 0)
-      const waitMs = patience(all.slice(at), { leftMs, halfMs: deadlineMs / 2 })
+      const waitMs = maxWaitForPreviousMs(all.slice(at), { leftMs, halfMs: deadlineMs / 2 })
       times.push(deadlineMs - leftMs + waitMs)
     }
     return times

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { eventually } from '../support/eventually.ts'
 import {
-  childIn,
   docker,
-  interfacesOf,
+  inspectChild,
+  listInterfaces,
   sleeper,
   startStandIn,
   supervise,
   sweep,
-  TEST,
+  TEST_LABELS,
 } from './stand-in.ts'
 
 const SUITE = 'supervise'
@@ -22,7 +22,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     const node = await startStandIn(SUITE)
     const run = node.supervise([sleeper('c1'), sleeper('c2'), sleeper('c3')])
     await run.until('c3', { state: 'running' })
-    const children = await childIn(node.id)
+    const children = await inspectChild(node.id)
     const inspects = await Promise.all(
       ['c1', 'c2', 'c3'].map((name) => docker.inspectContainer(children.get(name)?.Id ?? '')),
     )
@@ -33,7 +33,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     }
     assert.equal(inspects[0]?.Name, `/c1_app_${node.name}`)
     assert.equal(inspects[0]?.HostConfig.NetworkMode, `container:${node.id}`)
-    assert.ok((await interfacesOf(inspects[0]?.Id ?? '')).includes('eth0'))
+    assert.ok((await listInterfaces(inspects[0]?.Id ?? '')).includes('eth0'))
     await eventually(() => assert.equal(run.view().up.length, 3))
     await run.end()
   })
@@ -43,25 +43,25 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     const first = node.supervise([sleeper('same'), sleeper('other'), sleeper('gone')])
     await first.until('gone', { state: 'running' })
     await first.end()
-    const before = await childIn(node.id)
+    const before = await inspectChild(node.id)
 
     const second = node.supervise([sleeper('same'), sleeper('other')])
-    await eventually(async () => assert.equal((await childIn(node.id)).size, 2))
+    await eventually(async () => assert.equal((await inspectChild(node.id)).size, 2))
     await second.until('other', { state: 'running' })
     assert.deepEqual(second.view().up, ['same', 'other'])
     await second.end()
-    const kept = await childIn(node.id)
+    const kept = await inspectChild(node.id)
     assert.equal(kept.get('same')?.Id, before.get('same')?.Id)
 
     const third = node.supervise([sleeper('same'), sleeper('other', { environment: { A: '1' } })])
     await eventually(async () => {
-      const now = await childIn(node.id)
+      const now = await inspectChild(node.id)
       assert.notEqual(now.get('other')?.Id, before.get('other')?.Id)
       assert.equal(now.get('other')?.State, 'running')
     })
     assert.equal(third.status('other').last_reason, 'recreated, since it changed')
     await third.end()
-    const now = await childIn(node.id)
+    const now = await inspectChild(node.id)
     assert.equal(now.get('same')?.Id, before.get('same')?.Id)
     assert.equal(now.size, 2)
     const { State } = await docker.inspectContainer(now.get('same')?.Id ?? '')
@@ -129,7 +129,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     ]
     const run = node.supervise(children)
     await run.until('fixed', { state: 'running' })
-    const { Id = '' } = (await childIn(node.id)).get('app') ?? {}
+    const { Id = '' } = (await inspectChild(node.id)).get('app') ?? {}
     const text = (await docker.readFile(Id, '/me.json')) ?? ''
     const me = JSON.parse(text)
     assert.equal(me.id, node.facts.memberId)
@@ -151,7 +151,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     const first = node.supervise(children)
     await first.until('app', { state: 'running' })
     await first.end()
-    const { Id = '' } = (await childIn(node.id)).get('app') ?? {}
+    const { Id = '' } = (await inspectChild(node.id)).get('app') ?? {}
     const renamed = { ...node.facts, memberId: 'node.newone', isRenamed: true }
     const second = supervise(renamed, children)
     await eventually(async () => {
@@ -244,7 +244,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await run.end()
 
     const none = node.supervise([])
-    await eventually(async () => assert.equal((await childIn(node.id)).size, 0))
+    await eventually(async () => assert.equal((await inspectChild(node.id)).size, 0))
     await none.end()
     const again = node.supervise(children)
     await again.until('app', { state: 'running' })
@@ -263,7 +263,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await eventually(() => assert.deepEqual(run.status('app').waiting_for, [`container ${donor}`]))
     const { Id } = await docker.createContainer(donor, {
       Image: 'serfnode-base:trixie',
-      Labels: TEST,
+      Labels: TEST_LABELS,
       Volumes: { '/data': {} },
       HostConfig: { Binds: ['/var/run/docker.sock:/engine'] },
     })
@@ -276,7 +276,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await docker.removeContainer(Id)
     await run.end()
     const none = node.supervise([])
-    await eventually(async () => assert.equal((await childIn(node.id)).size, 0))
+    await eventually(async () => assert.equal((await inspectChild(node.id)).size, 0))
     await none.end()
     const volume = Mounts[0]?.Name ?? ''
     assert.equal((await docker.inspectVolume(volume)).Name, volume)

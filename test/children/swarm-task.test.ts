@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { clearAfterTask } from '../../src/children/clear-after-task.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { childIn, docker, sleeper, startStandIn, sweep } from './stand-in.ts'
+import { cleanUpAfterSwarmTask } from '../../src/children/clear-after-task.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { docker, inspectChild, sleeper, startStandIn, sweep } from './stand-in.ts'
 
 const SUITE = 'tasks'
 const TASK = { 'com.docker.swarm.task.id': 'x' }
@@ -25,19 +25,23 @@ describe('children of a task that was killed', () => {
     await docker.killContainer(first)
     const other = (await startStandIn(SUITE)).supervise([sleeper('own')])
     await other.until('own', { state: 'running' })
-    assert.equal((await childIn(first)).size, 0)
-    assert.equal((await childIn(second)).size, 1)
+    assert.equal((await inspectChild(first)).size, 0)
+    assert.equal((await inspectChild(second)).size, 1)
 
     await docker.killContainer(second)
     const cluster = 'sntest-tasks'
-    await clearAfterTask(docker, { task: second, cluster: `${cluster}-other` }, keptLog())
-    assert.equal((await childIn(second)).size, 1)
+    await cleanUpAfterSwarmTask(
+      docker,
+      { task: second, cluster: `${cluster}-other` },
+      recordingLogger(),
+    )
+    assert.equal((await inspectChild(second)).size, 1)
     const both = [1, 2].map(() => {
-      const log = keptLog()
-      return clearAfterTask(docker, { task: second, cluster }, log).then(() => log.lines)
+      const log = recordingLogger()
+      return cleanUpAfterSwarmTask(docker, { task: second, cluster }, log).then(() => log.lines)
     })
     const lines = (await Promise.all(both)).flat()
-    assert.equal((await childIn(second)).size, 0)
+    assert.equal((await inspectChild(second)).size, 0)
     assert.deepEqual(
       lines.filter(({ level }) => level === 'warn'),
       [],

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { LABEL } from '../../src/children/labels.ts'
-import { TASK } from '../../src/children/swarm-task.ts'
-import { inspectIfThere } from '../../src/docker/inspect-if-there.ts'
+import { SWARM_TASK_LABEL } from '../../src/children/swarm-task.ts'
+import { inspectIfExists } from '../../src/docker/inspect-if-there.ts'
 import { pause } from '../../src/lib/wait.ts'
-import { childIn, docker, sleeper, startStandIn, sweep, TEST } from './stand-in.ts'
+import { docker, inspectChild, sleeper, startStandIn, sweep, TEST_LABELS } from './stand-in.ts'
 
 const SUITE = 'task-ends'
 const DEADLINE_MS = 500
@@ -12,7 +12,7 @@ const DEADLINE_MS = 500
 describe('a task of Docker Swarm that stops', () => {
   before(() => sweep(SUITE))
   after(() => sweep(SUITE))
-  const startTask = () => startStandIn(SUITE, {}, undefined, { [TASK]: 'x' })
+  const startTask = () => startStandIn(SUITE, {}, undefined, { [SWARM_TASK_LABEL]: 'x' })
 
   test('removes its children even if the engine takes longer than they have to stop', async () => {
     const task = await startTask()
@@ -23,7 +23,7 @@ describe('a task of Docker Swarm that stops', () => {
     const run = task.supervise([sleeper('app')], { docker: { ...docker, stopContainer } })
     await run.until('app', { state: 'running' })
     await run.stopAll({ deadlineMs: DEADLINE_MS })
-    assert.deepEqual([...(await childIn(task.id)).keys()], [])
+    assert.deepEqual([...(await inspectChild(task.id)).keys()], [])
   })
 
   test('removes its own helper and that of a killed node, but not that of a live one', async () => {
@@ -33,7 +33,7 @@ describe('a task of Docker Swarm that stops', () => {
         Image: 'serfnode-base:trixie',
         Cmd: ['true'],
         Labels: {
-          ...TEST,
+          ...TEST_LABELS,
           [LABEL.helper]: 'redirect',
           [LABEL.owner]: owner,
           [LABEL.cluster]: task.facts.cluster,
@@ -41,7 +41,7 @@ describe('a task of Docker Swarm that stops', () => {
       })
     const helpers = await Promise.all([task.id, 'd'.repeat(64), other.id].map(helperOf))
     await task.supervise([]).stopAll({ deadlineMs: 10_000 })
-    const left = await Promise.all(helpers.map(({ Id }) => inspectIfThere(docker, Id)))
+    const left = await Promise.all(helpers.map(({ Id }) => inspectIfExists(docker, Id)))
     assert.deepEqual(left.map(Boolean), [false, false, true])
   })
 })

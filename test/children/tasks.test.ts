@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { newMemory } from '../../src/children/roster.ts'
-import { createTasks } from '../../src/children/tasks.ts'
+import { createExecutor } from '../../src/children/tasks.ts'
 import { DockerError } from '../../src/docker/errors.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 import { inspected } from './facts.ts'
 import { childSettings } from './settings.ts'
 
@@ -25,12 +25,12 @@ describe('the image of a child whose create fails', () => {
         return { Id: 'x', Warnings: [] }
       },
     }
-    const tasks = createTasks({
+    const tasks = createExecutor({
       memberId: 'web.abc',
       docker: docker as never,
       memory,
       filesOf: async () => [],
-      log: keptLog(),
+      log: recordingLogger(),
       now: () => 0,
       signal: new AbortController().signal,
       onDone: () => {},

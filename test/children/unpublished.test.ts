@@ -1,20 +1,23 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { newHistory } from '../../src/children/history.ts'
-import { movedWarning, unpublishedWarning } from '../../src/children/unpublished.ts'
-import { createViews } from '../../src/children/view.ts'
-import type { Port } from '../../src/config/types.ts'
+import { remappedPortsWarning, unpublishedPortsWarning } from '../../src/children/unpublished.ts'
+import { createViewPublisher } from '../../src/children/view.ts'
+import type { ChildPort } from '../../src/config/types.ts'
 import type { PortMap } from '../../src/docker/container-types.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { inspected, nodeFacts } from './facts.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { inspected, parentNode } from './facts.ts'
 import { childSettings } from './settings.ts'
 
-const web: Port = { container: 80, protocol: 'tcp', host: 18080 }
-const dns: Port = { container: 53, protocol: 'udp', host: 53, address: '127.0.0.1' }
-const any: Port = { container: 443, protocol: 'tcp', address: '::1' }
+const web: ChildPort = { container: 80, protocol: 'tcp', host: 18080 }
+const dns: ChildPort = { container: 53, protocol: 'udp', host: 53, address: '127.0.0.1' }
+const any: ChildPort = { container: 443, protocol: 'tcp', address: '::1' }
 
-const warningOf = (ports: Port[], bound: PortMap = {}, NetworkMode = 'bridge') =>
-  unpublishedWarning({ ports }, inspected({ HostConfig: { NetworkMode, PortBindings: bound } }))
+const warningOf = (ports: ChildPort[], bound: PortMap = {}, NetworkMode = 'bridge') =>
+  unpublishedPortsWarning(
+    { ports },
+    inspected({ HostConfig: { NetworkMode, PortBindings: bound } }),
+  )
 
 describe('ports of a child that the node does not publish', () => {
   test('are told with the options that publish them', () => {
@@ -36,7 +39,7 @@ describe('ports of a child that the node does not publish', () => {
     const own = inspected()
     const Labels = { 'com.docker.swarm.task.id': 'x' }
     const task = { ...own, Config: { ...own.Config, Labels } }
-    assert.equal(unpublishedWarning({ ports: [web] }, task), undefined)
+    assert.equal(unpublishedPortsWarning({ ports: [web] }, task), undefined)
   })
 
   test('are not told of on networks where Docker publishes nothing', () => {
@@ -47,9 +50,9 @@ describe('ports of a child that the node does not publish', () => {
 
   test('are in the status of the child, and logged once', () => {
     const settings = childSettings('app', { ports: [web] })
-    const log = keptLog()
-    const own = nodeFacts()
-    const views = createViews({
+    const log = recordingLogger()
+    const own = parentNode()
+    const views = createViewPublisher({
       own,
       children: [settings],
       advertiseAt: 'container',
@@ -77,9 +80,9 @@ test('a port that the host has given to somebody else is told with its new numbe
   const wanted = { ports: [{ container: 5000, protocol: 'tcp' as const, host: 5000 }] }
   const at = (port: string) => ({ '5000/tcp': [{ HostIp: '', HostPort: port }] })
   assert.equal(
-    movedWarning(wanted, at('32768')),
+    remappedPortsWarning(wanted, at('32768')),
     'port 5000 of the host is taken: 5000/tcp is published at 32768',
   )
-  assert.equal(movedWarning(wanted, at('5000')), undefined)
-  assert.equal(movedWarning(wanted, {}), undefined)
+  assert.equal(remappedPortsWarning(wanted, at('5000')), undefined)
+  assert.equal(remappedPortsWarning(wanted, {}), undefined)
 })

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { newHistory } from '../../src/children/history.ts'
-import { type ChildrenView, createViews } from '../../src/children/view.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { nodeFacts } from './facts.ts'
+import { type ChildrenView, createViewPublisher } from '../../src/children/view.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { parentNode } from './facts.ts'
 import { childSettings } from './settings.ts'
 
 const views = (names: string[]) => {
-  const log = keptLog()
+  const log = recordingLogger()
   const shown: ChildrenView[] = []
-  const made = createViews({
-    own: nodeFacts(),
+  const made = createViewPublisher({
+    own: parentNode(),
     children: names.map((name) => childSettings(name)),
     advertiseAt: 'container',
     log,
@@ -60,7 +60,7 @@ test('children that were stopped with their node are shown so, but for those tha
     hasRole: () => false,
   }
   const observation = {
-    own: nodeFacts().inspect,
+    own: parentNode().inspect,
     children: [],
     donors: new Map(),
     images: new Map(),

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { wantedContainer } from '../../src/children/wanted.ts'
+import { childContainer } from '../../src/children/wanted.ts'
 import type { ChildSettings } from '../../src/config/types.ts'
-import { nodeFacts, OWN, volume } from './facts.ts'
+import { NODE_ID, parentNode, volume } from './facts.ts'
 import { childSettings } from './settings.ts'
 
 describe('the container of a child', () => {
@@ -26,7 +26,7 @@ describe('the container of a child', () => {
       mem_limit: 1024,
       cpus: 0.5,
     })
-    const { name, body, spec } = wantedContainer(child, nodeFacts())
+    const { name, body, spec } = childContainer(child, parentNode())
     assert.equal(name, 'app_app_web')
     assert.deepEqual(body, {
       Image: 'nginx:1',
@@ -43,11 +43,11 @@ describe('the container of a child', () => {
         'io.serfnode.node': 'web-1',
         'io.serfnode.node-container': 'web',
         'io.serfnode.child': 'app',
-        'io.serfnode.owner': OWN,
+        'io.serfnode.owner': NODE_ID,
         'io.serfnode.spec': spec,
       },
       HostConfig: {
-        NetworkMode: `container:${OWN}`,
+        NetworkMode: `container:${NODE_ID}`,
         RestartPolicy: { Name: 'no' },
         Privileged: false,
         CapAdd: ['NET_ADMIN'],
@@ -74,13 +74,13 @@ describe('the container of a child', () => {
   ]
   for (const [name, rest, expected] of caps) {
     test(`drops NET_RAW ${name}`, () => {
-      const { body } = wantedContainer(childSettings('app', rest), nodeFacts())
+      const { body } = childContainer(childSettings('app', rest), parentNode())
       assert.deepEqual(body.HostConfig?.CapDrop, expected)
     })
   }
 
-  const spec = (rest: Partial<ChildSettings> = {}, facts = nodeFacts()) =>
-    wantedContainer(childSettings('app', rest), facts).spec
+  const spec = (rest: Partial<ChildSettings> = {}, facts = parentNode()) =>
+    childContainer(childSettings('app', rest), facts).spec
 
   test('has the same spec whatever the order of its variables and labels is', () => {
     const one = spec({ environment: { A: '1', B: '2' }, labels: { x: '1', y: '2' } })
@@ -92,7 +92,7 @@ describe('the container of a child', () => {
     const one = spec()
     const others = [{ image: 'y' }, { labels: { a: 'b' } }, { mem_limit: 1 }, { user: '1' }]
     for (const other of others) assert.notEqual(spec(other), one, JSON.stringify(other))
-    assert.notEqual(spec({}, nodeFacts([volume('d', '/data')])), one)
+    assert.notEqual(spec({}, parentNode([volume('d', '/data')])), one)
     for (const same of [
       { pull: 'always' as const },
       { needs: ['x'] },

@@ -1,6 +1,6 @@
-import { type History, newHistory } from '../../src/children/history.ts'
+import { newHistory, type TaskHistory } from '../../src/children/history.ts'
 import { plan } from '../../src/children/plan.ts'
-import type { ChildFacts, World } from '../../src/children/world.ts'
+import type { ReconcileInput, TrackedTask } from '../../src/children/world.ts'
 import type { ChildSettings } from '../../src/config/types.ts'
 import { childSettings } from './settings.ts'
 
@@ -10,11 +10,11 @@ export const RUN = { key: 'x', since: 0, upAt: 0 }
 /** A child of which nothing is known but what a test says. */
 export const child = (
   name: string,
-  rest: Partial<Omit<ChildFacts, 'history' | 'settings'>> & {
-    history?: Partial<History>
+  rest: Partial<Omit<TrackedTask, 'history' | 'settings'>> & {
+    history?: Partial<TaskHistory>
     settings?: Partial<ChildSettings>
   } = {},
-): ChildFacts => ({
+): TrackedTask => ({
   wanted: { name: `${name}_app_web`, body: { Image: 'x' }, spec: 'right', warnings: [] },
   containers: [],
   ...rest,
@@ -22,7 +22,10 @@ export const child = (
   history: { ...newHistory(), ...rest.history },
 })
 
-export const world = (children: ChildFacts[], rest: Partial<World> = {}): World => ({
+export const reconcileInput = (
+  children: TrackedTask[],
+  rest: Partial<ReconcileInput> = {},
+): ReconcileInput => ({
   now: NOW,
   nodeStartedAt: 1000,
   children,
@@ -34,7 +37,7 @@ export const world = (children: ChildFacts[], rest: Partial<World> = {}): World 
 })
 
 /** Each child's state and step: `app starting create`. */
-export const shown = (of: World): string[] => {
+export const formatPlan = (of: ReconcileInput): string[] => {
   const { decisions } = plan(of)
   return [...decisions].map(([name, { state, step, waitingFor }]) =>
     [name, state, step?.type, waitingFor && `(${waitingFor})`].filter(Boolean).join(' '),

@@ -5,10 +5,10 @@ import { docker, inspect, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { openRegistry } from '../support/registry.ts'
-import { engineTest } from './engine.ts'
+import { createEngineFixture } from './engine.ts'
 import { serfnode } from './harness.ts'
 
-const setup = engineTest('cli-buildkit')
+const setup = createEngineFixture('cli-buildkit')
 const { built, ok, project } = setup
 const shown = (...command: string[]) =>
   docker('run', '--rm', '--entrypoint', command[0] ?? '', built, ...command.slice(1))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { childStatus } from '../../src/children/status.ts'
-import { childState, reasonOf } from '../../src/cli/node-table.ts'
+import { toTaskStatus } from '../../src/children/status.ts'
+import { childState, formatChildReason } from '../../src/cli/node-table.ts'
 import { container } from '../children/facts.ts'
 import { child, NOW, RUN } from '../children/worlds.ts'
 
@@ -12,22 +12,22 @@ const unjudged = (isChecked: boolean) => {
   const seen = container('a', { health: { status: 'starting', checkedAt: 0, output: '' } })
   const health = { status: 'starting' as const, since: 1, restarts: 0 }
   const facts = child('a', { containers: [seen], history: { health, run: { ...RUN, isChecked } } })
-  return childStatus(facts, { state: 'running', container: seen }, context)
+  return toTaskStatus(facts, { state: 'running', container: seen }, context)
 }
 
 test('a child whose health check has not succeeded yet is shown as starting', () => {
   const status = unjudged(false)
   assert.equal(childState(status), 'starting')
-  assert.match(reasonOf(status, NOW), /health check has not succeeded yet/)
+  assert.match(formatChildReason(status, NOW), /health check has not succeeded yet/)
 })
 
 test('a child is shown as running as soon as it gets connections', () => {
   const status = unjudged(true)
-  assert.deepEqual([childState(status), reasonOf(status, NOW)], ['running', ''])
+  assert.deepEqual([childState(status), formatChildReason(status, NOW)], ['running', ''])
 })
 
 test('the last line of a stopped child is not shown as the reason', () => {
   const stopped = { ...context, stoppedByHand: true, lastLines: ['listening'] }
-  const status = childStatus(child('a'), { state: 'stopped' }, stopped)
-  assert.equal(reasonOf(status, NOW), 'stopped by hand')
+  const status = toTaskStatus(child('a'), { state: 'stopped' }, stopped)
+  assert.equal(formatChildReason(status, NOW), 'stopped by hand')
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { PeerError } from '../../src/peer/errors.ts'
-import { listed } from '../catalog/random.ts'
+import { listedMember } from '../catalog/random.ts'
 import { child } from '../surfaces/http/small-node.ts'
 import { twoNodes } from './two-nodes.ts'
 
@@ -11,7 +11,7 @@ const FAR = 'db-1.00000f'
 describe('the nodes of a cluster on all hosts', () => {
   const { here, far, start, askFar, run, end } = twoNodes({ id: OWN, name: 'web-1' })
   const member = (at: number, id: string, status: 'alive' | 'failed' | 'left' = 'alive') =>
-    listed(at, { name: id, status, tags: { name: id.slice(0, -7), role: 'db' } })
+    listedMember(at, { name: id, status, tags: { name: id.slice(0, -7), role: 'db' } })
   before(async () => {
     far.become({
       id: FAR,

@@ -3,12 +3,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { CliError, exitCodeOf } from '../../src/cli/cli-error.ts'
+import { CliError, toExitCode } from '../../src/cli/cli-error.ts'
 import { serfVersion } from '../../src/cli/commands/version.ts'
-import { parseDuration, showSpan } from '../../src/cli/duration.ts'
-import { explain } from '../../src/cli/explain.ts'
+import { formatAge, parseDurationOption } from '../../src/cli/duration.ts'
+import { formatError } from '../../src/cli/explain.ts'
 import { COMMANDS } from '../../src/cli/registry.ts'
-import { usualSocket } from '../../src/cli/usual-socket.ts'
+import { defaultSocketPath } from '../../src/cli/usual-socket.ts'
 import { decodeToken } from '../../src/cluster/token.ts'
 import { ConfigError } from '../../src/config/config-error.ts'
 import { connectDocker } from '../../src/docker/client.ts'
@@ -194,7 +194,7 @@ describe('an event', () => {
 describe('the engine of a command line', () => {
   test('is that of the usual socket, or of the host below /host', () => {
     const only = (path: string) => (asked: string) => asked === path
-    const at = (env: NodeJS.ProcessEnv, path: string) => usualSocket(env, only(path))
+    const at = (env: NodeJS.ProcessEnv, path: string) => defaultSocketPath(env, only(path))
     assert.equal(at({}, '/var/run/docker.sock'), '/var/run/docker.sock')
     assert.equal(at({}, '/host/run/docker.sock'), '/host/run/docker.sock')
     assert.equal(at({ HOST_PREFIX: '/h', DOCKER_SOCKET: '/d.sock' }, '/h/d.sock'), '/h/d.sock')
@@ -206,18 +206,18 @@ describe('an error', () => {
   test('is one line of causes, then what to do', () => {
     const cause = new Error('connection refused')
     const error = new CliError('failed', 'ask serf', { cause, hint: 'look at the logs' })
-    assert.deepEqual(explain(error, { paint }), [
+    assert.deepEqual(formatError(error, { paint }), [
       'error: ask serf: connection refused',
       'look at the logs',
     ])
-    assert.equal(exitCodeOf(error), 1)
+    assert.equal(toExitCode(error), 1)
   })
 
   test('of settings begins with its place, and ends with 2', () => {
     const error = new ConfigError([{ file: 'a.yml', line: 3, column: 5, message: 'found x' }])
-    assert.deepEqual(explain(error, { paint }), ['a.yml:3:5: found x'])
-    assert.equal(exitCodeOf(error), 2)
-    assert.equal(exitCodeOf(new CliError('usage', 'x')), 2)
+    assert.deepEqual(formatError(error, { paint }), ['a.yml:3:5: found x'])
+    assert.equal(toExitCode(error), 2)
+    assert.equal(toExitCode(new CliError('usage', 'x')), 2)
   })
 
   test('that a full disk is behind says so, whatever else was thought of', () => {
@@ -226,35 +226,37 @@ describe('an error', () => {
       cause: full,
       hint: 'is the name right?',
     })
-    assert.match(explain(error, { paint })[1] ?? '', /disk is full/)
+    assert.match(formatError(error, { paint })[1] ?? '', /disk is full/)
     const other = new DockerError('server', 'pull image web: lookup x: no such host')
     const thought = new CliError('failed', 'start', { cause: other, hint: 'is the name right?' })
-    assert.equal(explain(thought, { paint })[1], 'is the name right?')
-    assert.match(explain(other, { paint })[1] ?? '', /registry cannot be reached/)
+    assert.equal(formatError(thought, { paint })[1], 'is the name right?')
+    assert.match(formatError(other, { paint })[1] ?? '', /registry cannot be reached/)
   })
 
   test('that is a mistake of ours shows where it happened', () => {
     assert.match(
-      explain(new TypeError('x is not a function'), { paint }).join('\n'),
+      formatError(new TypeError('x is not a function'), { paint }).join('\n'),
       /at .*command-line/,
     )
     const errno = Object.assign(new Error('EACCES: denied'), { code: 'EACCES' })
-    assert.deepEqual(explain(errno, { paint }), ['error: EACCES: denied'])
+    assert.deepEqual(formatError(errno, { paint }), ['error: EACCES: denied'])
   })
 
   test('does not carry what others wrote to the terminal', () => {
-    assert.deepEqual(explain(new CliError('failed', 'a\u001b[2J'), { paint }), ['error: a\\x1b[2J'])
+    assert.deepEqual(formatError(new CliError('failed', 'a\u001b[2J'), { paint }), [
+      'error: a\\x1b[2J',
+    ])
   })
 })
 
 test('a time is given in seconds, or with its unit', () => {
   assert.deepEqual(
-    ['5', '5s', '0.5', '500ms', '2m'].map(parseDuration),
+    ['5', '5s', '0.5', '500ms', '2m'].map(parseDurationOption),
     [5000, 5000, 500, 500, 120_000],
   )
   for (const wrong of ['', '0', '-1', '5h', 'x', '61m'])
-    assert.throws(() => parseDuration(wrong), wrong)
-  const spans = [0, 119_000, 120_000, 7_199_000, 7_200_000, 200_000_000].map(showSpan)
+    assert.throws(() => parseDurationOption(wrong), wrong)
+  const spans = [0, 119_000, 120_000, 7_199_000, 7_200_000, 200_000_000].map(formatAge)
   assert.deepEqual(spans, ['0s', '119s', '2m', '119m', '2h', '2d'])
 })
 

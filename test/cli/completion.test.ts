@@ -3,10 +3,10 @@ import { execFile } from 'node:child_process'
 import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { completeNames } from '../../src/cli/completion/names.ts'
-import { allWords } from '../../src/cli/completion/words.ts'
+import { loadCompletions } from '../../src/cli/completion/words.ts'
 import { connectDocker } from '../../src/docker/client.ts'
 import { serfnode } from './harness.ts'
-import { STAND_IN } from './shell-stand-in.ts'
+import { SERFNODE_STUB } from './shell-stand-in.ts'
 
 const scriptFor = async (shell: 'bash' | 'zsh'): Promise<string> => {
   const { code, stdout } = await serfnode(['completion', shell])
@@ -21,7 +21,7 @@ const offered = (...words: string[]): Promise<string[]> => offeredAt(words.join(
 const offeredAt = async (line: string, words: readonly string[]): Promise<string[]> => {
   const quoted = words.map((word) => `'${word}'`).join(' ')
   const ask = `COMP_LINE='${line}'; COMP_WORDS=(${quoted}); COMP_CWORD=${words.length - 1}; _serfnode`
-  const text = `${STAND_IN}\n${await scriptFor('bash')}\n${ask}\nprintf '%s\\n' "\${COMPREPLY[@]}"`
+  const text = `${SERFNODE_STUB}\n${await scriptFor('bash')}\n${ask}\nprintf '%s\\n' "\${COMPREPLY[@]}"`
   const argv = ['--norc', '--noprofile', '-c', text]
   const { stdout, stderr } = await promisify(execFile)('bash', argv, { timeout: 100_000 })
   assert.equal(stderr, '', words.join(' '))
@@ -30,7 +30,7 @@ const offeredAt = async (line: string, words: readonly string[]): Promise<string
 
 describe('the completion of bash', () => {
   test('offers every command, and every option of each', async () => {
-    const commands = await allWords()
+    const commands = await loadCompletions()
     const names = commands.map(({ name }) => name)
     assert.deepEqual(await offered('serfnode', ''), [...names, 'help'])
     assert.deepEqual(await offered('serfnode', 'st'), ['start', 'status', 'stop'])
@@ -74,7 +74,7 @@ describe('the completion of bash', () => {
 describe('the completion of zsh', () => {
   test('has every command and option, with what it means', async () => {
     const script = await scriptFor('zsh')
-    for (const { name, options } of await allWords()) {
+    for (const { name, options } of await loadCompletions()) {
       assert.match(script, new RegExp(`^ {4}'${name}:`, 'm'))
       assert.match(script, new RegExp(`^ {4}${name}\\)$`, 'm'))
       for (const flag of options.flatMap(({ flags }) => flags)) {

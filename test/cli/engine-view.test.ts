@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { portsOf, viewEngine } from '../../src/cli/engine-view.ts'
-import { reasonOf } from '../../src/cli/node-table.ts'
-import { childOf, container, engine, id } from './shown-engine.ts'
+import { formatPublishedPorts, listNodeViews } from '../../src/cli/engine-view.ts'
+import { formatChildReason } from '../../src/cli/node-table.ts'
+import { childContainer, container, fakeEngine, id } from './shown-engine.ts'
 
 describe('the view of an engine', () => {
   const status = {
@@ -42,10 +42,10 @@ describe('the view of an engine', () => {
     rpcAuth: 'secret',
   }
   const files = { [`${id('a')} status.json`]: status, [`${id('a')} boot.json`]: boot }
-  const app = childOf(id('a'), 'app', { State: 'exited' })
+  const app = childContainer(id('a'), 'app', { State: 'exited' })
 
   test('shows children as their node sees them, those that wait to be made too', async () => {
-    const [shown] = await viewEngine(engine([container({}), app], files))
+    const [shown] = await listNodeViews(fakeEngine([container({}), app], files))
     assert.equal(shown?.node, 'web-a')
     assert.equal(shown?.phase, 'up')
     assert.deepEqual(shown?.warnings, ['careful'])
@@ -60,26 +60,26 @@ describe('the view of an engine', () => {
   })
 
   test('reads one file of each node that tells its status', async () => {
-    const asked = engine([container({}), app], files)
+    const asked = fakeEngine([container({}), app], files)
     const read: string[] = []
     const readText = (container: string, path: string) => {
       read.push(path)
       return asked.readText(container, path)
     }
-    const [shown] = await viewEngine({ ...asked, readText })
+    const [shown] = await listNodeViews({ ...asked, readText })
     assert.equal(shown?.id, 'web-a.123456')
     assert.deepEqual(read, ['/run/serfnode/status.json'])
   })
 
   test('says why a node ends at each start, which cannot report it', async () => {
     const log = 'serfnode: /serfnode.yml:3:5: unknown key "enviroment"\nagain\n'
-    const ends = engine([container({ State: 'restarting' as never })], {}, log)
-    const [shown] = await viewEngine(ends)
+    const ends = fakeEngine([container({ State: 'restarting' as never })], {}, log)
+    const [shown] = await listNodeViews(ends)
     assert.deepEqual(shown?.warnings, ['/serfnode.yml:3:5: unknown key "enviroment"'])
   })
 
   test('shows the children of a stopped node as their containers are', async () => {
-    const [shown] = await viewEngine(engine([container({ State: 'exited' }), app], files))
+    const [shown] = await listNodeViews(fakeEngine([container({ State: 'exited' }), app], files))
     assert.equal(shown?.state, 'exited')
     assert.equal(shown?.phase, undefined)
     assert.deepEqual(
@@ -94,19 +94,21 @@ describe('the view of an engine', () => {
   test('shows the replicas that go on while the node of their host is stopped', async () => {
     const Labels = { 'io.serfnode.replica': 'shop/app/1' }
     const replica = container({ Id: id('b'), Names: ['/app_app_a'], Command: 'run', Labels })
-    const [shown] = await viewEngine(engine([container({ State: 'exited' }), replica], files))
+    const [shown] = await listNodeViews(
+      fakeEngine([container({ State: 'exited' }), replica], files),
+    )
     assert.equal(shown?.children[0]?.state, 'running')
   })
 
   test('shows children whose node is gone', async () => {
-    const [shown, ...more] = await viewEngine(engine([childOf(id('f'), 'app')], {}))
+    const [shown, ...more] = await listNodeViews(fakeEngine([childContainer(id('f'), 'app')], {}))
     assert.deepEqual([shown?.node, shown?.state, more.length], ['gone-1', 'gone', 0])
     assert.match(shown?.warnings[0] ?? '', /serfnode gc/)
   })
 
   test('shows a node whose status is not to be understood by its containers', async () => {
     const odd = { [`${id('a')} status.json`]: { children: 'many' } }
-    const [shown] = await viewEngine(engine([container({}), app], odd))
+    const [shown] = await listNodeViews(fakeEngine([container({}), app], odd))
     assert.deepEqual(
       shown?.children.map(({ name }) => name),
       ['app'],
@@ -116,11 +118,11 @@ describe('the view of an engine', () => {
   test('says why a child does not run, and when it is tried again', () => {
     const [backoff, waiting] = status.children
     const now = Date.parse('2030-01-01T00:00:00Z')
-    assert.equal(reasonOf(backoff as never, now), 'exited with code 1; next try in 10s')
-    assert.equal(reasonOf(waiting as never, now), 'waits for role mysql')
+    assert.equal(formatChildReason(backoff as never, now), 'exited with code 1; next try in 10s')
+    assert.equal(formatChildReason(waiting as never, now), 'waits for role mysql')
     const again = { ...backoff, state: 'running', next_try: undefined }
-    assert.equal(reasonOf(again as never, now), 'before: exited with code 1')
-    assert.equal(reasonOf({ ...again, last_reason: undefined } as never, now), '')
+    assert.equal(formatChildReason(again as never, now), 'before: exited with code 1')
+    assert.equal(formatChildReason({ ...again, last_reason: undefined } as never, now), '')
   })
 
   test('shows each published port once', () => {
@@ -131,6 +133,6 @@ describe('the view of an engine', () => {
       { PrivatePort: 53, PublicPort: 53, Type: 'udp', IP: '127.0.0.1' },
       { PrivatePort: 7946, Type: 'tcp' },
     ]
-    assert.deepEqual(portsOf({ Ports }), ['127.0.0.1:53/udp', '8080->80'])
+    assert.deepEqual(formatPublishedPorts({ Ports }), ['127.0.0.1:53/udp', '8080->80'])
   })
 })

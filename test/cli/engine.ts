@@ -14,7 +14,7 @@ children:
 `
 
 /** What tests of the CLI on a real engine share: a cluster, a folder and images, all removed. */
-export const engineTest = (cluster: string) => {
+export const createEngineFixture = (cluster: string) => {
   const setup = testCluster(cluster)
   const built = `${setup.cluster}-image`
   const images = [built, `${built}-plain`, `${built}-broken`]

@@ -3,10 +3,10 @@ import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { showEvent } from '../../src/cli/events/event-line.ts'
-import { collect, readHistory } from '../../src/cli/events/read-history.ts'
+import { formatEvent } from '../../src/cli/events/event-line.ts'
+import { collectEvents, readHistory } from '../../src/cli/events/read-history.ts'
 import { parseSince } from '../../src/cli/events/since.ts'
-import type { Entry } from '../../src/events/journal.ts'
+import type { JournalEntry } from '../../src/events/journal.ts'
 import type { EventRecord } from '../../src/events/types.ts'
 import { serfnode } from './harness.ts'
 
@@ -26,12 +26,12 @@ const plain = { paint: (_: unknown, text: string) => text }
 describe('an event of the history', () => {
   test('is one line, whatever is in it', () => {
     assert.equal(
-      showEvent(record(7, { origin: 'web-1', via: 'pipe' }), plain),
+      formatEvent(record(7, { origin: 'web-1', via: 'pipe' }), plain),
       '#7  2030-01-31 12:00:00  user  deploy  v1  by web-1 via pipe',
     )
-    const hostile = showEvent(record(8, { name: 'a\u001b[2J', payload: 'x\ny' }), plain)
+    const hostile = formatEvent(record(8, { name: 'a\u001b[2J', payload: 'x\ny' }), plain)
     assert.doesNotMatch(hostile, /[\n\u001b]/)
-    const long = showEvent(record(9, { payload: 'x'.repeat(1_000) }), plain)
+    const long = formatEvent(record(9, { payload: 'x'.repeat(1_000) }), plain)
     assert.ok(long.length < 300)
   })
 
@@ -49,7 +49,7 @@ describe('an event of the history', () => {
       { handler: 'all.sh', outcome: 'failed' as const, ms: 3, error: 'exit 1' },
     ]
     assert.equal(
-      showEvent({ ...rest, members, more_members: 5, handled }, plain),
+      formatEvent({ ...rest, members, more_members: 5, handled }, plain),
       '#1  2030-01-31 12:00:00  member-join  n0, n1, n2, n3, n4, n5, n6, n7, and 7 more  join.sh: ok in 12 ms  all.sh: failed in 3 ms (exit 1)',
     )
   })
@@ -84,9 +84,9 @@ describe("the agent's journal", () => {
     ]
     writeFileSync(path, `${lines.map((line) => JSON.stringify(line)).join('\n')}\n{"kind":"ev`)
     const { signal } = new AbortController()
-    const lots: Entry[][] = []
+    const lots: JournalEntry[][] = []
     for await (const lot of readHistory(path, { follow: false, signal })) lots.push(lot)
-    assert.deepEqual(collect(lots.flat()), [record(4, { handled: [by] as never }), record(5)])
+    assert.deepEqual(collectEvents(lots.flat()), [record(4, { handled: [by] as never }), record(5)])
   })
 
   test('is followed to its end before the new file is read, so that nothing is missed', async () => {

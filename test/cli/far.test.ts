@@ -6,7 +6,7 @@ import { ChildControlError } from '../../src/children/child-control.ts'
 import type { Docker } from '../../src/docker/client.ts'
 import { untilAborted } from '../../src/lib/wait.ts'
 import { PeerError } from '../../src/peer/errors.ts'
-import { listed } from '../catalog/random.ts'
+import { listedMember } from '../catalog/random.ts'
 import { eventually } from '../support/eventually.ts'
 import { serfnode } from './harness.ts'
 import { twoNodes } from './two-nodes.ts'
@@ -18,7 +18,10 @@ describe('a command with --node', () => {
   let asked: string[] = []
   before(async () => {
     far.become({ id: FAR, name: 'db-1', role: 'db' })
-    here.catalog.apply([listed(1), listed(15, { name: FAR, tags: { name: 'db-1', role: 'db' } })])
+    here.catalog.apply([
+      listedMember(1),
+      listedMember(15, { name: FAR, tags: { name: 'db-1', role: 'db' } }),
+    ])
     here.behave.peer = async (_member, { path, headers }) => {
       asked.push(path)
       return askFar(path, headers)

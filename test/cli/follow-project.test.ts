@@ -14,7 +14,7 @@ test('without a terminal, an image on its way does not take a line for each mega
     yield { services: [{ ...web, state: 'ready', replicas: [] }], over: true } as never
   }
   const lines: string[] = []
-  const progress = { rewrites: false, say: (line: string) => lines.push(line), done: () => {} }
+  const progress = { rewrites: false, update: (line: string) => lines.push(line), done: () => {} }
   await followProject(states(), progress, { signal: new AbortController().signal })
   assert.deepEqual(lines, [
     'web: waits for image web (0 of 80 MB from h1)',

@@ -3,15 +3,15 @@ import { Readable } from 'node:stream'
 import { describe, test } from 'node:test'
 import { confirm } from '../../src/cli/confirm.ts'
 import type { Docker } from '../../src/docker/client.ts'
-import { smallEngine } from '../children/small-engine.ts'
-import { startNodeOn } from '../children/small-node.ts'
+import { createFakeEngine } from '../children/small-engine.ts'
+import { startFakeNode } from '../children/small-node.ts'
 import { serfnode } from './harness.ts'
 
 describe('serfnode gc', () => {
   /** An engine with the child of a node that is gone. */
   const start = async () => {
-    const engine = smallEngine({ db: ['/data'], serfnode: [] })
-    const node = await startNodeOn(engine, 'web')
+    const engine = createFakeEngine({ db: ['/data'], serfnode: [] })
+    const node = await startFakeNode(engine, 'web')
     const volume = engine.volumeAt(await node.run('db'), '/data') ?? ''
     await engine.docker.removeContainer(node.id, { force: true })
     const gc = (...argv: string[]) =>

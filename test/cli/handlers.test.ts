@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { mayCopy } from '../../src/cli/build/dockerfile.ts'
 import { planHandlers } from '../../src/cli/build/plan-handlers.ts'
-import { readProject } from '../../src/config/project.ts'
+import { readNodeProject } from '../../src/config/project.ts'
 import { serfnode } from './harness.ts'
 
 const folders: string[] = []
@@ -24,7 +24,7 @@ const project = async (files: Readonly<Record<string, string>>): Promise<string>
 
 const plan = async (files: Readonly<Record<string, string>>, dockerfile?: string) => {
   const dir = await project(files)
-  return planHandlers(dir, (await readProject(dir)).handlers, dockerfile)
+  return planHandlers(dir, (await readNodeProject(dir)).handlers, dockerfile)
 }
 
 const MODULE = `import type { Handlers } from 'serfnode'

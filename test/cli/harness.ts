@@ -1,12 +1,14 @@
 import { Readable } from 'node:stream'
-import type { Context } from '../../src/cli/command.ts'
+import type { CommandContext } from '../../src/cli/command.ts'
 import { runCli } from '../../src/cli/run-cli.ts'
 import { createScreen, type Screen } from '../../src/cli/screen.ts'
 import { connectDocker } from '../../src/docker/client.ts'
 
-export type Ran = { code: number; stdout: string; stderr: string }
+export type CliResult = { code: number; stdout: string; stderr: string }
 
-type World = Partial<Pick<Context, 'cwd' | 'env' | 'docker' | 'inNode' | 'runDir' | 'signal'>> & {
+type World = Partial<
+  Pick<CommandContext, 'cwd' | 'env' | 'docker' | 'inNode' | 'runDir' | 'signal'>
+> & {
   columns?: number
   stdin?: string
   /** Told all of stdout so far, whenever there is more. */
@@ -31,7 +33,7 @@ const memoryScreen = (
 }
 
 /** Runs a command line in this process, as `serfnode` would. */
-export const serfnode = async (argv: readonly string[], world: World = {}): Promise<Ran> => {
+export const serfnode = async (argv: readonly string[], world: World = {}): Promise<CliResult> => {
   const { columns, stdin = '', onOutput, ...given } = world
   const out = memoryScreen(columns, onOutput)
   const err = memoryScreen(columns)

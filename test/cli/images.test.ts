@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { stateOf } from '../support/cluster.ts'
+import { containerState } from '../support/cluster.ts'
 import { docker, inspect, tryDocker } from '../support/docker.ts'
 import { BASE, IMAGE } from '../support/images.ts'
-import { engineTest, webYml } from './engine.ts'
+import { createEngineFixture, webYml } from './engine.ts'
 import { serfnode } from './harness.ts'
 
-const setup = engineTest('cli-images')
+const setup = createEngineFixture('cli-images')
 const { cluster, folder, built, ours, ok, project, container: name } = setup
 
 before(setup.removeImages)
@@ -96,7 +96,7 @@ describe('serfnode run', () => {
       const ran = await serfnode(['run', '--name', name('wrong'), ...ours, ...argv])
       assert.deepEqual([ran.code, ran.stdout], [code, ''], ran.stderr)
       assert.match(ran.stderr, message)
-      assert.equal(await stateOf(name('wrong')), 'absent')
+      assert.equal(await containerState(name('wrong')), 'absent')
     }
     const after = await docker('ps', '-aq', '--filter', `label=io.serfnode.test=${cluster}`)
     assert.equal(after, before)
@@ -117,7 +117,7 @@ describe('serfnode run', () => {
     ])
     assert.equal(code, 2)
     assert.match(stderr, /^\/serfnode\.yml:2:9: .*did you mean "image"/m)
-    assert.equal(await stateOf(name('bad')), 'absent')
+    assert.equal(await containerState(name('bad')), 'absent')
   })
 
   test('removes a node that ends by itself, and shows why it did', async () => {
@@ -132,7 +132,7 @@ describe('serfnode run', () => {
     ])
     assert.deepEqual([code, stdout], [2, ''], stderr)
     assert.match(stderr, /SERFNODE_TOKEN_FILE: .*\/nowhere\/token/)
-    assert.equal(await stateOf(name('ends')), 'absent')
+    assert.equal(await containerState(name('ends')), 'absent')
   })
 
   test('puts a node in the place of another one, which comes back when the new one fails', async () => {
@@ -162,7 +162,7 @@ describe('serfnode run', () => {
     const { code, stdout, stderr } = await serfnode([...argv, ...alone])
     assert.deepEqual([code, stdout], [1, ''])
     assert.match(stderr, /^error: start node .*serfnode token.*\n.*serfnode logs -f/m)
-    assert.equal(await stateOf(name('late')), 'running')
+    assert.equal(await containerState(name('late')), 'running')
     assert.equal(await ok('rm', '--force', name('late')), name('late'))
   })
 })

@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { keptForByAgent } from '../../src/cli/agent-api.ts'
+import { fetchKeyHoldouts } from '../../src/cli/agent-api.ts'
 import { eventually } from '../support/eventually.ts'
 import { serfnode } from './harness.ts'
 
@@ -29,8 +29,8 @@ describe('the gossip keys on the command line', () => {
 
   test('tell for whom older ones are kept in the words of the agent, if there is one', async () => {
     const { signal } = new AbortController()
-    assert.deepEqual(await keptForByAgent({ runDir, signal }), ['db-1'])
-    assert.equal(await keptForByAgent({ runDir: '/nowhere', signal }), undefined)
+    assert.deepEqual(await fetchKeyHoldouts({ runDir, signal }), ['db-1'])
+    assert.equal(await fetchKeyHoldouts({ runDir: '/nowhere', signal }), undefined)
   })
 
   test('are not waited for after an interrupt', async () => {

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { buildFailure } from '../../src/cli/build/build-failure.ts'
-import { needsBuildkit, notGiven } from '../../src/cli/build/needs-buildkit.ts'
+import { explainBuildFailure } from '../../src/cli/build/build-failure.ts'
+import {
+  findBuildkitFeatures,
+  unsupportedMountWarnings,
+} from '../../src/cli/build/needs-buildkit.ts'
 import { CliError } from '../../src/cli/cli-error.ts'
 import { DockerError } from '../../src/docker/client.ts'
 
 const found = (...lines: string[]) =>
-  needsBuildkit(lines.join('\n')).map(({ line, what }) => `${line} ${what}`)
+  findBuildkitFeatures(lines.join('\n')).map(({ line, what }) => `${line} ${what}`)
 
 describe('what needs BuildKit', () => {
   test('is told with its line, whatever stands between', () => {
@@ -68,10 +71,10 @@ describe('what needs BuildKit', () => {
   })
 
   test('has a warning where a build would have to hand over secrets or keys', () => {
-    const needs = needsBuildkit(
+    const needs = findBuildkitFeatures(
       'FROM x\nRUN --mount=type=cache,target=/x a\nRUN --mount=id=a,type=secret a',
     )
-    const [warning = '', ...others] = notGiven(needs)
+    const [warning = '', ...others] = unsupportedMountWarnings(needs)
     assert.match(warning, /^Dockerfile:3: RUN --mount=id=a,type=secret: .*docker buildx build/)
     assert.deepEqual(others, [])
   })
@@ -91,7 +94,7 @@ describe('a build that failed', () => {
     const cause = new DockerError('bad-request', `build image x: ${message}`, {
       facts: { message, step },
     })
-    const error = buildFailure(cause, { tag: 'x', dockerfile: dockerfile.join('\n'), step })
+    const error = explainBuildFailure(cause, { tag: 'x', dockerfile: dockerfile.join('\n'), step })
     assert.ok(error instanceof CliError)
     assert.ok(error.message.endsWith(message))
     return error.facts['hint'] ?? ''

@@ -3,14 +3,14 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { connectDocker } from '../../src/docker/client.ts'
-import { stateOf } from '../support/cluster.ts'
+import { containerState } from '../support/cluster.ts'
 import { docker, inspect, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { BASE, IMAGE } from '../support/images.ts'
-import { engineTest, webYml } from './engine.ts'
-import { type Ran, serfnode } from './harness.ts'
+import { createEngineFixture, webYml } from './engine.ts'
+import { type CliResult, serfnode } from './harness.ts'
 
-const setup = engineTest('cli-node')
+const setup = createEngineFixture('cli-node')
 const { cluster, folder, built, ours, ok, project, container: name } = setup
 
 before(async () => {
@@ -21,7 +21,7 @@ before(async () => {
 after(setup.end)
 
 describe('a node that was started by serfnode run', () => {
-  let ran: Ran
+  let ran: CliResult
   const at = ['--node', name('a')]
 
   before(async () => {
@@ -216,8 +216,8 @@ describe('a node that was started by serfnode run', () => {
 
   test('is stopped with its children, shown so, and started again', async () => {
     assert.equal(await ok('stop', name('a')), name('a'))
-    assert.equal(await stateOf(name('a')), 'exited')
-    assert.equal(await stateOf(setup.child('a', 'app')), 'exited')
+    assert.equal(await containerState(name('a')), 'exited')
+    assert.equal(await containerState(setup.child('a', 'app')), 'exited')
     const all = JSON.parse(await ok('ps', '--json'))
     const shown = all.find(({ container }: { container: string }) => container === name('a'))
     assert.equal(shown.state, 'exited')
@@ -229,7 +229,9 @@ describe('a node that was started by serfnode run', () => {
   })
 
   test('leaves children behind when docker rm -f removes it, which gc collects', async () => {
-    await eventually(async () => assert.equal(await stateOf(setup.child('a', 'app')), 'running'))
+    await eventually(async () =>
+      assert.equal(await containerState(setup.child('a', 'app')), 'running'),
+    )
     await docker('rm', '-f', name('a'))
     const gone = JSON.parse(await ok('ps', '--json')).find(
       ({ state, children }: { state: string; children: { container: string }[] }) =>
@@ -238,13 +240,13 @@ describe('a node that was started by serfnode run', () => {
     assert.ok(gone)
     const looked = await ok('gc', '--cluster', cluster, '--dry-run')
     assert.match(looked, /^would remove app_app_sntest-cli-node-a \(child of web-/)
-    assert.equal(await stateOf(setup.child('a', 'app')), 'running')
+    assert.equal(await containerState(setup.child('a', 'app')), 'running')
     const [collected, ...more] = JSON.parse(await ok('gc', '--cluster', cluster, '--json'))
     assert.deepEqual(
       [collected.container, collected.removed, more.length],
       [setup.child('a', 'app'), true, 0],
     )
-    assert.equal(await stateOf(setup.child('a', 'app')), 'absent')
+    assert.equal(await containerState(setup.child('a', 'app')), 'absent')
     assert.equal((await serfnode(['gc', '--cluster', cluster])).stderr, 'nothing to remove\n')
   })
 
@@ -275,13 +277,15 @@ describe('a node that was started by serfnode run', () => {
 
   test('is removed with its children by rm', async () => {
     await ok('run', built, '--name', name('d'), ...ours, '--peer', name('b'))
-    await eventually(async () => assert.equal(await stateOf(setup.child('d', 'app')), 'running'))
+    await eventually(async () =>
+      assert.equal(await containerState(setup.child('d', 'app')), 'running'),
+    )
     assert.equal(
       await ok('rm', '-v', name('d'), name('b')),
       [setup.child('d', 'app'), name('d'), name('b')].join('\n'),
     )
     for (const container of [setup.child('d', 'app'), name('d'), name('b')]) {
-      assert.equal(await stateOf(container), 'absent')
+      assert.equal(await containerState(container), 'absent')
     }
     assert.equal((await serfnode(['rm', name('d')])).code, 1)
     assert.equal((await serfnode(['rm', '--force', name('d')])).code, 0)

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { viewEngine } from '../../src/cli/engine-view.ts'
-import { findNodes, listNodes, nodeCalled, obviousNode } from '../../src/cli/nodes.ts'
+import { listNodeViews } from '../../src/cli/engine-view.ts'
+import { findNodes, findUnambiguousNode, listNodes, resolveNode } from '../../src/cli/nodes.ts'
 import type { ContainerSummary } from '../../src/docker/container-types.ts'
-import { childOf, container, engine, id } from './shown-engine.ts'
+import { childContainer, container, fakeEngine, id } from './shown-engine.ts'
 
 const box = (letter: string, change: Partial<ContainerSummary> = {}) =>
   container({ Id: id(letter), Names: [`/box-${letter}`], ...change })
@@ -15,7 +15,7 @@ const watched = (all: ContainerSummary[]) => {
     const facts = { id: `${name}.123456`, name, role: 'web', cluster: 'default', phase: 'up' }
     return ['boot.json', 'status.json'].map((file) => [`${Id} ${file}`, facts])
   })
-  const plain = engine(all, Object.fromEntries(files))
+  const plain = fakeEngine(all, Object.fromEntries(files))
   const read: string[] = []
   const readText = (of: string, path: string) => {
     read.push(of.slice(0, 1))
@@ -30,19 +30,19 @@ describe('a command that names nodes', () => {
   test('by their containers reads only those', async () => {
     const { docker, read } = watched(three)
     const nodes = await findNodes(docker, ['box-c', 'box-a', 'box-c'])
-    assert.equal(nodeCalled(nodes, 'box-c').name, 'web-c')
+    assert.equal(resolveNode(nodes, 'box-c').name, 'web-c')
     assert.deepEqual(read, ['a', 'c'])
   })
 
   test('in another way finds them among all', async () => {
     const nodes = await findNodes(watched(three).docker, ['box-a', 'web-b'])
-    assert.equal(nodeCalled(nodes, 'web-b').container, 'box-b')
+    assert.equal(resolveNode(nodes, 'web-b').container, 'box-b')
     assert.equal(nodes.length, 3)
   })
 
   test('is shown its node alone, without the children that others left', async () => {
-    const { docker, read } = watched([...three, childOf(id('f'), 'app')])
-    const shown = await viewEngine(docker, id('b'))
+    const { docker, read } = watched([...three, childContainer(id('f'), 'app')])
+    const shown = await listNodeViews(docker, id('b'))
     assert.deepEqual(
       shown.map(({ node }) => node),
       ['web-b'],
@@ -55,16 +55,16 @@ describe('the node in which a command runs', () => {
   const stopped = box('c', { State: 'exited' })
 
   test('is known without reading, if it is the only one that runs or its container is named', async () => {
-    const { docker, read } = watched([stopped, box('a'), childOf(id('a'), 'app')])
-    assert.equal(obviousNode(await listNodes(docker)), id('a'))
-    assert.equal(obviousNode([box('a'), box('b')], 'box-b'), id('b'))
+    const { docker, read } = watched([stopped, box('a'), childContainer(id('a'), 'app')])
+    assert.equal(findUnambiguousNode(await listNodes(docker)), id('a'))
+    assert.equal(findUnambiguousNode([box('a'), box('b')], 'box-b'), id('b'))
     assert.deepEqual(read, [])
   })
 
   test('is not guessed among several, by another name, or if it does not run', async () => {
     const { docker } = watched([box('a'), box('b'), stopped])
     for (const name of [undefined, 'web-a', 'box-c']) {
-      assert.equal(obviousNode(await listNodes(docker), name), undefined, name)
+      assert.equal(findUnambiguousNode(await listNodes(docker), name), undefined, name)
     }
   })
 })

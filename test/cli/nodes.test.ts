@@ -5,12 +5,12 @@ import {
   findNodes,
   isNode,
   isOnEngine,
-  nodeCalled,
-  nodeToAsk,
+  resolveNode,
+  selectRunningNode,
 } from '../../src/cli/nodes.ts'
-import { withoutNode } from '../../src/cli/run-in-node.ts'
+import { stripNodeOption } from '../../src/cli/run-in-node.ts'
 import { DockerError } from '../../src/docker/errors.ts'
-import { container, engine, id } from './shown-engine.ts'
+import { container, fakeEngine, id } from './shown-engine.ts'
 
 const node = (letter: string, change: Partial<EngineNode> = {}): EngineNode => ({
   containerId: id(letter),
@@ -27,15 +27,15 @@ describe('the node that a command means', () => {
   const nodes = [node('a'), node('b'), node('c', { container: 'web-a', name: 'other' })]
 
   test('is found by container name, name, member name and start of the id, in this order', () => {
-    assert.equal(nodeCalled(nodes, 'box-b').containerId, id('b'))
-    assert.equal(nodeCalled(nodes, 'web-b').containerId, id('b'))
-    assert.equal(nodeCalled(nodes, 'web-b.123456').containerId, id('b'))
-    assert.equal(nodeCalled(nodes, 'bb').containerId, id('b'))
-    assert.equal(nodeCalled(nodes, 'web-a').containerId, id('c'))
+    assert.equal(resolveNode(nodes, 'box-b').containerId, id('b'))
+    assert.equal(resolveNode(nodes, 'web-b').containerId, id('b'))
+    assert.equal(resolveNode(nodes, 'web-b.123456').containerId, id('b'))
+    assert.equal(resolveNode(nodes, 'bb').containerId, id('b'))
+    assert.equal(resolveNode(nodes, 'web-a').containerId, id('c'))
   })
 
   test('is an error that lists the nodes when there is none of that name', () => {
-    assert.throws(() => nodeCalled(nodes, 'nope'), {
+    assert.throws(() => resolveNode(nodes, 'nope'), {
       code: 'no-node',
       facts: { hint: 'nodes here: box-a, box-b, web-a' },
     })
@@ -43,23 +43,26 @@ describe('the node that a command means', () => {
 
   test('is an error when two have that name', () => {
     const twins = [node('a', { name: 'x' }), node('b', { name: 'x' })]
-    assert.throws(() => nodeCalled(twins, 'x'), { code: 'usage', message: /box-a and box-b/ })
+    assert.throws(() => resolveNode(twins, 'x'), { code: 'usage', message: /box-a and box-b/ })
   })
 
   test('is, when none is named, the oldest that is up', () => {
     const { boot: _, ...starting } = node('a')
-    assert.equal(nodeToAsk([starting, node('b')]).containerId, id('b'))
-    assert.equal(nodeToAsk([starting]).containerId, id('a'))
-    assert.equal(nodeToAsk([node('a', { state: 'exited' }), node('b')]).containerId, id('b'))
+    assert.equal(selectRunningNode([starting, node('b')]).containerId, id('b'))
+    assert.equal(selectRunningNode([starting]).containerId, id('a'))
+    assert.equal(
+      selectRunningNode([node('a', { state: 'exited' }), node('b')]).containerId,
+      id('b'),
+    )
   })
 
   test('has to be named when nodes of several clusters run', () => {
     const boot = { id: 'x', name: 'x', cluster: 'test', role: 'web' }
     const nodes = [node('a'), node('b', { boot })]
-    assert.throws(() => nodeToAsk(nodes), { code: 'usage', message: /2 clusters/ })
-    assert.equal(nodeToAsk(nodes, 'box-b').containerId, id('b'))
+    assert.throws(() => selectRunningNode(nodes), { code: 'usage', message: /2 clusters/ })
+    assert.equal(selectRunningNode(nodes, 'box-b').containerId, id('b'))
     const how = 'run the command inside a node: docker exec NODE serfnode ps --node far'
-    assert.throws(() => nodeToAsk(nodes, undefined, how), {
+    assert.throws(() => selectRunningNode(nodes, undefined, how), {
       facts: { hint: `${how}: box-a (default), box-b (test)` },
     })
   })
@@ -75,11 +78,13 @@ describe('the node that a command means', () => {
 
   test('has to run', () => {
     const stopped = [node('a', { state: 'exited' })]
-    assert.throws(() => nodeToAsk(stopped, 'box-a'), {
+    assert.throws(() => selectRunningNode(stopped, 'box-a'), {
       facts: { hint: 'start it: docker start box-a' },
     })
-    assert.throws(() => nodeToAsk(stopped), { facts: { hint: 'start one: docker start box-a' } })
-    assert.throws(() => nodeToAsk([]), { code: 'no-node' })
+    assert.throws(() => selectRunningNode(stopped), {
+      facts: { hint: 'start one: docker start box-a' },
+    })
+    assert.throws(() => selectRunningNode([]), { code: 'no-node' })
   })
 })
 
@@ -95,7 +100,7 @@ test('a command line goes into a node without its --node', () => {
       ['event', 'x', '--', '--node', 'b'],
     ],
   ]
-  for (const [given, expected] of cases) assert.deepEqual(withoutNode(given), expected)
+  for (const [given, expected] of cases) assert.deepEqual(stripNodeOption(given), expected)
 })
 
 describe('the nodes of an engine', () => {
@@ -115,7 +120,7 @@ describe('the nodes of an engine', () => {
   test('are found although one of them cannot be read', async () => {
     const broken = new DockerError('server', 'read: the mount is not possible')
     const all = [container({}), container({ Id: id('b'), Names: ['/b'] })]
-    const found = await findNodes(engine(all, { [`${id('a')} boot.json`]: broken }))
+    const found = await findNodes(fakeEngine(all, { [`${id('a')} boot.json`]: broken }))
     assert.deepEqual(
       found.map((one) => one.container),
       ['a', 'b'],
@@ -125,7 +130,7 @@ describe('the nodes of an engine', () => {
   test('are not guessed when the engine is gone', async () => {
     const gone = new DockerError('unreachable', 'no engine')
     await assert.rejects(
-      findNodes(engine([container({})], { [`${id('a')} boot.json`]: gone })),
+      findNodes(fakeEngine([container({})], { [`${id('a')} boot.json`]: gone })),
       gone,
     )
   })

@@ -14,8 +14,13 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { extract } from 'tar-stream'
-import { buildContext, type ContextOptions } from '../../src/cli/build/context.ts'
-import { dockerfileOf, notCopied, withExpose, withFiles } from '../../src/cli/build/dockerfile.ts'
+import { type BuildContextOptions, packBuildContext } from '../../src/cli/build/context.ts'
+import {
+  appendCopy,
+  appendExpose,
+  findUncopiedFiles,
+  generateDockerfile,
+} from '../../src/cli/build/dockerfile.ts'
 import { projectName } from '../../src/cli/project-name.ts'
 import { serfnode } from './harness.ts'
 
@@ -139,29 +144,32 @@ describe('serfnode build', () => {
   })
 
   test('copies the YAML and its env_files, whatever their names, and exposes the ports', () => {
-    const text = dockerfileOf({ from: 'serfnode:1', files: ['serfnode.yml', 'conf/my app.env'] })
+    const text = generateDockerfile({
+      from: 'serfnode:1',
+      files: ['serfnode.yml', 'conf/my app.env'],
+    })
     assert.equal(
-      withExpose(text, ['53/udp', '80/tcp']),
+      appendExpose(text, ['53/udp', '80/tcp']),
       'FROM serfnode:1\nCOPY ["serfnode.yml","/serfnode.yml"]\nCOPY ["conf/my app.env","/conf/my app.env"]\nEXPOSE 53/udp 80/tcp\n',
     )
-    assert.equal(withExpose('FROM x', []), 'FROM x')
-    assert.equal(withExpose('FROM x', ['80/tcp']), 'FROM x\nEXPOSE 80/tcp\n')
+    assert.equal(appendExpose('FROM x', []), 'FROM x')
+    assert.equal(appendExpose('FROM x', ['80/tcp']), 'FROM x\nEXPOSE 80/tcp\n')
   })
 
   test("copies what the YAML names and the folder's own Dockerfile leaves out", () => {
     const own = 'FROM serfnode\nCOPY serfnode.yml /serfnode.yml\nCOPY handlers /handlers\n'
     const files = ['deploy.sh', 'conf/a.env']
-    assert.deepEqual(notCopied(own, files), files)
+    assert.deepEqual(findUncopiedFiles(own, files), files)
     assert.equal(
-      withFiles(own, files),
+      appendCopy(own, files),
       `${own}COPY ["deploy.sh","/deploy.sh"]\nCOPY ["conf/a.env","/conf/a.env"]\n`,
     )
-    assert.equal(withFiles(own, []), own)
+    assert.equal(appendCopy(own, []), own)
     assert.deepEqual(
-      notCopied(`${own}COPY --from=made /out/deploy.sh /\nCOPY conf /conf`, files),
+      findUncopiedFiles(`${own}COPY --from=made /out/deploy.sh /\nCOPY conf /conf`, files),
       [],
     )
-    assert.deepEqual(notCopied(`${own}COPY . /`, files), [])
+    assert.deepEqual(findUncopiedFiles(`${own}COPY . /`, files), [])
   })
 
   test('names the project after the image', () => {
@@ -177,9 +185,9 @@ describe('serfnode build', () => {
 
 type Entry = { name: string; type: string; mode: number; linkname: string; text: string }
 
-const entriesOf = async (options: Partial<ContextOptions>): Promise<Entry[]> => {
+const entriesOf = async (options: Partial<BuildContextOptions>): Promise<Entry[]> => {
   const entries: Entry[] = []
-  const unpacked = buildContext({ dir, always: [], replaced: {}, ...options }).pipe(
+  const unpacked = packBuildContext({ dir, always: [], replaced: {}, ...options }).pipe(
     extract() as never,
   )
   for await (const entry of unpacked as ReturnType<typeof extract>) {
@@ -192,7 +200,7 @@ const entriesOf = async (options: Partial<ContextOptions>): Promise<Entry[]> => 
 }
 
 describe('the context of a build', () => {
-  const namesOf = async (options: Partial<ContextOptions> = {}): Promise<string[]> =>
+  const namesOf = async (options: Partial<BuildContextOptions> = {}): Promise<string[]> =>
     (await entriesOf(options)).map(({ name }) => name).sort()
 
   const fill = async (files: Record<string, string>): Promise<void> => {
@@ -259,7 +267,11 @@ describe('the context of a build', () => {
   test('that cannot be read fails, and does not end as if it were whole', async () => {
     await assert.rejects(
       async () => {
-        for await (const _ of buildContext({ dir: join(dir, 'nope'), always: [], replaced: {} }));
+        for await (const _ of packBuildContext({
+          dir: join(dir, 'nope'),
+          always: [],
+          replaced: {},
+        }));
       },
       { code: 'ENOENT' },
     )

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { allWords } from '../../src/cli/completion/words.ts'
+import { loadCompletions } from '../../src/cli/completion/words.ts'
 import { testCluster } from '../support/cluster.ts'
 import { docker, TEST_LABEL } from '../support/docker.ts'
 import { buildTools } from '../support/tools-image.ts'
 import { serfnode } from './harness.ts'
-import { STAND_IN } from './shell-stand-in.ts'
+import { SERFNODE_STUB } from './shell-stand-in.ts'
 
 const TOOLS = 'serfnode-test-zsh'
 
@@ -17,7 +17,7 @@ describe('the tab key in zsh', () => {
   before(async () => {
     await buildTools(TOOLS, resolve(import.meta.dirname, '../support/zsh-tools'))
     const setup = join(cluster.folder, 'setup.zsh')
-    await writeFile(setup, `${STAND_IN}\n${(await serfnode(['completion', 'zsh'])).stdout}`)
+    await writeFile(setup, `${SERFNODE_STUB}\n${(await serfnode(['completion', 'zsh'])).stdout}`)
     const own = ['--name', shell, '--label', `${TEST_LABEL}=${cluster.cluster}`]
     await docker('run', '-d', ...own, '--network', 'none', '-v', `${setup}:/setup.zsh:ro`, TOOLS)
   })
@@ -44,7 +44,7 @@ describe('the tab key in zsh', () => {
 
   // zsh reads the options of a command only when that command is completed.
   test('completes an option of every command', async () => {
-    const commands = (await allWords()).map(({ name }) => `serfnode ${name}`)
+    const commands = (await loadCompletions()).map(({ name }) => `serfnode ${name}`)
     await completes(Object.fromEntries(commands.map((line) => [`${line} --hel`, `${line} --help`])))
   })
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createBody } from '../../src/cli/run/create-node.ts'
-import { dockerRunLine, type NodeContainer } from '../../src/cli/run/docker-run-line.ts'
-import { freePort, takenPorts } from '../../src/cli/run/gossip-port.ts'
-import { onHost } from '../../src/cli/run/host-path.ts'
-import { parsePublish, showPublish } from '../../src/cli/run/publish.ts'
+import { toContainerCreate } from '../../src/cli/run/create-node.ts'
+import { formatDockerRun, type NodeRunSpec } from '../../src/cli/run/docker-run-line.ts'
+import { findUsedHostPorts, firstFreePort } from '../../src/cli/run/gossip-port.ts'
+import { toHostPath } from '../../src/cli/run/host-path.ts'
+import { formatPublish, parsePublish } from '../../src/cli/run/publish.ts'
 import { maskEnv } from '../../src/cli/run/secrets.ts'
-import { canPublish, publications, wantedNode } from '../../src/cli/run/wanted-node.ts'
+import { canPublish, desiredNode, servicePublications } from '../../src/cli/run/wanted-node.ts'
 import type { Docker } from '../../src/docker/client.ts'
 
 const around = { cwd: '/home/me', env: { FROM_HERE: 'here' } }
@@ -22,14 +22,14 @@ describe('serfnode run --publish', () => {
       '[::1]:80:80',
       '127.0.0.1::80',
     ]) {
-      assert.deepEqual(parsePublish(text).map(showPublish), [text])
+      assert.deepEqual(parsePublish(text).map(formatPublish), [text])
     }
-    assert.deepEqual(parsePublish('8000-8002:80-82').map(showPublish), [
+    assert.deepEqual(parsePublish('8000-8002:80-82').map(formatPublish), [
       '8000:80',
       '8001:81',
       '8002:82',
     ])
-    assert.deepEqual(parsePublish('0:80').map(showPublish), ['80'])
+    assert.deepEqual(parsePublish('0:80').map(formatPublish), ['80'])
   })
 
   test('refuses what is no port, with what was expected', () => {
@@ -58,8 +58,8 @@ describe('serfnode run --publish', () => {
         ],
       },
     ]
-    const all = publications(parsePublish('9090:80'), { children } as never)
-    assert.deepEqual(all.map(showPublish), ['9090:80', '53/udp'])
+    const all = servicePublications(parsePublish('9090:80'), { children } as never)
+    assert.deepEqual(all.map(formatPublish), ['9090:80', '53/udp'])
   })
 
   test('is nothing that a node on another network could do', () => {
@@ -71,7 +71,7 @@ describe('serfnode run --publish', () => {
 
 describe('the node that serfnode run starts', () => {
   test('has the variables of its flags and of -e', () => {
-    const node = wantedNode(
+    const node = desiredNode(
       {
         ...options,
         role: 'web',
@@ -92,20 +92,20 @@ describe('the node that serfnode run starts', () => {
 
   test('refuses a variable that is given twice', () => {
     const twice = { ...options, role: 'web', env: ['ROLE=db'] }
-    assert.throws(() => wantedNode(twice, around), {
+    assert.throws(() => desiredNode(twice, around), {
       code: 'usage',
       message: /^ROLE is given twice/,
     })
   })
 
   test('takes paths from where it was called', () => {
-    const node = wantedNode(
+    const node = desiredNode(
       { ...options, yaml: 'a.yml', volume: ['./x:/x:ro', 'data:/d', '/anon'] },
       around,
     )
     assert.equal(node.yaml, '/home/me/a.yml')
     assert.deepEqual(node.volumes, ['/home/me/x:/x:ro', 'data:/d', '/anon'])
-    const { HostConfig, Volumes } = createBody(node)
+    const { HostConfig, Volumes } = toContainerCreate(node)
     assert.deepEqual(HostConfig?.Binds, [
       '/home/me/x:/x:ro',
       'data:/d',
@@ -115,11 +115,11 @@ describe('the node that serfnode run starts', () => {
   })
 
   test('has each port exposed and bound', () => {
-    const node = wantedNode(
+    const node = desiredNode(
       { ...options, publish: ['80', '127.0.0.1:8080:80'], restart: 'on-failure:3' },
       around,
     )
-    const { ExposedPorts, HostConfig } = createBody(node)
+    const { ExposedPorts, HostConfig } = toContainerCreate(node)
     assert.deepEqual(ExposedPorts, { '80/tcp': {} })
     assert.deepEqual(HostConfig?.PortBindings, {
       '80/tcp': [{ HostPort: '' }, { HostIp: '127.0.0.1', HostPort: '8080' }],
@@ -129,8 +129,8 @@ describe('the node that serfnode run starts', () => {
 })
 
 describe('the docker run line', () => {
-  const node: NodeContainer = {
-    ...wantedNode(
+  const node: NodeRunSpec = {
+    ...desiredNode(
       { ...options, name: 'web', network: 'my net', env: ["MOTD=it's"], publish: ['80:80'] },
       around,
     ),
@@ -138,18 +138,18 @@ describe('the docker run line', () => {
 
   test('is one that a shell takes', () => {
     assert.equal(
-      dockerRunLine(node),
+      formatDockerRun(node),
       `docker run -d --name web --restart unless-stopped --network 'my net' -p 80:80 -e 'MOTD=it'\\''s' my_web`,
     )
   })
 
   test('gives the node all rights only when asked', () => {
-    const asked = wantedNode({ ...options, privileged: true }, around)
-    assert.equal(createBody(asked).HostConfig?.Privileged, true)
-    assert.match(dockerRunLine(asked), / --privileged /)
-    const usual = wantedNode(options, around)
-    assert.equal(createBody(usual).HostConfig?.Privileged, undefined)
-    assert.doesNotMatch(dockerRunLine(usual), /privileged/)
+    const asked = desiredNode({ ...options, privileged: true }, around)
+    assert.equal(toContainerCreate(asked).HostConfig?.Privileged, true)
+    assert.match(formatDockerRun(asked), / --privileged /)
+    const usual = desiredNode(options, around)
+    assert.equal(toContainerCreate(usual).HostConfig?.Privileged, undefined)
+    assert.doesNotMatch(formatDockerRun(usual), /privileged/)
   })
 
   test('shows no secret', () => {
@@ -164,7 +164,7 @@ describe('the docker run line', () => {
       ['ROLE=web', 'ROLE=web'],
     ]
     for (const [entry = '', shown] of entries) assert.equal(maskEnv(entry), shown)
-    const line = dockerRunLine({ ...node, env: entries.map(([entry = '']) => entry) })
+    const line = formatDockerRun({ ...node, env: entries.map(([entry = '']) => entry) })
     assert.doesNotMatch(line, /sss|=x|:pw/)
   })
 })
@@ -195,9 +195,9 @@ describe('the gossip port', () => {
         HostConfig: { PortBindings: { '7947/tcp': [{ HostPort: '7947' }], '1/tcp': null } },
       }),
     } as unknown as Docker
-    const taken = await takenPorts(docker)
+    const taken = await findUsedHostPorts(docker)
     assert.deepEqual([...taken], [7946, 7947])
-    assert.equal(freePort(taken), 7948)
+    assert.equal(firstFreePort(taken), 7948)
   })
 })
 
@@ -208,9 +208,9 @@ describe('the place of the socket on the host', () => {
       { Source: '/wrong', Destination: '/var/run' },
       { Source: '/run/user/1000/docker.sock', Destination: '/var/run/docker.sock' },
     ]
-    assert.equal(onHost(mounts, '/var/run/docker.sock'), '/run/user/1000/docker.sock')
-    assert.equal(onHost(mounts, '/host/run/docker.sock'), '/run/docker.sock')
-    assert.equal(onHost(mounts, '/run/docker.sock'), undefined)
-    assert.equal(onHost(mounts, '/hostile/docker.sock'), undefined)
+    assert.equal(toHostPath(mounts, '/var/run/docker.sock'), '/run/user/1000/docker.sock')
+    assert.equal(toHostPath(mounts, '/host/run/docker.sock'), '/run/docker.sock')
+    assert.equal(toHostPath(mounts, '/run/docker.sock'), undefined)
+    assert.equal(toHostPath(mounts, '/hostile/docker.sock'), undefined)
   })
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { seedsHere } from '../../src/cli/seeds-here.ts'
+import { localSeedsWarning } from '../../src/cli/seeds-here.ts'
 
 const at = (address: string, prefix: number, family: 'IPv4' | 'IPv6' = 'IPv4') => ({
   address,
@@ -15,17 +15,20 @@ const interfaces = {
 
 describe('a token', () => {
   test('that leads to the own networks only says that other hosts cannot use it, and what to do', () => {
-    const problem = seedsHere('engine', ['172.17.0.2:7946', '10.0.3.9:7946'], interfaces)
+    const problem = localSeedsWarning('engine', ['172.17.0.2:7946', '10.0.3.9:7946'], interfaces)
     assert.match(problem ?? '', /cannot reach 172\.17\.0\.2:7946, 10\.0\.3\.9:7946/)
     assert.match(problem ?? '', /start a node here with SERFNODE_REACH=hosts/)
   })
 
   test('of which one seed lies elsewhere is well, and one of reach "hosts", and one without seeds', () => {
     for (const elsewhere of ['10.0.4.9:7946', '[fd00::5]:7946', 'no address']) {
-      assert.equal(seedsHere('engine', ['172.17.0.2:7946', elsewhere], interfaces), undefined)
+      assert.equal(
+        localSeedsWarning('engine', ['172.17.0.2:7946', elsewhere], interfaces),
+        undefined,
+      )
     }
-    assert.equal(seedsHere('hosts', ['172.17.0.2:7946'], interfaces), undefined)
-    assert.equal(seedsHere(undefined, ['172.17.0.2:7946'], interfaces), undefined)
-    assert.equal(seedsHere('engine', [], interfaces), undefined)
+    assert.equal(localSeedsWarning('hosts', ['172.17.0.2:7946'], interfaces), undefined)
+    assert.equal(localSeedsWarning(undefined, ['172.17.0.2:7946'], interfaces), undefined)
+    assert.equal(localSeedsWarning('engine', [], interfaces), undefined)
   })
 })

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { ShownNode } from '../../src/cli/engine-view.ts'
-import type { ShownChild } from '../../src/cli/node-status.ts'
+import type { EngineNodeView } from '../../src/cli/engine-view.ts'
+import type { ReportedChild } from '../../src/cli/node-status.ts'
 import { renderNodes } from '../../src/cli/node-table.ts'
-import { hiddenBecause, type NodeReport } from '../../src/cli/status/node-report.ts'
+import { hiddenServiceReason, type NodeReport } from '../../src/cli/status/node-report.ts'
 import { renderReport } from '../../src/cli/status/render-report.ts'
-import { widthOf } from '../../src/cli/text-width.ts'
+import { displayWidth } from '../../src/cli/text-width.ts'
 
 const NOW = Date.parse('2030-01-01T00:01:00Z')
 const paint = (_: unknown, text: string): string => text
 const MISSING = 'image registry.example.org/team/a-very-long-name:2024.11.3 is not here'
 const HARD = 'join 10.99.99.99:7946: no answer, and a long tale of why that may well be so today'
 
-const child = (name: string, change: Partial<ShownChild> = {}): ShownChild => ({
+const child = (name: string, change: Partial<ReportedChild> = {}): ReportedChild => ({
   name,
   container: `${name}_app_the-container-of-the-shop`,
   image: 'registry.example.org/team/some-image:2024.11.3',
@@ -30,7 +30,7 @@ const children = [
   child('reports', { state: 'waiting', waiting_for: ['role mysql', 'role reporting-database'] }),
 ]
 
-const node: ShownNode = {
+const node: EngineNodeView = {
   id: 'the-database-of-the-shop-08b7fd.5e8b8f',
   node: 'the-database-of-the-shop-08b7fd',
   container: 'the-container-of-the-shop',
@@ -68,7 +68,8 @@ const squeezed = (text: string): string => text.replace(/\s+/g, '')
 
 /** Shown at any width: complete states, and reasons to their last word. */
 const assertReadable = (text: string, columns: number): void => {
-  for (const line of text.split('\n')) assert.ok(widthOf(line) <= columns, `${columns}: ${line}`)
+  for (const line of text.split('\n'))
+    assert.ok(displayWidth(line) <= columns, `${columns}: ${line}`)
   for (const state of ['running', 'backoff', 'waiting']) assert.match(text, new RegExp(`${state} `))
   for (const why of [MISSING, HARD, 'exited with code 3', 'role mysql, role reporting-database']) {
     assert.ok(squeezed(text).includes(squeezed(why)), `${columns}: ${why} in\n${text}`)
@@ -190,7 +191,7 @@ describe('the status of a node', () => {
   })
 
   test('names why its service is hidden', () => {
-    const of = (change: object) => hiddenBecause({ ...report, ...change })
+    const of = (change: object) => hiddenServiceReason({ ...report, ...change })
     assert.equal(of({ service_ip: '10.0.0.1' }), undefined)
     assert.equal(of({}), 'not running: crasher, a-child-of-a-very-long-name-indeed, reports')
     const five = ['a', 'b', 'c', 'd', 'e'].map((name) => child(name, { state: 'waiting' }))

@@ -1,5 +1,5 @@
 /** Stands for the command in bash and zsh: it knows a few nodes, a child and a context. */
-export const STAND_IN = `serfnode() { case "$*" in
+export const SERFNODE_STUB = `serfnode() { case "$*" in
   '__complete nodes') echo web1; echo web2 ;;
   '__complete targets') echo web1; echo web1/app ;;
   '__complete contexts') echo far ;;

@@ -20,7 +20,11 @@ export const container = (change: Partial<ContainerSummary>): ContainerSummary =
   ...change,
 })
 
-export const childOf = (owner: string, name: string, change: Partial<ContainerSummary> = {}) =>
+export const childContainer = (
+  owner: string,
+  name: string,
+  change: Partial<ContainerSummary> = {},
+) =>
   container({
     Id: `${owner[0]}${name}`,
     Names: [`/${name}_app`],
@@ -31,7 +35,7 @@ export const childOf = (owner: string, name: string, change: Partial<ContainerSu
   })
 
 /** An engine of these containers; files by container id and name. */
-export const engine = (
+export const fakeEngine = (
   all: ContainerSummary[],
   files: Record<string, object | Error>,
   log = '',

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { listedNode, showPorts, withoutPast } from '../../src/cli/commands/members.ts'
-import { parseTags, shownAnswer, withoutSuccess } from '../../src/cli/commands/query.ts'
+import { formatPorts, hideFormerMembers, toMemberView } from '../../src/cli/commands/members.ts'
+import { formatAnswer, parseTags, stripSuccessSuffix } from '../../src/cli/commands/query.ts'
 import { renderAgentLine } from '../../src/cli/logs/log-line.ts'
 import { mergeOrdered } from '../../src/cli/logs/merge.ts'
-import { createPrinter } from '../../src/cli/logs/printer.ts'
-import { createProgramText } from '../../src/cli/logs/program-text.ts'
+import { createLogPrinter } from '../../src/cli/logs/printer.ts'
+import { createProgramLineFormatter } from '../../src/cli/logs/program-text.ts'
 import { createLineSplitter } from '../../src/docker/log-lines.ts'
 import type { SerfMember } from '../../src/serf/client.ts'
 
@@ -75,7 +75,7 @@ describe('the lines of a log', () => {
     const shown = (columns?: number): string[] => {
       const lines: string[] = []
       const out = { ...plain, columns, line: (text = '') => lines.push(text) } as never
-      const printer = createPrinter({ out }, {}, false)
+      const printer = createLogPrinter({ out }, {}, false)
       const sources = [
         { containerId: '1', node: 'web-123456' },
         { containerId: '2', node: 'the-database-of-the-shop-08b7fd', child: 'mysql' },
@@ -107,13 +107,13 @@ describe('the lines of a log', () => {
       ['👩\u200d🚀 \ue0b0 \u202eabc', '👩\u200d🚀 \ue0b0 \\u{202e}abc'],
     ]
     for (const [text, coloured, without = coloured] of table) {
-      assert.equal(createProgramText(true)(text), coloured)
-      assert.equal(createProgramText(false)(text), without)
+      assert.equal(createProgramLineFormatter(true)(text), coloured)
+      assert.equal(createProgramLineFormatter(false)(text), without)
     }
   })
 
   test('of a program keep a colour that goes on, and leave none to others', () => {
-    const show = createProgramText(true)
+    const show = createProgramLineFormatter(true)
     const lines = ['\x1b[1m\x1b[31mError', '\tat x', 'end\x1b[39m', 'bold\x1b[22m', 'plain']
     assert.deepEqual(lines.map(show), [
       '\x1b[1m\x1b[31mError\x1b[0m',
@@ -165,7 +165,7 @@ const member = (change: Partial<SerfMember> = {}): SerfMember => ({
 
 describe('a member', () => {
   test('is shown under the names of NodeInfo', () => {
-    assert.deepEqual(listedNode(member()), {
+    assert.deepEqual(toMemberView(member()), {
       id: 'web-1.abcdef',
       name: 'web-1',
       role: 'web',
@@ -177,27 +177,30 @@ describe('a member', () => {
       ports: { '53/udp': ['53'], '80/tcp': ['8080'] },
       timestamp: '1700000000.5',
     })
-    assert.equal(showPorts({ '53/udp': ['53'], '80/tcp': ['8080', '80'] }), '53/udp, 8080->80, 80')
+    assert.equal(
+      formatPorts({ '53/udp': ['53'], '80/tcp': ['8080', '80'] }),
+      '53/udp, 8080->80, 80',
+    )
   })
 
   test('of more ports than its tags hold says how many more', () => {
     const tags = { ...member().tags, more_ports: '97.abcdefgh' }
-    const { ports, more_ports } = listedNode(member({ tags }))
+    const { ports, more_ports } = toMemberView(member({ tags }))
     assert.equal(more_ports, 97)
-    assert.equal(showPorts(ports, more_ports), '53/udp, 8080->80 and 97 more')
+    assert.equal(formatPorts(ports, more_ports), '53/udp, 8080->80 and 97 more')
   })
 
   test('without a service, or of plain serf, is one all the same', () => {
-    const { service_ip, role, serf_ip } = listedNode(member({ tags: {} }))
+    const { service_ip, role, serf_ip } = toMemberView(member({ tags: {} }))
     assert.deepEqual([service_ip, role, serf_ip], [undefined, 'no_role', '172.17.0.2'])
   })
 
   test('that left, or failed and is back, is only counted where people read', () => {
     const of = (name: string, status: SerfMember['status'], at: number) =>
-      listedNode(member({ name: `${name}.00000${at}`, status, tags: { ...member().tags, name } }))
+      toMemberView(member({ name: `${name}.00000${at}`, status, tags: { ...member().tags, name } }))
     const [web, db] = [of('web', 'alive', 1), of('db', 'failed', 2)]
-    assert.deepEqual(withoutPast([web, db]), { current: [web, db] })
-    const { current, past } = withoutPast([
+    assert.deepEqual(hideFormerMembers([web, db]), { current: [web, db] })
+    const { current, past } = hideFormerMembers([
       of('web', 'failed', 3),
       web,
       of('old', 'left', 4),
@@ -212,7 +215,7 @@ describe('a member', () => {
   })
 
   test('that sends hostile texts is shown, escaped and marked', () => {
-    const shown = listedNode(
+    const shown = toMemberView(
       member({ tags: { ...member().tags, role: 'x\n1.2.3.4 bank\u001b[2J', ip: '127.0.0.1\n' } }),
     )
     for (const text of Object.values(shown)) assert.doesNotMatch(String(text), /[\n\u001b]/)
@@ -222,17 +225,17 @@ describe('a member', () => {
 
 describe('a query', () => {
   test("loses 2015's word for success from its answers, and nothing else", () => {
-    assert.equal(withoutSuccess('{"ip":"1"}\n\nSUCCESS'), '{"ip":"1"}')
-    assert.equal(withoutSuccess('x\nSUCCESS'), 'x')
+    assert.equal(stripSuccessSuffix('{"ip":"1"}\n\nSUCCESS'), '{"ip":"1"}')
+    assert.equal(stripSuccessSuffix('x\nSUCCESS'), 'x')
     for (const text of ['SUCCESS', 'a SUCCESS', 'x\n\nERROR', 'SUCCESS\nx']) {
-      assert.equal(withoutSuccess(text), text)
+      assert.equal(stripSuccessSuffix(text), text)
     }
   })
 
   test('shows an answer without the newline at its end, and nothing that a terminal obeys', () => {
-    assert.equal(shownAnswer({ payload: '0.1 0.2\n' }), '0.1 0.2')
-    assert.equal(shownAnswer({ payload: 'a\nb\u001b[2J\n' }), 'a\nb\\x1b[2J')
-    assert.equal(shownAnswer({ payload_base64: '//4=' }), 'base64 //4=')
+    assert.equal(formatAnswer({ payload: '0.1 0.2\n' }), '0.1 0.2')
+    assert.equal(formatAnswer({ payload: 'a\nb\u001b[2J\n' }), 'a\nb\\x1b[2J')
+    assert.equal(formatAnswer({ payload_base64: '//4=' }), 'base64 //4=')
   })
 
   test('takes tags as key=value, the first = divides', () => {

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { printable, printableLines } from '../../src/cli/printable.ts'
 import { createScreen, type Screen } from '../../src/cli/screen.ts'
 import { type Column, renderTable } from '../../src/cli/table.ts'
-import { cut, cutMiddle, widthOf, wrap } from '../../src/cli/text-width.ts'
+import { displayWidth, truncate, truncateMiddle, wrap } from '../../src/cli/text-width.ts'
 
 type Row = { name: string; state: string; image: string; reason: string }
 
@@ -41,7 +41,8 @@ describe('a table', () => {
   test('is never wider than the screen, whatever the width', () => {
     const rows = [row(), row({ name: 'a'.repeat(70), reason: 'x'.repeat(300) }), row({ image: '' })]
     for (let width = 8; width <= 200; width++) {
-      for (const line of lines(rows, width)) assert.ok(widthOf(line) <= width, `${width}: ${line}`)
+      for (const line of lines(rows, width))
+        assert.ok(displayWidth(line) <= width, `${width}: ${line}`)
     }
   })
 
@@ -107,20 +108,20 @@ describe('a table', () => {
   test('lines up names of wide letters', () => {
     const [, first, second] = lines([row({ name: '日本' }), row({ name: 'abcd' })])
     assert.equal(
-      widthOf(first?.split('running')[0] ?? ''),
-      widthOf(second?.split('running')[0] ?? ''),
+      displayWidth(first?.split('running')[0] ?? ''),
+      displayWidth(second?.split('running')[0] ?? ''),
     )
-    assert.equal(cut('日本語', 5), '日本…')
+    assert.equal(truncate('日本語', 5), '日本…')
   })
 })
 
 describe('a text that is too long', () => {
   test('is cut at its end, and a name in its middle, since names begin alike', () => {
-    assert.equal(cut('the-database-08b7fd', 12), 'the-databas…')
-    assert.equal(cutMiddle('the-database-08b7fd', 12), 'the-da…8b7fd')
-    assert.equal(cutMiddle('日本語日本語', 8), '日本…語')
+    assert.equal(truncate('the-database-08b7fd', 12), 'the-databas…')
+    assert.equal(truncateMiddle('the-database-08b7fd', 12), 'the-da…8b7fd')
+    assert.equal(truncateMiddle('日本語日本語', 8), '日本…語')
     for (let width = 0; width < 20; width++) {
-      assert.ok(widthOf(cutMiddle('日a本b語c日d本e語', width)) <= width)
+      assert.ok(displayWidth(truncateMiddle('日a本b語c日d本e語', width)) <= width)
     }
   })
 

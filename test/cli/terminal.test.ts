@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { PassThrough } from 'node:stream'
 import { describe, test } from 'node:test'
 import { createScreen } from '../../src/cli/screen.ts'
-import { frameOf, withTerminal } from '../../src/cli/terminal.ts'
+import { renderFrame, withFullScreen } from '../../src/cli/terminal.ts'
 
 const ENTERED = '\u001b[?1049h\u001b[?25l\u001b[?7l'
 const LEFT = '\u001b[?7h\u001b[?25h\u001b[?1049l'
@@ -25,18 +25,18 @@ const untilAborted = (signal: AbortSignal): Promise<void> =>
 describe('a frame', () => {
   test('is drawn over the one before, and clears what that left', () => {
     assert.equal(
-      frameOf('one\ntwo\n', { columns: 80, rows: 24 }),
+      renderFrame('one\ntwo\n', { columns: 80, rows: 24 }),
       '\u001b[H\u001b[Kone\r\n\u001b[Ktwo\u001b[J',
     )
   })
 
   test('never scrolls: what has no room is counted', () => {
     const lines = Array.from({ length: 30 }, (_, at) => `line ${at}`).join('\n')
-    const shown = frameOf(lines, { columns: 80, rows: 10 }).split('\r\n')
+    const shown = renderFrame(lines, { columns: 80, rows: 10 }).split('\r\n')
     assert.equal(shown.length, 10)
     assert.match(shown[8] ?? '', /line 8$/)
     assert.match(shown[9] ?? '', /… 21 more lines/)
-    assert.equal(frameOf(lines, { columns: 80, rows: 30 }).split('\r\n').length, 30)
+    assert.equal(renderFrame(lines, { columns: 80, rows: 30 }).split('\r\n').length, 30)
   })
 })
 
@@ -44,7 +44,7 @@ describe('the terminal', () => {
   for (const key of ['q', 'Q', '\u0003', '\u0004']) {
     test(`is given back at ${JSON.stringify(key)}, and not before`, async () => {
       const { writes, raw, input, ...rest } = terminal()
-      const ended = withTerminal(
+      const ended = withFullScreen(
         { ...rest, signal: new AbortController().signal },
         async (draw, quit) => {
           draw('x')
@@ -66,12 +66,12 @@ describe('the terminal', () => {
   test('is given back when a signal ends it, and when it fails', async () => {
     const first = terminal()
     const stop = new AbortController()
-    await withTerminal({ ...first, signal: stop.signal }, async (_, quit) => {
+    await withFullScreen({ ...first, signal: stop.signal }, async (_, quit) => {
       setImmediate(() => stop.abort())
       await untilAborted(quit)
     })
     const second = terminal()
-    const failing = withTerminal({ ...second, signal: stop.signal }, async () => {
+    const failing = withFullScreen({ ...second, signal: stop.signal }, async () => {
       throw new Error('broken')
     })
     await assert.rejects(failing, /broken/)
@@ -84,7 +84,9 @@ describe('the terminal', () => {
   test('needs no keys: input that is no terminal is left alone', async () => {
     const { raw, writes, ...rest } = terminal()
     rest.stdin.isTTY = false
-    await withTerminal({ ...rest, signal: new AbortController().signal }, async (draw) => draw('x'))
+    await withFullScreen({ ...rest, signal: new AbortController().signal }, async (draw) =>
+      draw('x'),
+    )
     assert.deepEqual(raw, [])
     assert.equal(writes.at(-1), LEFT)
   })

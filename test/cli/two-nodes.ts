@@ -1,15 +1,15 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { open } from '../surfaces/http/ask.ts'
-import { serving, smallNode } from '../surfaces/http/small-node.ts'
+import { openRequest } from '../surfaces/http/ask.ts'
+import { createFakeNode, startServer } from '../surfaces/http/small-node.ts'
 import { serfnode } from './harness.ts'
 
 /** A node in which commands run, and another one that it can ask; `own` is who the first one is. */
 export const twoNodes = (own: { id: string; name: string }) => {
-  const [here, far] = [smallNode(), smallNode()]
+  const [here, far] = [createFakeNode(), createFakeNode()]
   const runDir = mkdtempSync(join(tmpdir(), 'sn-cli-far-'))
-  const served: Awaited<ReturnType<typeof serving>>[] = []
+  const served: Awaited<ReturnType<typeof startServer>>[] = []
   return {
     here,
     far,
@@ -17,13 +17,16 @@ export const twoNodes = (own: { id: string; name: string }) => {
     start: async (): Promise<void> => {
       writeFileSync(join(runDir, 'boot.json'), JSON.stringify(own))
       writeFileSync(join(runDir, 'own.json'), '{"Id":"c0ffee00dead","Name":"/own-container"}')
-      served.push(await serving(far), await serving(here, [], {}, join(runDir, 'control.sock')))
+      served.push(
+        await startServer(far),
+        await startServer(here, [], {}, join(runDir, 'control.sock')),
+      )
     },
     /** Asks the other one as the channel does it, without its encryption. */
     askFar: async (path: string, headers: object = {}) => {
       const [theirs] = served
       if (!theirs) throw new Error('not started')
-      const answer = await open(theirs, path, { headers: { ...headers } })
+      const answer = await openRequest(theirs, path, { headers: { ...headers } })
       return { status: answer.statusCode ?? 0, headers: answer.headers, body: answer }
     },
     run: (...argv: string[]) => serfnode(argv, { inNode: true, runDir }),

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { waitUp } from '../../src/cli/run/wait-up.ts'
+import { waitUntilUp } from '../../src/cli/run/wait-up.ts'
 import type { Docker } from '../../src/docker/client.ts'
 import { DockerError } from '../../src/docker/errors.ts'
 
-const quiet = { say: () => {}, rewrites: false, done: () => {} }
+const quiet = { update: () => {}, rewrites: false, done: () => {} }
 
 /** An engine that sees the container in these states, one after the other. */
 const engineOf = (states: { Running: boolean; Restarting: boolean; ExitCode: number }[]) =>
@@ -21,7 +21,7 @@ describe('a node that ends at its start', () => {
     const again = { Running: true, Restarting: false, ExitCode: 0 }
     const docker = engineOf([again, again, { Running: true, Restarting: true, ExitCode: 2 }])
     const { signal } = new AbortController()
-    const found = await waitUp(docker, 'node', { timeoutMs: 600_000, progress: quiet, signal })
+    const found = await waitUntilUp(docker, 'node', { timeoutMs: 600_000, progress: quiet, signal })
     assert.deepEqual(found, { type: 'ended', exitCode: 2 })
   })
 
@@ -35,7 +35,11 @@ describe('a node that ends at its start', () => {
         throw new DockerError(code, 'cannot exec in a stopped container')
       }
       const { signal } = new AbortController()
-      const found = await waitUp(docker, 'node', { timeoutMs: 600_000, progress: quiet, signal })
+      const found = await waitUntilUp(docker, 'node', {
+        timeoutMs: 600_000,
+        progress: quiet,
+        signal,
+      })
       assert.deepEqual(found, { type: 'ended', exitCode: 2 }, code)
     }
   })

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { watchChildren } from '../../src/cli/run/watch-children.ts'
 import { DockerError } from '../../src/docker/errors.ts'
 
-const quiet = { say: () => {}, rewrites: false, done: () => {} }
+const quiet = { update: () => {}, rewrites: false, done: () => {} }
 const { signal } = new AbortController()
 const node = { id: 'web.1', name: 'web', role: 'web', cluster: 'c', phase: 'up', warnings: [] }
 const app = { name: 'app', container: 'app_app_web', image: 'x', restarts: 0, warnings: [] }

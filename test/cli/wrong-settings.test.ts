@@ -5,9 +5,9 @@ import { after, test } from 'node:test'
 import { docker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { IMAGE } from '../support/images.ts'
-import { engineTest } from './engine.ts'
+import { createEngineFixture } from './engine.ts'
 
-const { cluster, folder, ok, container: name, end } = engineTest('cli-wrong')
+const { cluster, folder, ok, container: name, end } = createEngineFixture('cli-wrong')
 after(end)
 
 test('ps shows the mistake in the settings of a node that ends at each start', async () => {

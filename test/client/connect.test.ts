@@ -4,15 +4,15 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import type * as ours from '../../src/catalog/catalog.ts'
-import type { ChildStatus } from '../../src/children/status.ts'
+import type { TaskStatus } from '../../src/children/status.ts'
 import type * as theirs from '../../src/client/index.ts'
 import { ApiError, connect } from '../../src/client/index.ts'
 import { EventError } from '../../src/events/errors.ts'
 import type { EventRecord } from '../../src/events/types.ts'
 import { pause } from '../../src/lib/wait.ts'
-import { listed } from '../catalog/random.ts'
+import { listedMember } from '../catalog/random.ts'
 import { eventually } from '../support/eventually.ts'
-import { serving, smallNode } from '../surfaces/http/small-node.ts'
+import { createFakeNode, startServer } from '../surfaces/http/small-node.ts'
 
 /** The first `count` items. */
 const take = async <T>(items: AsyncIterable<T>, count: number): Promise<T[]> => {
@@ -29,13 +29,13 @@ describe('the client', () => {
     const fits: {
       member(one: ours.Member): theirs.Member
       service(one: ours.NodeInfo): theirs.Service
-      child(one: ChildStatus): theirs.Child
+      child(one: TaskStatus): theirs.Child
       event(one: EventRecord): theirs.EventRecord
     } = { member: (one) => one, service: (one) => one, child: (one) => one, event: (one) => one }
     // The other way round: the node has each field and state of a child that the client declares.
     const childHas: {
-      field(one: keyof theirs.Child): keyof ChildStatus
-      state(one: theirs.Child['state']): ChildStatus['state']
+      field(one: keyof theirs.Child): keyof TaskStatus
+      state(one: theirs.Child['state']): TaskStatus['state']
     } = { field: (one) => one, state: (one) => one }
     assert.ok(fits && childHas)
   })
@@ -51,8 +51,8 @@ describe('the client', () => {
   })
 
   test('reads members, services, the node, its children and events', async () => {
-    const node = smallNode()
-    await using served = await serving(node)
+    const node = createFakeNode()
+    await using served = await startServer(node)
     const client = connect(served)
     node.heard()
     assert.deepEqual(
@@ -77,8 +77,8 @@ describe('the client', () => {
   })
 
   test('raises events with text, bytes or JSON, and tells a refusal by its code', async () => {
-    const node = smallNode()
-    await using served = await serving(node)
+    const node = createFakeNode()
+    await using served = await startServer(node)
     const client = connect(served)
     await client.raise('a')
     await client.raise('b', 'text')
@@ -100,13 +100,13 @@ describe('the client', () => {
   })
 
   test('asks, and gives answers as they come', async () => {
-    const node = smallNode()
+    const node = createFakeNode()
     node.behave.answers = async function* () {
       yield { type: 'answer', id: 'a.1', name: 'a', payload: Buffer.from('3') }
       yield { type: 'answer', id: 'b.1', name: 'b', payload: Buffer.from([0xff]) }
       yield { type: 'end', answered: 2, none: 1, silent: [{ id: 'c.1', name: 'c' }] }
     }
-    await using served = await serving(node)
+    await using served = await startServer(node)
     const client = connect(served)
     const options = { role: 'web', timeoutMs: 500 }
     const [first, second, end] = await take(client.ask('load', 'now', options), 3)
@@ -119,19 +119,19 @@ describe('the client', () => {
   })
 
   test('watches: what is there, then every change, also over a restart of the agent', async () => {
-    const node = smallNode('first')
-    const served = await serving(node)
+    const node = createFakeNode('first')
+    const served = await startServer(node)
     const client = connect(served)
     const seen: number[] = []
     const watching = (async () => {
       for await (const { members } of client.watch('members')) seen.push(members.length)
     })()
     await eventually(() => assert.deepEqual(seen, [2]))
-    node.catalog.apply([listed(1)])
+    node.catalog.apply([listedMember(1)])
     await eventually(() => assert.deepEqual(seen, [2, 1]))
     await served[Symbol.asyncDispose]()
-    const next = smallNode('second')
-    await using again = await serving(next, [], {}, served.socketPath)
+    const next = createFakeNode('second')
+    await using again = await startServer(next, [], {}, served.socketPath)
     assert.ok(again)
     await eventually(() => assert.deepEqual(seen, [2, 1, 2]))
     client.close()
@@ -139,8 +139,8 @@ describe('the client', () => {
   })
 
   test('streams on after a restart of the agent: no event is lost, the catalog is read anew', async () => {
-    const node = smallNode('first')
-    const served = await serving(node)
+    const node = createFakeNode('first')
+    const served = await startServer(node)
     const client = connect(served)
     const seen: string[] = []
     const streaming = (async () => {
@@ -158,7 +158,7 @@ describe('the client', () => {
     node.heard()
     const expected = node.api.events.history.last
     node.api.life = 'second'
-    await using again = await serving(node, [], {}, served.socketPath)
+    await using again = await startServer(node, [], {}, served.socketPath)
     assert.ok(again)
     await eventually(() => assert.equal(seen.at(-1), `event ${expected}`))
     const events = seen.filter((each) => each.startsWith('event'))
@@ -176,7 +176,7 @@ describe('the client', () => {
   })
 
   test('close ends calls, watches and streams', async () => {
-    await using served = await serving(smallNode())
+    await using served = await startServer(createFakeNode())
     const client = connect(served)
     const seen: unknown[] = []
     const watching = (async () => {
@@ -193,7 +193,7 @@ describe('the client', () => {
   })
 
   test('takes many calls at once without a warning to the program', async (t) => {
-    await using served = await serving(smallNode())
+    await using served = await startServer(createFakeNode())
     const warnings: string[] = []
     const keep = ({ message }: Error) => warnings.push(message)
     process.on('warning', keep)
@@ -241,8 +241,8 @@ describe('the client', () => {
   })
 
   test('reads what another node has to tell, by way of this one', async () => {
-    const node = smallNode()
-    await using served = await serving(node)
+    const node = createFakeNode()
+    await using served = await startServer(node)
     const client = connect({ ...served, node: 'web-2' })
     assert.deepEqual(await client.node(), { from: 'far' })
     await assert.rejects(client.raise('deploy'), { status: 405, code: 'method' })
@@ -255,8 +255,8 @@ describe('the client', () => {
   })
 
   test('brings its token, and ends a watch that it may not have', async () => {
-    const node = smallNode()
-    await using served = await serving(node, [], { token: 'a-token-of-many-letters' })
+    const node = createFakeNode()
+    await using served = await startServer(node, [], { token: 'a-token-of-many-letters' })
     const client = connect({ ...served, token: 'a-token-of-many-letters' })
     assert.equal((await client.node()).name, 'web-1')
     client.close()

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import {
-  type AcquireOptions,
+  type AcquireSecretOptions,
   acquireSecret,
   type SecretEngine,
 } from '../../src/cluster/acquire-secret.ts'
-import { epochsOf, newSecret } from '../../src/cluster/secret.ts'
-import type { KeptSecret } from '../../src/cluster/state.ts'
+import { newSecret, toKeyEpochs } from '../../src/cluster/secret.ts'
+import type { SavedSecret } from '../../src/cluster/state.ts'
 import { encodeToken } from '../../src/cluster/token.ts'
 import { pause } from '../../src/lib/wait.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
-const kept = (cluster = 'default'): KeptSecret => ({ ...newSecret(), cluster })
+const kept = (cluster = 'default'): SavedSecret => ({ ...newSecret(), cluster })
 
-const acquire = (options: Partial<AcquireOptions>) => {
-  const saved: KeptSecret[] = []
+const acquire = (options: Partial<AcquireSecretOptions>) => {
+  const saved: SavedSecret[] = []
   const waiting: string[] = []
   const result = acquireSecret({
     cluster: 'default',
@@ -24,7 +24,7 @@ const acquire = (options: Partial<AcquireOptions>) => {
     own: undefined,
     engine: undefined,
     save: async (secret) => void saved.push(secret),
-    log: keptLog(),
+    log: recordingLogger(),
     onWaiting: (message) => waiting.push(message),
     signal: AbortSignal.timeout(60_000),
     retryMs: 5,
@@ -33,7 +33,7 @@ const acquire = (options: Partial<AcquireOptions>) => {
   return { result, saved, waiting }
 }
 
-const engineWith = (secrets: KeptSecret[]): SecretEngine => ({
+const engineWith = (secrets: SavedSecret[]): SecretEngine => ({
   secretsOfOthers: async () => secrets,
   alone: async (found) => {
     await found()
@@ -56,7 +56,7 @@ describe('the cluster secret', () => {
   })
 
   test('that is damaged is never founded anew: it is awaited, and that is said', async () => {
-    const secrets: KeptSecret[] = []
+    const secrets: SavedSecret[] = []
     for (const engine of [undefined, engineWith([])]) {
       const stop = new AbortController()
       const { result, saved, waiting } = acquire({ own: 'damaged', engine, signal: stop.signal })
@@ -74,7 +74,7 @@ describe('the cluster secret', () => {
   })
 
   test('of a token and of the own state is the younger one of the two, with the older keys', async () => {
-    const own = { ...kept(), ...epochsOf(2, [1]) }
+    const own = { ...kept(), ...toKeyEpochs(2, [1]) }
     const tokenOf = (epoch: number) => [encodeToken({ secret: own.secret, epoch, seeds: [] })]
     const old = acquire({ tokens: tokenOf(0), own })
     const { epoch, epochs } = await old.result
@@ -106,7 +106,7 @@ describe('the cluster secret', () => {
   })
 
   test('is never founded when a peer is named: the node waits, says how to go on, and takes it later', async () => {
-    const secrets: KeptSecret[] = []
+    const secrets: SavedSecret[] = []
     const { result, saved, waiting } = acquire({ hasPeer: true, engine: engineWith(secrets) })
     await eventually(() => assert.equal(waiting.length, 1))
     await pause(30)
@@ -119,7 +119,7 @@ describe('the cluster secret', () => {
   })
 
   test('is one for twenty nodes that start at the same moment on one engine', async () => {
-    const disks: KeptSecret[] = []
+    const disks: SavedSecret[] = []
     let held = false
     const engine: SecretEngine = {
       secretsOfOthers: async () => {
@@ -135,7 +135,7 @@ describe('the cluster secret', () => {
         return true
       },
     }
-    const save = async (secret: KeptSecret) => {
+    const save = async (secret: SavedSecret) => {
       await pause(Math.random() * 4)
       disks.push(secret)
     }

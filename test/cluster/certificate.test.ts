@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { describe, test } from 'node:test'
 import { connect, createServer } from 'node:tls'
-import { forwardCertificate } from '../../src/cluster/certificate.ts'
+import { createProxyCertificate } from '../../src/cluster/certificate.ts'
 
 const partsOf = (pem: string) => ({ cert: pem, key: pem, ca: pem })
 
@@ -12,12 +12,12 @@ describe('the certificate of a cluster', () => {
   const secret = randomBytes(32)
 
   test('is the same on every node, and another one in another cluster', () => {
-    assert.equal(forwardCertificate(secret), forwardCertificate(Buffer.from(secret)))
-    assert.notEqual(forwardCertificate(secret), forwardCertificate(randomBytes(32)))
+    assert.equal(createProxyCertificate(secret), createProxyCertificate(Buffer.from(secret)))
+    assert.notEqual(createProxyCertificate(secret), createProxyCertificate(randomBytes(32)))
   })
 
   test('holds at all times, for the names of ports alone', () => {
-    const read = new X509Certificate(forwardCertificate(secret))
+    const read = new X509Certificate(createProxyCertificate(secret))
     assert.ok(Date.parse(read.validFrom) < Date.UTC(2001))
     assert.ok(Date.parse(read.validTo) > Date.UTC(9000))
     assert.equal(read.checkHost('5432.port.serfnode'), '*.port.serfnode')
@@ -25,7 +25,7 @@ describe('the certificate of a cluster', () => {
   })
 
   test('proves both sides to each other, and refuses that of another cluster', async () => {
-    const ends = partsOf(forwardCertificate(secret))
+    const ends = partsOf(createProxyCertificate(secret))
     const server = createServer(
       { ...ends, requestCert: true, rejectUnauthorized: true },
       (socket) => socket.end('hello'),
@@ -39,8 +39,8 @@ describe('the certificate of a cluster', () => {
       return Buffer.concat(await socket.toArray()).toString()
     }
     try {
-      assert.equal(await ask(forwardCertificate(secret)), 'hello')
-      const stranger = ask(forwardCertificate(randomBytes(32)))
+      assert.equal(await ask(createProxyCertificate(secret)), 'hello')
+      const stranger = ask(createProxyCertificate(randomBytes(32)))
       assert.notEqual(await stranger.catch(() => 'refused'), 'hello')
     } finally {
       server.close()

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createClock } from '../../src/cluster/clock.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { createClusterClock } from '../../src/cluster/clock.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const HOUR = 3_600_000
 const NOON = Date.UTC(2026, 0, 1, 12)
@@ -13,9 +13,9 @@ const clockOf = (behind: number, others: string[] = []) => {
   const problems: (string | undefined)[] = []
   const asked: string[] = []
   const ended = new AbortController()
-  const log = keptLog()
+  const log = recordingLogger()
   const now = () => NOON + host.steady - 10_000 - host.behind
-  const clock = createClock({
+  const clock = createClusterClock({
     started: { told: now(), steady: host.steady },
     now,
     steady: () => host.steady,

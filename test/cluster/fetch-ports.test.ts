@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Ports, WantedPorts } from '../../src/catalog/catalog.ts'
+import type { IncompletePorts, Ports } from '../../src/catalog/catalog.ts'
 import { digestPorts } from '../../src/catalog/more-ports.ts'
-import { answerPart, askPart, readAsked } from '../../src/catalog/port-parts.ts'
+import {
+  encodeChunkRequest,
+  encodePortChunk,
+  parseChunkRequest,
+} from '../../src/catalog/port-parts.ts'
 import { type FetchPortsOptions, fetchPorts } from '../../src/cluster/fetch-ports.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const ports = (count: number, step = 2): Ports =>
   Object.fromEntries(
@@ -14,14 +18,14 @@ const ports = (count: number, step = 2): Ports =>
       return [`${port}/udp`, [port]]
     }),
   )
-const want = (id: string, all: Ports): WantedPorts => ({
+const want = (id: string, all: Ports): IncompletePorts => ({
   id,
   count: Object.keys(all).length,
   digest: digestPorts(all),
 })
 /** What an honest member says that has these ports. */
 const honest = (all: Ports) => (payload: string) => {
-  const answer = answerPart(readAsked(JSON.parse(payload))!, all)
+  const answer = encodePortChunk(parseChunkRequest(JSON.parse(payload))!, all)
   return answer === undefined ? undefined : Buffer.from(answer)
 }
 
@@ -34,8 +38,8 @@ const start = (members: Record<string, Answer>, part: Partial<FetchPortsOptions>
   const asked: string[] = []
   const learnt = new Map<string, Ports>()
   const problems: (string | undefined)[] = []
-  const log = keptLog()
-  let wanted: readonly WantedPorts[] = []
+  const log = recordingLogger()
+  let wanted: readonly IncompletePorts[] = []
   let wake = () => {}
   const done = fetchPorts({
     self: 'self.000000',
@@ -68,7 +72,7 @@ const start = (members: Record<string, Answer>, part: Partial<FetchPortsOptions>
     },
     ...part,
   })
-  const become = (next: readonly WantedPorts[]): void => {
+  const become = (next: readonly IncompletePorts[]): void => {
     wanted = next
     wake()
   }
@@ -157,7 +161,7 @@ describe('fetching ports', () => {
       () => Buffer.from('{"code":"80t"}'),
       () => Buffer.from('{"code":"1-65535t"}'),
       () => Buffer.from('{"code":"","next":0}'),
-      () => honest(all)(askPart({ digest: digestPorts(all), from: 0 })),
+      () => honest(all)(encodeChunkRequest({ digest: digestPorts(all), from: 0 })),
     ]
     for (const liar of liars) {
       const fetcher = start({ liar, a: honest(all) })

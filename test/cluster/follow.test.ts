@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type FollowedSerf, follow, type SerfMessage } from '../../src/cluster/follow.ts'
+import { type FollowedSerf, followSerf, type SerfMessage } from '../../src/cluster/follow.ts'
 import { pause } from '../../src/lib/wait.ts'
-import { waker } from '../../src/lib/waker.ts'
+import { createWaker } from '../../src/lib/waker.ts'
 import type { SerfEvent, SerfMember } from '../../src/serf/client.ts'
-import { readLogLine, type SerfLogLine } from '../../src/serf/log-line.ts'
+import { parseLogLine, type SerfLogLine } from '../../src/serf/log-line.ts'
 import { eventually } from '../support/eventually.ts'
 
 const never = (signal: AbortSignal): Promise<void> => pause(1e9, signal)
@@ -38,7 +38,7 @@ const run = (serf: FollowedSerf, pollMs = 1e9) => {
   const messages: SerfMessage[] = []
   let applied = 0
   const updated: string[] = []
-  const done = follow({
+  const done = followSerf({
     serf,
     apply: () => {
       applied++
@@ -72,8 +72,8 @@ describe('following Serf', () => {
     const serf = fakeSerf({
       async *logLines(signal) {
         await pause(20)
-        yield readLogLine('2026/01/01 00:00:00 [INFO] agent.ipc: Accepted client')
-        yield readLogLine('2026/01/01 00:00:00 [INFO] serf: EventMemberFailed: db-1 10.0.0.1')
+        yield parseLogLine('2026/01/01 00:00:00 [INFO] agent.ipc: Accepted client')
+        yield parseLogLine('2026/01/01 00:00:00 [INFO] serf: EventMemberFailed: db-1 10.0.0.1')
         await never(signal)
       },
     })
@@ -88,7 +88,7 @@ describe('following Serf', () => {
     const serf = fakeSerf({
       async *logLines(signal) {
         await pause(20)
-        yield readLogLine('2026/01/01 00:00:00 [INFO] serf: EventMemberFailed: a bad one 10.0.0.1')
+        yield parseLogLine('2026/01/01 00:00:00 [INFO] serf: EventMemberFailed: a bad one 10.0.0.1')
         await never(signal)
       },
     })
@@ -147,7 +147,7 @@ describe('following Serf', () => {
 
 describe('a wish to look again', () => {
   test('that came before the wait ends it at once, and many count as one', async () => {
-    const wake = waker()
+    const wake = createWaker()
     const { signal } = new AbortController()
     wake.now()
     wake.now()

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { decideFounding, type FoundingNote } from '../../src/cluster/founding.ts'
+import { decideFounding, type FoundingProgress } from '../../src/cluster/founding.ts'
 
-type Node = { id: string; note?: FoundingNote; isUp?: boolean; lead?: string }
+type Node = { id: string; note?: FoundingProgress; isUp?: boolean; lead?: string }
 type Known = { founders?: number; remembered?: readonly Node[]; hasNames?: boolean }
 
 const memberOf = ({ id, note, isUp, lead }: Node) => ({

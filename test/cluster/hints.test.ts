@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createHints, namesExpression } from '../../src/cluster/hints.ts'
-import { readLogLine } from '../../src/serf/log-line.ts'
+import { createChangedMembers, toNamesPattern } from '../../src/cluster/hints.ts'
+import { parseLogLine } from '../../src/serf/log-line.ts'
 
 const after = (...lines: string[]) => {
-  const hints = createHints()
-  for (const line of lines) hints.line(readLogLine(line))
+  const hints = createChangedMembers()
+  for (const line of lines) hints.line(parseLogLine(line))
   return hints.take()
 }
 
@@ -27,7 +27,7 @@ describe('what Serf tells of members', () => {
       assert.equal(after(line(name)), undefined, name)
     }
     assert.equal(after(...Array.from({ length: 17 }, (_, at) => line(`n${at}`))), undefined)
-    const hints = createHints()
+    const hints = createChangedMembers()
     hints.members([{ name: 'web\n' }])
     assert.equal(hints.take(), undefined)
     hints.members([])
@@ -35,14 +35,14 @@ describe('what Serf tells of members', () => {
   })
 
   test('is taken once', () => {
-    const hints = createHints()
+    const hints = createChangedMembers()
     hints.members([{ name: 'web.000001' }])
     assert.deepEqual(hints.take(), ['web.000001'])
     assert.deepEqual(hints.take(), [])
   })
 
   test('makes an expression that fits just these names', () => {
-    const fits = new RegExp(`^(?:${namesExpression(['a.1', 'b-2'])})$`)
+    const fits = new RegExp(`^(?:${toNamesPattern(['a.1', 'b-2'])})$`)
     assert.deepEqual(
       ['a.1', 'b-2', 'ax1', 'a.12', 'b'].filter((name) => fits.test(name)),
       ['a.1', 'b-2'],

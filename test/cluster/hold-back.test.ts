@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MemberStatus } from '../../src/catalog/member.ts'
-import { createHoldBack } from '../../src/cluster/split/hold-back.ts'
+import { createFlapFilter } from '../../src/cluster/split/hold-back.ts'
 import type { ProbeState } from '../../src/peer/probes.ts'
 
 const member = (status: MemberStatus) => ({
@@ -22,7 +22,7 @@ const showing = () => {
     misses: 5,
   }
   const world = { now: 0, shown: 'alive' as MemberStatus, probe }
-  const hold = createHoldBack({
+  const hold = createFlapFilter({
     hasFailed: () => world.shown === 'failed',
     probes: { of: () => world.probe },
     now: () => world.now,

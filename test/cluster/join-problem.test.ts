@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { joinProblem } from '../../src/cluster/join-problem.ts'
+import { describeJoinFailure } from '../../src/cluster/join-problem.ts'
 import { SerfError } from '../../src/serf/client.ts'
 import { join } from '../../src/serf/commands/join.ts'
 
 test('a port that is not of Serf is said to be one', () => {
   const said = (text: string) => {
     const error = new SerfError('refused', text, { facts: join.facts?.(0, text) ?? {} })
-    return joinProblem('10.0.0.5:80', error)
+    return describeJoinFailure('10.0.0.5:80', error)
   }
   assert.match(said('Remote state is not encrypted'), /^10\.0\.0\.5:80 .*not a Serf port .*7946/)
   for (const text of ['EOF', 'read tcp 10.0.0.1:5->10.0.0.5:80: i/o timeout']) {

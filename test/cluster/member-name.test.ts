@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { isMemberName, isName, isRole } from '../../src/catalog/fields.ts'
-import { placeOfTask } from '../../src/children/swarm-task.ts'
-import { nameOf, newId } from '../../src/cluster/member-name.ts'
+import { isMemberName, isValidNodeName, isValidRole } from '../../src/catalog/fields.ts'
+import { swarmTaskSlot } from '../../src/children/swarm-task.ts'
+import { defaultNodeName, newMemberId } from '../../src/cluster/member-name.ts'
 import { loadSettings } from '../../src/config/load-settings.ts'
 
 const TRIED = [
@@ -50,8 +50,8 @@ describe('what a node may be called', () => {
     for (const text of TRIED) {
       const role = (await accepted({ ROLE: text }))?.role
       const name = (await accepted({ NODE_NAME: text }))?.node_name
-      if (role !== undefined) assert.ok(isRole(role), `role ${role}`)
-      if (name !== undefined) assert.ok(isName(name), `name ${name}`)
+      if (role !== undefined) assert.ok(isValidRole(role), `role ${role}`)
+      if (name !== undefined) assert.ok(isValidNodeName(name), `name ${name}`)
       if (role !== undefined) taken++
       if (name !== undefined) taken++
     }
@@ -62,9 +62,9 @@ describe('what a node may be called', () => {
     for (const text of TRIED) {
       const role = (await accepted({ ROLE: text }))?.role
       if (role === undefined) continue
-      const name = nameOf(role, 'abcdef0123456789')
-      assert.ok(isName(name), `${name} of ${role}`)
-      assert.ok(isMemberName(newId(name)))
+      const name = defaultNodeName(role, 'abcdef0123456789')
+      assert.ok(isValidNodeName(name), `${name} of ${role}`)
+      assert.ok(isMemberName(newMemberId(name)))
     }
   })
 
@@ -73,10 +73,11 @@ describe('what a node may be called', () => {
       'com.docker.swarm.task.id': id,
       'com.docker.swarm.task.name': `${place}.${id}`,
     })
-    const named = (id: string, place: string) => nameOf('x', id, placeOfTask(labelsOf(id, place)))
+    const named = (id: string, place: string) =>
+      defaultNodeName('x', id, swarmTaskSlot(labelsOf(id, place)))
     assert.equal(named('ab1', 'shop_web.3'), 'shop_web-3')
     assert.equal(named('cd2', 'shop_web.3'), 'shop_web-3')
     assert.match(named('ab1', `${'long'.repeat(15)}.12`), /^long.{43}-12$/)
-    assert.equal(placeOfTask({}), undefined)
+    assert.equal(swarmTaskSlot({}), undefined)
   })
 })

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCatalog, type MemberStatus } from '../../src/catalog/catalog.ts'
-import { noticeNames } from '../../src/cluster/name-notice.ts'
+import { watchDuplicateNames } from '../../src/cluster/name-notice.ts'
 import { pause } from '../../src/lib/wait.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const member = (id: string, addr: string, status: MemberStatus = 'alive') => ({
   name: id,
@@ -21,8 +21,8 @@ const noticing = (holdMs: number) => {
   catalog.apply([own])
   const told: (string | undefined)[] = []
   const ended = new AbortController()
-  const log = keptLog()
-  const done = noticeNames({
+  const log = recordingLogger()
+  const done = watchDuplicateNames({
     self: own.name,
     catalog,
     onProblem: (problem) => told.push(problem),

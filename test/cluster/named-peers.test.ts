@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { namesAnother } from '../../src/cluster/named-peers.ts'
+import { hasExplicitPeer } from '../../src/cluster/named-peers.ts'
 import { loadSettings } from '../../src/config/load-settings.ts'
 
 test('the name of all tasks of a service may be this node alone, any other peer is somebody else', async () => {
   const named = async (PEER: string): Promise<boolean> => {
     const { settings } = await loadSettings({ env: { PEER }, readFile: async () => '' })
-    return namesAnother(settings)
+    return hasExplicitPeer(settings)
   }
   assert.equal(await named('tasks.web'), false)
   assert.equal(await named('tasks.web,db'), true)

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, test } from 'node:test'
-import type { NodeNote } from '../../src/cluster/engine-nodes.ts'
-import { createNeighbours } from '../../src/cluster/neighbours.ts'
+import type { NeighbourBootRecord } from '../../src/cluster/engine-nodes.ts'
+import { createNeighbourFinder } from '../../src/cluster/neighbours.ts'
 
 type Listed = {
   id: string
   ip: string
-  note: NodeNote | undefined
+  note: NeighbourBootRecord | undefined
   isRunning?: boolean
   /** Of its network, new at each start. */
   endpoint?: string
 }
 
-const note = (serf_ip: string, change: NodeNote = {}): NodeNote => ({
+const note = (serf_ip: string, change: NeighbourBootRecord = {}): NeighbourBootRecord => ({
   cluster: 'c',
   serf_ip,
   serf_port: 7946,
@@ -26,7 +26,7 @@ describe('the other nodes on the engine', () => {
   let members: string[] = []
   let now = 0
   const open = () =>
-    createNeighbours({
+    createNeighbourFinder({
       cluster: 'c',
       started: 1_000,
       nodes: async () =>

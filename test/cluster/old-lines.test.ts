@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createOldLines } from '../../src/cluster/old-lines.ts'
-import { readLogLine } from '../../src/serf/log-line.ts'
+import { createReplayedLineFilter } from '../../src/cluster/old-lines.ts'
+import { parseLogLine } from '../../src/serf/log-line.ts'
 
 const SINCE = Date.UTC(2026, 10, 23, 18, 0, 1, 500)
-const at = (time: string) => readLogLine(`2026/11/23 ${time} [WARN] memberlist: something\n`)
+const at = (time: string) => parseLogLine(`2026/11/23 ${time} [WARN] memberlist: something\n`)
 
 describe("lines of Serf's log", () => {
   test('are old until one is of the second in which it was asked, or later', () => {
-    const isOld = createOldLines(SINCE)
+    const isOld = createReplayedLineFilter(SINCE)
     assert.equal(isOld(at('17:59:59')), true)
     assert.equal(isOld(at('18:00:00')), true)
-    assert.equal(isOld(readLogLine('without a time')), false)
+    assert.equal(isOld(parseLogLine('without a time')), false)
     assert.equal(isOld(at('18:00:00')), true)
     assert.equal(isOld(at('18:00:01')), false)
     // A clock that is set back makes nothing old.
@@ -26,7 +26,7 @@ describe("lines of Serf's log", () => {
     })
     for (const zone of ['UTC', 'Asia/Tokyo', 'America/Los_Angeles']) {
       process.env['TZ'] = zone
-      const isOld = createOldLines(SINCE)
+      const isOld = createReplayedLineFilter(SINCE)
       assert.deepEqual([isOld(at('18:00:00')), isOld(at('18:00:02'))], [true, false], zone)
     }
   })

@@ -1,11 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { createCatalog, type ListedMember } from '../../src/catalog/catalog.ts'
-import { createReachAnswer, type ReachAnswerOptions } from '../../src/cluster/reach-answer.ts'
-import { checkReach, problemOf, REACH_QUERY } from '../../src/cluster/reach-check.ts'
+import {
+  createReachabilityResponder,
+  type ReachabilityResponderOptions,
+} from '../../src/cluster/reach-answer.ts'
+import {
+  checkReachability,
+  describeUnreachable,
+  REACHABILITY_QUERY,
+} from '../../src/cluster/reach-check.ts'
 import type { QueryRequest } from '../../src/serf/client.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const SELF = 'web-1.aaaaaa'
 const PEER = 'db-1.bbbbbb'
@@ -29,9 +36,9 @@ const node = (t: TestContext, answers: Answers) => {
   catalog.apply(MEMBERS)
   const asked: string[] = []
   const problems: (string | undefined)[] = []
-  const log = keptLog()
+  const log = recordingLogger()
   const run = () =>
-    checkReach({
+    checkReachability({
       self: SELF,
       reach: 'engine',
       catalog,
@@ -58,13 +65,13 @@ const node = (t: TestContext, answers: Answers) => {
 }
 
 /** One that is asked; it reaches 10.0.0.5 only. */
-const asked = (rest: Partial<ReachAnswerOptions> = {}) => {
+const asked = (rest: Partial<ReachabilityResponderOptions> = {}) => {
   const catalog = createCatalog({ self: PEER })
   catalog.apply(MEMBERS)
   const replies: string[] = []
   const tried: string[] = []
-  const log = keptLog()
-  const take = createReachAnswer({
+  const log = recordingLogger()
+  const take = createReachabilityResponder({
     members: () => catalog.snapshot().members,
     respond: async (_, payload) => void replies.push(Buffer.from(payload).toString()),
     answers: async (address) => {
@@ -82,7 +89,7 @@ const untilAsked = (asked: readonly string[], times: number) =>
     if (asked.length < times) throw new Error(`asked ${asked.length} times`)
   })
 
-const query = (payload: string, name = REACH_QUERY) =>
+const query = (payload: string, name = REACHABILITY_QUERY) =>
   ({ type: 'query', id: 1, name, ltime: 1, payload: Buffer.from(payload) }) as const
 
 describe('a node that has joined', () => {
@@ -137,16 +144,19 @@ describe('a node that has joined', () => {
   test('takes silence for not being reached only when it comes twice', async () => {
     const heard = { unreached: [], silent: ['db-1'] }
     const own = { addr: '10.0.0.5', port: 7950, reach: 'engine' as const }
-    assert.equal(problemOf(own, heard, false), undefined)
-    assert.match(problemOf(own, heard, true) ?? '', /not reachable from db-1, which did not answer/)
-    assert.equal(problemOf(own, { ...heard, silent: [] }, true), undefined)
+    assert.equal(describeUnreachable(own, heard, false), undefined)
+    assert.match(
+      describeUnreachable(own, heard, true) ?? '',
+      /not reachable from db-1, which did not answer/,
+    )
+    assert.equal(describeUnreachable(own, { ...heard, silent: [] }, true), undefined)
   })
 
   test('is told to publish nothing more when it is to be reached from other hosts', () => {
     const own = { addr: '10.0.0.5', port: 7950, reach: 'hosts' as const }
     const what = 'let TCP and UDP port 7950 through to this host, or correct SERF_IP'
     const said = (unreached: string[], silent: string[]) =>
-      problemOf(own, { unreached, silent }, true)
+      describeUnreachable(own, { unreached, silent }, true)
     assert.equal(said(['db-1'], []), `10.0.0.5:7950 is not reachable from db-1: ${what}`)
     assert.equal(
       said([], ['db-1']),
@@ -216,7 +226,12 @@ describe('a node that is asked', () => {
   test('leaves all other messages to the others', () => {
     const { take } = asked()
     assert.equal(take(query('{}', 'load')), false)
-    const event = { type: 'user', name: REACH_QUERY, ltime: 1, payload: Buffer.alloc(0) } as const
+    const event = {
+      type: 'user',
+      name: REACHABILITY_QUERY,
+      ltime: 1,
+      payload: Buffer.alloc(0),
+    } as const
     assert.equal(take(event as never), false)
   })
 })

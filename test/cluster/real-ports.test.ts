@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { Ports } from '../../src/catalog/catalog.ts'
-import { acceptPorts, digestPorts } from '../../src/catalog/more-ports.ts'
-import { askPart, readPart } from '../../src/catalog/port-parts.ts'
-import { tellablePorts } from '../../src/catalog/port-ranges.ts'
-import { askMember } from '../../src/cluster/ask-member.ts'
-import { answerQuery } from '../../src/events/answers.ts'
+import { digestPorts, verifyPorts } from '../../src/catalog/more-ports.ts'
+import { encodeChunkRequest, parsePortChunk } from '../../src/catalog/port-parts.ts'
+import { advertisablePorts } from '../../src/catalog/port-ranges.ts'
+import { queryMember } from '../../src/cluster/ask-member.ts'
+import { answerBuiltinQuery } from '../../src/events/answers.ts'
 import type { SerfConnection, SerfEvent } from '../../src/serf/client.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 import { type RunningSerf, startSerf } from '../support/serf.ts'
 
 /** As long as a member name may be: it is carried with each answer. */
 const ID = 'n'.repeat(128)
-const ALL: Ports = tellablePorts(
+const ALL: Ports = advertisablePorts(
   Object.fromEntries(
     Array.from({ length: 2_000 }, (_, at) => [`${10_000 + at * 7}/udp`, [`${50_000 + at * 3}`]]),
   ),
@@ -61,14 +61,14 @@ describe('three real serfs, of which one has more ports than its tags tell', () 
     for await (const event of events) {
       if (event.type !== 'query') continue
       asked[at]! += 1
-      const text = answerQuery(event.name, Buffer.from(event.payload).toString(), OWN)
+      const text = answerBuiltinQuery(event.name, Buffer.from(event.payload).toString(), OWN)
       if (at === 1 && text !== undefined) {
         await connection.respond(event.id, Buffer.from(text)).catch((error) => refused.push(error))
       }
     }
   }
   const ask = async (payload: string): Promise<Uint8Array> => {
-    const answer = await askMember(
+    const answer = await queryMember(
       connections[0]!,
       { id: ID, name: 'ports', payload },
       ended.signal,
@@ -81,14 +81,14 @@ describe('three real serfs, of which one has more ports than its tags tell', () 
     const digest = digestPorts(ALL)
     let code = ''
     for (let from: number | undefined = 0; from !== undefined; ) {
-      const part = readPart(await ask(askPart({ digest, from })), from)
+      const part = parsePortChunk(await ask(encodeChunkRequest({ digest, from })), from)
       assert.ok(part)
       code += part.code
       from = part.next
     }
     const count = Object.keys(ALL).length
     assert.ok(count > 1_300)
-    assert.deepEqual(acceptPorts({ id: ID, count, digest }, code), ALL)
+    assert.deepEqual(verifyPorts({ id: ID, count, digest }, code), ALL)
     assert.ok(asked[1]! > 15)
     assert.equal(asked[2], 0)
   })
@@ -99,9 +99,9 @@ describe('three real serfs, of which one has more ports than its tags tell', () 
   })
 
   test('it is silent when it has others than those asked for', async () => {
-    const payload = askPart({ digest: 'abcdefgh', from: 0 })
+    const payload = encodeChunkRequest({ digest: 'abcdefgh', from: 0 })
     const request = { id: ID, name: 'ports', payload }
-    assert.equal(await askMember(connections[0]!, request, ended.signal), undefined)
+    assert.equal(await queryMember(connections[0]!, request, ended.signal), undefined)
     assert.deepEqual(refused, [])
   })
 })

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createRefusals } from '../../src/cluster/refusals.ts'
-import { readLogLine } from '../../src/serf/log-line.ts'
+import { createRefusalTracker } from '../../src/cluster/refusals.ts'
+import { parseLogLine } from '../../src/serf/log-line.ts'
 
 const line = (what: string, from = '10.0.0.9:51234') =>
-  readLogLine(`2026/11/23 16:00:00 [ERR] memberlist: ${what} from=${from}\n`)
+  parseLogLine(`2026/11/23 16:00:00 [ERR] memberlist: ${what} from=${from}\n`)
 const OTHER_KEY = 'failed to receive: No installed keys could decrypt the message'
 const PACKET = 'Decrypt packet failed: No installed keys could decrypt the message'
 const NO_KEY = 'failed to receive: Encryption is configured but remote state is not encrypted'
 
 describe('what Serf refuses', () => {
   test('is said once for each source and reason, in words, and counted', () => {
-    const refusals = createRefusals(() => 0)
+    const refusals = createRefusalTracker(() => 0)
     const said = [OTHER_KEY, OTHER_KEY, NO_KEY, PACKET, PACKET].map(
       (what) => refusals.line(line(what))?.message,
     )
@@ -28,7 +28,7 @@ describe('what Serf refuses', () => {
 
   test('is said again after ten minutes', () => {
     let now = 0
-    const refusals = createRefusals(() => now)
+    const refusals = createRefusalTracker(() => now)
     assert.ok(refusals.line(line(OTHER_KEY)))
     now = 599_999
     assert.equal(refusals.line(line(OTHER_KEY)), undefined)
@@ -38,7 +38,7 @@ describe('what Serf refuses', () => {
 
   test('from thousands of made-up sources is counted, and named for a few', () => {
     let now = 0
-    const refusals = createRefusals(() => now)
+    const refusals = createRefusalTracker(() => now)
     let said = 0
     for (let at = 0; at < 10_000; at++) {
       if (refusals.line(line(PACKET, `10.1.${at >> 8}.${at & 255}:1`))) said++
@@ -51,14 +51,14 @@ describe('what Serf refuses', () => {
   })
 
   test('is nothing else that Serf says', () => {
-    const refusals = createRefusals(() => 0)
+    const refusals = createRefusalTracker(() => 0)
     for (const text of [
       '2026/11/23 16:00:00 [INFO] serf: EventMemberJoin: a.1 10.0.0.1',
       '2026/11/23 16:00:00 [WARN] memberlist: Refuting a suspect message (from: a.1)',
       `2026/11/23 16:00:00 [ERR] memberlist: ${'x'.repeat(100_000)}`,
       '',
     ]) {
-      assert.equal(refusals.line(readLogLine(text)), undefined)
+      assert.equal(refusals.line(parseLogLine(text)), undefined)
     }
     assert.deepEqual(refusals.counts(), { 'other-key': 0, 'no-key': 0, unreadable: 0 })
   })

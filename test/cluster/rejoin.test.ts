@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { rejoin } from '../../src/cluster/rejoin.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const AT = { serf_ip: '10.0.0.1', serf_port: 7946 }
 
@@ -16,10 +16,10 @@ const rejoined = async (
     steps.push(name)
     if (name === fails) throw new Error('the disk is full')
   }
-  const log = keptLog()
+  const log = recordingLogger()
   const moved = await rejoin({
     name: 'web',
-    told: AT,
+    advertised: AT,
     hasProblem,
     reach: async () => {
       steps.push('reach')

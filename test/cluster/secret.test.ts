@@ -3,11 +3,11 @@ import { describe, test } from 'node:test'
 import {
   channelKey,
   clusterId,
-  epochsOf,
   gossipKey,
   gossipKeys,
-  MOST_EPOCHS,
+  MAX_KEYRING_SIZE,
   newSecret,
+  toKeyEpochs,
 } from '../../src/cluster/secret.ts'
 
 const secret = Buffer.alloc(32, 7)
@@ -42,9 +42,9 @@ describe('a ring of epochs', () => {
   })
 
   test('is in order, without doubles, and never loses the one in use', () => {
-    assert.deepEqual(epochsOf(2, [5, 2, 0, 5]), { epoch: 2, epochs: [0, 2, 5] })
-    const long = epochsOf(0, [1, 2, 3, 4, 5])
+    assert.deepEqual(toKeyEpochs(2, [5, 2, 0, 5]), { epoch: 2, epochs: [0, 2, 5] })
+    const long = toKeyEpochs(0, [1, 2, 3, 4, 5])
     assert.deepEqual(long, { epoch: 0, epochs: [0, 3, 4, 5] })
-    assert.equal(long.epochs.length, MOST_EPOCHS)
+    assert.equal(long.epochs.length, MAX_KEYRING_SIZE)
   })
 })

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type SecretsHereOptions, secretsHere } from '../../src/cluster/secrets-here.ts'
+import { type EngineSecretsOptions, readEngineSecrets } from '../../src/cluster/secrets-here.ts'
 import { serializeSecret } from '../../src/cluster/state.ts'
 import { DockerError } from '../../src/docker/errors.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const SECRET = serializeSecret({ cluster: 'c', secret: Buffer.alloc(32, 7), epoch: 0, epochs: [0] })
 
 /** The secrets that are found, and in which nodes; of `files` an error is thrown. */
 const found = async (files: Record<string, string | undefined | Error>, stopped = ['']) => {
   const looks: string[] = []
-  const options: SecretsHereOptions = {
+  const options: EngineSecretsOptions = {
     cluster: 'c',
     nodes: async () =>
       Object.keys(files).map((id) => ({
@@ -26,9 +26,9 @@ const found = async (files: Record<string, string | undefined | Error>, stopped 
       if (file instanceof Error) throw file
       return file
     },
-    log: keptLog(),
+    log: recordingLogger(),
   }
-  return { count: (await secretsHere(options)).length, looks }
+  return { count: (await readEngineSecrets(options)).length, looks }
 }
 
 describe('the secret of other nodes on the engine', () => {

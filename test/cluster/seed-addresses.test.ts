@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { newSecret } from '../../src/cluster/secret.ts'
-import { seedAddresses } from '../../src/cluster/seed-addresses.ts'
+import { resolveSeedAddresses } from '../../src/cluster/seed-addresses.ts'
 import { encodeToken } from '../../src/cluster/token.ts'
 
 test('seeds are the addresses of PEER and of the tokens, but for containers of this engine', async () => {
@@ -19,11 +19,14 @@ test('seeds are the addresses of PEER and of the tokens, but for containers of t
     { type: 'address' as const, host: 'localhost', port: 7946 },
     { type: 'token' as const, token },
   ]
-  const found = await seedAddresses({ peers }, isHere)
+  const found = await resolveSeedAddresses({ peers }, isHere)
   assert.deepEqual(
     found.filter((address) => address !== '::1'),
     ['10.0.0.6', '127.0.0.1', '10.0.0.7', '10.0.0.8'],
   )
   assert.deepEqual(names, ['db', 'localhost'])
-  assert.deepEqual(await seedAddresses({ peers: [], token }, isHere), ['10.0.0.7', '10.0.0.8'])
+  assert.deepEqual(await resolveSeedAddresses({ peers: [], token }, isHere), [
+    '10.0.0.7',
+    '10.0.0.8',
+  ])
 })

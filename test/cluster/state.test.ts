@@ -3,8 +3,13 @@ import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { epochsOf, newSecret } from '../../src/cluster/secret.ts'
-import { parseSecret, readSecret, saveSecret, setDamagedAside } from '../../src/cluster/state.ts'
+import { newSecret, toKeyEpochs } from '../../src/cluster/secret.ts'
+import {
+  backUpDamagedSecret,
+  parseSecret,
+  readSecret,
+  saveSecret,
+} from '../../src/cluster/state.ts'
 
 describe("a node's state", () => {
   let dir: string
@@ -23,7 +28,7 @@ describe("a node's state", () => {
   })
 
   test('holds all epochs of the gossip key, and one alone when it is of before there were several', async () => {
-    const secret = { ...newSecret(), ...epochsOf(4, [3]), cluster: 'default' }
+    const secret = { ...newSecret(), ...toKeyEpochs(4, [3]), cluster: 'default' }
     await saveSecret(secret, dir)
     assert.deepEqual(await readSecret(dir), secret)
     const { secret: bytes, cluster } = secret
@@ -42,8 +47,8 @@ describe("a node's state", () => {
 
   test('that is damaged can be set aside, and is not lost when another one takes its place', async () => {
     await writeFile(join(dir, 'secret.json'), 'half a sec')
-    await setDamagedAside(dir)
-    await setDamagedAside(dir)
+    await backUpDamagedSecret(dir)
+    await backUpDamagedSecret(dir)
     assert.equal(await readSecret(dir), undefined)
     assert.equal(await readFile(join(dir, 'secret.json.damaged'), 'utf8'), 'half a sec')
   })

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type JoinOptions, stayJoined } from '../../src/cluster/stay-joined.ts'
+import { type StayJoinedOptions, stayJoined } from '../../src/cluster/stay-joined.ts'
 import { deferred } from '../../src/lib/deferred.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 type Member = { id: string; name: string; addr: string; port: number; status: string }
 const member = (n: number, status = 'alive'): Member => ({
@@ -22,12 +22,12 @@ const lost =
 /** Runs the given number of rounds and tells what was joined and how long each wait would be. */
 const rounds = async (
   count: number,
-  options: Partial<JoinOptions>,
+  options: Partial<StayJoinedOptions>,
   ended = new AbortController(),
 ) => {
   const joined: string[] = []
   const waits: number[] = []
-  const log = keptLog()
+  const log = recordingLogger()
   let now = LONG_AGO
   await stayJoined({
     self: 'm1',
@@ -60,7 +60,7 @@ const seeds = async () => ({
   unknown: [],
 })
 
-const warned = (log: ReturnType<typeof keptLog>): string[] =>
+const warned = (log: ReturnType<typeof recordingLogger>): string[] =>
   log.lines.filter(({ level }) => level === 'warn').map(({ message }) => message)
 
 describe('staying joined', () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createTagTeller, type TagTellerOptions } from '../../src/cluster/tag-teller.ts'
+import { createTagPublisher, type TagPublisherOptions } from '../../src/cluster/tag-teller.ts'
 import { pause } from '../../src/lib/wait.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const facts = (port: string, visible = true) => ({
   name: 'web-1',
@@ -16,13 +16,13 @@ const facts = (port: string, visible = true) => ({
   ...(visible ? { service_ip: '10.0.0.1' } : {}),
 })
 
-const teller = (part: Partial<TagTellerOptions> = {}) => {
+const teller = (part: Partial<TagPublisherOptions> = {}) => {
   const sent: { set: Record<string, string>; remove: string[] }[] = []
   const written: Record<string, string>[] = []
-  const tags = createTagTeller({
+  const tags = createTagPublisher({
     write: async (tags) => void written.push(tags),
     send: async (change) => void sent.push(change),
-    log: keptLog(),
+    log: recordingLogger(),
     ...part,
   })
   return { ...tags, sent, written }
@@ -35,15 +35,15 @@ describe('telling tags', () => {
       write: async () => void order.push('write'),
       send: async () => void order.push('send'),
     })
-    await tags.tell(facts('80'))
-    await tags.tell(facts('80'))
+    await tags.publish(facts('80'))
+    await tags.publish(facts('80'))
     assert.deepEqual(order, ['write', 'send'])
   })
 
   test('takes the tags of a service back when it is hidden', async () => {
     const tags = teller()
-    await tags.tell(facts('80'))
-    await tags.tell(facts('80', false))
+    await tags.publish(facts('80'))
+    await tags.publish(facts('80', false))
     const isRemoved = (at: number) =>
       ['service', 'service_port', 'ports'].map((tag) => tags.sent[at]?.remove.includes(tag))
     assert.deepEqual([isRemoved(0), isRemoved(1)], [Array(3).fill(false), Array(3).fill(true)])
@@ -52,9 +52,9 @@ describe('telling tags', () => {
   test('takes back each tag that is not there for ever', async () => {
     const tags = teller()
     const passing = { peer_port: '1', forwarder_port: '2', out: '80', epoch: '3' }
-    await tags.tell({ ...facts('80'), ...passing, lead: '4', founded: '1' })
+    await tags.publish({ ...facts('80'), ...passing, lead: '4', founded: '1' })
     const told = Object.keys(tags.sent[0]?.set ?? {})
-    await tags.tell(facts('80', false))
+    await tags.publish(facts('80', false))
     const { set, remove } = tags.sent[1] ?? { set: {}, remove: [] }
     assert.deepEqual(
       told.filter((tag) => !(tag in set) && !remove.includes(tag)),
@@ -65,10 +65,10 @@ describe('telling tags', () => {
 
   test('replaces what was told, and tells nothing for the first time that way', async () => {
     const tags = teller()
-    await tags.retell({ ...facts('80'), epoch: '1' })
+    await tags.republish({ ...facts('80'), epoch: '1' })
     assert.deepEqual(tags.sent, [])
-    await tags.tell(facts('80'))
-    await tags.retell({ ...facts('80'), epoch: '1' })
+    await tags.publish(facts('80'))
+    await tags.republish({ ...facts('80'), epoch: '1' })
     assert.deepEqual(
       tags.sent.map(({ set }) => set['epoch']),
       [undefined, '1'],
@@ -77,7 +77,7 @@ describe('telling tags', () => {
 
   test('tells the newest only when changes come faster than serf takes them', async () => {
     const tags = teller({ write: () => pause(5) })
-    await Promise.all(['1', '2', '3', '4'].map((port) => tags.tell(facts(port))))
+    await Promise.all(['1', '2', '3', '4'].map((port) => tags.publish(facts(port))))
     const last = tags.sent.at(-1)?.set['ports']
     assert.equal(last, '4t4')
     assert.ok(tags.sent.length <= 2)
@@ -90,20 +90,20 @@ describe('telling tags', () => {
         if (tries++ === 0) throw new Error('ENOSPC')
       },
     })
-    await tags.tell(facts('80'))
+    await tags.publish(facts('80'))
     assert.equal(tags.sent.length, 1)
     await eventually(() => assert.equal(tries, 2))
   })
 
   test('says once how many ports have no room in the tags, and which nobody learns of', async () => {
-    const log = keptLog()
+    const log = recordingLogger()
     const tags = teller({ log })
     const ports = Object.fromEntries(
       Array.from({ length: 100 }, (_, at) => [`${20_000 + at}/udp`, [`${20_000 + at}`]]),
     )
     const crowded = { ...facts('80'), ports: { ...ports, '80/sctp': ['80'] } }
-    await tags.tell(crowded)
-    await tags.tell(crowded)
+    await tags.publish(crowded)
+    await tags.publish(crowded)
     const warnings = log.lines.filter(({ level }) => level === 'warn')
     assert.equal(warnings.length, 2)
     assert.match(warnings[0]?.message ?? '', /^this node has more ports than fit into its tags/)
@@ -122,7 +122,7 @@ describe('telling tags', () => {
         sent.push(set['ports'] ?? '')
       },
     })
-    await tags.tell(facts('80'))
+    await tags.publish(facts('80'))
     assert.deepEqual(sent, [])
     isUp = true
     await tags.again()

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { itselfMessage } from '../../src/cluster/take-secret.ts'
+import { describeSelfPeer } from '../../src/cluster/take-secret.ts'
 
 test('a node that waits for nobody but itself says so', () => {
   const own = { serf_ip: '10.0.0.5', serf_port: 7950, bind_port: 7946 }
   const message = (...hosts: string[]) =>
-    itselfMessage({
+    describeSelfPeer({
       settings: {
         peers: hosts.map((host) => ({ type: 'address', host, port: 7946 })),
         cluster: 'c',

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCatalog } from '../../src/catalog/catalog.ts'
-import { createUdpNotice } from '../../src/cluster/udp-notice.ts'
-import { readLogLine } from '../../src/serf/log-line.ts'
+import { createBlockedUdpDetector } from '../../src/cluster/udp-notice.ts'
+import { parseLogLine } from '../../src/serf/log-line.ts'
 import { eventually } from '../support/eventually.ts'
 
 const line = (id: string) =>
-  readLogLine(
+  parseLogLine(
     `2026/01/01 00:00:00 [WARN] memberlist: Was able to connect to ${id} over TCP but UDP probes failed, network may be misconfigured`,
   )
 
@@ -15,13 +15,13 @@ test('the fallback of Serf to TCP is said at its third time, and its end when Se
   const tags = { name: 'db-1' }
   catalog.apply([{ name: 'db-1.bbbbbb', addr: '10.0.0.6', port: 7946, status: 'alive', tags }])
   const told: [string, string | undefined][] = []
-  const notice = createUdpNotice({
+  const notice = createBlockedUdpDetector({
     members: () => catalog.snapshot().members,
     onProblem: (id, problem) => told.push([id, problem]),
     overMs: 30,
   })
   for (const one of [
-    readLogLine('memberlist: Suspect db-1.bbbbbb has failed'),
+    parseLogLine('memberlist: Suspect db-1.bbbbbb has failed'),
     line('nobody.cccccc'),
     line('a b'),
   ]) {
@@ -56,7 +56,7 @@ for (const [others, seconds] of [
       }),
     )
     const told: (string | undefined)[] = []
-    const notice = createUdpNotice({
+    const notice = createBlockedUdpDetector({
       members: () => catalog.snapshot().members,
       onProblem: (_, problem) => told.push(problem),
     })

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { openProject } from '../../src/compose/open-project.ts'
-import { ConfigError, createFindings, formatProblem } from '../../src/config/config-error.ts'
+import { ConfigError, createDiagnostics, formatProblem } from '../../src/config/config-error.ts'
 
 /** What is said of a project with these files, a line each. */
 const saidOf = async (files: Record<string, string>): Promise<string[]> => {
-  const findings = createFindings()
+  const findings = createDiagnostics()
   await openProject({
     folder: '/app',
     env: {},

@@ -4,14 +4,14 @@ import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { describe, test } from 'node:test'
 import { openProject } from '../../src/compose/open-project.ts'
-import { mapTexts, type Tree } from '../../src/compose/tree.ts'
-import { createFindings } from '../../src/config/config-error.ts'
+import { type ComposeValue, mapStrings } from '../../src/compose/tree.ts'
+import { createDiagnostics } from '../../src/config/config-error.ts'
 
 const CASES = resolve(import.meta.dirname, 'cases')
 
 /** The project in `folder`, which is seen as /project. */
 const read = async (folder: string) => {
-  const findings = createFindings()
+  const findings = createDiagnostics()
   const project = await openProject({
     folder: '/project',
     profiles: ['debug'],
@@ -32,10 +32,10 @@ describe('a Compose file', () => {
   for (const name of readdirSync(CASES)) {
     test(`is read as Compose reads it: ${name}`, async () => {
       const folder = join(CASES, name)
-      const answer: Tree = JSON.parse(readFileSync(join(folder, 'answer.json'), 'utf8'))
+      const answer: ComposeValue = JSON.parse(readFileSync(join(folder, 'answer.json'), 'utf8'))
       const project = await read(folder)
       // A dollar is written twice in a Compose file.
-      const shown = mapTexts(project, (text) => text.replaceAll('$', '$$$$'))
+      const shown = mapStrings(project, (text) => text.replaceAll('$', '$$$$'))
       assert.deepEqual(JSON.parse(JSON.stringify(shown)), answer)
     })
   }

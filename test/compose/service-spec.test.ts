@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { openProject } from '../../src/compose/open-project.ts'
-import type { Project } from '../../src/compose/project.ts'
-import { refusals } from '../../src/compose/refusals.ts'
-import { type ImageFacts, serviceSpec } from '../../src/compose/service-spec.ts'
-import { createFindings } from '../../src/config/config-error.ts'
+import type { ComposeProject } from '../../src/compose/project.ts'
+import { findUnsupported } from '../../src/compose/refusals.ts'
+import { type ServiceImageInfo, toServiceSpec } from '../../src/compose/service-spec.ts'
+import { createDiagnostics } from '../../src/config/config-error.ts'
 
-const IMAGE: ImageFacts = {
+const IMAGE: ServiceImageInfo = {
   id: 'sha256:1',
   mark: 'mark',
   arch: 'amd64',
@@ -14,8 +14,8 @@ const IMAGE: ImageFacts = {
   ports: ['80/tcp'],
 }
 
-const projectOf = async (text: string): Promise<Project> => {
-  const findings = createFindings()
+const projectOf = async (text: string): Promise<ComposeProject> => {
+  const findings = createDiagnostics()
   const project = await openProject({
     folder: '/shop',
     env: {},
@@ -29,7 +29,10 @@ const projectOf = async (text: string): Promise<Project> => {
 }
 
 const specOf = async (service: string, { image = IMAGE, more = '' } = {}) =>
-  serviceSpec(await projectOf(`services:\n  web: ${service}\n${more}`), 'web', { image, files: [] })
+  toServiceSpec(await projectOf(`services:\n  web: ${service}\n${more}`), 'web', {
+    image,
+    files: [],
+  })
 
 describe('a service of a Compose file', () => {
   test('is what the engine is asked for', async () => {
@@ -102,7 +105,7 @@ describe('a service of a Compose file', () => {
       'x-serfnode: {on_cut: most}\nservices: {a: {image: x, deploy: {placement: {constraints: [a=b]}}}}',
     )
     assert.match(
-      refusals(wrong).join(),
+      findUnsupported(wrong).join(),
       /"a=b" is not a constraint such as.*expected both or majority/,
     )
   })
@@ -122,7 +125,7 @@ services:
   c: {image: x, network_mode: host, secrets: [s]}
 secrets: {s: {external: true}}`)
     assert.deepEqual(
-      refusals(project).map((line) => line.split(':')[0]),
+      findUnsupported(project).map((line) => line.split(':')[0]),
       ['services.a.dns', 'services.a.network_mode', 'services.b.container_name', 'secrets.s'],
     )
   })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const TOKEN = 'a-token-of-many-letters'
 const files = { '/run/token': `${TOKEN}\n`, '/run/short': 'short', '/run/two': `${TOKEN} ${TOKEN}` }
@@ -74,7 +74,7 @@ describe('the settings of the HTTP API', () => {
   ]
   for (const [env, message] of WRONG) {
     test(`refused: ${Object.entries(env).join(' ')}`, async () => {
-      const [problem = ''] = await problemsOf('', { env, files })
+      const [problem = ''] = await loadProblems('', { env, files })
       assert.match(problem, message)
       assert.ok(!problem.includes(TOKEN))
     })
@@ -82,7 +82,7 @@ describe('the settings of the HTTP API', () => {
 
   test('a child at the published port is refused, and a token for nothing is said', async () => {
     const text = 'children: {web: {image: a, expose: [7381]}}'
-    const [problem = ''] = await problemsOf(text, { env: PUBLISHED, files })
+    const [problem = ''] = await loadProblems(text, { env: PUBLISHED, files })
     assert.match(problem, /SERFNODE_API_PUBLISH: child "web" has port 7381/)
     const env = { SERFNODE_API_TOKEN_FILE: '/run/token' }
     const { warnings } = await load('', { env, files })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { ConfigError } from '../../src/config/config-error.ts'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const IMAGE = "an image's name such as nginx:1.27"
 const PORT = 'a port such as "8080:80", "80" or "127.0.0.1:8080:80/udp"'
@@ -223,13 +223,13 @@ const bad: Record<string, [string, ...string[]]> = {
 describe('a wrong serfnode.yml', () => {
   for (const [what, [text, ...lines]] of Object.entries(bad)) {
     test(`${what} is refused at its place`, async () => {
-      assert.deepEqual(await problemsOf(text), lines)
+      assert.deepEqual(await loadProblems(text), lines)
     })
   }
 
   test('ten mistakes are shown and the others counted', async () => {
     const text = Array.from({ length: 25 }, (_, index) => `k${index}: 1`).join('\n')
-    const lines = await problemsOf(text)
+    const lines = await loadProblems(text)
     assert.equal(lines.length, 11)
     assert.equal(lines[0], 'serfnode.yml:1:1: unknown key "k0"')
     assert.equal(lines[10], 'and 15 others')
@@ -238,7 +238,7 @@ describe('a wrong serfnode.yml', () => {
   test('mistakes come in the order of the file, those of the environment first', async () => {
     const text =
       'children:\n  web: {image: a, links: db}\n  app: {image: a, x: 1}\nserfnode: {y: 1}\n'
-    const lines = await problemsOf(text, { env: { SERF_PORT: 'x' } })
+    const lines = await loadProblems(text, { env: { SERF_PORT: 'x' } })
     const places = lines.map((line) => line.split(': ')[0])
     assert.deepEqual(places, [
       'environment',
@@ -259,13 +259,13 @@ describe('a wrong serfnode.yml', () => {
 
   test('the place of a value behind an anchor is where it is written', async () => {
     const text = 'x-port: &port 99999\nchildren:\n  web: {image: a, ports: [*port]}\n'
-    const [line] = await problemsOf(text)
+    const [line] = await loadProblems(text)
     assert.match(line!, /^serfnode.yml:1:15: children.web.ports\[0\]: found 99999/)
   })
 
   test('lines count alike with \\r\\n and a byte order mark', async () => {
-    const lines = await problemsOf('\ufeffserfnode: {}\r\nchildren:\r\n  web:\r\n    imge: a\r\n')
+    const lines = await loadProblems('\ufeffserfnode: {}\r\nchildren:\r\n  web:\r\n    imge: a\r\n')
     assert.match(lines[0]!, /^serfnode.yml:4:5: children.web: unknown key "imge"/)
-    assert.deepEqual(await problemsOf('\ufeffx: 1'), ['serfnode.yml:1:1: unknown key "x"'])
+    assert.deepEqual(await loadProblems('\ufeffx: 1'), ['serfnode.yml:1:1: unknown key "x"'])
   })
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const childOf = async (lines: string) => {
   const { settings } = await load(`children:\n  app:\n    image: a\n${lines}\n  db: {image: b}`)
@@ -9,7 +9,7 @@ const childOf = async (lines: string) => {
   return { ...app, order: settings.children.map(({ name }) => name).join(' ') }
 }
 const problemOf = async (line: string): Promise<string> =>
-  (await problemsOf(`children:\n  app:\n    image: a\n    ${line}\n`)).join('; ')
+  (await loadProblems(`children:\n  app:\n    image: a\n    ${line}\n`)).join('; ')
 
 describe('the health check of a child', () => {
   const cases: [string, object][] = [
@@ -74,7 +74,7 @@ describe('depends_on', () => {
     )
     const { settings: other } = await load(awaited(', restart: "no"'))
     assert.equal(other.children[0]?.restart.policy, 'no')
-    const [problem = ''] = await problemsOf(awaited(', restart: always'))
+    const [problem = ''] = await loadProblems(awaited(', restart: always'))
     assert.match(problem, /"job" never completes.*write restart: on-failure there/)
   })
 
@@ -94,6 +94,6 @@ describe('depends_on', () => {
   test('may not go in a circle, in a list neither', async () => {
     const text =
       'children:\n- a: {image: x, depends_on: [b]}\n- b: {image: x, depends_on: [a]}\n- c: {image: x}'
-    assert.match((await problemsOf(text)).join(), /cycle a -> b -> a/)
+    assert.match((await loadProblems(text)).join(), /cycle a -> b -> a/)
   })
 })

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { commandWords, splitWords } from '../../src/config/command-words.ts'
-import { Advice } from '../../src/config/shape.ts'
-import { textValue } from '../../src/config/yaml-value.ts'
+import { commandParser, splitCommand } from '../../src/config/command-words.ts'
+import { Hint } from '../../src/config/shape.ts'
+import { stringValue } from '../../src/config/yaml-value.ts'
 import { load } from './load.ts'
 
 describe('a command', () => {
@@ -21,7 +21,7 @@ describe('a command', () => {
       [`echo "#" # no comment`]: ['echo', '#', '#', 'no', 'comment'],
     }
     for (const [command, words] of Object.entries(table)) {
-      assert.deepEqual(splitWords(command), words, command)
+      assert.deepEqual(splitCommand(command), words, command)
     }
   })
 
@@ -33,7 +33,7 @@ describe('a command', () => {
       "'a\\\nb'": ['a\\\nb'],
     }
     for (const [command, words] of Object.entries(table)) {
-      assert.deepEqual(splitWords(command), words, command)
+      assert.deepEqual(splitCommand(command), words, command)
     }
   })
 
@@ -58,13 +58,13 @@ describe('a command', () => {
 
   test('with an open quote, a last backslash or an operator is refused', () => {
     for (const command of ['"a', "it's", 'a\\', 'a | b', 'a > b', 'a &', 'a 2>&1']) {
-      assert.ok(splitWords(command) instanceof Advice, command)
+      assert.ok(splitCommand(command) instanceof Hint, command)
     }
   })
 
   test('that is empty stays empty, to take away what the image has', () => {
     assert.deepEqual(
-      commandWords.read(textValue('', 'X', { report: () => {}, warn: () => {} })),
+      commandParser.read(stringValue('', 'X', { report: () => {}, warn: () => {} })),
       [],
     )
   })

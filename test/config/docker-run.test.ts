@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ChildSettings } from '../../src/config/types.ts'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const childOf = async (DOCKER_RUN: string, text = ''): Promise<ChildSettings> => {
   const { settings } = await load(text, { env: { DOCKER_RUN, FROM_NODE: 'yes' }, files: FILES })
@@ -181,13 +181,13 @@ const bad: Record<string, string> = {
 
 describe('a wrong DOCKER_RUN', () => {
   test('of any length is refused', async () => {
-    const lines = await problemsOf('', { env: { DOCKER_RUN: `-${'i'.repeat(100_000)}x` } })
+    const lines = await loadProblems('', { env: { DOCKER_RUN: `-${'i'.repeat(100_000)}x` } })
     assert.match(lines.join(), /option "-x" is not supported for a child/)
   })
 
   for (const [DOCKER_RUN, line] of Object.entries(bad)) {
     test(`${DOCKER_RUN} is refused with its place`, async () => {
-      assert.deepEqual(await problemsOf('', { env: { DOCKER_RUN } }), [
+      assert.deepEqual(await loadProblems('', { env: { DOCKER_RUN } }), [
         `environment: DOCKER_RUN${line}`,
       ])
     })
@@ -195,7 +195,7 @@ describe('a wrong DOCKER_RUN', () => {
 
   test('and a child of its name in the file is refused', async () => {
     const env = { DOCKER_RUN: 'busybox', DOCKER_NAME: 'app' }
-    assert.deepEqual(await problemsOf('children: {app: {image: a}}', { env }), [
+    assert.deepEqual(await loadProblems('children: {app: {image: a}}', { env }), [
       'environment: DOCKER_RUN: child "app" is in serfnode.yml too; give another DOCKER_NAME',
     ])
   })
@@ -209,7 +209,7 @@ describe('a wrong DOCKER_RUN', () => {
       '-e =hidden b',
       '-l io.serfnode.a=hidden b',
     ]) {
-      const lines = await problemsOf('', { env: { DOCKER_RUN } })
+      const lines = await loadProblems('', { env: { DOCKER_RUN } })
       assert.match(lines.join(), /^environment: DOCKER_RUN/)
       assert.doesNotMatch(lines.join(), /hidden/)
     }
@@ -217,7 +217,7 @@ describe('a wrong DOCKER_RUN', () => {
 
   test('does not hand the token of the cluster to the child', async () => {
     const env = { DOCKER_RUN: '-e TOKEN b', TOKEN: 'SN1-0a1b2c3d-Zm9vYmFyYmF6cXV4' }
-    assert.deepEqual(await problemsOf('', { env }), [
+    assert.deepEqual(await loadProblems('', { env }), [
       "environment: DOCKER_RUN, character 1: -e: TOKEN holds the cluster's token, which no child may have",
     ])
   })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { describe, test } from 'node:test'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const YML = 'children: {web: {image: a, env_file: web.env}}'
 
@@ -14,7 +14,7 @@ const read = async (text: string, env: Record<string, string> = {}) => {
 }
 
 const refusalsOf = (text: string): Promise<string[]> =>
-  problemsOf(YML, { files: { '/app/web.env': text } })
+  loadProblems(YML, { files: { '/app/web.env': text } })
 
 const NO_NAME =
   'found no name of a variable, expected NAME=value; a value of several lines belongs in quotes'
@@ -124,7 +124,7 @@ describe('an env_file', () => {
     const { settings } = await load(yml('false'), { files })
     assert.deepEqual(settings.children[0]?.environment, { A: '1' })
     assert.match(
-      (await problemsOf(yml('true'), { files })).join(),
+      (await loadProblems(yml('true'), { files })).join(),
       /cannot read x\.env: no such file$/,
     )
   })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { ConfigError } from '../../src/config/config-error.ts'
 import { loadSettings } from '../../src/config/load-settings.ts'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const TOKEN = 'SN1-0a1b2c3d-Zm9vYmFyYmF6cXV4Zm9vYmFyYmF6cXV4Zm9vYmFyYmE-5f3a'
 
@@ -87,13 +87,13 @@ const bad: Record<string, [Record<string, string>, ...string[]]> = {
 
 describe('a wrong environment', () => {
   test('is not told of slips that only a file can have', async () => {
-    const [line] = await problemsOf('', { env: { SERF_PORT: '-x' } })
+    const [line] = await loadProblems('', { env: { SERF_PORT: '-x' } })
     assert.equal(line, 'environment: SERF_PORT: found "-x", expected a port from 1 to 65535')
   })
 
   for (const [what, [env, ...lines]] of Object.entries(bad)) {
     test(`${what} is refused by name`, async () => {
-      assert.deepEqual(await problemsOf('', { env }), lines)
+      assert.deepEqual(await loadProblems('', { env }), lines)
     })
   }
 
@@ -113,7 +113,7 @@ describe('a wrong environment', () => {
   ]
   for (const [what, env] of leaks) {
     test(`${what} is refused without showing any of it`, async () => {
-      const lines = await problemsOf('', { env, files: { '/broken': `SN-${secret}\n` } })
+      const lines = await loadProblems('', { env, files: { '/broken': `SN-${secret}\n` } })
       assert.match(lines[0]!, /^environment: /)
       for (let at = 0; at + 6 <= secret.length; at++) {
         assert.ok(!lines.join().includes(secret.slice(at, at + 6)), lines.join('\n'))
@@ -123,7 +123,9 @@ describe('a wrong environment', () => {
 })
 
 test('a token in the key of a map is not shown', async () => {
-  const lines = await problemsOf(`children: {${TOKEN}: {image: a, imge: 1}, ${TOKEN}x: {image: 1}}`)
+  const lines = await loadProblems(
+    `children: {${TOKEN}: {image: a, imge: 1}, ${TOKEN}x: {image: 1}}`,
+  )
   assert.ok(lines.length > 0 && !lines.join().includes('Zm9v'), lines.join('\n'))
 })
 

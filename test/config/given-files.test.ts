@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const text = (child: string, more = '') => `
 secrets:
@@ -73,7 +73,7 @@ describe('configs and secrets', () => {
   ]
   for (const [child, expected] of bad) {
     test(`are refused with ${child}`, async () => {
-      assert.match((await problemsOf(text(child), given)).join(), expected)
+      assert.match((await loadProblems(text(child), given)).join(), expected)
     })
   }
 
@@ -81,12 +81,12 @@ describe('configs and secrets', () => {
     for (const source of ['{}', '{content: a, environment: B}']) {
       const more = `x-y: 1\n`
       const all = text('', more).replace('{external: true}', source)
-      assert.match((await problemsOf(all, given)).join(), /expected a map with one of file/)
+      assert.match((await loadProblems(all, given)).join(), /expected a map with one of file/)
     }
   })
 
   test('are never shown in a message', async () => {
-    const problems = await problemsOf(text('secrets: [password], volumes: 7'), given)
+    const problems = await loadProblems(text('secrets: [password], volumes: 7'), given)
     assert.ok(!problems.join().includes('geheim'))
   })
 })

@@ -4,7 +4,7 @@ import { parse } from 'yaml'
 import { loadSettings } from '../../src/config/load-settings.ts'
 import { serfnodeSchema } from '../../src/config/serfnode-yml.ts'
 import { accepts } from './accepts.ts'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const GOOD = `
 handlers:
@@ -54,7 +54,7 @@ describe('handlers: in serfnode.yml', () => {
   ]
   for (const [text, problem] of wrong) {
     test(`are refused with their place: ${JSON.stringify(text)}`, async () => {
-      const problems = await problemsOf(text)
+      const problems = await loadProblems(text)
       assert.equal(problems.length, 1, problems.join('\n'))
       assert.match(problems[0] ?? '', problem)
     })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ChildSettings } from '../../src/config/types.ts'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const childOf = async (line: string): Promise<ChildSettings> => {
   const { settings } = await load(`children:\n  app:\n    image: a\n    ${line}\n`, {
@@ -91,7 +91,7 @@ describe("Compose's keys of a child's place on its host", () => {
   for (const [written, expected] of Object.entries(bad)) {
     test(`${written} is refused with the reason`, async () => {
       const text = `children:\n  app:\n    image: a\n    ${written}\n`
-      assert.match((await problemsOf(text)).join(), expected)
+      assert.match((await loadProblems(text)).join(), expected)
     })
   }
 })

@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { readProject } from '../../src/config/project.ts'
-import { problemsOf } from './load.ts'
+import { readNodeProject } from '../../src/config/project.ts'
+import { loadProblems } from './load.ts'
 
 const MIB = 1024 * 1024
 
@@ -43,7 +43,7 @@ const huge: Record<string, [string, RegExp]> = {
 describe('a file that is too much', () => {
   for (const [what, [text, message]] of Object.entries(huge)) {
     test(`${what} is one short error`, async () => {
-      const lines = await problemsOf(text)
+      const lines = await loadProblems(text)
       assert.match(lines[0]!, message)
       assert.ok(lines.join('\n').length < 3000, 'the message is short')
     })
@@ -53,7 +53,7 @@ describe('a file that is too much', () => {
     const children = Array.from({ length: 300 }, (_, index) => `  c${index}: {<<: *x, user: u}`)
     const x = 'x-x: &x {image: a, environment: &e {A: 1, B: 2}, labels: *e}'
     const text = [x.replace(', labels: *e', ''), 'children:', ...children].join('\n')
-    const [line] = await problemsOf(text)
+    const [line] = await loadProblems(text)
     assert.match(line!, /^no problem/)
   })
 
@@ -61,6 +61,6 @@ describe('a file that is too much', () => {
     const folder = await mkdtemp(join(tmpdir(), 'sntest-'))
     t.after(() => rm(folder, { recursive: true }))
     await writeFile(join(folder, 'serfnode.yml'), Buffer.alloc(10 * MIB, '# x\n'))
-    await assert.rejects(readProject(folder), /found 1048577 bytes, expected 1 MiB at most/)
+    await assert.rejects(readNodeProject(folder), /found 1048577 bytes, expected 1 MiB at most/)
   })
 })

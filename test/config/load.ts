@@ -1,10 +1,10 @@
 import { ConfigError } from '../../src/config/config-error.ts'
-import { type Loaded, loadSettings } from '../../src/config/load-settings.ts'
+import { type LoadedSettings, loadSettings } from '../../src/config/load-settings.ts'
 
 type Given = { env?: Record<string, string>; files?: Record<string, string> }
 
 /** Settings from a text as if it were /app/serfnode.yml beside `files`. */
-export const load = (text: string, { env = {}, files = {} }: Given = {}): Promise<Loaded> =>
+export const load = (text: string, { env = {}, files = {} }: Given = {}): Promise<LoadedSettings> =>
   loadSettings({
     env,
     file: { path: '/app/serfnode.yml', text },
@@ -16,7 +16,7 @@ export const load = (text: string, { env = {}, files = {} }: Given = {}): Promis
   })
 
 /** The lines of the ConfigError that loading ends with, without the folder of the file. */
-export const problemsOf = async (text: string, given: Given = {}): Promise<string[]> => {
+export const loadProblems = async (text: string, given: Given = {}): Promise<string[]> => {
   try {
     const { settings } = await load(text, given)
     return [`no problem: ${JSON.stringify(settings)}`]

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const childWith = (lines: string): string => `children:\n  web:\n    image: a\n${lines}\n`
 
@@ -81,7 +81,7 @@ describe('dollars that Compose would replace', () => {
   })
 
   test('are the reason where a value is refused for them', async () => {
-    const [line] = await problemsOf(childWith(`    ports: ["\${PORT}:80"]`))
+    const [line] = await loadProblems(childWith(`    ports: ["\${PORT}:80"]`))
     assert.match(
       line!,
       /^serfnode.yml:4:13: .*found "\$\{PORT\}:80", .*; variables are not replaced here: write the value itself$/,

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { ConfigError } from '../../src/config/config-error.ts'
-import { readProject } from '../../src/config/project.ts'
+import { readNodeProject } from '../../src/config/project.ts'
 
 const projectOf = async (t: TestContext, files: Record<string, string | Buffer>) => {
   const folder = await mkdtemp(join(tmpdir(), 'sntest-'))
@@ -22,7 +22,7 @@ children:
   web: {image: a, links: [db], ports: ["8080:80", "54:54/udp"], env_file: web.env}
   db: {image: b, expose: [3306], env_file: /run/secrets/db.env, environment: [PASSWORD]}`
     const folder = await projectOf(t, { 'serfnode.yml': text, 'web.env': 'A=1\nB' })
-    const project = await readProject(folder)
+    const project = await readNodeProject(folder)
     assert.equal(project.role, 'shop')
     assert.deepEqual(
       project.children.map(({ name, environment }) => [name, environment]),
@@ -40,7 +40,7 @@ children:
     const folder = await projectOf(t, { 'serfnode.yml': 'serfnode: {role: shop}' })
     process.env['ROLE'] = 'other'
     t.after(() => delete process.env['ROLE'])
-    assert.equal((await readProject(folder)).role, 'shop')
+    assert.equal((await readNodeProject(folder)).role, 'shop')
   })
 
   const wrong: [string, Record<string, string | Buffer>, string][] = [
@@ -69,7 +69,7 @@ children:
   for (const [what, files, message] of wrong) {
     test(`${what} is refused`, async (t) => {
       const folder = await projectOf(t, files)
-      const error = await readProject(folder).catch((caught: unknown) => caught)
+      const error = await readNodeProject(folder).catch((caught: unknown) => caught)
       assert.ok(error instanceof ConfigError, String(error))
       const start = join(folder, 'serfnode.yml:')
       assert.ok(error.message.startsWith(start), error.message)
@@ -80,7 +80,7 @@ children:
 
 test('the project that "serfnode init" writes is right as it stands', async () => {
   const here = dirname(fileURLToPath(import.meta.url))
-  const project = await readProject(join(here, '../../templates'))
+  const project = await readNodeProject(join(here, '../../templates'))
   assert.deepEqual(project.warnings, [])
   assert.deepEqual(project.expose, ['80/tcp'])
   assert.equal(project.role, 'web')

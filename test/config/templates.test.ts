@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { load, problemsOf } from './load.ts'
+import { load, loadProblems } from './load.ts'
 
 const text = (template: string) => `children:\n  app:\n    image: a\n    templates: [${template}]\n`
 
@@ -32,7 +32,7 @@ describe('templates', () => {
   ]
   for (const [written, expected] of bad) {
     test(`${written} is refused with the reason`, async () => {
-      assert.match((await problemsOf(text(written))).join(), expected)
+      assert.match((await loadProblems(text(written))).join(), expected)
     })
   }
 })

@@ -4,24 +4,24 @@ import { isHostName as isHostNameInCatalog } from '../../src/catalog/host-name.t
 import { ports } from '../../src/config/ports.ts'
 import {
   address,
-  bytes,
-  cpuShare,
+  boolean,
+  cpuCount,
   duration,
-  flag,
   imageName,
   isHostName,
+  memoryLimit,
   signal,
 } from '../../src/config/scalars.ts'
-import type { Shape } from '../../src/config/shape.ts'
+import type { ValueParser } from '../../src/config/shape.ts'
 import { suggest } from '../../src/config/suggest.ts'
 import { volume } from '../../src/config/volumes.ts'
-import { textValue } from '../../src/config/yaml-value.ts'
+import { stringValue } from '../../src/config/yaml-value.ts'
 import { load } from './load.ts'
 
-const read = <T>(shape: Shape<T>, text: string): T | undefined =>
-  shape.read(textValue(text, 'X', { report: () => {}, warn: () => {} }))
+const read = <T>(shape: ValueParser<T>, text: string): T | undefined =>
+  shape.read(stringValue(text, 'X', { report: () => {}, warn: () => {} }))
 
-const readAll = <T>(shape: Shape<T>, table: Record<string, T | undefined>) => {
+const readAll = <T>(shape: ValueParser<T>, table: Record<string, T | undefined>) => {
   for (const [text, value] of Object.entries(table)) {
     assert.deepEqual(read(shape, text), value, `"${text}"`)
   }
@@ -45,7 +45,7 @@ test('durations are read in milliseconds', () => {
 
 test('amounts of memory are read in bytes', () => {
   const MIB = 1024 ** 2
-  readAll(bytes, {
+  readAll(memoryLimit, {
     '256m': 256 * MIB,
     '256MB': 256 * MIB,
     '256 MiB': 256 * MIB,
@@ -63,7 +63,7 @@ test('amounts of memory are read in bytes', () => {
 })
 
 test('shares of CPUs are numbers above nothing', () => {
-  readAll(cpuShare, {
+  readAll(cpuCount, {
     '0.5': 0.5,
     '2': 2,
     '.5': 0.5,
@@ -74,7 +74,15 @@ test('shares of CPUs are numbers above nothing', () => {
 })
 
 test('flags are read in the words of YAML 1.1 too', () => {
-  readAll(flag, { true: true, Yes: true, on: true, '1': true, no: false, OFF: false, y: undefined })
+  readAll(boolean, {
+    true: true,
+    Yes: true,
+    on: true,
+    '1': true,
+    no: false,
+    OFF: false,
+    y: undefined,
+  })
 })
 
 test('signals are named alike, however they are written', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { problemsOf } from './load.ts'
+import { loadProblems } from './load.ts'
 
 const withChild = (lines: string): string => `children:\n  web:\n    image: nginx\n${lines}`
 const inEnvironment = (lines: string): string => withChild(`    environment:\n      ${lines}\n`)
@@ -178,7 +178,7 @@ const slips: Record<string, [string, ...string[]]> = {
 describe('a slip in serfnode.yml is told by its cause:', () => {
   for (const [what, [text, ...lines]] of Object.entries(slips)) {
     test(what, async () => {
-      const found = await problemsOf(text)
+      const found = await loadProblems(text)
       assert.deepEqual(
         found.map((line) => line.replace('serfnode.yml:', '')),
         lines,
@@ -189,7 +189,7 @@ describe('a slip in serfnode.yml is told by its cause:', () => {
 
 test('an option of docker run that no child has is not taken for another', async () => {
   for (const option of ['--pids-limit', '--userns', '--cpuset-cpus', '-c']) {
-    assert.deepEqual(await problemsOf('', { env: { DOCKER_RUN: `${option} x y` } }), [
+    assert.deepEqual(await loadProblems('', { env: { DOCKER_RUN: `${option} x y` } }), [
       `environment: DOCKER_RUN, character 1: option "${option}" is not supported for a child`,
     ])
   }

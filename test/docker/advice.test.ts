@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { engineAdvice, isDiskFull } from '../../src/docker/advice.ts'
+import { findEngineHint, isDiskFull } from '../../src/docker/advice.ts'
 import { DockerError } from '../../src/docker/errors.ts'
-import { refusal } from '../../src/docker/wire-errors.ts'
+import { toResponseError } from '../../src/docker/wire-errors.ts'
 
 /** What engine 20.10 says, word for word, and what the advice has to be about. */
 const SAID: [status: number, words: string, advice: RegExp][] = [
@@ -63,16 +63,16 @@ const SAID: [status: number, words: string, advice: RegExp][] = [
 describe('what an engine says when it refuses', () => {
   for (const [status, words, advice] of SAID) {
     test(`has advice: ${words.slice(0, 60)}`, () => {
-      const said = refusal('do something', status, JSON.stringify({ message: words }))
-      assert.match(engineAdvice(said) ?? '', advice)
-      assert.match(engineAdvice(new Error('start child web', { cause: said })) ?? '', advice)
+      const said = toResponseError('do something', status, JSON.stringify({ message: words }))
+      assert.match(findEngineHint(said) ?? '', advice)
+      assert.match(findEngineHint(new Error('start child web', { cause: said })) ?? '', advice)
       assert.equal(isDiskFull(said), /no space left/.test(words))
     })
   }
 
   test('has none where there is none to give, or where it was not the engine', () => {
-    assert.equal(engineAdvice(new DockerError('server', 'list: fault')), undefined)
-    assert.equal(engineAdvice(new Error('no space left on device')), undefined)
-    assert.equal(engineAdvice(undefined), undefined)
+    assert.equal(findEngineHint(new DockerError('server', 'list: fault')), undefined)
+    assert.equal(findEngineHint(new Error('no space left on device')), undefined)
+    assert.equal(findEngineHint(undefined), undefined)
   })
 })

@@ -1,8 +1,16 @@
 import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
 import { describe, test } from 'node:test'
-import { gather } from '../../src/docker/connection.ts'
-import { chunk, chunked, failed, http, malformed, said, withRudeEngine } from './rude-engine.ts'
+import { readAll } from '../../src/docker/connection.ts'
+import {
+  catchDockerError,
+  chunk,
+  chunked,
+  errorKind,
+  http,
+  malformed,
+  withFakeEngine,
+} from './rude-engine.ts'
 
 describe('an engine that answers badly', () => {
   const cases: [string, string, string, boolean][] = [
@@ -36,31 +44,34 @@ describe('an engine that answers badly', () => {
   ]
   for (const [what, bytes, code, retryable] of cases) {
     test(`${what} is ${code}`, () =>
-      withRudeEngine(
+      withFakeEngine(
         (socket) => socket.end(bytes),
         async ({ docker }) => {
-          const error = await failed(docker.info())
-          assert.deepEqual(said(error), { code, retryable }, error.message)
+          const error = await catchDockerError(docker.info())
+          assert.deepEqual(errorKind(error), { code, retryable }, error.message)
           assert.match(error.message, /^ask for information on the engine: ./)
         },
       ))
   }
 
   test('the field that is not as it should be is named', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) =>
         socket.end(http(200, '{"Id":"a","Name":"/b","Created":"","Image":"","State":{}}')),
       async ({ docker }) => {
-        const { message } = await failed(docker.inspectContainer('b'))
+        const { message } = await catchDockerError(docker.inspectContainer('b'))
         assert.match(message, /expected State.Status to be string, got undefined/)
       },
     ))
 
   test('what greets without a version is no engine', () =>
-    withRudeEngine(
+    withFakeEngine(
       () => assert.fail('asked on'),
       async ({ docker }) => {
-        assert.deepEqual(said(await failed(docker.info())), { code: 'malformed', retryable: false })
+        assert.deepEqual(errorKind(await catchDockerError(docker.info())), {
+          code: 'malformed',
+          retryable: false,
+        })
       },
       { apiVersion: () => 'none' },
     ))
@@ -73,14 +84,14 @@ describe('an engine that answers badly', () => {
         yield Buffer.alloc(1000)
       }
     }
-    const error = await failed(gather(endless(), 'list containers', 5000))
-    assert.deepEqual(said(error), { code: 'malformed', retryable: false })
+    const error = await catchDockerError(readAll(endless(), 'list containers', 5000))
+    assert.deepEqual(errorKind(error), { code: 'malformed', retryable: false })
     assert.equal(taken, 6000)
   })
 })
 
 test('null in place of lists and maps is filled up', () =>
-  withRudeEngine(
+  withFakeEngine(
     (socket, request) =>
       socket.end(
         http(
@@ -98,7 +109,7 @@ test('null in place of lists and maps is filled up', () =>
   ))
 
 test('an answer in single bytes is whole', () =>
-  withRudeEngine(
+  withFakeEngine(
     async (socket) => {
       socket.setNoDelay(true)
       for (const byte of `${chunked(...'[{"Id":"é"}]')}0\r\n\r\n`) {
@@ -107,7 +118,7 @@ test('an answer in single bytes is whole', () =>
       socket.end(chunk(''))
     },
     async ({ docker }) => {
-      const { message } = await failed(docker.listContainers())
+      const { message } = await catchDockerError(docker.listContainers())
       assert.match(message, /expected Names to be array/)
     },
   ))
@@ -116,11 +127,11 @@ test('an answer cut at any byte is one of our errors, and leaves nothing behind'
   const whole = http(200, '[{"Id":"a","Names":["/a"],"State":"running","Created":1}]')
   let end = 0
   const { signal } = new AbortController()
-  await withRudeEngine(
+  await withFakeEngine(
     (socket) => socket.end(whole.slice(0, end)),
     async ({ docker }) => {
       for (; end < whole.length; end += 1) {
-        const error = await failed(docker.exec('web', { cmd: ['true'], signal }))
+        const error = await catchDockerError(docker.exec('web', { cmd: ['true'], signal }))
         assert.ok(['closed', 'malformed'].includes(error.code), `at ${end}: ${error.message}`)
       }
       assert.equal((await docker.listContainers()).length, 1)
@@ -130,13 +141,13 @@ test('an answer cut at any byte is one of our errors, and leaves nothing behind'
 })
 
 test('an answer that says nothing of the file is malformed', () =>
-  withRudeEngine(
+  withFakeEngine(
     (socket) => socket.end(http(200, 'tar')),
     async ({ docker }) => assert.rejects(docker.readFile('web', '/x'), malformed),
   ))
 
 test('a tar that is cut off is malformed', () =>
-  withRudeEngine(
+  withFakeEngine(
     (socket) => {
       const stat = Buffer.from('{"name":"x","size":3,"mode":420,"linkTarget":""}').toString(
         'base64',

@@ -3,8 +3,8 @@ import type { Socket } from 'node:net'
 import { Readable } from 'node:stream'
 import { describe, test } from 'node:test'
 import { buildImage } from '../../src/cli/image/build-image.ts'
-import { readFields, textIn, writeBytes } from '../../src/docker/buildkit/protobuf.ts'
-import { chunked, http, malformed, withRudeEngine } from './rude-engine.ts'
+import { getString, readFields, writeBytes } from '../../src/docker/buildkit/protobuf.ts'
+import { chunked, http, malformed, withFakeEngine } from './rude-engine.ts'
 
 describe('a build by BuildKit', () => {
   const noSessions =
@@ -19,7 +19,7 @@ describe('a build by BuildKit', () => {
 
   test('is left to the engine where that has no sessions', async () => {
     for (const status of [403, 404, 501]) {
-      await withRudeEngine(
+      await withFakeEngine(
         noSessions(status, '{"aux":{"ID":"sha256:00"}}'),
         async ({ docker, seen }) => {
           assert.equal(await docker.buildImage(Readable.from([]), options), 'sha256:00')
@@ -31,7 +31,7 @@ describe('a build by BuildKit', () => {
   })
 
   test('takes the place of a classic builder that is not there', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket, request) => {
         const isDone = request.includes('version=2')
         socket.end(
@@ -51,7 +51,7 @@ describe('a build by BuildKit', () => {
     // Cut, of an unknown kind, and a number without an end.
     for (const bytes of ['0a05', '0f', 'ffff']) {
       const aux = Buffer.from(bytes, 'hex').toString('base64')
-      await withRudeEngine(
+      await withFakeEngine(
         noSessions(404, JSON.stringify({ id: 'moby.buildkit.trace', aux })),
         ({ docker }) => assert.rejects(docker.buildImage(Readable.from([]), options), malformed),
       )
@@ -62,6 +62,6 @@ describe('a build by BuildKit', () => {
 test('a field of protobuf is read as it was written, however long', () => {
   for (const length of [0, 127, 128, 20_000]) {
     const text = 'x'.repeat(length)
-    assert.equal(textIn(readFields(writeBytes(3, Buffer.from(text))), 3), text)
+    assert.equal(getString(readFields(writeBytes(3, Buffer.from(text))), 3), text)
   }
 })

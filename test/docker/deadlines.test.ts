@@ -1,47 +1,47 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { eventually } from '../support/eventually.ts'
-import { failed, http, said, withRudeEngine } from './rude-engine.ts'
+import { catchDockerError, errorKind, http, withFakeEngine } from './rude-engine.ts'
 
 describe('an engine that hangs', () => {
   const quick = { timeoutMs: 100 }
 
   test('before its answer: timeout', () =>
-    withRudeEngine(
+    withFakeEngine(
       () => {},
       async ({ docker }) => {
-        const error = await failed(docker.listContainers())
-        assert.deepEqual(said(error), { code: 'timeout', retryable: true })
+        const error = await catchDockerError(docker.listContainers())
+        assert.deepEqual(errorKind(error), { code: 'timeout', retryable: true })
       },
       quick,
     ))
 
   test('in the middle of its answer, however it trickles: timeout', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => {
         socket.write('HTTP/1.1 200 OK\r\nContent-Length: 9999\r\n\r\n[')
         const trickle = setInterval(() => socket.write(' '), 20)
         socket.on('close', () => clearInterval(trickle))
       },
       async ({ docker }) => {
-        assert.equal((await failed(docker.listContainers())).code, 'timeout')
+        assert.equal((await catchDockerError(docker.listContainers())).code, 'timeout')
       },
       quick,
     ))
 
   test('in its refusal: timeout', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => socket.write('HTTP/1.1 500 No\r\nContent-Length: 99\r\n\r\n{'),
-      async ({ docker }) => assert.equal((await failed(docker.info())).code, 'timeout'),
+      async ({ docker }) => assert.equal((await catchDockerError(docker.info())).code, 'timeout'),
       quick,
     ))
 
   test('stop and restart have the grace and ten seconds', () =>
-    withRudeEngine(
+    withFakeEngine(
       () => {},
       async ({ docker }) => {
         for (const verb of ['stopContainer', 'restartContainer'] as const) {
-          const error = await failed(docker[verb]('web', { timeoutS: -9.9 }))
+          const error = await catchDockerError(docker[verb]('web', { timeoutS: -9.9 }))
           assert.ok(Math.abs(Number(error.facts['timeoutMs']) - 100) < 1, error.message)
         }
       },
@@ -52,7 +52,7 @@ describe('an engine that hangs', () => {
     ['while it answers', () => '1.41'],
   ] as const) {
     test(`an abort ends a call with the reason of the abort, ${when}`, () =>
-      withRudeEngine(
+      withFakeEngine(
         () => {},
         async ({ docker, seen }) => {
           const reason = new Error('enough')
@@ -75,7 +75,7 @@ describe('the version', () => {
       ['1.9', 'v1.9'],
       ['2.0', 'v1.47'],
     ] as const) {
-      await withRudeEngine(
+      await withFakeEngine(
         (socket) => socket.end(http(200, '[]')),
         async ({ docker, seen }) => {
           await Promise.all([docker.listContainers(), docker.listContainers()])
@@ -90,10 +90,10 @@ describe('the version', () => {
   test('is asked for again after a lost connection: the engine may be another one', () => {
     const versions = ['1.43', '1.41']
     const answers = ['', http(200, '[]')]
-    return withRudeEngine(
+    return withFakeEngine(
       (socket) => socket.end(answers.shift() ?? ''),
       async ({ docker, seen }) => {
-        assert.equal((await failed(docker.listContainers())).code, 'closed')
+        assert.equal((await catchDockerError(docker.listContainers())).code, 'closed')
         await docker.listContainers()
         assert.equal(seen.at(-1), 'GET /v1.41/containers/json?all=false')
       },
@@ -103,10 +103,10 @@ describe('the version', () => {
 
   test('a failed greeting is not remembered', () => {
     const versions = ['none', '1.41']
-    return withRudeEngine(
+    return withFakeEngine(
       (socket) => socket.end(http(200, '[]')),
       async ({ docker }) => {
-        await failed(docker.listContainers())
+        await catchDockerError(docker.listContainers())
         assert.deepEqual(await docker.listContainers(), [])
       },
       { apiVersion: () => versions.shift() ?? '' },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { demux } from '../../src/docker/demux.ts'
-import { all, cuts, malformed, pieces } from './rude-engine.ts'
+import { allSplits, collect, malformed, toChunks } from './rude-engine.ts'
 
 const frame = (stream: number, text: string): Buffer => {
   const header = Buffer.alloc(8)
@@ -12,7 +12,7 @@ const frame = (stream: number, text: string): Buffer => {
 
 const read = async (parts: Buffer[]) => {
   const out = { stdout: '', stderr: '' }
-  for await (const { stream, data } of demux(pieces(...parts), 'read')) {
+  for await (const { stream, data } of demux(toChunks(...parts), 'read')) {
     out[stream] += data.toString('latin1')
   }
   return out
@@ -28,7 +28,7 @@ describe('multiplexed output', () => {
   ])
 
   test('comes apart the same wherever it is cut', async () => {
-    for (const parts of cuts(bytes)) {
+    for (const parts of allSplits(bytes)) {
       assert.deepEqual(await read(parts), { stdout: 'onexthree', stderr: 'two' })
     }
   })
@@ -47,7 +47,7 @@ describe('multiplexed output', () => {
       yield Buffer.from([1, 0, 0, 0, 255, 255, 255, 255])
       assert.fail('read on')
     }
-    await assert.rejects(all(demux(frameOf4GiB(), 'read')), malformed)
+    await assert.rejects(collect(demux(frameOf4GiB(), 'read')), malformed)
   })
 
   test('carries the failure of the engine', async () => {

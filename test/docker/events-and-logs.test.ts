@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { all, chunked, http, withRudeEngine } from './rude-engine.ts'
+import { chunked, collect, http, withFakeEngine } from './rude-engine.ts'
 
 describe('events', () => {
   const event = (Action: string) =>
     `${JSON.stringify({ Type: 'container', Action, Actor: { ID: 'a', Attributes: null }, time: 1, timeNano: 1 })}\n`
 
   test('come as they happen, and an abort ends them quietly', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => socket.write(chunked(event('start').slice(0, 20), event('start').slice(20))),
       async ({ docker, seen }) => {
         const stop = new AbortController()
@@ -34,7 +34,7 @@ describe('events', () => {
       [`${chunked(event('die'), '{"Type":"container"}\n')}0\r\n\r\n`, 'malformed'],
     ]
     for (const [bytes, code] of endings) {
-      await withRudeEngine(
+      await withFakeEngine(
         (socket) => socket.end(bytes),
         async ({ docker }) => {
           const got: string[] = []
@@ -53,12 +53,12 @@ describe('events', () => {
   })
 
   test('that cannot be followed say so to who waits and to who reads', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => socket.end(http(500, '{"message":"no"}')),
       async ({ docker }) => {
         const events = docker.events({ signal: new AbortController().signal })
         await assert.rejects(events.opened, { code: 'server' })
-        await assert.rejects(all(events), { code: 'server' })
+        await assert.rejects(collect(events), { code: 'server' })
       },
     ))
 
@@ -67,7 +67,7 @@ describe('events', () => {
     const gone = new Promise<void>((resolve) => {
       closed = resolve
     })
-    return withRudeEngine(
+    return withFakeEngine(
       (socket) => {
         socket.on('close', closed)
         socket.write(chunked(event('start')))
@@ -85,21 +85,21 @@ describe('logs', () => {
   const stream = 'HTTP/1.1 200 OK\r\n\r\n'
 
   test('of a terminal are raw', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket, request) => socket.end(request.includes('/logs') ? `${stream}raw` : inspect(true)),
       async ({ docker }) => {
-        assert.deepEqual(await all(docker.logs('web')), [
+        assert.deepEqual(await collect(docker.logs('web')), [
           { stream: 'stdout', data: Buffer.from('raw') },
         ])
       },
     ))
 
   test('that are not followed must not fall silent', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket, request) =>
         request.includes('/logs') ? socket.write(stream) : socket.end(inspect(false)),
       async ({ docker }) => {
-        await assert.rejects(all(docker.logs('web')), { code: 'timeout', retryable: true })
+        await assert.rejects(collect(docker.logs('web')), { code: 'timeout', retryable: true })
       },
       { timeoutMs: 100 },
     ))
@@ -107,7 +107,7 @@ describe('logs', () => {
   test('that are followed may be silent for ever, until the abort', async (t) => {
     const turn = () => new Promise((resolve) => setImmediate(resolve))
     let say = (_: string): unknown => undefined
-    await withRudeEngine(
+    await withFakeEngine(
       (socket, request) => {
         if (!request.includes('/logs')) return socket.end(inspect(true))
         say = (text) => socket.write(text)

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { connectDocker } from '../../src/docker/client.ts'
-import { loginsIn, registryOf } from '../../src/docker/logins.ts'
+import { createCredentialStore, registryName } from '../../src/docker/logins.ts'
 import { describeError } from '../../src/lib/errors.ts'
-import { chunked, withRudeEngine } from './rude-engine.ts'
+import { chunked, withFakeEngine } from './rude-engine.ts'
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
@@ -43,9 +43,9 @@ describe('the logins of docker login', () => {
   test('are found by the registry that an image names', async () => {
     const hub = 'https://index.docker.io/v1/'
     for (const ref of ['redis', 'ann/app:1', 'docker.io/ann/app'])
-      assert.equal(registryOf(ref), hub)
+      assert.equal(registryName(ref), hub)
     const own = ['r.example/app', 'localhost/app', 'host:5000/ann/app@sha256:00']
-    assert.deepEqual(own.map(registryOf), ['r.example', 'localhost', 'host:5000'])
+    assert.deepEqual(own.map(registryName), ['r.example', 'localhost', 'host:5000'])
     const file = await config({
       auths: {
         [hub]: { auth: base64('ann:a:b') },
@@ -54,7 +54,7 @@ describe('the logins of docker login', () => {
         'empty.example': {},
       },
     })
-    const logins = loginsIn([join(folder, 'none.json'), file])
+    const logins = createCredentialStore([join(folder, 'none.json'), file])
     assert.deepEqual(await logins.forImage('ann/app'), { username: 'ann', password: 'a:b' })
     assert.deepEqual(await logins.forImage('old.example/a'), { username: 'bob', password: 'x' })
     assert.deepEqual(await logins.forImage('token.example/a'), { identitytoken: 'T' })
@@ -65,7 +65,7 @@ describe('the logins of docker login', () => {
 
   test('come from credential helpers, whose words are in no message', async () => {
     const file = await config({ credHelpers: { 'broken.example': 'sntest' }, credsStore: 'sntest' })
-    const logins = loginsIn([file])
+    const logins = createCredentialStore([file])
     assert.deepEqual(await logins.forImage('vault.example/a'), { identitytoken: 't0ken' })
     assert.equal(await logins.forImage('redis'), undefined)
     assert.deepEqual(await logins.all(), { 'vault.example': { identitytoken: 't0ken' } })
@@ -73,13 +73,13 @@ describe('the logins of docker login', () => {
       assert.match(error.message, /^ask docker-credential-sntest: it exited with code 1$/)
       return true
     })
-    const missing = loginsIn([await config({ credsStore: 'nobody' })])
+    const missing = createCredentialStore([await config({ credsStore: 'nobody' })])
     await assert.rejects(missing.forImage('redis'), /docker-credential-nobody: .* not installed/)
   })
 
   test('are never quoted when their file is broken', async () => {
     const file = await config(`{"auths": {"r": {"auth": "${base64('ann:secret')}"`)
-    await assert.rejects(loginsIn([file]).forImage('r/a'), (error: Error) => {
+    await assert.rejects(createCredentialStore([file]).forImage('r/a'), (error: Error) => {
       assert.equal(error.message, `read the logins in ${file}: it is not valid JSON`)
       return true
     })
@@ -89,13 +89,13 @@ describe('the logins of docker login', () => {
     const heads: string[] = []
     const answer = (text: string) => chunked(`${text}\n`)
     const file = await config({ auths: { 'r.example': { auth: base64('ann:ÿ?>') } } })
-    await withRudeEngine(
+    await withFakeEngine(
       (socket, _, head) => {
         heads.push(head)
         socket.end(`${answer('{"status":"a"}')}0\r\n\r\n`)
       },
       async ({ socketPath }) => {
-        const docker = connectDocker({ socketPath, logins: loginsIn([file]) })
+        const docker = connectDocker({ socketPath, logins: createCredentialStore([file]) })
         await docker.pullImage('r.example/app')
         await docker.pullImage('redis')
       },
@@ -105,8 +105,8 @@ describe('the logins of docker login', () => {
     assert.deepEqual(sent, { username: 'ann', password: 'ÿ?>' })
     assert.doesNotMatch(heads.at(-1) ?? '', /x-registry-auth/i)
 
-    const broken = loginsIn([await config({ credsStore: 'nobody' })])
-    await withRudeEngine(
+    const broken = createCredentialStore([await config({ credsStore: 'nobody' })])
+    await withFakeEngine(
       (socket) => socket.end(answer('{"errorDetail": {"message": "pull access denied"}}')),
       async ({ socketPath }) => {
         const docker = connectDocker({ socketPath, logins: broken })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { containerIdOf, ownAmong } from '../../src/docker/own-container.ts'
+import { findSelfContainer, parseContainerId } from '../../src/docker/own-container.ts'
 
 const id = (digit: string) => digit.repeat(64)
 const line = (container: string, mountPoint: string) =>
@@ -13,12 +13,12 @@ describe('the own container', () => {
       '600 500 0:50 / / rw - overlay overlay rw',
       line(id('a'), '/etc/hosts'),
     ].join('\n')
-    assert.equal(containerIdOf(mounts), id('a'))
+    assert.equal(parseContainerId(mounts), id('a'))
   })
 
   test('is found on Podman, whose folders have other names', () => {
     const storage = `/containers/storage/overlay-containers/${id('c')}/userdata/hosts`
-    assert.equal(containerIdOf(`7 6 0:25 ${storage} /etc/hosts rw - tmpfs tmpfs rw`), id('c'))
+    assert.equal(parseContainerId(`7 6 0:25 ${storage} /etc/hosts rw - tmpfs tmpfs rw`), id('c'))
   })
 
   test('on the network of another one, whose files it has, is known by its volumes', () => {
@@ -33,13 +33,13 @@ describe('the own container', () => {
     ].join('\n')
     const beside = one(id('b'), `container:${id('a')}`, 'v2')
     const borrower = one(id('c'), `container:${id('a')}`, 'v1')
-    assert.equal(ownAmong([one(id('a'), 'bridge'), beside, borrower], mounts), id('c'))
-    assert.equal(ownAmong([one(id('a'), 'bridge', 'v1'), beside], mounts), id('a'))
+    assert.equal(findSelfContainer([one(id('a'), 'bridge'), beside, borrower], mounts), id('c'))
+    assert.equal(findSelfContainer([one(id('a'), 'bridge', 'v1'), beside], mounts), id('a'))
     // Without volumes nothing tells them apart.
-    assert.equal(ownAmong([one(id('a'), 'bridge'), beside], mounts), id('a'))
+    assert.equal(findSelfContainer([one(id('a'), 'bridge'), beside], mounts), id('a'))
   })
 
   test('is unknown outside a container', () => {
-    assert.equal(containerIdOf('1 0 254:0 / / rw - ext4 /dev/vda rw\n'), undefined)
+    assert.equal(parseContainerId('1 0 254:0 / / rw - ext4 /dev/vda rw\n'), undefined)
   })
 })

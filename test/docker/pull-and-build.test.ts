@@ -3,7 +3,7 @@ import { Readable } from 'node:stream'
 import { describe, test } from 'node:test'
 import { DockerError, isDockerError } from '../../src/docker/client.ts'
 import { eventually } from '../support/eventually.ts'
-import { chunk, chunked, http, malformed, withRudeEngine } from './rude-engine.ts'
+import { chunk, chunked, http, malformed, withFakeEngine } from './rude-engine.ts'
 
 describe('a pull', () => {
   const pulling = (lines: string[]) => chunked(...lines.map((line) => `${line}\n`))
@@ -16,7 +16,7 @@ describe('a pull', () => {
       'a@sha256:00': ['a', 'sha256:00'],
     }
     for (const [ref, [image, tag]] of Object.entries(refs)) {
-      await withRudeEngine(
+      await withFakeEngine(
         (socket) => socket.end(`${pulling(['{"status":"a"}', '{"status":"b"}'])}0\r\n\r\n`),
         async ({ docker, seen }) => {
           const told: (string | undefined)[] = []
@@ -35,7 +35,7 @@ describe('a pull', () => {
       ['dial tcp: lookup registry: no such host', 'server', true],
     ]
     for (const [message, code, retryable] of errors) {
-      await withRudeEngine(
+      await withFakeEngine(
         (socket) => socket.end(pulling([JSON.stringify({ errorDetail: { message }, error: 'x' })])),
         async ({ docker }) => {
           await assert.rejects(docker.pullImage('a:b'), {
@@ -51,7 +51,7 @@ describe('a pull', () => {
   test('may take long but not be silent', async (t) => {
     const turn = () => new Promise((resolve) => setImmediate(resolve))
     let say = (): unknown => undefined
-    await withRudeEngine(
+    await withFakeEngine(
       (socket) => {
         say = () => socket.write(chunk('{"status":"a"}\n'))
         socket.write(pulling([]))
@@ -80,7 +80,7 @@ describe('a pull', () => {
   })
 
   test('is ended by an abort, with its reason', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => socket.write(pulling(['{"status":"a"}'])),
       async ({ docker }) => {
         const stop = new AbortController()
@@ -94,7 +94,7 @@ describe('a pull', () => {
     ))
 
   test('that breaks off is closed', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => socket.end(pulling(['{"status":"a"}'])),
       async ({ docker }) => assert.rejects(docker.pullImage('a'), { code: 'closed' }),
     ))
@@ -102,7 +102,7 @@ describe('a pull', () => {
 
 describe('a build', () => {
   test('that is refused while the context is on its way says why', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => socket.end(http(400, '{"message":"dockerfile parse error"}')),
       async ({ docker }) => {
         const endless = Readable.from(
@@ -119,7 +119,7 @@ describe('a build', () => {
     ))
 
   test('whose context fails ends with that failure', () =>
-    withRudeEngine(
+    withFakeEngine(
       () => {},
       async ({ docker }) => {
         const broken = new Readable({
@@ -134,7 +134,7 @@ describe('a build', () => {
     ))
 
   test('without an image at its end is malformed', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => socket.end(`${chunked('{"stream":"Step 1/1 : FROM a"}\n')}0\r\n\r\n`),
       async ({ docker }) => {
         await assert.rejects(docker.buildImage(Readable.from([]), { tag: 'a' }), malformed)

@@ -61,7 +61,7 @@ const unlessGone = (error: unknown) => {
   if (!isDockerError(error, 'not-found') && !isDockerError(error, 'conflict')) throw error
 }
 
-export const textOf = async (source: AsyncIterable<OutputChunk>): Promise<string> => {
+export const collectText = async (source: AsyncIterable<OutputChunk>): Promise<string> => {
   let all = ''
   for await (const { data } of source) all += data
   return all

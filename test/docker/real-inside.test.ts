@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { before, describe, test } from 'node:test'
 import { eventually } from '../support/eventually.ts'
-import { realEngine, textOf } from './real-engine.ts'
+import { collectText, realEngine } from './real-engine.ts'
 
 const { docker, prefix, create, run } = realEngine('inside')
 
@@ -53,7 +53,7 @@ describe('inside a container', () => {
     }
     assert.ok(stop.signal.aborted)
     const { output: whole, exitCode } = await docker.execStream(id, { cmd: ['sh', '-c', 'exit 4'] })
-    assert.equal(await textOf(whole), '')
+    assert.equal(await collectText(whole), '')
     assert.equal(await exitCode(), 4)
   })
 
@@ -73,7 +73,7 @@ describe('inside a container', () => {
       assert.equal(stdout, 'alone\n')
     })
     const ended = await docker.execStream(id, { cmd: ['sh', '-c', 'exit 4'], holdsStdin: true })
-    assert.equal(await textOf(ended.output), '')
+    assert.equal(await collectText(ended.output), '')
     assert.equal(await ended.exitCode(), 4)
   })
 })
@@ -126,20 +126,20 @@ describe('logs', () => {
     const script =
       'echo one; echo two >&2; until [ -e /go ]; do sleep 0.05; done; echo three; exec sleep 600'
     const id = await run('logs', { Cmd: ['sh', '-c', script] })
-    await eventually(async () => assert.match(await textOf(docker.logs(id)), /two/))
+    await eventually(async () => assert.match(await collectText(docker.logs(id)), /two/))
     await docker.writeFiles(id, '/', [{ name: 'go', content: '', mode: 0o644 }])
-    await eventually(async () => assert.match(await textOf(docker.logs(id)), /three/))
+    await eventually(async () => assert.match(await collectText(docker.logs(id)), /three/))
     const streams = { stdout: '', stderr: '' }
     for await (const { stream, data } of docker.logs(id)) streams[stream] += data
     assert.deepEqual(streams, { stdout: 'one\nthree\n', stderr: 'two\n' })
     assert.match(
-      await textOf(docker.logs(id, { tail: 1, timestamps: true })),
+      await collectText(docker.logs(id, { tail: 1, timestamps: true })),
       /^20\d\d-\S+ three\n$/,
     )
     const later = Date.now() / 1000 + 60
-    assert.equal(await textOf(docker.logs(id, { since: later })), '')
+    assert.equal(await collectText(docker.logs(id, { since: later })), '')
 
-    const followed = textOf(docker.logs(id, { follow: true, tail: 1 }))
+    const followed = collectText(docker.logs(id, { follow: true, tail: 1 }))
     await docker.stopContainer(id, { timeoutS: 0 })
     assert.equal(await followed, 'three\n')
   })
@@ -147,11 +147,11 @@ describe('logs', () => {
   test('of a quiet container can be followed, until the abort', async () => {
     const id = await run('quiet')
     const signal = AbortSignal.timeout(300)
-    assert.equal(await textOf(docker.logs(id, { follow: true, signal })), '')
+    assert.equal(await collectText(docker.logs(id, { follow: true, signal })), '')
   })
 
   test('of a terminal are raw', async () => {
     const id = await run('tty', { Cmd: ['echo', 'hello'], Tty: true })
-    await eventually(async () => assert.equal(await textOf(docker.logs(id)), 'hello\r\n'))
+    await eventually(async () => assert.equal(await collectText(docker.logs(id)), 'hello\r\n'))
   })
 })

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { connectDocker, isDockerError } from '../../src/docker/client.ts'
-import { failed, http, said, withRudeEngine } from './rude-engine.ts'
+import { catchDockerError, errorKind, http, withFakeEngine } from './rude-engine.ts'
 
 describe('an engine that cannot be reached', () => {
   test('a socket that is not there, has no listener or is a file is unreachable', async (t) => {
@@ -14,8 +14,8 @@ describe('an engine that cannot be reached', () => {
     const file = join(folder, 'file')
     await writeFile(file, '')
     for (const socketPath of [join(folder, 'none'), file, join(file, 'below')]) {
-      const error = await failed(connectDocker({ socketPath }).info())
-      assert.deepEqual(said(error), { code: 'unreachable', retryable: true })
+      const error = await catchDockerError(connectDocker({ socketPath }).info())
+      assert.deepEqual(errorKind(error), { code: 'unreachable', retryable: true })
       assert.ok(error.message.includes(socketPath), error.message)
     }
   })
@@ -31,10 +31,10 @@ describe('an engine that cannot be reached', () => {
     await chmod(socketPath, 0)
     const asRoot = process.geteuid?.() === 0
     if (asRoot) process.seteuid?.(65534)
-    const error = await failed(connectDocker({ socketPath }).info()).finally(() => {
+    const error = await catchDockerError(connectDocker({ socketPath }).info()).finally(() => {
       if (asRoot) process.seteuid?.(0)
     })
-    assert.deepEqual(said(error), { code: 'denied', retryable: false })
+    assert.deepEqual(errorKind(error), { code: 'denied', retryable: false })
   })
 
   test('connecting does nothing until the first call', () => {
@@ -57,11 +57,11 @@ describe('an engine that says no', () => {
   ]
   for (const [status, code, retryable] of cases) {
     test(`status ${status} is ${code}, with the engine's words`, () =>
-      withRudeEngine(
+      withFakeEngine(
         (socket) => socket.end(http(status, '{"message":"the disk is full"}')),
         async ({ docker }) => {
-          const error = await failed(docker.inspectContainer('web'))
-          assert.deepEqual(said(error), { code, retryable })
+          const error = await catchDockerError(docker.inspectContainer('web'))
+          assert.deepEqual(errorKind(error), { code, retryable })
           assert.equal(error.message, 'inspect container web: the disk is full')
           assert.deepEqual(error.facts, { status, message: 'the disk is full' })
           assert.ok(isDockerError(error, error.code))
@@ -72,17 +72,20 @@ describe('an engine that says no', () => {
 
   test('an answer that is no JSON is shown as text, an empty one by its status', () => {
     const bodies = ['<h1>Bad gateway</h1>', '']
-    return withRudeEngine(
+    return withFakeEngine(
       (socket) => socket.end(http(502, bodies.shift() ?? '')),
       async ({ docker }) => {
-        assert.equal((await failed(docker.info())).facts['message'], '<h1>Bad gateway</h1>')
-        assert.equal((await failed(docker.info())).facts['message'], 'HTTP status 502')
+        assert.equal(
+          (await catchDockerError(docker.info())).facts['message'],
+          '<h1>Bad gateway</h1>',
+        )
+        assert.equal((await catchDockerError(docker.info())).facts['message'], 'HTTP status 502')
       },
     )
   })
 
   test('an image that is not there is undefined', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => socket.end(http(404, '{"message":"No such image: a/b:1"}')),
       async ({ docker, seen }) => {
         assert.equal(await docker.inspectImage('a/b:1'), undefined)
@@ -91,7 +94,7 @@ describe('an engine that says no', () => {
     ))
 
   test('not modified is success: what was asked for is so already', () =>
-    withRudeEngine(
+    withFakeEngine(
       (socket) => socket.end('HTTP/1.1 304 Not Modified\r\n\r\n'),
       async ({ docker }) => {
         await docker.startContainer('web')
@@ -103,13 +106,13 @@ describe('an engine that says no', () => {
 test('a name that would reach another call is refused', async () => {
   const docker = connectDocker({ socketPath: '/nowhere' })
   for (const name of ['', '.', '..']) {
-    assert.equal((await failed(docker.removeContainer(name))).code, 'bad-request')
-    assert.equal((await failed(docker.inspectImage(`a/${name}`))).code, 'bad-request')
+    assert.equal((await catchDockerError(docker.removeContainer(name))).code, 'bad-request')
+    assert.equal((await catchDockerError(docker.inspectImage(`a/${name}`))).code, 'bad-request')
   }
 })
 
 test('what is asked for reaches the engine as it is, whatever characters it has', () =>
-  withRudeEngine(
+  withFakeEngine(
     (socket) => socket.end(http(404, '{"message":"Could not find the file"}')),
     async ({ docker, seen }) => {
       assert.equal(await docker.readFile('a/b c', '/ä b&c=d?#%'), undefined)

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { connectDocker, type Docker, DockerError } from '../../src/docker/client.ts'
 import { deferred } from '../../src/lib/deferred.ts'
 
-export type RudeEngine = {
+export type FakeEngine = {
   docker: Docker
   socketPath: string
   /** Request lines so far: `GET /v1.41/info`. */
@@ -19,9 +19,9 @@ export type RudeEngine = {
  * Greets like an engine of `apiVersion` (undefined: never) and then lets `answer` write what it likes, byte by byte,
  * to the connection of every other request; `head` has its headers too.
  */
-export const withRudeEngine = async (
+export const withFakeEngine = async (
   answer: (socket: Socket, request: string, head: string) => void,
-  use: (engine: RudeEngine) => Promise<void>,
+  use: (engine: FakeEngine) => Promise<void>,
   {
     apiVersion = () => '1.41',
     timeoutMs = 60_000,
@@ -82,7 +82,7 @@ export const chunk = (text: string): string =>
   `${Buffer.byteLength(text).toString(16)}\r\n${text}\r\n`
 
 /** The error that `promise` must reject with. */
-export const failed = async (promise: Promise<unknown>): Promise<DockerError> => {
+export const catchDockerError = async (promise: Promise<unknown>): Promise<DockerError> => {
   const error = await promise.then(
     () => assert.fail('it succeeded'),
     (reason: unknown) => reason,
@@ -91,20 +91,20 @@ export const failed = async (promise: Promise<unknown>): Promise<DockerError> =>
   return error
 }
 
-export const said = ({ code, retryable }: DockerError) => ({ code, retryable })
+export const errorKind = ({ code, retryable }: DockerError) => ({ code, retryable })
 
-export const all = async <T>(source: AsyncIterable<T>): Promise<T[]> => {
+export const collect = async <T>(source: AsyncIterable<T>): Promise<T[]> => {
   const values: T[] = []
   for await (const value of source) values.push(value)
   return values
 }
 
-export async function* pieces(...buffers: Buffer[]) {
+export async function* toChunks(...buffers: Buffer[]) {
   yield* buffers
 }
 
 /** Every way to cut `bytes` in two, and into single bytes. */
-export const cuts = (bytes: Buffer): Buffer[][] => [
+export const allSplits = (bytes: Buffer): Buffer[][] => [
   ...Array.from({ length: bytes.length + 1 }, (_, at) => [
     bytes.subarray(0, at),
     bytes.subarray(at),

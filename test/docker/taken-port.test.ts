@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DockerError } from '../../src/docker/errors.ts'
-import { takenPort } from '../../src/docker/taken-port.ts'
+import { parsePortConflict } from '../../src/docker/taken-port.ts'
 
 const failed = (message: string) => new DockerError('server', 'start', { facts: { message } })
 
@@ -16,10 +16,11 @@ test('a port of the host that is taken is read from the words of engines old and
     ['failed to listen on TCP socket: address already in use', undefined],
     ['Ports are not available: somebody has it', undefined],
   ]
-  for (const [message, port] of words) assert.equal(takenPort(failed(message))?.port, port, message)
+  for (const [message, port] of words)
+    assert.equal(parsePortConflict(failed(message))?.port, port, message)
 })
 
 test('every other failure is none', () => {
-  assert.equal(takenPort(failed('no such image')), undefined)
-  assert.equal(takenPort(new Error('address already in use')), undefined)
+  assert.equal(parsePortConflict(failed('no such image')), undefined)
+  assert.equal(parsePortConflict(new Error('address already in use')), undefined)
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import {
-  addressOf,
+  containerAddress,
   testCluster,
   untilMembers,
   untilResolved,
@@ -40,8 +40,8 @@ describe('three nodes on one engine', () => {
 
   test('see each other, and each role has a name in every node and child', async () => {
     for (const node of [a, b, c]) await untilMembers(node, 3)
-    const db = await addressOf(a)
-    const web = await addressOf(b)
+    const db = await containerAddress(a)
+    const web = await containerAddress(b)
     await untilState(cluster.child('b', 'two'), 'running')
     for (const container of [a, b, c, cluster.child('a', 'one'), cluster.child('b', 'two')]) {
       await untilResolved(container, 'db', db)
@@ -58,7 +58,7 @@ describe('three nodes on one engine', () => {
       return found
     })
     const [db] = byRole.db
-    assert.equal(db.service_ip, await addressOf(a))
+    assert.equal(db.service_ip, await containerAddress(a))
     assert.deepEqual(db.ports, { '53/udp': ['53'], '5672/tcp': ['5672'] })
     assert.equal(db.serf_port, '7946')
     assert.ok(Math.abs(Number.parseFloat(db.timestamp) - Date.now() / 1000) < 300)

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import {
-  addressOf,
-  resolved,
+  containerAddress,
+  resolveFromHostsFile,
   testCluster,
   untilMembers,
   untilResolved,
@@ -23,7 +23,9 @@ const killedBeforeSerfKnows = (victim: string, witnesses: readonly string[]): Pr
     async () => {
       await docker('start', victim)
       for (const node of witnesses) {
-        await eventually(async () => assert.notEqual(await resolved(node, 'victim'), undefined))
+        await eventually(async () =>
+          assert.notEqual(await resolveFromHostsFile(node, 'victim'), undefined),
+        )
       }
       await docker('kill', victim)
       await Promise.all(witnesses.map((node) => untilResolved(node, 'victim', undefined)))
@@ -44,7 +46,7 @@ describe('a node whose container is killed', () => {
     witnesses = [await cluster.start('one'), await cluster.start('two')]
     victim = await cluster.start('victim', { role: 'victim' })
     await untilMembers(victim, 3)
-    await goneOrBack(await addressOf(victim))
+    await goneOrBack(await containerAddress(victim))
   })
   after(() => cluster[Symbol.dispose]())
 
@@ -56,11 +58,11 @@ describe('a node whose container is killed', () => {
     // Takes the address that the victim had.
     const heir = await cluster.start('heir', { role: 'heir' })
     await docker('start', victim)
-    const address = await addressOf(victim)
+    const address = await containerAddress(victim)
     await goneOrBack(address)
     await untilMembers(victim, 4)
     await goneOrBack(address)
-    await untilResolved(victim, 'heir', await addressOf(heir))
+    await untilResolved(victim, 'heir', await containerAddress(heir))
   })
 })
 

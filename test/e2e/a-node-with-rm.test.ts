@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
-import { stateOf, testCluster, untilState } from '../support/cluster.ts'
+import { containerState, testCluster, untilState } from '../support/cluster.ts'
 import { docker, inspect, tryDocker } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
-import { childStatusOf, idOf } from '../support/node.ts'
+import { containerId, readChildStatus } from '../support/node.ts'
 
 describe('a node that runs with `docker run --rm`', () => {
   const cluster = testCluster('with-rm')
@@ -18,9 +18,9 @@ describe('a node that runs with `docker run --rm`', () => {
   /** False when the node is gone. */
   const untilUp = (): Promise<boolean> =>
     eventually(async () => {
-      if ((await stateOf(node)) === 'absent') return false
+      if ((await containerState(node)) === 'absent') return false
       for (const name of ['store', 'user']) {
-        assert.equal((await childStatusOf(node, name)).state, 'running')
+        assert.equal((await readChildStatus(node, name)).state, 'running')
       }
       return true
     })
@@ -45,7 +45,7 @@ describe('a node that runs with `docker run --rm`', () => {
    * removes a container with --rm instead, and keeps its name for good: then another node is restarted.
    */
   const restart = async (): Promise<string[]> => {
-    const ids = await Promise.all([store, user].map(idOf))
+    const ids = await Promise.all([store, user].map(containerId))
     const { code, stderr } = await tryDocker(['restart', node])
     if (code === 0 && (await untilUp())) return ids
     if (code !== 0) assert.match(stderr, /marked for removal/)
@@ -58,7 +58,7 @@ describe('a node that runs with `docker run --rm`', () => {
 
   test('keeps its children over `docker restart`', async () => {
     const ids = await restart()
-    assert.deepEqual(await Promise.all([store, user].map(idOf)), ids)
+    assert.deepEqual(await Promise.all([store, user].map(containerId)), ids)
   })
 
   test('takes them and their anonymous volumes along when it is stopped; named ones stay', async () => {

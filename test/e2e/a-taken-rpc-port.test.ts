@@ -6,7 +6,7 @@ import { docker, TEST_LABEL } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { untilSaid } from '../support/node.ts'
+import { untilLogged } from '../support/node.ts'
 
 /** Listens where serf does, and prints all that comes in. */
 const SQUATTER = `
@@ -36,7 +36,7 @@ describe("a child that takes the port of serf's RPC while serf is down", () => {
     const options = ['--name', squatter, '--label', label, '--user', '1234', '--cap-drop', 'ALL']
     const where = ['--network', `container:${node}`, BASE]
     await docker('run', '-d', ...options, ...where, 'perl', '-e', SQUATTER)
-    await untilSaid(node, /port 7373 on loopback is used by another program/)
+    await untilLogged(node, /port 7373 on loopback is used by another program/)
     // It looks ten times a second.
     await pause(2_000)
     assert.equal(await docker('logs', squatter), 'listening')

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import {
-  addressOf,
-  resolved,
-  stateOf,
+  containerAddress,
+  containerState,
+  resolveFromHostsFile,
   type TestCluster,
   testCluster,
   untilMembers,
@@ -51,7 +51,7 @@ for (const name of wanted) {
     const untilUp = async (): Promise<void> => {
       for (const child of ['db', 'web'])
         await untilChild(db, child, { state: 'running', container: cluster.child('db', child) })
-      for (const node of [api, db]) await untilResolved(node, 'db', await addressOf(db))
+      for (const node of [api, db]) await untilResolved(node, 'db', await containerAddress(db))
     }
 
     before(async () => {
@@ -77,7 +77,7 @@ for (const name of wanted) {
 
     test('has nodes that find each other by name, with their children', async () => {
       await untilUp()
-      await untilResolved(cluster.child('db', 'web'), 'api', await addressOf(api))
+      await untilResolved(cluster.child('db', 'web'), 'api', await containerAddress(api))
       const lines = (await serfnode('ps')).split('\n')
       for (const container of [api, db, cluster.child('db', 'db'), cluster.child('db', 'web')]) {
         const rows = lines.filter((line) => line.split(/\s+/).includes(container))
@@ -89,7 +89,7 @@ for (const name of wanted) {
       await docker('kill', api)
       await untilResolved(db, 'api', undefined)
       await docker('start', api)
-      await untilResolved(db, 'api', await addressOf(api))
+      await untilResolved(db, 'api', await containerAddress(api))
       await untilMembers(api, 2)
     })
 
@@ -106,7 +106,7 @@ for (const name of wanted) {
         assert.match(await inside(api, 'serf', 'members'), /^db-\S+\s+\S+\s+left/m),
       )
       for (const child of ['db', 'web']) await untilState(cluster.child('db', child), 'exited')
-      assert.equal(await resolved(api, 'db'), undefined)
+      assert.equal(await resolveFromHostsFile(api, 'db'), undefined)
     })
 
     test('gives the data of a removed node to the next one of its name', async () => {
@@ -114,7 +114,7 @@ for (const name of wanted) {
       await untilUp()
       const before = await rows()
       await serfnode('rm', db)
-      assert.equal(await stateOf(cluster.child('db', 'db')), 'absent')
+      assert.equal(await containerState(cluster.child('db', 'db')), 'absent')
       db = await cluster.start('db', { role: 'db', yml })
       await untilUp()
       await eventually(async () => assert.ok((await rows()) > before))

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { connect, type Serfnode } from '../../src/client/index.ts'
 import { API_TOOLS, buildApiTools, control, curl } from '../support/api.ts'
-import { addressOf, testCluster, untilState } from '../support/cluster.ts'
+import { containerAddress, testCluster, untilState } from '../support/cluster.ts'
 import { docker } from '../support/docker.ts'
 import { eventually, untilMatch } from '../support/eventually.ts'
 import { inside } from '../support/inside.ts'
-import { killServices, logOf, untilChild, untilSaid } from '../support/node.ts'
+import { killServices, readLog, untilChild, untilLogged } from '../support/node.ts'
 
 const TOKEN = 'a-token-for-tests-only'
 const API = 'http://127.0.0.1:7380'
@@ -28,7 +28,7 @@ describe('where the API is', () => {
   let client: Serfnode
   /** A busy machine may answer late. */
   const connected = async (more: { token?: string } = {}): Promise<Serfnode> =>
-    connect({ baseUrl: `http://${await addressOf(web)}:7381`, timeoutMs: 60_000, ...more })
+    connect({ baseUrl: `http://${await containerAddress(web)}:7381`, timeoutMs: 60_000, ...more })
 
   before(async () => {
     await buildApiTools()
@@ -55,7 +55,7 @@ describe('where the API is', () => {
       '-c',
       'cat /run/serfnode/* /proc/*/cmdline 2>/dev/null || true',
     )
-    assert.ok(!`${await logOf(web)}${seen}`.includes(TOKEN))
+    assert.ok(!`${await readLog(web)}${seen}`.includes(TOKEN))
     const files = await inside(child('web'), 'sh', '-c', 'ls /run/api-token 2>&1 || true')
     assert.match(files, /No such file/)
   })
@@ -112,7 +112,7 @@ describe('where the API is', () => {
   test('a child that names the port of the API has it; the node says so and goes on', async () => {
     const yml = tools({ expose: [7380], command: 'python3 -m http.server 7380' })
     const node = await cluster.start('named', { role: 'named', yml })
-    await untilSaid(node, /child \\?"tools\\?" has port 7380, the port of the HTTP API/)
+    await untilLogged(node, /child \\?"tools\\?" has port 7380, the port of the HTTP API/)
     await untilChild(node, 'tools', { state: 'running' })
     await eventually(async () => {
       assert.match((await curl(child('named'), API)).text, /Directory listing/)
@@ -136,7 +136,7 @@ describe('where the API is', () => {
       assert.match((await curl(child('taken'), API)).text, /Directory listing/)
     })
     await inside(node, 's6-svc', '-u', '/run/service/agent')
-    await untilSaid(node, /port 7380 is taken .*give another SERFNODE_API_PORT/)
+    await untilLogged(node, /port 7380 is taken .*give another SERFNODE_API_PORT/)
     const status = async () => (await control(node, '/v1/node')).text
     await untilMatch(status, /port 7380 is taken/)
     await inside(child('taken'), 'rm', '/hold')

@@ -5,13 +5,19 @@ import { after, before, describe, test } from 'node:test'
 import { buildClient } from '../../scripts/setup/client.ts'
 import { pause } from '../../src/lib/wait.ts'
 import { API_TOOLS, buildApiTools, control, curl } from '../support/api.ts'
-import { addressOf, stateOf, testCluster, untilMembers, untilState } from '../support/cluster.ts'
+import {
+  containerAddress,
+  containerState,
+  testCluster,
+  untilMembers,
+  untilState,
+} from '../support/cluster.ts'
 import { docker, tryDocker } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { inside } from '../support/inside.ts'
-import { lifeOf, untilChild } from '../support/node.ts'
+import { containerFingerprint, untilChild } from '../support/node.ts'
 import { ROOT } from '../support/readme.ts'
-import { begin, untilPrinted } from '../support/running.ts'
+import { startProgram, untilPrinted } from '../support/running.ts'
 
 const API = 'http://127.0.0.1:7380'
 const JSON_TYPE = ['-H', 'Content-Type: application/json']
@@ -134,24 +140,24 @@ describe('the API from a child that has nothing but curl', () => {
     await act('stop')
     await untilChild(ctl, 'tools', { state: 'stopped', last_reason: 'stopped by hand' })
     await pause(2_000)
-    assert.equal(await stateOf(tools), 'exited')
+    assert.equal(await containerState(tools), 'exited')
     await act('start')
     await untilChild(ctl, 'tools', { state: 'running' })
-    const before = await lifeOf(tools)
+    const before = await containerFingerprint(tools)
     await act('restart')
     await untilChild(ctl, 'tools', { state: 'running' })
-    assert.notEqual(await lifeOf(tools), before)
+    assert.notEqual(await containerFingerprint(tools), before)
     const others = await control(ctl, '/v1/children/nobody/stop', { method: 'POST' })
     assert.equal(others.status, 404)
   })
 
   test('the lines of docs/api.md do what they say, in sh, Python and Node', async () => {
-    const address = await addressOf(web)
+    const address = await containerAddress(web)
     // They follow the changes for ever, or for two seconds, which may be over before the first.
     const following = [
       ['sh', '-c', snippet('sh').replace('--max-time 2', '--max-time 600')],
       ['python3', '-c', snippet('python')],
-    ].map((line) => begin('docker', ['exec', child('web'), ...line]))
+    ].map((line) => startProgram('docker', ['exec', child('web'), ...line]))
     for (const program of following) await untilPrinted(program, /^event: hello/m)
     const folder = join(cluster.folder, 'serfnode')
     mkdirSync(folder)

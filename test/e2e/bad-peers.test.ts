@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { addressOf, aliveMembers, testCluster, untilMembers } from '../support/cluster.ts'
+import { aliveMembers, containerAddress, testCluster, untilMembers } from '../support/cluster.ts'
 import { docker, TEST_LABEL, tryDocker } from '../support/docker.ts'
-import { untilHeard } from '../support/events.ts'
+import { untilEvent } from '../support/events.ts'
 import { eventually, untilMatch } from '../support/eventually.ts'
 import { IMAGE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { logOf, timesSaid, untilSaid } from '../support/node.ts'
+import { countLines, readLog, untilLogged } from '../support/node.ts'
 
 /** Speaks HTTP at port 80, and takes connections and says nothing at two others. */
 const STRANGERS = `
@@ -48,9 +48,9 @@ describe('nodes whose PEER leads to nobody of their cluster', () => {
     const run = ['run', '-d', '--name', strangers, ...labels, '--entrypoint', 'node']
     await docker(...run, IMAGE, '-e', STRANGERS)
     await inside(foreign, '/me')
-    const at = await addressOf(strangers)
+    const at = await containerAddress(strangers)
     const places = [`${at}:80`, `${at}:83`]
-    const peers = ['late', ...places, await addressOf(foreign)]
+    const peers = ['late', ...places, await containerAddress(foreign)]
 
     const lost = await start('lost', peers.join())
     const patient = await start('patient', `${at}:81,${at}:82`)
@@ -68,21 +68,21 @@ describe('nodes whose PEER leads to nobody of their cluster', () => {
       [own, /127\.0\.0\.1:7946 is this node itself: set PEER to another node/],
       [own, /10\.213\.78\.9:7946 is this node itself: set PEER to another node/],
     ]
-    for (const [node, what] of wrong) await untilSaid(node, what)
+    for (const [node, what] of wrong) await untilLogged(node, what)
     for (const [node, what] of wrong) await untilMatch(() => statusOf(node), what)
     await inside(lost, 'serfnode', 'event', 'hello')
-    await untilHeard(lost, ({ name }) => name === 'hello')
+    await untilEvent(lost, ({ name }) => name === 'hello')
 
     const late = await start('late', OWN, ['--network-alias', 'late'])
     for (const node of [lost, own, late]) await untilMembers(node, 3)
     await eventually(async () => assert.doesNotMatch(await statusOf(own), /itself/), { every: 200 })
     await eventually(async () => assert.doesNotMatch(await statusOf(lost), /PEER late/))
     for (const [node, what] of wrong) {
-      const log = await logOf(node)
-      assert.equal(timesSaid(log, what), 1, `${what}\n${log}`)
+      const log = await readLog(node)
+      assert.equal(countLines(log, what), 1, `${what}\n${log}`)
     }
     for (const node of [lost, own, patient]) {
-      assert.equal(timesSaid(await logOf(node), /serf does not answer|ailed to join/), 0)
+      assert.equal(countLines(await readLog(node), /serf does not answer|ailed to join/), 0)
     }
     assert.equal((await aliveMembers(foreign)).length, 1)
   })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { control } from '../support/api.ts'
 import {
-  addressOf,
+  containerAddress,
   testCluster,
   untilMembers,
   untilResolved,
@@ -12,7 +12,7 @@ import { docker, inspect } from '../support/docker.ts'
 import { untilEqual, untilMatch } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside, tryInside } from '../support/inside.ts'
-import { childStatusOf, idOf, untilChild } from '../support/node.ts'
+import { containerId, readChildStatus, untilChild } from '../support/node.ts'
 
 const CHECK = { test: 'test ! -e /tmp/ill', interval: '1s', timeout: '20s', retries: 1 }
 const sleeper = { image: BASE, command: 'sleep 1d', init: true }
@@ -47,7 +47,7 @@ describe('a child that is unhealthy', () => {
   after(() => cluster[Symbol.dispose]())
 
   test('is waited for by another one, which starts once it is healthy', async () => {
-    await untilResolved(other, 'web', await addressOf(cluster.container('web')))
+    await untilResolved(other, 'web', await containerAddress(cluster.container('web')))
     const [first, second] = await Promise.all([inspect(app), inspect(cluster.child('web', 'log'))])
     assert.ok(Date.parse(first.State.StartedAt) < Date.parse(second.State.StartedAt))
   })
@@ -63,7 +63,7 @@ describe('a child that is unhealthy', () => {
     await untilMatch(() => inside(web, 'serfnode', 'ps'), /unhealthy for/)
     assert.match(await inside(web, 'serfnode', 'status'), /service +hidden, not healthy: app/)
     await inside(app, 'rm', '/tmp/ill')
-    await untilResolved(other, 'web', await addressOf(web))
+    await untilResolved(other, 'web', await containerAddress(web))
   })
 
   test('takes only its own ports with it where another one is well', async () => {
@@ -90,7 +90,7 @@ describe('a child that stays unhealthy', () => {
     const { health } = await untilChild(node, 'app', { restarts: 1, state: 'running' })
     assert.notEqual(health?.status, 'healthy')
     await untilMatch(() => inside(node, 'serfnode', 'ps'), /unhealthy for \S+: "no answer"/)
-    assert.equal((await childStatusOf(node, 'app')).restarts, 1)
+    assert.equal((await readChildStatus(node, 'app')).restarts, 1)
   })
 })
 
@@ -120,7 +120,7 @@ describe('a job', () => {
 
   test('is done after it has ended with 0, and what waits for that starts then', async () => {
     await untilChild(node, 'app', { state: 'running' })
-    assert.equal((await childStatusOf(node, 'migrate')).state, 'done')
+    assert.equal((await readChildStatus(node, 'migrate')).state, 'done')
     const [ended, started] = await Promise.all([inspect(job), inspect(cluster.child('app', 'app'))])
     assert.ok(Date.parse(ended.State.FinishedAt) <= Date.parse(started.State.StartedAt))
   })
@@ -134,11 +134,14 @@ describe('a job', () => {
   })
 
   test('does not run again when its node is restarted, and what waits for it starts at once', async () => {
-    const [id, { State }] = [await idOf(job), await inspect(job)]
+    const [id, { State }] = [await containerId(job), await inspect(job)]
     await docker('restart', node)
     await untilState(cluster.child('app', 'app'), 'running')
     await untilChild(node, 'app', { state: 'running' })
-    assert.equal((await childStatusOf(node, 'migrate')).state, 'done')
-    assert.deepEqual([await idOf(job), (await inspect(job)).State.StartedAt], [id, State.StartedAt])
+    assert.equal((await readChildStatus(node, 'migrate')).state, 'done')
+    assert.deepEqual(
+      [await containerId(job), (await inspect(job)).State.StartedAt],
+      [id, State.StartedAt],
+    )
   })
 })

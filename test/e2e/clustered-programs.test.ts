@@ -3,13 +3,13 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { pause } from '../../src/lib/wait.ts'
-import { addressOf, testCluster, untilMembers, untilState } from '../support/cluster.ts'
-import { buildDnsTools, DNS_TOOLS, dig, dug, looked, untilLooked } from '../support/dns.ts'
+import { containerAddress, testCluster, untilMembers, untilState } from '../support/cluster.ts'
+import { buildDnsTools, DNS_TOOLS, dig, digAnswers, lookUp, untilLookup } from '../support/dns.ts'
 import { docker, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { eventually, untilEqual, untilMatch } from '../support/eventually.ts'
 import { IMAGE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { killServices, logOf, untilSaid } from '../support/node.ts'
+import { killServices, readLog, untilLogged } from '../support/node.ts'
 
 /** The time zone of a mounted /etc/localtime, five hours behind UTC, as tzfile(5) describes it. */
 const FAR_WEST = Buffer.concat([
@@ -51,9 +51,9 @@ describe('what programs that form clusters of their own ask for', () => {
       yml: JSON.stringify({ children: [{ tools }] }),
       args: [
         '--dns',
-        await addressOf(silent),
+        await containerAddress(silent),
         '--dns',
-        await addressOf(answering),
+        await containerAddress(answering),
         '--dns-search',
         'wild.example',
       ],
@@ -66,28 +66,28 @@ describe('what programs that form clusters of their own ask for', () => {
   })
 
   test('its own name, at the first moment of the program', async () => {
-    const address = await addressOf(own)
+    const address = await containerAddress(own)
     await eventually(async () => {
-      assert.match(await logOf(child), new RegExp(`^${address}\\s+own-1\\.node\\.serf\\b`, 'm'))
+      assert.match(await readLog(child), new RegExp(`^${address}\\s+own-1\\.node\\.serf\\b`, 'm'))
     })
     assert.equal((await statusOf(own)).address, address)
   })
 
   test('names of the world, without a wait for a name server that is silent', async () => {
-    await untilSaid(own, /does not answer: others are asked first/)
+    await untilLogged(own, /does not answer: others are asked first/)
     // dnsmasq reads the list of servers anew after two seconds at most.
     await pause(2_500)
     for (const libc of ['musl', 'glibc'] as const) {
-      await untilLooked(child, libc, 'any.up.example', ['192.0.2.7'])
+      await untilLookup(child, libc, 'any.up.example', ['192.0.2.7'])
     }
     // It is only asked whether it is there.
-    assert.doesNotMatch(await logOf(silent), /example/)
+    assert.doesNotMatch(await readLog(silent), /example/)
   })
 
   test('no address for a role without a live member, whatever a search domain has', async () => {
-    await untilLooked(child, 'glibc', 'any', ['192.0.2.66'])
+    await untilLookup(child, 'glibc', 'any', ['192.0.2.66'])
     for (const libc of ['glibc', 'musl'] as const) {
-      assert.deepEqual(await looked(child, libc, 'nobody.serf'), [])
+      assert.deepEqual(await lookUp(child, libc, 'nobody.serf'), [])
     }
   })
 
@@ -98,15 +98,15 @@ describe('what programs that form clusters of their own ask for', () => {
       env: { NODE_NAME: 'rabbit-1' },
       args,
     })
-    const address = await addressOf(rabbit)
-    await untilLooked(child, 'getent', 'rabbit', [address])
+    const address = await containerAddress(rabbit)
+    await untilLookup(child, 'getent', 'rabbit', [address])
     for (const container of [child, rabbit]) {
       await untilMatch(
         () => inside(container, 'getent', 'hosts', address),
         /^\S+ +rabbit-1\.node\.serf\b/,
       )
     }
-    await untilEqual(() => dug(child, '-x', address), ['rabbit-1.node.serf.'])
+    await untilEqual(() => digAnswers(child, '-x', address), ['rabbit-1.node.serf.'])
   })
 
   test('all addresses of a role, when one of two nodes at one address ends', async () => {
@@ -116,12 +116,12 @@ describe('what programs that form clusters of their own ask for', () => {
       await cluster.start('pair-2', { role: 'pair', env: { ...env, NODE_NAME: 'pair-2' } }),
     ]
     for (const name of ['pair-1.node.serf', 'pair-2.node.serf', 'pair.serf']) {
-      await untilLooked(child, 'glibc', name, ['192.0.2.9'])
+      await untilLookup(child, 'glibc', name, ['192.0.2.9'])
     }
     await docker('stop', first)
-    await untilLooked(child, 'glibc', 'pair-1.node.serf', [])
-    await untilEqual(() => dug(child, 'pair.serf'), ['192.0.2.9'])
-    await untilEqual(() => dug(child, '-x', '192.0.2.9'), ['pair-2.node.serf.'])
+    await untilLookup(child, 'glibc', 'pair-1.node.serf', [])
+    await untilEqual(() => digAnswers(child, 'pair.serf'), ['192.0.2.9'])
+    await untilEqual(() => digAnswers(child, '-x', '192.0.2.9'), ['pair-2.node.serf.'])
   })
 
   test('ports, of which a restarted agent never says that there are none', async () => {
@@ -151,9 +151,9 @@ describe('what programs that form clusters of their own ask for', () => {
     assert.match(await inside(node, 'date'), / FAR /)
     await cluster.start('stranger', {
       env: { SERFNODE_CLUSTER: `${cluster.cluster}-other`, SERFNODE_INSECURE: '1' },
-      peer: await addressOf(node),
+      peer: await containerAddress(node),
     })
-    await untilSaid(node, /tried to join without a secret: refused/)
+    await untilLogged(node, /tried to join without a secret: refused/)
   })
 
   test('a port that the node publishes, though its image exposes it and a relay has the rest', async () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { addressOf, testCluster, untilMembers, untilResolved } from '../support/cluster.ts'
+import { containerAddress, testCluster, untilMembers, untilResolved } from '../support/cluster.ts'
 import { docker, inspect, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { BASE, IMAGE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { hasPath, logOf, untilChild, untilSaid } from '../support/node.ts'
+import { hasPath, readLog, untilChild, untilLogged } from '../support/node.ts'
 
 const CLIENT = `$s = IO::Socket::INET->new(PeerAddr => "$ARGV[0]:$ARGV[1]", Timeout => 5) or die $@;
   print <$s>`
@@ -110,7 +110,7 @@ describe('what was built on the Serfnode of 2015', () => {
     for (const text of Object.values(texts)) assert.equal(typeof text, 'string')
     assert.match(found.timestamp, /^\d{10}\.\d+$/)
     assert.match(found.id, /^hare\.[0-9a-f]{6}$/)
-    assert.equal(found.serf_ip, await addressOf(a))
+    assert.equal(found.serf_ip, await containerAddress(a))
     assert.equal(found.serf_port, '7950')
     assert.equal(found.service_ip, serviceIp)
     assert.equal(found.service_port, '15672')
@@ -147,7 +147,7 @@ describe('what was built on the Serfnode of 2015', () => {
     })
     // The network is the node's, so its published ports stand in all of them.
     for (const { inspect } of [me, parent, children[broker]]) {
-      assert.equal(inspect.NetworkSettings.IPAddress, await addressOf(a))
+      assert.equal(inspect.NetworkSettings.IPAddress, await containerAddress(a))
       const [{ HostPort }] = inspect.NetworkSettings.Ports['5672/tcp']
       assert.equal(HostPort, await hostPort('5672/tcp'))
     }
@@ -160,7 +160,7 @@ describe('what was built on the Serfnode of 2015', () => {
     assert.deepEqual(rest, {
       name: 'hare',
       role: 'rabbit',
-      ip: await addressOf(a),
+      ip: await containerAddress(a),
       serf_port: '7950',
       service: serviceIp,
       service_port: '15672',
@@ -168,7 +168,7 @@ describe('what was built on the Serfnode of 2015', () => {
     assert.ok(Math.abs(Number.parseFloat(timestamp) - Date.now() / 1000) < 300)
     const [dns, amqp] = [await hostPort('53/udp'), await hostPort('5672/tcp')]
     assert.equal(ports, `53u${dns}|5672t${amqp}`)
-    assert.equal(await inside(a, '/me'), `${await addressOf(a)}:7950`)
+    assert.equal(await inside(a, '/me'), `${await containerAddress(a)}:7950`)
   })
 
   test('gives children what the YAML, serfnode: and APP_ variables say, and not the engine', async () => {
@@ -195,7 +195,7 @@ describe('what was built on the Serfnode of 2015', () => {
     assert.equal(Config.WorkingDir, '/tmp')
     const data = Mounts.find(({ Destination }: { Destination: string }) => Destination === '/data')
     assert.equal(data.Name, shared)
-    assert.match(await logOf(b), /DOCKER_RUN, character 1: -t: left out: a child has no terminal/)
+    assert.match(await readLog(b), /DOCKER_RUN, character 1: -t: left out: a child has no terminal/)
     await docker('kill', app)
     await untilChild(b, 'app_docker_run', { state: 'running', restarts: 1 })
   })
@@ -203,8 +203,8 @@ describe('what was built on the Serfnode of 2015', () => {
   test('is told of a port of the YAML that the node does not publish', async () => {
     const warning = '18080:80 is not published on the node: docker run -p 18080:80'
     await untilChild(c, 'web', { state: 'running', warnings: [warning] })
-    await untilSaid(c, /18080:80 is not published/)
-    assert.doesNotMatch(await logOf(a), /not published/)
+    await untilLogged(c, /18080:80 is not published/)
+    assert.doesNotMatch(await readLog(a), /not published/)
   })
 
   test('runs a node alone, at the address that IP gives, and says that it runs no /handler', async () => {
@@ -215,7 +215,7 @@ describe('what was built on the Serfnode of 2015', () => {
       const { no_role } = await read(alone, '/serfnodes_by_role.json')
       return [no_role[0].serf_ip, no_role[0].service_ip]
     }, ['203.0.113.7', '203.0.113.7'])
-    await untilSaid(alone, /\/handler is ignored/)
+    await untilLogged(alone, /\/handler is ignored/)
   })
 
   test('is built on an image with the ports and the folder of 2015, but without a door to the RPC', async () => {

@@ -8,7 +8,7 @@ import { docker, inspect, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { idOf, untilChild } from '../support/node.ts'
+import { containerId, untilChild } from '../support/node.ts'
 
 const WRITE = 'echo row >> /data/rows; exec sleep 1d'
 
@@ -61,11 +61,11 @@ describe('the data of a child whose image has a volume', () => {
   })
 
   test('is there after a changed variable and a restart of the node', async () => {
-    const [id, data] = [await idOf(db), await volume()]
+    const [id, data] = [await containerId(db), await volume()]
     write()
     await docker('restart', node)
     await untilRows(2)
-    assert.notEqual(await idOf(db), id)
+    assert.notEqual(await containerId(db), id)
     assert.equal(await volume(), data)
   })
 
@@ -98,13 +98,13 @@ describe('the data of a child whose image has a volume', () => {
   })
 
   test('goes on with a rebuilt image of the same name, which the child gets when its node restarts', async () => {
-    const [id, data] = [await idOf(db), await volume()]
+    const [id, data] = [await containerId(db), await volume()]
     const rebuilt = (await docker('commit', '-c', 'LABEL again=1', db, image)).trim()
     await eventually(async () => {
       const { warnings } = await untilChild(node, 'db', { state: 'running' })
       assert.match(warnings.join(), new RegExp(`newer image ${image}; .*docker restart ${node}`))
     })
-    assert.equal(await idOf(db), id)
+    assert.equal(await containerId(db), id)
     await docker('restart', node)
     await untilRows(6)
     assert.deepEqual([(await inspect(db)).Image, await volume()], [rebuilt, data])

@@ -3,13 +3,13 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { pause } from '../../src/lib/wait.ts'
-import { addressOf, testCluster, untilState } from '../support/cluster.ts'
-import { buildDnsTools, DNS_TOOLS, dug, untilLooked } from '../support/dns.ts'
+import { containerAddress, testCluster, untilState } from '../support/cluster.ts'
+import { buildDnsTools, DNS_TOOLS, digAnswers, untilLookup } from '../support/dns.ts'
 import { docker, removeContainers, TEST_LABEL } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { logOf } from '../support/node.ts'
+import { readLog } from '../support/node.ts'
 
 const OURS = /^# kept by serfnode.*\nnameserver 127\.0\.0\.1$/m
 
@@ -78,7 +78,7 @@ describe('DNS of a node', () => {
     await cluster.start('own', { role: 'own', args })
     await untilWarned(/DNS is off: \/etc\/resolv\.conf cannot be written: EROFS/)
     await untilEqual(() => inside(own, 's6-svstat', '-o', 'up', '/run/service/dns'), 'false')
-    assert.doesNotMatch(await logOf(own), /dns watch/)
+    assert.doesNotMatch(await readLog(own), /dns watch/)
   })
 
   test('puts back, for a container whose network it shares, what a killed node led to it', async () => {
@@ -116,7 +116,7 @@ describe('DNS of a node', () => {
       await inside(own, '/me')
       await eventually(async () => assert.match(await resolvConf(own), OURS))
       assert.equal(await inside(own, 'cat', '/run/serfnode/dns/resolv.conf'), original)
-      await untilLooked(own, 'getent', 'oldest.own.serf', [await addressOf(own)])
+      await untilLookup(own, 'getent', 'oldest.own.serf', [await containerAddress(own)])
     }
   })
 
@@ -154,12 +154,12 @@ describe('DNS of a node', () => {
     const child = cluster.child('own', 'tools')
     await untilState(child, 'running')
     for (const libc of ['glibc', 'musl'] as const) {
-      await untilLooked(child, libc, neighbour, [await addressOf(neighbour)])
-      await untilLooked(child, libc, 'own.serf', [await addressOf(own)])
+      await untilLookup(child, libc, neighbour, [await containerAddress(neighbour)])
+      await untilLookup(child, libc, 'own.serf', [await containerAddress(own)])
     }
     assert.match(await resolvConf(child), /nameserver 127\.0\.0\.1\n(.*\n)*options ndots:0/)
     // Nothing is kept of what Docker says: a container may be elsewhere the next moment.
     await docker('rm', '-f', neighbour)
-    await untilEqual(() => dug(child, neighbour), [])
+    await untilEqual(() => digAnswers(child, neighbour), [])
   })
 })

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { pause } from '../../src/lib/wait.ts'
-import { addressOf, testCluster, untilMembers, untilState } from '../support/cluster.ts'
+import { containerAddress, testCluster, untilMembers, untilState } from '../support/cluster.ts'
 import {
   buildDnsTools,
   DNS_TOOLS,
   dig,
-  dug,
-  looked,
+  digAnswers,
+  lookUp,
   lookUpFor,
-  untilLooked,
+  untilLookup,
 } from '../support/dns.ts'
 import { docker, TEST_LABEL } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { IMAGE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { killServices, logOf, servicePid } from '../support/node.ts'
+import { killServices, readLog, servicePid } from '../support/node.ts'
 
 const LIBCS = ['glibc', 'musl'] as const
 
@@ -53,7 +53,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
         { tools: { image: DNS_TOOLS, init: true, expose: ['8080', '9/udp', '3000-3090'] } },
       ],
     })
-    const args = ['--dns', await addressOf(upstream), '--dns-search', 'up.example']
+    const args = ['--dns', await containerAddress(upstream), '--dns-search', 'up.example']
     node = await cluster.start('own', { role: 'own', env: { NODE_NAME: 'own-1' }, yml, args })
     child = cluster.child('own', 'tools')
     await untilState(child, 'running')
@@ -65,11 +65,11 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
       webs.push(web)
     }
     await untilMembers(node, 4)
-    nodeOfChild = await addressOf(node)
-    const addresses = await Promise.all(webs.map(addressOf))
-    await untilLooked(child, 'glibc', 'web.serf', addresses)
+    nodeOfChild = await containerAddress(node)
+    const addresses = await Promise.all(webs.map(containerAddress))
+    await untilLookup(child, 'glibc', 'web.serf', addresses)
     // Each is known by other means, or from a later look.
-    await untilEqual(() => dug(child, 'oldest.web.serf'), addresses.slice(0, 1))
+    await untilEqual(() => digAnswers(child, 'oldest.web.serf'), addresses.slice(0, 1))
     for (const query of ['_8080._tcp.own.serf SRV', 'web-3.node.serf TXT']) {
       await untilEqual(async () => (await dig(child, ...query.split(' '))).status, 'NOERROR')
     }
@@ -77,30 +77,30 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
   after(() => cluster[Symbol.dispose]())
 
   test('a role is at all its live members, in turns, and at its oldest', async () => {
-    const addresses = await Promise.all(webs.map(addressOf))
-    assert.deepEqual(await dug(child, 'web.serf'), [...addresses].sort())
-    assert.deepEqual(await dug(child, 'oldest.web.serf'), addresses.slice(0, 1))
-    assert.deepEqual(await dug(child, 'WEB-2.node.SERF'), [addresses[1]])
+    const addresses = await Promise.all(webs.map(containerAddress))
+    assert.deepEqual(await digAnswers(child, 'web.serf'), [...addresses].sort())
+    assert.deepEqual(await digAnswers(child, 'oldest.web.serf'), addresses.slice(0, 1))
+    assert.deepEqual(await digAnswers(child, 'WEB-2.node.SERF'), [addresses[1]])
     const firsts = new Set<string | undefined>()
     for (let turn = 0; turn < 6; turn++) firsts.add((await dig(child, 'web.serf')).answers[0])
     assert.equal(firsts.size, 3)
   })
 
   test('an address is called as its node', async () => {
-    const address = await addressOf(webs[2] ?? '')
-    assert.deepEqual(await dug(child, '-x', address), ['web-3.node.serf.'])
+    const address = await containerAddress(webs[2] ?? '')
+    assert.deepEqual(await digAnswers(child, '-x', address), ['web-3.node.serf.'])
     const [, name] = (await inside(child, 'getent', 'hosts', address)).split(/\s+/)
     assert.equal(name, 'web-3.node.serf')
   })
 
   test('SRV has the ports, TXT the tags, over UDP and TCP', async () => {
     for (const transport of ['+notcp', '+tcp']) {
-      const srv = await dug(child, transport, '_8080._tcp.own.serf', 'SRV')
+      const srv = await digAnswers(child, transport, '_8080._tcp.own.serf', 'SRV')
       assert.deepEqual(srv, ['0 1 8080 own-1.node.serf.'])
-      assert.deepEqual(await dug(child, transport, '_9._udp.own.serf', 'SRV'), [
+      assert.deepEqual(await digAnswers(child, transport, '_9._udp.own.serf', 'SRV'), [
         '0 1 9 own-1.node.serf.',
       ])
-      const texts = await dug(child, transport, 'web-1.node.serf', 'TXT')
+      const texts = await digAnswers(child, transport, 'web-1.node.serf', 'TXT')
       assert.ok(texts.includes('"role=web"') && texts.includes('"name=web-1"'), texts.join())
     }
   })
@@ -143,27 +143,27 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
   })
 
   test('the resolvers of glibc and musl find them, and are told what is not there', async () => {
-    const addresses = (await Promise.all(webs.map(addressOf))).sort()
+    const addresses = (await Promise.all(webs.map(containerAddress))).sort()
     for (const libc of LIBCS) {
-      assert.deepEqual(await looked(child, libc, 'web.serf'), addresses)
-      assert.deepEqual(await looked(child, libc, 'oldest.web.serf'), [
-        await addressOf(webs[0] ?? ''),
+      assert.deepEqual(await lookUp(child, libc, 'web.serf'), addresses)
+      assert.deepEqual(await lookUp(child, libc, 'oldest.web.serf'), [
+        await containerAddress(webs[0] ?? ''),
       ])
-      assert.deepEqual(await looked(child, libc, 'nobody.serf'), [])
+      assert.deepEqual(await lookUp(child, libc, 'nobody.serf'), [])
     }
     assert.equal((await dig(child, 'nobody.serf')).status, 'NXDOMAIN')
   })
 
   test('all else comes from the servers that the container had, with its search domains', async () => {
-    assert.deepEqual(await dug(child, 'any.up.example'), ['192.0.2.7'])
+    assert.deepEqual(await digAnswers(child, 'any.up.example'), ['192.0.2.7'])
     for (const libc of LIBCS) {
-      assert.deepEqual(await looked(child, libc, 'any.up.example'), ['192.0.2.7'])
-      assert.deepEqual(await looked(child, libc, 'searched'), ['192.0.2.7'])
+      assert.deepEqual(await lookUp(child, libc, 'any.up.example'), ['192.0.2.7'])
+      assert.deepEqual(await lookUp(child, libc, 'searched'), ['192.0.2.7'])
     }
   })
 
   test('nothing of the zone is ever asked of others', async () => {
-    const log = await logOf(upstream)
+    const log = await readLog(upstream)
     assert.match(log, /any\.up\.example/)
     assert.doesNotMatch(log, /query\[\w+\] \S+\.serf from/)
   })
@@ -233,7 +233,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
       assert.match(await inside(node, 'cat', '/proc/net/tcp'), connected),
     )
     await killServices(node, 'dns', 'dns-zone')
-    await untilLooked(child, 'glibc', 'oldest.web.serf', [await addressOf(webs[0] ?? '')])
+    await untilLookup(child, 'glibc', 'oldest.web.serf', [await containerAddress(webs[0] ?? '')])
   })
 
   test('a resolv.conf that somebody rewrote leads to us again, with his servers', async () => {
@@ -249,15 +249,15 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
       const text = await inside(child, 'cat', '/etc/resolv.conf')
       assert.match(text, /^# kept by serfnode.*\nnameserver 127\.0\.0\.1\noptions ndots:2$/)
     })
-    await untilEqual(() => dug(child, 'any.up.example'), ['192.0.2.7'])
+    await untilEqual(() => digAnswers(child, 'any.up.example'), ['192.0.2.7'])
   })
 
   test('a killed node is gone from all of them', async () => {
     const [first = '', ...others] = webs
     await docker('kill', first)
-    const rest = await Promise.all(others.map(addressOf))
-    for (const libc of LIBCS) await untilLooked(child, libc, 'web.serf', rest)
-    await untilEqual(() => dug(child, 'oldest.web.serf'), rest.slice(0, 1))
+    const rest = await Promise.all(others.map(containerAddress))
+    for (const libc of LIBCS) await untilLookup(child, libc, 'web.serf', rest)
+    await untilEqual(() => digAnswers(child, 'oldest.web.serf'), rest.slice(0, 1))
     await untilEqual(async () => (await dig(child, 'web-1.node.serf')).status, 'NXDOMAIN')
   })
 })

@@ -10,13 +10,13 @@ import { eventually, untilEqual } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
 import {
+  containerFingerprint,
+  countLines,
   hasPath,
-  lifeOf,
-  logOf,
+  readLog,
   servicePid,
-  timesSaid,
   untilChild,
-  untilSaid,
+  untilLogged,
 } from '../support/node.ts'
 
 const sleeper = { image: BASE, command: 'sleep 1d', init: true }
@@ -141,12 +141,12 @@ describe('a node whose Docker socket is faulty', () => {
     await untilRunning(name)
     await untilChild(node, 'two', { state: 'running' })
     const agent = await servicePid(node, 'agent')
-    const life = await lifeOf(one)
+    const life = await containerFingerprint(one)
 
     await proxy.close()
     const other = await cluster.start(`other-${name}`)
     await docker('kill', two)
-    await untilSaid(node, /could not ask the Docker engine about the children/)
+    await untilLogged(node, /could not ask the Docker engine about the children/)
     // Time for many tries; nothing marks the end of being away but its end.
     await pause(5_000)
     // Membership does not need the engine.
@@ -155,12 +155,12 @@ describe('a node whose Docker socket is faulty', () => {
     proxy = await startDockerProxy({ socketPath })
     await untilState(two, 'running')
     await assertWhole(name, agent)
-    assert.equal(await lifeOf(one), life)
-    const log = await logOf(node)
+    assert.equal(await containerFingerprint(one), life)
+    const log = await readLog(node)
     await eventually(async () => {
-      assert.equal(timesSaid(await logOf(node), /the Docker engine answers again/), 1)
+      assert.equal(countLines(await readLog(node), /the Docker engine answers again/), 1)
     })
-    assert.equal(timesSaid(log, /could not ask the Docker engine about the children/), 1)
+    assert.equal(countLines(log, /could not ask the Docker engine about the children/), 1)
   })
 })
 
@@ -180,7 +180,7 @@ describe('a node without a Docker socket', () => {
     await untilMembers(a, 2)
     await untilMembers(blind, 2)
     const what = /no Docker socket.*add -v \/var\/run\/docker\.sock/
-    assert.equal(timesSaid(await untilSaid(blind, what), what), 1)
+    assert.equal(countLines(await untilLogged(blind, what), what), 1)
     const { last_reason } = await untilChild(blind, 'one', { state: 'waiting' })
     assert.match(last_reason ?? '', /no Docker socket/)
   })

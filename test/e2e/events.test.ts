@@ -4,12 +4,12 @@ import type { SupervisorPayload } from '../../src/events/supervisor-payload.ts'
 import type { EventRecord } from '../../src/events/types.ts'
 import { testCluster, untilMembers } from '../support/cluster.ts'
 import { docker, tryDocker } from '../support/docker.ts'
-import { eventsOf, untilHeard } from '../support/events.ts'
+import { eventHistory, untilEvent } from '../support/events.ts'
 import { eventually, untilEqual, untilMatch } from '../support/eventually.ts'
-import { untilHearing } from '../support/hearing.ts'
+import { untilReceivingEvents } from '../support/hearing.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { killServices, timesSaid, untilBack, untilSaid } from '../support/node.ts'
+import { countLines, killServices, untilLogged, untilReconnected } from '../support/node.ts'
 
 /** How late an event may be, and time for several tries. */
 const [LATE_MS, AGAIN_MS] = [60_000, 240_000]
@@ -32,12 +32,12 @@ before(async () => {
   other = await cluster.start('other', { role: 'other' })
   await untilMembers(shop, 2)
   await untilMembers(other, 2)
-  await untilHeard(other, ({ type }) => type === 'start')
-  await untilHeard(shop, (one) => names([one], 'member-join').includes('other'))
+  await untilEvent(other, ({ type }) => type === 'start')
+  await untilEvent(shop, (one) => names([one], 'member-join').includes('other'))
   await eventually(async () => {
     assert.equal(await docker('inspect', '-f', '{{.State.Running}}', app), 'true')
   })
-  await untilHearing(docker, [other])
+  await untilReceivingEvents(docker, [other])
 })
 after(() => cluster[Symbol.dispose]())
 
@@ -53,8 +53,8 @@ const names = (records: EventRecord[], type: EventRecord['type']): string[] =>
 describe('the history of a node', () => {
   test('has its start once, its members, and what was raised, by whom and how', async () => {
     await docker('exec', app, 'sh', '-c', `echo '["deploy", {"v": 7}]' > /serfnode/parent`)
-    const there = await untilHeard(other, isCalled('deploy'))
-    const here = await untilHeard(shop, isCalled('deploy'))
+    const there = await untilEvent(other, isCalled('deploy'))
+    const here = await untilEvent(shop, isCalled('deploy'))
     const [mine, theirs] = [here, there].map((records) => records.find(isCalled('deploy')))
     assert.match(mine?.origin ?? '', /^shop-/)
     assert.deepEqual([mine?.via, mine?.payload, theirs?.origin], ['pipe', '{"v":7}', undefined])
@@ -71,10 +71,10 @@ describe('the history of a node', () => {
   })
 
   test('goes on over a kill of the agent, and nothing is told twice', async () => {
-    const before = await eventsOf(other)
-    await untilBack(other, () => killServices(other, 'agent'))
+    const before = await eventHistory(other)
+    await untilReconnected(other, () => killServices(other, 'agent'))
     await inside(shop, 'serfnode', 'event', 'after', 'the kill')
-    const records = await untilHeard(other, isCalled('after'))
+    const records = await untilEvent(other, isCalled('after'))
     assert.deepEqual(records.slice(0, before.length), before)
     const isOnce = ({ type }: EventRecord) => type === 'member-join' || type === 'start'
     const told = records.slice(before.length).filter(isOnce)
@@ -84,14 +84,14 @@ describe('the history of a node', () => {
   test('has what changed among the members while the agent was away, and no more', async () => {
     const third = await cluster.start('third', { role: 'third' })
     await untilMembers(other, 3)
-    await untilHeard(other, (one) => names([one], 'member-join').includes('third'))
-    const before = (await eventsOf(other)).length
+    await untilEvent(other, (one) => names([one], 'member-join').includes('third'))
+    const before = (await eventHistory(other)).length
     // The service is down while the third node goes.
     await inside(other, 's6-svc', '-wD', '-d', '/run/service/agent')
     await docker('stop', third)
     await untilMembers(other, 2)
     await inside(other, 's6-svc', '-u', '/run/service/agent')
-    const records = await untilHeard(other, ({ type }) => type === 'member-leave')
+    const records = await untilEvent(other, ({ type }) => type === 'member-leave')
     const since = records.slice(before).filter(({ type }) => type !== 'user')
     assert.deepEqual(names(since, 'member-leave'), ['third'])
     assert.deepEqual(names(since, 'member-join'), [])
@@ -99,11 +99,11 @@ describe('the history of a node', () => {
 
   test('goes on over a kill of serf, and nothing is told twice', async () => {
     await inside(shop, 'serfnode', 'event', 'once', 'only')
-    await untilHeard(other, isCalled('once'))
-    await untilBack(other, () => killServices(other, 'serf'))
+    await untilEvent(other, isCalled('once'))
+    await untilReconnected(other, () => killServices(other, 'serf'))
     await untilMembers(other, 2)
     await inside(shop, 'serfnode', 'event', 'afterwards')
-    const records = await untilHeard(other, isCalled('afterwards'))
+    const records = await untilEvent(other, isCalled('afterwards'))
     const ids = records.filter(({ type }) => type === 'user').map(({ id }) => id)
     assert.deepEqual(ids, [...new Set(ids)])
   })
@@ -113,21 +113,21 @@ describe('the history of a node', () => {
     const names = ['new-1', 'new-2', 'new-3']
     const nodes = await Promise.all(names.map((name) => cluster.start(name, { role: 'new' })))
     for (const node of nodes) await untilMembers(node, 5)
-    await untilHearing(docker, nodes)
+    await untilReceivingEvents(docker, nodes)
     await inside(shop, 'serfnode', 'event', 'now')
     for (const node of nodes) {
-      const heard = await untilHeard(node, isCalled('now'))
+      const heard = await untilEvent(node, isCalled('now'))
       assert.equal(count(heard, isCalled('long-ago')), 0, node)
     }
     await docker('stop', ...nodes)
   })
 
   test('can be followed, and begun anywhere', async () => {
-    const last = (await eventsOf(shop)).at(-1)?.index ?? 0
+    const last = (await eventHistory(shop)).at(-1)?.index ?? 0
     const line = 'serfnode events --follow --json --since "$0" >/tmp/followed 2>&1 & echo $!'
     const follower = await inside(shop, 'sh', '-c', line, String(last))
     await inside(other, 'serfnode', 'event', 'live')
-    await untilHeard(shop, isCalled('live'))
+    await untilEvent(shop, isCalled('live'))
     const first = await eventually(async () =>
       JSON.parse(await inside(shop, 'head', '-n', '1', '/tmp/followed')),
     )
@@ -153,12 +153,12 @@ describe('the event `supervisor`', () => {
     told(records, child).map(({ from_state, eventname }) => `${from_state} ${eventname.slice(14)}`)
 
   test('tells every node of a child that ends and comes up again, in the fields of 2015', async () => {
-    await untilMatch(async () => states(await eventsOf(shop), 'app').join(), /RUNNING$/)
+    await untilMatch(async () => states(await eventHistory(shop), 'app').join(), /RUNNING$/)
     // A state that is over before it could be told is left out, as on a busy machine; then it is killed again.
     const records = await eventually(
       async () => {
-        const before = new Set((await eventsOf(shop)).map(({ id }) => id))
-        const since = async () => (await eventsOf(other)).filter(({ id }) => !before.has(id))
+        const before = new Set((await eventHistory(shop)).map(({ id }) => id))
+        const since = async () => (await eventHistory(other)).filter(({ id }) => !before.has(id))
         await docker('kill', app)
         await untilMatch(async () => states(await since(), 'app').join(), /RUNNING$/)
         const heard = await since()
@@ -186,7 +186,7 @@ describe('the event `supervisor`', () => {
         const child = { image: BASE, command: 'sleep 1d', init: true }
         const yml = JSON.stringify({ children: { [last]: child } })
         const leaving = await cluster.start(last, { role: 'leaving', yml })
-        const heard = async () => states(await eventsOf(other), last)
+        const heard = async () => states(await eventHistory(other), last)
         await untilMatch(async () => (await heard()).join(), /RUNNING$/)
         await docker('stop', leaving)
         const wanted = ['RUNNING STOPPING', 'STOPPING STOPPED']
@@ -201,7 +201,7 @@ describe('the event `supervisor`', () => {
     const restarts = async (): Promise<number> =>
       JSON.parse(await inside(shop, 'cat', '/run/serfnode/status.json')).children[1].restarts
     await eventually(async () => assert.equal((await restarts()) >= 5, true))
-    const looped = told(await eventsOf(shop), 'loop')
+    const looped = told(await eventHistory(shop), 'loop')
     assert.ok(looped.length >= 1 && looped.length <= 6, JSON.stringify(looped))
     assert.equal(looped.find(({ expected }) => expected !== undefined)?.expected ?? 0, 0)
   })
@@ -213,18 +213,18 @@ describe('the rate of a node', () => {
       role: 'alone',
       env: { SERFNODE_CLUSTER: `${cluster.cluster}-alone` },
     })
-    await untilSaid(alone, /other nodes now see the service/)
+    await untilLogged(alone, /other nodes now see the service/)
     // In one piece: each second in between would have room for ten more.
     const lines = Array.from({ length: 80 }, (_, at) => `["burst", ${at}]\n`).join('')
     await inside(alone, 'sh', '-c', 'printf %s "$0" > /serfnode/parent', lines)
-    const log = await untilSaid(alone, /ignored more invalid lines/)
-    const each = timesSaid(log, /a node can send 10 events a second, 50 at once/)
+    const log = await untilLogged(alone, /ignored more invalid lines/)
+    const each = countLines(log, /a node can send 10 events a second, 50 at once/)
     const more = Number(
       /"lines":(\d+),"msg":"event pipe: ignored more invalid lines/.exec(log)?.[1],
     )
     assert.ok(each + more > 0 && each + more <= 30, `${each + more} were refused`)
     // None is lost without a word.
-    const went = async () => count(await eventsOf(alone), isCalled('burst'))
+    const went = async () => count(await eventHistory(alone), isCalled('burst'))
     await untilEqual(went, 80 - each - more)
   })
 })

@@ -6,7 +6,7 @@ import { docker } from '../support/docker.ts'
 import { eventually, untilEqual, untilMatch } from '../support/eventually.ts'
 import { handlerFiles, handlerProcesses } from '../support/handler-files.ts'
 import { inside } from '../support/inside.ts'
-import { logOf, servicePid } from '../support/node.ts'
+import { readLog, servicePid } from '../support/node.ts'
 
 const GIGABYTE = 1_000_000_000
 /** The time-out of the handler that forks, and more. */
@@ -130,7 +130,7 @@ describe('handlers that loop, fork, flood, exit and throw', () => {
     })
     const error = async () => (await report('prints.mjs')).last_error?.message ?? ''
     await untilMatch(error, /heap out of memory|does not answer/)
-    assert.ok((await logOf(a)).length < 2_000_000)
+    assert.ok((await readLog(a)).length < 2_000_000)
     const rss = await inside(a, 'cat', `/proc/${await servicePid(a, 'agent')}/status`)
     const megabytes = Number(/VmRSS:\s+(\d+)/.exec(rss)?.[1]) / 1024
     assert.ok(megabytes < 120, `the agent has ${megabytes} MB`)

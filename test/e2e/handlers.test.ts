@@ -9,7 +9,7 @@ import { eventually, untilEqual, untilMatch } from '../support/eventually.ts'
 import { handlerFiles, handlerProcesses } from '../support/handler-files.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { killServices, untilSaid } from '../support/node.ts'
+import { killServices, untilLogged } from '../support/node.ts'
 
 const page = readFileSync(new URL('../../docs/handlers.md', import.meta.url), 'utf8')
 
@@ -124,7 +124,7 @@ children: {deaf: {image: '${BASE}', command: sleep 1d}}`,
     assert.equal(await ask('last-deploy'), 'none')
     await inside(a, 'serfnode', 'event', 'deploy', 'v42')
     await eventually(async () => assert.equal(await ask('last-deploy'), 'v42'))
-    await untilSaid(a, /a\.[0-9a-f]{6} deploys v42/)
+    await untilLogged(a, /a\.[0-9a-f]{6} deploys v42/)
   })
 
   test('each has a uid and a folder of its own, and nothing of the node', async () => {

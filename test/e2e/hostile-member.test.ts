@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { startBareSerfs } from '../support/bare-serf.ts'
-import { addressOf, testCluster, untilResolved } from '../support/cluster.ts'
+import { startPlainSerfs } from '../support/bare-serf.ts'
+import { containerAddress, testCluster, untilResolved } from '../support/cluster.ts'
 import { docker } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { logOf } from '../support/node.ts'
+import { readLog } from '../support/node.ts'
 
 const ADDRESS = '10.66.66.66'
 
@@ -57,11 +57,11 @@ describe('members that have the key and send what they like', () => {
       yml: JSON.stringify({ children: { app: { image: BASE, command: 'sleep 1d', init: true } } }),
     })
     guest = await cluster.start('guest', { role: 'guest' })
-    await untilResolved(guest, 'shop', await addressOf(shop))
+    await untilResolved(guest, 'shop', await containerAddress(shop))
     const members = hostile.map(([member, tags]) => ({ member, tags }))
     // One that is as it should be, which shows that the others could have been seen too.
     members.push({ member: 'plain.000000', tags: good('plain') })
-    await startBareSerfs(cluster, 'strangers', { of: shop, members })
+    await startPlainSerfs(cluster, 'strangers', { of: shop, members })
     listed = await eventually(
       async () => {
         const found = JSON.parse(await inside(guest, 'serfnode', 'members', '--json'))
@@ -98,8 +98,8 @@ describe('members that have the key and send what they like', () => {
       for (const line of await linesOf()) {
         assert.match(line, /^\s*(#.*)?$|^[0-9a-f.:]+\s+[\w.-]+(\s+[\w.-]+)*\s*(#.*)?$/)
       }
-      await untilResolved(container, 'shop', await addressOf(shop))
-      await untilResolved(container, 'guest', await addressOf(guest))
+      await untilResolved(container, 'shop', await containerAddress(shop))
+      await untilResolved(container, 'guest', await containerAddress(guest))
       const localhost = await inside(container, 'getent', 'ahostsv4', 'localhost')
       assert.match(localhost, /^127\.0\.0\.1 /)
     }
@@ -113,13 +113,13 @@ describe('members that have the key and send what they like', () => {
         return found
       })
       assert.equal(byRole.shop.length, 1)
-      assert.equal(byRole.shop[0].service_ip, await addressOf(shop))
+      assert.equal(byRole.shop[0].service_ip, await containerAddress(shop))
     }
   })
 
   test('are in the log without harm to whoever reads it', async () => {
     const log = await eventually(async () => {
-      const found = await logOf(guest)
+      const found = await readLog(guest)
       for (const [, , field] of hostile) assert.match(found, new RegExp(`"refused":"${field}"`))
       return found
     })
@@ -133,7 +133,7 @@ describe('members that have the key and send what they like', () => {
   test('keep nobody from joining or leaving', async () => {
     const late = await cluster.start('late', { role: 'late', peer: shop })
     for (const container of [guest, app, late]) {
-      await untilResolved(container, 'late', await addressOf(late))
+      await untilResolved(container, 'late', await containerAddress(late))
     }
     await docker('stop', late)
     for (const container of [guest, app]) {

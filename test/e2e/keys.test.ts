@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { addressOf, aliveMembers, testCluster, untilMembers } from '../support/cluster.ts'
+import { aliveMembers, containerAddress, testCluster, untilMembers } from '../support/cluster.ts'
 import { docker, tryDocker } from '../support/docker.ts'
 import { eventually, untilEqual, untilMatch } from '../support/eventually.ts'
-import { untilHearing } from '../support/hearing.ts'
+import { untilReceivingEvents } from '../support/hearing.ts'
 import { inside } from '../support/inside.ts'
-import { killServices, logOf, timesSaid, untilSaid } from '../support/node.ts'
+import { countLines, killServices, readLog, untilLogged } from '../support/node.ts'
 
 type KeyList = { keys: { epoch: number; members: number; in_use: number }[] }
 
@@ -35,7 +35,7 @@ describe('the gossip key of three nodes', () => {
     const others = await Promise.all(['b', 'c'].map((role) => cluster.start(role, { role })))
     nodes = [a, ...others]
     for (const node of nodes) await untilMembers(node, 3)
-    await untilHearing(docker, nodes)
+    await untilReceivingEvents(docker, nodes)
     oldToken = await inside(a, 'serfnode', 'token')
   })
   after(() => cluster[Symbol.dispose]())
@@ -58,7 +58,7 @@ describe('the gossip key of three nodes', () => {
         { every: 200 },
       )
       await untilMembers(node, 3)
-      assert.equal(timesSaid(await logOf(node), /failed/), 0, await logOf(node))
+      assert.equal(countLines(await readLog(node), /failed/), 0, await readLog(node))
       await untilEqual(async () => {
         const { epoch, epochs } = await secretFile(node)
         return [epoch, epochs]
@@ -82,7 +82,7 @@ describe('the gossip key of three nodes', () => {
     await untilMembers(old, 4)
     await untilMembers(a, 4)
     await untilEqual(async () => (await secretFile(old)).epoch, 1)
-    await untilSaid(old, /received a newer gossip key over the peer channel/)
+    await untilLogged(old, /received a newer gossip key over the peer channel/)
     const fresh = await inside(a, 'serfnode', 'token')
     assert.notEqual(fresh, oldToken)
     // The old key goes from the one that had it, too.
@@ -100,7 +100,7 @@ describe('a node with the secret of another cluster, or none', () => {
     const other = await cluster.start('other', { env: elsewhere })
     await inside(other, '/me')
     const token = await inside(other, 'serfnode', 'token')
-    address = await addressOf(home)
+    address = await containerAddress(home)
     const peer = `${address}:7946`
     await cluster.start('wrong', { socket: false, peer, env: { SERFNODE_TOKEN: token } })
     await cluster.start('none', { socket: false, peer, env: { SERFNODE_INSECURE: '1' } })
@@ -109,14 +109,14 @@ describe('a node with the secret of another cluster, or none', () => {
 
   test('says why it is not let in, and what to do', async () => {
     const wrong = cluster.container('wrong')
-    await untilSaid(wrong, /belongs to another cluster than this node.*serfnode token/)
-    await untilSaid(cluster.container('none'), /encrypted cluster.*no secret.*serfnode token/)
+    await untilLogged(wrong, /belongs to another cluster than this node.*serfnode token/)
+    await untilLogged(cluster.container('none'), /encrypted cluster.*no secret.*serfnode token/)
     await untilMatch(() => inside(wrong, 'serfnode', 'status'), /another cluster/)
   })
 
   test('is told once on the cluster, however often it tries', async () => {
-    await untilSaid(home, /tried to join with the secret of another cluster/)
-    await untilSaid(home, /tried to join without a secret/)
+    await untilLogged(home, /tried to join with the secret of another cluster/)
+    await untilLogged(home, /tried to join without a secret/)
     const tries = (node: string) => inside(cluster.container(node), 'serfnode', 'status')
     const until = Date.now() + 12_000
     await eventually(
@@ -126,18 +126,18 @@ describe('a node with the secret of another cluster, or none', () => {
       },
       { every: 1_000 },
     )
-    const log = await logOf(home)
-    assert.equal(timesSaid(log, /tried to join with the secret of another cluster/), 1, log)
-    assert.equal(timesSaid(log, /tried to join without a secret/), 1, log)
-    assert.equal(timesSaid(log, /memberlist/), 0, log)
-    const wrong = await logOf(cluster.container('wrong'))
-    assert.equal(timesSaid(wrong, /belongs to another cluster/), 1, wrong)
-    assert.equal(timesSaid(wrong, /error joining|memberlist/), 0, wrong)
+    const log = await readLog(home)
+    assert.equal(countLines(log, /tried to join with the secret of another cluster/), 1, log)
+    assert.equal(countLines(log, /tried to join without a secret/), 1, log)
+    assert.equal(countLines(log, /memberlist/), 0, log)
+    const wrong = await readLog(cluster.container('wrong'))
+    assert.equal(countLines(wrong, /belongs to another cluster/), 1, wrong)
+    assert.equal(countLines(wrong, /error joining|memberlist/), 0, wrong)
     assert.equal((await aliveMembers(home)).length, 1)
   })
 
   test('fills no log with fifty thousand packets, and the node goes on', async () => {
-    const before = (await logOf(home)).split('\n').length
+    const before = (await readLog(home)).split('\n').length
     const flood = `
       const socket = require('dgram').createSocket('udp4')
       const junk = require('crypto').randomBytes(200)
@@ -151,10 +151,10 @@ describe('a node with the secret of another cluster, or none', () => {
     const none = cluster.container('none')
     const sent = Number(await inside(none, '/usr/local/bin/node', '-e', flood))
     assert.equal(sent, 50_000)
-    await untilSaid(home, /sends packets that do not belong to this cluster: refused and counted/)
+    await untilLogged(home, /sends packets that do not belong to this cluster: refused and counted/)
     const late = await cluster.start('late')
     await untilMembers(late, 2)
-    const log = await logOf(home)
+    const log = await readLog(home)
     assert.ok(log.split('\n').length - before < 20, log)
   })
 })

@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import {
-  addressOf,
-  stateOf,
+  containerAddress,
+  containerState,
   testCluster,
   untilMembers,
   untilResolved,
@@ -14,12 +14,18 @@ import { docker, inspect, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { idOf, interfacesOf, killServices, lifeOf, untilChild } from '../support/node.ts'
+import {
+  containerFingerprint,
+  containerId,
+  killServices,
+  listInterfaces,
+  untilChild,
+} from '../support/node.ts'
 
 const hasNetwork = (child: string) =>
   eventually(
     async () => {
-      const found = await interfacesOf(child)
+      const found = await listInterfaces(child)
       if (!found.includes('eth0')) throw new Error(`${child} has ${found.join(', ')}`)
     },
     { every: 100 },
@@ -43,11 +49,11 @@ describe('the children of a node', () => {
   const write = (...list: object[]): void => writeFileSync(file, JSON.stringify({ children: list }))
   const startOwn = (): Promise<string> =>
     cluster.start('own', { role: 'own', args: ['-v', `${file}:/serfnode.yml:ro`] })
-  const ids = (): Promise<string[]> => Promise.all(children.map(idOf))
-  const lives = (): Promise<string[]> => Promise.all(children.map(lifeOf))
+  const ids = (): Promise<string[]> => Promise.all(children.map(containerId))
+  const lives = (): Promise<string[]> => Promise.all(children.map(containerFingerprint))
   const untilUp = async (): Promise<void> => {
     for (const one of children) await untilState(one, 'running')
-    await untilResolved(other, 'own', await addressOf(own))
+    await untilResolved(other, 'own', await containerAddress(own))
   }
 
   before(async () => {
@@ -63,7 +69,7 @@ describe('the children of a node', () => {
   /** Each has a network soon, and the name of another node's role in it. */
   const untilConnected = async (): Promise<void> => {
     await Promise.all(children.map((one) => hasNetwork(one)))
-    for (const one of children) await untilResolved(one, 'other', await addressOf(other))
+    for (const one of children) await untilResolved(one, 'other', await containerAddress(other))
     assert.equal(await inside(first, 'cat', '/layer', '/data/volume'), 'kept\nkept')
   }
 
@@ -75,7 +81,7 @@ describe('the children of a node', () => {
     )
     const [firstEnd = 0, secondEnd = 0] = ends
     assert.ok(secondEnd < firstEnd, `first ended at ${firstEnd}, second at ${secondEnd}`)
-    for (const one of children) assert.equal(await stateOf(one), 'exited')
+    for (const one of children) assert.equal(await containerState(one), 'exited')
 
     await docker('start', own)
     for (const one of children) await untilState(one, 'running')
@@ -120,7 +126,7 @@ describe('the children of a node', () => {
         assert.deepEqual(await untilMembers(own, 2), members)
         assert.deepEqual(await untilMembers(other, 2), members)
         // Time for the agent to make something of it.
-        await untilResolved(own, 'other', await addressOf(other))
+        await untilResolved(own, 'other', await containerAddress(other))
       })
       assert.deepEqual(lost, ['', ''])
       assert.deepEqual(await lives(), before)
@@ -130,7 +136,7 @@ describe('the children of a node', () => {
   test('get a network again when it was killed and is started', async () => {
     const before = await ids()
     await docker('kill', own)
-    for (const one of children) assert.equal(await stateOf(one), 'running')
+    for (const one of children) assert.equal(await containerState(one), 'running')
     await docker('start', own)
     await untilConnected()
     assert.deepEqual(await ids(), before)
@@ -146,8 +152,8 @@ describe('the children of a node', () => {
     await eventually(async () => assert.equal(await inside(second, 'printenv', 'CHANGED'), 'yes'), {
       every: 100,
     })
-    assert.notEqual(await idOf(second), secondId)
-    assert.equal(await lifeOf(first), firstLife)
+    assert.notEqual(await containerId(second), secondId)
+    assert.equal(await containerFingerprint(first), firstLife)
   })
 
   test('run on when it is renamed, beside those of the next node of its name', async () => {
@@ -158,12 +164,12 @@ describe('the children of a node', () => {
     await docker('rename', own, renamed)
     await startOwn()
     for (const one of [...itsOwn, ...children]) await untilState(one, 'running')
-    assert.deepEqual(await Promise.all(itsOwn.map(idOf)), before)
+    assert.deepEqual(await Promise.all(itsOwn.map(containerId)), before)
     // What the renamed node makes anew leaves the others their names, too.
-    const lives = await Promise.all(children.map(lifeOf))
+    const lives = await Promise.all(children.map(containerFingerprint))
     await docker('rm', '-f', itsOwn[1] ?? '')
-    await eventually(async () => assert.equal(await stateOf(itsOwn[1] ?? ''), 'running'))
-    assert.deepEqual(await Promise.all(children.map(lifeOf)), lives)
+    await eventually(async () => assert.equal(await containerState(itsOwn[1] ?? ''), 'running'))
+    assert.deepEqual(await Promise.all(children.map(containerFingerprint)), lives)
     await docker('rm', '-fv', renamed, ...itsOwn)
   })
 
@@ -198,14 +204,14 @@ describe('the children of a node', () => {
       )
     const removed = await serfnode('rm', own)
     assert.deepEqual(removed.split('\n').sort(), [first, own].sort())
-    for (const one of [first, own]) assert.equal(await stateOf(one), 'absent')
+    for (const one of [first, own]) assert.equal(await containerState(one), 'absent')
 
     write(firstOne, { second: child })
     own = await startOwn()
     await untilUp()
     await docker('rm', '-f', own)
     await serfnode('gc', '--cluster', cluster.cluster)
-    for (const one of children) assert.equal(await stateOf(one), 'absent')
+    for (const one of children) assert.equal(await containerState(one), 'absent')
     assert.equal(await volumeThere(data), true)
   })
 
@@ -222,7 +228,7 @@ describe('the children of a node', () => {
     await untilState(app, 'running')
     await docker('restart', node)
     await untilChild(node, 'app', { state: 'running' })
-    await untilResolved(other, 'borrower', await addressOf(lender))
+    await untilResolved(other, 'borrower', await containerAddress(lender))
   })
 })
 

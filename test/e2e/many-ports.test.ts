@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { NodeInfo, Ports } from '../../src/catalog/catalog.ts'
-import { startBareSerfs } from '../support/bare-serf.ts'
-import { addressOf, testCluster, untilResolved } from '../support/cluster.ts'
+import { startPlainSerfs } from '../support/bare-serf.ts'
+import { containerAddress, testCluster, untilResolved } from '../support/cluster.ts'
 import { docker } from '../support/docker.ts'
 import { eventually, untilEqual, untilMatch } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { killServices, logOf, timesSaid, untilSaid } from '../support/node.ts'
+import { countLines, killServices, readLog, untilLogged } from '../support/node.ts'
 
 /** Two hundred ports of which no two are neighbours: three parts of an answer. */
 const scattered = Array.from(
@@ -33,7 +33,7 @@ describe('a node whose ports have no room in the tags', () => {
   before(async () => {
     app = await cluster.start('app', { role: 'app', yml: child() })
     other = await cluster.start('other', { role: 'other', peer: app })
-    await untilResolved(other, 'app', await addressOf(app))
+    await untilResolved(other, 'app', await containerAddress(app))
     const expose = [...scattered, '40000-40099/udp']
     media = await cluster.start('media', { role: 'media', yml: child({ expose }), peer: app })
   })
@@ -70,7 +70,7 @@ describe('a node whose ports have no room in the tags', () => {
       [app, received],
       [other, received],
     ] as const) {
-      assert.equal(timesSaid(await untilSaid(node, said), said), 1)
+      assert.equal(countLines(await untilLogged(node, said), said), 1)
     }
   })
 
@@ -80,7 +80,7 @@ describe('a node whose ports have no room in the tags', () => {
     const [text, ...none] = Object.values(Responses)
     assert.deepEqual(none, [])
     const { ip, ports, more_ports } = JSON.parse(String(text))
-    assert.equal(ip, await addressOf(media))
+    assert.equal(ip, await containerAddress(media))
     assert.deepEqual(ports['20007/udp'], ['20007'])
     const count = Object.keys(ports).length
     assert.ok(count > 35, `${count} ports`)
@@ -92,9 +92,9 @@ describe('a node whose ports have no room in the tags', () => {
     await docker('stop', played)
     await untilResolved(other, 'media', undefined)
     await docker('start', played)
-    await untilResolved(other, 'media', await addressOf(media))
+    await untilResolved(other, 'media', await containerAddress(media))
     assert.deepEqual((await untilAll(other)).ports, ALL)
-    assert.equal(timesSaid(await logOf(other), /received the ports of a member/), 1)
+    assert.equal(countLines(await readLog(other), /received the ports of a member/), 1)
   })
 
   test('is asked again by an agent that was restarted, while the files stay as they are', async () => {
@@ -105,7 +105,7 @@ describe('a node whose ports have no room in the tags', () => {
     const looks = inside(cluster.child('app', 'app'), 'sh', '-c', look)
     await killServices(app, 'agent')
     const fetched = async () =>
-      assert.equal(timesSaid(await logOf(app), /received the ports of a member/), 2)
+      assert.equal(countLines(await readLog(app), /received the ports of a member/), 2)
     await eventually(fetched)
     assert.deepEqual([...new Set((await looks).split('\n'))], ['200'])
     assert.deepEqual((await untilAll(cluster.child('app', 'app'))).ports, ALL)
@@ -125,7 +125,7 @@ describe('a node whose ports have no room in the tags', () => {
       more_ports: '1.AAAAAAAA',
     })
     const handlers = { 'query:ports': `printf '{"code":"80t|6667t"}'` }
-    await startBareSerfs(cluster, 'strangers', {
+    await startPlainSerfs(cluster, 'strangers', {
       of: app,
       members: [
         { member: 'liar.000000', tags: tags('liar'), handlers },
@@ -137,7 +137,7 @@ describe('a node whose ports have no room in the tags', () => {
       /some ports of liar\.000000 are not known: its answer does not match its tags/,
       /some ports of mute\.000000 are not known: it does not answer the query \\?"ports\\?"/,
     ]) {
-      assert.equal(timesSaid(await untilSaid(other, said), said), 1)
+      assert.equal(countLines(await untilLogged(other, said), said), 1)
     }
     await untilMatch(() => inside(other, 'cat', '/run/serfnode/status.json'), /some ports of/)
     const own = { '80/tcp': ['80'] }

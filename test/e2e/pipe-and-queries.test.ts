@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { startBareSerfs } from '../support/bare-serf.ts'
-import { addressOf, testCluster, untilMembers, untilResolved } from '../support/cluster.ts'
+import { startPlainSerfs } from '../support/bare-serf.ts'
+import { containerAddress, testCluster, untilMembers, untilResolved } from '../support/cluster.ts'
 import { docker, tryDocker } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { logOf, timesSaid, untilSaid } from '../support/node.ts'
+import { countLines, readLog, untilLogged } from '../support/node.ts'
 
 const cluster = testCluster('pipe')
 let shop: string
@@ -22,10 +22,10 @@ before(async () => {
     }),
   })
   other = await cluster.start('other', { role: 'other' })
-  await untilResolved(other, 'shop', await addressOf(shop))
+  await untilResolved(other, 'shop', await containerAddress(shop))
   const handlers = { user: 'echo "$SERF_USER_EVENT $(cat)" >> /tmp/events' }
   const members = [{ member: 'listener', handlers }]
-  listener = await startBareSerfs(cluster, 'listener', { of: other, members })
+  listener = await startPlainSerfs(cluster, 'listener', { of: other, members })
   await untilMembers(shop, 3)
 })
 after(() => cluster[Symbol.dispose]())
@@ -58,10 +58,11 @@ describe('the pipe of a node', () => {
     const wrong = ['nonsense', '{"deploy": 1}', '["two words", {}]', `["big", "${long}"]`, '[7]']
     await tell([...wrong, '["good", []]', ''].join('\\n'))
     await untilHeard('good []')
-    const refused = async () => timesSaid(await logOf(shop), /event pipe: ignored an invalid line/)
+    const refused = async () =>
+      countLines(await readLog(shop), /event pipe: ignored an invalid line/)
     await untilEqual(refused, wrong.length)
-    await untilSaid(shop, /longer than 65536 characters/)
-    await untilSaid(shop, /expected \[\\"event name\\", {payload}\], found \\"nonsense\\"/)
+    await untilLogged(shop, /longer than 65536 characters/)
+    await untilLogged(shop, /expected \[\\"event name\\", {payload}\], found \\"nonsense\\"/)
     assert.deepEqual((await heard()).slice(before.length), ['good []'])
   })
 
@@ -83,7 +84,7 @@ describe('a query', () => {
   const idOfShop = async (): Promise<string> => JSON.parse(await inside(shop, 'cat', '/me.json')).id
 
   test('`where` is answered by the role that is asked, in the words of 2015 and ours', async () => {
-    const address = await addressOf(shop)
+    const address = await containerAddress(shop)
     const answers = await serfQuery('where', '{"role": "shop"}')
     const id = await idOfShop()
     assert.deepEqual(Object.keys(answers), [id])
@@ -119,7 +120,7 @@ describe('a query', () => {
     const [answer, end, ...more] = said.split('\n').map((line) => JSON.parse(line))
     assert.deepEqual([answer.id, end.answered, more], [await idOfShop(), 1, []])
     const { ip, ports } = JSON.parse(answer.payload)
-    assert.equal(ip, await addressOf(shop))
+    assert.equal(ip, await containerAddress(shop))
     assert.deepEqual(ports, { '53/udp': ['53'], '5672/tcp': ['5672'] })
   })
 
@@ -128,6 +129,6 @@ describe('a query', () => {
     assert.deepEqual(Object.values(await serfQuery('where', 'nonsense')), ['', ''])
     const all = Object.values(await serfQuery('where')).map((answer) => JSON.parse(answer).role)
     assert.deepEqual(all.sort(), ['other', 'shop'])
-    assert.doesNotMatch(await logOf(shop), /could not answer a query/)
+    assert.doesNotMatch(await readLog(shop), /could not answer a query/)
   })
 })

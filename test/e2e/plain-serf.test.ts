@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { addressOf, testCluster, untilMembers } from '../support/cluster.ts'
+import { containerAddress, testCluster, untilMembers } from '../support/cluster.ts'
 import { docker, TEST_LABEL } from '../support/docker.ts'
 import { eventually, untilMatch } from '../support/eventually.ts'
 import { handlerFiles } from '../support/handler-files.ts'
@@ -55,7 +55,7 @@ describe('a plain serf agent that was given the keyring of a cluster', () => {
       '-tag',
       'zone=attic',
       '-keyring-file=/serf/keyring.json',
-      `-join=${await addressOf(web)}:7946`,
+      `-join=${await containerAddress(web)}:7946`,
       '-event-handler=query:who=/serf/answer.sh',
     )
     await untilMembers(web, 2)

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict'
 import { chmod, mkdir, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { ownLogins } from '../../src/cli/open-engine.ts'
+import { localRegistryLogins } from '../../src/cli/open-engine.ts'
 import { connectDocker } from '../../src/docker/client.ts'
 import { serfnode as harness } from '../cli/harness.ts'
-import { imageFor } from '../support/ansible/images.ts'
+import { ansibleImage } from '../support/ansible/images.ts'
 import { testCluster, untilState } from '../support/cluster.ts'
 import { docker, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { BASE, IMAGE } from '../support/images.ts'
-import { childStatusOf, logOf, untilChild, untilSaid } from '../support/node.ts'
+import { readChildStatus, readLog, untilChild, untilLogged } from '../support/node.ts'
 
 const PASSWORD = 'open sesame'
 /** That password, as `htpasswd -B` writes it. */
@@ -47,7 +47,7 @@ describe('a private image', () => {
 
   /** The command, with the logins in a folder. */
   const serfnode = (folder: string, ...argv: string[]) => {
-    const logins = ownLogins({ DOCKER_CONFIG: folder })
+    const logins = localRegistryLogins({ DOCKER_CONFIG: folder })
     const engine = connectDocker({ socketPath: '/var/run/docker.sock', logins })
     return harness(argv, { docker: async () => engine })
   }
@@ -55,7 +55,15 @@ describe('a private image', () => {
   before(async () => {
     const label = ['--label', `${TEST_LABEL}=${cluster.cluster}`]
     const name = cluster.container('registry')
-    const args = ['-d', '--name', name, ...label, '-p', '127.0.0.1::5000', await imageFor('desk')]
+    const args = [
+      '-d',
+      '--name',
+      name,
+      ...label,
+      '-p',
+      '127.0.0.1::5000',
+      await ansibleImage('desk'),
+    ]
     await docker('run', ...args, 'sh', '-c', SERVE, HTPASSWD, CONFIG)
     registry = await docker('port', name, '5000')
     node = `${registry}/team/node`
@@ -123,7 +131,7 @@ describe('a private image', () => {
     await docker('tag', before, app)
     await docker('rmi', '-f', changed)
     await docker('restart', name)
-    await untilSaid(name, /child app: recreated with a newer image/)
+    await untilLogged(name, /child app: recreated with a newer image/)
     await untilChild(name, 'app', { state: 'running' })
     const label = ['inspect', '-f', '{{.Config.Labels.version}}', cluster.child('fresh', 'app')]
     assert.equal(await docker(...label), '2')
@@ -156,8 +164,8 @@ describe('a private image', () => {
       args: ['-v', `${folder}/config.json:/run/secrets/docker_config:ro`],
     })
     await untilChild(name, 'app', { state: 'backoff' })
-    const { last_reason } = await childStatusOf(name, 'app')
+    const { last_reason } = await readChildStatus(name, 'app')
     assert.match(last_reason ?? '', /authentication required \(log in to its registry/)
-    assert.doesNotMatch(await logOf(name), SECRET)
+    assert.doesNotMatch(await readLog(name), SECRET)
   })
 })

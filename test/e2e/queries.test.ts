@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { untilSeen } from '../support/api.ts'
-import { startBareSerfs } from '../support/bare-serf.ts'
+import { untilAgentSees } from '../support/api.ts'
+import { startPlainSerfs } from '../support/bare-serf.ts'
 import { testCluster, untilMembers } from '../support/cluster.ts'
 import { tryDocker } from '../support/docker.ts'
-import { eventsOf, queryIn } from '../support/events.ts'
+import { eventHistory, runQuery } from '../support/events.ts'
 import { inside } from '../support/inside.ts'
 
 const cluster = testCluster('queries')
@@ -21,9 +21,9 @@ before(async () => {
     { member: 'plain-one', tags: { zone: 'attic' } },
     { member: 'plain-two', handlers: { 'query:load': 'echo 0.5' } },
   ]
-  await startBareSerfs(cluster, 'plain', { of: web, members: plain })
+  await startPlainSerfs(cluster, 'plain', { of: web, members: plain })
   // The agents ask.
-  for (const node of [web, other]) await untilSeen(node, 5)
+  for (const node of [web, other]) await untilAgentSees(node, 5)
 })
 after(() => cluster[Symbol.dispose]())
 
@@ -34,13 +34,13 @@ const names = (answers: { name: string }[]) => answers.map(({ name }) => name).s
 
 describe('a query in a cluster of nodes and plain serf agents', () => {
   test('ends when all nodes have answered, long before the time that serf gives it', async () => {
-    const { answers, end } = await queryIn(web, 'where', '--timeout', LONG_S)
+    const { answers, end } = await runQuery(web, 'where', '--timeout', LONG_S)
     assert.deepEqual(names(answers), ['db-1', 'other-1', 'web-1'])
     assert.deepEqual(end, { answered: 3, none: 0, silent: [] })
   })
 
   test('for which nobody has a handler ends as soon, without any answer', async () => {
-    const { answers, end } = await queryIn(web, 'uptime', '--timeout', LONG_S)
+    const { answers, end } = await runQuery(web, 'uptime', '--timeout', LONG_S)
     assert.deepEqual([answers, end.none, end.silent], [[], 3, []])
     const argv = ['exec', web, 'serfnode', 'query', 'uptime', '--timeout', LONG_S]
     const { code, stderr } = await tryDocker(argv)
@@ -48,35 +48,35 @@ describe('a query in a cluster of nodes and plain serf agents', () => {
   })
 
   test('of a role goes to that role alone, taken word for word', async () => {
-    const { answers, end } = await queryIn(other, 'where', '--role', 'd.b', '--timeout', LONG_S)
+    const { answers, end } = await runQuery(other, 'where', '--role', 'd.b', '--timeout', LONG_S)
     assert.deepEqual([names(answers), end.silent], [['db-1'], []])
-    const heard = await eventsOf(other)
+    const heard = await eventHistory(other)
     assert.equal(heard.at(-1)?.payload === 'dxb', false)
-    const nobody = await queryIn(other, 'where', '--role', 'none', '--timeout', LONG_S)
+    const nobody = await runQuery(other, 'where', '--role', 'none', '--timeout', LONG_S)
     assert.deepEqual(nobody.end, { answered: 0, none: 0, silent: [] })
   })
 
   test('of a tag and of names goes to whom they fit', async () => {
-    const tagged = await queryIn(web, 'where', '--tag', 'name=other-1', '--timeout', LONG_S)
+    const tagged = await runQuery(web, 'where', '--tag', 'name=other-1', '--timeout', LONG_S)
     assert.deepEqual(names(tagged.answers), ['other-1'])
     const both = ['--node-filter', 'db-1', '--node-filter', 'web-1']
-    const named = await queryIn(web, 'where', ...both, '--timeout', LONG_S)
+    const named = await runQuery(web, 'where', ...both, '--timeout', LONG_S)
     assert.deepEqual(names(named.answers), ['db-1', 'web-1'])
     const none = ['--node-filter', 'db-1', '--tag', 'role=web']
-    assert.deepEqual((await queryIn(web, 'where', ...none)).end.answered, 0)
+    assert.deepEqual((await runQuery(web, 'where', ...none)).end.answered, 0)
   })
 
   test('waits for a plain agent when it is named, or nobody else is asked', async () => {
-    const named = await queryIn(web, 'load', '--node-filter', 'plain-two', '--timeout', LONG_S)
+    const named = await runQuery(web, 'load', '--node-filter', 'plain-two', '--timeout', LONG_S)
     assert.deepEqual(names(named.answers), ['plain-two'])
     assert.equal(named.answers[0]?.payload, '0.5\n')
-    const deaf = await queryIn(web, 'load', '--node-filter', 'plain-one', '--timeout', '1')
+    const deaf = await runQuery(web, 'load', '--node-filter', 'plain-one', '--timeout', '1')
     assert.deepEqual(deaf.end, {
       answered: 0,
       none: 0,
       silent: [{ id: 'plain-one', name: 'plain-one' }],
     })
-    const alone = await queryIn(web, 'load', '--tag', 'zone=attic', '--timeout', '1')
+    const alone = await runQuery(web, 'load', '--tag', 'zone=attic', '--timeout', '1')
     assert.deepEqual(
       alone.end.silent.map(({ name }) => name),
       ['plain-one'],
@@ -121,7 +121,7 @@ describe('a query in a cluster of nodes and plain serf agents', () => {
   }
 
   test('names a node that stays silent, when the time is over', async () => {
-    const { answers, end } = await whilePaused(db, () => queryIn(web, 'where', '--timeout', '10'))
+    const { answers, end } = await whilePaused(db, () => runQuery(web, 'where', '--timeout', '10'))
     assert.deepEqual(names(answers), ['other-1', 'web-1'])
     assert.deepEqual(
       end.silent.map(({ name }) => name),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { addressOf, testCluster, untilMembers } from '../support/cluster.ts'
+import { containerAddress, testCluster, untilMembers } from '../support/cluster.ts'
 import { docker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { inside, tryInside } from '../support/inside.ts'
@@ -36,7 +36,7 @@ describe('Redis with Sentinel, as the page has it', () => {
         const masters = asked.filter((_, at) => roles[at]?.startsWith('master'))
         const [master = ''] = masters
         assert.equal(masters.length, 1)
-        const address = await addressOf(cluster.container(master))
+        const address = await containerAddress(cluster.container(master))
         for (const name of asked) {
           const child = cluster.child(name, 'redis')
           const { stdout } = await tryInside(child, 'getent', 'ahostsv4', 'leader.redis.serf')

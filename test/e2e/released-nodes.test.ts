@@ -2,15 +2,15 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { DIST } from '../../scripts/setup/paths.ts'
-import { openBrowser, regionOf, textOf } from '../support/browser.ts'
-import { addressOf, testCluster, untilMembers, untilResolved } from '../support/cluster.ts'
+import { findRegion, openBrowser, regionText } from '../support/browser.ts'
+import { containerAddress, testCluster, untilMembers, untilResolved } from '../support/cluster.ts'
 import { docker, inspect, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { untilEqual, untilMatch } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
 import { untilChild } from '../support/node.ts'
 import { makeReleasedImage } from '../support/released.ts'
-import { begin } from '../support/running.ts'
+import { startProgram } from '../support/running.ts'
 
 const WRITE = 'echo row >> /data/rows; echo row >> /named/rows; echo written; exec sleep 1d'
 
@@ -51,8 +51,8 @@ describe('nodes of the released version', () => {
     const api = await cluster.start('api', { role: 'api' })
     await untilMembers(api, 3)
     const web = cluster.container('web')
-    await untilResolved(api, 'db', await addressOf(cluster.container('db')))
-    await untilResolved(web, 'api', await addressOf(api))
+    await untilResolved(api, 'db', await containerAddress(cluster.container('db')))
+    await untilResolved(web, 'api', await containerAddress(api))
     assert.deepEqual(await untilMembers(web, 3), await untilMembers(api, 3))
     const asked = ['query', 'where', '{"role": "api"}', '--timeout', '60']
     const answers = await inside(web, 'serfnode', ...asked)
@@ -62,19 +62,19 @@ describe('nodes of the released version', () => {
   for (const [asked, which] of Object.entries({ web: 'one of them', api: 'a node of this one' }))
     test(`are on the page with their children's logs, when ${which} is asked`, async (t) => {
       const argv = ['open', '--no-browser', '--node', cluster.container(asked)]
-      const command = begin(process.execPath, [join(DIST, 'cli.cjs'), ...argv])
+      const command = startProgram(process.execPath, [join(DIST, 'cli.cjs'), ...argv])
       t.after(command.kill)
       const browser = await openBrowser()
       t.after(browser.close)
       const page = await browser.window()
       await untilMatch(command.said, /^http\S+\n/m)
       await page.goto(/^http\S+/m.exec(command.said())![0])
-      await untilMatch(textOf(page, 'Summary'), /^All is well .*3 nodes/)
-      await regionOf(page, 'Nodes')
+      await untilMatch(regionText(page, 'Summary'), /^All is well .*3 nodes/)
+      await findRegion(page, 'Nodes')
         .getByRole('link', { name: /^db( |$)/ })
         .click()
-      await untilMatch(textOf(page, 'Log of db'), /written/)
-      await untilMatch(textOf(page, 'Last hour'), /No figures/)
+      await untilMatch(regionText(page, 'Log of db'), /written/)
+      await untilMatch(regionText(page, 'Last hour'), /No figures/)
     })
 
   test('are followed by nodes of this one, whose children go on with the data', async () => {
@@ -87,6 +87,6 @@ describe('nodes of the released version', () => {
     const node = await cluster.start('db', { yml })
     await untilRows(2)
     assert.deepEqual(await volumes(), before)
-    await untilResolved(cluster.container('web'), 'db', await addressOf(node))
+    await untilResolved(cluster.container('web'), 'db', await containerAddress(node))
   })
 })

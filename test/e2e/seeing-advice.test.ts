@@ -9,7 +9,7 @@ import { docker, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { type DockerProxy, startDockerProxy } from '../support/docker-proxy.ts'
 import { eventually } from '../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../support/images.ts'
-import { idOf, logOf, untilChild } from '../support/node.ts'
+import { containerId, readLog, untilChild } from '../support/node.ts'
 
 /** What engine 20.10 said on a full disk of its own; no test can fill the disk of this machine. */
 const FULL =
@@ -95,11 +95,11 @@ describe('an engine that refuses is explained', () => {
     assert.match(plain.stderr, /^warning: child app: exited with code 1.*\n {2}no DATABASE_URL$/m)
     const whole = await run(good, '--replace', '--wait')
     assert.equal(whole.code, 0, whole.stderr)
-    const id = await idOf(cluster.container('shop'))
+    const id = await containerId(cluster.container('shop'))
     const worse = await run(bad, '--replace', '--timeout', '30')
     assert.deepEqual([worse.code, worse.stdout], [1, ''])
     assert.match(worse.stderr, /^error: start node \S+: child app: exited with code 1/m)
-    assert.equal(await idOf(cluster.container('shop')), id)
+    assert.equal(await containerId(cluster.container('shop')), id)
     await untilChild(cluster.container('shop'), 'app', { state: 'running' })
   })
 
@@ -134,7 +134,7 @@ describe('an engine that refuses is explained', () => {
     for (const [child, reason] of expected) {
       const { last_reason = '' } = await untilChild(node, child, { state: 'backoff' })
       assert.match(last_reason, reason)
-      await eventually(async () => assert.match(await logOf(node), reasonInLog(child, reason)))
+      await eventually(async () => assert.match(await readLog(node), reasonInLog(child, reason)))
     }
     const { stdout } = await serfnode(['status', node], { columns: 80 })
     assert.match(stdout.replace(/\s+/g, ' '), /disk is full: docker system df shows what uses it\)/)

@@ -12,7 +12,7 @@ import { testCluster } from '../support/cluster.ts'
 import { docker, tryDocker } from '../support/docker.ts'
 import { eventually, untilEqual, untilMatch } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
-import { leftNetwork } from '../support/left-network.ts'
+import { leftoverNetwork } from '../support/left-network.ts'
 
 /** A web server that says its text, or what `db` says. */
 const SERVER = `
@@ -247,7 +247,7 @@ describe('serfnode up', () => {
       await docker('ps', '-aq', '--filter', 'name=serfnode-host'),
       await docker('volume', 'ls', '-q', '--filter', `label=com.docker.compose.project=${PROJECT}`),
       await docker('volume', 'ls', '-q', '--filter', 'name=serfnode-host'),
-      await leftNetwork(docker),
+      await leftoverNetwork(docker),
     ]
     assert.deepEqual(left, ['', '', '', '', ''])
     assert.equal((await tryDocker(['inspect', 'serfnode-host'])).code, 1)

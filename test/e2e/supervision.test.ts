@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { connectDocker } from '../../src/docker/client.ts'
 import {
-  addressOf,
-  stateOf,
+  containerAddress,
+  containerState,
   testCluster,
   untilMembers,
   untilResolved,
@@ -15,7 +15,14 @@ import { docker, inspect, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { childStatusOf, hasPath, logOf, timesSaid, untilChild, untilSaid } from '../support/node.ts'
+import {
+  countLines,
+  hasPath,
+  readChildStatus,
+  readLog,
+  untilChild,
+  untilLogged,
+} from '../support/node.ts'
 
 const sleeper = { image: BASE, command: 'sleep 1d', init: true }
 const ymlOf = (children: object): string => JSON.stringify({ children })
@@ -56,7 +63,7 @@ describe('a child that ends', () => {
       assert.ok(wait >= least, `waits were ${waits.map(Math.round)}`)
     }
     const held = await eventually(async () => {
-      const found = await childStatusOf(node, 'loop')
+      const found = await readChildStatus(node, 'loop')
       if (found.state !== 'backoff') throw new Error(`it is ${found.state}`)
       if (found.restarts < 5) throw new Error(`it was started again ${found.restarts} times`)
       return found
@@ -67,7 +74,7 @@ describe('a child that ends', () => {
     const inPs = shown.children.find(({ name }: { name: string }) => name === 'loop')
     assert.match(inPs.last_reason, /exited with code 3/)
     // One line for the loop, not one for each of its ends.
-    assert.equal(timesSaid(await logOf(node), /child loop: exited with code 3/), 1)
+    assert.equal(countLines(await readLog(node), /child loop: exited with code 3/), 1)
     await untilChild(node, 'good', { state: 'running', restarts: 0 })
   })
 
@@ -104,7 +111,7 @@ describe('a child that has to wait', () => {
   test('for its image is said once, holds up no sibling, and starts when the image is there', async () => {
     await untilChild(node, 'sibling', { state: 'running' })
     const held = await eventually(async () => {
-      const found = await childStatusOf(node, 'missing')
+      const found = await readChildStatus(node, 'missing')
       if (found.state !== 'backoff') throw new Error(`it is ${found.state}`)
       return found
     })
@@ -112,16 +119,16 @@ describe('a child that has to wait', () => {
     assert.ok(held.next_try)
     await docker('tag', BASE, late)
     await untilState(cluster.child('node', 'missing'), 'running')
-    assert.equal(timesSaid(await logOf(node), /is not here/), 1)
+    assert.equal(countLines(await readLog(node), /is not here/), 1)
   })
 
   test('for a role starts when the role is there', async () => {
     const needy = cluster.child('node', 'needy')
     await untilChild(node, 'needy', { state: 'waiting', waiting_for: ['role late'] })
-    assert.equal(await stateOf(needy), 'absent')
+    assert.equal(await containerState(needy), 'absent')
     const other = await cluster.start('late', { role: 'late' })
     await untilState(needy, 'running')
-    await untilResolved(needy, 'late', await addressOf(other))
+    await untilResolved(needy, 'late', await containerAddress(other))
   })
 })
 
@@ -173,7 +180,7 @@ describe('a child', () => {
     assert.equal(me.id, JSON.parse(await inside(node, 'cat', '/me.json')).id)
     assert.deepEqual([me.inspect.Id, me.inspect.Image], [Id, Image])
     assert.equal(me.inspect.Config.Env, undefined)
-    assert.equal(me.inspect.NetworkSettings.Networks.bridge.IPAddress, await addressOf(node))
+    assert.equal(me.inspect.NetworkSettings.Networks.bridge.IPAddress, await containerAddress(node))
   })
 
   test('has neither the Docker socket nor the host, though its node has both', async () => {
@@ -212,14 +219,14 @@ describe('a role', () => {
     await untilMembers(other, 2)
     await untilChild(node, 'good', { state: 'running' })
     await eventually(async () =>
-      assert.equal((await childStatusOf(node, 'unsure')).restarts > 2, true),
+      assert.equal((await readChildStatus(node, 'unsure')).restarts > 2, true),
     )
     // The node has told its own hosts file as much as everybody's.
     await untilResolved(other, 'shop', undefined)
     await untilResolved(node, 'shop', undefined)
 
     await inside(cluster.child('node', 'good'), 'touch', '/serfnode/go')
-    await untilResolved(other, 'shop', await addressOf(node))
+    await untilResolved(other, 'shop', await containerAddress(node))
     await inside(cluster.child('node', 'good'), 'rm', '/serfnode/go')
     await docker('kill', cluster.child('node', 'unsure'))
     await untilResolved(other, 'shop', undefined)
@@ -237,15 +244,15 @@ describe('a role', () => {
       return found
     })
     assert.equal(byRole['two words'][0].name, 'spaced')
-    await untilSaid(guest, /"two words".*not a host name/)
+    await untilLogged(guest, /"two words".*not a host name/)
     for (const node of [guest, spaced]) {
       const hosts = await inside(node, 'cat', '/etc/hosts')
       assert.doesNotMatch(hosts, /two|words/)
-      await untilResolved(node, 'guest', await addressOf(guest))
+      await untilResolved(node, 'guest', await containerAddress(guest))
     }
     // Whoever writes over the file makes the node write it again, and not say it again.
     await inside(guest, 'sh', '-c', 'echo 127.0.0.1 localhost > /etc/hosts')
-    await untilResolved(guest, 'guest', await addressOf(guest))
-    assert.equal(timesSaid(await logOf(guest), /left_out.*two words/), 1)
+    await untilResolved(guest, 'guest', await containerAddress(guest))
+    assert.equal(countLines(await readLog(guest), /left_out.*two words/), 1)
   })
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { jobs } from '../../scripts/demo/jobs/demo.ts'
-import { createDocker } from '../../scripts/setup/docker.ts'
+import { createDockerCli } from '../../scripts/setup/docker.ts'
 import { docker, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { runShown, snippet } from '../support/readme.ts'
@@ -74,7 +74,7 @@ describe('the jobs of the example, by the lines of its page', () => {
   })
 
   test('are begun by the demo with the same lines', async () => {
-    const engine = createDocker('/var/run/docker.sock')
+    const engine = createDockerCli('/var/run/docker.sock')
     const commands = jobs.nodes.map((node) => node.run(engine, node.port?.host))
     const lines = (await Promise.all(commands)).flatMap((command) => command.lines)
     assert.equal(`${lines.join('\n')}\n`, snippet(PAGE, 'Run it', 'sh'))

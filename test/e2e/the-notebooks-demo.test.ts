@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { docker, tryDocker } from '../support/docker.ts'
-import { taken } from '../support/notebooks.ts'
+import { existingDemoContainers } from '../support/notebooks.ts'
 import { runShown } from '../support/readme.ts'
 import { atTerminal, untilPrinted } from '../support/running.ts'
-import { volumesLeft, volumesOf } from '../support/volumes.ts'
+import { mountedVolumes, remainingVolumes } from '../support/volumes.ts'
 
 const DEMO = 'npm run demo -- notebooks'
 
@@ -25,7 +25,7 @@ describe(DEMO, () => {
   let isOurs = false
   let volumes: string[] = []
   before(async () => {
-    const found = (await taken()).join(', ')
+    const found = (await existingDemoContainers()).join(', ')
     assert.equal(found, '', `may be in use: ${found}; ${DEMO} --stop`)
     isOurs = true
   })
@@ -45,7 +45,7 @@ describe(DEMO, () => {
     const links = report.match(/http:\/\/localhost:123[45]\/notebooks\/\S+/g) ?? []
     assert.equal(links.length, 2, report)
     for (const link of links) assert.equal((await fetch(link)).status, 200, link)
-    volumes = await volumesOf(await taken())
+    volumes = await mountedVolumes(await existingDemoContainers())
   })
 
   test('leaves what runs alone when it is called again', async () => {
@@ -59,9 +59,9 @@ describe(DEMO, () => {
     await docker('rm', '-f', 'ipython2')
     const { output } = await runShown('npm run demo -- --stop')
     assert.match(output, /images are kept/)
-    assert.deepEqual(await taken(), [])
+    assert.deepEqual(await existingDemoContainers(), [])
     assert.ok(volumes.length >= 3)
-    assert.deepEqual(await volumesLeft(volumes), [])
+    assert.deepEqual(await remainingVolumes(volumes), [])
   })
 
   test('takes back what it has started when it is interrupted', async () => {
@@ -70,14 +70,14 @@ describe(DEMO, () => {
     typed.type('\u0003')
     await typed.ended
     assert.match(typed.said(), /taking back what this run started/)
-    assert.deepEqual(await taken(), [])
+    assert.deepEqual(await existingDemoContainers(), [])
   })
 
   test('starts nothing while somebody else has one of its ports', async () => {
     const server = createServer().listen(1235)
     try {
       assert.match(await refused(), /port 1235, which ipython2 needs, is in use by another program/)
-      assert.deepEqual(await taken(), [])
+      assert.deepEqual(await existingDemoContainers(), [])
     } finally {
       server.close()
     }
@@ -88,7 +88,7 @@ describe(DEMO, () => {
     try {
       assert.match(await refused(), /a container named rabbit is not the demo's/)
       await runShown(`${DEMO} --stop`)
-      assert.deepEqual(await taken(), ['rabbit'])
+      assert.deepEqual(await existingDemoContainers(), ['rabbit'])
     } finally {
       await tryDocker(['rm', '-fv', 'rabbit'])
     }

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { addressOf, untilResolved } from '../support/cluster.ts'
+import { containerAddress, untilResolved } from '../support/cluster.ts'
 import { docker } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
-import { taken } from '../support/notebooks.ts'
+import { existingDemoContainers } from '../support/notebooks.ts'
 import { ROOT, runShown } from '../support/readme.ts'
-import { atTerminal, begin, type Running, untilPrinted } from '../support/running.ts'
-import { volumesLeft, volumesOf } from '../support/volumes.ts'
+import { atTerminal, type RunningProgram, startProgram, untilPrinted } from '../support/running.ts'
+import { mountedVolumes, remainingVolumes } from '../support/volumes.ts'
 
 /** As in 2015, word for word. */
 const SERVERS = `docker run -d -v /:/host -p 1234:8888 -e ROLE=ipython1 --name ipython1 serfnode-ipython
@@ -23,8 +23,8 @@ const COUNT = 100
 const PRODUCER = 'ipython_app_ipython1'
 const CONSUMER = 'ipython_app_ipython2'
 
-const notebook = (server: string, file: string, ...options: string[]): Running =>
-  begin('docker', ['exec', ...options, server, 'run-notebook', file])
+const notebook = (server: string, file: string, ...options: string[]): RunningProgram =>
+  startProgram('docker', ['exec', ...options, server, 'run-notebook', file])
 
 /** The link that a server logs at its start. */
 const linkOf = (server: string): Promise<URL> =>
@@ -38,19 +38,19 @@ const linkOf = (server: string): Promise<URL> =>
 describe("the talk's demo", () => {
   let isOurs = false
   let peer = ''
-  let rabbit: Running | undefined
+  let rabbit: RunningProgram | undefined
   let address = ''
   let volumes: string[] = []
 
   const startRabbit = async (): Promise<void> => {
     rabbit = atTerminal(RABBIT, { PEER: peer })
     await untilPrinted(rabbit, /other nodes now see the service/)
-    address = await addressOf('rabbit')
+    address = await containerAddress('rabbit')
     for (const server of [PRODUCER, CONSUMER]) await untilResolved(server, 'rabbit', address)
   }
 
   before(async () => {
-    const found = (await taken()).join(', ')
+    const found = (await existingDemoContainers()).join(', ')
     assert.equal(found, '', `may be in use: ${found}; npm run demo -- notebooks --stop`)
     isOurs = true
   })
@@ -62,9 +62,9 @@ describe("the talk's demo", () => {
     const { code, output } = await runShown(`set -e\n${SERVERS}\necho "PEER is $PEER"`)
     assert.equal(code, 0, output)
     peer = /PEER is (.*)/.exec(output)?.[1] ?? ''
-    assert.equal(peer, `${await addressOf('ipython1')}:7946`)
+    assert.equal(peer, `${await containerAddress('ipython1')}:7946`)
     await startRabbit()
-    volumes = await volumesOf(await taken())
+    volumes = await mountedVolumes(await existingDemoContainers())
   })
 
   test('has notebooks on the ports 1234 and 1235, for those who have the link', async () => {
@@ -94,7 +94,10 @@ describe("the talk's demo", () => {
     for (const server of [PRODUCER, CONSUMER]) await untilResolved(server, 'rabbit', undefined)
     for (const each of [producer, consumer]) await untilPrinted(each, /no host is called rabbit/)
     // `--rm` takes its child too.
-    await untilEqual(async () => (await taken()).includes('rabbitmq_app_rabbit'), false)
+    await untilEqual(
+      async () => (await existingDemoContainers()).includes('rabbitmq_app_rabbit'),
+      false,
+    )
     assert.ok(!producer.said().includes(`sent ${COUNT}\n`))
 
     await startRabbit()
@@ -120,9 +123,9 @@ describe("the talk's demo", () => {
   test('leaves nothing behind when it is stopped', async () => {
     const { code, output } = await runShown('npm run demo -- notebooks --stop')
     assert.equal(code, 0, output)
-    assert.deepEqual(await taken(), [])
+    assert.deepEqual(await existingDemoContainers(), [])
     assert.ok(volumes.length >= 2)
-    assert.deepEqual(await volumesLeft(volumes), [])
+    assert.deepEqual(await remainingVolumes(volumes), [])
   })
 
   test('is told with these commands', () => {

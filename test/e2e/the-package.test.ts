@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { ROOT } from '../../scripts/setup/paths.ts'
-import { docker, logsOf, sweep, TEST_LABEL, tryDocker } from '../support/docker.ts'
+import { clusterLogs, docker, sweep, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 
 const CLUSTER = 'sntest-package'
@@ -95,7 +95,7 @@ describe('the package', () => {
       const alive = JSON.parse(stdout).filter(
         ({ status }: { status: string }) => status === 'alive',
       )
-      assert.equal(alive.length, 2, logsOf(CLUSTER))
+      assert.equal(alive.length, 2, clusterLogs(CLUSTER))
     })
   })
 })

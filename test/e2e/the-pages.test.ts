@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { API_TOOLS, buildApiTools } from '../support/api.ts'
-import { addressOf, testCluster, untilState } from '../support/cluster.ts'
-import { untilLooked } from '../support/dns.ts'
+import { containerAddress, testCluster, untilState } from '../support/cluster.ts'
+import { untilLookup } from '../support/dns.ts'
 import { eventually, untilMatch } from '../support/eventually.ts'
 import { inside } from '../support/inside.ts'
-import { untilSaid } from '../support/node.ts'
+import { untilLogged } from '../support/node.ts'
 import { snippet } from '../support/readme.ts'
 
 /** Python runs in a child; Node in the node, which has the same network and folder. */
@@ -19,9 +19,9 @@ describe('the lines of the pages on names and events do what they say', () => {
     const tools = { image: API_TOOLS, init: true, ports: ['5432'] }
     db = await cluster.start('db', { role: 'db', yml: JSON.stringify({ children: { tools } }) })
     await untilState(child, 'running')
-    await untilLooked(child, 'getent', 'db.serf', [await addressOf(db)])
+    await untilLookup(child, 'getent', 'db.serf', [await containerAddress(db)])
     // Its name is there before its serf is.
-    await untilSaid(db, /other nodes now see the service/)
+    await untilLogged(db, /other nodes now see the service/)
   })
   after(() => cluster[Symbol.dispose]())
 
@@ -30,7 +30,7 @@ describe('the lines of the pages on names and events do what they say', () => {
 
   test('names: Python finds the address, Node the port', async () => {
     const found = await runPython(snippet('dns.md', 'From programs', 'python'))
-    assert.match(found, new RegExp(`'${await addressOf(db)}', 5432`))
+    assert.match(found, new RegExp(`'${await containerAddress(db)}', 5432`))
     await untilMatch(() => runNode(snippet('dns.md', 'From programs', 'js')), /port: 5432/)
   })
 

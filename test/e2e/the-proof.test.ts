@@ -4,11 +4,11 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { promisify } from 'node:util'
-import { addressOf, resolved, testCluster } from '../support/cluster.ts'
+import { containerAddress, resolveFromHostsFile, testCluster } from '../support/cluster.ts'
 import { docker, inspect, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { IMAGE, SOCKET } from '../support/images.ts'
-import { volumesLeft, volumesOf } from '../support/volumes.ts'
+import { mountedVolumes, remainingVolumes } from '../support/volumes.ts'
 
 const EXAMPLE = resolve(import.meta.dirname, '../../examples/mysql-nginx')
 const NODES = ['mysql', 'web1', 'web2'] as const
@@ -48,17 +48,21 @@ describe('the example mysql-nginx, with nothing but docker and curl', () => {
     const { stdout } = await promisify(execFile)('curl', args)
     const answer = JSON.parse(stdout)
     assert.ok(answer.hits, stdout)
-    assert.equal(answer.db_address, await addressOf(cluster.container('mysql')))
+    assert.equal(answer.db_address, await containerAddress(cluster.container('mysql')))
     assert.ok(answer.hits > hits, `the row survives: ${answer.hits} after ${hits}`)
     hits = answer.hits
   }
   const untilHealed = async (): Promise<void> => {
     for (const page of Object.values(PAGES)) await eventually(() => hit(page), { every: 150 })
-    const address = await addressOf(cluster.container('mysql'))
+    const address = await containerAddress(cluster.container('mysql'))
     for (const container of everyContainer()) {
       await eventually(
         async () => {
-          assert.equal(await resolved(container, 'mysql'), address, `mysql in ${container}`)
+          assert.equal(
+            await resolveFromHostsFile(container, 'mysql'),
+            address,
+            `mysql in ${container}`,
+          )
         },
         { every: 150 },
       )
@@ -140,11 +144,11 @@ describe('the example mysql-nginx, with nothing but docker and curl', () => {
   test('leaves no container, volume or network but the volume with the rows', async () => {
     const named = ['--filter', `name=${cluster.cluster}`]
     const containers = () => docker('ps', '-a', '--format', '{{.Names}}', ...named)
-    const volumes = await volumesOf((await containers()).split('\n'))
+    const volumes = await mountedVolumes((await containers()).split('\n'))
     await removeAll()
     assert.equal(await containers(), '')
     assert.equal(await docker('network', 'ls', '-q', ...named), '')
-    assert.deepEqual(await volumesLeft(volumes), [volume])
+    assert.deepEqual(await remainingVolumes(volumes), [volume])
     await docker('volume', 'rm', volume)
   })
 })

@@ -7,7 +7,7 @@ import { eventually } from '../support/eventually.ts'
 import { handlerFiles } from '../support/handler-files.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { killServices, lifeOf } from '../support/node.ts'
+import { containerFingerprint, killServices } from '../support/node.ts'
 
 const API = 'http://127.0.0.1:7380'
 const KILLS = 3
@@ -92,7 +92,7 @@ describe('all ways into the cluster, from stock children', () => {
   }
 
   test('work while a handler loops, another floods, and the agent is killed again and again', async () => {
-    const lives = await Promise.all([stock, tools].map(lifeOf))
+    const lives = await Promise.all([stock, tools].map(containerFingerprint))
     for (let kill = 0; kill < KILLS; kill += 1) {
       await killServices(one, 'agent')
       for (let round = 0; round < ROUNDS; round += 1) {
@@ -102,7 +102,7 @@ describe('all ways into the cluster, from stock children', () => {
         await eventually(() => queryIsAnswered(`${kill}-${round}`))
       }
     }
-    assert.deepEqual(await Promise.all([stock, tools].map(lifeOf)), lives)
+    assert.deepEqual(await Promise.all([stock, tools].map(containerFingerprint)), lives)
   })
 
   test('leave the node small: what the handlers do is not kept', async () => {

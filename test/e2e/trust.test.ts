@@ -6,7 +6,7 @@ import { testCluster, untilMembers, untilState } from '../support/cluster.ts'
 import { docker, inspect, tryDocker } from '../support/docker.ts'
 import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
-import { hasPath, logOf, timesSaid, untilSaid } from '../support/node.ts'
+import { countLines, hasPath, readLog, untilLogged } from '../support/node.ts'
 
 const SECRET_FILE = '/var/lib/serfnode/secret.json'
 
@@ -27,8 +27,8 @@ describe('a node that was given a PEER and no secret', () => {
     const peer = cluster.container('late')
     const waiting = await cluster.start('waiting', { peer })
     const blind = await cluster.start('blind', { peer, socket: false })
-    await untilSaid(waiting, /waiting; start the peer here.*serfnode token/)
-    await untilSaid(blind, /neither a token nor a Docker socket.*docker\.sock.*serfnode token/)
+    await untilLogged(waiting, /waiting; start the peer here.*serfnode token/)
+    await untilLogged(blind, /neither a token nor a Docker socket.*docker\.sock.*serfnode token/)
     for (const node of [waiting, blind]) {
       assert.equal(await hasPath(node, SECRET_FILE), false)
       assert.equal(await hasPath(node, '/agent_up'), false)
@@ -40,7 +40,7 @@ describe('a node that was given a PEER and no secret', () => {
     assert.equal(await secretOf(waiting), await secretOf(late))
     // Nothing gave this one the secret.
     assert.equal(await hasPath(blind, SECRET_FILE), false)
-    assert.equal(timesSaid(await logOf(waiting), /waiting; start the peer here/), 1)
+    assert.equal(countLines(await readLog(waiting), /waiting; start the peer here/), 1)
   })
 })
 
@@ -69,8 +69,8 @@ describe('a token', () => {
     ])
     for (const node of nodes) {
       await untilMembers(node, 4)
-      const log = await logOf(node)
-      assert.equal(timesSaid(log, /no Docker socket: .*add -v \/var\/run\/docker\.sock/), 1)
+      const log = await readLog(node)
+      assert.equal(countLines(log, /no Docker socket: .*add -v \/var\/run\/docker\.sock/), 1)
       assert.equal(log.includes(await secretOf(a)), false)
     }
   })
@@ -94,7 +94,7 @@ describe('a token', () => {
       assert.equal(code, 2, said)
       assert.match(said, expected)
       assert.equal(said.includes(token.slice(21, 64)), false, said)
-      assert.equal(timesSaid(said, /./), 1, said)
+      assert.equal(countLines(said, /./), 1, said)
     }
   })
 
@@ -152,7 +152,7 @@ describe('on one engine', () => {
     const b = await cluster.start('open-b', { env, peer, socket: false })
     await untilMembers(a, 2)
     await untilMembers(b, 2)
-    assert.match(await logOf(a), /gossip is not encrypted, and anybody can join/)
+    assert.match(await readLog(a), /gossip is not encrypted, and anybody can join/)
     assert.equal(await hasPath(a, SECRET_FILE), false)
   })
 })
@@ -179,8 +179,8 @@ describe('the secret', () => {
       'inspect of a': await docker('inspect', a),
       'inspect of b': await docker('inspect', b),
       'inspect of the child': await docker('inspect', child),
-      'log of a': await logOf(a),
-      'log of b': await logOf(b),
+      'log of a': await readLog(a),
+      'log of b': await readLog(b),
       'processes of a': await docker('top', a, '-eo', 'pid,args'),
       'environment of serf': await inside(
         a,

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { addressOf, resolved, testCluster, untilResolved } from '../support/cluster.ts'
+import {
+  containerAddress,
+  resolveFromHostsFile,
+  testCluster,
+  untilResolved,
+} from '../support/cluster.ts'
 import { docker, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { inside } from '../support/inside.ts'
@@ -21,12 +26,12 @@ describe('a node that gets the address of one that was killed', () => {
   test('has its own name at once, and the name of the dead leads to nobody', async () => {
     const witness = await cluster.start('witness', { args: ['--network', network] })
     const dead = await cluster.start('dead', { role: 'dead', args })
-    const address = await addressOf(dead)
+    const address = await containerAddress(dead)
     await untilResolved(witness, 'dead', address)
 
     await docker('rm', '-fv', dead)
     const heir = await cluster.start('heir', { role: 'heir', args })
-    assert.equal(await addressOf(heir), address)
+    assert.equal(await containerAddress(heir), address)
     // In one look: a moment later Serf, too, has noticed that the old one is dead.
     const hosts = await eventually(
       async () => {
@@ -39,6 +44,6 @@ describe('a node that gets the address of one that was killed', () => {
     assert.doesNotMatch(hosts, / dead\s/)
     await untilResolved(witness, 'heir', address)
     await untilResolved(heir, 'heir', address)
-    assert.equal(await resolved(heir, 'dead'), undefined)
+    assert.equal(await resolveFromHostsFile(heir, 'dead'), undefined)
   })
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { control } from '../support/api.ts'
-import { addressOf, testCluster, untilMembers, untilState } from '../support/cluster.ts'
+import { containerAddress, testCluster, untilMembers, untilState } from '../support/cluster.ts'
 import { docker } from '../support/docker.ts'
 import { eventually, untilEqual } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
@@ -29,7 +29,7 @@ describe('the leader of a role', () => {
   after(() => cluster[Symbol.dispose]())
 
   const untilLeads = async (node: string): Promise<void> => {
-    const address = await addressOf(node)
+    const address = await containerAddress(node)
     for (const asked of [one, two, other]) {
       await untilEqual(() => leaderAt(asked, 'leader.redis.serf'), address)
     }
@@ -58,7 +58,7 @@ describe('the leader of a role', () => {
     await inside(two, 's6-svc', '-r', '/run/service/agent')
     await untilLeads(two)
     await docker('stop', two)
-    const address = await addressOf(one)
+    const address = await containerAddress(one)
     await untilEqual(() => leaderAt(other, 'leader.redis.serf'), address)
   })
 })

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { digestPorts } from '../../src/catalog/more-ports.ts'
-import { askPart } from '../../src/catalog/port-parts.ts'
-import { answerQuery, type OwnAnswer } from '../../src/events/answers.ts'
+import { encodeChunkRequest } from '../../src/catalog/port-parts.ts'
+import { answerBuiltinQuery, type LocalNodeInfo } from '../../src/events/answers.ts'
 
-const own: OwnAnswer = {
+const own: LocalNodeInfo = {
   id: 'db-1.abc123',
   name: 'db-1',
   role: 'db',
@@ -21,7 +21,7 @@ const manyPorts = (count: number) =>
     Array.from({ length: count }, (_, at) => [`${20_000 + at}/tcp`, [`${20_000 + at}`]]),
   )
 const ask = (name: string, payload: string, of = own) => {
-  const answer = answerQuery(name, payload, of)
+  const answer = answerBuiltinQuery(name, payload, of)
   return answer === undefined ? undefined : JSON.parse(answer)
 }
 
@@ -55,10 +55,10 @@ describe('the queries of 2015', () => {
     for (const count of [40, 45, 300]) {
       const all = manyPorts(count)
       const of = { ...own, ports: all }
-      const where = answerQuery('where', '', of) ?? ''
+      const where = answerBuiltinQuery('where', '', of) ?? ''
       assert.ok(Buffer.byteLength(where) < 970)
       assert.equal(JSON.parse(where).ip, '10.0.0.1')
-      assert.ok((answerQuery('ports', '{"role":"db"}', of) ?? '').length < 970)
+      assert.ok((answerBuiltinQuery('ports', '{"role":"db"}', of) ?? '').length < 970)
       const { ip, ports, more_ports = 0 } = ask('ports', '{"role":"db"}', of)
       assert.equal(ip, '10.0.0.2')
       const told = Object.keys(ports).length
@@ -70,7 +70,7 @@ describe('the queries of 2015', () => {
 
   test('ports: gives another node a part of all, in the short code', () => {
     const ports = manyPorts(300)
-    const payload = askPart({ digest: digestPorts(ports), from: 0 })
+    const payload = encodeChunkRequest({ digest: digestPorts(ports), from: 0 })
     assert.deepEqual(ask('ports', payload, { ...own, ports }), { code: '20000-20299t' })
     assert.equal(ask('ports', payload), undefined, 'it has others now')
     assert.equal(ask('where', payload, { ...own, ports }), undefined)

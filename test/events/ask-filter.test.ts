@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createAsk } from '../../src/events/ask.ts'
-import type { AskFilter } from '../../src/events/types.ts'
-import { ask } from './asking.ts'
+import { createQueryRunner } from '../../src/events/ask.ts'
+import type { MemberQueryFilter } from '../../src/events/types.ts'
+import { runFakeQuery } from './asking.ts'
 import { member } from './member.ts'
 
 const [a, b] = [member('a'), member('b')]
 
 describe("a query's filter", () => {
-  const sentFor = async (filter: AskFilter) => {
+  const sentFor = async (filter: MemberQueryFilter) => {
     const db = member('db', { tags: { ...a.tags, role: 'd.b+c' }, role: 'd.b+c' })
-    return (await ask([a, b, db], [], { filter, doneMs: 1 })).requests[0]
+    return (await runFakeQuery([a, b, db], [], { filter, doneMs: 1 })).requests[0]
   }
 
   test('of a role and tags becomes a quoted expression for the whole value', async () => {
@@ -26,10 +26,10 @@ describe("a query's filter", () => {
   test('goes to the role alone that a query of 2015 names', async () => {
     const db = member('db', { tags: { ...a.tags, role: 'db' } })
     const asked = { name: 'where', payload: Buffer.from('{"role":"db"}') }
-    const { end, requests } = await ask([a, db], [{ from: db.id, text: 'x' }], asked)
+    const { end, requests } = await runFakeQuery([a, db], [{ from: db.id, text: 'x' }], asked)
     assert.deepEqual(end, { type: 'end', answered: 1, none: 0, silent: [] })
     assert.deepEqual(Object.values(requests[0] ?? {})[2], { role: '^db$' })
-    const neither = await ask([a, db], [], { ...asked, filter: { role: 'web' } })
+    const neither = await runFakeQuery([a, db], [], { ...asked, filter: { role: 'web' } })
     assert.deepEqual(neither.requests, [])
   })
 
@@ -39,12 +39,12 @@ describe("a query's filter", () => {
   })
 
   test('that is empty anywhere is never sent', () => {
-    const asking = createAsk({
+    const asking = createQueryRunner({
       self: 'a.000001',
       serf: () => assert.fail(),
       members: () => assert.fail(),
     })
-    const wrong: AskFilter[] = [
+    const wrong: MemberQueryFilter[] = [
       { nodes: [] },
       { nodes: [''] },
       { nodes: ['a', ''] },
@@ -55,7 +55,7 @@ describe("a query's filter", () => {
       { role: 'a\u0000b' },
       { tags: { x: '\n' } },
       ...[{ nodes: [7] }, { role: 7 }, { tags: { x: null } }].map(
-        (one) => one as unknown as AskFilter,
+        (one) => one as unknown as MemberQueryFilter,
       ),
     ]
     for (const filter of wrong) {
@@ -68,7 +68,7 @@ describe("a query's filter", () => {
   })
 
   test('of more names or tags than serf carries is refused before anybody is looked at', () => {
-    const asking = createAsk({
+    const asking = createQueryRunner({
       self: 'a.000001',
       serf: () => assert.fail(),
       members: () => assert.fail(),
@@ -84,11 +84,11 @@ describe("a query's filter", () => {
 
   test('by the name of nobody, or of somebody who is dead, says so', async () => {
     const dead = member('d', { status: 'failed' })
-    await assert.rejects(ask([a, dead], [], { filter: { nodes: ['a', 'zoo'] } }), {
+    await assert.rejects(runFakeQuery([a, dead], [], { filter: { nodes: ['a', 'zoo'] } }), {
       code: 'no-member',
       message: 'ask zoo: no member of that name',
     })
-    await assert.rejects(ask([a, dead], [], { filter: { nodes: ['d'] } }), {
+    await assert.rejects(runFakeQuery([a, dead], [], { filter: { nodes: ['d'] } }), {
       code: 'no-member',
       message: 'ask d: it is failed',
     })
@@ -98,19 +98,19 @@ describe("a query's filter", () => {
 describe('a query', () => {
   test('of a wrong name, size or time is refused before serf, with what was found', async () => {
     for (const name of ['', 'a b', 'x'.repeat(65), '_serf_ping', 'é']) {
-      await assert.rejects(ask([a], [], { name }), { code: 'name' })
+      await assert.rejects(runFakeQuery([a], [], { name }), { code: 'name' })
     }
     for (const timeoutMs of [0, -1, 0.5, Number.NaN, 3_600_001]) {
-      await assert.rejects(ask([a], [], { timeoutMs }), { code: 'timeout' })
+      await assert.rejects(runFakeQuery([a], [], { timeoutMs }), { code: 'timeout' })
     }
-    const { requests } = await ask([a], [{ from: a.id }], { payload: Buffer.alloc(890) })
+    const { requests } = await runFakeQuery([a], [{ from: a.id }], { payload: Buffer.alloc(890) })
     assert.equal(requests.length, 1)
-    await assert.rejects(ask([a], [], { payload: Buffer.alloc(900) }), {
+    await assert.rejects(runFakeQuery([a], [], { payload: Buffer.alloc(900) }), {
       code: 'payload-size',
       message: 'query load: the payload has 900 bytes, at most 896 fit with this name and filter',
     })
     const many = Array.from({ length: 100 }, (_, at) => member(`a-long-name-${at}`))
-    await assert.rejects(ask(many, [], { filter: { nodes: many.map(({ id }) => id) } }), {
+    await assert.rejects(runFakeQuery(many, [], { filter: { nodes: many.map(({ id }) => id) } }), {
       code: 'payload-size',
       message: /its filter is \d+ bytes too long for serf/,
     })

@@ -1,19 +1,19 @@
 import type { Member } from '../../src/catalog/member.ts'
-import { createAsk } from '../../src/events/ask.ts'
-import type { AskingSerf, SerfQuery } from '../../src/events/query-twice.ts'
-import type { AskRecord, AskRequest } from '../../src/events/types.ts'
+import { createQueryRunner } from '../../src/events/ask.ts'
+import type { QuerySerf, SerfQuery } from '../../src/events/query-twice.ts'
+import type { MemberQueryRecord, MemberQueryRequest } from '../../src/events/types.ts'
 import { pause } from '../../src/lib/wait.ts'
 
-export type Said = { from: string; text?: string; afterMs?: number; type?: 'ack' }
+export type ScriptedReply = { from: string; text?: string; afterMs?: number; type?: 'ack' }
 
 /** So long that a test ends only because nobody waits for it. */
 export const TEN_MINUTES_MS = 600_000
 
 /** A serf that gives the answers it is told, and is done after `doneMs`. */
-const serfOf = (said: readonly Said[], doneMs = TEN_MINUTES_MS) => {
+const serfOf = (said: readonly ScriptedReply[], doneMs = TEN_MINUTES_MS) => {
   const requests: SerfQuery[] = []
   const left: boolean[] = []
-  const serf: AskingSerf = {
+  const serf: QuerySerf = {
     query: async function* (request, signal) {
       requests.push(request)
       const began = performance.now()
@@ -34,9 +34,9 @@ const serfOf = (said: readonly Said[], doneMs = TEN_MINUTES_MS) => {
 }
 
 /** Asks these members through a serf that gives these answers. */
-export const ask = async (
+export const runFakeQuery = async (
   members: Member[] | (() => Member[]),
-  said: readonly Said[],
+  said: readonly ScriptedReply[],
   {
     filter,
     doneMs,
@@ -44,7 +44,7 @@ export const ask = async (
     lookMs = 10,
     againMs = TEN_MINUTES_MS,
     ...rest
-  }: Partial<AskRequest> & {
+  }: Partial<MemberQueryRequest> & {
     doneMs?: number
     signal?: AbortSignal
     lookMs?: number
@@ -53,9 +53,15 @@ export const ask = async (
 ) => {
   const { serf, requests, left } = serfOf(said, doneMs)
   const now = typeof members === 'function' ? members : () => members
-  const asking = createAsk({ self: 'a.000001', serf: () => serf, members: now, lookMs, againMs })
+  const asking = createQueryRunner({
+    self: 'a.000001',
+    serf: () => serf,
+    members: now,
+    lookMs,
+    againMs,
+  })
   const request = { name: 'load', payload: Buffer.alloc(0), ...(filter && { filter }), ...rest }
-  const records: AskRecord[] = []
+  const records: MemberQueryRecord[] = []
   for await (const record of asking(request, signal ?? new AbortController().signal)) {
     records.push(record)
   }

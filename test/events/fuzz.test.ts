@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createAsk } from '../../src/events/ask.ts'
+import { createQueryRunner } from '../../src/events/ask.ts'
 import { EventError } from '../../src/events/errors.ts'
-import { createHistory } from '../../src/events/history.ts'
-import { createIncoming, type SerfMessage } from '../../src/events/incoming.ts'
-import { parseEntry } from '../../src/events/journal.ts'
-import { createRaised } from '../../src/events/raise.ts'
-import type { AskFilter } from '../../src/events/types.ts'
-import { createChance } from '../catalog/random.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { createEventHistory } from '../../src/events/history.ts'
+import { createEventReceiver, type SerfMessage } from '../../src/events/incoming.ts'
+import { parseJournalEntry } from '../../src/events/journal.ts'
+import { createPendingEvents } from '../../src/events/raise.ts'
+import type { MemberQueryFilter } from '../../src/events/types.ts'
+import { createRandom } from '../catalog/random.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 import { member, plainMember } from './member.ts'
 
 const TEXTS = [
@@ -30,7 +30,7 @@ const TEXTS = [
 const ANY: unknown[] = [...TEXTS, 0, 7, null, true, [], {}, [''], { a: '' }, Number.NaN]
 
 test('whatever a filter is made of, no empty one and no empty text in one reaches serf', async () => {
-  const { pick, times, below } = createChance(7)
+  const { pick, times, below } = createRandom(7)
   const members = [member('a'), member('b', { role: 'web' }), plainMember('a|b', { '': '' })]
   const text = () => (below(4) === 0 ? pick(ANY) : pick(TEXTS))
   let sent = 0
@@ -42,7 +42,7 @@ test('whatever a filter is made of, no empty one and no empty text in one reache
       const tags = times(3, () => [pick(TEXTS), text()])
       filter['tags'] = below(9) ? Object.fromEntries(tags) : pick(ANY)
     }
-    const ask = createAsk({
+    const ask = createQueryRunner({
       self: 'a.000001',
       members: () => members,
       serf: () => ({
@@ -60,7 +60,7 @@ test('whatever a filter is made of, no empty one and no empty text in one reache
         },
       }),
     })
-    const request = { name: 'load', payload: Buffer.alloc(0), filter: filter as AskFilter }
+    const request = { name: 'load', payload: Buffer.alloc(0), filter: filter as MemberQueryFilter }
     try {
       for await (const _ of ask(request, new AbortController().signal));
     } catch (error) {
@@ -71,18 +71,18 @@ test('whatever a filter is made of, no empty one and no empty text in one reache
 })
 
 test('whatever serf brings is handed on or refused, and the history stays readable', () => {
-  const { pick, below } = createChance(8)
-  const history = createHistory({ log: keptLog() })
+  const { pick, below } = createRandom(8)
+  const history = createEventHistory({ log: recordingLogger() })
   const heard: string[] = []
-  const incoming = createIncoming({
+  const incoming = createEventReceiver({
     self: 'a',
     history,
-    raised: createRaised(() => 0),
+    raised: createPendingEvents(() => 0),
     dispatch: ({ id }) => heard.push(id),
     answer: async () => {},
     alone: () => false,
     isSettled: () => true,
-    log: keptLog(),
+    log: recordingLogger(),
     signal: new AbortController().signal,
   })
   for (let round = 0; round < 4_000; round++) {
@@ -97,10 +97,10 @@ test('whatever serf brings is handed on or refused, and the history stays readab
 })
 
 test('whatever stands in a line of the journal, it is an entry or nothing', () => {
-  const { pick, times } = createChance(9)
+  const { pick, times } = createRandom(9)
   const pieces = ['{', '}', '"kind"', ':', '"event"', ',', 'null', '[', ']', '1', '"state"']
   for (let round = 0; round < 20_000; round++) {
-    const found = parseEntry(times(8, () => pick(pieces)).join(''))
+    const found = parseJournalEntry(times(8, () => pick(pieces)).join(''))
     assert.ok(found === undefined || typeof found.kind === 'string')
   }
 })

@@ -3,9 +3,9 @@ import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { createHistory } from '../../src/events/history.ts'
+import { createEventHistory } from '../../src/events/history.ts'
 import type { UserEvent } from '../../src/events/types.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 import { member } from './member.ts'
 
 const user = (ltime: number, payload = ''): UserEvent => ({
@@ -18,7 +18,7 @@ const user = (ltime: number, payload = ''): UserEvent => ({
 describe('the history of a node', () => {
   let dir: string
   let files = 0
-  const log = keptLog()
+  const log = recordingLogger()
   const place = () => join(dir, `${files++}.jsonl`)
   before(() => {
     dir = mkdtempSync(join(tmpdir(), 'sn-history-'))
@@ -26,7 +26,7 @@ describe('the history of a node', () => {
   after(() => rmSync(dir, { recursive: true }))
 
   test('numbers what happens; an id is that of the event on every node', () => {
-    const history = createHistory({ log, now: () => 0 })
+    const history = createEventHistory({ log, now: () => 0 })
     const event = history.add(user(7, 'v1'), { origin: 'web-1', via: 'pipe' })
     assert.match(event.id, /^7-[0-9a-f]{8}$/)
     assert.equal(history.add(user(7, 'v2')).id === event.id, false)
@@ -50,7 +50,7 @@ describe('the history of a node', () => {
   })
 
   test('says what handled an event, and that there is news', async () => {
-    const history = createHistory({ log })
+    const history = createEventHistory({ log })
     const ended = new AbortController()
     const news = history.changes(ended.signal)[Symbol.asyncIterator]()
     const { id } = history.add(user(1))
@@ -65,13 +65,13 @@ describe('the history of a node', () => {
   })
 
   test('keeps a text as it was sent, with its byte-order mark', () => {
-    const history = createHistory({ log })
+    const history = createEventHistory({ log })
     history.add(user(1, '\ufeffv1'))
     assert.equal(history.since(0)[0]?.payload, '\ufeffv1')
   })
 
   test('keeps bytes that are no text as base64, and 100 members of many', () => {
-    const history = createHistory({ log })
+    const history = createEventHistory({ log })
     history.add({ ...user(1), payload: Buffer.from([0xff, 0]) })
     const many = Array.from({ length: 130 }, (_, at) => member(`n${at}`))
     history.add({ type: 'member-join', members: many })
@@ -82,7 +82,7 @@ describe('the history of a node', () => {
 
   test('is the same to the next agent of the node, also after a kill within a write', () => {
     const path = place()
-    const first = createHistory({ path, log })
+    const first = createEventHistory({ path, log })
     const { id } = first.add(user(5, 'x'))
     first.add({ type: 'start' })
     first.add({ type: 'member-join', members: [member('a'), member('b')] })
@@ -92,20 +92,20 @@ describe('the history of a node', () => {
     first.close()
     appendFileSync(path, '{"kind":"event","record":{"index":5,"id":"5-cut')
 
-    const second = createHistory({ path, log })
+    const second = createEventHistory({ path, log })
     assert.deepEqual(second.since(0), records)
     assert.deepEqual([second.last, second.hasSeen(id), second.hasStarted()], [4, true, true])
     assert.deepEqual([...second.told().values()], [member('a')])
     assert.equal(second.add(user(6)).index, 5)
     second.close()
-    const third = createHistory({ path, log })
+    const third = createEventHistory({ path, log })
     assert.equal(third.last, 5)
     third.close()
   })
 
   test('keeps the last 1,000 events, in a file that does not grow, and knows older ids', () => {
     const path = place()
-    const history = createHistory({ path, log })
+    const history = createEventHistory({ path, log })
     const { id } = history.add(user(1))
     history.add({ type: 'start' })
     let older = ''
@@ -118,7 +118,7 @@ describe('the history of a node', () => {
     assert.equal(history.since(history.last - 10, 3).length, 3)
     assert.ok(statSync(path).size < 2_000_000, `${statSync(path).size} bytes`)
     history.close()
-    const next = createHistory({ path, log })
+    const next = createEventHistory({ path, log })
     assert.deepEqual([next.last, next.hasStarted()], [history.last, true])
     assert.equal(next.hasSeen(id), false, 'more ids ago than Serf can repeat')
     assert.equal(next.hasSeen(older), true)
@@ -126,14 +126,14 @@ describe('the history of a node', () => {
   })
 
   test('is bounded in bytes too: strangers may send large events', () => {
-    const history = createHistory({ log })
+    const history = createEventHistory({ log })
     for (let at = 0; at < 1_000; at++) history.add(user(at, 'x'.repeat(9_000)))
     const kept = history.since(0)
     assert.ok(kept.length > 100 && kept.length < 300, `${kept.length} kept`)
   })
 
   test('is bounded in bytes whatever handlers say of their failures', () => {
-    const history = createHistory({ log })
+    const history = createEventHistory({ log })
     const failed = { handler: 'h', outcome: 'failed', ms: 1, error: 'x'.repeat(500) } as const
     for (let at = 0; at < 1_000; at++) {
       const { id } = history.add(user(at))
@@ -148,7 +148,7 @@ describe('the history of a node', () => {
     const folder = join(dir, 'missing')
     const path = join(folder, 'events.jsonl')
     const before = log.lines.length
-    const history = createHistory({ path, log, now: () => now })
+    const history = createEventHistory({ path, log, now: () => now })
     for (let at = 0; at < 5; at++) history.add(user(at))
     assert.equal(history.since(0).length, 5)
     now += 5_000
@@ -162,7 +162,7 @@ describe('the history of a node', () => {
     const { id } = history.add(user(7))
     assert.match(log.lines.at(-1)?.message ?? '', /saved again/)
     history.handled(id, { handler: 'h', outcome: 'ok', ms: 1 })
-    const next = createHistory({ path, log })
+    const next = createEventHistory({ path, log })
     assert.deepEqual(next.since(0), history.since(0))
     for (const each of [history, next]) each.close()
   })

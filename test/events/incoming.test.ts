@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { answerQueries } from '../../src/events/answer-queries.ts'
-import type { OwnAnswer } from '../../src/events/answers.ts'
+import { createQueryResponder } from '../../src/events/answer-queries.ts'
+import type { LocalNodeInfo } from '../../src/events/answers.ts'
 import { contentHash } from '../../src/events/event-id.ts'
-import { createHistory } from '../../src/events/history.ts'
-import { createIncoming, type SerfMessage } from '../../src/events/incoming.ts'
-import { createRaised } from '../../src/events/raise.ts'
+import { createEventHistory } from '../../src/events/history.ts'
+import { createEventReceiver, type SerfMessage } from '../../src/events/incoming.ts'
+import { createPendingEvents } from '../../src/events/raise.ts'
 import type { EventHandlers, NodeEvent } from '../../src/events/types.ts'
 import { deferred } from '../../src/lib/deferred.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
-const own: OwnAnswer = {
+const own: LocalNodeInfo = {
   id: 'web-1.abc123',
   name: 'web-1',
   role: 'web',
@@ -25,14 +25,14 @@ const own: OwnAnswer = {
 }
 
 const node = ({ answer = async () => undefined }: { answer?: EventHandlers['answer'] } = {}) => {
-  const log = keptLog()
-  const history = createHistory({ log })
-  const raised = createRaised(() => 0)
+  const log = recordingLogger()
+  const history = createEventHistory({ log })
+  const raised = createPendingEvents(() => 0)
   const heard: NodeEvent[] = []
   const responses: { id: number; text: string }[] = []
   const world = { alone: false, settled: true, pause: deferred(), now: 0 }
   const { signal } = new AbortController()
-  const incoming = createIncoming({
+  const incoming = createEventReceiver({
     self: 'web-1',
     history,
     raised,
@@ -44,7 +44,7 @@ const node = ({ answer = async () => undefined }: { answer?: EventHandlers['answ
     signal,
     wait: () => world.pause.promise,
   })
-  const answering = answerQueries({
+  const answering = createQueryResponder({
     own: () => own,
     answer,
     respond: async (id, payload) => {

@@ -3,17 +3,22 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { openBodies } from '../../src/events/bodies.ts'
-import { createHistory } from '../../src/events/history.ts'
-import { createIncoming } from '../../src/events/incoming.ts'
-import { digestOf, encodeLarge, type LargeRef, readLarge } from '../../src/events/large.ts'
-import { LARGE_LIMIT, payloadRoom } from '../../src/events/limits.ts'
-import { createRaise, createRaised } from '../../src/events/raise.ts'
-import { createRate } from '../../src/events/rate.ts'
+import { openPayloadStore } from '../../src/events/bodies.ts'
+import { createEventHistory } from '../../src/events/history.ts'
+import { createEventReceiver } from '../../src/events/incoming.ts'
+import {
+  encodeReference,
+  type PayloadReference,
+  parseReference,
+  payloadDigest,
+} from '../../src/events/large.ts'
+import { MAX_LARGE_PAYLOAD_BYTES, maxPayloadBytes } from '../../src/events/limits.ts'
+import { createEmitter, createPendingEvents } from '../../src/events/raise.ts'
+import { createRateLimiter } from '../../src/events/rate.ts'
 import type { NodeEvent } from '../../src/events/types.ts'
 import { deferred } from '../../src/lib/deferred.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const SELF = 'web-1.00000a'
 
@@ -24,16 +29,16 @@ before(() => {
 })
 after(() => rmSync(dir, { recursive: true }))
 
-const kept = () => openBodies({ dir: join(dir, `${folders++}`), log: keptLog() })
+const kept = () => openPayloadStore({ dir: join(dir, `${folders++}`), log: recordingLogger() })
 
 describe('raising a large event', () => {
   const world = ({ isReady = true } = {}) => {
     const bodies = kept()
     const sent: { name: string; payload: Uint8Array }[] = []
-    const raise = createRaise({
+    const raise = createEmitter({
       serf: () => ({ event: async (name, payload) => void sent.push({ name, payload }) }),
-      rate: createRate({ now: () => 0 }),
-      raised: createRaised(() => 0),
+      rate: createRateLimiter({ now: () => 0 }),
+      raised: createPendingEvents(() => 0),
       large: { bodies, self: SELF, isReady: () => isReady },
     })
     return { bodies, sent, raise }
@@ -41,23 +46,23 @@ describe('raising a large event', () => {
 
   test('sends what stands in for it, and keeps the rest for the others', async () => {
     const { raise, sent, bodies } = world()
-    const payload = Buffer.alloc(LARGE_LIMIT, 5)
+    const payload = Buffer.alloc(MAX_LARGE_PAYLOAD_BYTES, 5)
     await raise('deploy', payload)
-    const ref = readLarge(sent[0]?.payload ?? Buffer.alloc(0))
-    assert.deepEqual([ref?.bytes, ref?.origin], [LARGE_LIMIT, SELF])
+    const ref = parseReference(sent[0]?.payload ?? Buffer.alloc(0))
+    assert.deepEqual([ref?.bytes, ref?.origin], [MAX_LARGE_PAYLOAD_BYTES, SELF])
     assert.deepEqual(bodies.get(ref?.digest ?? ''), payload)
   })
 
   test('leaves what gossip can carry as it is', async () => {
     const { raise, sent } = world()
-    const payload = Buffer.alloc(payloadRoom('deploy'), 5)
+    const payload = Buffer.alloc(maxPayloadBytes('deploy'), 5)
     await raise('deploy', payload)
     assert.deepEqual(sent, [{ name: 'deploy', payload }])
   })
 
   test('is refused above a megabyte, and where others cannot come for it', async () => {
     const { raise, sent } = world()
-    await assert.rejects(raise('deploy', Buffer.alloc(LARGE_LIMIT + 1)), {
+    await assert.rejects(raise('deploy', Buffer.alloc(MAX_LARGE_PAYLOAD_BYTES + 1)), {
       code: 'payload-size',
       message: /1000001 bytes, at most 1000000 are possible/,
     })
@@ -82,7 +87,7 @@ describe('raising a large event', () => {
 
   test('cannot be feigned by a payload that looks like one', async () => {
     const { raise } = world()
-    const feigned = encodeLarge({ digest: 'x'.repeat(43), bytes: 5, origin: SELF })
+    const feigned = encodeReference({ digest: 'x'.repeat(43), bytes: 5, origin: SELF })
     await assert.rejects(raise('deploy', feigned), { code: 'payload' })
   })
 })
@@ -90,14 +95,14 @@ describe('raising a large event', () => {
 describe('hearing a large event', () => {
   const world = () => {
     const bodies = kept()
-    const history = createHistory({ log: keptLog() })
+    const history = createEventHistory({ log: recordingLogger() })
     const heard: NodeEvent[] = []
-    const fetched: LargeRef[] = []
+    const fetched: PayloadReference[] = []
     const here = deferred<boolean>()
-    const incoming = createIncoming({
+    const incoming = createEventReceiver({
       self: 'web-1',
       history,
-      raised: createRaised(() => 0),
+      raised: createPendingEvents(() => 0),
       dispatch: (event) => heard.push(event),
       large: {
         bodies,
@@ -109,11 +114,11 @@ describe('hearing a large event', () => {
       answer: async () => {},
       alone: () => false,
       isSettled: () => true,
-      log: keptLog(),
+      log: recordingLogger(),
       signal: new AbortController().signal,
     })
     const payload = Buffer.alloc(500_000, 9)
-    const digest = digestOf(payload)
+    const digest = payloadDigest(payload)
     bodies.keep(payload)
     const ref = { digest, bytes: payload.length, origin: 'db-1.00000b' }
     return { history, heard, fetched, here, incoming, payload, ref }
@@ -121,7 +126,7 @@ describe('hearing a large event', () => {
 
   test('is heard once, when its payload is here, as if it had come whole', async () => {
     const { incoming, heard, fetched, here, payload, ref, history } = world()
-    const wire = encodeLarge(ref)
+    const wire = encodeReference(ref)
     const message = { type: 'user' as const, name: 'deploy', ltime: 5, payload: wire }
     incoming.message(message)
     incoming.message(message)
@@ -144,7 +149,7 @@ describe('hearing a large event', () => {
 
   test('is not heard when its payload cannot be had', async () => {
     const { incoming, heard, here, ref, history } = world()
-    const wire = encodeLarge(ref)
+    const wire = encodeReference(ref)
     incoming.message({ type: 'user', name: 'deploy', ltime: 5, payload: wire })
     here.resolve(false)
     await here.promise
@@ -154,7 +159,7 @@ describe('hearing a large event', () => {
 
   test('fails its handler alone when so many came that it is gone', async () => {
     const { incoming, heard, here, ref } = world()
-    const wire = encodeLarge({ ...ref, digest: 'z'.repeat(43) })
+    const wire = encodeReference({ ...ref, digest: 'z'.repeat(43) })
     incoming.message({ type: 'user', name: 'deploy', ltime: 5, payload: wire })
     here.resolve(true)
     await eventually(() => assert.equal(heard.length, 1))

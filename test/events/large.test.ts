@@ -3,11 +3,16 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, mock, test } from 'node:test'
-import { openBodies } from '../../src/events/bodies.ts'
-import { createFetchBodies } from '../../src/events/fetch-bodies.ts'
-import { digestOf, encodeLarge, looksLarge, readLarge } from '../../src/events/large.ts'
-import { payloadRoom } from '../../src/events/limits.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { openPayloadStore } from '../../src/events/bodies.ts'
+import { createPayloadFetcher } from '../../src/events/fetch-bodies.ts'
+import {
+  encodeReference,
+  hasReferencePrefix,
+  parseReference,
+  payloadDigest,
+} from '../../src/events/large.ts'
+import { maxPayloadBytes } from '../../src/events/limits.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 import { member } from './member.ts'
 
 const MB = 1_000_000
@@ -22,15 +27,15 @@ after(() => rmSync(dir, { recursive: true }))
 const folder = (): string => join(dir, `${folders++}`)
 
 describe('what stands in for a large payload', () => {
-  const ref = { digest: digestOf(body(1)), bytes: MB, origin: `${'n'.repeat(120)}.00000a` }
+  const ref = { digest: payloadDigest(body(1)), bytes: MB, origin: `${'n'.repeat(120)}.00000a` }
 
   test('fits into gossip with any name, and reads as it was written', () => {
-    assert.ok(encodeLarge(ref).length <= payloadRoom('n'.repeat(64)))
-    assert.deepEqual(readLarge(encodeLarge(ref)), ref)
+    assert.ok(encodeReference(ref).length <= maxPayloadBytes('n'.repeat(64)))
+    assert.deepEqual(parseReference(encodeReference(ref)), ref)
   })
 
   test('is not read into anything that could not be sent', () => {
-    const text = encodeLarge(ref).toString('latin1')
+    const text = encodeReference(ref).toString('latin1')
     for (const wrong of [
       text.slice(1),
       text.slice(0, -ref.origin.length),
@@ -43,23 +48,23 @@ describe('what stands in for a large payload', () => {
       '',
       '{}',
     ]) {
-      assert.equal(readLarge(Buffer.from(wrong, 'latin1')), undefined, JSON.stringify(wrong))
+      assert.equal(parseReference(Buffer.from(wrong, 'latin1')), undefined, JSON.stringify(wrong))
     }
-    assert.equal(looksLarge(Buffer.from('deploy')), false)
+    assert.equal(hasReferencePrefix(Buffer.from('deploy')), false)
   })
 })
 
 describe('payloads that are kept', () => {
   test('are given by their digest, also to an agent that was restarted', () => {
     const place = folder()
-    const bodies = openBodies({ dir: place, log: keptLog() })
+    const bodies = openPayloadStore({ dir: place, log: recordingLogger() })
     assert.equal(bodies.offer(body(1)), 0)
     bodies.keep(body(2))
-    writeFileSync(join(place, `${digestOf(body(3))}.new`), 'cut off')
-    const again = openBodies({ dir: place, log: keptLog() })
+    writeFileSync(join(place, `${payloadDigest(body(3))}.new`), 'cut off')
+    const again = openPayloadStore({ dir: place, log: recordingLogger() })
     for (const one of [bodies, again]) {
-      assert.deepEqual(one.get(digestOf(body(1))), body(1))
-      assert.deepEqual(one.get(digestOf(body(2))), body(2))
+      assert.deepEqual(one.get(payloadDigest(body(1))), body(1))
+      assert.deepEqual(one.get(payloadDigest(body(2))), body(2))
       assert.equal(one.get('x'.repeat(43)), undefined)
       assert.equal(one.get('../../etc/passwd'), undefined)
     }
@@ -69,28 +74,28 @@ describe('payloads that are kept', () => {
   test('have bounded room: the oldest go, but not those that others still fetch', () => {
     const clock = { now: 1_000_000 }
     const place = folder()
-    const bodies = openBodies({ dir: place, log: keptLog(), now: () => clock.now })
+    const bodies = openPayloadStore({ dir: place, log: recordingLogger(), now: () => clock.now })
     for (let fill = 0; fill < 16; fill++) assert.equal(bodies.offer(body(fill)), 0)
     clock.now += 1_000
     assert.equal(bodies.offer(body(16)), 59_000)
     for (let fill = 100; fill < 140; fill++) bodies.keep(body(fill))
     assert.ok(readdirSync(place).length <= 33)
-    assert.equal(bodies.has(digestOf(body(0))), true)
-    assert.equal(bodies.has(digestOf(body(139))), true)
-    assert.equal(bodies.has(digestOf(body(100))), false)
+    assert.equal(bodies.has(payloadDigest(body(0))), true)
+    assert.equal(bodies.has(payloadDigest(body(139))), true)
+    assert.equal(bodies.has(payloadDigest(body(100))), false)
     clock.now += 60_000
     assert.equal(bodies.offer(body(16)), 0)
-    assert.equal(bodies.has(digestOf(body(0))), false)
+    assert.equal(bodies.has(payloadDigest(body(0))), false)
   })
 
   test('of long ago take no room of new ones, however the clock was set meanwhile', () => {
     const place = folder()
-    const old = openBodies({ dir: place, log: keptLog() })
+    const old = openPayloadStore({ dir: place, log: recordingLogger() })
     for (let fill = 0; fill < 16; fill++) assert.equal(old.offer(body(fill)), 0)
     const later = Date.now() / 1000 + 3_600
     for (const name of readdirSync(place)) utimesSync(join(place, name), later, later)
     const clock = { now: 0 }
-    const bodies = openBodies({ dir: place, log: keptLog(), now: () => clock.now })
+    const bodies = openPayloadStore({ dir: place, log: recordingLogger(), now: () => clock.now })
     assert.equal(bodies.offer(body(16)), 60_000)
     clock.now += 60_000
     assert.equal(bodies.offer(body(16)), 0)
@@ -98,22 +103,22 @@ describe('payloads that are kept', () => {
 
   test('take room of new ones by what this node raised only, also after a restart', () => {
     const place = folder()
-    const old = openBodies({ dir: place, log: keptLog() })
+    const old = openPayloadStore({ dir: place, log: recordingLogger() })
     assert.equal(old.offer(body(0)), 0)
     old.keep(body(1))
     for (let fill = 100; fill < 116; fill++) old.keep(body(fill))
     // Fetched first, and then raised by this node too.
     assert.equal(old.offer(body(1)), 0)
-    const bodies = openBodies({ dir: place, log: keptLog() })
-    assert.deepEqual(bodies.get(digestOf(body(1))), body(1))
-    assert.deepEqual(bodies.get(digestOf(body(100))), body(100))
+    const bodies = openPayloadStore({ dir: place, log: recordingLogger() })
+    assert.deepEqual(bodies.get(payloadDigest(body(1))), body(1))
+    assert.deepEqual(bodies.get(payloadDigest(body(100))), body(100))
     for (let fill = 2; fill < 16; fill++) assert.equal(bodies.offer(body(fill)), 0)
     assert.notEqual(bodies.offer(body(16)), 0)
     assert.equal(readdirSync(place).length, 32)
   })
 
   test('take room once, however often the same is raised', () => {
-    const bodies = openBodies({ dir: folder(), log: keptLog() })
+    const bodies = openPayloadStore({ dir: folder(), log: recordingLogger() })
     for (let time = 0; time < 20; time++) assert.equal(bodies.offer(body(1)), 0)
     for (let fill = 2; fill < 17; fill++) assert.equal(bodies.offer(body(fill)), 0)
     assert.equal(bodies.offer(body(1)), 0)
@@ -121,19 +126,19 @@ describe('payloads that are kept', () => {
 
   test('that are gone from the disk are gone, and nothing breaks', () => {
     const place = folder()
-    const log = keptLog()
-    const bodies = openBodies({ dir: place, log })
+    const log = recordingLogger()
+    const bodies = openPayloadStore({ dir: place, log })
     bodies.keep(body(1, 10))
     rmSync(place, { recursive: true })
     mkdirSync(place)
-    assert.equal(bodies.get(digestOf(body(1, 10))), undefined)
-    assert.equal(bodies.has(digestOf(body(1, 10))), false)
+    assert.equal(bodies.get(payloadDigest(body(1, 10))), undefined)
+    assert.equal(bodies.has(payloadDigest(body(1, 10))), false)
     assert.equal(log.lines.length, 1)
   })
 })
 
 describe('a payload that is fetched', () => {
-  const ref = { digest: digestOf(body(7, 100)), bytes: 100, origin: 'db-1.00000a' }
+  const ref = { digest: payloadDigest(body(7, 100)), bytes: 100, origin: 'db-1.00000a' }
   const members = ['db-1', 'web-1', 'web-2'].map((name) => member(name))
   const origin = { ...members[0]!, id: ref.origin }
   const others = [origin, members[1]!, members[2]!]
@@ -143,15 +148,15 @@ describe('a payload that is fetched', () => {
 
   const fetching = (get: (id: string, tries: number, until: AbortSignal) => Promise<Buffer>) => {
     const asked: string[] = []
-    const log = keptLog()
-    const bodies = openBodies({ dir: folder(), log })
-    const fetch = createFetchBodies({
+    const log = recordingLogger()
+    const bodies = openPayloadStore({ dir: folder(), log })
+    const fetch = createPayloadFetcher({
       self: 'own.000001',
       bodies,
       members: () => others,
-      get: async ({ id }, path, mostBytes, until) => {
+      get: async ({ id }, path, maxBytes, until) => {
         assert.match(path, /^\/v1\/bodies\/[\w-]{43}$/)
-        assert.equal(mostBytes, 100)
+        assert.equal(maxBytes, 100)
         asked.push(id)
         return get(id, asked.length, until)
       },
@@ -188,7 +193,7 @@ describe('a payload that is fetched', () => {
     })
     assert.equal(await fetch(ref), true)
     assert.equal(asked.filter((id) => id === ref.origin).length, 1)
-    assert.equal(bodies.has(digestOf(body(8, 100))), false)
+    assert.equal(bodies.has(payloadDigest(body(8, 100))), false)
     assert.match(log.lines[0]?.message ?? '', /does not match the event/)
   })
 

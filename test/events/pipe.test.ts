@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { lineSplitter, parseLine, servePipe } from '../../src/events/pipe.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 describe('a line of the pipe', () => {
   test('is a name and a payload, as JSON', () => {
@@ -55,7 +55,7 @@ describe('the pipe', () => {
   let path: string
   const ended = new AbortController()
   const raised: { name: string; payload: string }[] = []
-  const log = keptLog()
+  const log = recordingLogger()
   let served: Promise<void>
   const write = async (text: string): Promise<void> => {
     const writer = spawn('sh', ['-c', 'cat > "$0"', path], { stdio: ['pipe', 'ignore', 'inherit'] })

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createRaise, createRaised } from '../../src/events/raise.ts'
-import { createRate } from '../../src/events/rate.ts'
+import { createEmitter, createPendingEvents } from '../../src/events/raise.ts'
+import { createRateLimiter } from '../../src/events/rate.ts'
 
 describe('the rate of a node', () => {
   test('lets 50 events go at once, then one each 100 ms, and says how long to wait', () => {
     let now = 0
-    const rate = createRate({ now: () => now })
+    const rate = createRateLimiter({ now: () => now })
     assert.deepEqual(
       Array.from({ length: 51 }, () => rate.take()),
       [...Array.from({ length: 50 }, () => 0), 100],
@@ -24,7 +24,7 @@ describe('the rate of a node', () => {
 describe('the turn of one that tries again', () => {
   test('comes, however many others take what there is', () => {
     let now = 0
-    const rate = createRate({ now: () => now })
+    const rate = createRateLimiter({ now: () => now })
     for (let at = 0; at < 50; at++) rate.take()
     assert.equal(rate.takeInTurn(), 100)
     let others = 0
@@ -37,7 +37,7 @@ describe('the turn of one that tries again', () => {
 
   test('is at once when there is room, and waits as long as it was told', () => {
     let now = 0
-    const rate = createRate({ now: () => now, atOnce: 1 })
+    const rate = createRateLimiter({ now: () => now, atOnce: 1 })
     assert.equal(rate.takeInTurn(), 0)
     assert.equal(rate.takeInTurn(), 100)
     now = 40
@@ -51,15 +51,15 @@ describe('raising an event', () => {
   const world = () => {
     const sent: string[] = []
     const clock = { now: 0 }
-    const raised = createRaised(() => clock.now)
-    const raise = createRaise({
+    const raised = createPendingEvents(() => clock.now)
+    const raise = createEmitter({
       serf: () => ({
         event: async (name) => {
           if (name === 'lost') throw new Error('no answer')
           sent.push(name)
         },
       }),
-      rate: createRate({ now: () => clock.now, perSecond: 10, atOnce: 2 }),
+      rate: createRateLimiter({ now: () => clock.now, perSecond: 10, atOnce: 2 }),
       raised,
     })
     return { sent, clock, raised, raise }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { readMember } from '../../src/catalog/member.ts'
-import { queryRoom } from '../../src/events/addressees.ts'
-import { createAsk } from '../../src/events/ask.ts'
-import type { AskFilter } from '../../src/events/types.ts'
+import { parseMember } from '../../src/catalog/member.ts'
+import { maxQueryBytes } from '../../src/events/addressees.ts'
+import { createQueryRunner } from '../../src/events/ask.ts'
+import type { MemberQueryFilter } from '../../src/events/types.ts'
 import type { SerfConnection } from '../../src/serf/client.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 import { eventually } from '../support/eventually.ts'
@@ -54,11 +54,11 @@ describe('asking three real serfs', () => {
     for (const serf of serfs) await serf[Symbol.asyncDispose]()
   })
 
-  const ask = async (name: string, filter: AskFilter = {}) => {
-    const asking = createAsk({
+  const ask = async (name: string, filter: MemberQueryFilter = {}) => {
+    const asking = createQueryRunner({
       self: 'ask-a',
       serf: () => commands,
-      members: async () => (await commands.members()).map((one) => readMember(one).member),
+      members: async () => (await commands.members()).map((one) => parseMember(one).member),
     })
     const records = []
     const request = { name, payload: Buffer.alloc(0), filter, timeoutMs: AN_HOUR_MS }
@@ -89,7 +89,7 @@ describe('asking three real serfs', () => {
       },
     ]
     for (const filter of filters) {
-      const room = queryRoom('load', 'ask-a', filter)
+      const room = maxQueryBytes('load', 'ask-a', filter)
       const query = { name: 'load', ...filter, timeoutMs: AN_HOUR_MS }
       await commands.query({ ...query, payload: Buffer.alloc(room) }).ready
       await assert.rejects(

@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { createHistory } from '../../src/events/history.ts'
-import { createIncoming } from '../../src/events/incoming.ts'
-import { createRaised } from '../../src/events/raise.ts'
+import { createEventHistory } from '../../src/events/history.ts'
+import { createEventReceiver } from '../../src/events/incoming.ts'
+import { createPendingEvents } from '../../src/events/raise.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 import { startSerf } from '../support/serf.ts'
 
 describe('a serf that was restarted and is joined by another', () => {
@@ -27,18 +27,18 @@ describe('a serf that was restarted and is joined by another', () => {
     await using serf = await startSerf()
     using stream = await connectSerf({ port: serf.rpcPort })
     const ended = new AbortController()
-    const history = createHistory({ path: join(dir, 'events.jsonl'), log: keptLog() })
+    const history = createEventHistory({ path: join(dir, 'events.jsonl'), log: recordingLogger() })
     const streamed: string[] = []
     const heard: string[] = []
-    const incoming = createIncoming({
+    const incoming = createEventReceiver({
       self: 'node',
       history,
-      raised: createRaised(() => performance.now()),
+      raised: createPendingEvents(() => performance.now()),
       dispatch: (event) => 'name' in event && heard.push(event.name),
       answer: async () => {},
       alone: () => false,
       isSettled: () => true,
-      log: keptLog(),
+      log: recordingLogger(),
       signal: ended.signal,
     })
     const events = stream.stream('user', ended.signal)

@@ -10,10 +10,10 @@ import {
 import type { EventRecord } from '../../src/events/types.ts'
 import { deferred } from '../../src/lib/deferred.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const node = (options: { isNewNode?: boolean; records?: EventRecord[] } = {}) => {
-  const log = keptLog()
+  const log = recordingLogger()
   const told: SupervisorPayload[] = []
   const ended = new AbortController()
   const world: { failure?: Error; tries: number; serf?: Promise<void> } = { tries: 0 }

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createCatalog, type ListedMember } from '../../src/catalog/catalog.ts'
 import type { Member } from '../../src/catalog/member.ts'
-import { createHistory } from '../../src/events/history.ts'
-import { memberEvents, tellMembers } from '../../src/events/tell-members.ts'
+import { createEventHistory } from '../../src/events/history.ts'
+import { diffMembers, emitMemberEvents } from '../../src/events/tell-members.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 import { member } from './member.ts'
 
 const told = (...members: Member[]) => new Map(members.map((one) => [one.id, one]))
-const seen = (events: ReturnType<typeof memberEvents>) =>
+const seen = (events: ReturnType<typeof diffMembers>) =>
   events.map(({ type, members }) => `${type} ${members.map(({ name }) => name).join(' ')}`)
 
 describe('what changed among the members', () => {
@@ -20,14 +20,14 @@ describe('what changed among the members', () => {
       Member,
       Member,
     ]
-    assert.deepEqual(seen(memberEvents(told(), [a, b])), ['member-join a b'])
+    assert.deepEqual(seen(diffMembers(told(), [a, b])), ['member-join a b'])
     const next = [
       { ...a, tags: { ...a.tags, x: '1' } },
       { ...b, status: 'failed' as const },
       { ...c, status: 'left' as const },
       member('e'),
     ]
-    assert.deepEqual(seen(memberEvents(told(a, b, c, d), next)), [
+    assert.deepEqual(seen(diffMembers(told(a, b, c, d), next)), [
       'member-join e',
       'member-update a',
       'member-leave c',
@@ -39,7 +39,7 @@ describe('what changed among the members', () => {
   test('is nothing when only the objects are new', () => {
     const before = member('a')
     const after = structuredClone(before)
-    assert.deepEqual(memberEvents(told(before), [after]), [])
+    assert.deepEqual(diffMembers(told(before), [after]), [])
   })
 
   test('is found against what was told before the agent was restarted', async () => {
@@ -50,11 +50,11 @@ describe('what changed among the members', () => {
       status,
       tags: { name, role: 'web', timestamp: '1.000' },
     })
-    const run = async (history: ReturnType<typeof createHistory>, lists: ListedMember[][]) => {
+    const run = async (history: ReturnType<typeof createEventHistory>, lists: ListedMember[][]) => {
       const catalog = createCatalog({ self: 'a.000001' })
       const ended = new AbortController()
       const heard: string[] = []
-      const done = tellMembers({
+      const done = emitMemberEvents({
         catalog,
         told: history.told,
         tell: (event) => {
@@ -71,7 +71,7 @@ describe('what changed among the members', () => {
       await done
       return heard
     }
-    const history = createHistory({ log: keptLog() })
+    const history = createEventHistory({ log: recordingLogger() })
     assert.deepEqual(await run(history, [[listed('a')], [listed('a'), listed('b'), listed('c')]]), [
       'member-join a',
       'member-join b c',

@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createBreaker } from '../../src/handlers/breaker.ts'
+import { createCircuitBreaker } from '../../src/handlers/breaker.ts'
 import { createRunTimes } from '../../src/handlers/run-times.ts'
 
 describe('the breaker', () => {
   const start = () => {
     const clock = { now: 0 }
-    const breaker = createBreaker({ now: () => clock.now, failures: 3, firstMs: 100, maxMs: 300 })
+    const breaker = createCircuitBreaker({
+      now: () => clock.now,
+      failures: 3,
+      firstMs: 100,
+      maxMs: 300,
+    })
     const fail = (times = 1): void => {
       for (let i = 0; i < times; i++) {
         breaker.begun()

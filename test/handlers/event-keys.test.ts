@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { eventKeyOfFile, keyFor, readEventKey } from '../../src/handlers/event-keys.ts'
+import {
+  eventKeyFromFileName,
+  findMatchingKey,
+  parseEventKey,
+} from '../../src/handlers/event-keys.ts'
 import { load } from '../config/load.ts'
-import { asked, joined, raised } from './samples.ts'
+import { joinEvent, queryEvent, userEvent } from './samples.ts'
 
 describe('the name of a handler file', () => {
   const names: [string, string | undefined][] = [
@@ -25,16 +29,16 @@ describe('the name of a handler file', () => {
   ]
   for (const [name, key] of names) {
     test(`${JSON.stringify(name)} says ${key ?? 'no event'}`, () => {
-      assert.equal(eventKeyOfFile(name), key)
+      assert.equal(eventKeyFromFileName(name), key)
     })
   }
 })
 
 test('the most special key hears an event', () => {
-  assert.equal(keyFor(['*', 'user', 'user:a'], raised('a')), 'user:a')
-  assert.equal(keyFor(['*', 'user', 'user:a'], raised('b')), 'user')
-  assert.equal(keyFor(['*', 'user:a'], asked('a')), '*')
-  assert.equal(keyFor(['member-leave'], joined('x')), undefined)
+  assert.equal(findMatchingKey(['*', 'user', 'user:a'], userEvent('a')), 'user:a')
+  assert.equal(findMatchingKey(['*', 'user', 'user:a'], userEvent('b')), 'user')
+  assert.equal(findMatchingKey(['*', 'user:a'], queryEvent('a')), '*')
+  assert.equal(findMatchingKey(['member-leave'], joinEvent('x')), undefined)
 })
 
 test('serfnode.yml takes the same keys as files and modules do', async () => {
@@ -58,10 +62,10 @@ test('serfnode.yml takes the same keys as files and modules do', async () => {
   ]
   for (const key of keys) {
     const { settings } = await load(`handlers: {"${key}": ./x.sh}`)
-    assert.deepEqual(settings.handlers[0]?.events, [readEventKey(key)], key)
+    assert.deepEqual(settings.handlers[0]?.events, [parseEventKey(key)], key)
   }
   for (const key of ['deploy', 'user:', 'user:a b', 'member_join']) {
-    assert.equal(readEventKey(key), undefined)
+    assert.equal(parseEventKey(key), undefined)
     await assert.rejects(load(`handlers: {"${key}": ./x.sh}`), /unknown event/, key)
   }
 })

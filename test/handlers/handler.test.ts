@@ -1,36 +1,41 @@
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
-import type { Handled } from '../../src/events/types.ts'
+import type { HandlerResult } from '../../src/events/types.ts'
 import { HandlerError } from '../../src/handlers/errors.ts'
 import { createHandler } from '../../src/handlers/handler.ts'
-import type { HandlerSpec, Job, Runner, RunResult } from '../../src/handlers/types.ts'
+import type {
+  HandlerJob,
+  HandlerRunner,
+  HandlerRunResult,
+  HandlerSpec,
+} from '../../src/handlers/types.ts'
 import { deferred } from '../../src/lib/deferred.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { asked, raised, specOf } from './samples.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { handlerSpec, queryEvent, userEvent } from './samples.ts'
 
-type Run = { job: Job; slot: number; end: (result: RunResult | Error) => void }
+type Run = { job: HandlerJob; slot: number; end: (result: HandlerRunResult | Error) => void }
 
 const ended = new AbortController()
 
 /** A handler whose runs the test ends itself. */
 const start = (more: Partial<HandlerSpec> = {}) => {
   const runs: Run[] = []
-  const handled: (Handled & { id: string })[] = []
-  const runner: Runner = {
+  const handled: (HandlerResult & { id: string })[] = []
+  const runner: HandlerRunner = {
     hears: () => true,
     isReady: () => true,
     about: () => ({ events: ['*'] }),
     run: (job, { slot, signal }) => {
-      const { promise, resolve, reject } = deferred<RunResult>()
+      const { promise, resolve, reject } = deferred<HandlerRunResult>()
       signal.addEventListener('abort', () => reject(signal.reason))
       runs.push({ job, slot, end: (as) => (as instanceof Error ? reject(as) : resolve(as)) })
       return promise
     },
   }
-  const log = keptLog()
+  const log = recordingLogger()
   const handler = createHandler({
-    spec: specOf(more),
+    spec: handlerSpec(more),
     runner,
     onHandled: (id, one) => handled.push({ id, ...one }),
     log,
@@ -48,7 +53,7 @@ describe('a handler', () => {
 
   test('runs one event at a time and reports them', async () => {
     const { runs, handler, handled, until } = start()
-    const [a, b] = [raised('a'), raised('b')]
+    const [a, b] = [userEvent('a'), userEvent('b')]
     handler.push(a)
     handler.push(b)
     assert.equal(runs.length, 1)
@@ -74,13 +79,13 @@ describe('a handler', () => {
 
   test('runs as many at once as it may, each in a slot of its own', () => {
     const { runs, handler } = start({ concurrency: 2 })
-    for (const name of ['a', 'b', 'c']) handler.push(raised(name))
+    for (const name of ['a', 'b', 'c']) handler.push(userEvent(name))
     assert.deepEqual(runs.map(({ slot }) => slot).sort(), [0, 1])
   })
 
   test('is ended at its timeout', async () => {
     const { handler, handled, until } = start({ timeoutMs: 20 })
-    handler.push(raised('a'))
+    handler.push(userEvent('a'))
     await until(1)
     assert.equal(handled[0]?.outcome, 'timeout')
     assert.match(handled[0]?.error ?? '', /20 ms/)
@@ -89,7 +94,7 @@ describe('a handler', () => {
 
   test('drops what finds its queue full, counts it and says it once', async () => {
     const { handler, handled, log } = start()
-    for (let i = 0; i < 1_003; i++) handler.push(raised('a'))
+    for (let i = 0; i < 1_003; i++) handler.push(userEvent('a'))
     assert.equal(handler.report().queue, 1_000)
     assert.equal(handler.report().dropped, 2)
     assert.deepEqual(
@@ -101,13 +106,13 @@ describe('a handler', () => {
 
   test('refuses events after repeated failures, those that wait too', async () => {
     const { runs, handler, handled, until } = start()
-    for (let i = 0; i < 7; i++) handler.push(raised('a'))
+    for (let i = 0; i < 7; i++) handler.push(userEvent('a'))
     for (let i = 0; i < 5; i++) {
       await eventually(() => assert.equal(runs.length, i + 1))
       runs[i]?.end(FAILURE)
     }
     await until(7)
-    handler.push(raised('a'))
+    handler.push(userEvent('a'))
     assert.equal(handler.report().refused, 3)
     assert.equal(handler.report().state, 'broken')
     assert.equal(handled.at(-1)?.outcome, 'refused')
@@ -116,10 +121,10 @@ describe('a handler', () => {
 
   test('gives the answer to a query, and none when it failed', async () => {
     const { runs, handler } = start()
-    const first = handler.ask(asked('load'))
+    const first = handler.ask(queryEvent('load'))
     runs[0]?.end({ answer: Buffer.from('0.5') })
     assert.equal(Buffer.from((await first) ?? '').toString(), '0.5')
-    const second = handler.ask(asked('load'))
+    const second = handler.ask(queryEvent('load'))
     await eventually(() => assert.equal(runs.length, 2))
     runs[1]?.end(FAILURE)
     assert.equal(await second, undefined)

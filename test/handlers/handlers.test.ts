@@ -3,30 +3,30 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { createCatalog } from '../../src/catalog/catalog.ts'
-import { createHandlers } from '../../src/handlers/handlers.ts'
+import { createHandlerDispatcher } from '../../src/handlers/handlers.ts'
 import type { HandlerSpec } from '../../src/handlers/types.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 import { stopClock } from '../support/stop-clock.ts'
-import { plainCell } from './plain-cell.ts'
-import { asked, heard, raised, SELF, specOf } from './samples.ts'
+import { fakeSandbox } from './plain-cell.ts'
+import { handlerSpec, numberedEvent, queryEvent, SELF, userEvent } from './samples.ts'
 
 /** So long that a test ends only because nothing waits for it. */
 const TEN_MINUTES_MS = 600_000
 
 describe('the handlers of a node', () => {
-  const cell = plainCell()
-  const moduleCell = plainCell()
+  const sandbox = fakeSandbox()
+  const moduleCell = fakeSandbox()
   const ended = new AbortController()
   const script = (name: string, text: string, events: string[]): HandlerSpec => {
-    const file = join(cell.dir, name)
+    const file = join(sandbox.dir, name)
     writeFileSync(file, `#!/bin/sh\n${text}\n`)
     chmodSync(file, 0o755)
-    return specOf({ name, file, events })
+    return handlerSpec({ name, file, events })
   }
   /** A module host that is replaced by a command of the test. */
   const start = (specs: readonly HandlerSpec[], host: readonly string[] = ['false']) => {
-    const handlers = createHandlers({
+    const handlers = createHandlerDispatcher({
       specs,
       self: () => SELF,
       client: {
@@ -37,11 +37,11 @@ describe('the handlers of a node', () => {
         lead: async () => ({ role: 'web', epoch: 7 }),
         restartChild: async () => {},
       },
-      cells: ({ kind }) => [kind === 'module' ? moduleCell : cell],
+      sandboxes: ({ kind }) => [kind === 'module' ? moduleCell : sandbox],
       host,
-      answerRoom: 100,
+      maxAnswerBytes: 100,
       onHandled: () => {},
-      log: keptLog(),
+      log: recordingLogger(),
       signal: ended.signal,
     })
     void handlers.run()
@@ -49,19 +49,19 @@ describe('the handlers of a node', () => {
   }
   after(() => {
     ended.abort()
-    cell[Symbol.dispose]()
+    sandbox[Symbol.dispose]()
     moduleCell[Symbol.dispose]()
   })
 
   test('answer while a module that hangs at its import has not said what it hears', async (t) => {
-    const hung = specOf({ name: 'hung.mjs', kind: 'module' })
+    const hung = handlerSpec({ name: 'hung.mjs', kind: 'module' })
     const handlers = start(
       [script('load', 'echo 1', ['query:load']), hung],
       ['sh', '-c', 'sleep 600', 'sh'],
     )
     // Whoever waited for the module would wait for ever.
     stopClock(t)
-    const answer = await handlers.answer(asked('load'), ended.signal)
+    const answer = await handlers.answer(queryEvent('load'), ended.signal)
     assert.equal(Buffer.from(answer ?? '').toString(), '1\n')
   })
 
@@ -69,8 +69,8 @@ describe('the handlers of a node', () => {
     const long = script('long', 'sleep 600', ['user:deploy'])
     const last = script('last', 'sleep 0.3', ['stop'])
     const handlers = start([long, last])
-    handlers.dispatch(raised('deploy'))
-    handlers.dispatch(heard({ type: 'stop' } as const))
+    handlers.dispatch(userEvent('deploy'))
+    handlers.dispatch(numberedEvent({ type: 'stop' } as const))
     await handlers.settle(TEN_MINUTES_MS)
     const found = handlers.report().map(({ runs, running }) => ({ runs, running }))
     assert.deepEqual(found, [
@@ -80,9 +80,9 @@ describe('the handlers of a node', () => {
   })
 
   test('that cannot be loaded delay nothing, though events wait for them', async () => {
-    const broken = specOf({ name: 'broken.mjs', kind: 'module', events: ['*'] })
+    const broken = handlerSpec({ name: 'broken.mjs', kind: 'module', events: ['*'] })
     const handlers = start([broken])
-    handlers.dispatch(heard({ type: 'start' } as const))
+    handlers.dispatch(numberedEvent({ type: 'start' } as const))
     await eventually(() => assert.equal(handlers.report()[0]?.state, 'down'))
     assert.equal(handlers.report()[0]?.queue, 1)
     await handlers.settle(TEN_MINUTES_MS)

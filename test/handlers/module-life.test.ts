@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
 import { createCatalog } from '../../src/catalog/catalog.ts'
-import { startLife } from '../../src/handlers/module-life.ts'
-import { createModule } from '../../src/handlers/module-process.ts'
+import { startModuleProcess } from '../../src/handlers/module-life.ts'
+import { createModuleRunner } from '../../src/handlers/module-process.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { plainCell } from './plain-cell.ts'
-import { asked, SELF, specOf } from './samples.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { fakeSandbox } from './plain-cell.ts'
+import { handlerSpec, queryEvent, SELF } from './samples.ts'
 
 /** A process that speaks the module's side of the pipe. */
 const program = (source: string): string[] => [
@@ -18,14 +18,14 @@ const program = (source: string): string[] => [
 ]
 
 describe('the process of a module', () => {
-  const cell = plainCell()
-  after(() => cell[Symbol.dispose]())
+  const sandbox = fakeSandbox()
+  after(() => sandbox[Symbol.dispose]())
 
   test('is read slowly when it floods its pipe with long messages', async () => {
     const ended = new AbortController()
     let bytes = 0
-    const life = startLife({
-      cell,
+    const life = startModuleProcess({
+      sandbox,
       command: program(
         `for (;;) say({ type: 'call', id: 1, method: 'x'.repeat(60_000), args: [] })`,
       ),
@@ -47,8 +47,8 @@ describe('the process of a module', () => {
   test('takes as many large events at once as a module may run', async () => {
     const ended = new AbortController()
     let isDone = false
-    const life = startLife({
-      cell,
+    const life = startModuleProcess({
+      sandbox,
       command: program(
         `say({ type: 'ready', keys: ['user'] })
          require('node:readline').createInterface({ input: createReadStream('', { fd: 3 }) })
@@ -74,9 +74,9 @@ describe('the process of a module', () => {
   test('that ends within a run has failed once', async () => {
     const ended = new AbortController()
     const broken: [string, boolean][] = []
-    const module = createModule({
-      spec: specOf({ kind: 'module' }),
-      cell,
+    const module = createModuleRunner({
+      spec: handlerSpec({ kind: 'module' }),
+      sandbox,
       client: {
         raise: async () => {},
         ask: async function* () {},
@@ -90,15 +90,15 @@ describe('the process of a module', () => {
         `say({ type: 'ready', keys: ['query'] })
          createReadStream('', { fd: 3 }).on('data', (text) => /"event"/.test(text) && process.exit(3))`,
       ),
-      answerRoom: 100,
+      maxAnswerBytes: 100,
       onReady: () => {},
       onBroken: (...how) => broken.push(how),
-      log: keptLog(),
+      log: recordingLogger(),
       signal: ended.signal,
     })
     const running = module.keepAlive()
     await eventually(() => assert.equal(Boolean(module.isReady()), true))
-    const job = { event: asked('a'), ids: ['a'] }
+    const job = { event: queryEvent('a'), ids: ['a'] }
     await assert.rejects(module.run(job, { slot: 0, signal: ended.signal }), /exit 3/)
     await eventually(() => assert.equal(module.about().restarts, 1))
     ended.abort()

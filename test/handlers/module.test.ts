@@ -5,38 +5,45 @@ import { after, describe, test } from 'node:test'
 import { createCatalog } from '../../src/catalog/catalog.ts'
 import { checkFilter } from '../../src/events/addressees.ts'
 import { EventError } from '../../src/events/errors.ts'
-import type { AskRequest, Handled, NodeEvent } from '../../src/events/types.ts'
-import type { Cell } from '../../src/handlers/cell.ts'
-import { createHandlers } from '../../src/handlers/handlers.ts'
+import type { HandlerResult, MemberQueryRequest, NodeEvent } from '../../src/events/types.ts'
+import type { Sandbox } from '../../src/handlers/cell.ts'
+import { createHandlerDispatcher } from '../../src/handlers/handlers.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
-import { programOf } from '../support/program.ts'
+import { recordingLogger } from '../support/kept-log.ts'
+import { compileProgram } from '../support/program.ts'
 import { stopClock } from '../support/stop-clock.ts'
-import { plainCell } from './plain-cell.ts'
-import { asked, joined, lost, raised, SELF, specOf } from './samples.ts'
+import { fakeSandbox } from './plain-cell.ts'
+import {
+  eventWithLostPayload,
+  handlerSpec,
+  joinEvent,
+  queryEvent,
+  SELF,
+  userEvent,
+} from './samples.ts'
 
-const HOST = await programOf('src/handlers/module-host/main.ts')
+const HOST = await compileProgram('src/handlers/module-host/main.ts')
 
 /** One module, run by the real module host; its cell has no uid of its own. */
 const start = (source: string) => {
-  const cell = plainCell()
-  const file = join(cell.dir, 'module.mjs')
+  const sandbox = fakeSandbox()
+  const file = join(sandbox.dir, 'module.mjs')
   writeFileSync(file, source)
   const ended = new AbortController()
   const catalog = createCatalog({ self: SELF.id })
   catalog.apply([{ name: 'a.1', addr: '10.0.0.1', port: 7946, tags: {}, status: 'alive' }])
   const did: string[] = []
-  const handled: Handled[] = []
-  const log = keptLog()
-  const handlers = createHandlers({
-    specs: [specOf({ name: 'module.mjs', file, kind: 'module' })],
+  const handled: HandlerResult[] = []
+  const log = recordingLogger()
+  const handlers = createHandlerDispatcher({
+    specs: [handlerSpec({ name: 'module.mjs', file, kind: 'module' })],
     self: () => SELF,
     client: {
       raise: async (name, payload, options) => {
         if (name === 'bad') throw new EventError('rate', 'too many')
         did.push(`raise ${name} ${Buffer.from(payload)} by ${options?.origin}`)
       },
-      ask: async function* ({ name, filter = {} }: AskRequest) {
+      ask: async function* ({ name, filter = {} }: MemberQueryRequest) {
         checkFilter(filter)
         did.push(`ask ${name} ${JSON.stringify(filter)}`)
         yield { type: 'answer', id: 'a.1', name: 'a', payload: Buffer.from('one') }
@@ -54,22 +61,24 @@ const start = (source: string) => {
         did.push(`restart ${name}`)
       },
     },
-    cells: (): readonly Cell[] => [cell],
+    sandboxes: (): readonly Sandbox[] => [sandbox],
     host: [process.execPath, HOST],
-    answerRoom: 100,
+    maxAnswerBytes: 100,
     onHandled: (_, one) => handled.push(one),
     log,
     signal: ended.signal,
   })
   const running = handlers.run()
   const ask = async (name: string, payload = ''): Promise<string> =>
-    Buffer.from((await handlers.answer(asked(name, payload), ended.signal)) ?? 'nobody').toString()
+    Buffer.from(
+      (await handlers.answer(queryEvent(name, payload), ended.signal)) ?? 'nobody',
+    ).toString()
   const tell = (event: NodeEvent): void => handlers.dispatch(event)
   const ready = () => eventually(() => assert.equal(handlers.report()[0]?.state, 'idle'))
   const stop = async (): Promise<void> => {
     ended.abort()
     await running
-    cell[Symbol.dispose]()
+    sandbox[Symbol.dispose]()
   }
   return { handlers, ask, tell, ready, did, handled, log, stop }
 }
@@ -108,9 +117,9 @@ describe('a module', () => {
   test('keeps its state from event to event', async (t) => {
     // It need not have loaded yet. A query waits for that a second, which is never over here.
     stopClock(t)
-    module.tell(joined('a', 'b'))
-    module.tell(raised('add', '5'))
-    module.tell(raised('of no interest'))
+    module.tell(joinEvent('a', 'b'))
+    module.tell(userEvent('add', '5'))
+    module.tell(userEvent('of no interest'))
     assert.equal(await module.ask('count'), '7')
     await eventually(() => assert.equal(module.handled.length, 3))
   })
@@ -129,7 +138,7 @@ describe('a module', () => {
   test('raises events with text, bytes, or anything else as JSON', async () => {
     module.handled.length = 0
     module.did.length = 0
-    module.tell(raised('raise'))
+    module.tell(userEvent('raise'))
     await eventually(() => assert.equal(module.handled.length, 1))
     const payloads = module.did.map((did) => /^raise r (.*) by/.exec(did)?.[1])
     assert.deepEqual(payloads, ['text', 'ok', '{"version":3}', '[1,"b"]', '7', ''])
@@ -139,7 +148,7 @@ describe('a module', () => {
 
   test('raises, asks and restarts children, and is told why not', async () => {
     module.handled.length = 0
-    module.tell(raised('do', 'it'))
+    module.tell(userEvent('do', 'it'))
     await eventually(() => assert.equal(module.handled.length, 1))
     assert.deepEqual(module.did, [
       'raise done it by handler module.mjs',
@@ -171,7 +180,7 @@ describe('a module', () => {
 
   test('is not handed an event whose payload is lost, and goes on', async () => {
     module.handled.length = 0
-    module.tell(lost('add'))
+    module.tell(eventWithLostPayload('add'))
     await eventually(() => assert.equal(module.handled.length, 1))
     assert.deepEqual(
       [module.handled[0]?.outcome, module.handled[0]?.error],

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Cell, PLAIN_ENVIRONMENT } from '../../src/handlers/cell.ts'
+import { BASE_ENVIRONMENT, type Sandbox } from '../../src/handlers/cell.ts'
 
 /** A cell without a uid of its own: what it starts is killed as a process group. */
-export const plainCell = (): Cell & { [Symbol.dispose](): void } => {
+export const fakeSandbox = (): Sandbox & { [Symbol.dispose](): void } => {
   const dir = mkdtempSync(join(tmpdir(), 'sntest-cell-'))
   const started = new Set<number>()
   const killAll = (): void => {
@@ -23,7 +23,7 @@ export const plainCell = (): Cell & { [Symbol.dispose](): void } => {
     start: ([file = '', ...args], { env, resident }) => {
       const child = spawn(file, args, {
         cwd: dir,
-        env: { ...PLAIN_ENVIRONMENT, ...env },
+        env: { ...BASE_ENVIRONMENT, ...env },
         stdio: ['pipe', 'pipe', 'pipe', ...(resident ? (['pipe'] as const) : [])],
         detached: true,
       })

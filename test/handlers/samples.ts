@@ -17,31 +17,37 @@ export const member = (id: string, more: Partial<Member> = {}): Member => ({
 let index = 0
 
 /** An event of this node, with an index of its own. */
-export const heard = <T extends { type: NodeEvent['type'] }>(
+export const numberedEvent = <T extends { type: NodeEvent['type'] }>(
   happening: T,
 ): T & { id: string; index: number; time: string } => {
   index++
   return { ...happening, id: `${happening.type}-${index}`, index, time: '2026-01-01T00:00:00.000Z' }
 }
 
-export const joined = (...ids: string[]): NodeEvent =>
-  heard({ type: 'member-join', members: ids.map((id) => member(id)) })
+export const joinEvent = (...ids: string[]): NodeEvent =>
+  numberedEvent({ type: 'member-join', members: ids.map((id) => member(id)) })
 
-export const raised = (name: string, payload = ''): NodeEvent =>
-  heard({ type: 'user', name, ltime: 3, payload: Buffer.from(payload) })
+export const userEvent = (name: string, payload = ''): NodeEvent =>
+  numberedEvent({ type: 'user', name, ltime: 3, payload: Buffer.from(payload) })
 
 /** A large event whose payload has had to make room. */
-export const lost = (name: string): NodeEvent => {
+export const eventWithLostPayload = (name: string): NodeEvent => {
   const get = (): Uint8Array => {
     throw new EventError('lost', 'the payload is not kept any more')
   }
-  return Object.defineProperty({ ...raised(name) }, 'payload', { get, enumerable: true })
+  return Object.defineProperty({ ...userEvent(name) }, 'payload', { get, enumerable: true })
 }
 
-export const asked = (name: string, payload = '') =>
-  heard({ type: 'query', name, ltime: 4, payload: Buffer.from(payload), serfId: 7 } as const)
+export const queryEvent = (name: string, payload = '') =>
+  numberedEvent({
+    type: 'query',
+    name,
+    ltime: 4,
+    payload: Buffer.from(payload),
+    serfId: 7,
+  } as const)
 
-export const specOf = (more: Partial<HandlerSpec>): HandlerSpec => ({
+export const handlerSpec = (more: Partial<HandlerSpec>): HandlerSpec => ({
   name: 'test',
   file: '/test',
   kind: 'executable',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { lineCutter, readFromModule } from '../../src/handlers/wire.ts'
+import { createLineReader, parseModuleMessage } from '../../src/handlers/wire.ts'
 
 describe('what a module sends', () => {
   test('is taken when it is right', () => {
@@ -14,7 +14,7 @@ describe('what a module sends', () => {
       { type: 'cancel', id: 1 },
       { type: 'broken', message: 'x' },
     ]) {
-      assert.deepEqual(readFromModule(JSON.stringify(message)), message)
+      assert.deepEqual(parseModuleMessage(JSON.stringify(message)), message)
     }
   })
 
@@ -35,7 +35,7 @@ describe('what a module sends', () => {
       JSON.stringify({ type: 'ready', keys: Array.from({ length: 2_000 }, () => 'start') }),
       JSON.stringify({ type: 'ready', keys: ['x'.repeat(1_000)] }),
     ]) {
-      assert.throws(() => readFromModule(line), { code: 'wire' }, line)
+      assert.throws(() => parseModuleMessage(line), { code: 'wire' }, line)
     }
   })
 })
@@ -45,16 +45,16 @@ describe('lines', () => {
     const bytes = Buffer.from('one\n\nzwö\nthree')
     for (let size = 1; size <= bytes.length; size++) {
       const lines: string[] = []
-      const cut = lineCutter(100, (line) => lines.push(line))
+      const cut = createLineReader(100, (line) => lines.push(line))
       for (let at = 0; at < bytes.length; at += size) assert.ok(cut(bytes.subarray(at, at + size)))
       assert.deepEqual(lines, ['one', '', 'zwö'])
     }
   })
 
   test('that are too long are refused, with an end and without', () => {
-    assert.equal(lineCutter(3, () => {})(Buffer.from('four\n')), false)
-    assert.equal(lineCutter(3, () => {})(Buffer.from('four')), false)
-    const cut = lineCutter(3, () => {})
+    assert.equal(createLineReader(3, () => {})(Buffer.from('four\n')), false)
+    assert.equal(createLineReader(3, () => {})(Buffer.from('four')), false)
+    const cut = createLineReader(3, () => {})
     assert.ok(cut(Buffer.from('tw')))
     assert.equal(cut(Buffer.from('o2\n')), false)
   })

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, beforeEach, describe, test } from 'node:test'
-import { clearPlace, writeAtomic, writeLasting } from '../../src/lib/files.ts'
+import { removePath, writeAtomic, writeDurable } from '../../src/lib/files.ts'
 
 describe('a file in a folder that others write to', () => {
   let root: string
@@ -32,7 +32,7 @@ describe('a file in a folder that others write to', () => {
   after(() => rmSync(root, { recursive: true }))
   const untouched = () => assert.equal(readFileSync(join(precious, 'file'), 'utf8'), 'untouched')
 
-  for (const write of [writeAtomic, writeLasting]) {
+  for (const write of [writeAtomic, writeDurable]) {
     test(`is replaced as a whole by ${write.name}, and nothing is left beside it`, async () => {
       const path = join(shared, 'a.json')
       await write(path, 'one')
@@ -56,7 +56,7 @@ describe('a file in a folder that others write to', () => {
     const path = join(shared, 'a.json')
     mkdirSync(join(path, 'deep'), { recursive: true })
     symlinkSync(precious, join(path, 'deep', 'out'))
-    await clearPlace(path)
+    await removePath(path)
     assert.ok(!existsSync(path))
     untouched()
     mkdirSync(`${path}.new`)
@@ -67,8 +67,8 @@ describe('a file in a folder that others write to', () => {
 
   test('a link to a folder is removed itself', async () => {
     symlinkSync(precious, join(shared, 'link'))
-    await clearPlace(join(shared, 'link'))
+    await removePath(join(shared, 'link'))
     untouched()
-    await clearPlace(join(shared, 'not there'))
+    await removePath(join(shared, 'not there'))
   })
 })

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { inTurn } from '../../src/lib/in-turn.ts'
+import { createSerialQueue } from '../../src/lib/in-turn.ts'
 import { pause } from '../../src/lib/wait.ts'
 
 test('deeds in turn begin when the one before has ended, also one that failed', async () => {
-  const takeTurn = inTurn()
+  const takeTurn = createSerialQueue()
   const done: string[] = []
   const first = takeTurn(async () => {
     await pause(10)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
 import { describe, test } from 'node:test'
-import { within } from '../../src/lib/within.ts'
+import { createTimeoutSignal } from '../../src/lib/within.ts'
 import { eventually } from '../support/eventually.ts'
 
 const never = new AbortController().signal
@@ -9,31 +9,31 @@ const late = (): Error => new Error('late')
 
 describe('a signal for one call', () => {
   test('aborts when its time is over, with the reason that was given', async () => {
-    const { signal } = within(never, 5, late)
+    const { signal } = createTimeoutSignal(never, 5, late)
     await eventually(() => assert.equal(signal.aborted, true))
     assert.equal(signal.reason.message, 'late')
   })
 
   test('aborts together with the one that it belongs to, also when that was before', () => {
     const outer = new AbortController()
-    const call = within(outer.signal, 60_000, late)
+    const call = createTimeoutSignal(outer.signal, 60_000, late)
     outer.abort('end')
     assert.equal(call.signal.reason, 'end')
     call.end()
-    const after = within(outer.signal, 60_000, late)
+    const after = createTimeoutSignal(outer.signal, 60_000, late)
     assert.equal(after.signal.reason, 'end')
     after.end()
   })
 
   test('leaves nothing with a signal that lives longer', () => {
     const outer = new AbortController()
-    for (let at = 0; at < 100; at++) within(outer.signal, 60_000, late).end()
+    for (let at = 0; at < 100; at++) createTimeoutSignal(outer.signal, 60_000, late).end()
     assert.equal(getEventListeners(outer.signal, 'abort').length, 0)
   })
 
   test('has all the time there is once the call has begun', ({ mock }) => {
     mock.timers.enable({ apis: ['setTimeout'] })
-    const [call, other] = [within(never, 5, late), within(never, 5, late)]
+    const [call, other] = [createTimeoutSignal(never, 5, late), createTimeoutSignal(never, 5, late)]
     call.began()
     mock.timers.tick(60_000)
     assert.deepEqual([call.signal.aborted, other.signal.aborted], [false, true])

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { createFeed } from '../../src/catalog/feed.ts'
 import type { Child, Member, NodeStatus } from '../../src/client/api-types.ts'
-import type { Link, Links } from '../../src/page/link.ts'
+import type { NodeLink, NodeLinks } from '../../src/page/link.ts'
 
 export const SINCE = '2027-01-15T08:00:00.000Z'
 
@@ -27,7 +27,7 @@ export const child = (name: string, rest: Partial<Child> = {}): Child => ({
   ...rest,
 })
 
-export const statusOf = (
+export const nodeStatus = (
   { id, name, role, addr }: Member,
   rest: Partial<NodeStatus> = {},
 ): NodeStatus => ({
@@ -51,7 +51,7 @@ export const statusOf = (
 })
 
 /** Stands in for nodes where there cannot be real ones: a thousand, or one that lies. `answers` are by path. */
-export const madeUpCluster = (
+export const fakeCluster = (
   members: Member[],
   answers: Record<string, (of: Member) => object> = {},
 ) => {
@@ -62,24 +62,24 @@ export const madeUpCluster = (
       services: members.map((one) => ({ ...one, service_ip: one.addr, ports: {} })),
     }),
     '/events': () => ({ events: [] }),
-    '/node': statusOf,
+    '/node': nodeStatus,
     ...answers,
   }
   const posted: string[] = []
   const opened: AbortSignal[] = []
   let index = 1
-  const link: Link = async (path, { of = members[0]!, method, signal }) => {
+  const link: NodeLink = async (path, { of = members[0]!, method, signal }) => {
     const { pathname, searchParams } = new URL(path, 'http://node')
     if (method) posted.push(path)
     if (searchParams.get('watch') === `${index}`) await feed.read(signal).next()
     const text = JSON.stringify({ ...all[pathname]?.(of), index: `${index}` })
     return { status: 200, body: Readable.from([Buffer.from(text)]) }
   }
-  const open = async (signal: AbortSignal): Promise<Link> => {
+  const open = async (signal: AbortSignal): Promise<NodeLink> => {
     opened.push(signal)
     return link
   }
-  const links: Links = {
+  const links: NodeLinks = {
     near: (_, signal) => open(signal),
     far: (_, signal) => open(signal),
     control: (_, __, signal) => open(signal),

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Member, NodeStatus } from '../../src/client/api-types.ts'
-import { nothingKnown } from '../../src/page/known.ts'
-import { pictureOf } from '../../src/page/picture/picture.ts'
-import { child, member, SINCE, statusOf } from './made-up.ts'
+import { emptyClusterData } from '../../src/page/known.ts'
+import { buildModel } from '../../src/page/picture/picture.ts'
+import { child, member, nodeStatus, SINCE } from './made-up.ts'
 
 const itemsOf = (members: Member[], status: Record<string, Partial<NodeStatus>> = {}) =>
-  pictureOf(
+  buildModel(
     {
-      ...nothingKnown(),
+      ...emptyClusterData(),
       self: members[0]!.id,
       members,
-      nodes: new Map(members.map((one) => [one.id, { status: statusOf(one, status[one.name]) }])),
+      nodes: new Map(members.map((one) => [one.id, { status: nodeStatus(one, status[one.name]) }])),
     },
     Date.parse(SINCE),
   ).items

@@ -6,20 +6,20 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { describe, test } from 'node:test'
-import { placeOfPage } from '../../src/cli/open/place.ts'
-import { split } from '../../src/client/lines.ts'
-import { servePage } from '../../src/page/serve/serve-page.ts'
+import { parseListenAddress } from '../../src/cli/open/place.ts'
+import { splitStream } from '../../src/client/lines.ts'
+import { serveDashboard } from '../../src/page/serve/serve-page.ts'
 import { createSessions } from '../../src/page/serve/sessions.ts'
-import type { Item, News } from '../../src/page/wire.ts'
+import type { DashboardItem, DashboardUpdate } from '../../src/page/wire.ts'
 import { untilEqual } from '../support/eventually.ts'
-import { madeUpCluster, member, statusOf } from './made-up.ts'
+import { fakeCluster, member, nodeStatus } from './made-up.ts'
 
-const served = async (nodes = madeUpCluster([member('a')]), mayControl = false) => {
+const served = async (nodes = fakeCluster([member('a')]), mayControl = false) => {
   const end = new AbortController()
   const folder = await mkdtemp(join(tmpdir(), 'serfnode-page-'))
   for (const name of ['index.html', 'main.js', 'style.css']) await writeFile(join(folder, name), '')
-  const page = await servePage({
-    ...placeOfPage(),
+  const page = await serveDashboard({
+    ...parseListenAddress(),
     links: nodes.links,
     folder,
     mayControl,
@@ -47,10 +47,11 @@ const served = async (nodes = madeUpCluster([member('a')]), mayControl = false) 
   })
   const look = async () => {
     const answer = await post('/news')
-    const items = new Map<string, Item>()
+    const items = new Map<string, DashboardItem>()
     const follow = async () => {
-      for await (const line of split(answer.setEncoding('utf8'), '\n')) {
-        for (const one of (JSON.parse(line) as News | null)?.items ?? []) items.set(one.id, one)
+      for await (const line of splitStream(answer.setEncoding('utf8'), '\n')) {
+        for (const one of (JSON.parse(line) as DashboardUpdate | null)?.items ?? [])
+          items.set(one.id, one)
       }
     }
     follow().catch(() => {})
@@ -114,8 +115,8 @@ describe('the page', () => {
       member(name),
     )
     using page = await served(
-      madeUpCluster(members, {
-        '/node': (of) => ({ ...statusOf(of), ...(of.name === 'n3' && { children: [null] }) }),
+      fakeCluster(members, {
+        '/node': (of) => ({ ...nodeStatus(of), ...(of.name === 'n3' && { children: [null] }) }),
       }),
     )
     const { items } = await page.look()
@@ -124,9 +125,9 @@ describe('the page', () => {
   })
 
   test('is encrypted beyond this machine, and never on all addresses', () => {
-    assert.deepEqual(placeOfPage('7000'), { place: { host: '127.0.0.1', port: 7000 } })
-    assert.match(placeOfPage('10.0.0.5').certificate ?? '', /BEGIN CERTIFICATE/)
+    assert.deepEqual(parseListenAddress('7000'), { place: { host: '127.0.0.1', port: 7000 } })
+    assert.match(parseListenAddress('10.0.0.5').certificate ?? '', /BEGIN CERTIFICATE/)
     for (const wrong of ['0.0.0.0', '[::]:80', '70000', 'desk', ''])
-      assert.throws(() => placeOfPage(wrong), { code: 'usage' })
+      assert.throws(() => parseListenAddress(wrong), { code: 'usage' })
   })
 })

@@ -2,27 +2,27 @@ import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
-import { createDial } from '../../src/peer/dial.ts'
-import { identityOf, serverTls } from '../../src/peer/tls.ts'
+import { createPeerClient } from '../../src/peer/dial.ts'
+import { formatIdentity, serverTls } from '../../src/peer/tls.ts'
 
 export const CLUSTER = '0123456789abcdef'
 export const KEY = randomBytes(32)
 
 export const credentials = (member: string, { key = KEY, cluster = CLUSTER } = {}) => ({
   key,
-  identity: identityOf(cluster, member),
+  identity: formatIdentity(cluster, member),
 })
 
 /** A caller who is closed at the end of its test. */
-export const caller = (given = credentials('caller.000001')) => {
-  const dial = createDial(given)
+export const createTestClient = (given = credentials('caller.000001')) => {
+  const dial = createPeerClient(given)
   return { ...dial, [Symbol.dispose]: () => dial.close() }
 }
 
 type Handle = (request: IncomingMessage, response: ServerResponse) => void
 
 /** The other end: a bare server with our TLS, which says that it is `id`. */
-export const answering = async (
+export const startPeerServer = async (
   handle: Handle = (_request, response) => response.end('{}'),
   { id = 'db-1.00000a', key = KEY } = {},
 ) => {

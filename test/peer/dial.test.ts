@@ -4,12 +4,12 @@ import { createServer as createHttp } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { describe, test } from 'node:test'
 import { eventually } from '../support/eventually.ts'
-import { answering, caller, credentials } from './channel.ts'
+import { createTestClient, credentials, startPeerServer } from './channel.ts'
 
 const call = (path = '/healthz', answerMs = 60_000) => ({
   path,
   answerMs,
-  mostBytes: 1_000,
+  maxBytes: 1_000,
   signal: new AbortController().signal,
 })
 
@@ -20,18 +20,18 @@ const listening = async (server: Server) => {
 
 describe('a call over the channel', () => {
   test('is answered by whoever has the same key, and needs no other proof', async () => {
-    using other = await answering((request, response) => {
+    using other = await startPeerServer((request, response) => {
       response.statusCode = 201
       response.end(`${request.url} ${request.headers['accept']}`)
     })
-    using own = caller()
+    using own = createTestClient()
     const { status, body } = await own.read(other.place, call('/v1/node?watch=x'))
     assert.deepEqual([status, body.toString()], [201, '/v1/node?watch=x application/json'])
   })
 
   test('uses a connection again, and a new one where that has ended meanwhile', async () => {
-    using other = await answering()
-    using own = caller()
+    using other = await startPeerServer()
+    using own = createTestClient()
     for (let at = 0; at < 5; at++) await own.read(other.place, call())
     assert.equal(other.connections(), 1)
     other.cut()
@@ -41,17 +41,17 @@ describe('a call over the channel', () => {
 
   test('with another key, or of another cluster, reaches nobody', async () => {
     let asked = 0
-    using other = await answering((_request, response) => {
+    using other = await startPeerServer((_request, response) => {
       asked++
       response.end()
     })
-    using stranger = caller(credentials('evil.000001', { key: randomBytes(32) }))
+    using stranger = createTestClient(credentials('evil.000001', { key: randomBytes(32) }))
     await assert.rejects(stranger.read(other.place, call()), {
       code: 'peer-key',
       retryable: false,
       message: /db-1.00000a at 127.0.0.1:\d+: it does not have the secret/,
     })
-    using foreign = caller(credentials('web.000001', { cluster: 'fedcba9876543210' }))
+    using foreign = createTestClient(credentials('web.000001', { cluster: 'fedcba9876543210' }))
     await assert.rejects(foreign.read(other.place, call()), { code: 'peer-key' })
     assert.equal(asked, 0)
   })
@@ -59,14 +59,14 @@ describe('a call over the channel', () => {
   test('to an end with another key sends it nothing', async () => {
     let asked = 0
     const key = randomBytes(32)
-    using other = await answering(() => asked++, { key })
-    using own = caller()
+    using other = await startPeerServer(() => asked++, { key })
+    using own = createTestClient()
     await assert.rejects(own.read(other.place, call()), { code: 'peer-key' })
     assert.equal(asked, 0)
   })
 
   test('to a port that is closed, silent, or speaks something else says which', async () => {
-    using own = caller()
+    using own = createTestClient()
     const closed = createServer()
     const nowhere = await listening(closed)
     closed.close()
@@ -87,8 +87,8 @@ describe('a call over the channel', () => {
   })
 
   test('of another member than the one asked for is refused', async () => {
-    using other = await answering()
-    using own = caller()
+    using other = await startPeerServer()
+    using own = createTestClient()
     await assert.rejects(own.read({ ...other.place, id: 'web-1.00000b' }, call()), {
       code: 'peer-other',
       message: /db-1.00000a is at that address now/,
@@ -99,14 +99,14 @@ describe('a call over the channel', () => {
 
   test('is cut when more comes than was asked for, however much', async () => {
     let sent = 0
-    using other = await answering((_request, response) => {
+    using other = await startPeerServer((_request, response) => {
       const more = (): void => {
         while (!response.destroyed && response.write(Buffer.alloc(64 * 1024))) sent += 64 * 1024
       }
       response.on('drain', more)
       more()
     })
-    using own = caller()
+    using own = createTestClient()
     await assert.rejects(own.read(other.place, call()), {
       code: 'peer-answer',
       message: /more than 1000 bytes/,
@@ -117,23 +117,23 @@ describe('a call over the channel', () => {
   })
 
   test('has its time for all of an answer that drips', async () => {
-    using other = await answering((_request, response) => {
+    using other = await startPeerServer((_request, response) => {
       const dripping = setInterval(() => response.write('x'), 20)
       response.on('close', () => clearInterval(dripping))
     })
-    using own = caller()
+    using own = createTestClient()
     await assert.rejects(own.read(other.place, call('/', 150)), { code: 'peer-timeout' })
   })
 
   test('ends with its signal, also in the middle of a stream', async () => {
     let closed = false
-    using other = await answering((_request, response) => {
+    using other = await startPeerServer((_request, response) => {
       response.write('first')
       response.on('close', () => {
         closed = true
       })
     })
-    using own = caller()
+    using own = createTestClient()
     const stop = new AbortController()
     const { body } = await own.open(other.place, { ...call(), signal: stop.signal })
     const reading = (async () => {
@@ -144,10 +144,10 @@ describe('a call over the channel', () => {
   })
 
   test('tells a connection that is lost in the middle of an answer', async () => {
-    using other = await answering((_request, response) => {
+    using other = await startPeerServer((_request, response) => {
       response.write('first')
     })
-    using own = caller()
+    using own = createTestClient()
     const { body } = await own.open(other.place, call())
     const reading = (async () => {
       for await (const _ of body) other.cut()
@@ -156,10 +156,10 @@ describe('a call over the channel', () => {
   })
 
   test('to something that is no HTTP is no answer', async () => {
-    using other = await answering((request) => {
+    using other = await startPeerServer((request) => {
       request.socket.end('SSH-2.0-nothing\r\n\r\n')
     })
-    using own = caller()
+    using own = createTestClient()
     await assert.rejects(own.read(other.place, call()), { code: 'peer-answer' })
   })
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createProbes, type ProbesOptions } from '../../src/peer/probes.ts'
+import { createProber, type ProberOptions } from '../../src/peer/probes.ts'
 
 type Named = { id: string }
 const ROUND_MS = 2_000
@@ -8,13 +8,13 @@ const ROUND_MS = 2_000
 /** Probes with a clock of their own; `before` is called at the beginning of each round. */
 const rounds = async (
   count: number,
-  options: Partial<ProbesOptions<Named>> & { members(): readonly Named[] },
+  options: Partial<ProberOptions<Named>> & { members(): readonly Named[] },
   before: (round: number) => void = () => {},
 ) => {
   const ended = new AbortController()
   let now = 1_000_000
   let round = 0
-  const probes = createProbes<Named>({
+  const probes = createProber<Named>({
     channel: async () => true,
     gossip: async () => false,
     signal: ended.signal,
@@ -118,7 +118,7 @@ describe('probes', () => {
           isCut = round > 0
         },
       )
-      return probes.lonelySince()
+      return probes.isolatedSince()
     }
     assert.equal(await lonely(2, ['a', 'b']), undefined)
     assert.equal(await lonely(3, ['a', 'b']), 1_000_000)
@@ -142,7 +142,7 @@ describe('probes', () => {
           isCut = round > 0
         },
       )
-      return probes.lonelySince()
+      return probes.isolatedSince()
     }
     assert.equal(await lonely(4, (at) => at >= 5 && at < 20 && at % 5 < 3), undefined)
     assert.equal(await lonely(9, () => true), 1_000_000)
@@ -166,7 +166,7 @@ describe('probes', () => {
     const waits: number[] = []
     const ended = new AbortController()
     let now = 0
-    const probes = createProbes<Named>({
+    const probes = createProber<Named>({
       members: () => named('a'),
       channel: async () => {
         now += 700
@@ -192,7 +192,7 @@ describe('probes', () => {
     let news = 0
     let isLost = false
     let round = 0
-    const probes = createProbes<Named>({
+    const probes = createProber<Named>({
       members: () => named('a'),
       channel: async () => !isLost,
       gossip: async () => false,

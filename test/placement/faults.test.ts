@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { placed, spec } from '../replicas/spec.ts'
-import { type Simulation, simulation } from './simulation.ts'
+import { createSimulation, type Simulation } from './simulation.ts'
 
 const [SEEDS, FAULTS] = [100, 20]
 const FREE = ['web/1', 'web/2', 'web/3', 'api/1']
@@ -10,7 +10,7 @@ const TAKEOVER_MS = 13_000
 const HEALED_MS = 3_000
 
 const begin = (seed: number): Simulation => {
-  const sim = simulation(2 + (seed % 4), seed)
+  const sim = createSimulation(2 + (seed % 4), seed)
   for (const host of sim.hosts) host.skewMs = Math.round((sim.random() - 0.5) * 7_200_000)
   sim.up('h1', {
     web: spec({ replicas: 3 }),

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { wishBack } from '../../src/placement/wishes.ts'
+import { rollbackService } from '../../src/placement/wishes.ts'
 import type { ServiceSpec } from '../../src/replicas/spec.ts'
 import { placed, spec } from '../replicas/spec.ts'
-import { simulation } from './simulation.ts'
+import { createSimulation } from './simulation.ts'
 
 /** What runs after these versions were started on h1, and a rollback was asked of h2. */
 const afterRollback = (...versions: ServiceSpec[]): string[] => {
-  const sim = simulation(2)
+  const sim = createSimulation(2)
   for (const web of versions) {
     sim.up('h1', { web })
     sim.run(10_000)
   }
-  sim.on('h2', (table, view) => wishBack(table, view, 'shop/web'))
+  sim.on('h2', (table, view) => rollbackService(table, view, 'shop/web'))
   sim.run(10_000)
   return sim.hosts.flatMap(({ id, containers }) =>
     [...containers.values()].map((one) => `${id} ${one.spec.version[0]}`),
@@ -40,18 +40,19 @@ describe('a rollback', () => {
 })
 
 test('a rollback that is ordered twice does not bring the newer version back', () => {
-  const sim = simulation(1)
+  const sim = createSimulation(1)
   for (const version of ['aaaaaaaa', 'bbbbbbbb']) {
     sim.up('h1', { web: spec({ version }) })
     sim.run(5_000)
   }
-  const back = () => sim.on('h1', (table, view) => wishBack(table, view, 'shop/web', 'aaaaaaaa'))
+  const back = () =>
+    sim.on('h1', (table, view) => rollbackService(table, view, 'shop/web', 'aaaaaaaa'))
   back()
   assert.throws(back, /has changed meanwhile/)
 })
 
 test('a failed migration does not undo the rollback of a service that needs it', () => {
-  const sim = simulation(1)
+  const sim = createSimulation(1)
   const needs = [{ service: 'job', condition: 'service_completed_successfully' } as const]
   for (const [version, image] of [
     ['aaaaaaaa', 'job'],
@@ -61,7 +62,7 @@ test('a failed migration does not undo the rollback of a service that needs it',
     sim.up('h1', { job: spec({ version, image }), web: spec({ version, needs }) })
     sim.run(10_000)
   }
-  sim.on('h1', (table, view) => wishBack(table, view, 'shop/web'))
+  sim.on('h1', (table, view) => rollbackService(table, view, 'shop/web'))
   sim.run(10_000)
   assert.equal(sim.host('h1').containers.get('shop/web/1')?.spec.version, 'aaaaaaaa')
 })

@@ -1,26 +1,26 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { order } from '../../src/placement/orders.ts'
-import { rebalance } from '../../src/placement/rebalance.ts'
-import { shownHosts } from '../../src/placement/shown-hosts.ts'
-import { suppose } from '../../src/placement/suppose.ts'
-import { wishDown } from '../../src/placement/wishes.ts'
+import { updateHostSpec } from '../../src/placement/orders.ts'
+import { planRebalance } from '../../src/placement/rebalance.ts'
+import { toPlacementView } from '../../src/placement/shown-hosts.ts'
+import { simulate } from '../../src/placement/suppose.ts'
+import { deleteServices } from '../../src/placement/wishes.ts'
 import type { ServiceSpec } from '../../src/replicas/spec.ts'
 import { placed, spec } from '../replicas/spec.ts'
-import { type Simulation, simulation } from './simulation.ts'
+import { createSimulation, type Simulation } from './simulation.ts'
 
 const running = (services: Record<string, ServiceSpec>, hosts = 3): Simulation => {
-  const sim = simulation(hosts)
+  const sim = createSimulation(hosts)
   sim.up('h2', services)
   sim.run(5_000)
   return sim
 }
 const give = (sim: Simulation, host: string, given: object, atEachTick?: () => void): void => {
-  sim.on('h1', (table, view) => order(table, view, host, given))
+  sim.on('h1', (table, view) => updateHostSpec(table, view, host, given))
   sim.run(5_000, atEachTick)
 }
 const stuck = (sim: Simulation) =>
-  shownHosts(sim.host('h1').view!, 0).replicas.flatMap((one) => one.stuck ?? [])
+  toPlacementView(sim.host('h1').view!, 0).replicas.flatMap((one) => one.stuck ?? [])
 
 const db = placed({ has_data: true, volumes: ['data'] })
 const SSD = [{ key: 'node.labels.disk', is: true, value: 'ssd' }]
@@ -61,14 +61,14 @@ describe('replicas', () => {
     assert.equal(sim.where('web').includes('h2'), false)
     sim.starts.length = 0
     sim.on('h3', (table, view) => {
-      for (const [key, move] of rebalance(view)) table.put(`move/${key}`, move)
+      for (const [key, move] of planRebalance(view)) table.put(`move/${key}`, move)
     })
     sim.run(5_000, noGap)
     assert.deepEqual([sim.where('web'), sim.starts.length], [['h1', 'h2', 'h3'], 1])
   })
 
   test('are taken from the fullest host by rebalance, so that one move is enough', () => {
-    const sim = simulation(3)
+    const sim = createSimulation(3)
     sim.run(5_000)
     give(sim, 'h3', { drained: true })
     sim.up('h2', { web: spec({ replicas: 4 }) })
@@ -77,12 +77,12 @@ describe('replicas', () => {
     sim.up(full, { db, cache: db })
     sim.run(5_000)
     give(sim, 'h3', { drained: false })
-    assert.equal(rebalance(sim.host('h1').view!).size, 1)
+    assert.equal(planRebalance(sim.host('h1').view!).size, 1)
   })
 
   test('go where what-if has said', () => {
     const sim = running({ web: spec({ replicas: 4 }) }, 4)
-    const { replicas } = shownHosts(suppose(sim.host('h1').view!, { dead: ['h3'] }), 0)
+    const { replicas } = toPlacementView(simulate(sim.host('h1').view!, { dead: ['h3'] }), 0)
     sim.host('h3').kill()
     sim.run(15_000)
     for (const { number, host } of replicas) assert.deepEqual(sim.where(`web/${number}`), [host])
@@ -133,7 +133,7 @@ describe('replicas', () => {
 describe('a volume', () => {
   test('is made where up is called, and found again after down from another host', () => {
     const sim = running({ db })
-    sim.on('h1', (table, view) => wishDown(table, view, 'shop'))
+    sim.on('h1', (table, view) => deleteServices(table, view, 'shop'))
     sim.run(3_000)
     assert.deepEqual(sim.where('db'), [])
     sim.up('h3', { db })
@@ -151,7 +151,7 @@ describe('a volume', () => {
     const folder = placed({ has_data: true, has_folder: true, of_home: ['path /files'] })
     const sim = running({ db, folder })
     sim.host('h3').data.add('data')
-    sim.on('h1', (table, view) => wishDown(table, view, 'shop'))
+    sim.on('h1', (table, view) => deleteServices(table, view, 'shop'))
     sim.run(3_000)
     sim.up('h3', { db, folder })
     sim.run(5_000)
@@ -189,10 +189,10 @@ describe('a volume', () => {
 })
 
 test('a service whose volume was removed may start on a folder of another host', () => {
-  const sim = simulation(2)
+  const sim = createSimulation(2)
   sim.up('h2', { db: placed({ has_data: true, volumes: ['data'] }) })
   sim.run(5_000)
-  sim.on('h2', (table, view) => wishDown(table, view, 'shop'))
+  sim.on('h2', (table, view) => deleteServices(table, view, 'shop'))
   sim.host('h2').data.clear()
   sim.run(5_000)
   sim.up('h1', { db: placed({ has_data: true, has_folder: true, of_home: ['path /srv/data'] }) })

@@ -1,22 +1,22 @@
-import { createDecider } from '../../src/placement/decider.ts'
-import { ownShare } from '../../src/placement/own-share.ts'
-import type { SeenMember } from '../../src/placement/presence.ts'
-import type { View } from '../../src/placement/view.ts'
-import type { Entry } from '../../src/records/entry.ts'
+import { createScheduler } from '../../src/placement/decider.ts'
+import { localAssignments } from '../../src/placement/own-share.ts'
+import type { ObservedMember } from '../../src/placement/presence.ts'
+import type { ClusterView } from '../../src/placement/view.ts'
+import type { TableEntry } from '../../src/records/entry.ts'
 import { createTable } from '../../src/records/table.ts'
-import type { Copy } from '../../src/replicas/copies.ts'
+import type { ReplicaReport } from '../../src/replicas/copies.ts'
 import type { ServiceSpec } from '../../src/replicas/spec.ts'
 
 const START_MS = 800
 const EPOCH = 1_800_000_000_000
 
 /** The image `bad` never gets ready, and `job` ends well. Without `upAt` it does not run. */
-export type Container = { spec: ServiceSpec; createdAt: number; upAt?: number | undefined }
+export type SimulatedContainer = { spec: ServiceSpec; createdAt: number; upAt?: number | undefined }
 
-export const isUp = ({ spec, upAt }: Container, now: number): boolean =>
+export const isUp = ({ spec, upAt }: SimulatedContainer, now: number): boolean =>
   upAt !== undefined && upAt <= now && spec.image !== 'bad'
 
-const copyOf = (container: Container, now: number): Copy => {
+const copyOf = (container: SimulatedContainer, now: number): ReplicaReport => {
   const { version, image } = container.spec
   const isReady = isUp(container, now)
   const state = isReady && image === 'job' ? 'done' : 'running'
@@ -39,30 +39,30 @@ const copyOf = (container: Container, now: number): Copy => {
 }
 
 /** The product's table and decisions on a host whose engine and clock are simulated. */
-export const simulatedHost = (
+export const createSimulatedHost = (
   id: string,
   time: { now: number },
   onStart: (key: string) => void,
 ) => {
   let lives = 0
   const clock = (): number => EPOCH + time.now + host.skewMs
-  const newLife = (records: Entry[]) => {
+  const newLife = (records: TableEntry[]) => {
     const table = createTable({ by: id, life: `${++lives}`, now: clock, records })
-    const decide = createDecider({ self: id, table, hasPeer: false })
+    const decide = createScheduler({ self: id, table, hasPeer: false })
     return {
       table,
       decide,
       member: `${id}.${lives}`,
       wakeAt: 0,
       seen: '',
-      members: new Map<string, SeenMember>(),
+      members: new Map<string, ObservedMember>(),
     }
   }
 
-  const follow = (view: View): void => {
+  const follow = (view: ClusterView): void => {
     const { containers } = host
     const wanted = new Set<string>()
-    for (const [project, { services }] of Object.entries(ownShare(view))) {
+    for (const [project, { services }] of Object.entries(localAssignments(view))) {
       for (const [name, { spec, numbers, turn, waits, ends }] of Object.entries(services)) {
         if (ends === 'later') wanted.add(`${project}/${name}/1`)
         for (const number of numbers) {
@@ -94,9 +94,9 @@ export const simulatedHost = (
     busyMs: 0,
     memory: 1e9,
     ...newLife([]),
-    containers: new Map<string, Container>(),
+    containers: new Map<string, SimulatedContainer>(),
     data: new Set<string>(),
-    view: undefined as View | undefined,
+    view: undefined as ClusterView | undefined,
     step: (): void => {
       const { now } = time
       if (now < host.wakeAt && host.seen === host.table.index()) return
@@ -134,11 +134,11 @@ export const simulatedHost = (
       for (const one of host.containers.values()) one.upAt = undefined
     },
     /** With the records that its disk has. */
-    boot: (records?: Entry[]): void => {
+    boot: (records?: TableEntry[]): void => {
       Object.assign(host, { isOn: true }, newLife(records ?? host.table.all()))
     },
   }
   return host
 }
 
-export type SimulatedHost = ReturnType<typeof simulatedHost>
+export type SimulatedHost = ReturnType<typeof createSimulatedHost>

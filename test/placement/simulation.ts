@@ -1,9 +1,9 @@
-import type { View } from '../../src/placement/view.ts'
-import { wishUp } from '../../src/placement/wishes.ts'
+import type { ClusterView } from '../../src/placement/view.ts'
+import { applyProject } from '../../src/placement/wishes.ts'
 import { peersToFollow } from '../../src/records/follow-peers.ts'
 import type { Table } from '../../src/records/table.ts'
 import type { ServiceSpec } from '../../src/replicas/spec.ts'
-import { isUp, type SimulatedHost, simulatedHost } from './simulated-host.ts'
+import { createSimulatedHost, isUp, type SimulatedHost } from './simulated-host.ts'
 
 export const TICK_MS = 100
 
@@ -11,7 +11,7 @@ export const TICK_MS = 100
  * Hosts `h1`, `h2`, ... that find a death after 5 to 7 s and a return after up to 1.3 s. Of their messages one in
  * ten is lost, and one in ten comes a second time, seconds later.
  */
-export const simulation = (count: number, seed = 1) => {
+export const createSimulation = (count: number, seed = 1) => {
   let state = seed * 7_919
   const random = (): number => {
     state = (state * 48_271) % 2_147_483_647
@@ -20,7 +20,7 @@ export const simulation = (count: number, seed = 1) => {
   const time = { now: 0 }
   const starts: string[] = []
   const hosts = Array.from({ length: count }, (_, at) =>
-    simulatedHost(`h${at + 1}`, time, (key) => starts.push(`${key} h${at + 1}`)),
+    createSimulatedHost(`h${at + 1}`, time, (key) => starts.push(`${key} h${at + 1}`)),
   )
   const byId = new Map(hosts.map((one) => [one.id, one]))
   const host = (id: string): SimulatedHost => byId.get(id)!
@@ -99,7 +99,7 @@ export const simulation = (count: number, seed = 1) => {
       }
     }
   }
-  const on = (id: string, write: (table: Table, view: View) => void): void => {
+  const on = (id: string, write: (table: Table, view: ClusterView) => void): void => {
     write(host(id).table, host(id).view!)
     host(id).step()
   }
@@ -118,7 +118,7 @@ export const simulation = (count: number, seed = 1) => {
       cut = how
     },
     up: (id: string, services: Record<string, ServiceSpec>): void =>
-      on(id, (table, view) => wishUp(table, view, 'shop', { services })),
+      on(id, (table, view) => applyProject(table, view, 'shop', { services })),
     /** The hosts on which a replica such as `web/1` is ready, or those of a service. */
     where: (name: string): string[] =>
       hosts.flatMap(({ id, containers }) =>
@@ -129,4 +129,4 @@ export const simulation = (count: number, seed = 1) => {
   }
 }
 
-export type Simulation = ReturnType<typeof simulation>
+export type Simulation = ReturnType<typeof createSimulation>

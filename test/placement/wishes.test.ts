@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { ownShare } from '../../src/placement/own-share.ts'
-import { shownServices } from '../../src/placement/shown.ts'
-import { shownNotices } from '../../src/placement/shown-hosts.ts'
-import { wishDown, wishScale } from '../../src/placement/wishes.ts'
+import { localAssignments } from '../../src/placement/own-share.ts'
+import { toServiceViews } from '../../src/placement/shown.ts'
+import { currentNotices } from '../../src/placement/shown-hosts.ts'
+import { deleteServices, scaleServices } from '../../src/placement/wishes.ts'
 import type { ServiceSpec } from '../../src/replicas/spec.ts'
 import { placed, spec } from '../replicas/spec.ts'
-import { type Simulation, simulation } from './simulation.ts'
+import { createSimulation, type Simulation } from './simulation.ts'
 
 const web = (letter: string, more: Partial<ServiceSpec> = {}) =>
   spec({ version: letter.repeat(8), replicas: 3, ...more })
 const running = (services: Record<string, ServiceSpec> = { web: web('a') }): Simulation => {
-  const sim = simulation(3)
+  const sim = createSimulation(3)
   sim.up('h1', services)
   sim.run(8_000)
   return sim
 }
 const shown = (sim: Simulation, name = 'web') =>
-  shownServices(sim.host('h2').view!, new Map()).find((one) => one.name === name)
+  toServiceViews(sim.host('h2').view!, new Map()).find((one) => one.name === name)
 const versions = (sim: Simulation): string =>
   sim.hosts
     .flatMap(({ isOn, containers }) =>
@@ -83,7 +83,7 @@ describe('an update', () => {
     sim.run(10_000)
     assert.equal(versions(sim), 'ccc')
     for (const { view } of sim.hosts) {
-      const texts = shownNotices(view!, 0).map(({ text }) => text)
+      const texts = currentNotices(view!, 0).map(({ text }) => text)
       assert.match(
         `${texts}`,
         /shop\/web was changed on h2 and on h1 at once; the later change, on h1, is kept/,
@@ -121,7 +121,7 @@ describe('a service', () => {
 
   test('stays scaled until its file has another number', () => {
     const sim = running()
-    sim.on('h2', (table, view) => wishScale(table, view, 'shop', { web: 5 }))
+    sim.on('h2', (table, view) => scaleServices(table, view, 'shop', { web: 5 }))
     sim.up('h2', { web: web('b') })
     assert.equal(shown(sim)?.wanted, 5)
     sim.up('h2', { web: web('b', { replicas: 2 }) })
@@ -133,8 +133,8 @@ describe('a service', () => {
       db: spec(),
       web: web('a', { needs: [{ service: 'db', condition: 'service_started' }] }),
     })
-    sim.on('h2', (table, view) => wishDown(table, view, 'shop'))
-    const { services } = ownShare(sim.host('h2').view!)['shop']!
+    sim.on('h2', (table, view) => deleteServices(table, view, 'shop'))
+    const { services } = localAssignments(sim.host('h2').view!)['shop']!
     assert.deepEqual([services['web']?.ends, services['db']?.ends], ['now', 'later'])
     sim.run(5_000)
     assert.equal(versions(sim), '')

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type Decision, decide, type ReachFacts } from '../../src/reach/decide.ts'
-import type { OwnNetwork } from '../../src/reach/networks.ts'
+import {
+  decideReachability,
+  type ReachabilityDecision,
+  type ReachabilityFacts,
+} from '../../src/reach/decide.ts'
+import type { AttachedNetwork } from '../../src/reach/networks.ts'
 
-const BRIDGE: OwnNetwork = {
+const BRIDGE: AttachedNetwork = {
   name: 'bridge',
   driver: 'bridge',
   internal: false,
@@ -11,20 +15,24 @@ const BRIDGE: OwnNetwork = {
   prefix: 16,
 }
 
-type Change = Partial<Omit<ReachFacts, 'container'>> & {
-  networks?: readonly OwnNetwork[]
-  published?: NonNullable<ReachFacts['container']>['published']
+type Change = Partial<Omit<ReachabilityFacts, 'container'>> & {
+  networks?: readonly AttachedNetwork[]
+  published?: NonNullable<ReachabilityFacts['container']>['published']
 }
 
-const decided = ({ networks = [BRIDGE], published = {}, ...rest }: Change = {}): Decision =>
-  decide({
+const decided = ({
+  networks = [BRIDGE],
+  published = {},
+  ...rest
+}: Change = {}): ReachabilityDecision =>
+  decideReachability({
     given: {},
     listen: { gossip: 7946, peer: 7947 },
     container: { networks, published },
     address: '172.17.0.2',
     seeds: [],
     isToldElsewhere: false,
-    beside: [],
+    neighbors: [],
     ports: [],
     ...rest,
   })
@@ -34,7 +42,7 @@ const gossipAt = (port: string, ip?: string) => ({
   '7946/tcp': at(port, ip),
   '7946/udp': at(port, ip),
 })
-const relayed = ({ relay }: Decision): string[] =>
+const relayed = ({ relay }: ReachabilityDecision): string[] =>
   (relay?.ports ?? []).map(({ container, protocol }) => `${container}/${protocol}`)
 /** A node that shares no network with this one. */
 const DB = { name: 'db', networks: ['shop'], reach: 'engine' as const }
@@ -88,11 +96,11 @@ describe('a node is reached from other hosts', () => {
 
   test('when it is asked for, and when a node beside it is', () => {
     assert.equal(decided({ given: { reach: 'hosts' } }).reach, 'hosts')
-    assert.equal(decided({ beside: [{ ...DB, reach: 'hosts' }] }).reach, 'hosts')
+    assert.equal(decided({ neighbors: [{ ...DB, reach: 'hosts' }] }).reach, 'hosts')
   })
 
   test('when a node beside it is on another Docker network', () => {
-    const found = decided({ beside: [DB] })
+    const found = decided({ neighbors: [DB] })
     assert.deepEqual([found.reach, found.at, relayed(found)], ['hosts', 'host', OWN_PORTS])
     assert.equal(found.why, 'db is on another Docker network')
   })
@@ -109,7 +117,7 @@ describe('a node is reached from other hosts', () => {
       given: { reach: 'engine' },
       published: gossipAt('7946'),
       seeds: ['10.0.0.5'],
-      beside: [DB],
+      neighbors: [DB],
     })
     assert.deepEqual([found.reach, found.serf_ip, found.relay], ['engine', '172.17.0.2', undefined])
     assert.match(found.warnings[0] ?? '', /^db is on another Docker network.*SERFNODE_REACH=engine/)
@@ -188,19 +196,22 @@ describe('what cannot be published', () => {
   })
 
   test('is said of a node without a socket, unless it was told its address', () => {
-    const facts: ReachFacts = {
+    const facts: ReachabilityFacts = {
       given: { reach: 'hosts' },
       listen: { gossip: 7946 },
       address: '172.17.0.2',
       seeds: [],
       isToldElsewhere: true,
-      beside: [],
+      neighbors: [],
       ports: [],
     }
-    const found = decide(facts)
+    const found = decideReachability(facts)
     assert.deepEqual([found.reach, found.at, found.serf_ip], ['engine', 'own', '172.17.0.2'])
     assert.match(found.warnings[0] ?? '', /without a Docker socket/)
-    const told = decide({ ...facts, given: { reach: 'hosts', serf_ip: '10.0.0.5' } })
-    assert.deepEqual([told.serf_ip, told.warnings], ['10.0.0.5', []])
+    const advertised = decideReachability({
+      ...facts,
+      given: { reach: 'hosts', serf_ip: '10.0.0.5' },
+    })
+    assert.deepEqual([advertised.serf_ip, advertised.warnings], ['10.0.0.5', []])
   })
 })

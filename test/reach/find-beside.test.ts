@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createFindBeside } from '../../src/reach/find-beside.ts'
+import { createNeighborFinder } from '../../src/reach/find-beside.ts'
 import { RELAY_OF } from '../../src/reach/relay-body.ts'
 
 type Node = {
@@ -11,7 +11,7 @@ type Node = {
   Ports?: { Type: 'tcp' | 'udp'; PrivatePort: number; PublicPort?: number }[]
   networks?: string[]
   note?: { cluster: string; reach: 'engine' | 'hosts' }
-  isOfAnother?: boolean
+  isInOtherCluster?: boolean
 }
 
 const UDP = [{ Type: 'udp' as const, PrivatePort: 7946, PublicPort: 7946 }]
@@ -21,7 +21,7 @@ const ON_ENGINE = { cluster: 'c', reach: 'engine' as const }
 /** A node on `own` networks among others; each look says what it found, and into how many it looked. */
 const among = (nodes: Node[], own = ['bridge']) => {
   const read: string[] = []
-  const find = createFindBeside({
+  const find = createNeighborFinder({
     self: 'self',
     cluster: 'c',
     containers: async () =>
@@ -40,7 +40,7 @@ const among = (nodes: Node[], own = ['bridge']) => {
           ),
         },
       })),
-    isOfAnother: async (id) => nodes.find(({ Id }) => Id === id)?.isOfAnother ?? false,
+    isInOtherCluster: async (id) => nodes.find(({ Id }) => Id === id)?.isInOtherCluster ?? false,
     readNote: async (id) => {
       read.push(id)
       return nodes.find(({ Id = 'other' }) => Id === id)?.note
@@ -89,7 +89,7 @@ describe('a node that is not on all networks of this one', () => {
   })
 
   test('is left out when its variables or its note name another cluster', async () => {
-    const named = { Id: 'named', networks: ['shop'], isOfAnother: true, note: ON_ENGINE }
+    const named = { Id: 'named', networks: ['shop'], isInOtherCluster: true, note: ON_ENGINE }
     assert.deepEqual(await among([named])(), { found: [], looks: 0 })
     const noted = { networks: ['shop'], note: { ...ON_ENGINE, cluster: 'd' } }
     assert.deepEqual(await among([noted])(), { found: [], looks: 1 })

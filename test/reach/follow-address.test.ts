@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type FollowAddressOptions, followAddress } from '../../src/reach/follow-address.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { type WatchAddressOptions, watchAdvertiseAddress } from '../../src/reach/follow-address.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 const TOLD = { serf_ip: '10.0.0.5', serf_port: 7946 }
 
 /** Follows until it has moved, or until the script of what is seen is at its end. */
-const follow = async (at: 'own' | 'host', options: Partial<FollowAddressOptions>) => {
+const follow = async (at: 'own' | 'host', options: Partial<WatchAddressOptions>) => {
   const stop = new AbortController()
   const moved: string[] = []
-  await followAddress({
-    told: { ...TOLD, at },
+  await watchAdvertiseAddress({
+    advertised: { ...TOLD, at },
     hostAddress: async () => TOLD.serf_ip,
-    log: keptLog(),
+    log: recordingLogger(),
     everyMs: 1,
     waitMs: () => 1,
     ...options,
@@ -29,15 +29,15 @@ const follow = async (at: 'own' | 'host', options: Partial<FollowAddressOptions>
 }
 
 /** Ends after fifty looks. */
-const scripted = (options: Partial<FollowAddressOptions>, stop: AbortController) => {
+const scripted = (options: Partial<WatchAddressOptions>, stop: AbortController) => {
   let left = 50
   const count = () => {
     if (--left === 0) stop.abort()
   }
   return {
-    ownAddresses: () => {
+    localAddresses: () => {
       count()
-      return options.ownAddresses?.() ?? []
+      return options.localAddresses?.() ?? []
     },
     answers: async (address: string) => {
       count()
@@ -49,13 +49,15 @@ const scripted = (options: Partial<FollowAddressOptions>, stop: AbortController)
 describe('the address that a node tells', () => {
   test('of its own is left when it is gone and another one is there, at the second look', async () => {
     const seen = [[TOLD.serf_ip], [], ['10.0.0.6'], [TOLD.serf_ip], ['10.0.0.7'], ['10.0.0.7']]
-    assert.deepEqual(await follow('own', { ownAddresses: () => seen.shift() ?? [] }), ['10.0.0.6'])
-    const stable = await follow('own', { ownAddresses: () => ['10.0.0.9', TOLD.serf_ip] })
+    assert.deepEqual(await follow('own', { localAddresses: () => seen.shift() ?? [] }), [
+      '10.0.0.6',
+    ])
+    const stable = await follow('own', { localAddresses: () => ['10.0.0.9', TOLD.serf_ip] })
     assert.deepEqual(stable, [])
   })
 
   test('of its own is kept while there is none at all', async () => {
-    assert.deepEqual(await follow('own', { ownAddresses: () => [] }), [])
+    assert.deepEqual(await follow('own', { localAddresses: () => [] }), [])
   })
 
   test('of the host is asked for only when nobody answers there twice in a row', async () => {
@@ -86,10 +88,10 @@ describe('the address that a node tells', () => {
 
   test('is left only after more and more time when nothing comes of it, and said once', async () => {
     const waits: number[] = []
-    const log = keptLog()
+    const log = recordingLogger()
     const moved = await follow('own', {
       // As where the engine names one address and the interface has another.
-      ownAddresses: () => ['10.0.0.9'],
+      localAddresses: () => ['10.0.0.9'],
       onMoved: async () => {
         if (waits.length > 2) throw new Error('the engine is busy')
         return false

@@ -1,27 +1,27 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { waker } from '../../src/lib/waker.ts'
-import type { Decision } from '../../src/reach/decide.ts'
-import { followReach } from '../../src/reach/follow-reach.ts'
+import { createWaker } from '../../src/lib/waker.ts'
+import type { ReachabilityDecision } from '../../src/reach/decide.ts'
+import { watchReachability } from '../../src/reach/follow-reach.ts'
 import { eventually } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
-const ENGINE: Decision = {
+const ENGINE: ReachabilityDecision = {
   reach: 'engine',
   why: '',
   at: 'own',
   serf_ip: '172.17.0.2',
   warnings: [],
 }
-const HOSTS: Decision = { reach: 'hosts', why: '', at: 'host', warnings: [] }
+const HOSTS: ReachabilityDecision = { reach: 'hosts', why: '', at: 'host', warnings: [] }
 
 /** A node on its engine, for which `next` is decided at each look. */
 const follow = (changed: () => Promise<boolean> = async () => true) => {
   const stop = new AbortController()
-  const wake = waker()
+  const wake = createWaker()
   const seen = { next: ENGINE, looks: 0, changes: 0, warnings: [] as (string | undefined)[] }
-  const done = followReach({
-    told: { reach: 'engine', serf_ip: '172.17.0.2' },
+  const done = watchReachability({
+    advertised: { reach: 'engine', serf_ip: '172.17.0.2' },
     decide: async () => {
       seen.looks++
       return seen.next
@@ -32,7 +32,7 @@ const follow = (changed: () => Promise<boolean> = async () => true) => {
     },
     onWarning: (warning) => seen.warnings.push(warning),
     wake,
-    log: keptLog(),
+    log: recordingLogger(),
     signal: stop.signal,
     members: () => 1,
     waitMs: (looks) => (looks === 0 ? 1 : 60_000),

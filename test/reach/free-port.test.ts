@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { test } from 'node:test'
-import { ownPorts } from '../../src/reach/own-ports.ts'
+import { reserveListenPorts } from '../../src/reach/own-ports.ts'
 import { firstFree, freePort } from '../support/free-port.ts'
 
 test('a port is free when nobody listens there, over TCP and, if asked for, UDP', async () => {
@@ -31,12 +31,12 @@ test('a node leaves the ports of its settings only on the network of the host', 
   const { port } = server.address() as { port: number }
   try {
     const settings = { serf_port: port, peer_port: port, rpc_port: port, given_ports: [] }
-    const { release: _, ...same } = await ownPorts(settings, false)
+    const { release: _, ...same } = await reserveListenPorts(settings, false)
     assert.deepEqual(same, { gossip: port, peer: port, rpc_port: port })
-    const { release, ...found } = await ownPorts(settings, true)
+    const { release, ...found } = await reserveListenPorts(settings, true)
     release()
     assert.equal(new Set([port, ...Object.values(found)]).size, 4)
-    const chosen = await ownPorts({ ...settings, given_ports: ['serf_port'] }, true)
+    const chosen = await reserveListenPorts({ ...settings, given_ports: ['serf_port'] }, true)
     chosen.release()
     assert.equal(chosen.gossip, port)
   } finally {
@@ -47,11 +47,13 @@ test('a node leaves the ports of its settings only on the network of the host', 
 test('nodes that start at one moment on the network of the host get ports of their own', async () => {
   const port = await freePort()
   const settings = { serf_port: port, peer_port: port + 1, rpc_port: port + 2, given_ports: [] }
-  const found = await Promise.all(Array.from({ length: 4 }, () => ownPorts(settings, true)))
+  const found = await Promise.all(
+    Array.from({ length: 4 }, () => reserveListenPorts(settings, true)),
+  )
   for (const { release } of found) release()
   const ports = found.flatMap(({ gossip, peer, rpc_port }) => [gossip, peer, rpc_port])
   assert.equal(new Set(ports).size, 12)
-  const again = await ownPorts(settings, true)
+  const again = await reserveListenPorts(settings, true)
   again.release()
   assert.equal(again.gossip, Math.min(...ports))
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { meet } from '../../src/reach/meet.ts'
+import { chooseSharedNetwork } from '../../src/reach/meet.ts'
 
 const net = (name: string, ip: string) => ({
   name,
@@ -14,18 +14,20 @@ const on = (name: string, ...networks: string[]) => ({ name, networks, reach: 'e
 
 describe('a node on several networks', () => {
   test('is met on the one on which the others are, whichever has the default route', () => {
-    const found = meet(BOTH, [on('proxy', 'front')], '172.18.0.2')
+    const found = chooseSharedNetwork(BOTH, [on('proxy', 'front')], '172.18.0.2')
     assert.deepEqual(found, { ip: '172.19.0.2' })
   })
 
   test('keeps its address when that makes no difference to the others', () => {
-    assert.deepEqual(meet(BOTH, [], '172.19.0.2'), { ip: '172.19.0.2' })
-    assert.deepEqual(meet(BOTH, [on('all', 'front', 'back')], '172.19.0.2'), { ip: '172.19.0.2' })
+    assert.deepEqual(chooseSharedNetwork(BOTH, [], '172.19.0.2'), { ip: '172.19.0.2' })
+    assert.deepEqual(chooseSharedNetwork(BOTH, [on('all', 'front', 'back')], '172.19.0.2'), {
+      ip: '172.19.0.2',
+    })
   })
 
   test('is not met by all when some are on one network and some on another', () => {
     const db = on('db', 'back')
-    const { apart } = meet(BOTH, [on('proxy', 'front'), db], '172.19.0.2')
+    const { apart } = chooseSharedNetwork(BOTH, [on('proxy', 'front'), db], '172.19.0.2')
     assert.equal(apart, db)
   })
 })
@@ -33,7 +35,7 @@ describe('a node on several networks', () => {
 describe('a node that shares no network with this one', () => {
   test('is apart as soon as it says that it is of the cluster', () => {
     const { reach: _, ...unknown } = on('shop', 'shop')
-    assert.deepEqual(meet(BOTH, [unknown], '172.18.0.2'), { ip: '172.18.0.2' })
-    assert.equal(meet(BOTH, [on('shop', 'shop')], '172.18.0.2').apart?.name, 'shop')
+    assert.deepEqual(chooseSharedNetwork(BOTH, [unknown], '172.18.0.2'), { ip: '172.18.0.2' })
+    assert.equal(chooseSharedNetwork(BOTH, [on('shop', 'shop')], '172.18.0.2').apart?.name, 'shop')
   })
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ContainerInspect, ContainerSummary } from '../../src/docker/container-types.ts'
-import { createNodePlaces } from '../../src/reach/node-places.ts'
+import { createNodeAddressCache } from '../../src/reach/node-places.ts'
 import { RELAY_OF } from '../../src/reach/relay-body.ts'
 
 type Where = { address?: string; port?: number; relayOf?: string }
@@ -28,7 +28,7 @@ const inspected = (where: Where) =>
 
 describe('where a node was reached that has died', () => {
   test('is its address, and the port of the host that it or its relay had', () => {
-    const places = createNodePlaces('10.0.0.5')
+    const places = createNodeAddressCache('10.0.0.5')
     places.list([
       listed('a', { address: '172.17.0.2', port: 7946 }),
       listed('b', { address: '172.17.0.3' }),
@@ -42,7 +42,7 @@ describe('where a node was reached that has died', () => {
   })
 
   test('is no port that another node has since', () => {
-    const places = createNodePlaces('10.0.0.5')
+    const places = createNodeAddressCache('10.0.0.5')
     places.add('b', inspected({ address: '172.17.0.3' }))
     places.add('b_relay', inspected({ port: 7948, relayOf: 'b' }))
     places.remove('b_relay')
@@ -51,7 +51,7 @@ describe('where a node was reached that has died', () => {
   })
 
   test('is no port of a host whose address is not certain', () => {
-    const places = createNodePlaces(undefined)
+    const places = createNodeAddressCache(undefined)
     places.list([listed('a', { address: '172.17.0.2', port: 7946 })])
     assert.deepEqual(places.remove('a'), ['172.17.0.2'])
   })

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import {
-  addressFrom,
-  addressTowards,
-  hostAddressFrom,
-  ownAddresses,
+  chooseHostAddress,
+  chooseLocalAddress,
+  localAddresses,
+  sourceAddressFor,
 } from '../../src/reach/own-address.ts'
 
 describe('the own address', () => {
@@ -24,12 +24,12 @@ describe('the own address', () => {
   ].join('\n')
 
   test('is that of the interface which the default route leaves by', () => {
-    assert.equal(addressFrom(interfaces, routes), '10.1.0.2')
+    assert.equal(chooseLocalAddress(interfaces, routes), '10.1.0.2')
   })
 
   test('is the first that is not loopback when there is no default route, else unknown', () => {
-    assert.equal(addressFrom(interfaces, ''), '172.17.0.2')
-    assert.equal(addressFrom({ lo: face('127.0.0.1', true) }, ''), undefined)
+    assert.equal(chooseLocalAddress(interfaces, ''), '172.17.0.2')
+    assert.equal(chooseLocalAddress({ lo: face('127.0.0.1', true) }, ''), undefined)
   })
 
   test('of a host is none of Docker, and unknown without a way to other hosts', () => {
@@ -40,20 +40,20 @@ describe('the own address', () => {
       // Of the host's own making.
       br0: face('10.2.0.2'),
     }
-    assert.equal(hostAddressFrom(host, routes, []), '10.1.0.2')
-    assert.equal(hostAddressFrom(host, routes, ['172.18.0.1', undefined, '10.2.0.2']), '10.2.0.2')
-    assert.equal(hostAddressFrom(host, routes, ['172.19.0.1']), '10.1.0.2')
-    assert.equal(hostAddressFrom(host, '', ['172.19.0.1']), undefined)
-    assert.equal(hostAddressFrom(host, '', ['172.17.0.2']), '172.17.0.2')
+    assert.equal(chooseHostAddress(host, routes, []), '10.1.0.2')
+    assert.equal(chooseHostAddress(host, routes, ['172.18.0.1', undefined, '10.2.0.2']), '10.2.0.2')
+    assert.equal(chooseHostAddress(host, routes, ['172.19.0.1']), '10.1.0.2')
+    assert.equal(chooseHostAddress(host, '', ['172.19.0.1']), undefined)
+    assert.equal(chooseHostAddress(host, '', ['172.17.0.2']), '172.17.0.2')
   })
 
   test('are all that are not of loopback, for whoever watches them', () => {
-    assert.deepEqual(ownAddresses(interfaces), ['172.17.0.2', '10.1.0.2'])
+    assert.deepEqual(localAddresses(interfaces), ['172.17.0.2', '10.1.0.2'])
   })
 
   test('towards nowhere, or towards this machine by loopback, is none', async () => {
     for (const target of ['db', '::1', '127.0.0.1', '']) {
-      assert.equal(await addressTowards(target), undefined, target)
+      assert.equal(await sourceAddressFor(target), undefined, target)
     }
   })
 })

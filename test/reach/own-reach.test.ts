@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { PortMap } from '../../src/docker/container-types.ts'
 import { DockerError } from '../../src/docker/errors.ts'
-import { firstReach, ownReach } from '../../src/reach/own-reach.ts'
+import { makeReachable, makeReachableAtStartup } from '../../src/reach/own-reach.ts'
 import type { RelayDocker } from '../../src/reach/relay.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 /** A node on an engine that starts nothing, and what the node finds out about itself there. */
 const onBadEngine = (published: PortMap = {}) => {
@@ -22,7 +22,7 @@ const onBadEngine = (published: PortMap = {}) => {
       container: { networks: [bridge], published },
       seeds: [],
       ports: [],
-      beside: [],
+      neighbors: [],
       isToldElsewhere: false,
       isUnsure: false,
       rpc_port: 7373,
@@ -33,26 +33,28 @@ const onBadEngine = (published: PortMap = {}) => {
       node: { id: 'a'.repeat(64), name: 'web', image: 'sha256:0' },
       labels: { relay: {}, hostAddress: {}, sourcePort: {}, redirect: {} },
     },
-    log: keptLog(),
+    log: recordingLogger(),
     signal: new AbortController().signal,
   }
 }
 
 describe('what other hosts should reach and the engine does not make', () => {
   test('leaves a node that starts on its own engine, and it knows why', async () => {
-    const { own, warnings } = await firstReach(onBadEngine())
+    const { own, warnings } = await makeReachableAtStartup(onBadEngine())
     assert.deepEqual([own.reach, own.ports_at, own.relay], ['engine', 'own', undefined])
     assert.equal(own.problem, 'other hosts cannot reach this node: create a container: no room')
     assert.deepEqual(warnings, [])
   })
 
   test('changes nothing for a node that runs', async () => {
-    await assert.rejects(ownReach(onBadEngine()), /no room/)
+    await assert.rejects(makeReachable(onBadEngine()), /no room/)
   })
 
   test('is no lasting warning where gossip passes: the relay is tried again', async () => {
     const at = [{ HostIp: '10.0.0.5', HostPort: '7946' }]
-    const { own, warnings } = await firstReach(onBadEngine({ '7946/tcp': at, '7946/udp': at }))
+    const { own, warnings } = await makeReachableAtStartup(
+      onBadEngine({ '7946/tcp': at, '7946/udp': at }),
+    )
     assert.deepEqual([own.reach, own.serf_ip, own.problem], ['hosts', '10.0.0.5', undefined])
     assert.deepEqual(own.relay?.ports, [
       { use: 'peer', container: 7947, protocol: 'tcp', host: 7947, fixed: true },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type RelayPort, withHostPorts } from '../../src/reach/relay-ports.ts'
+import { assignHostPorts, type RelayPort } from '../../src/reach/relay-ports.ts'
 
 const GOSSIP: RelayPort[] = [
   { use: 'gossip', container: 7946, protocol: 'tcp' },
@@ -9,7 +9,7 @@ const GOSSIP: RelayPort[] = [
 const PEER: RelayPort = { use: 'peer', container: 7947, protocol: 'tcp' }
 
 const hosts = (ports: readonly RelayPort[], ...taken: number[]) =>
-  withHostPorts(ports, new Set(taken)).map(({ host }) => host)
+  assignHostPorts(ports, new Set(taken)).map(({ host }) => host)
 
 describe('the ports of the host that a relay takes', () => {
   test('are those of gossip and the channel, or the next free ones, one for TCP and UDP', () => {

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import type { ContainerCreate } from '../../src/docker/container-types.ts'
 import { DockerError } from '../../src/docker/errors.ts'
 import { findRelay, type RelayDocker, startRelay } from '../../src/reach/relay.ts'
-import { RELAY_OF, type RelaySpec, relayBody } from '../../src/reach/relay-body.ts'
+import { RELAY_OF, type RelaySpec, relayContainerConfig } from '../../src/reach/relay-body.ts'
 
 const NODE = { id: 'a'.repeat(64), name: 'web', image: 'sha256:0' }
 const SPEC: RelaySpec = {
@@ -63,7 +63,7 @@ const engine = ({
 
 describe('a relay', () => {
   test('lives in the process namespace of its node, on its network, with rights for that alone', () => {
-    const { Cmd, Labels, HostConfig, ExposedPorts } = relayBody(SPEC)
+    const { Cmd, Labels, HostConfig, ExposedPorts } = relayContainerConfig(SPEC)
     assert.deepEqual(Cmd, ['172.17.0.2', '7946/tcp', '7946/udp', '80/tcp'])
     assert.equal(Labels?.[RELAY_OF], NODE.id)
     assert.equal(HostConfig?.PidMode, `container:${NODE.id}`)
@@ -112,7 +112,9 @@ describe('a relay', () => {
     assert.deepEqual(Object.keys(started.published), published)
     const running = {
       ...docker,
-      listContainers: async () => [{ Id: 'r', State: 'running', Labels: relayBody(SPEC).Labels }],
+      listContainers: async () => [
+        { Id: 'r', State: 'running', Labels: relayContainerConfig(SPEC).Labels },
+      ],
     }
     const found = await findRelay(running as unknown as RelayDocker, SPEC)
     assert.deepEqual(Object.keys(found?.published ?? {}), published)
@@ -122,7 +124,7 @@ describe('a relay', () => {
     const { docker } = engine()
     const running = (spec: RelaySpec, State = 'running') => ({
       ...docker,
-      listContainers: async () => [{ Id: 'r', State, Labels: relayBody(spec).Labels }],
+      listContainers: async () => [{ Id: 'r', State, Labels: relayContainerConfig(spec).Labels }],
     })
     const found = (spec: RelaySpec, State?: string) =>
       findRelay(running(spec, State) as unknown as RelayDocker, SPEC)

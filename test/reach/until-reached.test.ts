@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { untilReached } from '../../src/reach/until-reached.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { retryUntilReachable } from '../../src/reach/until-reached.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 test('a node that could not be reached at its start says so, and tries until it is', async () => {
   const stop = new AbortController()
   const problems: string[] = []
   const waits: number[] = []
   const outcomes = [new Error('the engine is busy'), false, true]
-  await untilReached({
+  await retryUntilReachable({
     problem: 'on its engine only',
-    reached: async () => {
+    tryAgain: async () => {
       const outcome = outcomes.shift()
       if (outcome instanceof Error) throw outcome
       if (outcome) stop.abort()
@@ -21,7 +21,7 @@ test('a node that could not be reached at its start says so, and tries until it 
       waits.push(failures)
       return 1
     },
-    log: keptLog(),
+    log: recordingLogger(),
     signal: stop.signal,
   })
   assert.deepEqual([problems, waits], [['on its engine only'], [0, 1, 2]])

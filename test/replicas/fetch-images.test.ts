@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'
-import { createImageFetcher, type FetchImagesOptions } from '../../src/replicas/fetch-images.ts'
+import { createImageFetcher, type ImageFetcherOptions } from '../../src/replicas/fetch-images.ts'
 import { untilEqual } from '../support/eventually.ts'
-import { keptLog } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/kept-log.ts'
 
 test('an image gets its name although its pull is ended just after it has arrived', async () => {
   const digest = 'web@sha256:1'
@@ -17,9 +17,9 @@ test('an image gets its name although its pull is ended just after it has arrive
       throw signal.reason
     },
     tagImage: async (_: string, name: string) => void names.add(name),
-  } as unknown as FetchImagesOptions['docker']
+  } as unknown as ImageFetcherOptions['docker']
   const { signal } = new AbortController()
-  const log = keptLog()
+  const log = recordingLogger()
   const fetcher = createImageFetcher({ docker, others: () => [], onChange() {}, log, signal })
 
   fetcher.want([{ image: 'web', image_id: 'sha256:2', image_mark: '', image_digest: digest }])

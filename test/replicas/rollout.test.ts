@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Seen } from '../../src/children/types.ts'
-import { type RolloutFacts, rollout } from '../../src/replicas/rollout.ts'
-import type { ServiceShare } from '../../src/replicas/share.ts'
+import type { ObservedContainer } from '../../src/children/types.ts'
+import { planRollout, type RolloutInput } from '../../src/replicas/rollout.ts'
+import type { ServiceAssignment } from '../../src/replicas/share.ts'
 import { container, spec } from './spec.ts'
 
 const DRAIN_MS = 1_000
 
 /** What is to be there, as `id as`, when all of `ready` may get connections. */
 const decide = (
-  web: Omit<ServiceShare, 'numbers'>,
-  containers: readonly Seen[],
+  web: Omit<ServiceAssignment, 'numbers'>,
+  containers: readonly ObservedContainer[],
   {
     ready = [],
     ...facts
-  }: Partial<Omit<RolloutFacts, 'isReady'>> & { ready?: readonly Seen[] } = {},
+  }: Partial<Omit<RolloutInput, 'isReady'>> & { ready?: readonly ObservedContainer[] } = {},
 ) => {
-  const found = rollout(
+  const found = planRollout(
     { shop: { services: { web: { ...web, numbers: [1, 2].slice(0, web.spec.replicas) } } } },
     {
       containers,

@@ -1,5 +1,5 @@
-import type { Seen } from '../../src/children/types.ts'
-import { ANYWHERE, type Placement, type ServiceSpec } from '../../src/replicas/spec.ts'
+import type { ObservedContainer } from '../../src/children/types.ts'
+import { DEFAULT_PLACEMENT, type PlacementSpec, type ServiceSpec } from '../../src/replicas/spec.ts'
 
 /** A service with an image alone; `changes` are on top. */
 export const spec = (changes: Partial<ServiceSpec> = {}): ServiceSpec => ({
@@ -11,7 +11,7 @@ export const spec = (changes: Partial<ServiceSpec> = {}): ServiceSpec => ({
   container: { Image: 'app' },
   host: {},
   image_mark: 'mark',
-  placement: ANYWHERE,
+  placement: DEFAULT_PLACEMENT,
   files: [],
   listens: [80],
   exposes: [],
@@ -27,16 +27,16 @@ export const spec = (changes: Partial<ServiceSpec> = {}): ServiceSpec => ({
 })
 
 export const placed = (
-  placement: Partial<Placement>,
+  placement: Partial<PlacementSpec>,
   changes: Partial<ServiceSpec> = {},
-): ServiceSpec => spec({ ...changes, placement: { ...ANYWHERE, ...placement } })
+): ServiceSpec => spec({ ...changes, placement: { ...DEFAULT_PLACEMENT, ...placement } })
 
 /** A container that runs, of the replica `child` in this version. */
 export const container = (
   child: string,
   version = 'aaaaaaaa',
-  changes: Partial<Seen> = {},
-): Seen => ({
+  changes: Partial<ObservedContainer> = {},
+): ObservedContainer => ({
   id: `${child}@${version}`,
   name: child.replaceAll('/', '-'),
   child,

@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { probeEngine } from '../../scripts/setup/engine-socket.ts'
 import {
-  type OwnEngine,
-  ownEnginePid,
-  startOwnEngine,
-  stopOwnEngine,
+  type DockerdConfig,
+  findDockerdPid,
+  startDockerd,
+  stopDockerd,
 } from '../../scripts/setup/own-engine.ts'
 import { systemPath } from '../../scripts/setup/system-path.ts'
 import { untilEqual } from '../support/eventually.ts'
@@ -24,7 +24,7 @@ const skip = process.getuid?.() !== 0 || dockerd === undefined ? 'needs root and
 
 describe('an engine that is started by hand', { skip }, () => {
   let folder = ''
-  let own: OwnEngine
+  let own: DockerdConfig
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sntest-engine-'))
     // Apart: a dockerd without a bridge deletes docker0 of its network, and it leaves mounts.
@@ -40,31 +40,31 @@ describe('an engine that is started by hand', { skip }, () => {
     }
   })
   after(async () => {
-    await stopOwnEngine(own)
+    await stopDockerd(own)
     await rm(folder, { recursive: true, force: true })
   })
 
   test('answers, is known as ours and is not started twice', async () => {
-    await startOwnEngine(own, signal)
+    await startDockerd(own, signal)
     assert.deepEqual(await probeEngine(own.socket), { type: 'ready' })
-    const pid = await ownEnginePid(own)
+    const pid = await findDockerdPid(own)
     assert.ok(pid)
     const networks = await Promise.all(
       [pid, process.pid].map((each) => readlink(`/proc/${each}/ns/net`)),
     )
     assert.notEqual(networks[0], networks[1], 'it leaves the network of this machine alone')
-    await startOwnEngine(own, signal)
-    assert.equal(await ownEnginePid(own), pid)
+    await startDockerd(own, signal)
+    assert.equal(await findDockerdPid(own), pid)
   })
 
   test('is stopped, and leaves no file that says it runs', async () => {
-    const pid = await ownEnginePid(own)
-    assert.equal(await stopOwnEngine(own), true)
+    const pid = await findDockerdPid(own)
+    assert.equal(await stopDockerd(own), true)
     assert.ok(pid)
     // A connection may still come to its end.
     await untilEqual(() => probeEngine(own.socket), { type: 'absent' })
     assert.equal(existsSync(own.folder), false)
-    assert.equal(await stopOwnEngine(own), false)
+    assert.equal(await stopDockerd(own), false)
   })
 
   test('is not taken for a process that has got its number', async () => {
@@ -72,8 +72,8 @@ describe('an engine that is started by hand', { skip }, () => {
     try {
       await mkdir(own.folder)
       await writeFile(join(own.folder, 'dockerd.pid'), String(other.pid))
-      assert.equal(await ownEnginePid(own), undefined)
-      assert.equal(await stopOwnEngine(own), false)
+      assert.equal(await findDockerdPid(own), undefined)
+      assert.equal(await stopDockerd(own), false)
       assert.equal(other.exitCode, null)
     } finally {
       other.kill()
@@ -82,6 +82,6 @@ describe('an engine that is started by hand', { skip }, () => {
 
   test('shows the end of its log when it does not come up', async () => {
     const bad = { ...own, folder: join(folder, 'bad'), args: ['--no-such-option'] }
-    await assert.rejects(startOwnEngine(bad, signal), /unknown flag: --no-such-option/)
+    await assert.rejects(startDockerd(bad, signal), /unknown flag: --no-such-option/)
   })
 })

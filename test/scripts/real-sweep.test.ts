@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
-import { stateOf, testCluster } from '../support/cluster.ts'
+import { containerState, testCluster } from '../support/cluster.ts'
 import { docker, sweep, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
@@ -16,9 +16,9 @@ describe('the clean-up of a test', () => {
     const label = ['--label', `${TEST_LABEL}=${cluster}`]
     await docker('run', '--name', slow, ...label, '--network', 'none', BASE, 'sh', '-c', fill)
     const other = tryDocker(['rm', slow])
-    await eventually(async () => assert.match(await stateOf(slow), /removing|absent/))
+    await eventually(async () => assert.match(await containerState(slow), /removing|absent/))
     sweep(cluster)
-    assert.equal(await stateOf(slow), 'absent')
+    assert.equal(await containerState(slow), 'absent')
     assert.equal((await other).code, 0)
   })
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SetupError } from '../../scripts/setup/errors.ts'
-import { attempt, run } from '../../scripts/setup/run.ts'
+import { run, tryRun } from '../../scripts/setup/run.ts'
 
 const node = (code: string) => ['-e', code]
 
@@ -37,11 +37,11 @@ describe('running a program', () => {
   })
 
   test('says that a program is not there', async () => {
-    await assert.rejects(attempt('no-such-program-at-all', []), /is it installed/)
+    await assert.rejects(tryRun('no-such-program-at-all', []), /is it installed/)
   })
 
   test('takes input that nobody reads', async () => {
     const input = 'x'.repeat(1_000_000)
-    assert.equal((await attempt(process.execPath, node(''), { input })).code, 0)
+    assert.equal((await tryRun(process.execPath, node(''), { input })).code, 0)
   })
 })

@@ -6,12 +6,12 @@ import { createServer as createSocketServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { mirrorsIn } from '../../scripts/setup/base.ts'
+import { parseMirrors } from '../../scripts/setup/base.ts'
 import { probeEngine } from '../../scripts/setup/engine-socket.ts'
 
 describe('the mirrors for the base image', () => {
   test('are those of the machine', () => {
-    const found = mirrorsIn(`
+    const found = parseMirrors(`
 Types: deb
 URIs: http://mirror.example/debian/
 Suites: bookworm bookworm-updates
@@ -24,13 +24,13 @@ URIs: http://mirror.example/debian-security
       security: 'http://mirror.example/debian-security',
     })
     const line = 'deb [signed-by=/k.gpg] https://mirror.example/debian bookworm main'
-    assert.equal(mirrorsIn(line).main, 'https://mirror.example/debian')
+    assert.equal(parseMirrors(line).main, 'https://mirror.example/debian')
   })
 
   test('are left to mmdebstrap on another system', () => {
     const none = { main: undefined, security: undefined }
-    assert.deepEqual(mirrorsIn('deb http://mirror.example/ubuntu noble main'), none)
-    assert.deepEqual(mirrorsIn(''), none)
+    assert.deepEqual(parseMirrors('deb http://mirror.example/ubuntu noble main'), none)
+    assert.deepEqual(parseMirrors(''), none)
   })
 })
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { addressText } from '../../src/serf/address.ts'
+import { formatIpBytes } from '../../src/serf/address.ts'
 
-const of = (hex: string) => addressText(Buffer.from(hex, 'hex'))
+const of = (hex: string) => formatIpBytes(Buffer.from(hex, 'hex'))
 
 test('an IPv4 address is dotted', () => {
   assert.equal(of('0a004dff'), '10.0.77.255')
@@ -22,7 +22,7 @@ test('an IPv6 address is written short', () => {
 
 test('a part of a larger buffer is read, and not its neighbours', () => {
   const bytes = Buffer.from(`ffff${'20010db8000000000000000000000001'}ffff`, 'hex')
-  assert.equal(addressText(bytes.subarray(2, 18)), '2001:db8::1')
+  assert.equal(formatIpBytes(bytes.subarray(2, 18)), '2001:db8::1')
 })
 
 test('what is no address is an empty text', () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { readLogLine } from '../../src/serf/log-line.ts'
+import { parseLogLine } from '../../src/serf/log-line.ts'
 
 const AT = '2026/01/01 00:00:00'
 const reported = (line: string) => {
-  const { at: _at, level: _level, message: _message, ...rest } = readLogLine(line)
+  const { at: _at, level: _level, message: _message, ...rest } = parseLogLine(line)
   return rest
 }
 
@@ -12,10 +12,10 @@ describe("a line of Serf's log", () => {
   test('is read into its time, its level and what it says', () => {
     const text = `${AT} [WARN] serf: something\n\tand more\n`
     const message = 'serf: something\n\tand more'
-    assert.deepEqual(readLogLine(text), { type: 'other', at: AT, level: 'WARN', message })
-    assert.equal(readLogLine(`    ${text}`).at, AT)
+    assert.deepEqual(parseLogLine(text), { type: 'other', at: AT, level: 'WARN', message })
+    assert.equal(parseLogLine(`    ${text}`).at, AT)
     const banner = '==> Starting Serf agent...'
-    assert.deepEqual(readLogLine(banner), { type: 'other', message: banner })
+    assert.deepEqual(parseLogLine(banner), { type: 'other', message: banner })
   })
 
   test('reports a member, by its name where that is certain', () => {

@@ -3,12 +3,12 @@ import { describe, test } from 'node:test'
 import { inspect } from 'node:util'
 import { type SerfConnection, SerfError } from '../../src/serf/client.ts'
 import { connectSerf } from '../support/connect-serf.ts'
-import { type Asked, almostSerf, reply } from './rude-server.ts'
+import { type ReceivedRequest, reply, startFakeSerf } from './rude-server.ts'
 
 /** What goes over the wire when `use` calls the client. */
-const asked = async (use: (serf: SerfConnection) => unknown): Promise<Asked[]> => {
-  const seen: Asked[] = []
-  await using server = await almostSerf((asked, socket) => {
+const asked = async (use: (serf: SerfConnection) => unknown): Promise<ReceivedRequest[]> => {
+  const seen: ReceivedRequest[] = []
+  await using server = await startFakeSerf((asked, socket) => {
     seen.push(asked)
     if (asked.command === 'members' || asked.command === 'members-filtered') {
       socket.write(reply(asked.seq, { body: { Members: null } }))

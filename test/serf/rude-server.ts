@@ -1,14 +1,14 @@
 import { createServer, type Socket } from 'node:net'
 import { Decoder, encode } from '@msgpack/msgpack'
 
-export type RudeServer = {
+export type FakeServer = {
   port: number
   sockets: Set<Socket>
   [Symbol.asyncDispose]: () => Promise<void>
 }
 
 /** A TCP server on a port of its own that does to each client what `serve` does. */
-export const rudeServer = async (serve: (socket: Socket) => unknown): Promise<RudeServer> => {
+export const startFakeServer = async (serve: (socket: Socket) => unknown): Promise<FakeServer> => {
   const sockets = new Set<Socket>()
   const server = createServer({ noDelay: true }, (socket) => {
     sockets.add(socket)
@@ -28,7 +28,7 @@ export const rudeServer = async (serve: (socket: Socket) => unknown): Promise<Ru
   }
 }
 
-export type Asked = { command: string; seq: number; body?: unknown }
+export type ReceivedRequest = { command: string; seq: number; body?: unknown }
 
 /** Commands that come without a body. */
 const bodiless = new Set(['members', 'leave', 'stats', 'list-keys'])
@@ -37,10 +37,10 @@ const bodiless = new Set(['members', 'leave', 'stats', 'list-keys'])
  * A server that shakes hands and accepts every key like Serf and leaves all other commands to
  * `answer`, which may write what it likes.
  */
-export const almostSerf = (
-  answer: (asked: Asked, socket: Socket) => unknown,
-): Promise<RudeServer> =>
-  rudeServer(async (socket) => {
+export const startFakeSerf = (
+  answer: (asked: ReceivedRequest, socket: Socket) => unknown,
+): Promise<FakeServer> =>
+  startFakeServer(async (socket) => {
     let header: { Command: string; Seq: number } | undefined
     try {
       for await (const value of new Decoder().decodeStream(socket)) {

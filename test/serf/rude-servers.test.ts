@@ -6,13 +6,13 @@ import { pause } from '../../src/lib/wait.ts'
 import type { SerfError } from '../../src/serf/client.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 import { eventually } from '../support/eventually.ts'
-import { almostSerf, reply, rudeServer } from './rude-server.ts'
+import { reply, startFakeSerf, startFakeServer } from './rude-server.ts'
 
 const latin1 = (text: string) => Buffer.from(text, 'latin1')
 
 describe('connecting', () => {
   test('to a port where nobody listens is told with the address', async () => {
-    const server = await rudeServer(() => {})
+    const server = await startFakeServer(() => {})
     await server[Symbol.asyncDispose]()
     await assert.rejects(connectSerf({ port: server.port }), (error: SerfError) => {
       assert.equal(error.code, 'connect')
@@ -22,7 +22,7 @@ describe('connecting', () => {
     })
   })
 
-  const rude: [string, Parameters<typeof rudeServer>[0], string][] = [
+  const rude: [string, Parameters<typeof startFakeServer>[0], string][] = [
     ['hangs up at once', (socket) => socket.destroy(), 'closed'],
     ['says nothing', () => {}, 'timeout'],
     ['talks HTTP', (socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n'), 'malformed'],
@@ -51,14 +51,14 @@ describe('connecting', () => {
   for (const [what, serve, code] of rude) {
     test(`to a server that ${what} fails as ${code}, and hangs up`, async () => {
       const timeoutMs = code === 'timeout' ? 200 : 10_000
-      await using server = await rudeServer((socket) => serve(socket.resume()))
+      await using server = await startFakeServer((socket) => serve(socket.resume()))
       await assert.rejects(connectSerf({ port: server.port, timeoutMs }), { code })
       await eventually(() => assert.equal(server.sockets.size, 0))
     })
   }
 
   test('ends when its signal does, and leaves no listener on it', async () => {
-    await using server = await rudeServer(() => {})
+    await using server = await startFakeServer(() => {})
     const stopped = new AbortController()
     const connecting = connectSerf({ port: server.port, signal: stopped.signal })
     await eventually(() => assert.equal(server.sockets.size, 1))
@@ -74,7 +74,7 @@ describe('connecting', () => {
 describe('a command', () => {
   test('that is not answered in time fails alone, and its late answer goes to nobody', async () => {
     const late: (() => void)[] = []
-    await using server = await almostSerf(({ command, seq }, socket) => {
+    await using server = await startFakeSerf(({ command, seq }, socket) => {
       const joined = reply(seq, { body: { Num: 7 } })
       if (command === 'join') late.push(() => socket.write(joined))
       else socket.write(reply(seq, { body: { serf: { name: 'x' } } }))
@@ -90,7 +90,7 @@ describe('a command', () => {
 
   test('gets its own answer when many come in another order', async () => {
     const waiting: (() => void)[] = []
-    await using server = await almostSerf(({ seq, body }, socket) => {
+    await using server = await startFakeSerf(({ seq, body }, socket) => {
       const Num = (body as { Existing: string[] }).Existing.length
       waiting.push(() => socket.write(reply(seq, { body: { Num } })))
       if (waiting.length === 20) for (const write of waiting.reverse()) write()
@@ -102,7 +102,7 @@ describe('a command', () => {
   })
 
   test('to a Serf that owes 64 answers closes the connection', async () => {
-    await using server = await almostSerf(() => {})
+    await using server = await startFakeSerf(() => {})
     const serf = await connectSerf({ port: server.port })
     const joins = Array.from({ length: 70 }, () => serf.join(['a'], { timeoutMs: 20 }))
     const all = await Promise.allSettled(joins)
@@ -111,7 +111,7 @@ describe('a command', () => {
   })
 
   test('that Serf refuses says why in one line, and the connection goes on', async () => {
-    await using server = await almostSerf(({ seq }, socket) =>
+    await using server = await startFakeSerf(({ seq }, socket) =>
       socket.write(reply(seq, { error: '1 error\n\t* no \u001b[31mway\n\n', body: { Num: 0 } })),
     )
     using serf = await connectSerf({ port: server.port })
@@ -126,7 +126,7 @@ describe('a command', () => {
   })
 
   test('that Serf wants a key for closes the connection, since its body was not read', async () => {
-    await using server = await almostSerf(({ seq }, socket) =>
+    await using server = await startFakeSerf(({ seq }, socket) =>
       socket.write(reply(seq, { error: 'Authentication required' })),
     )
     const serf = await connectSerf({ port: server.port })
@@ -148,7 +148,7 @@ describe('a command', () => {
       NumErr: 1,
       NumResp: 1,
     }
-    await using server = await almostSerf(({ seq }, socket) =>
+    await using server = await startFakeSerf(({ seq }, socket) =>
       socket.write(reply(seq, { error: '1/2 nodes reported failure', body })),
     )
     using serf = await connectSerf({ port: server.port })
@@ -169,7 +169,9 @@ describe('a command', () => {
   ]
   for (const [what, body] of malformed) {
     test(`whose answer holds ${what} fails as malformed, and the connection closes`, async () => {
-      await using server = await almostSerf(({ seq }, socket) => socket.write(reply(seq, { body })))
+      await using server = await startFakeSerf(({ seq }, socket) =>
+        socket.write(reply(seq, { body })),
+      )
       const serf = await connectSerf({ port: server.port })
       await assert.rejects(serf.members(), { code: 'malformed', message: /^serf members: / })
       assert.equal((await serf.closed)?.code, 'malformed')
@@ -177,7 +179,7 @@ describe('a command', () => {
   }
 
   test('under way when the connection is lost fails as closed, and so does each later one', async () => {
-    await using server = await almostSerf((_, socket) => socket.destroy())
+    await using server = await startFakeSerf((_, socket) => socket.destroy())
     const serf = await connectSerf({ port: server.port })
     await assert.rejects(serf.members(), { code: 'closed', retryable: true })
     await assert.rejects(serf.members(), { code: 'closed' })
@@ -185,7 +187,7 @@ describe('a command', () => {
   })
 
   test('of filters that makes Serf hang up names the likely cause', async () => {
-    await using server = await almostSerf((_, socket) => socket.end())
+    await using server = await startFakeSerf((_, socket) => socket.end())
     const serf = await connectSerf({ port: server.port })
     await assert.rejects(serf.membersFiltered({ name: '(' }), {
       code: 'closed',
@@ -195,7 +197,7 @@ describe('a command', () => {
   })
 
   test('under way when we close fails as closed, and `closed` has no reason', async () => {
-    await using server = await almostSerf(() => {})
+    await using server = await startFakeSerf(() => {})
     const { signal } = new AbortController()
     const serf = await connectSerf({ port: server.port, signal })
     const waiting = assert.rejects(serf.members(), { code: 'closed' })
@@ -208,7 +210,7 @@ describe('a command', () => {
 })
 
 test('every answer may come byte by byte', async () => {
-  await using server = await almostSerf(async ({ seq }, socket) => {
+  await using server = await startFakeSerf(async ({ seq }, socket) => {
     const bytes = reply(seq, { error: '', body: { serf: { name: 'x'.repeat(40) } } })
     for (const byte of bytes) {
       if (!socket.write(Buffer.of(byte))) await once(socket, 'drain')

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test'
 import { pause } from '../../src/lib/wait.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 import { eventually } from '../support/eventually.ts'
-import { almostSerf, reply } from './rude-server.ts'
+import { reply, startFakeSerf } from './rude-server.ts'
 
 const member = { type: 'user', name: 'n', ltime: 1, payload: new Uint8Array(0), coalesce: false }
 const record = { Event: 'user', LTime: 1, Name: 'n', Payload: null, Coalesce: false }
@@ -13,7 +13,7 @@ const record = { Event: 'user', LTime: 1, Name: 'n', Payload: null, Coalesce: fa
 const streaming = async (
   feed: (write: (...bodies: unknown[]) => void, end: () => void) => unknown,
 ) => {
-  const server = await almostSerf(({ command, seq }, socket) => {
+  const server = await startFakeSerf(({ command, seq }, socket) => {
     socket.write(reply(seq, { body: command === 'stats' ? {} : undefined }))
     if (command === 'stream') {
       feed(
@@ -96,7 +96,7 @@ describe('a stream', () => {
   })
 
   test('that Serf refuses throws so, from `ready` and from the loop', async () => {
-    await using server = await almostSerf(({ seq }, socket) =>
+    await using server = await startFakeSerf(({ seq }, socket) =>
       socket.write(reply(seq, { error: 'Invalid event filter' })),
     )
     using serf = await connectSerf({ port: server.port })
@@ -109,7 +109,7 @@ describe('a stream', () => {
   test('that Serf does not accept in time throws, and is stopped if it is accepted later', async (t) => {
     const seen: string[] = []
     let accept = () => {}
-    await using server = await almostSerf(({ command, seq }, socket) => {
+    await using server = await startFakeSerf(({ command, seq }, socket) => {
       seen.push(command)
       if (command === 'stop') socket.write(reply(seq))
       else accept = () => socket.write(reply(seq))
@@ -127,7 +127,7 @@ describe('a stream', () => {
 
 describe('a query', () => {
   test('whose end never comes fails after its own time and the ordinary one', async (t) => {
-    await using server = await almostSerf(({ seq }, socket) => socket.write(reply(seq)))
+    await using server = await startFakeSerf(({ seq }, socket) => socket.write(reply(seq)))
     using serf = await connectSerf({ port: server.port })
     t.mock.timers.enable({ apis: ['setTimeout'] })
     let isOver = false
@@ -145,7 +145,7 @@ describe('a query', () => {
 
   test('leaves out the records from nobody that Serf may send at the deadline', async () => {
     const nobody = { Type: 'response', From: '', Payload: null }
-    await using server = await almostSerf(({ seq }, socket) => {
+    await using server = await startFakeSerf(({ seq }, socket) => {
       const noise = Buffer.concat(Array(5_000).fill(reply(seq, { body: nobody })))
       const done = reply(seq, { body: { ...nobody, Type: 'done' } })
       socket.write(Buffer.concat([reply(seq), noise, done]))
@@ -158,7 +158,7 @@ describe('a query', () => {
 
   test('that is left does not hold up the connection, nor does its end', async () => {
     const answer = { Type: 'response', From: 'a', Payload: Uint8Array.of(1) }
-    await using server = await almostSerf(async ({ command, seq }, socket) => {
+    await using server = await startFakeSerf(async ({ command, seq }, socket) => {
       if (command === 'stats') return socket.write(reply(seq, { body: {} }))
       socket.write(Buffer.concat([reply(seq), reply(seq, { body: answer })]))
       await pause(20)

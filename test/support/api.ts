@@ -9,10 +9,10 @@ export const API_TOOLS = 'serfnode-test-api-tools'
 export const buildApiTools = (): Promise<void> =>
   buildTools(API_TOOLS, resolve(import.meta.dirname, 'api-tools'))
 
-export type Curled = { status: number; text: string }
+export type HttpResult = { status: number; text: string }
 
 /** What curl says in a container; status 0: it reached nobody. */
-export const curl = async (container: string, ...args: string[]): Promise<Curled> => {
+export const curl = async (container: string, ...args: string[]): Promise<HttpResult> => {
   const all = ['exec', container, 'curl', '-s', '-w', '\n%{http_code}', ...args]
   const { stdout } = await tryDocker(all)
   const at = stdout.lastIndexOf('\n')
@@ -20,7 +20,7 @@ export const curl = async (container: string, ...args: string[]): Promise<Curled
 }
 
 /** Waits until the agent of a node sees so many live members, too: it may be a moment behind its serf. */
-export const untilSeen = (node: string, count: number): Promise<void> =>
+export const untilAgentSees = (node: string, count: number): Promise<void> =>
   eventually(
     async () => {
       const { members } = JSON.parse((await control(node, '/v1/members')).text)
@@ -44,7 +44,7 @@ export const control = async (
   node: string,
   path: string,
   { method = 'GET', body }: { method?: string; body?: object } = {},
-): Promise<Curled> => {
+): Promise<HttpResult> => {
   const args = [path, method, ...(body ? [JSON.stringify(body)] : [])]
   const stdout = await docker('exec', node, 'node', '-e', CALL, ...args)
   const at = stdout.lastIndexOf('\n')

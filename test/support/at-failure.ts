@@ -22,7 +22,7 @@ const print = async (when: string): Promise<void> => {
  * Prints what `look` finds each time a test of this file fails, while the things of the test are still
  * there. Returns what to call before these are removed: a set-up that failed has no test to tell of it.
  */
-export const lookAtFailure = (look: Look): (() => Promise<void>) => {
+export const printOnFailure = (look: Look): (() => Promise<void>) => {
   looks.add(look)
   return async () => {
     const printed = ended === 0 ? print('before the first test had ended') : undefined

@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { addressOf, type TestCluster } from './cluster.ts'
+import { containerAddress, type TestCluster } from './cluster.ts'
 import { docker, TEST_LABEL } from './docker.ts'
 import { IMAGE } from './images.ts'
 import { inside } from './inside.ts'
 
-export type BareMember = {
+export type PlainSerfMember = {
   /** Serf's member name, unchecked. */
   member: string
   tags?: Record<string, string>
@@ -17,13 +17,13 @@ export type BareMember = {
  * Plain serfs in one container, with the key of the node `of` and nothing of ours: strangers that
  * became members, or somebody who only listens. Gives the container's name.
  */
-export const startBareSerfs = async (
+export const startPlainSerfs = async (
   cluster: TestCluster,
   name: string,
-  { of, members }: { of: string; members: readonly BareMember[] },
+  { of, members }: { of: string; members: readonly PlainSerfMember[] },
 ): Promise<string> => {
   const [encrypt_key] = JSON.parse(await inside(of, 'serfnode', 'keys', 'export'))
-  const seed = `${await addressOf(of)}:7946`
+  const seed = `${await containerAddress(of)}:7946`
   const folder = join(cluster.folder, name)
   mkdirSync(folder)
   for (const [at, { member, tags = {}, handlers = {} }] of members.entries()) {

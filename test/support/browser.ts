@@ -27,8 +27,8 @@ export const openBrowser = async (pid?: number) => {
 
 export type Browser = Awaited<ReturnType<typeof openBrowser>>
 
-export const regionOf = (page: Page, name: string) => page.getByRole('region', { name }).first()
+export const findRegion = (page: Page, name: string) => page.getByRole('region', { name }).first()
 
 /** What a person reads in a part of the page, in one line. */
-export const textOf = (page: Page, name: string) => async (): Promise<string> =>
-  (await regionOf(page, name).innerText()).replace(/\s+/g, ' ').trim()
+export const regionText = (page: Page, name: string) => async (): Promise<string> =>
+  (await findRegion(page, name).innerText()).replace(/\s+/g, ' ').trim()

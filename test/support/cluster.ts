@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { lookAtFailure } from './at-failure.ts'
-import { docker, logsOf, sweep, TEST_LABEL, TEST_PREFIX, tryDocker } from './docker.ts'
+import { printOnFailure } from './at-failure.ts'
+import { clusterLogs, docker, sweep, TEST_LABEL, TEST_PREFIX, tryDocker } from './docker.ts'
 import { eventually } from './eventually.ts'
 import { IMAGE, SOCKET, TIME_TO_STOP } from './images.ts'
 import { inside, tryInside } from './inside.ts'
 
-export type NodeOptions = {
+export type TestNodeOptions = {
   role?: string
   peer?: string
   /** Text of serfnode.yml, mounted read-only. */
@@ -28,10 +28,10 @@ export const testCluster = (name: string) => {
   const cluster = `${TEST_PREFIX}${name}`
   sweep(cluster)
   const folder = mkdtempSync(join(tmpdir(), `${cluster}-`))
-  const endLook = lookAtFailure(() => logsOf(cluster))
+  const endLook = printOnFailure(() => clusterLogs(cluster))
   let files = 0
 
-  const runArgs = (node: string, options: NodeOptions): string[] => {
+  const runArgs = (node: string, options: TestNodeOptions): string[] => {
     const env: Record<string, string> = { SERFNODE_CLUSTER: cluster, ...options.env }
     if (options.role !== undefined) env['ROLE'] = options.role
     if (options.peer !== undefined) env['PEER'] = options.peer
@@ -54,12 +54,12 @@ export const testCluster = (name: string) => {
     container: (node: string): string => `${cluster}-${node}`,
     /** The container name of a node's child. */
     child: (node: string, child: string): string => `${child}_app_${cluster}-${node}`,
-    start: async (node: string, options: NodeOptions = {}): Promise<string> => {
+    start: async (node: string, options: TestNodeOptions = {}): Promise<string> => {
       await docker('run', '-d', ...runArgs(node, options))
       return `${cluster}-${node}`
     },
     /** In the foreground, for nodes that end by themselves. */
-    runToEnd: (node: string, options: NodeOptions = {}) =>
+    runToEnd: (node: string, options: TestNodeOptions = {}) =>
       tryDocker(['run', '--rm', ...runArgs(node, options)]),
     [Symbol.dispose]: (): void => {
       void endLook()
@@ -96,7 +96,10 @@ export const untilMembers = (node: string, count: number) =>
  * What a name resolves to in a container, by its libc; undefined when the hosts file does not know
  * it: libc would go on to ask DNS, which has nothing to say about us and may take 10 s to say so.
  */
-export const resolved = async (container: string, name: string): Promise<string | undefined> => {
+export const resolveFromHostsFile = async (
+  container: string,
+  name: string,
+): Promise<string | undefined> => {
   const { code, stdout } = await tryInside(container, 'getent', '-s', 'files', 'hosts', name)
   return code === 0 ? stdout.split(/\s+/)[0] : undefined
 }
@@ -104,16 +107,16 @@ export const resolved = async (container: string, name: string): Promise<string 
 export const untilResolved = (container: string, name: string, address: string | undefined) =>
   eventually(
     async () => {
-      const found = await resolved(container, name)
+      const found = await resolveFromHostsFile(container, name)
       if (found !== address) throw new Error(`${name} is ${found ?? 'unknown'} in ${container}`)
     },
     { every: 100 },
   )
 
-export const addressOf = (node: string): Promise<string> =>
+export const containerAddress = (node: string): Promise<string> =>
   docker('inspect', '-f', '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}', node)
 
-export const stateOf = async (container: string): Promise<string> => {
+export const containerState = async (container: string): Promise<string> => {
   const { code, stdout } = await tryDocker(['inspect', '-f', '{{.State.Status}}', container])
   return code === 0 ? stdout.trim() : 'absent'
 }
@@ -121,7 +124,7 @@ export const stateOf = async (container: string): Promise<string> => {
 export const untilState = (container: string, state: string) =>
   eventually(
     async () => {
-      const found = await stateOf(container)
+      const found = await containerState(container)
       if (found !== state) throw new Error(`${container} is ${found}`)
     },
     { every: 100 },

@@ -9,10 +9,10 @@ export const DNS_TOOLS = 'serfnode-test-dns-tools'
 export const buildDnsTools = (): Promise<void> =>
   buildTools(DNS_TOOLS, resolve(import.meta.dirname, 'dns-tools'))
 
-export type Dug = { status: string; answers: string[]; text: string }
+export type DigResult = { status: string; answers: string[]; text: string }
 
 /** What dig says in a container: the status, and the answers as `TTL TYPE DATA` in their order. */
-export const dig = async (container: string, ...query: string[]): Promise<Dug> => {
+export const dig = async (container: string, ...query: string[]): Promise<DigResult> => {
   const options = ['+tries=1', '+time=30', '+noall', '+comments', '+answer', '+authority']
   const { stdout: text } = await tryDocker(['exec', container, 'dig', ...options, ...query])
   const section = text.split('ANSWER SECTION:\n')[1]?.split('\n\n')[0] ?? ''
@@ -29,7 +29,7 @@ export const dig = async (container: string, ...query: string[]): Promise<Dug> =
 }
 
 /** The data of the answers, in the order of their letters. */
-export const dug = async (container: string, ...query: string[]): Promise<string[]> =>
+export const digAnswers = async (container: string, ...query: string[]): Promise<string[]> =>
   (await dig(container, ...query)).answers
     .map((answer) => answer.split(' ').slice(2).join(' '))
     .sort()
@@ -37,7 +37,7 @@ export const dug = async (container: string, ...query: string[]): Promise<string
 export type Resolver = 'glibc' | 'musl' | 'getent'
 
 /** The addresses that a C library finds (glibc's `getent` in any child), in the order of their letters; none when it finds none. */
-export const looked = async (
+export const lookUp = async (
   container: string,
   libc: Resolver,
   name: string,
@@ -48,7 +48,7 @@ export const looked = async (
   return [...new Set(found.filter(Boolean))].sort()
 }
 
-export type Lookups = {
+export type LookupStats = {
   lookups: number
   failures: number
   /** The last one. */
@@ -63,12 +63,12 @@ export const lookUpFor = async (
   libc: 'glibc' | 'musl',
   name: string,
   { ms, pauseMs }: { ms: number; pauseMs: number },
-): Promise<Lookups> => {
+): Promise<LookupStats> => {
   const command = [`lookup-${libc}`, name, `${ms}`, `${pauseMs}`]
   return JSON.parse(await docker('exec', container, ...command))
 }
 
-export const untilLooked = (
+export const untilLookup = (
   container: string,
   libc: Resolver,
   name: string,
@@ -76,7 +76,7 @@ export const untilLooked = (
 ) =>
   eventually(
     async () => {
-      const found = await looked(container, libc, name)
+      const found = await lookUp(container, libc, name)
       const wanted = [...addresses].sort()
       if (found.join() !== wanted.join()) {
         throw new Error(`${name} is at ${found.join(', ') || 'nowhere'} in ${container}`)

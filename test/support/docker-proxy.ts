@@ -10,7 +10,7 @@ import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { deferred } from '../../src/lib/deferred.ts'
 
-export type Fault =
+export type ProxyFault =
   /** The engine is asked only after `ms`. */
   | { type: 'delay'; ms: number }
   /** Answered in the engine's place. */
@@ -24,11 +24,11 @@ export type Fault =
   /** The engine does what was asked, but the connection is cut before the answer. */
   | { type: 'lose-answer' }
 
-export type Rule = {
+export type FaultRule = {
   method?: string
   /** Against path and query without the version: `/containers/json?all=true`. */
   path: RegExp
-  fault: Fault
+  fault: ProxyFault
   /** How many requests it meets; absent: all. */
   times?: number
 }
@@ -38,7 +38,7 @@ export type DockerProxy = {
   /** Every request so far, faulty ones too: `GET /containers/json?all=true`. */
   seen: string[]
   /** Rules are tried in order, the first that fits counts; returns what takes it back. */
-  fault(rule: Rule): () => void
+  fault(rule: FaultRule): () => void
   /** No faults any more; who hangs goes on hanging. */
   heal(): void
   /** Cuts all connections that are open now, event streams for example. */
@@ -59,9 +59,9 @@ export const startDockerProxy = async ({
 }): Promise<DockerProxy> => {
   const sockets = new Set<Duplex>()
   const seen: string[] = []
-  let rules: Rule[] = []
+  let rules: FaultRule[] = []
 
-  const faultOf = (request: IncomingMessage): Fault | undefined => {
+  const faultOf = (request: IncomingMessage): ProxyFault | undefined => {
     const path = (request.url ?? '').replace(/^\/v[\d.]+/, '')
     seen.push(`${request.method} ${path}`)
     const rule = rules.find(
@@ -131,7 +131,7 @@ export const startDockerProxy = async ({
   }
 }
 
-const afterDelay = (fault: Fault | undefined, go: () => void): void => {
+const afterDelay = (fault: ProxyFault | undefined, go: () => void): void => {
   if (fault?.type === 'delay') setTimeout(go, fault.ms)
   else go()
 }
@@ -159,7 +159,7 @@ const forward = (
   request: IncomingMessage,
   response: ServerResponse,
   upstream: string,
-  fault: Fault | undefined,
+  fault: ProxyFault | undefined,
 ): void => {
   const onward = httpRequest(optionsOf(request, upstream))
   onward.on('error', () => request.socket.destroy())
@@ -188,7 +188,7 @@ const tunnel = (
   client: Socket,
   head: Buffer,
   upstream: string,
-  fault: Fault | undefined,
+  fault: ProxyFault | undefined,
 ): void => {
   const engine = connect({ path: upstream, allowHalfOpen: true })
   engine.on('error', () => client.destroy())

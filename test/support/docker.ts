@@ -1,10 +1,10 @@
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import { PATIENCE_MS } from './eventually.ts'
 
-export type Ran = { code: number; stdout: string; stderr: string }
+export type ExecResult = { code: number; stdout: string; stderr: string }
 
 /** Runs the docker command as a user would; never rejects, so that a test can look at failures. */
-export const tryDocker = (args: readonly string[], timeoutMs = 300_000): Promise<Ran> =>
+export const tryDocker = (args: readonly string[], timeoutMs = 300_000): Promise<ExecResult> =>
   new Promise((resolve) => {
     const options = { timeout: timeoutMs, maxBuffer: 16 * 1024 * 1024 }
     execFile('docker', [...args], options, (error, stdout, stderr) => {
@@ -54,7 +54,7 @@ export const sweep = (cluster?: string): void => {
 const LOG_LINES = 40
 
 /** The end of what the containers of a test have logged, its nodes and their children. */
-export const logsOf = (cluster: string): string =>
+export const clusterLogs = (cluster: string): string =>
   containersOf(cluster)
     .map((id) => {
       const format = '{{.Name}} ({{.State.Status}}, exit code {{.State.ExitCode}})'

@@ -3,7 +3,7 @@ import { eventually } from './eventually.ts'
 import { inside } from './inside.ts'
 
 /** The history of a node, as its own command tells it. */
-export const eventsOf = async (node: string): Promise<EventRecord[]> => {
+export const eventHistory = async (node: string): Promise<EventRecord[]> => {
   const text = await inside(node, 'serfnode', 'events', '--json')
   return text
     .split('\n')
@@ -12,13 +12,13 @@ export const eventsOf = async (node: string): Promise<EventRecord[]> => {
 }
 
 /** Waits until the node has heard an event for which `test` holds, and gives all that it heard. */
-export const untilHeard = (
+export const untilEvent = (
   node: string,
   test: (record: EventRecord) => boolean,
 ): Promise<EventRecord[]> =>
   eventually(
     async () => {
-      const records = await eventsOf(node)
+      const records = await eventHistory(node)
       if (records.some(test)) return records
       throw new Error(`${node} heard ${JSON.stringify(records.slice(-5))}`)
     },
@@ -26,7 +26,7 @@ export const untilHeard = (
   )
 
 /** A query asked by the node's own command, as its --json tells it; it has 45 s. */
-export const queryIn = async (
+export const runQuery = async (
   node: string,
   ...args: string[]
 ): Promise<{

@@ -14,10 +14,10 @@ export const handlerFiles = (folder: string, files: Readonly<Record<string, stri
   return ['-v', `${dir}:/handlers:ro`]
 }
 
-export type Process = { pid: string; uid: number; command: string; rssKb: number }
+export type HandlerProcessInfo = { pid: string; uid: number; command: string; rssKb: number }
 
 /** The processes in a node that run under a handler's uid. */
-export const handlerProcesses = async (node: string): Promise<Process[]> => {
+export const handlerProcesses = async (node: string): Promise<HandlerProcessInfo[]> => {
   const script = `for p in /proc/[0-9]*; do
     uid=$(stat -c %u $p 2>/dev/null) && [ "$uid" -ge 60100 ] || continue
     rss=$(sed -n 's/^VmRSS:[^0-9]*\\([0-9]*\\).*/\\1/p' $p/status)

@@ -15,7 +15,7 @@ const upSince = async (docker: RunDocker, container: string): Promise<number> =>
 }
 
 /** Waits until nodes that have just started hear all that is raised; `docker` of their host. */
-export const untilHearing = async (
+export const untilReceivingEvents = async (
   docker: RunDocker,
   containers: readonly string[],
 ): Promise<void> => {

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { connectDocker, type Docker } from '../../src/docker/client.ts'
 import type { ContainerInspect } from '../../src/docker/container-types.ts'
-import { type Ran, tryDocker } from './docker.ts'
+import { type ExecResult, tryDocker } from './docker.ts'
 
 const NAMESPACES = ['--mount', '--uts', '--ipc', '--net', '--pid', '--root', '--wd']
 /** For a program, as `docker exec` has it here; and for a call to the engine. */
@@ -18,7 +18,7 @@ const isNode = ({ Config, State }: ContainerInspect): boolean =>
  * The command line that runs a program in a node as `docker exec` would, but at a tenth of the cost, since
  * the engine takes no part. Undefined when the container is no node that runs.
  */
-export const intoNode = async (
+export const enterNodeCommand = async (
   engine: Pick<Docker, 'inspectContainer'>,
   container: string,
 ): Promise<string[] | undefined> => {
@@ -34,8 +34,8 @@ const engine = connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: EN
 const mayEnter = (): boolean => process.getuid?.() === 0 && process.env['DOCKER_HOST'] === undefined
 
 /** Runs a program in a container; never rejects, so that a test can look at failures. */
-export const tryInside = async (container: string, ...command: string[]): Promise<Ran> => {
-  const into = mayEnter() ? await intoNode(engine, container) : undefined
+export const tryInside = async (container: string, ...command: string[]): Promise<ExecResult> => {
+  const into = mayEnter() ? await enterNodeCommand(engine, container) : undefined
   if (!into) return tryDocker(['exec', container, ...command])
   const [program = '', ...args] = [...into, ...command]
   const options = { timeout: DEADLINE_MS, maxBuffer: 16 * 1024 * 1024 }

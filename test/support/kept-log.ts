@@ -1,7 +1,7 @@
 import type { Logger } from '../../src/lib/log.ts'
 
 /** A log that keeps what was said, for tests that assert on it. */
-export const keptLog = (): Logger & {
+export const recordingLogger = (): Logger & {
   lines: { level: string; facts: object; message: string }[]
 } => {
   const lines: { level: string; facts: object; message: string }[] = []

@@ -2,7 +2,7 @@
  * The network of services, if it was left on an engine; else ''. Call it once, since it tries to remove it.
  * An empty one that the engine refuses to remove does not count: nobody can (docs/engines.md).
  */
-export const leftNetwork = async (docker: (...args: string[]) => Promise<string>) => {
+export const leftoverNetwork = async (docker: (...args: string[]) => Promise<string>) => {
   const id = await docker('network', 'ls', '-q', '--filter', 'name=^serfnode$')
   if (id === '' || (await docker('network', 'inspect', '-f', '{{len .Containers}}', id)) !== '0') {
     return id

@@ -1,5 +1,5 @@
 /** What came of many requests to one address. */
-export type Answers = {
+export type RequestTally = {
   /** How often each text was the answer. */
   answers: Record<string, number>
   /** How often each error came instead, by its code. */
@@ -34,5 +34,5 @@ export const manyRequests = async (
   inside: (...command: string[]) => Promise<string>,
   url: string,
   { count, atOnce = 4 }: { count: number; atOnce?: number },
-): Promise<Answers> =>
-  JSON.parse(await inside('node', '-e', SCRIPT, url, `${count}`, `${atOnce}`)) as Answers
+): Promise<RequestTally> =>
+  JSON.parse(await inside('node', '-e', SCRIPT, url, `${count}`, `${atOnce}`)) as RequestTally

@@ -1,19 +1,19 @@
-import type { ChildStatus } from '../../src/children/status.ts'
+import type { TaskStatus } from '../../src/children/status.ts'
 import { docker, tryDocker } from './docker.ts'
 import { eventually } from './eventually.ts'
 import { inside, tryInside } from './inside.ts'
 
 /** What a node says, both streams; a node that was removed says nothing. */
-export const logOf = async (node: string): Promise<string> => {
+export const readLog = async (node: string): Promise<string> => {
   const { stdout, stderr } = await tryDocker(['logs', node])
   return stdout + stderr
 }
 
 /** Waits until the node has said it, and gives all that it has said. */
-export const untilSaid = (node: string, what: RegExp): Promise<string> =>
+export const untilLogged = (node: string, what: RegExp): Promise<string> =>
   eventually(
     async () => {
-      const log = await logOf(node)
+      const log = await readLog(node)
       if (!what.test(log)) throw new Error(`${node} has not said ${what}:\n${log}`)
       return log
     },
@@ -24,8 +24,8 @@ export const untilSaid = (node: string, what: RegExp): Promise<string> =>
  * Waits until the agent of a node follows its serf anew after `deed`, which ends one of them. What is
  * raised before, nobody there hears.
  */
-export const untilBack = async (node: string, deed: () => Promise<void>): Promise<void> => {
-  const timesUp = async () => timesSaid(await logOf(node), /serf is up/)
+export const untilReconnected = async (node: string, deed: () => Promise<void>): Promise<void> => {
+  const timesUp = async () => countLines(await readLog(node), /serf is up/)
   const before = await timesUp()
   await deed()
   await eventually(async () => {
@@ -34,16 +34,16 @@ export const untilBack = async (node: string, deed: () => Promise<void>): Promis
 }
 
 /** How many lines of the log match. */
-export const timesSaid = (log: string, what: RegExp): number =>
+export const countLines = (log: string, what: RegExp): number =>
   log.split('\n').filter((line) => what.test(line)).length
 
 /** A container that has just been restarted still has the status of its last life, but no supervisor. */
 const STATUS = 's6-svok /run/service/agent && cat /run/serfnode/status.json'
 
 /** A child as the node's status tells it. */
-export const childStatusOf = async (node: string, child: string): Promise<ChildStatus> => {
+export const readChildStatus = async (node: string, child: string): Promise<TaskStatus> => {
   const status = JSON.parse(await inside(node, 'sh', '-c', STATUS))
-  const found = status.children.find(({ name }: ChildStatus) => name === child)
+  const found = status.children.find(({ name }: TaskStatus) => name === child)
   if (!found) throw new Error(`${node} has no child ${child}`)
   return found
 }
@@ -51,13 +51,13 @@ export const childStatusOf = async (node: string, child: string): Promise<ChildS
 export const untilChild = (
   node: string,
   child: string,
-  expected: Partial<ChildStatus>,
-): Promise<ChildStatus> =>
+  expected: Partial<TaskStatus>,
+): Promise<TaskStatus> =>
   eventually(
     async () => {
-      const found = await childStatusOf(node, child)
+      const found = await readChildStatus(node, child)
       for (const [key, value] of Object.entries(expected)) {
-        if (JSON.stringify(found[key as keyof ChildStatus]) !== JSON.stringify(value)) {
+        if (JSON.stringify(found[key as keyof TaskStatus]) !== JSON.stringify(value)) {
           throw new Error(`wanted ${key} ${JSON.stringify(value)}, saw ${JSON.stringify(found)}`)
         }
       }
@@ -67,10 +67,10 @@ export const untilChild = (
   )
 
 /** What a node's supervisor keeps. */
-export type Service = 'agent' | 'serf' | 'dns' | 'dns-zone'
+export type NodeService = 'agent' | 'serf' | 'dns' | 'dns-zone'
 
 /** The pid, inside the node, of one of its services; throws while it is down. */
-export const servicePid = async (node: string, service: Service): Promise<string> => {
+export const servicePid = async (node: string, service: NodeService): Promise<string> => {
   const pid = await inside(node, 's6-svstat', '-o', 'pid', `/run/service/${service}`)
   if (!/^[1-9]\d*$/.test(pid)) throw new Error(`${service} of ${node} is down`)
   return pid
@@ -79,7 +79,7 @@ export const servicePid = async (node: string, service: Service): Promise<string
 /** Kills services with SIGKILL, all at once, and waits until their supervisor has them up again. */
 export const killServices = async (
   node: string,
-  ...services: readonly Service[]
+  ...services: readonly NodeService[]
 ): Promise<void> => {
   const before = await Promise.all(services.map((service) => servicePid(node, service)))
   await inside(node, 'sh', '-c', `kill -9 ${before.join(' ')}`)
@@ -95,14 +95,14 @@ export const hasPath = async (container: string, path: string): Promise<boolean>
   (await tryInside(container, 'test', '-e', path)).code === 0
 
 /** Names of the network interfaces in a container. */
-export const interfacesOf = async (container: string): Promise<string[]> => {
+export const listInterfaces = async (container: string): Promise<string[]> => {
   const table = await inside(container, 'cat', '/proc/net/dev')
   return table.split('\n').flatMap((line) => /^\s*([\w@]+):/.exec(line)?.[1] ?? [])
 }
 
 /** What makes a container the same one that was never restarted. */
-export const lifeOf = (container: string): Promise<string> =>
+export const containerFingerprint = (container: string): Promise<string> =>
   docker('inspect', '-f', '{{.Id}} {{.State.Pid}} {{.State.StartedAt}}', container)
 
-export const idOf = (container: string): Promise<string> =>
+export const containerId = (container: string): Promise<string> =>
   docker('inspect', '-f', '{{.Id}}', container)

@@ -4,7 +4,7 @@ export const NODES = ['ipython1', 'ipython2', 'rabbit']
 export const CHILDREN = ['ipython_app_ipython1', 'ipython_app_ipython2', 'rabbitmq_app_rabbit']
 
 /** Containers with the demo's names, somebody's demo perhaps. */
-export const taken = async (): Promise<string[]> => {
+export const existingDemoContainers = async (): Promise<string[]> => {
   const filters = [...NODES, ...CHILDREN].flatMap((name) => ['--filter', `name=^/${name}$`])
   const names = await docker('ps', '-a', '--format', '{{.Names}}', ...filters)
   return names.split('\n').filter(Boolean).sort()

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CACHE, ROOT } from '../../scripts/setup/paths.ts'
-import { makeImage } from '../../src/cli/image/make-image.ts'
-import { fetchNodeRuntime, OWN_ARCH } from '../../src/cli/image/node-runtime.ts'
+import { buildBaseImage } from '../../src/cli/image/make-image.ts'
+import { fetchNodeRuntime, LOCAL_ARCH } from '../../src/cli/image/node-runtime.ts'
 import { connectDocker } from '../../src/docker/client.ts'
 import { BASE } from './images.ts'
 
@@ -29,10 +29,10 @@ export const makeReleasedImage = async (name: string): Promise<void> => {
     await mkdir(join(root, 'dist/page'))
     const signal = AbortSignal.timeout(STEP_MS)
     const control = { note: () => {}, signal }
-    const arch = OWN_ARCH
+    const arch = LOCAL_ARCH
     const node = await fetchNodeRuntime({ root, folder: CACHE, arch }, control)
     const docker = connectDocker({ socketPath: '/var/run/docker.sock' })
-    await makeImage(docker, { name, root, base: BASE, arch, node }, control)
+    await buildBaseImage(docker, { name, root, base: BASE, arch, node }, control)
   } finally {
     await rm(root, { recursive: true, force: true })
   }

@@ -3,7 +3,7 @@ import { eventually } from './eventually.ts'
 import { ROOT } from './readme.ts'
 
 /** A program that runs, and what it has printed so far. */
-export type Running = {
+export type RunningProgram = {
   said: () => string
   type: (keys: string) => void
   kill: () => void
@@ -11,11 +11,11 @@ export type Running = {
   ended: Promise<number>
 }
 
-export const begin = (
+export const startProgram = (
   command: string,
   args: string[],
   env: Record<string, string> = {},
-): Running => {
+): RunningProgram => {
   const options = { cwd: ROOT, env: { ...process.env, ...env } }
   const child = spawn(command, args, { ...options, stdio: ['pipe', 'pipe', 'pipe'] })
   let text = ''
@@ -37,10 +37,10 @@ export const begin = (
 }
 
 /** A line as typed at a terminal: with a pty of its own. */
-export const atTerminal = (line: string, env: Record<string, string> = {}): Running =>
-  begin('script', ['-qfec', line, '/dev/null'], env)
+export const atTerminal = (line: string, env: Record<string, string> = {}): RunningProgram =>
+  startProgram('script', ['-qfec', line, '/dev/null'], env)
 
-export const untilPrinted = (program: Running, what: RegExp): Promise<void> =>
+export const untilPrinted = (program: RunningProgram, what: RegExp): Promise<void> =>
   eventually(() => {
     if (!what.test(program.said())) throw new Error(`not ${what} but:\n${program.said()}`)
   })

@@ -1,8 +1,8 @@
 import { createSerfSession, type SerfSessionOptions } from '../../src/agent/serf-session.ts'
-import { keptLog } from './kept-log.ts'
+import { recordingLogger } from './kept-log.ts'
 
 /** A session of which one part at most is asked for more than to be there. */
-export const sessionOf = (
+export const createTestSession = (
   part: Pick<SerfSessionOptions, 'port' | 'signal'> & Partial<SerfSessionOptions>,
 ) =>
   createSerfSession({
@@ -20,16 +20,16 @@ export const sessionOf = (
     onLost: () => {},
     whoListens: async () => 'serf',
     killSerf: async () => {},
-    log: keptLog(),
+    log: recordingLogger(),
     ...part,
   })
 
 /** A session that runs until it is disposed of, and the names of what it hears. */
-export const runningSession = (part: Omit<Parameters<typeof sessionOf>[0], 'signal'>) => {
+export const runningSession = (part: Omit<Parameters<typeof createTestSession>[0], 'signal'>) => {
   const ended = new AbortController()
   const heard: string[] = []
   const onMessage: SerfSessionOptions['onMessage'] = ({ name }) => heard.push(name)
-  const session = sessionOf({ onMessage, ...part, signal: ended.signal })
+  const session = createTestSession({ onMessage, ...part, signal: ended.signal })
   const done = session.run()
   return {
     session,

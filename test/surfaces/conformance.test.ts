@@ -6,16 +6,16 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { createCatalog, type ListedMember } from '../../src/catalog/catalog.ts'
 import { isHostName } from '../../src/catalog/host-name.ts'
-import { dns } from '../../src/surfaces/dns/dns.ts'
+import { dnsOutput } from '../../src/surfaces/dns/dns.ts'
 import { nameServices } from '../../src/surfaces/dns/names.ts'
-import { renderNames } from '../../src/surfaces/dns/render.ts'
-import { files } from '../../src/surfaces/files/files.ts'
+import { renderDnsmasqHosts } from '../../src/surfaces/dns/render.ts'
+import { filesOutput } from '../../src/surfaces/files/files.ts'
 import { renderById, renderByRole } from '../../src/surfaces/files/render.ts'
-import { hosts } from '../../src/surfaces/hosts/hosts.ts'
+import { hostsOutput } from '../../src/surfaces/hosts/hosts.ts'
 import { renderHosts } from '../../src/surfaces/hosts/render.ts'
-import { createChance, HOSTILE, listed } from '../catalog/random.ts'
+import { createRandom, HOSTILE, listedMember } from '../catalog/random.ts'
 import { eventually } from '../support/eventually.ts'
-import { keepingLog } from './fake-catalog.ts'
+import { recordingLog } from './fake-catalog.ts'
 
 const BASE = '127.0.0.1 localhost\n'
 
@@ -23,12 +23,12 @@ type Entry = { id: string; service_ip: string; timestamp: string }
 
 describe('all surfaces', () => {
   test('say the same of every snapshot, whatever members come, go and send', () => {
-    const { below, pick, times } = createChance(9)
+    const { below, pick, times } = createRandom(9)
     const catalog = createCatalog({ self: 'web-1.000001' })
     let hostsText = BASE
     for (let round = 0; round < 500; round++) {
       const members: ListedMember[] = times(12, () =>
-        listed(1 + below(12), {
+        listedMember(1 + below(12), {
           status: pick(['alive', 'alive', 'alive', 'failed', 'left', 'leaving']),
           tags: {
             role: pick(['web', 'mysql', 'no_role', 'my role', pick(HOSTILE)]),
@@ -59,7 +59,7 @@ describe('all surfaces', () => {
       const shown = lines.map((line) => line.replace(/ .*\.node\.serf /, ' '))
       assert.deepEqual(shown.filter(Boolean).sort(), [...expected, BASE.trim()].sort())
 
-      const files = renderNames(nameServices(services).services)
+      const files = renderDnsmasqHosts(nameServices(services).services)
       const named = [...files.values()].join('').split('\n')
       for (const [role, list] of byRole.filter(([role]) => isHostName(role))) {
         const addressesOf = (name: string) =>
@@ -77,14 +77,14 @@ describe('all surfaces', () => {
     writeFileSync(path, BASE)
     const catalog = createCatalog({ self: 'web-1.000001' })
     const stop = new AbortController()
-    const { log } = keepingLog()
+    const { log } = recordingLog()
     // Nobody looks at the files by the clock here: one change must be enough for all.
     const context = { catalog, signal: stop.signal, log, checkMs: 60_000 }
     await mkdir(join(folder, 'dns', 'hosts'), { recursive: true })
     const running = [
-      hosts.run({ ...context, path }),
-      files.run({ ...context, folders: [folder] }),
-      dns.run({ ...context, folder: join(folder, 'dns') }),
+      hostsOutput.run({ ...context, path }),
+      filesOutput.run({ ...context, folders: [folder] }),
+      dnsOutput.run({ ...context, folder: join(folder, 'dns') }),
     ]
     t.after(async () => {
       stop.abort()
@@ -98,9 +98,9 @@ describe('all surfaces', () => {
       named().some(has),
     ]
     const member = (status: ListedMember['status']) =>
-      listed(1, { status, tags: { role: 'mysql' } })
+      listedMember(1, { status, tags: { role: 'mysql' } })
     for (const status of ['alive', 'failed', 'alive', 'left'] as const) {
-      catalog.apply([member(status), listed(2)])
+      catalog.apply([member(status), listedMember(2)])
       const shown = status === 'alive'
       await eventually(() => assert.deepEqual(seen(), [shown, shown, shown, shown]), {
         every: 5,

@@ -1,11 +1,11 @@
-import { readMember } from '../../src/catalog/member.ts'
+import { parseMember } from '../../src/catalog/member.ts'
 import type { NodeInfo } from '../../src/catalog/node-info.ts'
 import type { Logger } from '../../src/lib/log.ts'
-import type { ShownCatalog } from '../../src/surfaces/surface.ts'
-import { listed } from '../catalog/random.ts'
+import type { CatalogSource } from '../../src/surfaces/surface.ts'
+import { listedMember } from '../catalog/random.ts'
 
 export const service = (number: number, tags: Record<string, string> = {}): NodeInfo =>
-  readMember(listed(number, { tags })).service as NodeInfo
+  parseMember(listedMember(number, { tags })).service as NodeInfo
 
 /** A catalog that shows the services of one list after another; ends when told to. */
 export const fakeCatalog = (services: readonly NodeInfo[] = []) => {
@@ -13,7 +13,7 @@ export const fakeCatalog = (services: readonly NodeInfo[] = []) => {
   let wake = () => {}
   let ended = false
   let sights = 0
-  const catalog: ShownCatalog = {
+  const catalog: CatalogSource = {
     snapshot: () => {
       sights++
       return { services: current }
@@ -44,7 +44,7 @@ export const fakeCatalog = (services: readonly NodeInfo[] = []) => {
 }
 
 /** A log that keeps what it was told: `level message`, facts beside. */
-export const keepingLog = () => {
+export const recordingLog = () => {
   const lines: { line: string; facts: object }[] = []
   const keep = (level: string) => (facts: object, message: string) => {
     lines.push({ line: `${level} ${message}`, facts })

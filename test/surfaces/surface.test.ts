@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { type Deferred, deferred } from '../../src/lib/deferred.ts'
-import { keepShown } from '../../src/surfaces/surface.ts'
+import { runOutputLoop } from '../../src/surfaces/surface.ts'
 import { eventually } from '../support/eventually.ts'
-import { fakeCatalog, keepingLog } from './fake-catalog.ts'
+import { fakeCatalog, recordingLog } from './fake-catalog.ts'
 
 /** A surface whose writes last until the test lets them end. */
 const start = () => {
   const fake = fakeCatalog()
   const stop = new AbortController()
   const shows: Deferred<void>[] = []
-  const { log, lines } = keepingLog()
+  const { log, lines } = recordingLog()
   let returned = false
-  const done = keepShown(
+  const done = runOutputLoop(
     { catalog: fake.catalog, signal: stop.signal, log },
     {
       name: 'slow',
@@ -88,8 +88,8 @@ describe('keeping a surface shown', () => {
     const stop = new AbortController()
     stop.abort()
     const show = async () => assert.fail('shown')
-    const { log } = keepingLog()
-    await keepShown(
+    const { log } = recordingLog()
+    await runOutputLoop(
       { catalog: fakeCatalog().catalog, signal: stop.signal, log },
       { name: 'slow', checkMs: 60_000, show },
     )

@@ -1,27 +1,35 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { NodeInfo } from '../../src/catalog/node-info.ts'
-import { createFindWays, directOnly, meanwhile } from '../../src/ways/find-ways.ts'
-import { loopbackAddresses } from '../../src/ways/loopback.ts'
-import { lostPorts } from '../../src/ways/lost-ports.ts'
-import type { Place, Way } from '../../src/ways/way.ts'
+import {
+  createEndpointResolver,
+  endpointsUntilProxyUpdate,
+  endpointsWithoutProxy,
+} from '../../src/ways/find-ways.ts'
+import { assignVirtualAddresses } from '../../src/ways/loopback.ts'
+import { findUnreachablePorts } from '../../src/ways/lost-ports.ts'
+import type { Endpoint, MemberLocation } from '../../src/ways/way.ts'
 import { service } from '../surfaces/fake-catalog.ts'
 
-const findWays = (...args: Parameters<ReturnType<typeof createFindWays>>) =>
-  createFindWays()(...args)
+const findWays = (...args: Parameters<ReturnType<typeof createEndpointResolver>>) =>
+  createEndpointResolver()(...args)
 const db = (number: number, ports = '', role = 'db'): NodeInfo => {
   const ip = `10.0.0.${number}`
   return service(number, { role, ip, service: ip, timestamp: `${number}`, ports })
 }
-const placesOf = (services: NodeInfo[], place: Partial<Place>) =>
+const placesOf = (services: NodeInfo[], place: Partial<MemberLocation>) =>
   new Map(services.map(({ id }) => [id, { nodePorts: new Set(['7946']), ...place }]))
-const wayOf = (name: string, services: NodeInfo[], place: Partial<Place> = {}): Way => {
+const wayOf = (
+  name: string,
+  services: NodeInfo[],
+  place: Partial<MemberLocation> = {},
+): Endpoint => {
   const found = findWays(services, placesOf(services, place)).find((one) => one.name === name)
   assert.ok(found)
   return found
 }
-const targetsOf = (way: Way, port: number) =>
-  (way.ports.get(port) ?? way.targets).map((one) => `${one.ip}:${one.port ?? port}`)
+const targetsOf = (way: Endpoint, port: number) =>
+  (way.ports.get(port) ?? way.backends).map((one) => `${one.ip}:${one.port ?? port}`)
 
 describe('the way to a role', () => {
   test('is direct where each port has its own number', () => {
@@ -34,9 +42,9 @@ describe('the way to a role', () => {
     const three = [db(1), db(2), db(3)]
     const places = placesOf(three, { forwarder: 7840, isNamed: true })
     places.set(three[2]!.id, { nodePorts: new Set(), forwarder: 7840 })
-    const ways = findWays(three, places).filter(({ name }) => name.endsWith('.node.serf'))
+    const endpoints = findWays(three, places).filter(({ name }) => name.endsWith('.node.serf'))
     assert.deepEqual(
-      ways.map((way) => [way.name, ...targetsOf(way, 6379)]),
+      endpoints.map((way) => [way.name, ...targetsOf(way, 6379)]),
       three.slice(0, 2).map(({ name, serf_ip }) => [`${name}.node.serf`, `${serf_ip}:7840`]),
     )
   })
@@ -55,7 +63,7 @@ describe('the way to a role', () => {
   test('is also right for those who use the number that the host has', () => {
     for (const place of [{}, { near: '172.17.0.5' }, { forwarder: 7840 }]) {
       const way = wayOf('db', [db(1, '5432t15432')], place)
-      assert.deepEqual([way.isForwarded, ...targetsOf(way, 15432)], [true, '10.0.0.1:15432'])
+      assert.deepEqual([way.isProxied, ...targetsOf(way, 15432)], [true, '10.0.0.1:15432'])
     }
   })
 
@@ -82,10 +90,10 @@ describe('the way to a role', () => {
     assert.equal(wayOf('db', all).ip, '10.0.0.1')
     const way = wayOf('all.db', all)
     assert.deepEqual(
-      way.targets.map(({ ip }) => ip),
+      way.backends.map(({ ip }) => ip),
       ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
     )
-    assert.deepEqual([way.isForwarded, wayOf('all.db', [db(1)]).ip], [true, '10.0.0.1'])
+    assert.deepEqual([way.isProxied, wayOf('all.db', [db(1)]).ip], [true, '10.0.0.1'])
   })
 
   test('leads to the one that claims to lead, under a name that is there only then', () => {
@@ -103,32 +111,39 @@ describe('the way to a role', () => {
     const [alone, both] = [[db(1)], [db(1), db(2)]]
     const before = new Map(findWays(alone, placesOf(alone, {})).map((way) => [way.name, way]))
     const next = findWays(both, placesOf(both, {}))
-    const all = (ways: readonly Way[]) => ways.find(({ name }) => name === 'all.db')?.ip
+    const all = (endpoints: readonly Endpoint[]) =>
+      endpoints.find(({ name }) => name === 'all.db')?.ip
     assert.match(all(next) ?? '', /^127\.77\./)
-    assert.equal(all(meanwhile(next, before, both)), '10.0.0.1')
+    assert.equal(all(endpointsUntilProxyUpdate(next, before, both)), '10.0.0.1')
     const others = [db(2), db(3)]
-    assert.equal(all(meanwhile(findWays(others, placesOf(others, {})), before, others)), undefined)
+    assert.equal(
+      all(endpointsUntilProxyUpdate(findWays(others, placesOf(others, {})), before, others)),
+      undefined,
+    )
   })
 
   test('has no gap when it moves from a member that is reached directly to one that is not', () => {
     const [both, left] = [[db(1), db(2, '5432t32770')], [db(2, '5432t32770')]]
     const before = new Map(findWays(both, placesOf(both, {})).map((way) => [way.name, way]))
-    const [next] = meanwhile(findWays(left, placesOf(left, {})), before, left)
+    const [next] = endpointsUntilProxyUpdate(findWays(left, placesOf(left, {})), before, left)
     assert.deepEqual(
-      [before.get('db')?.isForwarded, next?.name, next?.isForwarded],
+      [before.get('db')?.isProxied, next?.name, next?.isProxied],
       [false, 'db', true],
     )
   })
 
   test('of a new role is not there before the name of all its members is', () => {
     const both = [db(1), db(2)]
-    assert.deepEqual(meanwhile(findWays(both, placesOf(both, {})), new Map(), both), [])
+    assert.deepEqual(
+      endpointsUntilProxyUpdate(findWays(both, placesOf(both, {})), new Map(), both),
+      [],
+    )
   })
 
   test('is the same object until something about it changes', () => {
     const [one, other] = [db(1), db(2, '', 'web')]
     const places = placesOf([one, other], {})
-    const find = createFindWays()
+    const find = createEndpointResolver()
     const before = find([one, other], places)
     assert.equal(find([one, other], new Map(places)), before)
     const after = find([one, db(2, '80t8080', 'web')], places)
@@ -156,20 +171,24 @@ describe('the way to a role', () => {
 
   test('leads to the address of the service where no forwarder runs, and to all members nowhere', () => {
     const all = [db(1, '5432t32770'), db(2)]
-    const ways = directOnly(all, findWays(all, placesOf(all, {})))
+    const endpoints = endpointsWithoutProxy(all, findWays(all, placesOf(all, {})))
     assert.deepEqual(
-      ways.map(({ name, ip }) => [name, ip]),
+      endpoints.map(({ name, ip }) => [name, ip]),
       [['db', '10.0.0.1']],
     )
   })
 })
 
 describe('ports to which a name does not lead', () => {
-  const problemOf = (ports: string, place: Partial<Place> = {}, forwards = true) => {
+  const problemOf = (ports: string, place: Partial<MemberLocation> = {}, forwards = true) => {
     const services = [db(1, ports)]
     const places = placesOf(services, place)
-    const ways = findWays(services, places)
-    return lostPorts(services, forwards ? ways : directOnly(services, ways), places).get('db')
+    const endpoints = findWays(services, places)
+    return findUnreachablePorts(
+      services,
+      forwards ? endpoints : endpointsWithoutProxy(services, endpoints),
+      places,
+    ).get('db')
   }
 
   test('are named with what to do', () => {
@@ -187,8 +206,8 @@ describe('ports to which a name does not lead', () => {
 
 test('each name has an address of its own, and keeps it whoever else comes', () => {
   const names = Array.from({ length: 500 }, (_, at) => `role-${at}`)
-  const all = loopbackAddresses(names)
+  const all = assignVirtualAddresses(names)
   assert.equal(new Set(all.values()).size, 500)
-  const moved = names.filter((name) => loopbackAddresses([name]).get(name) !== all.get(name))
+  const moved = names.filter((name) => assignVirtualAddresses([name]).get(name) !== all.get(name))
   assert.ok(moved.length <= 5, `${moved.length} moved`)
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createFindPlaces } from '../../src/ways/find-places.ts'
-import { createFindWays } from '../../src/ways/find-ways.ts'
+import { createMemberLocator } from '../../src/ways/find-places.ts'
+import { createEndpointResolver } from '../../src/ways/find-ways.ts'
 import { service } from '../surfaces/fake-catalog.ts'
 
 /** Members of the role web with the ports 80 and 9100; `out` is what the tag says. */
@@ -23,20 +23,20 @@ const waysOf = (outs: readonly string[]) => {
       told: { id: of.id, port: 7946, tags: Object.fromEntries(out === '' ? [] : [['out', out]]) },
     }
   })
-  const places = createFindPlaces()(
+  const places = createMemberLocator()(
     members.map(({ told }) => told),
     new Map(),
     { hasCertificate: false },
   )
-  const ways = createFindWays()(
+  const endpoints = createEndpointResolver()(
     members.map(({ of }) => of),
     places,
   )
   return (name: string, port: number): string[] => {
-    const way = ways.find((one) => one.name === name)
+    const way = endpoints.find((one) => one.name === name)
     assert.ok(way)
-    if (!way.isForwarded) return [way.ip]
-    return (way.ports.get(port) ?? way.targets).map(({ ip }) => ip)
+    if (!way.isProxied) return [way.ip]
+    return (way.ports.get(port) ?? way.backends).map(({ ip }) => ip)
   }
 }
 

@@ -2,12 +2,12 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { pause } from '../../../src/lib/wait.ts'
-import { type Docker, dockerLines } from '../../setup/docker.ts'
+import { type DockerCli, dockerLines } from '../../setup/docker.ts'
 import { MYSQL_NGINX } from '../../setup/example.ts'
 import { ROOT } from '../../setup/paths.ts'
 import type { Steps } from '../../setup/steps.ts'
 import { type Demo, indent } from '../demo.ts'
-import { keepAsking } from './requests.ts'
+import { sendRequests } from './requests.ts'
 
 const FOLDER = join(ROOT, 'examples/compose')
 const COMMAND = join(ROOT, 'bin/serfnode.mjs')
@@ -17,7 +17,7 @@ const WATCH_MS = 3_000
 
 /** Runs `serfnode` in the example's folder, as a person would, and gives what it prints. */
 const serfnode = async (
-  docker: Docker,
+  docker: DockerCli,
   argv: readonly string[],
   env: Record<string, string> = {},
 ): Promise<string> => {
@@ -29,10 +29,10 @@ const serfnode = async (
   return stdout.trim()
 }
 
-const show = async (docker: Docker, { step }: Steps): Promise<string> => {
+const show = async (docker: DockerCli, { step }: Steps): Promise<string> => {
   const opened = await step('serfnode up', () => serfnode(docker, ['up']))
   const page = opened.replace(/^\S+\s+/, '')
-  const requests = keepAsking(page)
+  const requests = sendRequests(page)
   await step('an update: VERSION=2 serfnode up', () => {
     return serfnode(docker, ['up'], { VERSION: '2' })
   })

@@ -3,11 +3,11 @@ import { pause } from '../../../src/lib/wait.ts'
 const EVERY_MS = 20
 const ANSWER_MS = 15_000
 
-export type Counted = { asked: number; repeated: number; lost: string[] }
+export type RequestCounts = { asked: number; repeated: number; lost: string[] }
 
 /** Asks for the page all the time, each time by a new connection. `end` gives how often, and what was lost. */
-export const keepAsking = (url: string): { end(): Promise<Counted> } => {
-  const counted: Counted = { asked: 0, repeated: 0, lost: [] }
+export const sendRequests = (url: string): { end(): Promise<RequestCounts> } => {
+  const counted: RequestCounts = { asked: 0, repeated: 0, lost: [] }
   let isOver = false
   const once = async (): Promise<void> => {
     const headers = { connection: 'close' }

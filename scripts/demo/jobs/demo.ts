@@ -1,7 +1,7 @@
 import { JOBS } from '../../setup/example.ts'
 import type { Demo } from '../demo.ts'
 import { plainNode } from '../plain-node.ts'
-import { untilUp } from '../until-up.ts'
+import { waitUntilUp } from '../until-up.ts'
 import { report } from './report.ts'
 
 const CLUSTER = 'jobs'
@@ -29,7 +29,7 @@ export const jobs: Demo = {
       if (JSON.parse(text).live !== WORKERS.length) throw new Error(text.trim())
     }
     const options = { withinMs: UP_WITHIN_MS, check, signal }
-    await step('the workers are there', (note) => untilUp(nodes, { ...options, note }))
+    await step('the workers are there', (note) => waitUntilUp(nodes, { ...options, note }))
     return await report(nodes, signal)
   },
 }

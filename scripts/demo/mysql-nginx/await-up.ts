@@ -1,18 +1,18 @@
-import type { Note } from '../../setup/steps.ts'
+import type { ReportProgress } from '../../setup/steps.ts'
 import type { RunningNode } from '../demo.ts'
-import { untilUp } from '../until-up.ts'
+import { waitUntilUp } from '../until-up.ts'
 
 const UP_WITHIN_MS = 90_000
 
 /** What a page of the example says. */
-export type Page = { status: number; text: string }
+export type PageResponse = { status: number; text: string }
 
 /** Fetches a page of a node; a node that does not answer yet has status 0. */
 export const fetchPage = async (
   port: number,
   path: string,
   { method = 'GET' }: { method?: string } = {},
-): Promise<Page> => {
+): Promise<PageResponse> => {
   try {
     const answer = await fetch(`http://127.0.0.1:${port}${path}`, {
       method,
@@ -25,10 +25,14 @@ export const fetchPage = async (
 }
 
 /** Waits until each web node shows the row, fetched from the database by its role's name. */
-export const awaitUp = (nodes: RunningNode[], note: Note, signal: AbortSignal): Promise<void> => {
+export const awaitUp = (
+  nodes: RunningNode[],
+  note: ReportProgress,
+  signal: AbortSignal,
+): Promise<void> => {
   const check = async ({ port }: { port: number }): Promise<void> => {
     const { status, text } = await fetchPage(port, '/')
     if (status !== 200) throw new Error(text)
   }
-  return untilUp(nodes, { withinMs: UP_WITHIN_MS, check, note, signal })
+  return waitUntilUp(nodes, { withinMs: UP_WITHIN_MS, check, note, signal })
 }

@@ -1,12 +1,12 @@
 import { pause } from '../../../src/lib/wait.ts'
-import type { Docker } from '../../setup/docker.ts'
+import type { DockerCli } from '../../setup/docker.ts'
 import { indent, type RunningNode } from '../demo.ts'
 import { fetchPage } from './await-up.ts'
 
 /** A page may be there a moment before its name: a node tells of its children when all have stayed up. */
 const NAMES_WITHIN_MS = 15_000
 
-const resolved = async (docker: Docker, child: string, role: string): Promise<string> => {
+const resolved = async (docker: DockerCli, child: string, role: string): Promise<string> => {
   for (const end = Date.now() + NAMES_WITHIN_MS; ; await pause(200)) {
     try {
       return await docker(['exec', child, 'getent', 'ahostsv4', role])
@@ -16,14 +16,14 @@ const resolved = async (docker: Docker, child: string, role: string): Promise<st
   }
 }
 
-const namesInside = async (docker: Docker, child: string): Promise<string> => {
+const namesInside = async (docker: DockerCli, child: string): Promise<string> => {
   const lines = await Promise.all(['mysql', 'web'].map((role) => resolved(docker, child, role)))
   const addresses = lines.map((text) => text.split(/\s/)[0])
   return `mysql -> ${addresses[0]}   web -> ${addresses[1]}`
 }
 
 /** What a person wants to see of the running cluster, and what to try next. */
-export const report = async (docker: Docker, nodes: RunningNode[]): Promise<string> => {
+export const report = async (docker: DockerCli, nodes: RunningNode[]): Promise<string> => {
   const members = await docker(['exec', 'mysql', 'serfnode', 'members'])
   const children = nodes.map(({ name }) =>
     name === 'mysql' ? 'mariadb_app_mysql' : `app_app_${name}`,

@@ -1,26 +1,26 @@
-import type { Docker } from '../../setup/docker.ts'
+import type { DockerCli } from '../../setup/docker.ts'
 import { indent, type RunningNode } from '../demo.ts'
-import { resolve, serverOf } from './await-up.ts'
-import { linkTo } from './link.ts'
-import { CONSUMER, PRODUCER, type Said } from './run-notebooks.ts'
+import { resolve, serverContainer } from './await-up.ts'
+import { notebookUrl } from './link.ts'
+import { CONSUMER, type NotebookOutput, PRODUCER } from './run-notebooks.ts'
 
 /** What a person wants to see of the running cluster, and what to try next. */
 export const report = async (
-  docker: Docker,
+  docker: DockerCli,
   nodes: RunningNode[],
-  { producer, consumer }: Said,
+  { producer, consumer }: NotebookOutput,
 ): Promise<string> => {
   const peer = (await docker(['exec', 'ipython1', '/me'])).trim()
   const members = await docker(['exec', 'ipython1', 'serfnode', 'members'])
   const servers = nodes.filter(({ port }) => port !== undefined)
   const names = await Promise.all(
     servers.map(async ({ name }) => {
-      return `in ${serverOf(name)}: rabbit -> ${await resolve(docker, name, 'rabbit')}`
+      return `in ${serverContainer(name)}: rabbit -> ${await resolve(docker, name, 'rabbit')}`
     }),
   )
   const files = ['producer.ipynb', 'consumer.ipynb']
   const links = await Promise.all(
-    servers.map((server, at) => linkTo(docker, server, files[at] ?? '')),
+    servers.map((server, at) => notebookUrl(docker, server, files[at] ?? '')),
   )
   return `
 Members
@@ -30,9 +30,9 @@ What the name resolves to inside the notebook servers
 ${indent(names.join('\n'))}
 
 The numbers, sent from one notebook and received by the other
-    docker exec ${serverOf('ipython1')} ${PRODUCER}
+    docker exec ${serverContainer('ipython1')} ${PRODUCER}
 ${indent(indent(producer))}
-    docker exec ${serverOf('ipython2')} ${CONSUMER}
+    docker exec ${serverContainer('ipython2')} ${CONSUMER}
 ${indent(indent(consumer))}
 
 Look around

@@ -1,21 +1,21 @@
-import type { Docker } from '../../setup/docker.ts'
-import type { Note } from '../../setup/steps.ts'
-import { serverOf } from './await-up.ts'
+import type { DockerCli } from '../../setup/docker.ts'
+import type { ReportProgress } from '../../setup/steps.ts'
+import { serverContainer } from './await-up.ts'
 
 export const PRODUCER = 'run-notebook producer.ipynb'
 export const CONSUMER = 'run-notebook consumer.ipynb'
 
 /** What the two notebooks printed. */
-export type Said = { producer: string; consumer: string }
+export type NotebookOutput = { producer: string; consumer: string }
 
 /** Runs both notebooks at once, each in its server, and shows each line as it comes. */
 export const runNotebooks = async (
-  docker: Docker,
-  note: Note,
+  docker: DockerCli,
+  note: ReportProgress,
   signal: AbortSignal,
-): Promise<Said> => {
+): Promise<NotebookOutput> => {
   const run = (node: string, command: string, ...options: string[]) =>
-    docker(['exec', ...options, serverOf(node), ...command.split(' ')], {
+    docker(['exec', ...options, serverContainer(node), ...command.split(' ')], {
       signal,
       timeoutMs: 120_000,
       onLine: (line) => note(`${node}: ${line}`),

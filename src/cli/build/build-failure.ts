@@ -1,7 +1,7 @@
-import { wantsLogin } from '../../docker/advice.ts'
+import { requiresLogin } from '../../docker/advice.ts'
 import { isDockerError } from '../../docker/errors.ts'
 import { CliError } from '../cli-error.ts'
-import { needsBuildkit, syntaxOf } from './needs-buildkit.ts'
+import { findBuildkitFeatures, findSyntaxDirective } from './needs-buildkit.ts'
 
 type Failed = { tag: string; dockerfile: string; step: string | undefined }
 
@@ -14,7 +14,7 @@ const tooNew = (words: string, dockerfile: string): string | undefined => {
   const flag = unknown ?? refused
   const isText = /unknown instruction/i.test(words)
   const line = Number(/line (\d+)/.exec(words)?.[1] ?? Number.POSITIVE_INFINITY)
-  const need = needsBuildkit(dockerfile).findLast(
+  const need = findBuildkitFeatures(dockerfile).findLast(
     ({ what, line: at }) =>
       at <= line && (flag ? what.includes(` --${flag}`) : isText && what.includes('<<')),
   )
@@ -22,16 +22,16 @@ const tooNew = (words: string, dockerfile: string): string | undefined => {
   const place = `Dockerfile:${need.line}: ${need.what}`
   if (refused)
     return `${place}: needs BuildKit, which this engine does not have: update Docker there`
-  if (syntaxOf(dockerfile)) return undefined
+  if (findSyntaxDirective(dockerfile)) return undefined
   return `${place}: is newer than this engine's BuildKit. Put this line first in the Dockerfile, so that the engine pulls a newer Dockerfile frontend:\n${NEWER}`
 }
 
 const hintFor = (words: string, { dockerfile, step }: Failed): string | undefined => {
-  const syntax = syntaxOf(dockerfile)
+  const syntax = findSyntaxDirective(dockerfile)
   if (syntax && step === undefined && words.includes('docker/dockerfile')) {
     return `Dockerfile:${syntax.line}: the engine cannot pull ${syntax.value}. Without this line, the engine uses its built-in Dockerfile frontend`
   }
-  if (wantsLogin(words) && !words.includes('does not exist')) {
+  if (requiresLogin(words) && !words.includes('does not exist')) {
     return 'its base image needs a login: docker login REGISTRY, then build again'
   }
   const missing = /no such host|connection refused|not found|denied|does not exist/i.test(words)
@@ -42,7 +42,7 @@ const hintFor = (words: string, { dockerfile, step }: Failed): string | undefine
 }
 
 /** What the user is told when the engine did not build the image; other errors stay as they are. */
-export const buildFailure = (cause: unknown, failed: Failed): unknown => {
+export const explainBuildFailure = (cause: unknown, failed: Failed): unknown => {
   if (!isDockerError(cause) || cause.code === 'unreachable' || cause.code === 'denied') return cause
   const step = (cause.facts['step'] as string | undefined) ?? failed.step
   const words = String(cause.facts['message'] ?? cause.message)

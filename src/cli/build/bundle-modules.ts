@@ -1,8 +1,8 @@
 import { join, relative } from 'node:path'
-import { ConfigError, type Problem } from '../../config/config-error.ts'
-import { BUNDLE_ENDING } from '../../handlers/bundle-ending.ts'
+import { ConfigError, type ConfigProblem } from '../../config/config-error.ts'
+import { BUNDLE_SUFFIX } from '../../handlers/bundle-ending.ts'
 import { findInstalled } from './find-installed.ts'
-import { ownModule } from './own-types.ts'
+import { clientModulePath } from './own-types.ts'
 
 type Esbuild = typeof import('esbuild')
 
@@ -26,11 +26,11 @@ export const bundleModules = async (
 ): Promise<Record<string, string> | undefined> => {
   const esbuild = findEsbuild(dir)
   if (!esbuild) return undefined
-  const own = ownModule()
+  const own = clientModulePath()
   const bundles: Record<string, string> = {}
-  const problems: Problem[] = []
+  const problems: ConfigProblem[] = []
   for (const module of modules) {
-    const target = `${module}${BUNDLE_ENDING}`
+    const target = `${module}${BUNDLE_SUFFIX}`
     try {
       const { outputFiles, metafile } = await esbuild.build({
         entryPoints: [join(dir, module)],
@@ -62,7 +62,7 @@ export const bundleModules = async (
 
 type Found = { text: string; location: { file: string; line: number; column: number } | null }
 
-const problemsOf = (error: unknown, dir: string): Problem[] => {
+const problemsOf = (error: unknown, dir: string): ConfigProblem[] => {
   const { errors } = error as { errors?: Found[] }
   if (!errors) throw error
   return errors.map(({ text, location }) => ({

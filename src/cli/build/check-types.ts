@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
-import { ConfigError, type Problem } from '../../config/config-error.ts'
+import { ConfigError, type ConfigProblem } from '../../config/config-error.ts'
 import { findInstalled } from './find-installed.ts'
-import { ownTypes } from './own-types.ts'
+import { clientTypesPath } from './own-types.ts'
 
 const CHECK_MS = 120_000
 
@@ -41,7 +41,7 @@ const findTools = (dir: string): Tools | undefined =>
 
 const configFor = (dir: string, files: readonly string[], { typeRoots }: Tools) => {
   const own = join(dir, 'tsconfig.json')
-  const types = ownTypes()
+  const types = clientTypesPath()
   return {
     ...(existsSync(own) && { extends: own }),
     compilerOptions: {
@@ -80,8 +80,8 @@ const compile = (compiler: string, config: string, cwd: string): Promise<string>
     })
   })
 
-const problemsIn = (output: string, dir: string): Problem[] =>
-  output.split('\n').flatMap((line): Problem[] => {
+const problemsIn = (output: string, dir: string): ConfigProblem[] =>
+  output.split('\n').flatMap((line): ConfigProblem[] => {
     const [, file, row, column, message = ''] =
       /^(.+?)\((\d+),(\d+)\): error (.*)$/.exec(line) ?? []
     if (file !== undefined) {

@@ -3,12 +3,12 @@ import { join, posix } from 'node:path'
 import { Readable } from 'node:stream'
 import dockerignore from '@balena/dockerignore'
 import { type Pack, pack } from 'tar-stream'
-import { readIfThere } from '../../lib/files.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { addFile, addText } from '../tar-entries.ts'
 
 const IGNORE_FILE = '.dockerignore'
 
-export type ContextOptions = {
+export type BuildContextOptions = {
   dir: string
   /** Files that go in whatever .dockerignore says, relative to `dir`. */
   always: readonly string[]
@@ -21,7 +21,7 @@ export type ContextOptions = {
  * of files that are neither files, folders nor links (sockets, devices) are left out, as Docker's
  * client does. A file that cannot be read destroys the stream with that error.
  */
-export const buildContext = (options: ContextOptions): Readable => {
+export const packBuildContext = (options: BuildContextOptions): Readable => {
   const tar = pack()
   fill(tar, options).then(
     () => tar.finalize(),
@@ -30,8 +30,8 @@ export const buildContext = (options: ContextOptions): Readable => {
   return Readable.from(tar)
 }
 
-const fill = async (tar: Pack, { dir, always, replaced }: ContextOptions): Promise<void> => {
-  const rules = (await readIfThere(join(dir, IGNORE_FILE))) ?? ''
+const fill = async (tar: Pack, { dir, always, replaced }: BuildContextOptions): Promise<void> => {
+  const rules = (await readFileIfExists(join(dir, IGNORE_FILE))) ?? ''
   const ignore = dockerignore.default({ ignorecase: false }).add(rules)
   const kept = new Set([...always.map((file) => posix.normalize(file)), IGNORE_FILE])
   // An ignored folder is looked into only when a rule or a wanted file may bring something back.

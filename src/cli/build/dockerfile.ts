@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
 
-export type Copied = {
+export type DockerfileInputs = {
   from: string
   files: readonly string[]
   /** With all in them, and to the place that each has in the project. */
@@ -8,11 +8,11 @@ export type Copied = {
 }
 
 /** The file of a project that has none: the YAML, its env_files and handlers on Serfnode's image. */
-export const dockerfileOf = ({ from, files, folders = [] }: Copied): string =>
+export const generateDockerfile = ({ from, files, folders = [] }: DockerfileInputs): string =>
   `FROM ${from}\n${copyLines([...files, ...folders.map((folder) => `${folder}/`)])}\n`
 
 /** The images that its stages are built on. */
-export const basesOf = (dockerfile: string): string[] =>
+export const findBaseImages = (dockerfile: string): string[] =>
   [...dockerfile.matchAll(/^\s*FROM\s+(?:--\S+\s+)*(\S+)/gim)].map(([, image = '']) => image)
 
 /** Each path to the place that it has in the project. */
@@ -30,7 +30,7 @@ export const mayCopy = (dockerfile: string, folder: string): boolean =>
   })
 
 /** Those of `files` that no COPY or ADD of the Dockerfile names or may bring. */
-export const notCopied = (dockerfile: string, files: readonly string[]): string[] => {
+export const findUncopiedFiles = (dockerfile: string, files: readonly string[]): string[] => {
   const copies = [...dockerfile.matchAll(/^\s*(?:COPY|ADD)\s.*$/gim)].map(([line]) => line)
   return files.filter(
     (file) =>
@@ -40,12 +40,12 @@ export const notCopied = (dockerfile: string, files: readonly string[]): string[
 }
 
 /** `dockerfile` with `files` copied by its last stage, each to the place that it has in the project. */
-export const withFiles = (dockerfile: string, files: readonly string[]): string =>
+export const appendCopy = (dockerfile: string, files: readonly string[]): string =>
   files.length === 0 ? dockerfile : `${dockerfile.trimEnd()}\n${copyLines(files)}\n`
 
 /**
  * `dockerfile` with the ports of the YAML exposed by its last stage, so that `docker run -P` and
  * people see them.
  */
-export const withExpose = (dockerfile: string, ports: readonly string[]): string =>
+export const appendExpose = (dockerfile: string, ports: readonly string[]): string =>
   ports.length === 0 ? dockerfile : `${dockerfile.trimEnd()}\nEXPOSE ${ports.join(' ')}\n`

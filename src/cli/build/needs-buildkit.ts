@@ -1,5 +1,5 @@
 /** Something in a Dockerfile that the classic builder cannot do, or leaves out without a word. */
-export type Need = {
+export type BuildkitFeature = {
   line: number
   /** `RUN --mount=type=cache,target=/c`, `COPY <<EOF`, `ARG TARGETARCH`. */
   what: string
@@ -27,8 +27,9 @@ const directivesOf = (lines: readonly string[]): Map<string, { line: number; val
 }
 
 /** The line that names the image by which BuildKit reads the Dockerfile. */
-export const syntaxOf = (dockerfile: string): { line: number; value: string } | undefined =>
-  directivesOf(linesOf(dockerfile)).get('syntax')
+export const findSyntaxDirective = (
+  dockerfile: string,
+): { line: number; value: string } | undefined => directivesOf(linesOf(dockerfile)).get('syntax')
 
 const linesOf = (text: string): string[] => text.replace(/^\uFEFF/, '').split(/\r?\n/)
 
@@ -49,12 +50,12 @@ const needsOfInstruction = (name: string, rest: string): string[] => {
 }
 
 /** What of the Dockerfile needs BuildKit, in its order. A plain one that only names its syntax does not. */
-export const needsBuildkit = (dockerfile: string): Need[] => {
+export const findBuildkitFeatures = (dockerfile: string): BuildkitFeature[] => {
   const lines = linesOf(dockerfile)
   const directives = directivesOf(lines)
   const syntax = directives.get('syntax')
   const goesOn = directives.get('escape')?.value === '`' ? /`[ \t]*$/ : /\\[ \t]*$/
-  const needs: Need[] = []
+  const needs: BuildkitFeature[] = []
   if (syntax && !STANDARD_SYNTAX.test(syntax.value)) {
     needs.push({ line: syntax.line, what: `syntax=${syntax.value}` })
   }
@@ -85,7 +86,7 @@ export const needsBuildkit = (dockerfile: string): Need[] => {
 }
 
 /** Warnings about what only `docker buildx build` hands over; without it, a step may fail or do something else. */
-export const notGiven = (needs: readonly Need[]): string[] =>
+export const unsupportedMountWarnings = (needs: readonly BuildkitFeature[]): string[] =>
   needs
     .filter(({ what }) => /^RUN --mount=\S*\btype=(secret|ssh)\b/.test(what))
     .map(

@@ -1,8 +1,8 @@
-import type { Project } from '../../config/project.ts'
+import type { NodeProject } from '../../config/project.ts'
 import { bundleModules } from './bundle-modules.ts'
 import { checkTypes } from './check-types.ts'
 import { mayCopy } from './dockerfile.ts'
-import { HANDLERS_FOLDER, type ProjectHandlers, projectHandlers } from './project-handlers.ts'
+import { findProjectHandlers, HANDLERS_FOLDER, type ProjectHandlers } from './project-handlers.ts'
 
 export type PlannedHandlers = ProjectHandlers & {
   /** Texts to put into the image beside the modules, by their paths. */
@@ -16,10 +16,10 @@ const NO_TYPES = `the types of handler modules are not checked, which needs type
 /** What the image needs for a project's handlers. Throws ConfigError for what is wrong in modules. */
 export const planHandlers = async (
   dir: string,
-  written: Project['handlers'] | undefined,
+  written: NodeProject['handlers'] | undefined,
   dockerfile: string | undefined,
 ): Promise<PlannedHandlers> => {
-  const found = await projectHandlers(dir, written)
+  const found = await findProjectHandlers(dir, written)
   const warnings = [...found.warnings]
   if (found.hasFolder && dockerfile !== undefined && !mayCopy(dockerfile, HANDLERS_FOLDER)) {
     warnings.push('the Dockerfile does not copy handlers/: add COPY handlers /handlers')

@@ -1,6 +1,6 @@
 import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
-import type { Project } from '../../config/project.ts'
+import type { NodeProject } from '../../config/project.ts'
 import { findHandlers } from '../../handlers/find-handlers.ts'
 
 export const HANDLERS_FOLDER = 'handlers'
@@ -17,9 +17,9 @@ export type ProjectHandlers = {
 }
 
 /** The handlers in the folder `handlers` of the project in `dir`, and those that its YAML names. */
-export const projectHandlers = async (
+export const findProjectHandlers = async (
   dir: string,
-  written: Project['handlers'] = [],
+  written: NodeProject['handlers'] = [],
 ): Promise<ProjectHandlers> => {
   const folder = join(dir, HANDLERS_FOLDER)
   const found = await stat(folder).catch(() => undefined)

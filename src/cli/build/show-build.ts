@@ -4,7 +4,7 @@ import { createProgress } from '../progress.ts'
 import type { Screen } from '../screen.ts'
 
 /** Shows what the engine says during a build: its steps and their output, pulls in one line. */
-export const showBuild = (screen: Screen) => {
+export const createBuildOutput = (screen: Screen) => {
   const progress = createProgress(screen)
   let step: string | undefined
   let started = false
@@ -13,7 +13,7 @@ export const showBuild = (screen: Screen) => {
       if (status !== undefined && status !== '') {
         // On paper a pull's bars would be thousands of lines.
         const bar = id !== undefined && !screen.isTty
-        if (!bar) progress.say([id, status].filter(Boolean).join(': '))
+        if (!bar) progress.update([id, status].filter(Boolean).join(': '))
         return
       }
       const text = printableLines((stream ?? '').replaceAll('\r', ''))

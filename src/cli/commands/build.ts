@@ -1,19 +1,25 @@
 import { stat } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
-import { readProject, SERFNODE_YML } from '../../config/project.ts'
+import { readNodeProject, SERFNODE_YML } from '../../config/project.ts'
 import type { Docker } from '../../docker/client.ts'
-import { readIfThere } from '../../lib/files.ts'
-import { buildFailure } from '../build/build-failure.ts'
-import { buildContext } from '../build/context.ts'
-import { basesOf, dockerfileOf, notCopied, withExpose, withFiles } from '../build/dockerfile.ts'
-import { needsBuildkit, notGiven } from '../build/needs-buildkit.ts'
+import { readFileIfExists } from '../../lib/files.ts'
+import { explainBuildFailure } from '../build/build-failure.ts'
+import { packBuildContext } from '../build/context.ts'
+import {
+  appendCopy,
+  appendExpose,
+  findBaseImages,
+  findUncopiedFiles,
+  generateDockerfile,
+} from '../build/dockerfile.ts'
+import { findBuildkitFeatures, unsupportedMountWarnings } from '../build/needs-buildkit.ts'
 import { planHandlers } from '../build/plan-handlers.ts'
 import { HANDLERS_FOLDER } from '../build/project-handlers.ts'
-import { showBuild } from '../build/show-build.ts'
+import { createBuildOutput } from '../build/show-build.ts'
 import { CliError } from '../cli-error.ts'
-import { argument, type Context, defineCommand, jsonOption, option } from '../command.ts'
+import { argument, type CommandContext, defineCommand, jsonOption, option } from '../command.ts'
 import { buildImage } from '../image/build-image.ts'
-import { ensureOwnImage, isOwnImage } from '../image/own-image.ts'
+import { ensureSerfnodeImage, isSerfnodeImage } from '../image/own-image.ts'
 import { printable } from '../printable.ts'
 import { projectName } from '../project-name.ts'
 import { warn } from '../warn.ts'
@@ -28,10 +34,10 @@ type Options = {
 }
 
 const plan = async (dir: string, from: string | undefined) => {
-  const written = await readIfThere(join(dir, 'Dockerfile'))
-  const hasYaml = (await readIfThere(join(dir, SERFNODE_YML)).catch(() => '')) !== undefined
+  const written = await readFileIfExists(join(dir, 'Dockerfile'))
+  const hasYaml = (await readFileIfExists(join(dir, SERFNODE_YML)).catch(() => '')) !== undefined
   // A Dockerfile may get its YAML from elsewhere; without a Dockerfile there must be a project here.
-  const project = hasYaml || written === undefined ? await readProject(dir) : undefined
+  const project = hasYaml || written === undefined ? await readNodeProject(dir) : undefined
   if (written !== undefined && from !== undefined) {
     throw new CliError(
       'usage',
@@ -45,20 +51,20 @@ const plan = async (dir: string, from: string | undefined) => {
   const named = [...new Set([...files, ...others])]
   // A node does not start when a file that its YAML names is not there.
   const beside = named.filter((file) => file !== SERFNODE_YML && !file.startsWith('..'))
-  const added = written === undefined ? [] : notCopied(written, beside)
+  const added = written === undefined ? [] : findUncopiedFiles(written, beside)
   const text =
     written === undefined
-      ? dockerfileOf({
+      ? generateDockerfile({
           from: from ?? 'serfnode',
           files: named,
           folders: code.hasFolder ? [HANDLERS_FOLDER] : [],
         })
-      : withFiles(written, added)
-  const needs = needsBuildkit(text)
+      : appendCopy(written, added)
+  const needs = findBuildkitFeatures(text)
   return {
-    warnings: [...(project?.warnings ?? []), ...code.warnings, ...notGiven(needs)],
+    warnings: [...(project?.warnings ?? []), ...code.warnings, ...unsupportedMountWarnings(needs)],
     buildkit: needs.length > 0,
-    replaced: { Dockerfile: withExpose(text, project?.expose ?? []), ...code.bundles },
+    replaced: { Dockerfile: appendExpose(text, project?.expose ?? []), ...code.bundles },
     always: written === undefined ? [...new Set([...files, ...code.files])] : added,
   }
 }
@@ -76,9 +82,9 @@ const buildIt = async (
   docker: Docker,
   { dir, tag, pull, cache }: Options & { dir: string },
   { replaced, always, buildkit }: Awaited<ReturnType<typeof plan>>,
-  { err, signal }: Context,
+  { err, signal }: CommandContext,
 ): Promise<string> => {
-  const progress = showBuild(err)
+  const progress = createBuildOutput(err)
   const dockerfile = replaced.Dockerfile
   const options = {
     tag,
@@ -90,11 +96,11 @@ const buildIt = async (
     ...(pull && { pull }),
     ...(!cache && { noCache: true }),
   }
-  const context = () => buildContext({ dir, always, replaced })
+  const context = () => packBuildContext({ dir, always, replaced })
   try {
     return await buildImage(docker, context, options, { onProgress: progress.line, signal })
   } catch (error) {
-    throw buildFailure(error, { tag, dockerfile, step: progress.step() })
+    throw explainBuildFailure(error, { tag, dockerfile, step: progress.step() })
   } finally {
     progress.done()
   }
@@ -129,7 +135,8 @@ export const build = defineCommand<Options>({
       warn(err, printable(warning))
     }
     const docker = await context.docker()
-    if (basesOf(planned.replaced.Dockerfile).some(isOwnImage)) await ensureOwnImage(docker, context)
+    if (findBaseImages(planned.replaced.Dockerfile).some(isSerfnodeImage))
+      await ensureSerfnodeImage(docker, context)
     const id = await buildIt(docker, { ...options, dir }, planned, context)
     const { tag } = options
     out.line(options.json ? JSON.stringify({ image: tag, id }) : tag)

@@ -1,7 +1,7 @@
 import { stringify } from 'yaml'
-import { mapTexts } from '../../compose/tree.ts'
+import { mapStrings } from '../../compose/tree.ts'
 import { defineCommand, jsonOption } from '../command.ts'
-import { needProject, type ProjectOptions, projectOptions } from '../services/project-options.ts'
+import { type ProjectOptions, projectOptions, requireProject } from '../services/project-options.ts'
 
 type Options = ProjectOptions & { json?: boolean }
 
@@ -17,9 +17,9 @@ export const config = defineCommand<Options>({
   ],
   place: 'anywhere',
   run: async ({ json, ...options }, context) => {
-    const project = await needProject(options, context, 'config')
+    const project = await requireProject(options, context, 'config')
     // What is printed is a Compose file again.
-    const shown = mapTexts(project, (text) => text.replaceAll('$', '$$$$'))
+    const shown = mapStrings(project, (text) => text.replaceAll('$', '$$$$'))
     if (json) context.out.line(JSON.stringify(shown, null, 2))
     else context.out.write(stringify(shown, { aliasDuplicateObjects: false }))
     return 0

@@ -1,25 +1,25 @@
 import { access, constants } from 'node:fs/promises'
 import { removeNode } from '../../children/remove-node.ts'
 import { connectDocker, type Docker } from '../../docker/client.ts'
-import { parseAddress } from '../../docker/endpoint/address.ts'
-import { type SshHost, sshHost } from '../../docker/endpoint/ssh.ts'
+import { parseEngineAddress } from '../../docker/endpoint/address.ts'
+import { connectSshHost, type SshHost } from '../../docker/endpoint/ssh.ts'
 import { isDockerError } from '../../docker/errors.ts'
 import { CliError } from '../cli-error.ts'
-import { argument, type Context, defineCommand, listOption, option } from '../command.ts'
-import { deploy as deployNode, type NodeOptions } from '../deploy/deploy.ts'
+import { argument, type CommandContext, defineCommand, listOption, option } from '../command.ts'
+import { type DeployNodeOptions, deploy as deployNode } from '../deploy/deploy.ts'
 import { deployHost, stopHost } from '../deploy/deploy-host.ts'
 import { installDocker } from '../deploy/install-docker.ts'
-import { imageToDeploy, ownImageName } from '../deploy/own-image.ts'
-import { deployedNode } from '../deploy/put-node.ts'
-import { parseDuration } from '../duration.ts'
-import { isOwnImage } from '../image/own-image.ts'
-import { FAR_MS, ownLogins } from '../open-engine.ts'
+import { currentImageName, findImageToDeploy } from '../deploy/own-image.ts'
+import { findDeployedNode } from '../deploy/put-node.ts'
+import { parseDurationOption } from '../duration.ts'
+import { isSerfnodeImage } from '../image/own-image.ts'
+import { localRegistryLogins, REMOTE_TIMEOUT_MS } from '../open-engine.ts'
 import { createProgress } from '../progress.ts'
 import { projectName } from '../project-name.ts'
 import { findHostNode } from '../services/host-node.ts'
-import { graceOf } from './stop.ts'
+import { nodeStopTimeoutS } from './stop.ts'
 
-type Options = NodeOptions & {
+type Options = DeployNodeOptions & {
   ip: string
   user: string
   key?: string
@@ -52,7 +52,7 @@ const assertReadable = async (key: string): Promise<void> => {
 /** Logs in for as long as `use` takes. */
 const onHost = async <T>(
   { ip, user, key, acceptNew }: Options,
-  { signal, env }: Context,
+  { signal, env }: CommandContext,
   use: (place: Place) => Promise<T>,
 ): Promise<T> => {
   if (ip.includes('@')) {
@@ -61,11 +61,11 @@ const onHost = async <T>(
     })
   }
   if (key !== undefined) await assertReadable(key)
-  const address = parseAddress(`ssh://${encodeURIComponent(user)}@${ip}`)
+  const address = parseEngineAddress(`ssh://${encodeURIComponent(user)}@${ip}`)
   if (address.type !== 'ssh')
     throw new CliError('usage', `--ip ${ip}: this is not a host name or address`)
   const login = { signal, ...(key && { key }), ...(acceptNew && { acceptNew }) }
-  const host = await sshHost(address, login).catch((error: unknown) => {
+  const host = await connectSshHost(address, login).catch((error: unknown) => {
     throw inOurWords(error)
   })
   try {
@@ -73,8 +73,8 @@ const onHost = async <T>(
       host,
       docker: connectDocker({
         endpoint: host.endpoint,
-        timeoutMs: FAR_MS,
-        logins: ownLogins(env),
+        timeoutMs: REMOTE_TIMEOUT_MS,
+        logins: localRegistryLogins(env),
       }),
     })
   } finally {
@@ -85,30 +85,30 @@ const onHost = async <T>(
 /** Without an image of one's own, the other machine is to share the services of this one. */
 const isForServices = async (
   { image, name, role, peer, tokenFile }: Options,
-  context: Context,
+  context: CommandContext,
 ): Promise<boolean> => {
   if ((image ?? name ?? role) !== undefined) return false
   const here = await context.docker()
-  const own = await ownImageName(here)
+  const own = await currentImageName(here)
   if (own === undefined && (peer ?? tokenFile) !== undefined) return true
-  return (own === undefined || isOwnImage(own)) && (await findHostNode(here)) !== undefined
+  return (own === undefined || isSerfnodeImage(own)) && (await findHostNode(here)) !== undefined
 }
 
-const stopNode = async (options: Options, context: Context): Promise<void> => {
+const stopNode = async (options: Options, context: CommandContext): Promise<void> => {
   if (await isForServices(options, context)) {
     const was = await onHost(options, context, ({ docker }) => stopHost(docker, context))
     return context.err.line(
       `${options.ip} ${was ? 'is no longer a host of the cluster' : 'runs no services'}`,
     )
   }
-  const image = async () => (await imageToDeploy(await context.docker(), undefined)).name
+  const image = async () => (await findImageToDeploy(await context.docker(), undefined)).name
   const name = options.name ?? projectName(options.image ?? (await image()))
   await onHost(options, context, async ({ docker, host }) => {
-    const found = await deployedNode(docker, name)
+    const found = await findDeployedNode(docker, name)
     const progress = createProgress(context.err)
     if (!found) return context.err.line(`no node ${name} on ${host.at}`)
-    progress.say(`stopping ${name} on ${host.at}`)
-    const timeoutS = await graceOf(docker, { containerId: found.Id })
+    progress.update(`stopping ${name} on ${host.at}`)
+    const timeoutS = await nodeStopTimeoutS(docker, { containerId: found.Id })
     await removeNode(docker, found.Id, { volumes: false, timeoutS })
     progress.done()
     context.err.line(`removed ${name} from ${host.at}`)
@@ -145,7 +145,7 @@ export const deploy = defineCommand<Options>({
     option('--network <network>', 'the network of the node'),
     option('--restart <policy>', "Docker's restart policy for the node").default('unless-stopped'),
     option('--timeout <time>', 'how long to wait until it is up')
-      .argParser(parseDuration)
+      .argParser(parseDurationOption)
       .default(60_000, '60s'),
   ],
   examples: [

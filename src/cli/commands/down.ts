@@ -2,13 +2,13 @@ import { CliError } from '../cli-error.ts'
 import { defineCommand, option } from '../command.ts'
 import { printable } from '../printable.ts'
 import { createProgress } from '../progress.ts'
-import { hostAt } from '../services/call-host.ts'
-import { isUp, otherEngines } from '../services/engines.ts'
+import { createHostClient } from '../services/call-host.ts'
+import { connectOtherEngines, isHostReachable } from '../services/engines.ts'
 import { followProject } from '../services/follow-project.ts'
-import { BY_UP, findHostNode } from '../services/host-node.ts'
-import { needProject, type ProjectOptions, projectOptions } from '../services/project-options.ts'
+import { findHostNode, STARTED_BY_UP_LABEL } from '../services/host-node.ts'
+import { type ProjectOptions, projectOptions, requireProject } from '../services/project-options.ts'
 import { readVolumeScope, removeProjectVolumes } from '../services/project-volumes.ts'
-import { isIdle, removeHost, removeReplicas } from '../services/remove-host.ts'
+import { isHostIdle, removeHost, removeReplicas } from '../services/remove-host.ts'
 
 type Options = ProjectOptions & { volumes?: boolean }
 
@@ -33,13 +33,13 @@ export const down = defineCommand<Options>({
   run: async ({ volumes, ...options }, context) => {
     const { err, signal } = context
     // Its file may be gone.
-    const name = options.projectName ?? (await needProject(options, context, 'down')).name
+    const name = options.projectName ?? (await requireProject(options, context, 'down')).name
     const scope = volumes ? await readVolumeScope(name, options, context) : undefined
     const docker = await context.docker()
     const node = await findHostNode(docker)
     // It would bring the services back at its next start.
     if (node && !node.State.Running) await docker.startContainer(node.Id)
-    const host = node && hostAt(docker, node.Id, signal)
+    const host = node && createHostClient(docker, node.Id, signal)
     if (host) {
       const [left] = await followProject(
         host.follow(`/v1/projects/${encodeURIComponent(name)}/down`),
@@ -51,7 +51,7 @@ export const down = defineCommand<Options>({
           'failed',
           `${left.name} has not stopped: ${left.trouble?.reason ?? 'it was started again'}`,
         )
-      for (const away of (await host.hosts()).hosts.filter((one) => !isUp(one))) {
+      for (const away of (await host.hosts()).hosts.filter((one) => !isHostReachable(one))) {
         const data = volumes ? '; to remove its volumes, run this again then' : ''
         err.line(
           printable(`${away.name} is not up, and removes its containers when it is back${data}`),
@@ -61,10 +61,10 @@ export const down = defineCommand<Options>({
     // Those that no node knows any more.
     await removeReplicas(docker, name)
     if (scope) {
-      for (const engine of [docker, ...(await otherEngines(host))])
+      for (const engine of [docker, ...(await connectOtherEngines(host))])
         await removeProjectVolumes(engine, scope, context)
     }
-    if (host && node.Config.Labels[BY_UP] && (await isIdle(host)))
+    if (host && node.Config.Labels[STARTED_BY_UP_LABEL] && (await isHostIdle(host)))
       await removeHost(docker, node, context)
     return 0
   },

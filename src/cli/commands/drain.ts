@@ -1,8 +1,8 @@
-import { drainByAgent } from '../agent-api.ts'
+import { drainViaAgent } from '../agent-api.ts'
 import { CliError } from '../cli-error.ts'
-import { argument, type Command, type Context, defineCommand } from '../command.ts'
-import { isHere } from '../far/far-node.ts'
-import { findNodes, isOnEngine, nodeCalled } from '../nodes.ts'
+import { argument, type Command, type CommandContext, defineCommand } from '../command.ts'
+import { isLocalNode } from '../far/far-node.ts'
+import { findNodes, isOnEngine, resolveNode } from '../nodes.ts'
 import { runInNode } from '../run-in-node.ts'
 import { followMoves, hostPath } from '../services/follow-moves.ts'
 import { findHost, isHostNode } from '../services/host-node.ts'
@@ -11,7 +11,7 @@ type Options = { node?: string }
 type Verb = 'drain' | 'undrain'
 
 /** The host of services that is meant, if it is no other node of this engine. */
-const hostMeant = async (name: string | undefined, context: Context) => {
+const hostMeant = async (name: string | undefined, context: CommandContext) => {
   if (context.inNode && !isHostNode(context.env)) return undefined
   const host = await findHost(context)
   if (!host) return undefined
@@ -20,26 +20,26 @@ const hostMeant = async (name: string | undefined, context: Context) => {
   const isOwn =
     name === undefined
       ? context.inNode || nodes.length === 1
-      : nodeCalled(nodes, name).containerId === host.id
+      : resolveNode(nodes, name).containerId === host.id
   return isOwn ? { host, name: (await host.hosts()).self } : undefined
 }
 
 /** For a node, the same command runs inside the node, whose agent does it. */
 const run =
   (verb: Verb) =>
-  async ({ node }: Options, context: Context): Promise<number> => {
+  async ({ node }: Options, context: CommandContext): Promise<number> => {
     const meant = await hostMeant(node, context)
     if (meant) {
       await followMoves(meant.host, hostPath(meant.name), { drained: verb === 'drain' }, context)
       return 0
     }
     if (!context.inNode) return runInNode([verb], { node, stdin: false }, context)
-    if (!(await isHere(node, context))) {
+    if (!(await isLocalNode(node, context))) {
       throw new CliError('usage', `this command runs inside a node other than ${node}`, {
         hint: `on its host: serfnode ${verb} ${node}`,
       })
     }
-    await drainByAgent(verb, context)
+    await drainViaAgent(verb, context)
     return 0
   }
 

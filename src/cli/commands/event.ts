@@ -1,6 +1,11 @@
-import { checkEvent, LARGE_LIMIT, payloadRoom, USER_EVENT_LIMIT } from '../../events/limits.ts'
-import { EVENTS_AT_ONCE, EVENTS_PER_SECOND } from '../../events/rate.ts'
-import { isAway, raiseByAgent } from '../agent-api.ts'
+import {
+  checkEvent,
+  MAX_LARGE_PAYLOAD_BYTES,
+  MAX_USER_EVENT_BYTES,
+  maxPayloadBytes,
+} from '../../events/limits.ts'
+import { EVENT_BURST, EVENTS_PER_SECOND } from '../../events/rate.ts'
+import { emitViaAgent, isAgentDown } from '../agent-api.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand, nodeOption } from '../command.ts'
 import { openSerf } from '../open-serf.ts'
@@ -10,7 +15,7 @@ type Options = { name: string; payload?: string }
 
 export const event = defineCommand<Options>({
   summary: 'send a user event to all members',
-  description: `Gossip carries ${USER_EVENT_LIMIT} bytes for name and payload, ${payloadRoom('8 long..')} of them for the payload if the name has 8 characters. Nodes fetch larger payloads, up to ${LARGE_LIMIT} bytes, over the peer channel. A node can send ${EVENTS_PER_SECOND} events a second, and ${EVENTS_AT_ONCE} at once; it refuses more. Events may arrive in another order.`,
+  description: `Gossip carries ${MAX_USER_EVENT_BYTES} bytes for name and payload, ${maxPayloadBytes('8 long..')} of them for the payload if the name has 8 characters. Nodes fetch larger payloads, up to ${MAX_LARGE_PAYLOAD_BYTES} bytes, over the peer channel. A node can send ${EVENTS_PER_SECOND} events a second, and ${EVENT_BURST} at once; it refuses more. Events may arrive in another order.`,
   arguments: [
     argument('<name>', '1 to 64 printable characters without spaces'),
     argument('[payload]', 'the payload; - reads it from stdin'),
@@ -27,7 +32,7 @@ export const event = defineCommand<Options>({
   readsStdin: ({ payload }) => payload === '-',
   run: async ({ name, payload }, context) => {
     const bytes = payload === '-' ? await readStdin(context.stdin) : Buffer.from(payload ?? '')
-    const isLarge = bytes.length > payloadRoom(name) && bytes.length <= LARGE_LIMIT
+    const isLarge = bytes.length > maxPayloadBytes(name) && bytes.length <= MAX_LARGE_PAYLOAD_BYTES
     try {
       checkEvent(name, isLarge ? Buffer.alloc(0) : bytes)
     } catch (cause) {
@@ -35,13 +40,13 @@ export const event = defineCommand<Options>({
     }
     try {
       // The agent counts all events that the node sends, for the limit.
-      await raiseByAgent(name, bytes, context)
+      await emitViaAgent(name, bytes, context)
       return 0
     } catch (error) {
-      if (!isAway(error)) throw error
+      if (!isAgentDown(error)) throw error
     }
     if (isLarge) {
-      const most = `only ${payloadRoom(name)} are possible with this name while the agent of this node does not answer`
+      const most = `only ${maxPayloadBytes(name)} are possible with this name while the agent of this node does not answer`
       const what = `event ${name}: the payload has ${bytes.length} bytes, ${most}`
       throw new CliError('usage', `send the event: ${what}`)
     }

@@ -1,17 +1,23 @@
 import { join } from 'node:path'
-import type { Entry } from '../../events/journal.ts'
+import type { JournalEntry } from '../../events/journal.ts'
 import type { EventRecord } from '../../events/types.ts'
 import { CliError } from '../cli-error.ts'
-import { anyNodeOption, type Context, defineCommand, jsonOption, option } from '../command.ts'
-import { showEvent, showHandled } from '../events/event-line.ts'
-import { collect, readHistory } from '../events/read-history.ts'
-import { parseSince, type Since } from '../events/since.ts'
-import { readFarEvents } from '../far/far-events.ts'
-import { isHere, openFarNode } from '../far/far-node.ts'
+import {
+  anyNodeOption,
+  type CommandContext,
+  defineCommand,
+  jsonOption,
+  option,
+} from '../command.ts'
+import { formatEvent, formatHandlerResult } from '../events/event-line.ts'
+import { collectEvents, readHistory } from '../events/read-history.ts'
+import { parseSince, type SinceFilter } from '../events/since.ts'
+import { readRemoteEvents } from '../far/far-events.ts'
+import { isLocalNode, openRemoteNode } from '../far/far-node.ts'
 
-type Options = { follow?: boolean; since?: Since; node?: string; json?: boolean }
+type Options = { follow?: boolean; since?: SinceFilter; node?: string; json?: boolean }
 
-const isSince = (record: EventRecord, since: Since | undefined, nowMs: number): boolean => {
+const isSince = (record: EventRecord, since: SinceFilter | undefined, nowMs: number): boolean => {
   if (since === undefined) return true
   if ('index' in since) return record.index > since.index
   const from = 'agoMs' in since ? nowMs - since.agoMs : since.timeMs
@@ -19,7 +25,7 @@ const isSince = (record: EventRecord, since: Since | undefined, nowMs: number): 
 }
 
 /** Prints each event once, also when the agent writes its file anew. */
-const createPrinter = ({ since, json }: Options, { out }: Context) => {
+const createPrinter = ({ since, json }: Options, { out }: CommandContext) => {
   const nowMs = Date.now()
   let printed = 0
   let first = Number.POSITIVE_INFINITY
@@ -28,7 +34,7 @@ const createPrinter = ({ since, json }: Options, { out }: Context) => {
     printed = record.index
     if (!isSince(record, since, nowMs)) return
     first = Math.min(first, record.index)
-    out.line(json ? JSON.stringify(record) : showEvent(record, out))
+    out.line(json ? JSON.stringify(record) : formatEvent(record, out))
   }
   return {
     /** Prints the events of another node, each as a whole. */
@@ -36,29 +42,34 @@ const createPrinter = ({ since, json }: Options, { out }: Context) => {
       for (const record of records) printNew(record)
     },
     /** Prints the events that are there already. */
-    all: (entries: readonly Entry[]): void => {
-      for (const record of collect(entries)) printNew(record)
+    all: (entries: readonly JournalEntry[]): void => {
+      for (const record of collectEvents(entries)) printNew(record)
     },
     /** Prints events as they come; the handlers that ran come after the event. */
-    next: (entries: readonly Entry[]): void => {
+    next: (entries: readonly JournalEntry[]): void => {
       for (const entry of entries) {
         if (entry.kind === 'event') printNew(entry.record)
         if (entry.kind !== 'handled' || entry.index < first) continue
         const { index, id, handled } = entry
         out.line(
-          json ? JSON.stringify({ index, id, handled }) : `#${index}  ${showHandled(handled, out)}`,
+          json
+            ? JSON.stringify({ index, id, handled })
+            : `#${index}  ${formatHandlerResult(handled, out)}`,
         )
       }
     },
   }
 }
 
-const printFar = async (node: string, options: Options, context: Context): Promise<void> => {
+const printFar = async (node: string, options: Options, context: CommandContext): Promise<void> => {
   const printer = createPrinter(options, context)
-  const far = openFarNode(node, context)
+  const far = openRemoteNode(node, context)
   const { signal } = context
   try {
-    for await (const records of readFarEvents(far, { follow: options.follow ?? false, signal })) {
+    for await (const records of readRemoteEvents(far, {
+      follow: options.follow ?? false,
+      signal,
+    })) {
       printer.whole(records)
     }
   } finally {
@@ -89,7 +100,7 @@ export const events = defineCommand<Options>({
   run: async (options, context) => {
     const { signal } = context
     const { node } = options
-    if (node !== undefined && !(await isHere(node, context))) {
+    if (node !== undefined && !(await isLocalNode(node, context))) {
       await printFar(node, options, context)
       return signal.aborted ? 130 : 0
     }

@@ -1,9 +1,9 @@
 import { Readable } from 'node:stream'
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import { argument, type Context, defineCommand, listOption, option } from '../command.ts'
+import { argument, type CommandContext, defineCommand, listOption, option } from '../command.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { chosenReplicas } from '../services/replicas.ts'
+import { selectReplicas } from '../services/replicas.ts'
 
 type Options = ProjectOptions & {
   service: string
@@ -19,7 +19,7 @@ const inTerminal = async (
   docker: Docker,
   id: string,
   run: Run,
-  { stdin, out }: Context,
+  { stdin, out }: CommandContext,
 ): Promise<number> => {
   const { output, input, resize, exitCode } = await docker.execTerminal(id, run)
   const fit = (): void => {
@@ -49,7 +49,7 @@ const plain = async (
   docker: Docker,
   id: string,
   run: Run,
-  { stdin, out, err }: Context,
+  { stdin, out, err }: CommandContext,
 ): Promise<number> => {
   const { output, exitCode } = await docker.execStream(id, {
     ...run,
@@ -83,7 +83,7 @@ export const exec = defineCommand<Options>({
   place: 'anywhere',
   passesOn: true,
   run: async ({ service, command, env = [], user, tty, ...options }, context) => {
-    const found = await chosenReplicas([service], options, context)
+    const found = await selectReplicas([service], options, context)
     const replica = found.find(({ isUp }) => isUp)
     if (!replica) {
       throw new CliError('conflict', `no container of ${service} runs`, {

@@ -1,10 +1,15 @@
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand, jsonOption } from '../command.ts'
-import { showSpan } from '../duration.ts'
+import { formatAge } from '../duration.ts'
 import { printable } from '../printable.ts'
-import { needHost } from '../services/host-node.ts'
-import { hostOf, replicaName, replicaReason, replicaState } from '../services/replica-table.ts'
-import { projectHere, replicasCalled } from '../services/replicas.ts'
+import { requireHost } from '../services/host-node.ts'
+import {
+  replicaHostName,
+  replicaName,
+  replicaReason,
+  replicaState,
+} from '../services/replica-table.ts'
+import { currentProjectName, matchReplicas } from '../services/replicas.ts'
 
 type Options = { replica: string; json?: boolean }
 
@@ -17,8 +22,8 @@ export const explain = defineCommand<Options>({
   ],
   place: 'anywhere',
   run: async ({ replica, json }, context) => {
-    const shown = await (await needHost(context)).hosts()
-    const found = replicasCalled(shown.replicas, replica, await projectHere({}, context))
+    const shown = await (await requireHost(context)).hosts()
+    const found = matchReplicas(shown.replicas, replica, await currentProjectName({}, context))
     if (found.length === 0) {
       throw new CliError('not-found', `there is no replica ${replica}`, {
         hint: 'to list them: serfnode ps --services',
@@ -26,13 +31,13 @@ export const explain = defineCommand<Options>({
     }
     if (json) context.out.line(JSON.stringify(found, null, 2))
     for (const one of json ? [] : found) {
-      const since = one.since ? `, placed ${showSpan(Date.now() - Date.parse(one.since))} ago` : ''
+      const since = one.since ? `, placed ${formatAge(Date.now() - Date.parse(one.since))} ago` : ''
       const lines = [
         one.why && `why there: ${one.why}`,
         replicaReason(one),
         ...shown.hosts.map(({ id, name }) => one.unfit[id] && `${name} ${one.unfit[id]}`),
       ]
-      const where = one.host ? ` on ${hostOf(shown, one)}` : ''
+      const where = one.host ? ` on ${replicaHostName(shown, one)}` : ''
       context.out.line(printable(`${replicaName(one)}: ${replicaState(one)}${where}${since}`))
       for (const line of lines) if (line) context.out.line(`  ${printable(line)}`)
     }

@@ -1,9 +1,9 @@
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand, option } from '../command.ts'
 import { confirm } from '../confirm.ts'
-import { isUp } from '../services/engines.ts'
+import { isHostReachable } from '../services/engines.ts'
 import { followMoves, hostPath } from '../services/follow-moves.ts'
-import { needHost } from '../services/host-node.ts'
+import { requireHost } from '../services/host-node.ts'
 import { replicaName } from '../services/replica-table.ts'
 
 type Options = { name: string; yes?: boolean }
@@ -16,9 +16,9 @@ export const forget = defineCommand<Options>({
   examples: [['serfnode forget h2', 'after its disk has died']],
   place: 'anywhere',
   run: async ({ name, yes }, context) => {
-    const host = await needHost(context)
+    const host = await requireHost(context)
     const { hosts, replicas } = await host.hosts()
-    const gone = hosts.find((one) => [one.id, one.name].includes(name) && !isUp(one))
+    const gone = hosts.find((one) => [one.id, one.name].includes(name) && !isHostReachable(one))
     const there = replicas.filter((one) => one.host === gone?.id)
     const bound = there.filter((one) => one.stuck).map(replicaName)
     // A stopped replica, or one whose host has only just gone missing, may have data and not wait.

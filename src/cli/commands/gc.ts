@@ -1,13 +1,13 @@
-import { removeAfter } from '../../children/auto-remove.ts'
+import { removeChildrenAfterNode } from '../../children/auto-remove.ts'
 import { findOrphans, type Orphan, removeOrphans } from '../../children/orphans.ts'
 import type { Docker } from '../../docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
-import { type Context, defineCommand, jsonOption, option } from '../command.ts'
+import { type CommandContext, defineCommand, jsonOption, option } from '../command.ts'
 import { confirm } from '../confirm.ts'
-import { findHelpers, removeHelper } from '../gc/helpers.ts'
-import { describeLeftOver, findLeftOvers, type LeftOver, removeLeftOver } from '../gc/left-over.ts'
-import { findShared } from '../gc/left-shared.ts'
+import { findOrphanedHelpers, removeOrphanedHelper } from '../gc/helpers.ts'
+import { describeLeftover, findLeftovers, type LeftOver, removeLeftover } from '../gc/left-over.ts'
+import { findLeftoverSharedVolumes } from '../gc/left-shared.ts'
 
 type Options = {
   cluster?: string
@@ -50,7 +50,7 @@ const collectContainers = async (
 ): Promise<Collected[]> => {
   // Somebody else is about to remove the others.
   const orphans = (await findOrphans(docker)).filter((one) => isWanted(one) && !one.isGoing)
-  const helpers = (await findHelpers(docker, Date.now() / 1000)).filter(isWanted)
+  const helpers = (await findOrphanedHelpers(docker, Date.now() / 1000)).filter(isWanted)
   const failures = dryRun ? [] : await removeOrphans(docker, orphans, silent)
   const errorOf = new Map(failures.map(({ orphan, error }) => [orphan.id, describeError(error)]))
   return [
@@ -59,11 +59,15 @@ const collectContainers = async (
       const removed = !dryRun && error === undefined
       return { ...collected(orphan), removed, ...(error !== undefined && { error }) }
     }),
-    ...(await Promise.all(helpers.map((helper) => removeHelper(docker, helper, dryRun)))),
+    ...(await Promise.all(helpers.map((helper) => removeOrphanedHelper(docker, helper, dryRun)))),
   ]
 }
 
-const showContainer = ({ container, node, error }: Collected, dryRun: boolean, at: Context) => {
+const showContainer = (
+  { container, node, error }: Collected,
+  dryRun: boolean,
+  at: CommandContext,
+) => {
   const whose = node
     ? ` (child of ${node}, which is gone)`
     : ' (a helper container that was left behind)'
@@ -74,15 +78,15 @@ const showContainer = ({ container, node, error }: Collected, dryRun: boolean, a
 }
 
 /** Those that may go; the others are shown as well, and why they stay. */
-const showVolumes = (left: readonly LeftOver[], { out }: Context): LeftOver[] => {
+const showVolumes = (left: readonly LeftOver[], { out }: CommandContext): LeftOver[] => {
   for (const one of left) {
     const why = one.isAwaited ? '; kept, since its node may want it again' : ''
-    out.line(`left: ${describeLeftOver(one)}${why}`)
+    out.line(`left: ${describeLeftover(one)}${why}`)
   }
   return left.filter(({ isAwaited }) => !isAwaited)
 }
 
-const mayRemove = async (going: readonly LeftOver[], context: Context): Promise<boolean> => {
+const mayRemove = async (going: readonly LeftOver[], context: CommandContext): Promise<boolean> => {
   const what = going.length === 1 ? 'this volume' : `these ${going.length} volumes`
   const answer = await confirm(`remove ${what} with all data?`, context)
   if (answer === undefined) context.err.line('to remove them with all data: serfnode gc --volumes')
@@ -92,7 +96,7 @@ const mayRemove = async (going: readonly LeftOver[], context: Context): Promise<
 const removeVolumes = (docker: Docker, going: readonly LeftOver[]): Promise<CollectedVolume[]> =>
   Promise.all(
     going.map(async (one) => {
-      const error = await removeLeftOver(docker, one)
+      const error = await removeLeftover(docker, one)
       return { ...asKept(one), removed: error === undefined, ...(error !== undefined && { error }) }
     }),
   )
@@ -118,7 +122,7 @@ export const gc = defineCommand<Options>({
   run: async ({ cluster, volumes = false, dryRun = false, json, after }, context) => {
     const docker = await context.docker()
     if (after !== undefined) {
-      await removeAfter(docker, after, silent, context.signal)
+      await removeChildrenAfterNode(docker, after, silent, context.signal)
       return 0
     }
     const isWanted = (one: { cluster: string }): boolean =>
@@ -126,9 +130,9 @@ export const gc = defineCommand<Options>({
     const all = await collectContainers(docker, isWanted, dryRun)
     if (!json) for (const one of all) showContainer(one, dryRun, context)
 
-    const left = (await findLeftOvers(docker)).filter(isWanted)
+    const left = (await findLeftovers(docker)).filter(isWanted)
     // These volumes do not show which cluster they were of.
-    if (cluster === undefined) left.push(...(await findShared(docker)))
+    if (cluster === undefined) left.push(...(await findLeftoverSharedVolumes(docker)))
     const going = json ? left.filter(({ isAwaited }) => !isAwaited) : showVolumes(left, context)
     const areGoing =
       !dryRun && going.length > 0 && (volumes || (!json && (await mayRemove(going, context))))

@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import type { HandlerReport } from '../../handlers/types.ts'
-import { readIfThere } from '../../lib/files.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { CliError } from '../cli-error.ts'
-import { anyNodeOption, type Context, defineCommand, jsonOption } from '../command.ts'
-import { isHere, openFarNode } from '../far/far-node.ts'
+import { anyNodeOption, type CommandContext, defineCommand, jsonOption } from '../command.ts'
+import { isLocalNode, openRemoteNode } from '../far/far-node.ts'
 import type { Style } from '../screen.ts'
 import { type Column, renderTable } from '../table.ts'
 
@@ -83,11 +83,14 @@ const readReports = (text: string | undefined): HandlerReport[] => {
   }
 }
 
-const reportsOf = async (node: string | undefined, context: Context): Promise<HandlerReport[]> => {
-  if (node === undefined || (await isHere(node, context))) {
-    return readReports(await readIfThere(join(context.runDir, 'handlers.json')))
+const reportsOf = async (
+  node: string | undefined,
+  context: CommandContext,
+): Promise<HandlerReport[]> => {
+  if (node === undefined || (await isLocalNode(node, context))) {
+    return readReports(await readFileIfExists(join(context.runDir, 'handlers.json')))
   }
-  const far = openFarNode(node, context)
+  const far = openRemoteNode(node, context)
   try {
     return (await far.json<{ handlers: HandlerReport[] }>('/handlers')).handlers
   } finally {

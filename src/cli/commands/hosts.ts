@@ -1,10 +1,15 @@
-import { showAddress } from '../../docker/endpoint/address.ts'
-import { contextName, DEFAULT, listEngines, resolveEngine } from '../../docker/endpoint/resolve.ts'
+import { formatEngineAddress } from '../../docker/endpoint/address.ts'
+import {
+  contextName,
+  DEFAULT_CONTEXT,
+  listEngines,
+  resolveEngine,
+} from '../../docker/endpoint/resolve.ts'
 import { describeError } from '../../lib/errors.ts'
 import { defineCommand, jsonOption } from '../command.ts'
 import { printable } from '../printable.ts'
 import { type Column, renderTable } from '../table.ts'
-import { usualSocket } from '../usual-socket.ts'
+import { defaultSocketPath } from '../usual-socket.ts'
 import { warn } from '../warn.ts'
 
 type Options = { json?: boolean }
@@ -18,7 +23,7 @@ const COLUMNS: Column<Shown>[] = [
   { title: 'NOTE', value: (one) => one.description ?? '', rank: 2, cut: 'end', optional: true },
 ]
 
-export const hosts = defineCommand<Options>({
+export const contextLs = defineCommand<Options>({
   summary: 'list the Docker engines that you can choose by name',
   description:
     "Lists Docker's contexts and the machines of docker-machine, without connecting to them. Choose one for a single command with --context, or for all commands with: docker context use NAME",
@@ -33,10 +38,12 @@ export const hosts = defineCommand<Options>({
   run: async ({ json }, { engine, env, out, err }) => {
     const current = await contextName(engine, env)
     const { found, problems } = await listEngines(env)
-    const here = await resolveEngine({ context: DEFAULT }, env, () => usualSocket(env))
+    const here = await resolveEngine({ context: DEFAULT_CONTEXT }, env, () =>
+      defaultSocketPath(env),
+    )
     const shown = [here, ...found].map(({ name, address, description }) => ({
       name,
-      address: showAddress(address),
+      address: formatEngineAddress(address),
       tls: address.type === 'tcp' && address.tls !== undefined,
       current: name === current,
       ...(description !== undefined && { description }),

@@ -3,7 +3,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { serfnodeSchema } from '../../config/serfnode-yml.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand } from '../command.ts'
-import { ownFile } from '../own-files.ts'
+import { findInstalledFile } from '../own-files.ts'
 
 type Options = { dir?: string }
 
@@ -11,7 +11,7 @@ type Options = { dir?: string }
 const SCHEMA_FILE = 'serfnode.schema.json'
 
 const templatesDir = (): string => {
-  const found = ownFile('templates/serfnode.yml')
+  const found = findInstalledFile('templates/serfnode.yml')
   if (found) return dirname(found)
   throw new CliError(
     'failed',

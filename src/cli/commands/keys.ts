@@ -1,12 +1,12 @@
-import { readMember } from '../../catalog/member.ts'
-import { keyCommands } from '../../cluster/keys/key-commands.ts'
-import { toldEpoch } from '../../cluster/keys/ring.ts'
+import { parseMember } from '../../catalog/member.ts'
+import { createKeyCommands } from '../../cluster/keys/key-commands.ts'
+import { advertisedKeyEpoch } from '../../cluster/keys/ring.ts'
 import { gossipKeys } from '../../cluster/secret.ts'
 import { renderKeyring } from '../../cluster/serf-config.ts'
-import { type KeptSecret, readSecret } from '../../cluster/state.ts'
-import { isAway, keptForByAgent, rotateByAgent } from '../agent-api.ts'
+import { readSecret, type SavedSecret } from '../../cluster/state.ts'
+import { fetchKeyHoldouts, isAgentDown, rotateKeysViaAgent } from '../agent-api.ts'
 import { CliError } from '../cli-error.ts'
-import { argument, type Context, defineCommand, jsonOption, nodeOption } from '../command.ts'
+import { argument, type CommandContext, defineCommand, jsonOption, nodeOption } from '../command.ts'
 import { openSerf } from '../open-serf.ts'
 import { printable } from '../printable.ts'
 import { type Column, renderTable } from '../table.ts'
@@ -33,27 +33,27 @@ type KeyList = {
 const NO_SECRET =
   'the node is still waiting for its cluster, or encryption is off (SERFNODE_INSECURE=1); check with: serfnode status'
 
-const readOwn = async (): Promise<KeptSecret> => {
+const readOwn = async (): Promise<SavedSecret> => {
   const kept = await readSecret()
   if (kept) return kept
   throw new CliError('failed', 'read the gossip keys: this node has no secret', { hint: NO_SECRET })
 }
 
-const listKeys = async (context: Context): Promise<KeyList> => {
+const listKeys = async (context: CommandContext): Promise<KeyList> => {
   const { secret, epoch, epochs } = await readOwn()
   using serf = await openSerf(context)
-  const all = (await serf.members()).map((one) => readMember(one).member)
+  const all = (await serf.members()).map((one) => parseMember(one).member)
   // A plain Serf agent does not report which key it uses.
   const told = all
     .filter(({ status, tags }) => status === 'alive' && tags['timestamp'] !== undefined)
-    .map(({ tags }) => toldEpoch(tags) ?? 0)
-  const { members, held } = await keyCommands(() => serf, secret).list(epochs)
+    .map(({ tags }) => advertisedKeyEpoch(tags) ?? 0)
+  const { members, held } = await createKeyCommands(() => serf, secret).list(epochs)
   const keys = [...held].map(([one, count]) => ({
     epoch: one,
     members: count,
     in_use: told.filter((each) => each === one).length,
   }))
-  const kept_for = await keptForByAgent(context)
+  const kept_for = await fetchKeyHoldouts(context)
   return { epoch, members, keys, ...(kept_for && { kept_for }) }
 }
 
@@ -63,7 +63,7 @@ const columns: Column<ListedKey>[] = [
   { title: 'IN USE BY', value: ({ in_use }) => `${in_use}`, rank: 2, cut: 'never' },
 ]
 
-const showList = (list: KeyList, { out }: Context): void => {
+const showList = (list: KeyList, { out }: CommandContext): void => {
   out.write(renderTable(columns, list.keys, out))
   if (list.keys.length < 2) return
   const { kept_for = [] } = list
@@ -75,10 +75,10 @@ const showList = (list: KeyList, { out }: Context): void => {
   out.line(why)
 }
 
-const rotate = async (json: boolean, context: Context): Promise<void> => {
+const rotate = async (json: boolean, context: CommandContext): Promise<void> => {
   const { out } = context
   try {
-    const rotated = await rotateByAgent(context)
+    const rotated = await rotateKeysViaAgent(context)
     if (json) {
       out.line(JSON.stringify(rotated))
       return
@@ -91,7 +91,7 @@ const rotate = async (json: boolean, context: Context): Promise<void> => {
       )
     }
   } catch (error) {
-    if (!isAway(error)) throw error
+    if (!isAgentDown(error)) throw error
     throw new CliError('failed', 'rotate the gossip key: the agent of this node is not running', {
       hint: 'it restarts by itself within seconds; check with: serfnode status',
     })

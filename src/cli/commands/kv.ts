@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import type { KvItem } from '../../records/kv.ts'
 import { callAgent } from '../agent-api.ts'
 import { CliError } from '../cli-error.ts'
-import { argument, type Context, defineCommand, jsonOption, nodeOption } from '../command.ts'
+import { argument, type CommandContext, defineCommand, jsonOption, nodeOption } from '../command.ts'
 import { printable } from '../printable.ts'
 import { readStdin } from '../read-stdin.ts'
 
@@ -15,7 +15,7 @@ type Options = {
 
 const read = async (
   query: Record<string, string>,
-  context: Context,
+  context: CommandContext,
 ): Promise<{ index: string; items: KvItem[] }> =>
   JSON.parse(
     await callAgent('read the store', `/v1/kv?${new URLSearchParams(query)}`, undefined, context),
@@ -24,7 +24,7 @@ const read = async (
 const lineOf = ({ key, value }: { key: string; value: string | null }): string =>
   printable(value === null ? `${key} was removed` : `${key}=${value}`)
 
-const watch = async (prefix: string, json: boolean, context: Context): Promise<never> => {
+const watch = async (prefix: string, json: boolean, context: CommandContext): Promise<never> => {
   let known = new Map<string, number>()
   for (let index = 'first'; ; ) {
     const found = await read({ prefix, watch: index }, context)
@@ -43,7 +43,7 @@ const watch = async (prefix: string, json: boolean, context: Context): Promise<n
   }
 }
 
-const textToPut = async (value: string | undefined, { stdin }: Context): Promise<string> => {
+const textToPut = async (value: string | undefined, { stdin }: CommandContext): Promise<string> => {
   if (value === undefined)
     throw new CliError('usage', 'kv put needs a value, or - for standard input')
   if (value !== '-') return value

@@ -1,7 +1,7 @@
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand } from '../command.ts'
 import { followMoves, hostPath } from '../services/follow-moves.ts'
-import { needHost } from '../services/host-node.ts'
+import { requireHost } from '../services/host-node.ts'
 
 type Options = { name: string; labels: string[] }
 
@@ -22,7 +22,7 @@ export const label = defineCommand<Options>({
   place: 'anywhere',
   run: async ({ name, labels }, context) => {
     const body = { labels: Object.fromEntries(labels.map(read)) }
-    await followMoves(await needHost(context), hostPath(name), body, context)
+    await followMoves(await requireHost(context), hostPath(name), body, context)
     return 0
   },
 })

@@ -1,14 +1,14 @@
-import { leadByAgent } from '../agent-api.ts'
+import { leadViaAgent } from '../agent-api.ts'
 import { CliError } from '../cli-error.ts'
-import { argument, type Context, defineCommand, jsonOption } from '../command.ts'
-import { isHere } from '../far/far-node.ts'
-import { findNodes, isOnEngine, nodeToAsk } from '../nodes.ts'
+import { argument, type CommandContext, defineCommand, jsonOption } from '../command.ts'
+import { isLocalNode } from '../far/far-node.ts'
+import { findNodes, isOnEngine, selectRunningNode } from '../nodes.ts'
 import { captureInNode } from '../run-in-node.ts'
 
 type Options = { node?: string; json?: boolean }
 
 /** On the host a role will do, where one node has it. */
-const inNode = async (wanted: string | undefined, context: Context): Promise<string> => {
+const inNode = async (wanted: string | undefined, context: CommandContext): Promise<string> => {
   const docker = await context.docker()
   const nodes = await findNodes(docker, [wanted])
   const ofRole = nodes.filter(({ boot, state }) => boot?.role === wanted && state === 'running')
@@ -20,13 +20,13 @@ const inNode = async (wanted: string | undefined, context: Context): Promise<str
       hint: `give one of them: ${names}`,
     })
   }
-  const node = isRole ? only : nodeToAsk(nodes, wanted, 'give its name')
+  const node = isRole ? only : selectRunningNode(nodes, wanted, 'give its name')
   return captureInNode(docker, node, ['lead', '--json'], context)
 }
 
-const ownRole = async (wanted: string | undefined, context: Context): Promise<string> => {
-  const found = await leadByAgent(context, async ({ role }) => {
-    if (wanted === undefined || wanted === role || (await isHere(wanted, context))) return
+const ownRole = async (wanted: string | undefined, context: CommandContext): Promise<string> => {
+  const found = await leadViaAgent(context, async ({ role }) => {
+    if (wanted === undefined || wanted === role || (await isLocalNode(wanted, context))) return
     throw new CliError('usage', `this node has the role ${role}, not ${wanted}`, {
       hint: 'a node can only lead its own role',
     })

@@ -1,9 +1,9 @@
 import { CliError } from '../cli-error.ts'
 import { defineCommand } from '../command.ts'
 import { printable } from '../printable.ts'
-import { isUp } from '../services/engines.ts'
-import { needHost } from '../services/host-node.ts'
-import { takeOut } from '../services/take-out.ts'
+import { isHostReachable } from '../services/engines.ts'
+import { requireHost } from '../services/host-node.ts'
+import { drainAndRemoveHost } from '../services/take-out.ts'
 
 export const leave = defineCommand<object>({
   summary: 'take this machine out of the hosts that share services',
@@ -19,14 +19,14 @@ export const leave = defineCommand<object>({
         hint: 'on its host: serfnode leave',
       })
     }
-    const host = await needHost(context)
+    const host = await requireHost(context)
     const { self, hosts } = await host.hosts()
-    if (!hosts.some((one) => one.id !== self && isUp(one))) {
+    if (!hosts.some((one) => one.id !== self && isHostReachable(one))) {
       throw new CliError('conflict', 'no other host is up that could take over', {
         hint: 'to remove the services instead: serfnode down',
       })
     }
-    await takeOut(host.docker, context)
+    await drainAndRemoveHost(host.docker, context)
     const name = hosts.find(({ id }) => id === self)?.name ?? self
     context.err.line(
       printable(

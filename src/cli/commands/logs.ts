@@ -6,16 +6,16 @@ import { CliError } from '../cli-error.ts'
 import {
   anyNodeOption,
   argument,
-  type Context,
+  type CommandContext,
   defineCommand,
   jsonOption,
   option,
 } from '../command.ts'
-import { printFarLogs } from '../far/far-logs.ts'
-import { isHere, openFarNode } from '../far/far-node.ts'
+import { printRemoteLogs } from '../far/far-logs.ts'
+import { isLocalNode, openRemoteNode } from '../far/far-node.ts'
 import { mergeOrdered } from '../logs/merge.ts'
-import { createPrinter, type Line } from '../logs/printer.ts'
-import { type LogPlace, type LogSource, logPlaces } from '../logs/sources.ts'
+import { createLogPrinter, type SourcedLogLine } from '../logs/printer.ts'
+import { findLogEngines, type LogEngine, type LogSource } from '../logs/sources.ts'
 import { findNodes, isOnEngine } from '../nodes.ts'
 import { runInNode } from '../run-in-node.ts'
 
@@ -39,7 +39,7 @@ async function* linesOf(
   docker: Docker,
   source: LogSource,
   options: { follow?: boolean; tail?: number; since?: number; signal: AbortSignal },
-): AsyncGenerator<Line, void, undefined> {
+): AsyncGenerator<SourcedLogLine, void, undefined> {
   const splitter = createLineSplitter()
   const { tail, since, ...rest } = options
   const wanted = {
@@ -61,10 +61,10 @@ async function* linesOf(
 
 /** Follows the containers that are there and those that are started later. */
 const follow = async (
-  { docker, find }: LogPlace,
+  { docker, find }: LogEngine,
   { tail }: Options,
-  context: Context,
-  printer: ReturnType<typeof createPrinter>,
+  context: CommandContext,
+  printer: ReturnType<typeof createLogPrinter>,
 ): Promise<void> => {
   const stop = new AbortController()
   const signal = AbortSignal.any([context.signal, stop.signal])
@@ -122,7 +122,10 @@ const follow = async (
 }
 
 /** The log of a node on another engine; undefined when the node is on this one. */
-const logsElsewhere = async (options: Options, context: Context): Promise<number | undefined> => {
+const logsElsewhere = async (
+  options: Options,
+  context: CommandContext,
+): Promise<number | undefined> => {
   const { node, target, follow, tail } = options
   if (node === undefined) return undefined
   if (target?.includes('/')) {
@@ -132,13 +135,13 @@ const logsElsewhere = async (options: Options, context: Context): Promise<number
     if (isOnEngine(await findNodes(await context.docker(), [node]), node)) return undefined
     return runInNode(context.argv, { node, stdin: false, asksOthers: true }, context)
   }
-  if (await isHere(node, context)) return undefined
-  const far = openFarNode(node, context)
-  const printer = createPrinter(context, options, target !== undefined)
+  if (await isLocalNode(node, context)) return undefined
+  const far = openRemoteNode(node, context)
+  const printer = createLogPrinter(context, options, target !== undefined)
   try {
     const { signal } = context
     const wanted = { node, child: target, tail, follow: follow ?? false, signal }
-    await printFarLogs(far, wanted, printer)
+    await printRemoteLogs(far, wanted, printer)
   } finally {
     far.close()
   }
@@ -177,12 +180,12 @@ export const logs = defineCommand<Options>({
     if (code !== undefined) return code
     const target = targetOf(given)
     const options = { ...given, ...(target !== undefined && { target }) }
-    const places = await logPlaces(target, context)
+    const places = await findLogEngines(target, context)
     const found = places.map(async ({ docker, find }) =>
       (await find()).map((source) => ({ docker, source })),
     )
     const sources = (await Promise.all(found)).flat()
-    const printer = createPrinter(context, options, /\/./.test(target ?? ''))
+    const printer = createLogPrinter(context, options, /\/./.test(target ?? ''))
     if (options.follow) {
       await Promise.all(places.map((place) => follow(place, options, context, printer)))
       return context.signal.aborted ? 130 : 0

@@ -1,19 +1,19 @@
-import { leaders } from '../../catalog/leader.ts'
-import { readMember, STATUSES } from '../../catalog/member.ts'
+import { listLeaders } from '../../catalog/leader.ts'
+import { MEMBER_STATUSES, parseMember } from '../../catalog/member.ts'
 import { countMorePorts } from '../../catalog/more-ports.ts'
 import type { Ports } from '../../catalog/node-info.ts'
 import { decodePorts } from '../../catalog/ports.ts'
 import type { SerfMember } from '../../serf/client.ts'
-import { channelsByAgent } from '../agent-api.ts'
+import { fetchChannelStates } from '../agent-api.ts'
 import { defineCommand, jsonOption, nodeOption, option } from '../command.ts'
-import { showSpan } from '../duration.ts'
+import { formatAge } from '../duration.ts'
 import { openSerf } from '../open-serf.ts'
 import { type Column, renderTable } from '../table.ts'
 
 type Options = { role?: string; status?: string; json?: boolean }
 
 /** A member as `members --json` prints it: the names of NodeInfo, and Serf's status. */
-export type ListedNode = {
+export type MemberListEntry = {
   id: string
   name: string
   role: string
@@ -38,8 +38,8 @@ export type ListedNode = {
 }
 
 /** A member of Serf's list, every text safe to print. */
-export const listedNode = (serfMember: SerfMember): ListedNode => {
-  const { member } = readMember(serfMember)
+export const toMemberView = (serfMember: SerfMember): MemberListEntry => {
+  const { member } = parseMember(serfMember)
   const { tags } = member
   const more_ports = countMorePorts(tags)
   return {
@@ -59,7 +59,7 @@ export const listedNode = (serfMember: SerfMember): ListedNode => {
 }
 
 /** Ports as people write them: `80`, `8080->80`, `53/udp`; `more` are known by their number only. */
-export const showPorts = (ports: Ports, more = 0): string => {
+export const formatPorts = (ports: Ports, more = 0): string => {
   const known = Object.entries(ports).flatMap(([key, outside]) => {
     const [inside, protocol] = key.split('/')
     const suffix = protocol === 'tcp' ? '' : `/${protocol}`
@@ -70,9 +70,9 @@ export const showPorts = (ports: Ports, more = 0): string => {
 
 /** What is listed of those that lead a role, by id. */
 const leading = (all: readonly SerfMember[]) => {
-  const read = all.map(readMember)
+  const read = all.map(parseMember)
   const services = read.flatMap(({ service }) => service ?? [])
-  const found = leaders({ members: read.map(({ member }) => member), services })
+  const found = listLeaders({ members: read.map(({ member }) => member), services })
   return new Map(
     found.map(({ service, epoch }) => [
       service.id,
@@ -81,7 +81,7 @@ const leading = (all: readonly SerfMember[]) => {
   )
 }
 
-const columns = (nowMs: number): Column<ListedNode>[] => [
+const columns = (nowMs: number): Column<MemberListEntry>[] => [
   { title: 'NAME', value: ({ name }) => name, rank: 0, least: 12 },
   { title: 'ROLE', value: ({ role }) => role, rank: 2, least: 8 },
   {
@@ -100,7 +100,7 @@ const columns = (nowMs: number): Column<ListedNode>[] => [
   },
   {
     title: 'PORTS',
-    value: ({ ports, more_ports }) => showPorts(ports, more_ports),
+    value: ({ ports, more_ports }) => formatPorts(ports, more_ports),
     rank: 6,
     least: 8,
     cut: 'end',
@@ -115,7 +115,7 @@ const columns = (nowMs: number): Column<ListedNode>[] => [
   },
   {
     title: 'AGE',
-    value: ({ timestamp }) => (timestamp ? showSpan(nowMs - Number(timestamp) * 1000) : ''),
+    value: ({ timestamp }) => (timestamp ? formatAge(nowMs - Number(timestamp) * 1000) : ''),
     rank: 5,
     cut: 'never',
   },
@@ -137,11 +137,12 @@ const columns = (nowMs: number): Column<ListedNode>[] => [
  * For people: without those that left, and those that failed and are back under the same name. `past`
  * counts them in one line.
  */
-export const withoutPast = (
-  all: readonly ListedNode[],
-): { current: ListedNode[]; past?: string } => {
+export const hideFormerMembers = (
+  all: readonly MemberListEntry[],
+): { current: MemberListEntry[]; past?: string } => {
   const alive = new Set(all.flatMap(({ name, status }) => (status === 'alive' ? name : [])))
-  const isBack = ({ name, status }: ListedNode): boolean => status === 'failed' && alive.has(name)
+  const isBack = ({ name, status }: MemberListEntry): boolean =>
+    status === 'failed' && alive.has(name)
   const left = all.filter(({ status }) => status === 'left').length
   const back = all.filter(isBack).length
   const counts = [
@@ -161,7 +162,7 @@ export const members = defineCommand<Options>({
   arguments: [],
   options: [
     option('--role <role>', 'only members of this role'),
-    option('--status <status>', 'only members in this state').choices(STATUSES),
+    option('--status <status>', 'only members in this state').choices(MEMBER_STATUSES),
     nodeOption(),
     jsonOption(),
   ],
@@ -172,10 +173,10 @@ export const members = defineCommand<Options>({
   place: 'node',
   run: async ({ role, status, json }, context) => {
     using serf = await openSerf(context)
-    const [all, channels] = await Promise.all([serf.members(), channelsByAgent(context)])
+    const [all, channels] = await Promise.all([serf.members(), fetchChannelStates(context)])
     const first = leading(all)
     const listed = all
-      .map(listedNode)
+      .map(toMemberView)
       .map((one) => ({
         ...one,
         ...channels.get(one.id),
@@ -186,7 +187,7 @@ export const members = defineCommand<Options>({
       .sort((a, b) => (a.role === b.role ? (a.name < b.name ? -1 : 1) : a.role < b.role ? -1 : 1))
     const { out } = context
     const isForPeople = out.columns !== undefined && status === undefined
-    const { current, past } = isForPeople ? withoutPast(listed) : { current: listed }
+    const { current, past } = isForPeople ? hideFormerMembers(listed) : { current: listed }
     if (json) out.line(JSON.stringify(listed, null, 2))
     else out.write(renderTable(columns(Date.now()), current, out))
     if (past !== undefined && !json) out.line(out.paint('dim', past))

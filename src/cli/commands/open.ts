@@ -2,16 +2,16 @@ import { X509Certificate } from 'node:crypto'
 import { renderANSI } from 'uqr'
 import { resolveEngine } from '../../docker/endpoint/resolve.ts'
 import { untilAborted } from '../../lib/wait.ts'
-import { servePage } from '../../page/serve/serve-page.ts'
+import { serveDashboard } from '../../page/serve/serve-page.ts'
 import { CliError } from '../cli-error.ts'
 import { defineCommand, nodeOption, option } from '../command.ts'
-import { findNodes, nodeToAsk } from '../nodes.ts'
+import { findNodes, selectRunningNode } from '../nodes.ts'
 import { openLinks } from '../open/links.ts'
-import { placeOfPage } from '../open/place.ts'
+import { parseListenAddress } from '../open/place.ts'
 import { startBrowser } from '../open/start-browser.ts'
-import { ownFile } from '../own-files.ts'
+import { findInstalledFile } from '../own-files.ts'
 import { printable } from '../printable.ts'
-import { usualSocket } from '../usual-socket.ts'
+import { defaultSocketPath } from '../usual-socket.ts'
 
 type Options = { node?: string; control?: boolean; listen?: string; browser: boolean }
 
@@ -37,24 +37,24 @@ export const open = defineCommand<Options>({
   place: 'anywhere',
   run: async ({ node, control = false, listen, browser }, context) => {
     const { out, err, env, signal } = context
-    const { place, certificate } = placeOfPage(listen)
+    const { place, certificate } = parseListenAddress(listen)
     if (context.inNode && !certificate) {
       throw new CliError('usage', 'no browser can reach the inside of a node', {
         hint: 'on the host: eval "$(docker run --rm serfnode /alias)"; serfnode open',
       })
     }
-    const folder = ownFile('dist/page')
+    const folder = findInstalledFile('dist/page')
     if (!folder)
       throw new CliError('failed', 'the files of the page are missing', {
         hint: 'in the checkout: npm ci',
       })
     const docker = await context.docker()
-    const { address } = await resolveEngine(context.engine, env, () => usualSocket(env))
-    const first = nodeToAsk(await findNodes(docker), node)
+    const { address } = await resolveEngine(context.engine, env, () => defaultSocketPath(env))
+    const first = selectRunningNode(await findNodes(docker), node)
     const links = await openLinks(docker, first, address.type === 'unix' ? undefined : address.host)
     const onDeed = (text: string): void =>
       err.line(printable(`${new Date().toISOString().slice(0, 19)}Z  ${text}`))
-    const page = await servePage({
+    const page = await serveDashboard({
       links,
       folder,
       place,

@@ -1,25 +1,31 @@
 import { join } from 'node:path'
-import { readIfThere } from '../../lib/files.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { CliError } from '../cli-error.ts'
-import { anyNodeOption, type Context, defineCommand, jsonOption, option } from '../command.ts'
-import { type ShownNode, viewEngine } from '../engine-view.ts'
-import { type NodeStatus, parseStatus } from '../node-status.ts'
+import {
+  anyNodeOption,
+  type CommandContext,
+  defineCommand,
+  jsonOption,
+  option,
+} from '../command.ts'
+import { type EngineNodeView, listNodeViews } from '../engine-view.ts'
+import { parseStatus, type ReportedNodeStatus } from '../node-status.ts'
 import { NO_NODE, renderNodes } from '../node-table.ts'
-import { findNodes, isOnEngine, nodeCalled } from '../nodes.ts'
+import { findNodes, isOnEngine, resolveNode } from '../nodes.ts'
 import { runInNode } from '../run-in-node.ts'
 
 type Options = { node?: string; cluster?: boolean; services?: boolean; json?: boolean }
 
 /** What a node without a Docker socket knows about itself. */
-const fromFiles = async ({ runDir }: Context): Promise<ShownNode[]> => {
-  const status = parseStatus(await readIfThere(join(runDir, 'status.json')))
+const fromFiles = async ({ runDir }: CommandContext): Promise<EngineNodeView[]> => {
+  const status = parseStatus(await readFileIfExists(join(runDir, 'status.json')))
   if (!status)
     throw new CliError('failed', 'read the status of this node: it has not written one yet')
   return [fromStatus(status)]
 }
 
 const fromStatus = (
-  { id, name, role, cluster, phase, warnings, children }: NodeStatus,
+  { id, name, role, cluster, phase, warnings, children }: ReportedNodeStatus,
   container = name,
 ) => ({
   id,
@@ -36,11 +42,11 @@ const fromStatus = (
 })
 
 /** From inside a node. What it takes is loaded only here: `ps` is called often, and has to be quick. */
-const fromMember = async (node: string, context: Context): Promise<ShownNode[]> => {
-  const { isHere, openFarNode } = await import('../far/far-node.ts')
+const fromMember = async (node: string, context: CommandContext): Promise<EngineNodeView[]> => {
+  const { isLocalNode: isHere, openRemoteNode: openFarNode } = await import('../far/far-node.ts')
   if (await isHere(node, context)) return nodesHere(context)
-  const { farStatus } = await import('../far/far-status.ts')
-  const { containerOf } = await import('../far/node-container.ts')
+  const { fetchRemoteStatus: farStatus } = await import('../far/far-status.ts')
+  const { inferNodeContainer: containerOf } = await import('../far/node-container.ts')
   const far = openFarNode(node, context)
   try {
     const status = await farStatus(far)
@@ -50,13 +56,13 @@ const fromMember = async (node: string, context: Context): Promise<ShownNode[]> 
   }
 }
 
-const nodesHere = async (context: Context): Promise<ShownNode[]> => {
+const nodesHere = async (context: CommandContext): Promise<EngineNodeView[]> => {
   const docker = await context.docker()
-  if (!context.inNode) return viewEngine(docker)
+  if (!context.inNode) return listNodeViews(docker)
   try {
-    const boot = JSON.parse((await readIfThere(join(context.runDir, 'boot.json'))) ?? '{}')
-    const isOwn = ({ id }: ShownNode): boolean => id !== undefined && id === boot.id
-    const own = (await viewEngine(docker)).filter(isOwn)
+    const boot = JSON.parse((await readFileIfExists(join(context.runDir, 'boot.json'))) ?? '{}')
+    const isOwn = ({ id }: EngineNodeView): boolean => id !== undefined && id === boot.id
+    const own = (await listNodeViews(docker)).filter(isOwn)
     if (own.length > 0) return own
   } catch {
     // No socket in here, or an engine that does not answer: the node's own file is enough.
@@ -67,24 +73,24 @@ const nodesHere = async (context: Context): Promise<ShownNode[]> => {
 /** Undefined: the node is on another engine, and a node of this one has to ask it. */
 const nodesToShow = async (
   node: string | undefined,
-  context: Context,
-): Promise<ShownNode[] | undefined> => {
+  context: CommandContext,
+): Promise<EngineNodeView[] | undefined> => {
   if (node === undefined) return nodesHere(context)
   if (context.inNode) return fromMember(node, context)
   const docker = await context.docker()
   const nodes = await findNodes(docker, [node])
   if (!isOnEngine(nodes, node)) return undefined
-  return viewEngine(docker, nodeCalled(nodes, node).containerId)
+  return listNodeViews(docker, resolveNode(nodes, node).containerId)
 }
 
 const psOfCluster = async (
   { node, json }: Options,
-  context: Context,
+  context: CommandContext,
 ): Promise<number | undefined> => {
   if (!context.inNode) {
     return runInNode(context.argv, { node, stdin: false, asksOthers: true }, context)
   }
-  const { viewCluster } = await import('../far/cluster-view.ts')
+  const { listClusterNodes: viewCluster } = await import('../far/cluster-view.ts')
   const nodes = await viewCluster(context)
   if (json) context.out.line(JSON.stringify(nodes, null, 2))
   else {
@@ -116,7 +122,7 @@ export const ps = defineCommand<Options>({
   place: 'anywhere',
   asksOthers: true,
   run: async ({ node, cluster, services, json }, context) => {
-    if (services) return (await import('../services/ps-services.ts')).psOfServices(json, context)
+    if (services) return (await import('../services/ps-services.ts')).printServices(json, context)
     if (cluster) return psOfCluster({ ...(node !== undefined && { node }), json }, context)
     const nodes = await nodesToShow(node, context)
     if (nodes === undefined) {
@@ -128,7 +134,7 @@ export const ps = defineCommand<Options>({
       node === undefined &&
       nodes.some(({ role, phase }) => role === 'host' && phase === 'up')
     ) {
-      await (await import('../services/ps-services.ts')).psOfHost(nodes, context)
+      await (await import('../services/ps-services.ts')).printNodesAndServices(nodes, context)
     } else context.out.write(renderNodes(nodes, context.out, Date.now()))
     return 0
   },

@@ -1,18 +1,22 @@
 import { EventError } from '../../events/errors.ts'
-import type { AskFilter, AskRecord, AskRequest } from '../../events/types.ts'
-import { type PayloadFields, payloadFields } from '../../lib/payload-fields.ts'
-import { askMembers } from '../ask-members.ts'
+import type {
+  MemberQueryFilter,
+  MemberQueryRecord,
+  MemberQueryRequest,
+} from '../../events/types.ts'
+import { type PayloadFields, toPayloadFields } from '../../lib/payload-fields.ts'
+import { queryMembers } from '../ask-members.ts'
 import { CliError } from '../cli-error.ts'
 import {
   argument,
-  type Context,
+  type CommandContext,
   defineCommand,
   jsonOption,
   listOption,
   nodeOption,
   option,
 } from '../command.ts'
-import { parseDuration } from '../duration.ts'
+import { parseDurationOption } from '../duration.ts'
 import { printable, printableLines } from '../printable.ts'
 import { readStdin } from '../read-stdin.ts'
 
@@ -27,7 +31,7 @@ type Options = {
 }
 
 /** The answer without the word SUCCESS, which the handlers of 2015 appended. */
-export const withoutSuccess = (text: string): string => text.replace(/\n{1,2}SUCCESS\n?$/, '')
+export const stripSuccessSuffix = (text: string): string => text.replace(/\n{1,2}SUCCESS\n?$/, '')
 
 /** The `key=value` pairs of `--tag` as an object. Throws CliError `usage`. */
 export const parseTags = (given: readonly string[]): Record<string, string> =>
@@ -39,7 +43,7 @@ export const parseTags = (given: readonly string[]): Record<string, string> =>
     }),
   )
 
-const filterOf = ({ role, nodeFilter, tag }: Options): AskFilter => ({
+const filterOf = ({ role, nodeFilter, tag }: Options): MemberQueryFilter => ({
   ...(nodeFilter && { nodes: nodeFilter }),
   ...(role !== undefined && { role }),
   ...(tag && { tags: parseTags(tag) }),
@@ -59,26 +63,34 @@ const asCliError = (error: unknown): unknown => {
   return new CliError(code, 'ask the members', { cause: error })
 }
 
-type Answer = Extract<AskRecord, { type: 'answer' }>
-type End = Extract<AskRecord, { type: 'end' }>
+type Answer = Extract<MemberQueryRecord, { type: 'answer' }>
+type End = Extract<MemberQueryRecord, { type: 'end' }>
 
 /** The answer for a terminal, without the newline that ends the output of a script. */
-export const shownAnswer = (said: PayloadFields): string =>
+export const formatAnswer = (said: PayloadFields): string =>
   'payload' in said
-    ? printableLines(withoutSuccess(said.payload).replace(/\r?\n$/, ''))
+    ? printableLines(stripSuccessSuffix(said.payload).replace(/\r?\n$/, ''))
     : `base64 ${said.payload_base64}`
 
-const printAnswer = ({ id, name, payload }: Answer, { out }: Context, json = false): void => {
-  const said = payloadFields(payload)
+const printAnswer = (
+  { id, name, payload }: Answer,
+  { out }: CommandContext,
+  json = false,
+): void => {
+  const said = toPayloadFields(payload)
   if (!json) {
-    out.line(`${out.paint('bold', `${printable(name)}:`)} ${shownAnswer(said)}`)
+    out.line(`${out.paint('bold', `${printable(name)}:`)} ${formatAnswer(said)}`)
     return
   }
-  if ('payload' in said) said.payload = withoutSuccess(said.payload)
+  if ('payload' in said) said.payload = stripSuccessSuffix(said.payload)
   out.line(JSON.stringify({ id, name, ...said }))
 }
 
-const printEnd = ({ answered, none, silent }: End, { out, err }: Context, json = false): void => {
+const printEnd = (
+  { answered, none, silent }: End,
+  { out, err }: CommandContext,
+  json = false,
+): void => {
   if (json) out.line(JSON.stringify({ answered, none, silent }))
   else if (answered === 0) err.line('no answer')
   const names = silent.map(({ name }) => printable(name)).join(', ')
@@ -98,7 +110,7 @@ export const query = defineCommand<Options>({
     listOption('--node-filter <name>', 'ask only this member (may be repeated)'),
     listOption('--tag <key=value>', 'ask only members with this tag (may be repeated)'),
     option('--timeout <time>', 'how long to wait for answers, such as 5 or 500ms').argParser(
-      parseDuration,
+      parseDurationOption,
     ),
     nodeOption(),
     jsonOption(),
@@ -112,14 +124,14 @@ export const query = defineCommand<Options>({
   run: async (options, context) => {
     const { name, payload, timeout, json } = options
     const { signal } = context
-    const request: AskRequest = {
+    const request: MemberQueryRequest = {
       name,
       payload: payload === '-' ? await readStdin(context.stdin) : Buffer.from(payload ?? ''),
       filter: filterOf(options),
       ...(timeout !== undefined && { timeoutMs: timeout }),
     }
     try {
-      for await (const record of askMembers(request, context)) {
+      for await (const record of queryMembers(request, context)) {
         if (record.type === 'answer') printAnswer(record, context, json)
         else printEnd(record, context, json)
       }

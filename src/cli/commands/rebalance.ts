@@ -1,6 +1,6 @@
 import { defineCommand } from '../command.ts'
 import { followMoves } from '../services/follow-moves.ts'
-import { needHost } from '../services/host-node.ts'
+import { requireHost } from '../services/host-node.ts'
 
 export const rebalance = defineCommand<object>({
   summary: 'spread the replicas evenly over the hosts',
@@ -11,7 +11,7 @@ export const rebalance = defineCommand<object>({
   examples: [['serfnode rebalance', 'after a host was added or has come back']],
   place: 'anywhere',
   run: async (_, context) => {
-    await followMoves(await needHost(context), '/v1/rebalance', undefined, context)
+    await followMoves(await requireHost(context), '/v1/rebalance', undefined, context)
     return 0
   },
 })

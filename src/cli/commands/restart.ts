@@ -1,8 +1,8 @@
 import { argument, defineCommand } from '../command.ts'
 import { createProgress } from '../progress.ts'
-import { needHost } from '../services/host-node.ts'
+import { requireHost } from '../services/host-node.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { chosenReplicas } from '../services/replicas.ts'
+import { selectReplicas } from '../services/replicas.ts'
 import { restartReplicas } from '../services/stop-start.ts'
 
 type Options = ProjectOptions & { services: string[] }
@@ -18,10 +18,10 @@ export const restart = defineCommand<Options>({
   examples: [['serfnode restart web', 'all replicas of web']],
   place: 'anywhere',
   run: async ({ services, ...options }, context) => {
-    const host = await needHost(context)
+    const host = await requireHost(context)
     const progress = createProgress(context.err)
-    const replicas = await chosenReplicas(services, options, context)
-    progress.say(`restarting ${replicas.map(({ container }) => container).join(', ')}`)
+    const replicas = await selectReplicas(services, options, context)
+    progress.update(`restarting ${replicas.map(({ container }) => container).join(', ')}`)
     await restartReplicas(host, replicas)
     progress.done()
     for (const { container } of replicas) context.out.line(container)

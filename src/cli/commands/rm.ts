@@ -1,12 +1,12 @@
 import { removeNode } from '../../children/remove-node.ts'
-import { inspectIfThere } from '../../docker/inspect-if-there.ts'
-import { ownContainerId } from '../../docker/own-container.ts'
+import { inspectIfExists } from '../../docker/inspect-if-there.ts'
+import { getSelfContainerId } from '../../docker/own-container.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand, option } from '../command.ts'
-import { type EngineNode, findNodes, nodeCalled } from '../nodes.ts'
+import { type EngineNode, findNodes, resolveNode } from '../nodes.ts'
 import { createProgress } from '../progress.ts'
 import { HOST_NODE, runsServices } from '../services/host-node.ts'
-import { graceOf } from './stop.ts'
+import { nodeStopTimeoutS } from './stop.ts'
 
 type Options = { nodes: string[]; volumes?: boolean; force?: boolean }
 
@@ -42,17 +42,17 @@ export const rm = defineCommand<Options>({
     const chosen = new Set<EngineNode>()
     for (const name of wanted) {
       try {
-        chosen.add(nodeCalled(nodes, name))
+        chosen.add(resolveNode(nodes, name))
       } catch (error) {
         const isMissing = error instanceof CliError && error.code === 'no-node'
         if (!force || !isMissing) throw error
         context.err.line(`no node ${name} on this engine`)
       }
     }
-    const own = context.inNode ? await ownContainerId(docker) : undefined
+    const own = context.inNode ? await getSelfContainerId(docker) : undefined
     for (const node of chosen) if (node.containerId === own) throw inItself(node)
     const containers = await Promise.all(
-      [...chosen].map(({ containerId }) => inspectIfThere(docker, containerId)),
+      [...chosen].map(({ containerId }) => inspectIfExists(docker, containerId)),
     )
     const hasMemory = containers.some(
       (one) => one && runsServices(one) && one.Mounts.some(({ Name }) => Name === HOST_NODE),
@@ -60,10 +60,10 @@ export const rm = defineCommand<Options>({
     const progress = createProgress(context.err)
     // One after the other, since nodes may share volumes.
     for (const node of chosen) {
-      progress.say(`removing ${node.container}`)
+      progress.update(`removing ${node.container}`)
       await removeNode(docker, node.containerId, {
         volumes,
-        timeoutS: force ? 0 : await graceOf(docker, node),
+        timeoutS: force ? 0 : await nodeStopTimeoutS(docker, node),
         onRemoved: (container) => {
           progress.done()
           context.out.line(container)

@@ -1,11 +1,11 @@
 import { argument, defineCommand } from '../command.ts'
 import { printable } from '../printable.ts'
 import { createProgress } from '../progress.ts'
-import { failureOf } from '../services/explain-services.ts'
-import { doing, followProject } from '../services/follow-project.ts'
-import { needHost } from '../services/host-node.ts'
+import { findServiceFailure } from '../services/explain-services.ts'
+import { describeServiceState, followProject } from '../services/follow-project.ts'
+import { requireHost } from '../services/host-node.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { needService } from '../services/replicas.ts'
+import { createServiceResolver } from '../services/replicas.ts'
 
 type Options = ProjectOptions & { service: string }
 
@@ -18,8 +18,8 @@ export const rollback = defineCommand<Options>({
   examples: [['serfnode rollback web', 'image and settings as before the last update']],
   place: 'anywhere',
   run: async ({ service, ...options }, context) => {
-    const host = await needHost(context)
-    const called = await needService(host, options, context)
+    const host = await requireHost(context)
+    const called = await createServiceResolver(host, options, context)
     for (const { project, name, previous } of called(service)) {
       if (previous)
         context.err.line(
@@ -33,9 +33,9 @@ export const rollback = defineCommand<Options>({
       })
       const found = await followProject(states, createProgress(context.err), context)
       const own = found.filter((one) => one.name === name)
-      const failure = failureOf(own, new Map([[name, previous?.version ?? '']]))
+      const failure = findServiceFailure(own, new Map([[name, previous?.version ?? '']]))
       if (failure) throw failure
-      for (const each of own) context.out.line(`${each.name}  ${doing(each)}`)
+      for (const each of own) context.out.line(`${each.name}  ${describeServiceState(each)}`)
     }
     return 0
   },

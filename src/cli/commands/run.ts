@@ -1,31 +1,31 @@
 import type { Docker } from '../../docker/client.ts'
 import { resolveEngine } from '../../docker/endpoint/resolve.ts'
 import { isDockerError } from '../../docker/errors.ts'
-import { inspectIfThere } from '../../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../../docker/inspect-if-there.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand, jsonOption, listOption, option } from '../command.ts'
 import { replaceNode } from '../deploy/replace-node.ts'
-import { settleAside } from '../deploy/set-aside.ts'
-import { createUndo } from '../deploy/undo.ts'
-import { parseDuration } from '../duration.ts'
-import { ensureOwnImage, isOwnImage } from '../image/own-image.ts'
-import { containerNameOf, listNodes } from '../nodes.ts'
+import { recoverBackup } from '../deploy/set-aside.ts'
+import { createUndoLog } from '../deploy/undo.ts'
+import { parseDurationOption } from '../duration.ts'
+import { ensureSerfnodeImage, isSerfnodeImage } from '../image/own-image.ts'
+import { listNodes, primaryContainerName } from '../nodes.ts'
 import { printable } from '../printable.ts'
 import { createProgress, type Progress } from '../progress.ts'
 import { checkChildren } from '../run/check-children.ts'
 import { checkNode } from '../run/check-node.ts'
-import { dockerRunLine } from '../run/docker-run-line.ts'
-import { explainStart, whatNext } from '../run/explain-start.ts'
-import { SOCKET, socketOnHost } from '../run/host-path.ts'
+import { formatDockerRun } from '../run/docker-run-line.ts'
+import { explainStartFailure, nextStepHint } from '../run/explain-start.ts'
+import { DEFAULT_DOCKER_SOCKET, findHostSocketPath } from '../run/host-path.ts'
 import { assertNodeImage } from '../run/node-image.ts'
-import { withoutOwnPaths } from '../run/own-paths.ts'
+import { withoutLocalPaths } from '../run/own-paths.ts'
 import { startNode } from '../run/start-node.ts'
-import { waitUp } from '../run/wait-up.ts'
-import { type RunOptions, wantedNode } from '../run/wanted-node.ts'
-import { usualSocket } from '../usual-socket.ts'
+import { waitUntilUp } from '../run/wait-up.ts'
+import { desiredNode, type NodeRunOptions } from '../run/wanted-node.ts'
+import { defaultSocketPath } from '../usual-socket.ts'
 import { warn } from '../warn.ts'
 
-type Options = RunOptions & {
+type Options = NodeRunOptions & {
   timeout: number
   replace?: boolean
   wait?: boolean
@@ -39,10 +39,10 @@ const requireImage = async (
   signal: AbortSignal,
 ) => {
   if ((await docker.inspectImage(image)) === undefined) {
-    progress.say(`pulling ${image}`)
+    progress.update(`pulling ${image}`)
     const onProgress = ({ id, status }: { id?: string; status?: string }): void => {
       if (id === undefined || progress.rewrites) {
-        progress.say([id, status].filter(Boolean).join(': '))
+        progress.update([id, status].filter(Boolean).join(': '))
       }
     }
     await docker.pullImage(image, { onProgress, signal }).catch((cause: unknown) => {
@@ -87,7 +87,7 @@ export const run = defineCommand<Options>({
     option('--restart <policy>', "Docker's restart policy for the node").default('unless-stopped'),
     option('--privileged', 'give the node itself all rights of root on the host'),
     option('--timeout <time>', 'how long to wait until it is up')
-      .argParser(parseDuration)
+      .argParser(parseDurationOption)
       .default(60_000, '60s'),
     option('--wait', 'wait until all children are up too, and fail if they are not in time'),
     option(
@@ -106,31 +106,34 @@ export const run = defineCommand<Options>({
   run: async (options, context) => {
     const { out, err, signal, env, cwd } = context
     const docker = await context.docker()
-    const { address } = await resolveEngine(context.engine, env, () => usualSocket(env))
-    const given = wantedNode(options, { cwd, env })
+    const { address } = await resolveEngine(context.engine, env, () => defaultSocketPath(env))
+    const given = desiredNode(options, { cwd, env })
     const progress = createProgress(err)
-    if (isOwnImage(given.image)) await ensureOwnImage(docker, context)
+    if (isSerfnodeImage(given.image)) await ensureSerfnodeImage(docker, context)
     const image = await requireImage(docker, given.image, progress, signal)
     const { settings, warnings } = await checkNode(docker, given, image.Config.Env)
     for (const warning of warnings) {
       warn(err, printable(warning))
     }
-    const wanted = await withoutOwnPaths(given, options.volume ?? [], address)
-    const mounts = [`${await socketOnHost(docker, address)}:${SOCKET}`, ...wanted.volumes]
+    const wanted = await withoutLocalPaths(given, options.volume ?? [], address)
+    const mounts = [
+      `${await findHostSocketPath(docker, address)}:${DEFAULT_DOCKER_SOCKET}`,
+      ...wanted.volumes,
+    ]
     const whole = { ...wanted, volumes: mounts }
     const tell = (up: { id: string; container: string; address: string }): void =>
       out.line(options.json ? JSON.stringify(up) : up.address)
     const { name: own } = whole
     const takesPlace = options.replace && own !== undefined
     // What an interrupted run has set aside.
-    if (takesPlace) await settleAside(docker, own, await inspectIfThere(docker, own))
+    if (takesPlace) await recoverBackup(docker, own, await inspectIfExists(docker, own))
     const before =
-      takesPlace && (await listNodes(docker)).find((one) => containerNameOf(one) === own)
+      takesPlace && (await listNodes(docker)).find((one) => primaryContainerName(one) === own)
     if (before) {
       const { timeout: timeoutMs, wait } = options
       const place = { settings, timeoutMs, wait, before: before.Id }
       const node = { ...whole, name: own }
-      const undo = createUndo(context)
+      const undo = createUndoLog(context)
       try {
         const up = await replaceNode(docker, { ...place, node }, { undo, progress }, context)
         tell({ id: up.id, container: node.name, address: up.address })
@@ -138,25 +141,25 @@ export const run = defineCommand<Options>({
       } catch (error) {
         progress.done()
         await undo.run('this engine')
-        const old = await inspectIfThere(docker, before.Id)
+        const old = await inspectIfExists(docker, before.Id)
         if (old?.State.Running) err.line(`the old node runs again: ${old.Name.slice(1)}`)
         throw error
       }
     }
     const { id, node } = await startNode(docker, whole, settings)
     const name = (await docker.inspectContainer(id)).Name.slice(1)
-    err.line(dockerRunLine({ ...node, name }))
+    err.line(formatDockerRun({ ...node, name }))
     for (const file of node.files ?? []) err.line(`with ${options.yaml} copied to /${file.name}`)
 
     const started = performance.now()
-    const result = await waitUp(docker, id, { timeoutMs: options.timeout, progress, signal })
+    const result = await waitUntilUp(docker, id, { timeoutMs: options.timeout, progress, signal })
     progress.done()
     if (result.type === 'up') {
       const isNeeded = options.wait ?? false
       const up = { id, container: name, address: result.address }
       if (!isNeeded) tell(up)
       const timeoutMs = options.timeout - (performance.now() - started)
-      const hint = (isOver: boolean) => whatNext(name, isOver)
+      const hint = (isOver: boolean) => nextStepHint(name, isOver)
       await checkChildren(docker, { id, name }, { timeoutMs, isNeeded, progress, hint }, context)
       if (isNeeded) tell(up)
       return 0
@@ -165,6 +168,6 @@ export const run = defineCommand<Options>({
       err.line(`node ${name} is still starting; to remove it: serfnode rm ${name}`)
       return 130
     }
-    throw await explainStart(docker, { id, name }, result, context)
+    throw await explainStartFailure(docker, { id, name }, result, context)
   },
 })

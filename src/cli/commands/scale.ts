@@ -1,11 +1,11 @@
 import { CliError } from '../cli-error.ts'
 import { argument, defineCommand } from '../command.ts'
 import { createProgress } from '../progress.ts'
-import { failureOf } from '../services/explain-services.ts'
-import { doing, followProject } from '../services/follow-project.ts'
-import { needHost } from '../services/host-node.ts'
+import { findServiceFailure } from '../services/explain-services.ts'
+import { describeServiceState, followProject } from '../services/follow-project.ts'
+import { requireHost } from '../services/host-node.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { needService } from '../services/replicas.ts'
+import { createServiceResolver } from '../services/replicas.ts'
 
 type Options = ProjectOptions & { services: string[] }
 
@@ -25,8 +25,8 @@ export const scale = defineCommand<Options>({
   place: 'anywhere',
   run: async ({ services, ...options }, context) => {
     const wanted = services.map(read)
-    const host = await needHost(context)
-    const called = await needService(host, options, context)
+    const host = await requireHost(context)
+    const called = await createServiceResolver(host, options, context)
     const projects = new Map<string, Record<string, number>>()
     for (const [name, count] of wanted) {
       for (const { project, service } of called(name)) {
@@ -37,9 +37,12 @@ export const scale = defineCommand<Options>({
       const states = host.follow(`/v1/projects/${project}/scale`, { replicas })
       const found = await followProject(states, createProgress(context.err), context)
       const own = found.filter(({ name }) => Object.hasOwn(replicas, name))
-      const failure = failureOf(own, new Map(own.map(({ name, version }) => [name, version])))
+      const failure = findServiceFailure(
+        own,
+        new Map(own.map(({ name, version }) => [name, version])),
+      )
       if (failure) throw failure
-      for (const each of own) context.out.line(`${each.name}  ${doing(each)}`)
+      for (const each of own) context.out.line(`${each.name}  ${describeServiceState(each)}`)
     }
     return 0
   },

@@ -1,7 +1,7 @@
 import { argument, defineCommand } from '../command.ts'
-import { needHost } from '../services/host-node.ts'
+import { requireHost } from '../services/host-node.ts'
 import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { chosenReplicas } from '../services/replicas.ts'
+import { selectReplicas } from '../services/replicas.ts'
 import { startReplicas } from '../services/stop-start.ts'
 
 type Options = ProjectOptions & { services: string[] }
@@ -15,8 +15,8 @@ export const start = defineCommand<Options>({
   examples: [['serfnode start web', 'after serfnode stop web']],
   place: 'anywhere',
   run: async ({ services, ...options }, context) => {
-    const host = await needHost(context)
-    const replicas = await chosenReplicas(services, options, context)
+    const host = await requireHost(context)
+    const replicas = await selectReplicas(services, options, context)
     await startReplicas(host, replicas)
     for (const { container } of replicas) context.out.line(container)
     return 0

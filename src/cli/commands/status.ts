@@ -1,17 +1,23 @@
-import { anyNodeOption, argument, type Context, defineCommand, jsonOption } from '../command.ts'
-import { isHere, openFarNode } from '../far/far-node.ts'
-import { farReport } from '../far/far-status.ts'
+import {
+  anyNodeOption,
+  argument,
+  type CommandContext,
+  defineCommand,
+  jsonOption,
+} from '../command.ts'
+import { isLocalNode, openRemoteNode } from '../far/far-node.ts'
+import { fetchRemoteReport } from '../far/far-status.ts'
 import { runInNode } from '../run-in-node.ts'
-import { type NodeReport, reportNode } from '../status/node-report.ts'
+import { collectNodeReport, type NodeReport } from '../status/node-report.ts'
 import { renderReport } from '../status/render-report.ts'
 
 type Options = { node?: string; json?: boolean }
 
-const reportOf = async (node: string | undefined, context: Context): Promise<NodeReport> => {
-  if (node === undefined || (await isHere(node, context))) return reportNode(context)
-  const far = openFarNode(node, context)
+const reportOf = async (node: string | undefined, context: CommandContext): Promise<NodeReport> => {
+  if (node === undefined || (await isLocalNode(node, context))) return collectNodeReport(context)
+  const far = openRemoteNode(node, context)
   try {
-    return await farReport(far)
+    return await fetchRemoteReport(far)
   } finally {
     far.close()
   }

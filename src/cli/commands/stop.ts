@@ -1,10 +1,10 @@
 import { LABEL } from '../../children/labels.ts'
-import { stopInTime } from '../../children/stop-in-time.ts'
-import { argument, type Context, defineCommand, option } from '../command.ts'
-import { parseDuration } from '../duration.ts'
-import { type EngineNode, findNodes, isOnEngine, nodeCalled } from '../nodes.ts'
+import { stopNodeContainer } from '../../children/stop-in-time.ts'
+import { argument, type CommandContext, defineCommand, option } from '../command.ts'
+import { parseDurationOption } from '../duration.ts'
+import { type EngineNode, findNodes, isOnEngine, resolveNode } from '../nodes.ts'
 import { createProgress } from '../progress.ts'
-import { servicesCalled } from '../services/replicas.ts'
+import { findReplicasByName } from '../services/replicas.ts'
 import { stopReplicas } from '../services/stop-start.ts'
 
 type Options = { nodes: string[]; time?: number }
@@ -15,8 +15,8 @@ const USUAL_GRACE_S = 10
 const LEAVING_S = 5
 
 /** Seconds that a node needs to stop its children one after the other and to leave. */
-export const graceOf = async (
-  docker: Awaited<ReturnType<Context['docker']>>,
+export const nodeStopTimeoutS = async (
+  docker: Awaited<ReturnType<CommandContext['docker']>>,
   node: Pick<EngineNode, 'containerId'>,
 ): Promise<number> => {
   const children = await docker.listContainers({ labels: [`${LABEL.owner}=${node.containerId}`] })
@@ -34,7 +34,7 @@ export const stop = defineCommand<Options>({
   arguments: [argument('<nodes...>', 'container name, id or node name; or a service')],
   options: [
     option('--time <time>', 'how long to wait before a node is killed, such as 30 or 2m').argParser(
-      parseDuration,
+      parseDurationOption,
     ),
   ],
   examples: [
@@ -47,18 +47,19 @@ export const stop = defineCommand<Options>({
     const docker = await context.docker()
     const nodes = await findNodes(docker, wanted)
     const services = wanted.filter((name) => !isOnEngine(nodes, name))
-    const replicas = await servicesCalled(services, context)
+    const replicas = await findReplicasByName(services, context)
     const ofNodes = wanted.filter((name) => !replicas.has(name))
-    const chosen = [...new Set(ofNodes.map((name) => nodeCalled(nodes, name)))]
+    const chosen = [...new Set(ofNodes.map((name) => resolveNode(nodes, name)))]
     const progress = createProgress(context.err)
     const containers = [...chosen, ...[...replicas.values()].flat()]
-    progress.say(`stopping ${containers.map(({ container }) => container).join(', ')}`)
+    progress.update(`stopping ${containers.map(({ container }) => container).join(', ')}`)
     await stopReplicas([...replicas.values()].flat())
     for (const { container } of [...replicas.values()].flat()) context.out.line(container)
     const stopped = await Promise.allSettled(
       chosen.map(async (node) => {
-        const timeoutS = time === undefined ? await graceOf(docker, node) : Math.ceil(time / 1000)
-        await stopInTime(docker, node.containerId, timeoutS)
+        const timeoutS =
+          time === undefined ? await nodeStopTimeoutS(docker, node) : Math.ceil(time / 1000)
+        await stopNodeContainer(docker, node.containerId, timeoutS)
         progress.done()
         context.out.line(node.container)
       }),

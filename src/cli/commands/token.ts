@@ -1,16 +1,16 @@
 import { join } from 'node:path'
-import { type ReadMember, readMember } from '../../catalog/member.ts'
+import { type ParsedMember, parseMember } from '../../catalog/member.ts'
 import { newSecret } from '../../cluster/secret.ts'
 import { readSecret } from '../../cluster/state.ts'
 import { encodeToken, type Seed } from '../../cluster/token.ts'
-import { readIfThere } from '../../lib/files.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { joinHostPort } from '../../lib/host-port.ts'
 import { pause } from '../../lib/wait.ts'
 import { CliError } from '../cli-error.ts'
-import { type Context, defineCommand, jsonOption, nodeOption, option } from '../command.ts'
+import { type CommandContext, defineCommand, jsonOption, nodeOption, option } from '../command.ts'
 import { parseStatus } from '../node-status.ts'
-import { openSerf, readOwnBoot } from '../open-serf.ts'
-import { seedsHere } from '../seeds-here.ts'
+import { openSerf, readBootFile } from '../open-serf.ts'
+import { localSeedsWarning } from '../seeds-here.ts'
 import { openToHosts } from '../services/open-to-hosts.ts'
 import { warn } from '../warn.ts'
 
@@ -19,7 +19,7 @@ type Options = { json?: boolean; new?: boolean }
 /** The number of other members in the token, in case some are gone when it is used. */
 const MORE_SEEDS = 3
 
-const seedOf = ({ member }: ReadMember): Seed => {
+const seedOf = ({ member }: ParsedMember): Seed => {
   const { addr, port, tags } = member
   const peer_port = Number(tags['peer_port'])
   const isPort = Number.isInteger(peer_port) && peer_port > 0 && peer_port < 65_536
@@ -30,16 +30,16 @@ const seedOf = ({ member }: ReadMember): Seed => {
 const WAIT_MS = 20_000
 const SAID_AFTER_MS = 1_000
 
-const readOwnAddress = async ({ runDir }: Context): Promise<string | undefined> =>
-  (await readIfThere(join(runDir, 'me')))?.trim()
+const readOwnAddress = async ({ runDir }: CommandContext): Promise<string | undefined> =>
+  (await readFileIfExists(join(runDir, 'me')))?.trim()
 
 /** Waits until a token of this node can lead others to it, or there will be none. */
-const untilReady = async (context: Context): Promise<void> => {
+const untilReady = async (context: CommandContext): Promise<void> => {
   const { runDir, signal, err } = context
   const isReady = async (): Promise<boolean> => {
     if ((await readOwnAddress(context)) && (await readSecret())) return true
     // A node that is up without a secret does not encrypt its gossip.
-    const phase = parseStatus(await readIfThere(join(runDir, 'status.json')))?.phase
+    const phase = parseStatus(await readFileIfExists(join(runDir, 'status.json')))?.phase
     return phase === 'up' || phase === 'drained'
   }
   const start = performance.now()
@@ -56,16 +56,16 @@ const untilReady = async (context: Context): Promise<void> => {
 }
 
 /** Where this node is and the members that run longest; this node alone while serf is down. */
-const findSeeds = async (context: Context): Promise<Seed[]> => {
+const findSeeds = async (context: CommandContext): Promise<Seed[]> => {
   const own = await readOwnAddress(context)
-  const members: ReadMember[] = []
+  const members: ParsedMember[] = []
   try {
     using serf = await openSerf(context)
-    members.push(...(await serf.members()).map(readMember))
+    members.push(...(await serf.members()).map(parseMember))
   } catch {
     // A token without other members works too, as long as this node keeps its address.
   }
-  const startOf = ({ member }: ReadMember) => Number(member.tags['timestamp'] ?? Infinity)
+  const startOf = ({ member }: ParsedMember) => Number(member.tags['timestamp'] ?? Infinity)
   const seeds = members
     .filter(({ member }) => member.status === 'alive' && member.refused === undefined)
     .sort((a, b) => startOf(a) - startOf(b))
@@ -75,14 +75,17 @@ const findSeeds = async (context: Context): Promise<Seed[]> => {
   return [...(mine ? [mine] : []), ...others]
 }
 
-const readToken = async (context: Context) => {
+const readToken = async (context: CommandContext) => {
   const kept = await readSecret()
   if (!kept) return undefined
   const { secret, epoch } = kept
   const seeds = await findSeeds(context)
-  const { reach } = await readOwnBoot(context.runDir)
+  const { reach } = await readBootFile(context.runDir)
   const addresses = seeds.map(({ address }) => address)
-  return { text: encodeToken({ secret, epoch, seeds }), problem: seedsHere(reach, addresses) }
+  return {
+    text: encodeToken({ secret, epoch, seeds }),
+    problem: localSeedsWarning(reach, addresses),
+  }
 }
 
 export const token = defineCommand<Options>({

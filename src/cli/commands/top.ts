@@ -1,36 +1,36 @@
 import { once } from 'node:events'
 import { describeError } from '../../lib/errors.ts'
-import { waker } from '../../lib/waker.ts'
+import { createWaker } from '../../lib/waker.ts'
 import { CliError } from '../cli-error.ts'
-import { argument, type Context, defineCommand, nodeOption, option } from '../command.ts'
-import { parseDuration } from '../duration.ts'
-import { viewEngine } from '../engine-view.ts'
+import { argument, type CommandContext, defineCommand, nodeOption, option } from '../command.ts'
+import { parseDurationOption } from '../duration.ts'
+import { listNodeViews } from '../engine-view.ts'
 import { NO_NODE, renderNodes } from '../node-table.ts'
-import { type EngineNode, findNodes, nodeToAsk } from '../nodes.ts'
+import { type EngineNode, findNodes, selectRunningNode } from '../nodes.ts'
 import { printable } from '../printable.ts'
 import { captureInNode } from '../run-in-node.ts'
 import type { Screen } from '../screen.ts'
-import { reportNode } from '../status/node-report.ts'
+import { collectNodeReport } from '../status/node-report.ts'
 import { renderReport } from '../status/render-report.ts'
-import { withTerminal } from '../terminal.ts'
+import { withFullScreen } from '../terminal.ts'
 
 type Options = { node?: string; interval: number }
 
 /** One frame: the status of the wanted or only running node, else all nodes of the engine. */
-const lookOnce = async (wanted: string | undefined, context: Context): Promise<string> => {
+const lookOnce = async (wanted: string | undefined, context: CommandContext): Promise<string> => {
   if (context.inNode && wanted === undefined) {
-    return renderReport(await reportNode(context), context.out, Date.now())
+    return renderReport(await collectNodeReport(context), context.out, Date.now())
   }
   const docker = await context.docker()
   const node = nodeToShow(await findNodes(docker, [wanted]), wanted)
   if (node) return captureInNode(docker, node, ['status'], context)
-  const view = await viewEngine(docker)
+  const view = await listNodeViews(docker)
   return view.length === 0 ? NO_NODE : renderNodes(view, context.out, Date.now())
 }
 
 /** The named node, or the only one that runs. */
 const nodeToShow = (nodes: EngineNode[], wanted: string | undefined): EngineNode | undefined => {
-  if (wanted !== undefined) return nodeToAsk(nodes, wanted)
+  if (wanted !== undefined) return selectRunningNode(nodes, wanted)
   const running = nodes.filter(({ state }) => state === 'running')
   return running.length === 1 ? running[0] : undefined
 }
@@ -41,7 +41,7 @@ type Seen = { text: string; atMs: number; trouble?: string }
 const lookAgain = async (
   wanted: string | undefined,
   before: Seen,
-  context: Context,
+  context: CommandContext,
 ): Promise<Seen> => {
   try {
     return { text: await lookOnce(wanted, context), atMs: Date.now() }
@@ -67,7 +67,7 @@ export const top = defineCommand<Options>({
   options: [
     nodeOption(),
     option('-i, --interval <time>', 'time between updates, such as 1 or 500ms')
-      .argParser(parseDuration)
+      .argParser(parseDurationOption)
       .default(2_000, '2s'),
   ],
   examples: [
@@ -85,8 +85,8 @@ export const top = defineCommand<Options>({
     }
     // Fails at once for a name that no node has; only later is a missing node waited for.
     let seen: Seen = { text: await lookOnce(node, context), atMs: Date.now() }
-    await withTerminal(context, async (draw, quit) => {
-      const wake = waker()
+    await withFullScreen(context, async (draw, quit) => {
+      const wake = createWaker()
       out.onResize(wake.now, quit)
       const ended = once(quit, 'abort')
       while (!quit.aborted) {

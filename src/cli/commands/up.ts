@@ -1,30 +1,35 @@
-import type { Project } from '../../compose/project.ts'
-import { refusals } from '../../compose/refusals.ts'
-import { serviceSpec } from '../../compose/service-spec.ts'
-import { below, entriesOf, isBranch, textOf } from '../../compose/tree.ts'
+import type { ComposeProject } from '../../compose/project.ts'
+import { findUnsupported } from '../../compose/refusals.ts'
+import { toServiceSpec } from '../../compose/service-spec.ts'
+import { asEntries, asString, getPath, isMapping } from '../../compose/tree.ts'
 import type { Docker } from '../../docker/client.ts'
 import { resolveEngine } from '../../docker/endpoint/resolve.ts'
 import type { ServiceSpec } from '../../replicas/spec.ts'
 import { CliError } from '../cli-error.ts'
-import { argument, type Context, defineCommand, jsonOption, option } from '../command.ts'
+import { argument, type CommandContext, defineCommand, jsonOption, option } from '../command.ts'
 import { createProgress, type Progress } from '../progress.ts'
-import { hostAt } from '../services/call-host.ts'
-import { failureOf, placesOf } from '../services/explain-services.ts'
+import { createHostClient } from '../services/call-host.ts'
+import { findServiceFailure, publishedAddresses } from '../services/explain-services.ts'
 import { followProject } from '../services/follow-project.ts'
-import { givenFiles } from '../services/given-files.ts'
+import { readServiceFiles } from '../services/given-files.ts'
 import { ensureHostNode } from '../services/host-node.ts'
-import { createClearOrphans } from '../services/orphans.ts'
-import { type ImageOptions, projectImages } from '../services/project-images.ts'
-import { needProject, type ProjectOptions, projectOptions } from '../services/project-options.ts'
-import { chosenReplicas, listReplicas } from '../services/replicas.ts'
+import { createOrphanRemover } from '../services/orphans.ts'
+import { type ProjectImageOptions, prepareProjectImages } from '../services/project-images.ts'
+import { type ProjectOptions, projectOptions, requireProject } from '../services/project-options.ts'
+import { listReplicas, selectReplicas } from '../services/replicas.ts'
 import { startReplicas } from '../services/stop-start.ts'
-import { usualSocket } from '../usual-socket.ts'
+import { defaultSocketPath } from '../usual-socket.ts'
 
 type Options = ProjectOptions &
-  ImageOptions & { services: string[]; removeOrphans?: boolean; detach?: boolean; json?: boolean }
+  ProjectImageOptions & {
+    services: string[]
+    removeOrphans?: boolean
+    detach?: boolean
+    json?: boolean
+  }
 
 /** The services that are meant, with all that they need; without names all of them. */
-const chosen = (project: Project, names: readonly string[]): string[] => {
+const chosen = (project: ComposeProject, names: readonly string[]): string[] => {
   const all = Object.keys(project.services)
   if (names.length === 0) return all
   const found = new Set<string>()
@@ -36,7 +41,7 @@ const chosen = (project: Project, names: readonly string[]): string[] => {
     }
     if (found.has(name)) return
     found.add(name)
-    for (const [other] of entriesOf(below(project.services[name], 'depends_on'))) {
+    for (const [other] of asEntries(getPath(project.services[name], 'depends_on'))) {
       if (all.includes(other)) take(other)
     }
   }
@@ -45,7 +50,7 @@ const chosen = (project: Project, names: readonly string[]): string[] => {
 }
 
 /** What the engine would otherwise say after the half of it was started. */
-const checkEngine = async (docker: Docker, project: Project): Promise<void> => {
+const checkEngine = async (docker: Docker, project: ComposeProject): Promise<void> => {
   const labels = [`com.docker.compose.project=${project.name}`]
   const foreign = (await docker.listContainers({ labels })).filter(
     ({ Labels }) => Labels['io.serfnode.replica'] === undefined,
@@ -71,26 +76,26 @@ const checkEngine = async (docker: Docker, project: Project): Promise<void> => {
 }
 
 /** What others have made, and this project uses. */
-const externalOf = (project: Project, kind: 'volumes' | 'networks') =>
-  entriesOf(project[kind]).flatMap(([key, one]) =>
-    isBranch(one) && one['external'] !== undefined
-      ? [{ kind, key, name: textOf(one['name']) || key }]
+const externalOf = (project: ComposeProject, kind: 'volumes' | 'networks') =>
+  asEntries(project[kind]).flatMap(([key, one]) =>
+    isMapping(one) && one['external'] !== undefined
+      ? [{ kind, key, name: asString(one['name']) || key }]
       : [],
   )
 
 const specsOf = async (
-  project: Project,
+  project: ComposeProject,
   names: readonly string[],
-  options: ImageOptions,
-  working: { docker: Docker; progress: Progress; context: Context },
+  options: ProjectImageOptions,
+  working: { docker: Docker; progress: Progress; context: CommandContext },
 ): Promise<Record<string, ServiceSpec>> => {
-  const images = await projectImages(project, names, options, working)
+  const images = await prepareProjectImages(project, names, options, working)
   const specs = await Promise.all(
     names.map(async (name) => {
-      const files = await givenFiles(project, name, working.context.env)
+      const files = await readServiceFiles(project, name, working.context.env)
       const image = images.get(name)
       if (!image) throw new Error(`no image for ${name}`)
-      return [name, serviceSpec(project, name, { image, files })] as const
+      return [name, toServiceSpec(project, name, { image, files })] as const
     }),
   )
   return Object.fromEntries(specs)
@@ -120,8 +125,8 @@ export const up = defineCommand<Options>({
   place: 'anywhere',
   run: async ({ services: names, build, pull, removeOrphans, json, ...options }, context) => {
     const { err, out, signal } = context
-    const project = await needProject(options, context, 'up')
-    const refused = refusals(project)
+    const project = await requireProject(options, context, 'up')
+    const refused = findUnsupported(project)
     if (refused.length > 0) {
       throw new CliError('configuration', refused.join('\n'), { hint: 'see docs/compose.md' })
     }
@@ -130,17 +135,20 @@ export const up = defineCommand<Options>({
     const progress = createProgress(err)
     const working = { docker, progress, context }
     const wanted = chosen(project, names)
-    const images: ImageOptions = { ...(build && { build }), ...(pull !== undefined && { pull }) }
+    const images: ProjectImageOptions = {
+      ...(build && { build }),
+      ...(pull !== undefined && { pull }),
+    }
     const [node, specs, here] = await Promise.all([
       ensureHostNode(docker, context, progress),
       specsOf(project, wanted, images, working),
       listReplicas(docker),
     ])
-    const host = hostAt(docker, node.Id, signal)
+    const host = createHostClient(docker, node.Id, signal)
     const send = (verb: string, body?: object) =>
       followProject(host.follow(`/v1/projects/${project.name}/${verb}`, body), progress, context)
     const remove = (names: string[]) => send(`down?only=${names.join()}`)
-    const clear = createClearOrphans(project, { ...options, removeOrphans, remove }, context)
+    const clear = createOrphanRemover(project, { ...options, removeOrphans, remove }, context)
     // First: a service that was renamed has the port and the volumes of its old self. To ask all hosts takes time.
     await clear(
       removeOrphans ? await host.services() : here.map((one) => ({ ...one, name: one.service })),
@@ -152,22 +160,22 @@ export const up = defineCommand<Options>({
     )
     if (stopped.length > 0) {
       const keys = stopped.map(({ name }) => `${project.name}/${name}`)
-      await startReplicas(host, await chosenReplicas(keys, {}, context))
+      await startReplicas(host, await selectReplicas(keys, {}, context))
       found = await send('up', { services: {} })
     }
     await clear(found)
     const asked = new Map(Object.entries(specs).map(([name, { version }]) => [name, version]))
-    const failure = failureOf(found, asked)
+    const failure = findServiceFailure(found, asked)
     if (failure) throw failure
     const own = found.filter(({ name }) => asked.has(name))
     if (json) out.line(JSON.stringify(own, null, 2))
     else {
       const { address } = await resolveEngine(context.engine, context.env, () =>
-        usualSocket(context.env),
+        defaultSocketPath(context.env),
       )
       const machine = 'host' in address ? address.host : 'localhost'
       for (const one of own)
-        for (const place of placesOf(one, machine)) out.line(`${one.name}  ${place}`)
+        for (const place of publishedAddresses(one, machine)) out.line(`${one.name}  ${place}`)
       if (own.every(({ open_at }) => open_at.length === 0)) out.line(`${project.name} runs`)
     }
     return 0

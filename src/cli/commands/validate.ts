@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises'
 import { dirname, relative, resolve } from 'node:path'
 import { ConfigError, formatProblem } from '../../config/config-error.ts'
-import { type Project, readProject, readProjectFile } from '../../config/project.ts'
-import { projectHandlers } from '../build/project-handlers.ts'
+import { type NodeProject, readNodeProject, readNodeProjectFile } from '../../config/project.ts'
+import { findProjectHandlers } from '../build/project-handlers.ts'
 import { argument, defineCommand, jsonOption } from '../command.ts'
 import { printable } from '../printable.ts'
 import { warn } from '../warn.ts'
@@ -16,14 +16,14 @@ const isFolder = (path: string): Promise<boolean> =>
   )
 
 /** The project at `path`, a folder or a YAML file. Throws ConfigError, with paths as given. */
-export const readProjectAt = async (cwd: string, path: string): Promise<Project> => {
+export const readProjectAt = async (cwd: string, path: string): Promise<NodeProject> => {
   const whole = resolve(cwd, path)
   const shown = relative(cwd, whole) || '.'
   // From here on up the path gets longer than the whole one.
   const known = shown.startsWith('..') || cwd !== process.cwd() ? whole : shown
   return (await isFolder(whole)) || !/\.ya?ml$/.test(path)
-    ? readProject(known)
-    : readProjectFile(known)
+    ? readNodeProject(known)
+    : readNodeProjectFile(known)
 }
 
 export const validate = defineCommand<Options>({
@@ -41,7 +41,7 @@ export const validate = defineCommand<Options>({
     try {
       const project = await readProjectAt(cwd, path)
       const { path: file, role, children, expose } = project
-      const handlers = await projectHandlers(resolve(cwd, dirname(file)), project.handlers)
+      const handlers = await findProjectHandlers(resolve(cwd, dirname(file)), project.handlers)
       const warnings = [...project.warnings, ...handlers.warnings]
       const names = children.map(({ name }) => name)
       if (json) {

@@ -1,4 +1,4 @@
-import { readIfThere } from '../../lib/files.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { VERSION } from '../../lib/version.ts'
 import { defineCommand, jsonOption } from '../command.ts'
 
@@ -23,7 +23,7 @@ export const version = defineCommand<Options>({
   ],
   place: 'anywhere',
   run: async ({ json }, { out }) => {
-    const serf = serfVersion((await readIfThere('/var/lib/dpkg/status')) ?? '')
+    const serf = serfVersion((await readFileIfExists('/var/lib/dpkg/status')) ?? '')
     const versions = { serfnode: VERSION, node: process.versions.node, ...(serf && { serf }) }
     if (json) out.line(JSON.stringify(versions, null, 2))
     else for (const [name, text] of Object.entries(versions)) out.line(`${name.padEnd(9)}${text}`)

@@ -1,7 +1,7 @@
 import { defineCommand, jsonOption, listOption } from '../command.ts'
-import { movesOf, printMoves } from '../services/follow-moves.ts'
-import { needHost } from '../services/host-node.ts'
-import { hostOf, replicaName } from '../services/replica-table.ts'
+import { findMoves, printMoves } from '../services/follow-moves.ts'
+import { requireHost } from '../services/host-node.ts'
+import { replicaHostName, replicaName } from '../services/replica-table.ts'
 
 type Options = { kill: string[]; json?: boolean }
 
@@ -16,12 +16,12 @@ export const whatIf = defineCommand<Options>({
   examples: [['serfnode what-if --kill h2', 'what would move, and what would wait for h2']],
   place: 'anywhere',
   run: async ({ kill, json }, context) => {
-    const host = await needHost(context)
+    const host = await requireHost(context)
     const [before, after] = await Promise.all([host.hosts(), host.hosts({ without: kill.join() })])
-    const moves = movesOf(before, after).map(({ replica, from }) => ({
+    const moves = findMoves(before, after).map(({ replica, from }) => ({
       replica: replicaName(replica),
       from,
-      ...(replica.stuck ? { stuck: replica.stuck } : { to: hostOf(after, replica) }),
+      ...(replica.stuck ? { stuck: replica.stuck } : { to: replicaHostName(after, replica) }),
     }))
     if (json) context.out.line(JSON.stringify(moves, null, 2))
     else printMoves(before, after, context)

@@ -1,6 +1,6 @@
-import type { CommandWords, Kind } from './words.ts'
+import type { CommandCompletion, CompletionSource } from './words.ts'
 
-const fill = (kind: Kind): string => {
+const fill = (kind: CompletionSource): string => {
   switch (kind.type) {
     case 'words':
       return `words='${kind.words.join(' ')}'`
@@ -14,14 +14,14 @@ const fill = (kind: Kind): string => {
 }
 
 /** What follows an option that takes a value. */
-const valueCases = (commands: readonly CommandWords[]): string[] =>
+const valueCases = (commands: readonly CommandCompletion[]): string[] =>
   commands.flatMap(({ name, options }) =>
     options.flatMap(({ flags, value }) =>
       value ? `    ${flags.map((flag) => `${name}:${flag}`).join('|')}) ${fill(value)} ;;` : [],
     ),
   )
 
-const argumentCases = (commands: readonly CommandWords[]): string[] =>
+const argumentCases = (commands: readonly CommandCompletion[]): string[] =>
   commands.flatMap((command) =>
     command.arguments.map(
       ({ kind, repeats }, at) => `    ${command.name}:${repeats ? '*' : at}) ${fill(kind)} ;;`,
@@ -29,7 +29,7 @@ const argumentCases = (commands: readonly CommandWords[]): string[] =>
   )
 
 /** The completion for bash: what is fixed stands in it, names are asked for. */
-export const bashScript = (commands: readonly CommandWords[]): string => {
+export const bashScript = (commands: readonly CommandCompletion[]): string => {
   const names = commands.map(({ name }) => name)
   const taking = commands.flatMap(({ name, options }) =>
     options.flatMap(({ flags, value }) => (value ? flags.map((flag) => `${name}:${flag}`) : [])),

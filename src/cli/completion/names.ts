@@ -1,7 +1,7 @@
 import { LABEL } from '../../children/labels.ts'
 import { pause } from '../../lib/wait.ts'
-import type { Context } from '../command.ts'
-import { containerNameOf, isNode } from '../nodes.ts'
+import type { CommandContext } from '../command.ts'
+import { isNode, primaryContainerName } from '../nodes.ts'
 
 /** Short, since the user waits for the completion. */
 const DEADLINE_MS = 1_000
@@ -15,14 +15,14 @@ const HARMLESS = /^[\w.-]+(\/[\w.-]+)?$/
  */
 export const completeNames = async (
   of: string | undefined,
-  { docker, env, signal }: Pick<Context, 'docker' | 'env' | 'signal'>,
+  { docker, env, signal }: Pick<CommandContext, 'docker' | 'env' | 'signal'>,
 ): Promise<string[]> => {
   if (of === 'contexts') return contextNames(env)
   const ask = async (): Promise<string[]> => {
     const all = await (await docker()).listContainers({ all: true })
     const nodes = all.filter(isNode)
     return nodes.flatMap((node) => {
-      const name = containerNameOf(node)
+      const name = primaryContainerName(node)
       const children = all.filter(({ Labels }) => Labels[LABEL.owner] === node.Id)
       const targets = children.map(({ Labels }) => `${name}/${Labels[LABEL.child]}`)
       return (of === 'targets' ? [name, ...targets] : [name]).filter((one) => HARMLESS.test(one))
@@ -33,7 +33,7 @@ export const completeNames = async (
   return Promise.race([ask().catch((): string[] => []), late])
 }
 
-const contextNames = async (env: Context['env']): Promise<string[]> => {
+const contextNames = async (env: CommandContext['env']): Promise<string[]> => {
   const { listEngines } = await import('../../docker/endpoint/resolve.ts')
   const { found } = await listEngines(env)
   return found.map(({ name }) => name).filter((name) => HARMLESS.test(name))

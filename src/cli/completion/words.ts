@@ -2,25 +2,30 @@ import type { Argument, Option } from 'commander'
 import { COMMANDS } from '../registry.ts'
 
 /** What may stand at a place: fixed words, names that the engine knows, files, or anything. */
-export type Kind =
+export type CompletionSource =
   | { type: 'words'; words: readonly string[] }
   | { type: 'names'; of: 'nodes' | 'targets' }
   | { type: 'files' }
   | { type: 'anything' }
 
-export type OptionWords = { flags: string[]; meaning: string; value?: Kind; repeats: boolean }
-export type ArgumentWords = { name: string; kind: Kind; repeats: boolean }
+export type OptionCompletion = {
+  flags: string[]
+  meaning: string
+  value?: CompletionSource
+  repeats: boolean
+}
+export type ArgumentCompletion = { name: string; kind: CompletionSource; repeats: boolean }
 
 /** A command line's words, for every shell. */
-export type CommandWords = {
+export type CommandCompletion = {
   name: string
   summary: string
-  options: OptionWords[]
-  arguments: ArgumentWords[]
+  options: OptionCompletion[]
+  arguments: ArgumentCompletion[]
 }
 
 /** By the name of an argument, or of an option without its dashes. */
-const KINDS: Record<string, Kind> = {
+const KINDS: Record<string, CompletionSource> = {
   node: { type: 'names', of: 'nodes' },
   nodes: { type: 'names', of: 'nodes' },
   peer: { type: 'names', of: 'nodes' },
@@ -30,12 +35,12 @@ const KINDS: Record<string, Kind> = {
   yaml: { type: 'files' },
 }
 
-const kindOf = (name: string, choices: readonly string[] | undefined): Kind =>
+const kindOf = (name: string, choices: readonly string[] | undefined): CompletionSource =>
   choices ? { type: 'words', words: choices } : (KINDS[name] ?? { type: 'anything' })
 
-const HELP: OptionWords = { flags: ['-h', '--help'], meaning: 'display help', repeats: false }
+const HELP: OptionCompletion = { flags: ['-h', '--help'], meaning: 'display help', repeats: false }
 
-const optionWords = (option: Option): OptionWords => {
+const optionWords = (option: Option): OptionCompletion => {
   const { short, long, description, argChoices, parseArg } = option
   return {
     flags: [short, long].filter((flag) => flag !== undefined),
@@ -46,14 +51,14 @@ const optionWords = (option: Option): OptionWords => {
   }
 }
 
-const argumentWords = (one: Argument): ArgumentWords => ({
+const argumentWords = (one: Argument): ArgumentCompletion => ({
   name: one.name(),
   kind: kindOf(one.name(), one.argChoices),
   repeats: one.variadic,
 })
 
 /** All commands with what they take, as they are declared. */
-export const allWords = async (): Promise<CommandWords[]> =>
+export const loadCompletions = async (): Promise<CommandCompletion[]> =>
   Promise.all(
     Object.entries(COMMANDS).map(async ([name, load]) => {
       const command = await load()

@@ -1,4 +1,4 @@
-import type { CommandWords, Kind, OptionWords } from './words.ts'
+import type { CommandCompletion, CompletionSource, OptionCompletion } from './words.ts'
 
 /** In single quotes for the shell. */
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
@@ -6,7 +6,7 @@ const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 /** Inside a spec of _arguments or _describe, where colons and brackets part things. */
 const plain = (text: string): string => text.replace(/[[\]:\\]/g, '\\$&')
 
-const actionOf = (kind: Kind): string => {
+const actionOf = (kind: CompletionSource): string => {
   switch (kind.type) {
     case 'words':
       return `(${kind.words.join(' ')})`
@@ -20,7 +20,7 @@ const actionOf = (kind: Kind): string => {
   }
 }
 
-const optionSpecs = ({ flags, meaning, value, repeats }: OptionWords): string[] =>
+const optionSpecs = ({ flags, meaning, value, repeats }: OptionCompletion): string[] =>
   flags.map((flag) => {
     // One of an option's names is enough, unless it may come again.
     const others = repeats ? '*' : flags.length > 1 ? `(${flags.join(' ')})` : ''
@@ -29,7 +29,7 @@ const optionSpecs = ({ flags, meaning, value, repeats }: OptionWords): string[] 
     return quoted(`${others}${flag}${equals}[${plain(meaning)}]${action}`)
   })
 
-const commandCase = (command: CommandWords): string => {
+const commandCase = (command: CommandCompletion): string => {
   const places = command.arguments.map(({ name, kind, repeats }, at) =>
     quoted(`${repeats ? '*' : at + 1}:${plain(name)}:${actionOf(kind)}`),
   )
@@ -38,7 +38,7 @@ const commandCase = (command: CommandWords): string => {
 }
 
 /** The completion for zsh: what is fixed stands in it, with its meaning; names are asked for. */
-export const zshScript = (commands: readonly CommandWords[]): string => `#compdef serfnode
+export const zshScript = (commands: readonly CommandCompletion[]): string => `#compdef serfnode
 # zsh completion for serfnode, printed by: serfnode completion zsh
 _serfnode_nodes() {
   compadd -- \${(f)"$(serfnode $serfnode_engine __complete nodes 2>/dev/null)"}

@@ -1,16 +1,16 @@
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import type { Docker } from '../../docker/client.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import type { Progress } from '../progress.ts'
 import type { LocalImage } from './own-image.ts'
-import type { Undo } from './undo.ts'
+import type { UndoLog } from './undo.ts'
 
 /** Layers compress to two fifths; more effort would only hold up a fast network. */
 const LEVEL = 1
 const SAY_EVERY = { terminal: 0.01, log: 0.25 }
 
-type Work = { here: Docker; there: Docker; at: string; progress: Progress; undo: Undo }
+type Work = { here: Docker; there: Docker; at: string; progress: Progress; undo: UndoLog }
 
 const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`
 
@@ -28,10 +28,10 @@ async function* counted(
 }
 
 /** Hands images from one engine to another, compressed, without a file in between. */
-export const carryImages = async (
+export const transferImages = async (
   images: readonly LocalImage[],
   { here, there, at, progress, undo }: Work,
-  { err, signal }: Pick<Context, 'err' | 'signal'>,
+  { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<void> => {
   if (images.length === 0) return
   const names = images.map(({ name }) => name)
@@ -55,7 +55,7 @@ export const carryImages = async (
   const tell = (size: number): void => {
     if (size < next) return
     next = size + step
-    progress.say(`${what}: ${megabytes(size)} of about ${megabytes(total)}`)
+    progress.update(`${what}: ${megabytes(size)} of about ${megabytes(total)}`)
   }
   let sent = 0
   const gzip = createGzip({ level: LEVEL })

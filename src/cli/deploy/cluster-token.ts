@@ -3,14 +3,14 @@ import { clusterId } from '../../cluster/secret.ts'
 import { decodeToken } from '../../cluster/token.ts'
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import { type EngineNode, findNodes, nodeToAsk } from '../nodes.ts'
+import { type EngineNode, findNodes, selectRunningNode } from '../nodes.ts'
 
 const TOKEN = /^SN\d-/
 /** The node of a host opens its ports first. */
 const ASK_MS = 120_000
 
 /** Which cluster a node is to join: its token, name and public id, and an address that was named. */
-export type Membership = { token?: string; name?: string; id?: string; peer?: string }
+export type ClusterToJoin = { token?: string; name?: string; id?: string; peer?: string }
 
 type Wish = { peer?: string; tokenFile?: string; cluster?: string }
 
@@ -18,10 +18,10 @@ type Wish = { peer?: string; tokenFile?: string; cluster?: string }
  * The cluster of the token that is given, as `peer` or in a file, else that of the nodes on this engine,
  * where `peer` may be an address; none when there is no node, and then the new one founds its own.
  */
-export const membership = async (
+export const findClusterToJoin = async (
   docker: Docker,
   { peer, tokenFile, cluster }: Wish,
-): Promise<Membership> => {
+): Promise<ClusterToJoin> => {
   const isToken = peer !== undefined && TOKEN.test(peer)
   const given = isToken ? peer : tokenFile && (await readToken(tokenFile))
   const address = isToken ? undefined : peer
@@ -49,11 +49,11 @@ const readToken = async (path: string): Promise<string> => {
 }
 
 /** The warning or error that a command printed in a node, without its progress messages. */
-export const complaint = (stderr: string): string =>
+export const extractErrorMessage = (stderr: string): string =>
   /^(?:warning|error): (.*)/ms.exec(stderr)?.[1]?.trim() ?? ''
 
 /** Has a running node print the token of its cluster. */
-export const askToken = (docker: Pick<Docker, 'exec'>, containerId: string) =>
+export const requestToken = (docker: Pick<Docker, 'exec'>, containerId: string) =>
   docker.exec(containerId, { cmd: ['/usr/local/bin/serfnode', 'token'], timeoutMs: ASK_MS })
 
 /** Asked of a node, since only a node knows its secret and who its members are. */
@@ -61,16 +61,16 @@ const tokenHere = async (
   docker: Docker,
   cluster: string | undefined,
   address: string | undefined,
-): Promise<Pick<Membership, 'token' | 'name'>> => {
+): Promise<Pick<ClusterToJoin, 'token' | 'name'>> => {
   // A node that is just starting counts too: its command waits until it has a token.
   const nodes = (await findNodes(docker)).filter(
     ({ state, boot }) =>
       state === 'running' && (!boot || cluster === undefined || boot.cluster === cluster),
   )
   if (nodes.length === 0) return {}
-  const node = nodeToAsk(nodes, undefined, 'choose with --cluster NAME')
-  const ran = await askToken(docker, node.containerId)
-  const [what = '', ...more] = complaint(ran.stderr).split('\n')
+  const node = selectRunningNode(nodes, undefined, 'choose with --cluster NAME')
+  const ran = await requestToken(docker, node.containerId)
+  const [what = '', ...more] = extractErrorMessage(ran.stderr).split('\n')
   // The command warns when no other host could join with this token.
   if (ran.exitCode === 0 && (what === '' || address !== undefined)) {
     const boot = node.boot ?? (await findNodes(docker)).find(isSame(node))?.boot

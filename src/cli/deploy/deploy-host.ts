@@ -1,12 +1,12 @@
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
-import { ensureOwnImage, OWN_IMAGE } from '../image/own-image.ts'
+import type { CommandContext } from '../command.ts'
+import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/own-image.ts'
 import { findNodes } from '../nodes.ts'
 import { printable } from '../printable.ts'
 import { createProgress } from '../progress.ts'
-import { type Host, hostAt } from '../services/call-host.ts'
-import { isUp } from '../services/engines.ts'
+import { createHostClient, type HostClient } from '../services/call-host.ts'
+import { isHostReachable } from '../services/engines.ts'
 import { hostPath } from '../services/follow-moves.ts'
 import {
   findHost,
@@ -14,23 +14,23 @@ import {
   HOST_ENV,
   HOST_NODE,
   HOST_VOLUME,
-  needHost,
+  requireHost,
 } from '../services/host-node.ts'
-import { takeOut } from '../services/take-out.ts'
-import { askToken } from './cluster-token.ts'
-import { deploy, type NodeOptions } from './deploy.ts'
+import { drainAndRemoveHost } from '../services/take-out.ts'
+import { requestToken } from './cluster-token.ts'
+import { type DeployNodeOptions, deploy } from './deploy.ts'
 
 const JOIN_MS = 60_000
 
 /** Makes another machine a host that shares the services of this one. Resolves to its node's `ip:port`. */
 export const deployHost = async (
   place: Parameters<typeof deploy>[0],
-  options: NodeOptions,
-  context: Context,
+  options: DeployNodeOptions,
+  context: CommandContext,
 ): Promise<string> => {
   const here = await context.docker()
   const isGiven = options.peer !== undefined || options.tokenFile !== undefined
-  const own = isGiven ? undefined : await needHost(context)
+  const own = isGiven ? undefined : await requireHost(context)
   const there = await findHostNode(place.docker)
   if (there && there.Name !== `/${HOST_NODE}`) {
     throw new CliError(
@@ -39,8 +39,8 @@ export const deployHost = async (
     )
   }
   const progress = createProgress(context.err)
-  progress.say('getting the token of this cluster')
-  const peer = own && (await askToken(here, own.id)).stdout.trim()
+  progress.update('getting the token of this cluster')
+  const peer = own && (await requestToken(here, own.id)).stdout.trim()
   progress.done()
   if (peer === '')
     throw new CliError('failed', 'the node of this host has no token', {
@@ -48,32 +48,36 @@ export const deployHost = async (
     })
   const cluster = (await findNodes(here)).find(({ containerId }) => containerId === own?.id)?.boot
     ?.cluster
-  await ensureOwnImage(here, context)
+  await ensureSerfnodeImage(here, context)
   const wanted = {
     name: HOST_NODE,
     ...(cluster && { cluster }),
     ...options,
     ...(peer && { peer }),
-    image: OWN_IMAGE,
+    image: SERFNODE_IMAGE,
     env: [...HOST_ENV, ...(options.env ?? [])],
     volume: [HOST_VOLUME, ...(options.volume ?? [])],
   }
   const address = await deploy(place, here, wanted, context)
-  const added = hostAt(place.docker, HOST_NODE, context.signal)
+  const added = createHostClient(place.docker, HOST_NODE, context.signal)
   if (own) await untilHelps(own, (await added.hosts()).self, context)
   return address
 }
 
 /** Waits until the new host is known here, and has the images that it needs to take over. */
-const untilHelps = async (own: Host, id: string, { err }: Context): Promise<void> => {
+const untilHelps = async (own: HostClient, id: string, { err }: CommandContext): Promise<void> => {
   const progress = createProgress(err)
   let [until, last] = [performance.now() + JOIN_MS, '']
   for (let now = await own.hosts(); ; now = await own.hosts({ watch: now.index })) {
-    const host = now.hosts.find((one) => one.id === id && isUp(one) && one.state !== 'starting')
+    const host = now.hosts.find(
+      (one) => one.id === id && isHostReachable(one) && one.state !== 'starting',
+    )
     const doing = host?.fetching.join(', ') ?? ''
     if (doing !== last) [until, last] = [performance.now() + JOIN_MS, doing]
     if ((!host || doing) && performance.now() < until) {
-      progress.say(host ? printable(`${host.name} is fetching ${doing}`) : 'waiting for it to join')
+      progress.update(
+        host ? printable(`${host.name} is fetching ${doing}`) : 'waiting for it to join',
+      )
       continue
     }
     progress.done()
@@ -92,14 +96,14 @@ const untilHelps = async (own: Host, id: string, { err }: Context): Promise<void
 }
 
 /** Moves the replicas of a host to the others, and removes it from the cluster. False: it is no host. */
-export const stopHost = async (there: Docker, context: Context): Promise<boolean> => {
-  const self = await takeOut(there, context)
+export const stopHost = async (there: Docker, context: CommandContext): Promise<boolean> => {
+  const self = await drainAndRemoveHost(there, context)
   if (self === undefined) return false
   const own = await findHost(context)
   const until = performance.now() + JOIN_MS
   for (let now = await own?.hosts(); own && now; now = await own.hosts({ watch: now.index })) {
     const host = now.hosts.find(({ id }) => id === self)
-    if (host && isUp(host) && performance.now() < until) continue
+    if (host && isHostReachable(host) && performance.now() < until) continue
     if (host) await own.post(hostPath(self), { forget: true })
     break
   }

@@ -1,24 +1,24 @@
 import type { Docker } from '../../docker/client.ts'
-import { parseAddress } from '../../docker/endpoint/address.ts'
+import { parseEngineAddress } from '../../docker/endpoint/address.ts'
 import type { SshHost } from '../../docker/endpoint/ssh.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { printable } from '../printable.ts'
 import { createProgress } from '../progress.ts'
 import { projectName } from '../project-name.ts'
 import { checkNode } from '../run/check-node.ts'
-import { SOCKET } from '../run/host-path.ts'
-import { withoutOwnPaths } from '../run/own-paths.ts'
-import { type RunOptions, wantedNode } from '../run/wanted-node.ts'
+import { DEFAULT_DOCKER_SOCKET } from '../run/host-path.ts'
+import { withoutLocalPaths } from '../run/own-paths.ts'
+import { desiredNode, type NodeRunOptions } from '../run/wanted-node.ts'
 import { warn } from '../warn.ts'
-import { carryImages } from './carry-images.ts'
-import { membership } from './cluster-token.ts'
-import { imagesToRun, lackingImages } from './lacking-images.ts'
-import { imageToDeploy, type LocalImage } from './own-image.ts'
-import { putNode } from './put-node.ts'
-import { createUndo } from './undo.ts'
+import { transferImages } from './carry-images.ts'
+import { findClusterToJoin } from './cluster-token.ts'
+import { findMissingImages, imageFingerprints } from './lacking-images.ts'
+import { findImageToDeploy, type LocalImage } from './own-image.ts'
+import { ensureNode } from './put-node.ts'
+import { createUndoLog } from './undo.ts'
 
-export type NodeOptions = Omit<RunOptions, 'image' | 'peer' | 'yaml'> & {
+export type DeployNodeOptions = Omit<NodeRunOptions, 'image' | 'peer' | 'yaml'> & {
   image?: string
   peer?: string
   tokenFile?: string
@@ -40,13 +40,13 @@ const assertFits = async ({ name, image }: LocalImage, there: Docker, at: string
 export const deploy = async (
   { docker: there, host }: { docker: Docker; host: SshHost },
   here: Docker,
-  { image: wantedImage, peer, tokenFile, timeout, ...options }: NodeOptions,
-  context: Context,
+  { image: wantedImage, peer, tokenFile, timeout, ...options }: DeployNodeOptions,
+  context: CommandContext,
 ): Promise<string> => {
   const { err, env, cwd, signal } = context
   const progress = createProgress(err)
-  const own = await imageToDeploy(here, wantedImage)
-  const member = await membership(here, {
+  const own = await findImageToDeploy(here, wantedImage)
+  const member = await findClusterToJoin(here, {
     ...(peer !== undefined && { peer }),
     ...(tokenFile !== undefined && { tokenFile }),
     ...(options.cluster !== undefined && { cluster: options.cluster }),
@@ -59,9 +59,9 @@ export const deploy = async (
     name,
     ...(member.peer && { peer: [member.peer] }),
   }
-  const given = wantedNode(asked, { cwd, env })
+  const given = desiredNode(asked, { cwd, env })
   const node = {
-    ...(await withoutOwnPaths(given, options.volume ?? [], parseAddress(host.at))),
+    ...(await withoutLocalPaths(given, options.volume ?? [], parseEngineAddress(host.at))),
     name,
   }
   const { settings, warnings } = await checkNode(here, node, own.image.Config.Env)
@@ -72,16 +72,16 @@ export const deploy = async (
     err.line('no node is running on this Docker engine, so the new node starts a new cluster')
 
   await assertFits(own, there, host.at)
-  const undo = createUndo(context)
+  const undo = createUndoLog(context)
   try {
     const engines = { here, there, progress, signal }
-    const lacking = await lackingImages(own, settings.children, engines)
+    const lacking = await findMissingImages(own, settings.children, engines)
     const work = { here, there, at: host.at, progress, undo }
-    await carryImages(lacking, work, context)
-    const volumes = [`${SOCKET}:${SOCKET}`, ...node.volumes]
-    const images = await imagesToRun(own, settings.children, here)
+    await transferImages(lacking, work, context)
+    const volumes = [`${DEFAULT_DOCKER_SOCKET}:${DEFAULT_DOCKER_SOCKET}`, ...node.volumes]
+    const images = await imageFingerprints(own, settings.children, here)
     const wanted = { node: { ...node, volumes }, settings, images, member, timeoutMs: timeout }
-    return await putNode(there, wanted, { undo, progress }, context)
+    return await ensureNode(there, wanted, { undo, progress }, context)
   } catch (error) {
     progress.done()
     await undo.run(host.at)

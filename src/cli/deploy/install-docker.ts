@@ -1,6 +1,6 @@
 import type { SshHost } from '../../docker/endpoint/ssh.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { printable } from '../printable.ts'
 import type { Progress } from '../progress.ts'
 
@@ -19,7 +19,7 @@ const ENDS: Record<number, [what: string, hint: string]> = {
  * What was cut short is taken up by the next run. The shell reads this from its input, where apt and dpkg
  * would take the rest of it for answers; files of settings that are there already are kept, unasked.
  */
-export const SCRIPT = `
+export const INSTALL_SCRIPT = `
 main() {
   if docker version >/dev/null 2>&1; then echo 'Docker is installed already'; exit 0; fi
   . /etc/os-release
@@ -54,16 +54,16 @@ main </dev/null
 export const installDocker = async (
   host: SshHost,
   progress: Progress,
-  { err, signal }: Pick<Context, 'err' | 'signal'>,
+  { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<void> => {
   const last: string[] = []
-  progress.say(`installing Docker on ${host.at}`)
+  progress.update(`installing Docker on ${host.at}`)
   const onLine = (line: string): void => {
     last.push(printable(line))
     if (last.length > 10) last.shift()
-    if (progress.rewrites) progress.say(printable(line))
+    if (progress.rewrites) progress.update(printable(line))
   }
-  const code = await host.run(SCRIPT, onLine, signal)
+  const code = await host.run(INSTALL_SCRIPT, onLine, signal)
   progress.done()
   if (code === 0) {
     err.line(`${host.at}: ${last.at(-1)}`)

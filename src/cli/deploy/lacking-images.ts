@@ -1,24 +1,24 @@
 import type { ChildSettings } from '../../config/types.ts'
 import type { Docker, ImageInspect } from '../../docker/client.ts'
-import { imageMark } from '../../docker/image-mark.ts'
+import { imageFingerprint } from '../../docker/image-mark.ts'
 import type { Progress } from '../progress.ts'
 import type { LocalImage } from './own-image.ts'
 
 type Engines = {
   here: Pick<Docker, 'inspectImage'>
   there: Pick<Docker, 'inspectImage' | 'pullImage'>
-  progress: Pick<Progress, 'say'>
+  progress: Pick<Progress, 'update'>
   signal: AbortSignal
 }
 
 const isSame = (local: ImageInspect, far: ImageInspect | undefined): boolean =>
-  far !== undefined && imageMark(local) === imageMark(far)
+  far !== undefined && imageFingerprint(local) === imageFingerprint(far)
 
 /**
  * Which of a node's images have to be carried to an engine: its own and those of its children that are
  * here and are not the same there. Others are pulled there, as are those that are pulled at each start.
  */
-export const lackingImages = async (
+export const findMissingImages = async (
   node: LocalImage,
   children: readonly Pick<ChildSettings, 'image' | 'pull'>[],
   { here, there, progress, signal }: Engines,
@@ -30,7 +30,7 @@ export const lackingImages = async (
     const [local, far] = await Promise.all([here.inspectImage(name), there.inspectImage(name)])
     if (local ? isSame(local, far) : far) continue
     const isPulled = async () => {
-      progress.say(`pulling ${name} on that host`)
+      progress.update(`pulling ${name} on that host`)
       return there.pullImage(name, { signal }).then(
         () => true,
         () => false,
@@ -47,14 +47,14 @@ export const lackingImages = async (
 }
 
 /** What a node and its children run, to tell a change by: marks of what is here, else names. */
-export const imagesToRun = async (
+export const imageFingerprints = async (
   node: LocalImage,
   children: readonly Pick<ChildSettings, 'image'>[],
   here: Pick<Docker, 'inspectImage'>,
 ): Promise<string[]> => {
   const ofChildren = children.map(async ({ image }) => {
     const found = await here.inspectImage(image)
-    return found ? imageMark(found) : image
+    return found ? imageFingerprint(found) : image
   })
-  return [imageMark(node.image), ...(await Promise.all(ofChildren))]
+  return [imageFingerprint(node.image), ...(await Promise.all(ofChildren))]
 }

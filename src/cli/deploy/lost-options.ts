@@ -1,10 +1,10 @@
-import { SHARED } from '../../children/own-volumes.ts'
-import { plain } from '../../children/plain-path.ts'
+import { SHARED_DIR } from '../../children/own-volumes.ts'
+import { normalizeMountPath } from '../../children/plain-path.ts'
 import type { Settings } from '../../config/types.ts'
 import type { ContainerInspect } from '../../docker/client.ts'
-import type { NodeContainer } from '../run/docker-run-line.ts'
+import type { NodeRunSpec } from '../run/docker-run-line.ts'
 import { GOSSIP_PORT } from '../run/gossip-port.ts'
-import { showPublish } from '../run/publish.ts'
+import { formatPublish } from '../run/publish.ts'
 
 type Old = Pick<ContainerInspect, 'Mounts' | 'HostConfig' | 'Config'> & {
   /** The variables of its image, which nobody gave as options. */
@@ -23,9 +23,9 @@ const nameOf = (variable: string): string => variable.split('=')[0] ?? ''
  * The options of `docker run` that the old container had and its successor lacks. A forgotten `-v` starts a
  * database without its data. Variables have no values here, since these may be secrets.
  */
-export const lostOptions = (
+export const findDroppedOptions = (
   old: Old,
-  node: NodeContainer,
+  node: NodeRunSpec,
   settings: Pick<Settings, 'peer_port' | 'forwarder_port'>,
 ): string[] => {
   const { NetworkMode = '', Privileged } = old.HostConfig
@@ -39,19 +39,20 @@ export const lostOptions = (
   ]
 }
 
-const lostMounts = ({ Mounts }: Old, { volumes, yaml, files = [] }: NodeContainer): string[] => {
+const lostMounts = ({ Mounts }: Old, { volumes, yaml, files = [] }: NodeRunSpec): string[] => {
   const places = [
-    SHARED,
+    SHARED_DIR,
     ...volumes.map((volume) => volume.split(':')[1] ?? volume),
     ...files.map(({ name }) => `/${name}`),
     ...(yaml === undefined ? [] : ['/serfnode.yml']),
-  ].map(plain)
+  ].map(normalizeMountPath)
   return Mounts.filter(
-    ({ Type, Destination }) => Type !== 'tmpfs' && !places.includes(plain(Destination)),
+    ({ Type, Destination }) =>
+      Type !== 'tmpfs' && !places.includes(normalizeMountPath(Destination)),
   ).map(({ Name, Source, Destination }) => `-v ${Name || Source}:${Destination}`)
 }
 
-const lostPorts = ({ HostConfig, Config }: Old, node: NodeContainer, own: number[]): string[] => {
+const lostPorts = ({ HostConfig, Config }: Old, node: NodeRunSpec, own: number[]): string[] => {
   const gossip = Config.Env?.find((one) => nameOf(one) === 'SERF_PORT')?.split('=')[1]
   const ours = [Number(gossip ?? GOSSIP_PORT), ...own]
   return Object.entries(HostConfig.PortBindings ?? {})
@@ -62,10 +63,10 @@ const lostPorts = ({ HostConfig, Config }: Old, node: NodeContainer, own: number
         (one) => one.port !== port || (HostPort && one.binding.HostPort !== HostPort),
       ),
     )
-    .map((one) => `-p ${showPublish(one)}`)
+    .map((one) => `-p ${formatPublish(one)}`)
 }
 
-const lostVariables = ({ Config, imageEnv }: Old, { env }: NodeContainer): string[] => {
+const lostVariables = ({ Config, imageEnv }: Old, { env }: NodeRunSpec): string[] => {
   const known = [...OURS, ...PODMANS, ...env.map(nameOf)]
   return (Config.Env ?? [])
     .filter((one) => !imageEnv.includes(one) && !known.includes(nameOf(one)))

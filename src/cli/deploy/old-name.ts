@@ -1,12 +1,12 @@
 import type { Settings } from '../../config/types.ts'
 import type { EngineNode } from '../nodes.ts'
-import type { NodeContainer } from '../run/docker-run-line.ts'
+import type { NodeRunSpec } from '../run/docker-run-line.ts'
 
 /**
  * Gives the node the name of the one that it replaces, since programs on other nodes may know it by that. A name
  * that somebody chose for it stays.
  */
-export const withOldName = <Node extends Pick<NodeContainer, 'env'>>(
+export const inheritName = <Node extends Pick<NodeRunSpec, 'env'>>(
   node: Node,
   {
     settings,

@@ -1,5 +1,5 @@
 import type { Docker, ImageInspect } from '../../docker/client.ts'
-import { ownContainerId } from '../../docker/own-container.ts'
+import { getSelfContainerId } from '../../docker/own-container.ts'
 import { CliError } from '../cli-error.ts'
 import { assertNodeImage } from '../run/node-image.ts'
 
@@ -7,11 +7,11 @@ import { assertNodeImage } from '../run/node-image.ts'
 export type LocalImage = { name: string; image: ImageInspect }
 
 /** The image `wanted`, else the one that this very command runs from. */
-export const imageToDeploy = async (
+export const findImageToDeploy = async (
   docker: Pick<Docker, 'inspectContainer' | 'inspectImage' | 'listContainers'>,
   wanted: string | undefined,
 ): Promise<LocalImage> => {
-  const name = wanted ?? (await ownImageName(docker))
+  const name = wanted ?? (await currentImageName(docker))
   if (name === undefined) {
     throw new CliError('usage', 'deploy: no image given', {
       hint: 'serfnode deploy IMAGE --ip HOST, or docker run ... IMAGE --deploy --ip HOST\nto share the services of a Compose file, start them here first: serfnode up',
@@ -28,10 +28,10 @@ export const imageToDeploy = async (
 }
 
 /** Undefined: the command runs in no container. */
-export const ownImageName = async (
+export const currentImageName = async (
   docker: Pick<Docker, 'inspectContainer' | 'listContainers'>,
 ): Promise<string | undefined> => {
-  const id = await ownContainerId(docker).catch(() => undefined)
+  const id = await getSelfContainerId(docker).catch(() => undefined)
   if (id === undefined) return undefined
   const { Config, Image } = await docker.inspectContainer(id)
   // The name may belong to another image by now, which must not be sent instead.

@@ -2,21 +2,21 @@ import { createHash } from 'node:crypto'
 import { LABEL } from '../../children/labels.ts'
 import type { Settings } from '../../config/types.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
-import { inspectIfThere } from '../../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../../docker/inspect-if-there.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
-import type { NodeContainer } from '../run/docker-run-line.ts'
-import type { Membership } from './cluster-token.ts'
+import type { CommandContext } from '../command.ts'
+import type { NodeRunSpec } from '../run/docker-run-line.ts'
+import type { ClusterToJoin } from './cluster-token.ts'
 import { TOKEN_FILE } from './old-token.ts'
-import { replaceNode, type Work } from './replace-node.ts'
-import { settleAside } from './set-aside.ts'
+import { type DeploySession, replaceNode } from './replace-node.ts'
+import { recoverBackup } from './set-aside.ts'
 
-export type WantedPlace = {
-  node: NodeContainer & { name: string }
+export type NodeDeployment = {
+  node: NodeRunSpec & { name: string }
   settings: Settings
   /** What tells its image and those of its children from others. */
   images: readonly string[]
-  member: Membership
+  member: ClusterToJoin
   timeoutMs: number
 }
 
@@ -24,11 +24,11 @@ export type WantedPlace = {
  * The node that `deploy` put there under this name, brought back should a run that was cut off have set
  * it aside. Throws `exists` when it is somebody else's.
  */
-export const deployedNode = async (
+export const findDeployedNode = async (
   docker: Docker,
   name: string,
 ): Promise<ContainerInspect | undefined> => {
-  const found = await inspectIfThere(docker, name)
+  const found = await inspectIfExists(docker, name)
   if (found && found.Config.Labels[LABEL.deployed] === undefined) {
     throw new CliError(
       'exists',
@@ -38,11 +38,11 @@ export const deployedNode = async (
       },
     )
   }
-  return settleAside(docker, name, found)
+  return recoverBackup(docker, name, found)
 }
 
 /** Seeds and epoch of a token change from day to day and do not count. */
-const hashOf = ({ node, images, member }: WantedPlace): string =>
+const hashOf = ({ node, images, member }: NodeDeployment): string =>
   createHash('sha256')
     .update(JSON.stringify([node, images, member.id ?? null]))
     .digest('hex')
@@ -51,7 +51,7 @@ const hashOf = ({ node, images, member }: WantedPlace): string =>
 /** The address of the node that is there already; a stopped node is started. */
 const addressOf = async (
   docker: Docker,
-  { node: { name }, timeoutMs }: WantedPlace,
+  { node: { name }, timeoutMs }: NodeDeployment,
   id: string,
 ): Promise<string> => {
   await docker.startContainer(id)
@@ -66,14 +66,14 @@ const addressOf = async (
  * Has the node run there as it is wanted, in place of an older one, and resolves to its `ip:port`. One
  * that is so already is left as it is.
  */
-export const putNode = async (
+export const ensureNode = async (
   docker: Docker,
-  wanted: WantedPlace,
-  work: Work,
-  context: Pick<Context, 'err' | 'signal'>,
+  wanted: NodeDeployment,
+  work: DeploySession,
+  context: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<string> => {
   const { node, settings, member, timeoutMs } = wanted
-  const before = await deployedNode(docker, node.name)
+  const before = await findDeployedNode(docker, node.name)
   if (before?.Config.Labels[LABEL.deployed] === hashOf(wanted)) {
     return addressOf(docker, wanted, before.Id)
   }

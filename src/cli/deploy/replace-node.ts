@@ -1,37 +1,37 @@
 import { removeNode } from '../../children/remove-node.ts'
 import type { Settings } from '../../config/types.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
-import { inspectIfThere } from '../../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../../docker/inspect-if-there.ts'
 import { describeError } from '../../lib/errors.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
-import type { NodeStatus } from '../node-status.ts'
+import type { CommandContext } from '../command.ts'
+import type { ReportedNodeStatus } from '../node-status.ts'
 import { findNodes } from '../nodes.ts'
 import { printable } from '../printable.ts'
 import type { Progress } from '../progress.ts'
 import { checkChildren } from '../run/check-children.ts'
-import { dockerRunLine, type NodeContainer } from '../run/docker-run-line.ts'
-import { explainStart } from '../run/explain-start.ts'
+import { formatDockerRun, type NodeRunSpec } from '../run/docker-run-line.ts'
+import { explainStartFailure } from '../run/explain-start.ts'
 import { startNode } from '../run/start-node.ts'
-import { waitUp } from '../run/wait-up.ts'
-import { areUp, statusOf } from '../run/watch-children.ts'
+import { waitUntilUp } from '../run/wait-up.ts'
+import { areChildrenUp, fetchNodeStatus } from '../run/watch-children.ts'
 import { warn } from '../warn.ts'
-import { lostOptions } from './lost-options.ts'
-import { withOldName } from './old-name.ts'
-import { withOldToken } from './old-token.ts'
-import { withOldVolumes } from './old-volumes.ts'
-import { setAside } from './set-aside.ts'
-import type { Undo } from './undo.ts'
+import { findDroppedOptions } from './lost-options.ts'
+import { inheritName } from './old-name.ts'
+import { inheritToken } from './old-token.ts'
+import { inheritAnonymousVolumes } from './old-volumes.ts'
+import { backUpNode } from './set-aside.ts'
+import type { UndoLog } from './undo.ts'
 
 const REMOVED = 'the new node was removed again'
 const LONGER = `${REMOVED}; to wait longer, add: --timeout 5m`
 
 const whatNext = (isOver: boolean): string => (isOver ? REMOVED : LONGER)
 
-export type Work = { undo: Undo; progress: Progress }
+export type DeploySession = { undo: UndoLog; progress: Progress }
 
 type Wanted = {
-  node: NodeContainer & { name: string }
+  node: NodeRunSpec & { name: string }
   settings: Settings
   timeoutMs: number
   /** Whether it is up only when all its children are. */
@@ -41,18 +41,18 @@ type Wanted = {
 }
 
 /** Whether a node runs with all its children. */
-const isWhole = async (docker: Docker, id: string, status?: NodeStatus): Promise<boolean> =>
-  areUp(status) && (await inspectIfThere(docker, id))?.State.Running === true
+const isWhole = async (docker: Docker, id: string, status?: ReportedNodeStatus): Promise<boolean> =>
+  areChildrenUp(status) && (await inspectIfExists(docker, id))?.State.Running === true
 
 /** Nobody should find out by an empty database that a node is not as its predecessor was. */
 const differences = async (
   docker: Docker,
   { old, wasDrained }: { old: ContainerInspect; wasDrained: boolean },
-  node: NodeContainer & { name: string },
+  node: NodeRunSpec & { name: string },
   settings: Settings,
 ): Promise<string[]> => {
   const imageEnv = (await docker.inspectImage(old.Image))?.Config.Env ?? []
-  const lost = lostOptions({ ...old, imageEnv }, node, settings).join(', ')
+  const lost = findDroppedOptions({ ...old, imageEnv }, node, settings).join(', ')
   const again = 'if the new one needs them, add them and run this command again'
   const drained = `the old node was drained, and the new one is not; to drain it: serfnode drain ${node.name}`
   return [
@@ -69,11 +69,11 @@ const differences = async (
 export const replaceNode = async (
   docker: Docker,
   { node, settings, timeoutMs, wait = false, before }: Wanted,
-  { undo, progress }: Work,
-  context: Pick<Context, 'err' | 'signal'>,
+  { undo, progress }: DeploySession,
+  context: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<{ id: string; address: string }> => {
   const { name } = node
-  const status = before === undefined ? undefined : await statusOf(docker, before)
+  const status = before === undefined ? undefined : await fetchNodeStatus(docker, before)
   const needsAll = wait || (before !== undefined && (await isWhole(docker, before, status)))
   let whole = node
   let replaced: { old: ContainerInspect; wasDrained: boolean } | undefined
@@ -81,20 +81,20 @@ export const replaceNode = async (
   if (before !== undefined) {
     // It can be asked only while it runs.
     const old = (await findNodes(docker)).find(({ containerId }) => containerId === before)
-    whole = await withOldToken(docker, withOldName(node, { settings, old }), { settings, old })
-    removeOld = await setAside(docker, { id: before, name }, undo)
+    whole = await inheritToken(docker, inheritName(node, { settings, old }), { settings, old })
+    removeOld = await backUpNode(docker, { id: before, name }, undo)
     replaced = {
       old: await docker.inspectContainer(before),
       wasDrained: status?.phase === 'drained',
     }
-    whole = withOldVolumes(whole, replaced.old)
+    whole = inheritAnonymousVolumes(whole, replaced.old)
   }
   const { id, node: made } = await startNode(docker, whole, settings, before)
   undo.add(`node ${name}`, async () => {
     // Its children may have the data of the old ones.
-    if (await inspectIfThere(docker, id)) await removeNode(docker, id, { volumes: false })
+    if (await inspectIfExists(docker, id)) await removeNode(docker, id, { volumes: false })
   })
-  context.err.line(dockerRunLine({ ...made, name }))
+  context.err.line(formatDockerRun({ ...made, name }))
   if (replaced) {
     for (const text of await differences(docker, replaced, { ...made, name }, settings)) {
       warn(context.err, printable(text))
@@ -102,11 +102,11 @@ export const replaceNode = async (
   }
   const { signal } = context
   const started = performance.now()
-  const result = await waitUp(docker, id, { timeoutMs, progress, signal })
+  const result = await waitUntilUp(docker, id, { timeoutMs, progress, signal })
   progress.done()
   if (result.type === 'interrupted') throw signal.reason
   if (result.type !== 'up') {
-    const why = await explainStart(docker, { id, name }, result, context)
+    const why = await explainStartFailure(docker, { id, name }, result, context)
     if (result.type === 'ended') throw why
     throw new CliError('failed', why.message, {
       hint: LONGER,

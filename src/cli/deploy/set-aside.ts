@@ -1,14 +1,14 @@
 import { LABEL } from '../../children/labels.ts'
-import { noteVolumes } from '../../children/left-volumes.ts'
-import { childrenOf } from '../../children/observe.ts'
+import { markLeftoverVolumes } from '../../children/left-volumes.ts'
+import { inspectChildren } from '../../children/observe.ts'
 import { removeHelpers, removeNode } from '../../children/remove-node.ts'
-import { stopInTime } from '../../children/stop-in-time.ts'
-import { seen } from '../../children/types.ts'
+import { stopNodeContainer } from '../../children/stop-in-time.ts'
+import { toObservedContainer } from '../../children/types.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
-import { inspectIfThere } from '../../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../../docker/inspect-if-there.ts'
 import { pause } from '../../lib/wait.ts'
-import { graceOf } from '../commands/stop.ts'
-import type { Undo } from './undo.ts'
+import { nodeStopTimeoutS } from '../commands/stop.ts'
+import type { UndoLog } from './undo.ts'
 
 const ASIDE = '_before'
 /** Ten seconds in all; then the successor takes other ports. */
@@ -19,18 +19,18 @@ const RELAY_MS = 100
  * Stops a node that is to be replaced, and frees its container name and those of its children.
  * Resolves to a function that removes it. Until then it can be brought back as it was.
  */
-export const setAside = async (
+export const backUpNode = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
-  undo: Undo,
+  undo: UndoLog,
 ): Promise<() => Promise<void>> => {
-  const timeoutS = await graceOf(docker, { containerId: id })
+  const timeoutS = await nodeStopTimeoutS(docker, { containerId: id })
   undo.add(`node ${name}`, () => docker.startContainer(id))
-  await stopInTime(docker, id, timeoutS)
+  await stopNodeContainer(docker, id, timeoutS)
   await removeRelay(docker, id)
-  const children = await childrenOf(docker, id)
+  const children = await inspectChildren(docker, id)
   // The children of the new node go on with them.
-  for (const child of children) await noteVolumes(docker, seen(child))
+  for (const child of children) await markLeftoverVolumes(docker, toObservedContainer(child))
   const all = [id, ...children.map(({ Id }) => Id)]
   for (const one of all) {
     const now = (await docker.inspectContainer(one)).Name.slice(1)
@@ -52,12 +52,12 @@ const removeRelay = async (docker: Docker, node: string): Promise<void> => {
  * Cleans up after an interrupted run: a node that is still set aside gets its names back, or is
  * removed when there is a successor. Resolves to the one that has the name now.
  */
-export const settleAside = async (
+export const recoverBackup = async (
   docker: Docker,
   name: string,
   successor: ContainerInspect | undefined,
 ): Promise<ContainerInspect | undefined> => {
-  const old = await inspectIfThere(docker, `${name}${ASIDE}`)
+  const old = await inspectIfExists(docker, `${name}${ASIDE}`)
   // A running node was never set aside: it just has such a name.
   if (!old || old.State.Running || old.Config.Labels[LABEL.deployed] === undefined) return successor
   if (successor) {
@@ -65,7 +65,7 @@ export const settleAside = async (
     return successor
   }
   // The node comes last: by its name the next run would find the others.
-  for (const { Id, Name } of [...(await childrenOf(docker, old.Id)), old]) {
+  for (const { Id, Name } of [...(await inspectChildren(docker, old.Id)), old]) {
     if (Name.endsWith(ASIDE)) await docker.renameContainer(Id, Name.slice(1, -ASIDE.length))
   }
   return docker.inspectContainer(old.Id)

@@ -1,17 +1,17 @@
 import { describeError } from '../../lib/errors.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { printable } from '../printable.ts'
 
 type Step = { what: string; back: () => Promise<unknown> }
 
 /** What was done on a host, and how each of it is taken back. */
-export type Undo = {
+export type UndoLog = {
   add(what: string, back: Step['back']): void
   /** Undoes the last step first. A step that cannot be undone is reported, and the others go on. */
   run(at: string): Promise<void>
 }
 
-export const createUndo = ({ err }: Pick<Context, 'err'>): Undo => {
+export const createUndoLog = ({ err }: Pick<CommandContext, 'err'>): UndoLog => {
   const steps: Step[] = []
   return {
     add: (what, back) => void steps.push({ what, back }),

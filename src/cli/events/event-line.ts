@@ -1,4 +1,4 @@
-import type { EventRecord, Handled } from '../../events/types.ts'
+import type { EventRecord, HandlerResult } from '../../events/types.ts'
 import { printable } from '../printable.ts'
 import type { Screen } from '../screen.ts'
 
@@ -6,18 +6,18 @@ const PAYLOAD_SHOWN = 200
 const NAMES_SHOWN = 8
 
 /** One event of the history on one line. */
-export const showEvent = (record: EventRecord, { paint }: Pick<Screen, 'paint'>): string =>
+export const formatEvent = (record: EventRecord, { paint }: Pick<Screen, 'paint'>): string =>
   [
     `#${record.index}`,
     paint('dim', record.time.slice(0, 19).replace('T', ' ')),
     paint('cyan', record.type),
     ...details(record),
-    ...record.handled.map((by) => showHandled(by, { paint })),
+    ...record.handled.map((by) => formatHandlerResult(by, { paint })),
   ].join('  ')
 
 /** How one handler fared. */
-export const showHandled = (
-  { handler, outcome, ms, error }: Handled,
+export const formatHandlerResult = (
+  { handler, outcome, ms, error }: HandlerResult,
   { paint }: Pick<Screen, 'paint'>,
 ): string => {
   const text = `${printable(handler)}: ${outcome} in ${Math.round(ms)} ms`

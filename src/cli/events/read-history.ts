@@ -1,5 +1,5 @@
 import { type FileHandle, open, stat } from 'node:fs/promises'
-import { type Entry, parseEntry } from '../../events/journal.ts'
+import { type JournalEntry, parseJournalEntry } from '../../events/journal.ts'
 import type { EventRecord } from '../../events/types.ts'
 import { pause } from '../../lib/wait.ts'
 
@@ -7,7 +7,7 @@ const LOOK_MS = 200
 const CHUNK = 256 * 1024
 
 /** Events in the order of their indexes, each with all that handled it. */
-export const collect = (entries: readonly Entry[]): EventRecord[] => {
+export const collectEvents = (entries: readonly JournalEntry[]): EventRecord[] => {
   const records = new Map<number, EventRecord>()
   for (const entry of entries) {
     if (entry.kind === 'event') records.set(entry.record.index, entry.record)
@@ -27,7 +27,7 @@ export const collect = (entries: readonly Entry[]): EventRecord[] => {
 export async function* readHistory(
   path: string,
   { follow, signal }: { follow: boolean; signal: AbortSignal },
-): AsyncGenerator<Entry[], void, undefined> {
+): AsyncGenerator<JournalEntry[], void, undefined> {
   let file: FileHandle | undefined
   let offset = 0
   let rest = ''
@@ -41,7 +41,7 @@ export async function* readHistory(
         offset = end
         const lines = (rest + text).split('\n')
         rest = lines.pop() ?? ''
-        if (text !== '') yield lines.flatMap((line) => parseEntry(line) ?? [])
+        if (text !== '') yield lines.flatMap((line) => parseJournalEntry(line) ?? [])
       }
       if (!follow) return
       if (isLast) {

@@ -1,25 +1,25 @@
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { findNodes, isOnEngine } from '../nodes.ts'
-import { runInNode, withoutNode } from '../run-in-node.ts'
-import { askCluster } from './cluster-view.ts'
-import { containerOf } from './node-container.ts'
+import { runInNode, stripNodeOption } from '../run-in-node.ts'
+import { fetchMemberStatuses } from './cluster-view.ts'
+import { inferNodeContainer } from './node-container.ts'
 
 /**
  * When the cluster has no member of this name, it may be the name of a container. One of this engine is
  * known to the engine: the command runs in there. Of those elsewhere the nodes tell, and `again` runs the
  * command for the node that is found. Else rejects with `error`.
  */
-export const orByContainer = async (
+export const retryByContainerName = async (
   error: unknown,
   node: unknown,
-  context: Context,
+  context: CommandContext,
   again: (node: string) => Promise<number>,
 ): Promise<number> => {
   const isUnknown = error instanceof CliError && error.code === 'no-node'
   if (!isUnknown || typeof node !== 'string') throw error
   if (await isHere(node, context)) {
-    const isOption = withoutNode(context.argv).length < context.argv.length
+    const isOption = stripNodeOption(context.argv).length < context.argv.length
     // `status` takes its node as an argument too.
     const argv = isOption ? context.argv : context.argv.filter((word) => word !== node)
     return runInNode(argv, { node, stdin: false }, context)
@@ -29,7 +29,7 @@ export const orByContainer = async (
   return again(found)
 }
 
-const isHere = async (node: string, { docker }: Context): Promise<boolean> => {
+const isHere = async (node: string, { docker }: CommandContext): Promise<boolean> => {
   try {
     return isOnEngine(await findNodes(await docker(), [node]), node)
   } catch {
@@ -39,10 +39,10 @@ const isHere = async (node: string, { docker }: Context): Promise<boolean> => {
 }
 
 /** The node in the container of this name, wherever it runs. Throws CliError `usage` for several. */
-const nodeIn = async (container: string, context: Context): Promise<string | undefined> => {
-  const all = await askCluster(context)
+const nodeIn = async (container: string, context: CommandContext): Promise<string | undefined> => {
+  const all = await fetchMemberStatuses(context)
   const running = all.flatMap(({ answer }) => ('status' in answer ? answer.status : []))
-  const [found, second] = running.filter((status) => containerOf(status) === container)
+  const [found, second] = running.filter((status) => inferNodeContainer(status) === container)
   if (found && second) {
     const both = [found, second].map(({ name, serf_ip }) => `${name} (${serf_ip})`).join(' and ')
     throw new CliError('usage', `several hosts have a container ${container}: ${both}`, {

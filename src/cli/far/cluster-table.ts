@@ -1,16 +1,16 @@
 import {
+  formatImage,
   type NodeRow,
   reasonColumn,
   renderRows,
-  showImage,
-  stateOf,
-  styleOf,
+  rowState,
+  stateStyle,
 } from '../node-table.ts'
 import type { Screen } from '../screen.ts'
 import type { Column } from '../table.ts'
-import type { ClusterNode } from './cluster-view.ts'
+import type { ClusterNodeView } from './cluster-view.ts'
 
-type Row = NodeRow<ClusterNode>
+type Row = NodeRow<ClusterNodeView>
 
 /** On a terminal host and node stand once, above the children; elsewhere each line is one for grep. */
 const columnsOf = (nowMs: number, isTree: boolean): Column<Row>[] => [
@@ -28,7 +28,13 @@ const columnsOf = (nowMs: number, isTree: boolean): Column<Row>[] => [
     least: 12,
   },
   { title: 'CHILD', value: ({ child }) => child?.name ?? '', rank: 1, least: 8, optional: true },
-  { title: 'STATE', value: stateOf, style: (row) => styleOf(stateOf(row)), rank: 2, cut: 'never' },
+  {
+    title: 'STATE',
+    value: rowState,
+    style: (row) => stateStyle(rowState(row)),
+    rank: 2,
+    cut: 'never',
+  },
   {
     title: 'CONTAINER',
     value: ({ node, child }) => (child ?? node).container ?? '',
@@ -38,7 +44,7 @@ const columnsOf = (nowMs: number, isTree: boolean): Column<Row>[] => [
   },
   {
     title: 'IMAGE',
-    value: ({ child }) => showImage(child?.image ?? ''),
+    value: ({ child }) => formatImage(child?.image ?? ''),
     rank: 5,
     least: 16,
     optional: true,
@@ -62,7 +68,7 @@ const columnsOf = (nowMs: number, isTree: boolean): Column<Row>[] => [
 
 /** The nodes of a cluster with their children, as `ps --cluster` prints them. */
 export const renderCluster = (
-  nodes: readonly ClusterNode[],
+  nodes: readonly ClusterNodeView[],
   screen: Pick<Screen, 'columns' | 'paint'>,
   nowMs: number,
 ): string => renderRows(nodes, (isTree) => columnsOf(nowMs, isTree), screen)

@@ -1,12 +1,12 @@
 import type { Members } from '../../client/api-types.ts'
 import { describeError } from '../../lib/errors.ts'
-import type { Context } from '../command.ts'
-import { showPorts } from '../commands/members.ts'
-import type { ShownNode } from '../engine-view.ts'
-import type { NodeStatus } from '../node-status.ts'
-import { openFarNode } from './far-node.ts'
-import { farStatus } from './far-status.ts'
-import { containerOf } from './node-container.ts'
+import type { CommandContext } from '../command.ts'
+import { formatPorts } from '../commands/members.ts'
+import type { EngineNodeView } from '../engine-view.ts'
+import type { ReportedNodeStatus } from '../node-status.ts'
+import { openRemoteNode } from './far-node.ts'
+import { fetchRemoteStatus } from './far-status.ts'
+import { inferNodeContainer } from './node-container.ts'
 
 /** How long a node may take to answer. */
 const NODE_MS = 5_000
@@ -14,7 +14,7 @@ const NODE_MS = 5_000
 const AT_ONCE = 32
 
 /** A node as `ps --cluster --json` prints it: as `ps` does, with what its agent knows. */
-export type ClusterNode = Omit<ShownNode, 'container' | 'image'> & {
+export type ClusterNodeView = Omit<EngineNodeView, 'container' | 'image'> & {
   /** The address of its host; absent when all nodes are on one Docker engine. */
   host?: string
   container?: string
@@ -23,14 +23,14 @@ export type ClusterNode = Omit<ShownNode, 'container' | 'image'> & {
 }
 
 type Member = Members['members'][number]
-type InNode = Pick<Context, 'runDir' | 'signal'>
+type InNode = Pick<CommandContext, 'runDir' | 'signal'>
 
 /**
  * All nodes of the cluster, each asked by the agent of the one we are in. One that does not answer is
  * there too, with the reason. Rejects with CliError when our own agent does not answer.
  */
-export const viewCluster = async (context: InNode): Promise<ClusterNode[]> => {
-  const all = await askCluster(context)
+export const listClusterNodes = async (context: InNode): Promise<ClusterNodeView[]> => {
+  const all = await fetchMemberStatuses(context)
   const isOnHosts = all.some(({ answer }) => 'status' in answer && answer.status.reach === 'hosts')
   const shown = all.map(({ member, answer }) =>
     'status' in answer ? answering(answer.status) : silent(member, answer.reason, isOnHosts),
@@ -38,10 +38,10 @@ export const viewCluster = async (context: InNode): Promise<ClusterNode[]> => {
   return shown.sort((a, b) => compare(a.host, b.host) || compare(a.node, b.node))
 }
 
-type Answer = { status: NodeStatus } | { reason: string }
+type Answer = { status: ReportedNodeStatus } | { reason: string }
 
 /** What each member that has not left says of itself. */
-export const askCluster = async (
+export const fetchMemberStatuses = async (
   context: InNode,
 ): Promise<{ member: Member; answer: Answer }[]> => {
   const members = await membersHere(context)
@@ -56,7 +56,7 @@ export const askCluster = async (
 
 /** A node that failed and is back under its name is one node. */
 const membersHere = async (context: InNode): Promise<Member[]> => {
-  const here = openFarNode(undefined, context)
+  const here = openRemoteNode(undefined, context)
   try {
     const { members } = await here.json<Members>('/members')
     const back = new Set(members.flatMap(({ name, status }) => (status === 'alive' ? name : [])))
@@ -71,9 +71,9 @@ const membersHere = async (context: InNode): Promise<Member[]> => {
 const ask = async ({ id, status }: Member, context: InNode): Promise<Answer> => {
   if (status !== 'alive') return { reason: '' }
   const late = AbortSignal.timeout(NODE_MS)
-  const far = openFarNode(id, { ...context, signal: AbortSignal.any([context.signal, late]) })
+  const far = openRemoteNode(id, { ...context, signal: AbortSignal.any([context.signal, late]) })
   try {
-    return { status: await farStatus(far) }
+    return { status: await fetchRemoteStatus(far) }
   } catch (error) {
     context.signal.throwIfAborted()
     if (late.aborted) return { reason: `no answer within ${NODE_MS / 1000} s` }
@@ -83,9 +83,9 @@ const ask = async ({ id, status }: Member, context: InNode): Promise<Answer> => 
   }
 }
 
-const answering = (status: NodeStatus): ClusterNode => {
+const answering = (status: ReportedNodeStatus): ClusterNodeView => {
   const { id, name, role, cluster, phase, reach, serf_ip, version, warnings, children } = status
-  const container = containerOf(status)
+  const container = inferNodeContainer(status)
   return {
     id,
     node: name,
@@ -96,7 +96,7 @@ const answering = (status: NodeStatus): ClusterNode => {
     state: 'running',
     phase,
     ...(version !== undefined && { version }),
-    ports: showPorts(status.ports ?? {})
+    ports: formatPorts(status.ports ?? {})
       .split(', ')
       .filter(Boolean),
     warnings,
@@ -108,7 +108,7 @@ const silent = (
   { id, name, role, status, addr }: Member,
   reason: string,
   isOnHosts: boolean,
-): ClusterNode => ({
+): ClusterNodeView => ({
   id,
   node: name,
   ...(isOnHosts && { host: addr }),

@@ -1,13 +1,13 @@
 import type { EventRecord } from '../../events/types.ts'
-import type { FarNode } from './far-node.ts'
+import type { RemoteNode } from './far-node.ts'
 
 const WAIT_MS = 60_000
 
 type Answer = { index: string; events: EventRecord[] }
 
 /** The history of another node and, with `follow`, what comes, in lots. Throws CliError. */
-export async function* readFarEvents(
-  far: FarNode,
+export async function* readRemoteEvents(
+  far: RemoteNode,
   { follow, signal }: { follow: boolean; signal: AbortSignal },
 ): AsyncGenerator<EventRecord[], void, undefined> {
   let answer = await far.json<Answer>('/events')

@@ -1,10 +1,10 @@
 import { pause } from '../../lib/wait.ts'
 import { CliError } from '../cli-error.ts'
 import { mergeOrdered } from '../logs/merge.ts'
-import type { createPrinter, Line } from '../logs/printer.ts'
-import type { FarNode } from './far-node.ts'
+import type { createLogPrinter, SourcedLogLine } from '../logs/printer.ts'
+import type { RemoteNode } from './far-node.ts'
 
-export type FarLogsOptions = {
+export type RemoteLogsOptions = {
   node: string
   /** Only that child; absent: the node itself and all its children. */
   child?: string | undefined
@@ -18,14 +18,16 @@ const MOST_LINES = 9_999
 /** A child that has ended may have been started again. */
 const AGAIN_MS = 1_000
 
-type Printer = ReturnType<typeof createPrinter>
-type Place = { path: string; source: Line['source'] }
-type Told = { time: string; stream: Line['stream']; line: string } | { error: { detail: string } }
+type Printer = ReturnType<typeof createLogPrinter>
+type Place = { path: string; source: SourcedLogLine['source'] }
+type Told =
+  | { time: string; stream: SourcedLogLine['stream']; line: string }
+  | { error: { detail: string } }
 
 /** Prints the logs of another node. Rejects with CliError. */
-export const printFarLogs = async (
-  far: FarNode,
-  options: FarLogsOptions,
+export const printRemoteLogs = async (
+  far: RemoteNode,
+  options: RemoteLogsOptions,
   printer: Printer,
 ): Promise<void> => {
   const { node, child: wanted, follow, tail = MOST_LINES, signal } = options
@@ -43,8 +45,8 @@ export const printFarLogs = async (
     return
   }
   // Read whole before anything is printed: the other end hangs up on a reader that takes nothing.
-  const read = async (place: Place): Promise<Line[]> => {
-    const lines: Line[] = []
+  const read = async (place: Place): Promise<SourcedLogLine[]> => {
+    const lines: SourcedLogLine[] = []
     try {
       for await (const line of linesOf(far, place, `tail=${most}`)) lines.push(line)
     } catch (error) {
@@ -58,10 +60,10 @@ export const printFarLogs = async (
 
 /** The lines of a log as they come, through all lives of a child. */
 async function* followed(
-  far: FarNode,
+  far: RemoteNode,
   place: Place,
   { tail, signal }: { tail: number; signal: AbortSignal },
-): AsyncGenerator<Line, void, undefined> {
+): AsyncGenerator<SourcedLogLine, void, undefined> {
   let last: string | undefined
   for (; !signal.aborted; await pause(AGAIN_MS, signal)) {
     // The log of a container that was started again begins with what was printed before.
@@ -80,10 +82,10 @@ async function* followed(
 }
 
 async function* linesOf(
-  far: FarNode,
+  far: RemoteNode,
   { path, source }: Place,
   query: string,
-): AsyncGenerator<Line, void, undefined> {
+): AsyncGenerator<SourcedLogLine, void, undefined> {
   for await (const text of far.lines(`${path}?${query}`)) {
     const told: Told = JSON.parse(text)
     if ('error' in told) {
@@ -102,7 +104,7 @@ async function* each<T>(items: readonly T[]): AsyncGenerator<T, void, undefined>
 const hasNoContainer = (error: unknown): boolean =>
   error instanceof CliError && error.code === 'conflict'
 
-const sourceOf = (node: string): Line['source'] => ({ containerId: '', node })
+const sourceOf = (node: string): SourcedLogLine['source'] => ({ containerId: '', node })
 
 const placeOf = (node: string, child: string): Place => ({
   path: `/children/${encodeURIComponent(child)}/logs`,

@@ -1,14 +1,14 @@
 import { join } from 'node:path'
 import { ApiError } from '../../client/api-error.ts'
-import { split } from '../../client/lines.ts'
+import { splitStream } from '../../client/lines.ts'
 import { createTransport } from '../../client/transport.ts'
-import { readIfThere } from '../../lib/files.ts'
-import { whyOf } from '../agent-api.ts'
+import { readFileIfExists } from '../../lib/files.ts'
+import { apiErrorMessage } from '../agent-api.ts'
 import { CliError, type CliErrorCode } from '../cli-error.ts'
-import type { Context } from '../command.ts'
-import { isIdOf } from '../nodes.ts'
+import type { CommandContext } from '../command.ts'
+import { matchesContainerId } from '../nodes.ts'
 
-type InNode = Pick<Context, 'runDir' | 'signal'>
+type InNode = Pick<CommandContext, 'runDir' | 'signal'>
 
 /** The other node has ten seconds to answer, and this agent some more to report that it did not. */
 const ANSWER_MS = 15_000
@@ -20,7 +20,7 @@ const CODES: Record<string, CliErrorCode> = { 'no-route': 'no-node', conflict: '
  * Another node, asked by the agent of the one we are in. Calls reject with CliError, `no-node` when
  * nobody is called so.
  */
-export type FarNode = {
+export type RemoteNode = {
   json<T>(path: string, options?: { waitMs?: number }): Promise<T>
   /** The answer line by line, without an end where the answer has none. */
   lines(path: string): AsyncGenerator<string, void, undefined>
@@ -28,17 +28,23 @@ export type FarNode = {
 }
 
 /** Whether `wanted` is the node we are in: its name, its member id, its container's name or id. */
-export const isHere = async (wanted: string | undefined, { runDir }: InNode): Promise<boolean> => {
+export const isLocalNode = async (
+  wanted: string | undefined,
+  { runDir }: InNode,
+): Promise<boolean> => {
   if (wanted === undefined) return true
   const read = async (file: string): Promise<Record<string, unknown>> =>
-    JSON.parse((await readIfThere(join(runDir, file))) ?? '{}')
+    JSON.parse((await readFileIfExists(join(runDir, file))) ?? '{}')
   const [{ id, name }, own] = await Promise.all([read('boot.json'), read('own.json')])
   if (wanted === id || wanted === name || `/${wanted}` === own['Name']) return true
-  return isIdOf(wanted, `${own['Id']}`)
+  return matchesContainerId(wanted, `${own['Id']}`)
 }
 
 /** The node called `node` (its name or member id), wherever it runs; undefined: the one we are in. */
-export const openFarNode = (node: string | undefined, { runDir, signal }: InNode): FarNode => {
+export const openRemoteNode = (
+  node: string | undefined,
+  { runDir, signal }: InNode,
+): RemoteNode => {
   const socketPath = join(runDir, 'control.sock')
   const transport = createTransport({ socketPath, ...(node !== undefined && { node }) })
   return {
@@ -53,7 +59,7 @@ export const openFarNode = (node: string | undefined, { runDir, signal }: InNode
     lines: async function* (path) {
       const call = { timeoutMs: SILENCE_MS, signal }
       try {
-        yield* split(transport.pieces(`/v1${path}`, call), '\n')
+        yield* splitStream(transport.pieces(`/v1${path}`, call), '\n')
       } catch (error) {
         throw asCliError(error, node)
       }
@@ -72,7 +78,7 @@ const asCliError = (error: unknown, node: string | undefined): unknown => {
     })
   }
   const isUnreached = error.status === 502 || error.status === 504
-  return new CliError(CODES[error.code] ?? 'failed', `${deed}: ${whyOf(error)}`, {
+  return new CliError(CODES[error.code] ?? 'failed', `${deed}: ${apiErrorMessage(error)}`, {
     ...(isUnreached && {
       hint: 'see which nodes can be reached, in the column CHANNEL of: serfnode members',
     }),

@@ -1,13 +1,13 @@
 import type { Members } from '../../client/api-types.ts'
 import { CliError } from '../cli-error.ts'
-import { type NodeStatus, parseStatus } from '../node-status.ts'
-import { hiddenBecause, type NodeReport } from '../status/node-report.ts'
-import type { FarNode } from './far-node.ts'
+import { parseStatus, type ReportedNodeStatus } from '../node-status.ts'
+import { hiddenServiceReason, type NodeReport } from '../status/node-report.ts'
+import type { RemoteNode } from './far-node.ts'
 
 const SERF_DOWN = 'the agent of that node reports that serf does not answer'
 
 /** The status of another node. Rejects with CliError. */
-export const farStatus = async (far: FarNode): Promise<NodeStatus> => {
+export const fetchRemoteStatus = async (far: RemoteNode): Promise<ReportedNodeStatus> => {
   const status = parseStatus(JSON.stringify(await far.json<object>('/node')))
   if (status) return status
   throw new CliError(
@@ -17,12 +17,12 @@ export const farStatus = async (far: FarNode): Promise<NodeStatus> => {
 }
 
 /** What `serfnode status` shows of another node. Rejects with CliError. */
-export const farReport = async (far: FarNode): Promise<NodeReport> => {
-  const status = await farStatus(far)
+export const fetchRemoteReport = async (far: RemoteNode): Promise<NodeReport> => {
+  const status = await fetchRemoteStatus(far)
   const { stale, members } = await far.json<Members>('/members')
   const counts: Record<string, number> = { alive: 0, failed: 0, left: 0 }
   for (const { status: one } of members) counts[one] = (counts[one] ?? 0) + 1
-  const hidden = hiddenBecause(status)
+  const hidden = hiddenServiceReason(status)
   return {
     ...status,
     ...(hidden !== undefined && { hidden }),

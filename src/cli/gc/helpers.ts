@@ -1,19 +1,19 @@
-import { unlessGone } from '../../children/clear.ts'
+import { ignoreNotFound } from '../../children/clear.ts'
 import { LABEL } from '../../children/labels.ts'
 import type { Docker } from '../../docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
-import { containerNameOf } from '../nodes.ts'
+import { primaryContainerName } from '../nodes.ts'
 
-export type Helper = { id: string; container: string; cluster: string; state: string }
+export type OrphanedHelper = { id: string; container: string; cluster: string; state: string }
 
 /** `serfnode run` needs such a container for less than this. */
 const READING_S = 60
 
 /** Helper containers whose node, or `serfnode run`, is gone. */
-export const findHelpers = async (
+export const findOrphanedHelpers = async (
   docker: Pick<Docker, 'listContainers'>,
   nowS: number,
-): Promise<Helper[]> => {
+): Promise<OrphanedHelper[]> => {
   const all = await docker.listContainers({ all: true })
   const ids = new Set(all.map(({ Id }) => Id))
   return all.flatMap((one) => {
@@ -22,16 +22,20 @@ export const findHelpers = async (
     const forgotten = helper === 'reading' && nowS - Created > READING_S
     const orphan = helper !== undefined && owner !== undefined && !ids.has(owner)
     if (!forgotten && !orphan) return []
-    const container = containerNameOf(one)
+    const container = primaryContainerName(one)
     return [{ id: Id, container, cluster: Labels[LABEL.cluster] ?? '', state: State }]
   })
 }
 
-export const removeHelper = async (docker: Docker, helper: Helper, dryRun: boolean) => {
+export const removeOrphanedHelper = async (
+  docker: Docker,
+  helper: OrphanedHelper,
+  dryRun: boolean,
+) => {
   const { id, container, state } = helper
   const shown = { container, state }
   try {
-    if (!dryRun) await unlessGone(docker.removeContainer(id, { force: true, volumes: true }))
+    if (!dryRun) await ignoreNotFound(docker.removeContainer(id, { force: true, volumes: true }))
     return { ...shown, removed: !dryRun }
   } catch (error) {
     return { ...shown, removed: false, error: describeError(error) }

@@ -1,12 +1,12 @@
-import { foundingNotes } from '../../children/founding-note.ts'
+import { findFoundingMarkers } from '../../children/founding-note.ts'
 import { LABEL } from '../../children/labels.ts'
-import { type LeftVolume, leftVolumes } from '../../children/left-volumes.ts'
-import { homeOfChild, SHARED } from '../../children/own-volumes.ts'
+import { findLeftoverVolumes, type LeftoverVolume } from '../../children/left-volumes.ts'
+import { childVolumeScope, SHARED_DIR } from '../../children/own-volumes.ts'
 import { removeVolumeIfFree } from '../../children/remove-volume.ts'
-import { placeOfTask } from '../../children/swarm-task.ts'
-import type { ContainerSummary, Docker, Volume } from '../../docker/client.ts'
+import { swarmTaskSlot } from '../../children/swarm-task.ts'
+import type { ContainerSummary, Docker, DockerVolume } from '../../docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
-import { containerNameOf } from '../nodes.ts'
+import { primaryContainerName } from '../nodes.ts'
 
 /** A volume with data that no container has, as `gc --volumes --json` prints it. */
 export type LeftOver = {
@@ -23,19 +23,21 @@ export type LeftOver = {
 }
 
 /** What removed containers have left; `dangling`: the volumes that no container has. */
-export const leftOvers = (
-  all: readonly Volume[],
+export const selectLeftovers = (
+  all: readonly DockerVolume[],
   dangling: ReadonlySet<string>,
   containers: readonly ContainerSummary[],
 ): LeftOver[] => {
   const nodes = new Set(
-    containers.flatMap((one) => [containerNameOf(one), placeOfTask(one.Labels) ?? []].flat()),
+    containers.flatMap((one) =>
+      [primaryContainerName(one), swarmTaskSlot(one.Labels) ?? []].flat(),
+    ),
   )
   const children = new Set(
-    containers.map(({ Labels }) => `${Labels[LABEL.child]} of ${homeOfChild(Labels)}`),
+    containers.map(({ Labels }) => `${Labels[LABEL.child]} of ${childVolumeScope(Labels)}`),
   )
   const found = new Map<string, LeftOver>()
-  for (const one of leftVolumes(all).sort(childrenFirst)) {
+  for (const one of findLeftoverVolumes(all).sort(childrenFirst)) {
     const { name: volume, note, home: node, child, target, cluster } = one
     const known = found.get(volume)
     known?.notes.push(note)
@@ -44,7 +46,7 @@ export const leftOvers = (
     const whose = { node, ...(child !== undefined && { child }) }
     found.set(volume, { volume, ...whose, target, cluster, isAwaited, notes: [note] })
   }
-  const founded = foundingNotes(all).filter(({ home }) => !nodes.has(home))
+  const founded = findFoundingMarkers(all).filter(({ home }) => !nodes.has(home))
   return [
     ...found.values(),
     ...founded.map(({ name: volume, home: node, cluster }) => {
@@ -54,21 +56,21 @@ export const leftOvers = (
 }
 
 /** A child's volume may be known as one of its node, too. */
-const childrenFirst = (a: LeftVolume, b: LeftVolume): number =>
+const childrenFirst = (a: LeftoverVolume, b: LeftoverVolume): number =>
   Number(a.child === undefined) - Number(b.child === undefined)
 
-export const findLeftOvers = async (
+export const findLeftovers = async (
   docker: Pick<Docker, 'listVolumes' | 'listContainers'>,
 ): Promise<LeftOver[]> => {
   const all = await docker.listVolumes()
-  if (leftVolumes(all).length + foundingNotes(all).length === 0) return []
+  if (findLeftoverVolumes(all).length + findFoundingMarkers(all).length === 0) return []
   const dangling = await docker.listVolumes({ dangling: true })
   const containers = await docker.listContainers({ all: true })
-  return leftOvers(all, new Set(dangling.map(({ Name }) => Name)), containers)
+  return selectLeftovers(all, new Set(dangling.map(({ Name }) => Name)), containers)
 }
 
 /** Resolves to why it could not be removed. A volume that a container has got meanwhile stays. */
-export const removeLeftOver = async (
+export const removeLeftover = async (
   docker: Pick<Docker, 'removeVolume'>,
   { volume, notes }: LeftOver,
 ): Promise<string | undefined> => {
@@ -81,10 +83,11 @@ export const removeLeftOver = async (
   }
 }
 
-export const describeLeftOver = ({ volume, node, child, target }: LeftOver): string => {
+export const describeLeftover = ({ volume, node, child, target }: LeftOver): string => {
   const whose = child === undefined ? `node ${node}` : `child ${child} of node ${node}`
   if (target === '')
     return `volume ${volume} (marks that the database cluster of ${whose} is already initialized)`
-  if (target === SHARED) return `volume ${volume} (files that ${whose} shared with its children)`
+  if (target === SHARED_DIR)
+    return `volume ${volume} (files that ${whose} shared with its children)`
   return `volume ${volume} (data of ${whose}, at ${target})`
 }

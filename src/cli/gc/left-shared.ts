@@ -1,8 +1,8 @@
-import { isAnonymous, LABEL } from '../../children/labels.ts'
-import { leftVolumes } from '../../children/left-volumes.ts'
-import { SHARED } from '../../children/own-volumes.ts'
+import { isAnonymousVolume, LABEL } from '../../children/labels.ts'
+import { findLeftoverVolumes } from '../../children/left-volumes.ts'
+import { SHARED_DIR } from '../../children/own-volumes.ts'
 import type { Docker } from '../../docker/client.ts'
-import { type LogLine, logLines } from '../../docker/log-lines.ts'
+import { type ContainerLogLine, logLines } from '../../docker/log-lines.ts'
 import type { LeftOver } from './left-over.ts'
 
 type Asked = Pick<
@@ -19,13 +19,13 @@ const LOOK_MS = 60_000
  * Volumes in which nodes that are gone had shared files with their children. `docker rm -f` leaves them, and
  * nothing but their content tells whose they are.
  */
-export const findShared = async (docker: Asked): Promise<LeftOver[]> => {
+export const findLeftoverSharedVolumes = async (docker: Asked): Promise<LeftOver[]> => {
   // Notes are among them: no container has one.
   const dangling = await docker.listVolumes({ dangling: true })
-  const noted = new Set(leftVolumes(dangling).map(({ name }) => name))
+  const noted = new Set(findLeftoverVolumes(dangling).map(({ name }) => name))
   const unknown = dangling
     .map(({ Name }) => Name)
-    .filter((name) => isAnonymous(name) && !noted.has(name))
+    .filter((name) => isAnonymousVolume(name) && !noted.has(name))
   const [image] = unknown.length > 0 ? await docker.listImages({ labels: [LABEL.image] }) : []
   if (!image) return []
   const lines = await lookInto(docker, image.Id, unknown)
@@ -34,7 +34,7 @@ export const findShared = async (docker: Asked): Promise<LeftOver[]> => {
     const volume = unknown[Number(text.slice(0, at))]
     const parent = parentIn(text.slice(at))
     if (volume === undefined || !parent) return []
-    return { ...parent, volume, target: SHARED, isAwaited: false, notes: [] }
+    return { ...parent, volume, target: SHARED_DIR, isAwaited: false, notes: [] }
   })
 }
 
@@ -42,7 +42,7 @@ const lookInto = async (
   docker: Asked,
   image: string,
   volumes: readonly string[],
-): Promise<LogLine[]> => {
+): Promise<ContainerLogLine[]> => {
   const { Id } = await docker.createContainer('', {
     Image: image,
     Entrypoint: ['sh', '-c', SCRIPT],
@@ -53,12 +53,12 @@ const lookInto = async (
         return { Type: 'volume', Source: name, Target: `/looked-at/${at}`, ReadOnly: true }
       }),
       // Its own volume would be left behind.
-      Tmpfs: { [SHARED]: 'size=4k' },
+      Tmpfs: { [SHARED_DIR]: 'size=4k' },
     },
   })
   try {
     await docker.startContainer(Id)
-    const lines: LogLine[] = []
+    const lines: ContainerLogLine[] = []
     const signal = AbortSignal.timeout(LOOK_MS)
     for await (const line of logLines(docker.logs(Id, { follow: true, signal }))) lines.push(line)
     return lines

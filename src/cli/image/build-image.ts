@@ -1,4 +1,4 @@
-import type { BuildOptions, BuildProgress, Docker } from '../../docker/client.ts'
+import type { BuildProgress, Docker, ImageBuildOptions } from '../../docker/client.ts'
 import { isDockerError } from '../../docker/errors.ts'
 
 type Control = { onProgress: (line: BuildProgress) => void; signal: AbortSignal }
@@ -14,7 +14,7 @@ const asksForBuildkit = (error: unknown): boolean =>
 export const buildImage = async (
   docker: Docker,
   context: () => AsyncIterable<unknown>,
-  options: BuildOptions,
+  options: ImageBuildOptions,
   control: Control,
 ): Promise<string> => {
   try {

@@ -22,7 +22,7 @@ const filesBelow = async (folder: string): Promise<string[]> => {
  * All that the image is made of but Node's binary, from `root`: a checkout with its bundles, or an
  * installed package. Modes are fixed, whatever umask the files were written under.
  */
-export const imageFiles = async (root: string): Promise<ImageFile[]> => {
+export const listImageFiles = async (root: string): Promise<ImageFile[]> => {
   const folders: [from: string, to: string][] = [
     ['image/rootfs', 'rootfs'],
     ['dist/page', 'rootfs/usr/lib/serfnode/dist/page'],
@@ -41,14 +41,17 @@ export const imageFiles = async (root: string): Promise<ImageFile[]> => {
 }
 
 /** One hash over all that goes into an image: same hash, same image. `facts` is what is no file. */
-export const hashOf = async (files: readonly ImageFile[], facts: unknown): Promise<string> => {
+export const hashImageInputs = async (
+  files: readonly ImageFile[],
+  facts: unknown,
+): Promise<string> => {
   const hash = createHash('sha256').update(JSON.stringify(facts))
   for (const { path, name } of files) hash.update(`\n${name}\n`).update(await readFile(path))
   return hash.digest('hex').slice(0, 16)
 }
 
 /** The files as the tar that the engine builds from. */
-export const contextOf = (files: readonly ImageFile[]): Readable => {
+export const packImageFiles = (files: readonly ImageFile[]): Readable => {
   const tar = pack()
   fill(tar, files).then(
     () => tar.finalize(),

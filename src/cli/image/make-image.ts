@@ -2,13 +2,13 @@ import type { BuildProgress, Docker } from '../../docker/client.ts'
 import { isDockerError } from '../../docker/errors.ts'
 import { VERSION } from '../../lib/version.ts'
 import { buildImage } from './build-image.ts'
-import { contextOf, hashOf, imageFiles } from './image-files.ts'
+import { hashImageInputs, listImageFiles, packImageFiles } from './image-files.ts'
 import { type Arch, readNodePin } from './node-runtime.ts'
 
 /** The label with the hash of all that went into an image. */
 export const INPUTS_LABEL = 'io.serfnode.inputs'
 
-export type ImageWish = {
+export type BaseImageSpec = {
   name: string
   /** A checkout with its bundles, or an installed package. */
   root: string
@@ -25,17 +25,17 @@ export type ImageWish = {
  * Builds the image that nodes are made of, unless the one of this name was made from the same. `inputs`
  * is the hash of what it is made from.
  */
-export const makeImage = async (
+export const buildBaseImage = async (
   docker: Docker,
-  { name, root, base, arch, node, platform }: ImageWish,
+  { name, root, base, arch, node, platform }: BaseImageSpec,
   { note, signal }: { note: (step: string) => void; signal: AbortSignal },
 ): Promise<{ built: boolean; inputs: string }> => {
-  const files = await imageFiles(root)
+  const files = await listImageFiles(root)
   const under = (await docker.inspectImage(base))?.Id ?? base
-  const inputs = await hashOf(files, [under, await readNodePin(root), arch, VERSION])
+  const inputs = await hashImageInputs(files, [under, await readNodePin(root), arch, VERSION])
   const before = await docker.inspectImage(name)
   if (before?.Config.Labels[INPUTS_LABEL] === inputs) return { built: false, inputs }
-  const context = () => contextOf([...files, { path: node, name: 'node', mode: 0o755 }])
+  const context = () => packImageFiles([...files, { path: node, name: 'node', mode: 0o755 }])
   const options = {
     tag: name,
     buildArgs: { BASE: base, VERSION },

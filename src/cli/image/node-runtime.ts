@@ -13,7 +13,7 @@ const UNPACK_MS = 120_000
 export type Arch = 'x64' | 'arm64'
 
 /** That of this machine. */
-export const OWN_ARCH: Arch = process.arch === 'arm64' ? 'arm64' : 'x64'
+export const LOCAL_ARCH: Arch = process.arch === 'arm64' ? 'arm64' : 'x64'
 
 type Pin = { version: string; integrity: Record<Arch, string> }
 

@@ -1,6 +1,6 @@
 import { printable } from '../printable.ts'
 import type { Screen, Style } from '../screen.ts'
-import { createProgramText } from './program-text.ts'
+import { createProgramLineFormatter } from './program-text.ts'
 
 const LEVELS: Record<string, Style> = { debug: 'dim', info: 'cyan', warn: 'yellow', error: 'red' }
 
@@ -20,7 +20,7 @@ export const renderAgentLine = (
   { paint, colours }: Pick<Screen, 'paint' | 'colours'>,
 ): string => {
   const parsed = parseObject(text)
-  if (typeof parsed?.['msg'] !== 'string') return createProgramText(colours)(text)
+  if (typeof parsed?.['msg'] !== 'string') return createProgramLineFormatter(colours)(text)
   const { level, time: _, msg, ...facts } = parsed
   // These fields repeat the message, for programs.
   const isNew = (value: unknown): boolean =>

@@ -1,10 +1,10 @@
 /** What a program has left on: for each kind of style the code that ends it, and its own codes. */
-export type OpenStyle = ReadonlyMap<number, string>
+export type ActiveStyle = ReadonlyMap<number, string>
 
-export const NO_STYLE: OpenStyle = new Map()
+export const NO_STYLE: ActiveStyle = new Map()
 
 /** The style after `ESC [ codes m`. */
-export const styleAfter = (before: OpenStyle, codes: string): OpenStyle => {
+export const applyStyleCodes = (before: ActiveStyle, codes: string): ActiveStyle => {
   const open = new Map(before)
   const left = codes.split(/[;:]/)
   while (left.length > 0) {
@@ -20,7 +20,7 @@ export const styleAfter = (before: OpenStyle, codes: string): OpenStyle => {
 }
 
 /** The sequence that puts a terminal into this style; empty when there is none. */
-export const styleOn = (open: OpenStyle): string =>
+export const styleSequence = (open: ActiveStyle): string =>
   open.size === 0 ? '' : `\x1b[${[...open.values()].join(';')}m`
 
 const endOf = (code: number): number | undefined => {

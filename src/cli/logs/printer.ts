@@ -1,13 +1,13 @@
-import type { LogLine } from '../../docker/log-lines.ts'
+import type { ContainerLogLine } from '../../docker/log-lines.ts'
 import { printable } from '../printable.ts'
 import type { Screen, Style } from '../screen.ts'
-import { cutMiddle } from '../text-width.ts'
+import { truncateMiddle } from '../text-width.ts'
 import { renderAgentLine } from './log-line.ts'
-import { createProgramText } from './program-text.ts'
+import { createProgramLineFormatter } from './program-text.ts'
 import type { LogSource } from './sources.ts'
 
 /** A line of a log with where it is from. */
-export type Line = LogLine & { source: LogSource }
+export type SourcedLogLine = ContainerLogLine & { source: LogSource }
 
 const PREFIX_STYLES: Style[] = ['cyan', 'yellow', 'green', 'magenta', 'blue']
 
@@ -15,7 +15,7 @@ const nameOf = ({ node, child }: LogSource): string =>
   child === undefined ? node : `${node}/${child}`
 
 /** Prints lines with their origin, unless they are `only` of one container. */
-export const createPrinter = (
+export const createLogPrinter = (
   { out }: { out: Screen },
   { timestamps, json }: { timestamps?: boolean; json?: boolean },
   only: boolean,
@@ -31,7 +31,7 @@ export const createPrinter = (
       width = Math.max(width, Math.min(most, name.length))
       if (!styles.has(name)) styles.set(name, PREFIX_STYLES[styles.size % PREFIX_STYLES.length])
     },
-    print({ source, stream, time, text }: Line): void {
+    print({ source, stream, time, text }: SourcedLogLine): void {
       const { node, child } = source
       if (json) {
         const facts = { node, ...(child !== undefined && { child }), stream, time, line: text }
@@ -41,9 +41,9 @@ export const createPrinter = (
       const name = nameOf(source)
       const prefix = only
         ? ''
-        : out.paint(styles.get(name), `${cutMiddle(printable(name), width).padEnd(width)} | `)
+        : out.paint(styles.get(name), `${truncateMiddle(printable(name), width).padEnd(width)} | `)
       const stamp = timestamps && time ? `${time} ` : ''
-      const program = programs.get(name) ?? createProgramText(out.colours)
+      const program = programs.get(name) ?? createProgramLineFormatter(out.colours)
       programs.set(name, program)
       const shown = child === undefined ? renderAgentLine(text, out) : program(text)
       out.line(`${prefix}${stamp}${shown}`)

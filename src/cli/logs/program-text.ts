@@ -1,5 +1,5 @@
 import { printable } from '../printable.ts'
-import { NO_STYLE, type OpenStyle, styleAfter, styleOn } from './open-style.ts'
+import { type ActiveStyle, applyStyleCodes, NO_STYLE, styleSequence } from './open-style.ts'
 
 // ESC [ ... m: colours, bold and such.
 const STYLE = /\x1b\[([\d;:]*)m/
@@ -13,15 +13,15 @@ const UNSAFE = /[^\P{Cc}\t]|[\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu
  * wanted. Only what could harm the terminal is escaped. A style that goes on in the next line is
  * interrupted between them, where another program may print.
  */
-export const createProgramText = (colours: boolean): ((line: string) => string) => {
-  let open: OpenStyle = NO_STYLE
+export const createProgramLineFormatter = (colours: boolean): ((line: string) => string) => {
+  let open: ActiveStyle = NO_STYLE
   return (line) => {
-    let shown = colours ? styleOn(open) : ''
+    let shown = colours ? styleSequence(open) : ''
     for (const [index, part] of line.replace(IDLE, '').split(STYLE).entries()) {
       if (index % 2 === 0) shown += part.replace(UNSAFE, printable)
       else if (colours) {
         shown += `\x1b[${part}m`
-        open = styleAfter(open, part)
+        open = applyStyleCodes(open, part)
       }
     }
     return open.size > 0 ? `${shown}\x1b[0m` : shown

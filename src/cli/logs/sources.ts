@@ -1,16 +1,16 @@
 import { LABEL } from '../../children/labels.ts'
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
-import { findNodes, isOnEngine, nodeCalled } from '../nodes.ts'
-import { otherEngines } from '../services/engines.ts'
+import type { CommandContext } from '../command.ts'
+import { findNodes, isOnEngine, resolveNode } from '../nodes.ts'
+import { connectOtherEngines } from '../services/engines.ts'
 import { findHost } from '../services/host-node.ts'
 import {
+  assertNotWaiting,
+  currentProjectName,
   listReplicas,
-  projectHere,
+  matchReplicas,
   type ReplicaContainer,
-  refuseWaiting,
-  replicasCalled,
 } from '../services/replicas.ts'
 
 /** A container whose log is read. */
@@ -31,7 +31,7 @@ export const findSources = async (
 ): Promise<LogSource[]> => {
   const [wanted, child] = split(target)
   const nodes = await findNodes(docker, [wanted])
-  const chosen = wanted === undefined ? nodes : [nodeCalled(nodes, wanted)]
+  const chosen = wanted === undefined ? nodes : [resolveNode(nodes, wanted)]
   const children = await docker.listContainers({ all: true, labels: [LABEL.child] })
   const sources = chosen.flatMap((node): LogSource[] => [
     { containerId: node.containerId, node: node.name },
@@ -60,7 +60,7 @@ const serviceSources = async (
   project: string,
 ): Promise<LogSource[]> => {
   const own = (await listReplicas(docker)).filter((one) => one.project === project)
-  return replicasCalled(own, target, project).map(sourceOf)
+  return matchReplicas(own, target, project).map(sourceOf)
 }
 
 const sourceOf = ({ containerId, project, service, number }: ReplicaContainer): LogSource => ({
@@ -77,26 +77,26 @@ const split = (target: string | undefined): [string | undefined, string | undefi
 }
 
 /** An engine, and how to find the containers there whose logs are wanted. */
-export type LogPlace = { docker: Docker; find(): Promise<LogSource[]> }
+export type LogEngine = { docker: Docker; find(): Promise<LogSource[]> }
 
 /** This engine for nodes, and those of all hosts for a service. */
-export const logPlaces = async (
+export const findLogEngines = async (
   target: string | undefined,
-  context: Context,
-): Promise<LogPlace[]> => {
+  context: CommandContext,
+): Promise<LogEngine[]> => {
   const here = await context.docker()
   const ofNodes = [{ docker: here, find: () => findSources(here, target) }]
   if (target === undefined) return ofNodes
   const [node = ''] = split(target)
   if (isOnEngine(await findNodes(here, [node]), node)) return ofNodes
-  const engines = [here, ...(await otherEngines(await findHost(context)))]
+  const engines = [here, ...(await connectOtherEngines(await findHost(context)))]
   const all = (await Promise.all(engines.map(listReplicas))).flat()
-  const project = await projectHere({}, context)
-  const [one] = replicasCalled(all, target, project)
+  const project = await currentProjectName({}, context)
+  const [one] = matchReplicas(all, target, project)
   if (one) {
     const find = (docker: Docker) => serviceSources(docker, target, one.project)
     return engines.map((docker) => ({ docker, find: () => find(docker) }))
   }
-  await refuseWaiting(target, project, context)
+  await assertNotWaiting(target, project, context)
   return ofNodes
 }

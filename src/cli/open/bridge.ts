@@ -1,7 +1,7 @@
 import { connect } from 'node:http2'
 import type { Docker } from '../../docker/client.ts'
 import { execSocket } from '../../docker/exec-socket.ts'
-import type { Link } from '../../page/link.ts'
+import type { NodeLink } from '../../page/link.ts'
 
 /**
  * Runs in the node, and hands HTTP/2 on its standard input to the control socket. So one process carries all
@@ -29,7 +29,7 @@ export const openBridge = async (
   docker: Docker,
   containerId: string,
   end: AbortSignal,
-): Promise<Link> => {
+): Promise<NodeLink> => {
   const socket = await execSocket(docker, containerId, {
     cmd: ['/usr/local/bin/node', '-e', BRIDGE],
     signal: end,

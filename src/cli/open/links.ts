@@ -3,16 +3,16 @@ import type { Member } from '../../client/api-types.ts'
 import { channelKey, clusterId } from '../../cluster/secret.ts'
 import { parseSecret, SECRET_FILE, STATE_DIR } from '../../cluster/state.ts'
 import { connectDocker, type Docker } from '../../docker/client.ts'
-import { lateAgentOf } from '../../docker/endpoint/agent.ts'
-import { hostIdOf } from '../../page/known.ts'
-import { type Link, type Links, PageError } from '../../page/link.ts'
+import { createAsyncHttpAgent } from '../../docker/endpoint/agent.ts'
+import { getHostId } from '../../page/known.ts'
+import { DashboardError, type NodeLink, type NodeLinks } from '../../page/link.ts'
 import type { PortLink } from '../../page/wire.ts'
-import { createDial } from '../../peer/dial.ts'
-import { peerPlace } from '../../peer/place.ts'
-import { identityOf } from '../../peer/tls.ts'
+import { createPeerClient } from '../../peer/dial.ts'
+import { findPeerAddress } from '../../peer/place.ts'
+import { formatIdentity } from '../../peer/tls.ts'
 import { type EngineNode, findNodes } from '../nodes.ts'
-import { FAR_MS } from '../open-engine.ts'
-import { engineOf } from '../services/engines.ts'
+import { REMOTE_TIMEOUT_MS } from '../open-engine.ts'
+import { connectHostEngine } from '../services/engines.ts'
 import { findHostNode } from '../services/host-node.ts'
 import { openBridge } from './bridge.ts'
 
@@ -24,41 +24,47 @@ export const openLinks = async (
   docker: Docker,
   first: EngineNode,
   machine: string | undefined,
-): Promise<Links> => {
+): Promise<NodeLinks> => {
   const kept = await docker.readText(first.containerId, `${STATE_DIR}/${SECRET_FILE}`)
   const secret = kept === undefined ? undefined : parseSecret(kept, first.container).secret
   const dial =
     secret &&
-    createDial({ key: channelKey(secret), identity: identityOf(clusterId(secret), 'page') })
+    createPeerClient({
+      key: channelKey(secret),
+      identity: formatIdentity(clusterId(secret), 'page'),
+    })
   const published = new Map<string, readonly PortLink[]>()
 
   const channelOf = (member: Member) => {
     const place =
-      !member.refused && isIP(member.addr) && peerPlace({ ...member, refused: undefined })
+      !member.refused && isIP(member.addr) && findPeerAddress({ ...member, refused: undefined })
     if (dial && place) return { dial, place }
-    throw new PageError('refused', `${member.name} has no peer channel`)
+    throw new DashboardError('refused', `${member.name} has no peer channel`)
   }
   const running = async (engine: Docker) =>
     (await findNodes(engine)).filter(({ state }) => state === 'running')
   const find = async (engine: Docker, id: string) => {
     const node = (await running(engine)).find(({ boot }) => boot?.id === id)
     if (node) return { engine, containerId: node.containerId }
-    throw new PageError('not-found', `${id} is not on this engine`)
+    throw new DashboardError('not-found', `${id} is not on this engine`)
   }
 
   /** The engine of a host: through the host of this engine, and directly. */
   const enginesOf = (host: Member, signal: AbortSignal): Promise<Docker>[] => {
-    const to = { id: hostIdOf(host) ?? '', name: host.name }
-    const agent = lateAgentOf(async () => {
+    const to = { id: getHostId(host) ?? '', name: host.name }
+    const agent = createAsyncHttpAgent(async () => {
       const { dial, place } = channelOf(host)
-      return dial.tunnel(place, { path: to.id, answerMs: FAR_MS, signal })
+      return dial.tunnel(place, { path: to.id, answerMs: REMOTE_TIMEOUT_MS, signal })
     })
     return [
       findHostNode(docker).then((own) =>
-        own ? engineOf({ docker, id: own.Id, signal }, to) : docker,
+        own ? connectHostEngine({ docker, id: own.Id, signal }, to) : docker,
       ),
       Promise.resolve(
-        connectDocker({ endpoint: { at: to.name, opening: { agent } }, timeoutMs: FAR_MS }),
+        connectDocker({
+          endpoint: { at: to.name, opening: { agent } },
+          timeoutMs: REMOTE_TIMEOUT_MS,
+        }),
       ),
     ]
   }
@@ -90,11 +96,11 @@ export const openLinks = async (
             container === first.container || boot?.cluster === first.boot?.cluster,
         )
         .sort((a, b) => rank(a) - rank(b))
-      if (!node) throw new PageError('no-answer', 'no node of this cluster runs on the engine')
+      if (!node) throw new DashboardError('no-answer', 'no node of this cluster runs on the engine')
       return openBridge(docker, node.containerId, signal)
     },
     far:
-      async (member): Promise<Link> =>
+      async (member): Promise<NodeLink> =>
       async (path, { of, signal }) => {
         const { dial, place } = channelOf(of ?? member)
         // After a restart another member of the cluster is at that place, and will do.
@@ -109,7 +115,7 @@ export const openLinks = async (
         engines.map(async (engine) => find(await engine, member.id)),
       ).catch(() => {
         const how = `serfnode --host ssh://root@${member.addr} open --control`
-        throw new PageError(
+        throw new DashboardError(
           'conflict',
           `${member.name} can be controlled only through the Docker engine of its host: ${how}`,
         )

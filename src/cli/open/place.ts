@@ -2,12 +2,14 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { isIP } from 'node:net'
 import { splitHostPort } from '../../lib/host-port.ts'
 import { isLoopback } from '../../lib/is-loopback.ts'
-import { selfSigned } from '../../lib/self-signed.ts'
-import type { PageOptions } from '../../page/serve/serve-page.ts'
+import { createSelfSignedPem } from '../../lib/self-signed.ts'
+import type { DashboardOptions } from '../../page/serve/serve-page.ts'
 import { CliError } from '../cli-error.ts'
 
 /** Where the page is served, by `--listen`. Beyond this machine it is encrypted. */
-export const placeOfPage = (listen = '0'): Pick<PageOptions, 'place' | 'certificate'> => {
+export const parseListenAddress = (
+  listen = '0',
+): Pick<DashboardOptions, 'place' | 'certificate'> => {
   const given = /^\d+$/.test(listen)
     ? `127.0.0.1:${listen}`
     : listen.replace(/^localhost\b/, '127.0.0.1')
@@ -26,6 +28,6 @@ export const placeOfPage = (listen = '0'): Pick<PageOptions, 'place' | 'certific
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   return {
     place,
-    certificate: selfSigned(privateKey, 'serfnode', Buffer.from([1, ...randomBytes(15)])),
+    certificate: createSelfSignedPem(privateKey, 'serfnode', Buffer.from([1, ...randomBytes(15)])),
   }
 }

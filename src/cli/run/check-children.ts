@@ -1,9 +1,9 @@
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import type { Progress } from '../progress.ts'
-import { explainChildren, troubleOf } from './explain-children.ts'
-import { GLANCE_MS, isOver, watchChildren } from './watch-children.ts'
+import { describeChildProblem, explainChildren } from './explain-children.ts'
+import { hasGivenUp, QUICK_CHECK_MS, watchChildren } from './watch-children.ts'
 
 type Wish = {
   timeoutMs: number
@@ -22,10 +22,10 @@ export const checkChildren = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
   { timeoutMs, isNeeded, progress, hint }: Wish,
-  { err, signal }: Pick<Context, 'err' | 'signal'>,
+  { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<void> => {
   const { isUp, down } = await watchChildren(docker, id, {
-    timeoutMs: isNeeded ? timeoutMs : GLANCE_MS,
+    timeoutMs: isNeeded ? timeoutMs : QUICK_CHECK_MS,
     endsAtFailure: !isNeeded,
     progress,
     signal,
@@ -34,9 +34,11 @@ export const checkChildren = async (
   signal.throwIfAborted()
   if (isUp) return
   await explainChildren(docker, down, { err })
-  const [first = 'it came up, but does not run any more'] = down.map(troubleOf)
+  const [first = 'it came up, but does not run any more'] = down.map(describeChildProblem)
   if (isNeeded) {
-    throw new CliError('failed', `start node ${name}: ${first}`, { hint: hint(down.some(isOver)) })
+    throw new CliError('failed', `start node ${name}: ${first}`, {
+      hint: hint(down.some(hasGivenUp)),
+    })
   }
   if (down.length > 0) err.line(`to watch the children: serfnode logs -f ${name}`)
 }

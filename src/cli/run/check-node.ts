@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises'
-import type { Loaded } from '../../config/load-settings.ts'
+import type { LoadedSettings } from '../../config/load-settings.ts'
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import type { NodeContainer } from './docker-run-line.ts'
-import { imageSettings } from './image-project.ts'
+import type { NodeRunSpec } from './docker-run-line.ts'
+import { loadImageSettings } from './image-project.ts'
 
 const readYaml = async (path: string | undefined) => {
   if (path === undefined) return undefined
@@ -26,9 +26,9 @@ const asRecord = (entries: readonly string[]): Record<string, string> =>
 /** The settings that `node` will start with, all checked. Throws ConfigError as the node would. */
 export const checkNode = async (
   docker: Docker,
-  node: NodeContainer,
+  node: NodeRunSpec,
   imageEnv: string[],
-): Promise<Loaded> => {
+): Promise<LoadedSettings> => {
   const env = { ...asRecord(imageEnv), ...asRecord(node.env) }
   // The token's file comes by a mount: only the node itself can read it.
   delete env['SERFNODE_TOKEN_FILE']
@@ -37,5 +37,5 @@ export const checkNode = async (
     const [first = '', second] = volume.split(':')
     return second ?? first
   })
-  return imageSettings(docker, { image: node.image, env, mounted, ...(yaml && { yaml }) })
+  return loadImageSettings(docker, { image: node.image, env, mounted, ...(yaml && { yaml }) })
 }

@@ -1,14 +1,14 @@
 import type { Docker } from '../../docker/client.ts'
 import type { ContainerCreate, PortMap } from '../../docker/container-types.ts'
 import { isDockerError } from '../../docker/errors.ts'
-import { takenPort } from '../../docker/taken-port.ts'
+import { parsePortConflict } from '../../docker/taken-port.ts'
 import { CliError } from '../cli-error.ts'
-import type { NodeContainer } from './docker-run-line.ts'
+import type { NodeRunSpec } from './docker-run-line.ts'
 
 /** `-v` without a colon is an anonymous volume. */
 const isBind = (volume: string): boolean => volume.includes(':')
 
-export const createBody = (node: NodeContainer): ContainerCreate => {
+export const toContainerCreate = (node: NodeRunSpec): ContainerCreate => {
   const bindings: PortMap = {}
   for (const { port, binding } of node.publish) {
     bindings[port] = [...(bindings[port] ?? []), binding]
@@ -51,10 +51,10 @@ const restartPolicy = (text: string): { Name: string; MaximumRetryCount: number 
  */
 export const createNode = async (
   docker: Docker,
-  node: NodeContainer,
+  node: NodeRunSpec,
 ): Promise<{ id: string } | { taken: number | undefined; message: string }> => {
   const { Id } = await docker
-    .createContainer(node.name ?? '', createBody(node))
+    .createContainer(node.name ?? '', toContainerCreate(node))
     .catch((cause: unknown) => {
       if (!isDockerError(cause, 'conflict')) throw cause
       throw new CliError('exists', `start the node: a container ${node.name} exists already`, {
@@ -67,7 +67,7 @@ export const createNode = async (
     return { id: Id }
   } catch (error) {
     await docker.removeContainer(Id, { force: true, volumes: true })
-    const taken = takenPort(error)
+    const taken = parsePortConflict(error)
     if (!taken) throw error
     return { taken: taken.port, message: taken.message }
   }

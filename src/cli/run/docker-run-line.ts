@@ -1,15 +1,15 @@
 import type { FileToWrite } from '../../docker/archive.ts'
-import { type Published, showPublish } from './publish.ts'
+import { formatPublish, type PortPublication } from './publish.ts'
 import { maskEnv } from './secrets.ts'
 
 /** The node to start, in the words of `docker run`. */
-export type NodeContainer = {
+export type NodeRunSpec = {
   image: string
   name?: string
   env: string[]
   /** `-v` as Docker takes it. */
   volumes: string[]
-  publish: Published[]
+  publish: PortPublication[]
   /** `NAME=VALUE` or `NAME`. */
   labels: string[]
   network?: string
@@ -25,7 +25,7 @@ const quoted = (word: string): string =>
   /^[\w@%+=:,./[\]-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
 /** The `docker run` line that starts `node`, fit for a shell; secrets are masked. */
-export const dockerRunLine = (node: NodeContainer): string => {
+export const formatDockerRun = (node: NodeRunSpec): string => {
   const pairs: [string, string][] = [
     ...(node.name === undefined ? [] : [['--name', node.name] as [string, string]]),
     ['--restart', node.restart],
@@ -35,7 +35,7 @@ export const dockerRunLine = (node: NodeContainer): string => {
     ...(node.yaml === undefined
       ? []
       : [['-v', `${node.yaml}:/serfnode.yml:ro`] as [string, string]]),
-    ...node.publish.map((one): [string, string] => ['-p', showPublish(one)]),
+    ...node.publish.map((one): [string, string] => ['-p', formatPublish(one)]),
     ...node.env.map((entry): [string, string] => ['-e', maskEnv(entry)]),
   ]
   const words = pairs.filter(([flag, value]) => flag !== '--restart' || value !== 'no').flat()

@@ -1,10 +1,10 @@
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { renderAgentLine } from '../logs/log-line.ts'
-import { showTail } from './show-tail.ts'
-import type { StartResult } from './wait-up.ts'
-import { statusOf } from './watch-children.ts'
+import { printLogTail } from './show-tail.ts'
+import type { NodeStartResult } from './wait-up.ts'
+import { fetchNodeStatus } from './watch-children.ts'
 
 const keepsTrying = (name: string): string =>
   `it keeps trying; watch it with: serfnode logs -f ${name}; to remove it: serfnode rm ${name}`
@@ -12,24 +12,24 @@ const keepsTrying = (name: string): string =>
 const givesUp = (name: string): string =>
   `it is not tried again; for its log: serfnode logs ${name}; to remove the node: serfnode rm ${name}`
 
-export const whatNext = (name: string, isOver: boolean): string =>
+export const nextStepHint = (name: string, isOver: boolean): string =>
   isOver ? givesUp(name) : keepsTrying(name)
 
 /** Why a node is not up, its log first; one that ended by itself is removed. */
-export const explainStart = async (
+export const explainStartFailure = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
-  result: Exclude<StartResult, { type: 'up' | 'interrupted' }>,
-  context: Pick<Context, 'err'>,
+  result: Exclude<NodeStartResult, { type: 'up' | 'interrupted' }>,
+  context: Pick<CommandContext, 'err'>,
 ): Promise<CliError> => {
-  const phase = result.type === 'late' ? (await statusOf(docker, id))?.phase : undefined
+  const phase = result.type === 'late' ? (await fetchNodeStatus(docker, id))?.phase : undefined
   const slow =
     phase === undefined ? 'it has not come up yet' : `it has not come up yet (phase: ${phase})`
   const [first = slow] = result.type === 'late' ? result.warnings : []
   if (result.type === 'ended' || result.warnings.length === 0) {
     context.err.line('the last lines of its log:')
     const { err } = context
-    await showTail(docker, id, { err, lines: 20, render: (text) => renderAgentLine(text, err) })
+    await printLogTail(docker, id, { err, lines: 20, render: (text) => renderAgentLine(text, err) })
   }
   if (result.type === 'late') {
     return new CliError('failed', `start node ${name}: ${first}`, {

@@ -9,7 +9,10 @@ export const GOSSIP_PORT = 7946
  * Host ports that containers of the engine hold, and those that its stopped nodes will want again
  * when they are started; those of the stopped node `replaced` are free.
  */
-export const takenPorts = async (docker: Docker, replaced?: string): Promise<Set<number>> => {
+export const findUsedHostPorts = async (
+  docker: Docker,
+  replaced?: string,
+): Promise<Set<number>> => {
   const running = await docker.listContainers()
   const open = running.flatMap(({ Ports }) => Ports.map(({ PublicPort }) => PublicPort))
   const stopped = (await listNodes(docker)).filter(
@@ -29,7 +32,7 @@ export const takenPorts = async (docker: Docker, replaced?: string): Promise<Set
 }
 
 /** The first port from `first` on that nobody holds. */
-export const freePort = (taken: ReadonlySet<number>, first = GOSSIP_PORT): number => {
+export const firstFreePort = (taken: ReadonlySet<number>, first = GOSSIP_PORT): number => {
   for (let port = first; port <= 65_535; port++) if (!taken.has(port)) return port
   throw new CliError('failed', `no port above ${first} is free for gossip`)
 }

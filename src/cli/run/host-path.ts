@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import type { Docker } from '../../docker/client.ts'
 import type { MountPoint } from '../../docker/container-types.ts'
 import type { EngineAddress } from '../../docker/endpoint/address.ts'
-import { ownContainerId } from '../../docker/own-container.ts'
+import { getSelfContainerId } from '../../docker/own-container.ts'
 
 /** Where an engine has its socket. */
-export const SOCKET = '/var/run/docker.sock'
+export const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock'
 
 /** Where `path` of a container lies on the host; undefined when it is in no mount. */
-export const onHost = (
+export const toHostPath = (
   mounts: readonly Pick<MountPoint, 'Source' | 'Destination'>[],
   path: string,
 ): string | undefined => {
@@ -23,17 +23,18 @@ export const onHost = (
  * The host's path of the engine's socket, which a new node has to mount: in a container, ours is
  * only where somebody mounted it.
  */
-export const socketOnHost = async (
+export const findHostSocketPath = async (
   docker: Pick<Docker, 'inspectContainer' | 'listContainers'>,
   address: EngineAddress,
 ): Promise<string> => {
-  if (address.type !== 'unix') return (address.type === 'ssh' && address.socket) || SOCKET
+  if (address.type !== 'unix')
+    return (address.type === 'ssh' && address.socket) || DEFAULT_DOCKER_SOCKET
   const socketPath = address.path
-  const own = await ownContainerId(docker).catch(() => undefined)
+  const own = await getSelfContainerId(docker).catch(() => undefined)
   if (own === undefined) return socketPath
   // Of another engine than the one we are asked to use: then its paths are ours.
   const inspect = await docker.inspectContainer(own).catch(() => undefined)
   const real = await realpath(socketPath).catch(() => socketPath)
   const mounts = inspect?.Mounts ?? []
-  return onHost(mounts, socketPath) ?? onHost(mounts, real) ?? socketPath
+  return toHostPath(mounts, socketPath) ?? toHostPath(mounts, real) ?? socketPath
 }

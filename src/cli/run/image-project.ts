@@ -1,9 +1,9 @@
 import { posix } from 'node:path'
 import { LABEL } from '../../children/labels.ts'
-import { type Loaded, loadSettings } from '../../config/load-settings.ts'
+import { type LoadedSettings, loadSettings } from '../../config/load-settings.ts'
 import type { Docker } from '../../docker/client.ts'
 
-export type ProjectQuestion = {
+export type ImageSettingsInput = {
   image: string
   /** As the node will have it, without the file of its token. */
   env: Record<string, string>
@@ -19,10 +19,10 @@ const PROJECT_FILE = '/serfnode.yml'
  * The settings that a node of `image` will start with, its own serfnode.yml read out of it. Throws
  * ConfigError, as the node would, but before anything is started.
  */
-export const imageSettings = async (
+export const loadImageSettings = async (
   docker: Docker,
-  { image, env, yaml, mounted }: ProjectQuestion,
-): Promise<Loaded> => {
+  { image, env, yaml, mounted }: ImageSettingsInput,
+): Promise<LoadedSettings> => {
   // Never started: only a container's files can be read, not an image's.
   const { Id } = await docker.createContainer('', {
     Image: image,

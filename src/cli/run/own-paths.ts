@@ -1,21 +1,21 @@
 import { readFile } from 'node:fs/promises'
-import { type EngineAddress, showAddress } from '../../docker/endpoint/address.ts'
+import { type EngineAddress, formatEngineAddress } from '../../docker/endpoint/address.ts'
 import { CliError } from '../cli-error.ts'
-import type { NodeContainer } from './docker-run-line.ts'
+import type { NodeRunSpec } from './docker-run-line.ts'
 
 /**
  * An engine elsewhere mounts what is there: a YAML of this machine is written into the container, and
  * a volume by a path from here is refused.
  */
-export const withoutOwnPaths = async (
-  node: NodeContainer,
+export const withoutLocalPaths = async (
+  node: NodeRunSpec,
   given: readonly string[],
   address: EngineAddress,
-): Promise<NodeContainer> => {
+): Promise<NodeRunSpec> => {
   if (address.type === 'unix') return node
   const ours = given.find((volume) => /^\..*:/.test(volume))
   if (ours !== undefined) {
-    const at = showAddress(address)
+    const at = formatEngineAddress(address)
     throw new CliError(
       'usage',
       `--volume ${ours}: this path is on this machine, but the Docker engine is at ${at}`,

@@ -2,7 +2,7 @@ import type { PortBinding } from '../../docker/container-types.ts'
 import { CliError } from '../cli-error.ts'
 
 /** A container port and where it is published: `80/tcp` at `{ HostPort: '8080' }`. */
-export type Published = { port: string; binding: PortBinding }
+export type PortPublication = { port: string; binding: PortBinding }
 
 const SHAPE =
   /^(?:(?:(?<ip>\[[0-9a-fA-F:.]+\]|\d+\.\d+\.\d+\.\d+):)?(?<host>[\d-]*):)?(?<inside>[\d-]+)(?:\/(?<protocol>tcp|udp))?$/
@@ -11,7 +11,7 @@ const SHAPE =
  * Reads one `-p` in Docker's words: `80`, `8080:80`, `127.0.0.1:8080:80/udp`, `8000-8009:80-89`.
  * Throws CliError `usage`.
  */
-export const parsePublish = (text: string): Published[] => {
+export const parsePublish = (text: string): PortPublication[] => {
   const groups = SHAPE.exec(text)?.groups
   if (!groups) throw bad(text, 'expected [IP:][HOST-PORT:]PORT[/udp]')
   const inside = range(text, groups['inside'] ?? '')
@@ -39,7 +39,7 @@ const bad = (text: string, why: string): CliError =>
   new CliError('usage', `--publish ${text}: ${why}`)
 
 /** A publication as `docker run -p` takes it. */
-export const showPublish = ({ port, binding }: Published): string => {
+export const formatPublish = ({ port, binding }: PortPublication): string => {
   const { HostIp: ip, HostPort: host } = binding
   const address = ip ? `${ip.includes(':') ? `[${ip}]` : ip}:` : ''
   return `${address}${host || address ? `${host}:` : ''}${port.replace(/\/tcp$/, '')}`

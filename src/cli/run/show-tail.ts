@@ -3,7 +3,7 @@ import { logLines } from '../../docker/log-lines.ts'
 import type { Screen } from '../screen.ts'
 
 /** The end of a container's log, on stderr. */
-export const showTail = async (
+export const printLogTail = async (
   docker: Pick<Docker, 'logs'>,
   id: string,
   { err, lines, render }: { err: Screen; lines: number; render: (text: string) => string },

@@ -2,10 +2,15 @@ import type { Settings } from '../../config/types.ts'
 import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import { createNode } from './create-node.ts'
-import type { NodeContainer } from './docker-run-line.ts'
-import { freePort, GOSSIP_PORT, takenPorts } from './gossip-port.ts'
-import type { Published } from './publish.ts'
-import { canPublish, gossipPublications, peerPublication, publications } from './wanted-node.ts'
+import type { NodeRunSpec } from './docker-run-line.ts'
+import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from './gossip-port.ts'
+import type { PortPublication } from './publish.ts'
+import {
+  canPublish,
+  gossipPublications,
+  peerPublication,
+  servicePublications,
+} from './wanted-node.ts'
 
 /** Ports that are tried when others take them at the same moment, or when the host has them. */
 const MOST_TRIES = 20
@@ -19,22 +24,22 @@ const MOST_UNNAMED = 3
  */
 export const startNode = async (
   docker: Docker,
-  wanted: NodeContainer,
+  wanted: NodeRunSpec,
   settings: Settings,
   replaced?: string,
-): Promise<{ id: string; node: NodeContainer }> => {
+): Promise<{ id: string; node: NodeRunSpec }> => {
   const { serf_port, peer_port, forwarder_port, insecure, reach } = settings
   const hasPorts = settings.children.some((one) => [...one.ports, ...one.expose].length > 0)
-  const publish = canPublish(wanted.network) ? publications(wanted.publish, settings) : []
+  const publish = canPublish(wanted.network) ? servicePublications(wanted.publish, settings) : []
   const ours = new Set(publish.map(({ port }) => Number.parseInt(port, 10)))
   // A port that the user chose or published is never changed.
   const chosen = serf_port !== GOSSIP_PORT || wanted.env.some((one) => one.startsWith('SERF_PORT='))
-  const taken = await takenPorts(docker, replaced)
+  const taken = await findUsedHostPorts(docker, replaced)
   for (let tries = 0; ; tries++) {
     // Inside, the channel has its port already.
-    const port = chosen ? serf_port : freePort(new Set([...taken, peer_port]))
-    const peer = freePort(new Set([...taken, port]), peer_port)
-    const forwarder = freePort(new Set([...taken, port, peer]), forwarder_port)
+    const port = chosen ? serf_port : firstFreePort(new Set([...taken, peer_port]))
+    const peer = firstFreePort(new Set([...taken, port]), peer_port)
+    const forwarder = firstFreePort(new Set([...taken, port, peer]), forwarder_port)
     const forOthers = [
       ...(ours.has(port) ? [] : gossipPublications(port)),
       ...(ours.has(peer_port) || insecure ? [] : [peerPublication(peer_port, peer)]),
@@ -42,7 +47,7 @@ export const startNode = async (
     ]
     // On its own engine others reach it without a port of the host.
     const own = reach === 'engine' ? [] : forOthers
-    const node: NodeContainer = {
+    const node: NodeRunSpec = {
       ...wanted,
       env: port === serf_port ? wanted.env : [...wanted.env, `SERF_PORT=${port}`],
       publish: canPublish(wanted.network) ? [...own, ...publish] : publish,
@@ -67,7 +72,7 @@ export const startNode = async (
 const portTaken = (
   { taken, message }: { taken: number | undefined; message: string },
   isGossip: boolean,
-  publish: readonly Published[],
+  publish: readonly PortPublication[],
 ): CliError => {
   const inside = publish.find(({ binding }) => Number(binding.HostPort) === taken)
   const port = inside?.port.replace('/tcp', '') ?? 'PORT'

@@ -1,6 +1,6 @@
 import type { Docker } from '../../docker/client.ts'
 import { isDockerError } from '../../docker/errors.ts'
-import { inspectIfThere } from '../../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../../docker/inspect-if-there.ts'
 import { pause } from '../../lib/wait.ts'
 import { parseStatus } from '../node-status.ts'
 import type { Progress } from '../progress.ts'
@@ -8,24 +8,24 @@ import type { Progress } from '../progress.ts'
 const LOOK_EVERY_MS = 200
 
 /** How the start of a node went. `address` is its `ip:port`. */
-export type StartResult =
+export type NodeStartResult =
   | { type: 'up'; address: string }
   | { type: 'ended'; exitCode: number }
   | { type: 'late'; warnings: string[] }
   | { type: 'interrupted' }
 
 /** Watches a node that was started until it is up, has ended, or `timeoutMs` are over. */
-export const waitUp = async (
+export const waitUntilUp = async (
   docker: Pick<Docker, 'inspectContainer' | 'readText'>,
   id: string,
   { timeoutMs, progress, signal }: { timeoutMs: number; progress: Progress; signal: AbortSignal },
-): Promise<StartResult> => {
+): Promise<NodeStartResult> => {
   const start = performance.now()
   let warnings: string[] = []
   for (;;) {
     let trouble: unknown
     try {
-      const found = await inspectIfThere(docker, id)
+      const found = await inspectIfExists(docker, id)
       if (!found) return { type: 'ended', exitCode: 1 }
       const { State } = found
       // While a restart policy starts it again, its exit code is not known; it soon ends once more.
@@ -36,7 +36,7 @@ export const waitUp = async (
       }
       const status = parseStatus(await docker.readText(id, '/run/serfnode/status.json'))
       warnings = status?.warnings ?? []
-      progress.say([`node is ${status?.phase ?? 'starting'}`, ...warnings].join('; '))
+      progress.update([`node is ${status?.phase ?? 'starting'}`, ...warnings].join('; '))
     } catch (error) {
       // Its files cannot be read between two starts, nor when it ends while it is read. Engines have many
       // words for that, so the next look at the container tells.

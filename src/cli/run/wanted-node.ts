@@ -1,10 +1,10 @@
 import { resolve } from 'node:path'
 import type { Settings } from '../../config/types.ts'
 import { CliError } from '../cli-error.ts'
-import type { NodeContainer } from './docker-run-line.ts'
-import { type Published, parsePublish } from './publish.ts'
+import type { NodeRunSpec } from './docker-run-line.ts'
+import { type PortPublication, parsePublish } from './publish.ts'
 
-export type RunOptions = {
+export type NodeRunOptions = {
   image: string
   yaml?: string
   name?: string
@@ -25,7 +25,7 @@ type Surroundings = { cwd: string; env: NodeJS.ProcessEnv }
 const RESTART = /^(no|always|unless-stopped|on-failure(:\d+)?)$/
 
 /** The node as the options alone describe it. Throws CliError `usage`. */
-export const wantedNode = (options: RunOptions, around: Surroundings): NodeContainer => {
+export const desiredNode = (options: NodeRunOptions, around: Surroundings): NodeRunSpec => {
   const { image, yaml, name, network, restart, privileged, volume = [], publish = [] } = options
   if (!RESTART.test(restart)) {
     throw new CliError(
@@ -56,7 +56,7 @@ export const wantedNode = (options: RunOptions, around: Surroundings): NodeConta
   }
 }
 
-const environment = (options: RunOptions, env: NodeJS.ProcessEnv): string[] => {
+const environment = (options: NodeRunOptions, env: NodeJS.ProcessEnv): string[] => {
   const ofFlags = [
     ['ROLE', options.role],
     ['PEER', options.peer?.join(',')],
@@ -85,10 +85,10 @@ export const canPublish = (network: string | undefined): boolean =>
  * What the node publishes besides its gossip: what the user asked for, and the `ports` of its
  * children, except those that the user published otherwise.
  */
-export const publications = (
-  asked: readonly Published[],
+export const servicePublications = (
+  asked: readonly PortPublication[],
   { children }: Pick<Settings, 'children'>,
-): Published[] => {
+): PortPublication[] => {
   const ofChildren = children
     .flatMap(({ ports }) => ports)
     .map(({ container, protocol, host, address }) => ({
@@ -100,14 +100,14 @@ export const publications = (
 }
 
 /** Gossip has the same port inside and outside, since Serf advertises only one. */
-export const gossipPublications = (port: number): Published[] =>
+export const gossipPublications = (port: number): PortPublication[] =>
   ['tcp', 'udp'].map((protocol) => ({
     port: `${port}/${protocol}`,
     binding: { HostPort: String(port) },
   }))
 
 /** The channel between agents; the node finds out its outside port and advertises it. */
-export const peerPublication = (inside: number, outside: number): Published => ({
+export const peerPublication = (inside: number, outside: number): PortPublication => ({
   port: `${inside}/tcp`,
   binding: { HostPort: String(outside) },
 })

@@ -1,32 +1,36 @@
 import type { Docker } from '../../docker/client.ts'
 import { pause } from '../../lib/wait.ts'
-import { type NodeStatus, parseStatus, type ShownChild } from '../node-status.ts'
-import { readOf } from '../nodes.ts'
+import { parseStatus, type ReportedChild, type ReportedNodeStatus } from '../node-status.ts'
+import { readNodeFile } from '../nodes.ts'
 import type { Progress } from '../progress.ts'
 
 const LOOK_EVERY_MS = 200
 /** A program with a mistake in its settings has ended by then. */
 const STEADY_MS = 1_000
 /** So long a look is taken at children for which nobody waits. */
-export const GLANCE_MS = 3_000
+export const QUICK_CHECK_MS = 3_000
 
 type Reading = Pick<Docker, 'readText'>
 
 /** The status of a node of the engine; undefined while its files cannot be read. */
-export const statusOf = async (docker: Reading, id: string): Promise<NodeStatus | undefined> =>
-  parseStatus(await readOf(docker, id, 'status.json'))
+export const fetchNodeStatus = async (
+  docker: Reading,
+  id: string,
+): Promise<ReportedNodeStatus | undefined> =>
+  parseStatus(await readNodeFile(docker, id, 'status.json'))
 
 /** Whether all children run: only then a node tells others of its service. */
-export const areUp = (status: NodeStatus | undefined): boolean => status?.service_ip !== undefined
+export const areChildrenUp = (status: ReportedNodeStatus | undefined): boolean =>
+  status?.service_ip !== undefined
 
 /** It has ended at least once, or could not be started. */
-export const hasFailed = ({ state, last_reason }: ShownChild): boolean =>
+export const hasFailed = ({ state, last_reason }: ReportedChild): boolean =>
   state !== 'done' && last_reason !== undefined
 
 /** It is not tried again. */
-export const isOver = ({ state }: Pick<ShownChild, 'state'>): boolean => state === 'failed'
+export const hasGivenUp = ({ state }: Pick<ReportedChild, 'state'>): boolean => state === 'failed'
 
-const isDown = ({ state, health }: ShownChild): boolean =>
+const isDown = ({ state, health }: ReportedChild): boolean =>
   state !== 'done' && (state !== 'running' || (health?.status ?? 'healthy') !== 'healthy')
 
 /**
@@ -38,15 +42,15 @@ export const watchChildren = async (
   docker: Reading,
   id: string,
   options: { timeoutMs: number; endsAtFailure: boolean; progress: Progress; signal: AbortSignal },
-): Promise<{ isUp: boolean; down: ShownChild[] }> => {
+): Promise<{ isUp: boolean; down: ReportedChild[] }> => {
   const { timeoutMs, endsAtFailure, progress, signal } = options
   const start = performance.now()
   let upSince: number | undefined
-  let down: ShownChild[] = []
+  let down: ReportedChild[] = []
   for (;;) {
-    const status = await statusOf(docker, id)
+    const status = await fetchNodeStatus(docker, id)
     const now = performance.now()
-    upSince = areUp(status) ? (upSince ?? now) : undefined
+    upSince = areChildrenUp(status) ? (upSince ?? now) : undefined
     const { children = [] } = status ?? {}
     const isSteady = children.length === 0 || now - (upSince ?? now) >= STEADY_MS
     if (upSince !== undefined && isSteady) return { isUp: true, down: [] }
@@ -55,13 +59,13 @@ export const watchChildren = async (
     down = late.length > 0 ? late : children
     if (endsAtFailure && down.some(hasFailed)) return { isUp: false, down: down.filter(hasFailed) }
     // Nothing would change any more.
-    if (down.some(isOver)) return { isUp: false, down: down.filter(isOver) }
+    if (down.some(hasGivenUp)) return { isUp: false, down: down.filter(hasGivenUp) }
     if (signal.aborted || now - start > timeoutMs) {
       return upSince === undefined ? { isUp: false, down } : { isUp: true, down: [] }
     }
     // A log would have a line for each start of a child that ends again and again.
     const whom = down.map(({ name, state }) => (progress.rewrites ? `${name} (${state})` : name))
-    if (progress.rewrites || !endsAtFailure) progress.say(`waiting for ${whom.join(', ')}`)
+    if (progress.rewrites || !endsAtFailure) progress.update(`waiting for ${whom.join(', ')}`)
     await pause(LOOK_EVERY_MS, signal)
   }
 }

@@ -1,15 +1,15 @@
 import type { Docker } from '../../docker/client.ts'
-import type { ShownService } from '../../placement/shown.ts'
-import type { ShownHosts } from '../../placement/shown-hosts.ts'
+import type { ServiceView } from '../../placement/shown.ts'
+import type { PlacementView } from '../../placement/shown-hosts.ts'
 import { CliError } from '../cli-error.ts'
 
 const CALL = '/usr/lib/serfnode/call'
 
 /** How a project is, after each change; `over`: nothing more is to be expected. */
-export type ProjectState = { services: readonly ShownService[]; over: boolean }
+export type ProjectProgress = { services: readonly ServiceView[]; over: boolean }
 
 /** Calls the API of the node `id` with all rights, and gives each line of its answer. */
-async function* callHost<Line = ProjectState>(
+async function* callHost<Line = ProjectProgress>(
   docker: Docker,
   id: string,
   {
@@ -51,7 +51,7 @@ const detailOf = (problem: string): string => {
 }
 
 /** The node of a host in the container `id`, and through it all hosts. */
-export const hostAt = (docker: Docker, id: string, signal: AbortSignal) => {
+export const createHostClient = (docker: Docker, id: string, signal: AbortSignal) => {
   const get = async <Answer>(path: string): Promise<Answer> => {
     for await (const line of callHost<Answer>(docker, id, { method: 'GET', path, signal }))
       return line
@@ -68,10 +68,10 @@ export const hostAt = (docker: Docker, id: string, signal: AbortSignal) => {
     post: async (path: string, body?: object): Promise<void> => {
       for await (const _ of follow(path, body));
     },
-    services: async () => (await get<Pick<ProjectState, 'services'>>('/v1/projects')).services,
+    services: async () => (await get<Pick<ProjectProgress, 'services'>>('/v1/projects')).services,
     hosts: (query: { watch?: string; without?: string } = {}) =>
-      get<ShownHosts & { index: string }>(`/v1/hosts?${new URLSearchParams(query)}`),
+      get<PlacementView & { index: string }>(`/v1/hosts?${new URLSearchParams(query)}`),
   }
 }
 
-export type Host = ReturnType<typeof hostAt>
+export type HostClient = ReturnType<typeof createHostClient>

@@ -1,17 +1,18 @@
 import type { Duplex } from 'node:stream'
 import { connectDocker, type Docker } from '../../docker/client.ts'
-import { lateAgentOf } from '../../docker/endpoint/agent.ts'
+import { createAsyncHttpAgent } from '../../docker/endpoint/agent.ts'
 import { execSocket } from '../../docker/exec-socket.ts'
-import type { ShownHost } from '../../placement/shown-hosts.ts'
-import { FAR_MS } from '../open-engine.ts'
-import type { Host } from './call-host.ts'
+import type { HostView } from '../../placement/shown-hosts.ts'
+import { REMOTE_TIMEOUT_MS } from '../open-engine.ts'
+import type { HostClient } from './call-host.ts'
 
 const DIAL = '/usr/lib/serfnode/dial'
 
-export const isUp = ({ state }: ShownHost): boolean => state !== 'gone' && state !== 'missing'
+export const isHostReachable = ({ state }: HostView): boolean =>
+  state !== 'gone' && state !== 'missing'
 
-type From = Pick<Host, 'docker' | 'id' | 'signal'>
-type To = Pick<ShownHost, 'id' | 'name'>
+type From = Pick<HostClient, 'docker' | 'id' | 'signal'>
+type To = Pick<HostView, 'id' | 'name'>
 
 const dial = async ({ docker, id, signal }: From, to: To): Promise<Duplex> => {
   const socket = await execSocket(
@@ -32,14 +33,19 @@ const dial = async ({ docker, id, signal }: From, to: To): Promise<Duplex> => {
 }
 
 /** The Docker engine of another host, through the node of this one. Each connection is a program in that node. */
-export const engineOf = (host: From, to: To): Docker => {
-  const agent = lateAgentOf(() => dial(host, to), { keepAlive: true })
-  return connectDocker({ endpoint: { at: to.name, opening: { agent } }, timeoutMs: FAR_MS })
+export const connectHostEngine = (host: From, to: To): Docker => {
+  const agent = createAsyncHttpAgent(() => dial(host, to), { keepAlive: true })
+  return connectDocker({
+    endpoint: { at: to.name, opening: { agent } },
+    timeoutMs: REMOTE_TIMEOUT_MS,
+  })
 }
 
 /** The engines of all other hosts that are up. */
-export const otherEngines = async (host: Host | undefined): Promise<Docker[]> => {
+export const connectOtherEngines = async (host: HostClient | undefined): Promise<Docker[]> => {
   if (!host) return []
   const { self, hosts } = await host.hosts()
-  return hosts.filter((one) => one.id !== self && isUp(one)).map((one) => engineOf(host, one))
+  return hosts
+    .filter((one) => one.id !== self && isHostReachable(one))
+    .map((one) => connectHostEngine(host, one))
 }

@@ -1,13 +1,13 @@
 import { joinHostPort } from '../../lib/host-port.ts'
-import type { ShownService } from '../../placement/shown.ts'
+import type { ServiceView } from '../../placement/shown.ts'
 import { CliError } from '../cli-error.ts'
 
 /**
  * The failures among services that were asked for with these versions. One that went back runs as before, and
  * still it did not become what was asked for.
  */
-export const failureOf = (
-  services: readonly ShownService[],
+export const findServiceFailure = (
+  services: readonly ServiceView[],
   asked: ReadonlyMap<string, string>,
 ): CliError | undefined => {
   const failed = services.filter(
@@ -33,7 +33,10 @@ const NOT_WEB = new Set([
 ])
 
 /** Where a service is on this host; a page as an address that a terminal makes a link of. */
-export const placesOf = ({ open_at }: Pick<ShownService, 'open_at'>, host: string): string[] =>
+export const publishedAddresses = (
+  { open_at }: Pick<ServiceView, 'open_at'>,
+  host: string,
+): string[] =>
   open_at.map(({ port, at }) => {
     const place = at.includes(':') ? at : joinHostPort(host, Number(at))
     if (NOT_WEB.has(port)) return place

@@ -1,36 +1,36 @@
-import type { ShownHosts, ShownReplica } from '../../placement/shown-hosts.ts'
+import type { PlacementView, ReplicaView } from '../../placement/shown-hosts.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { printable } from '../printable.ts'
 import { createProgress } from '../progress.ts'
-import type { Host } from './call-host.ts'
-import { hostOf, replicaName, replicaReason } from './replica-table.ts'
+import type { HostClient } from './call-host.ts'
+import { replicaHostName, replicaName, replicaReason } from './replica-table.ts'
 
 const MOVE_MS = 600_000
 
-const isSame = (a: ShownReplica) => (b: ShownReplica) => replicaName(a) === replicaName(b)
+const isSame = (a: ReplicaView) => (b: ReplicaView) => replicaName(a) === replicaName(b)
 
 /** The replicas that have another host in `after`, or that begin to wait, each with its host before. */
-export const movesOf = (before: ShownHosts, after: ShownHosts) =>
+export const findMoves = (before: PlacementView, after: PlacementView) =>
   after.replicas.flatMap((replica) => {
     const all = before.replicas.filter(isSame(replica))
     const stays = all.some(({ host, stuck }) => host === replica.host && (stuck || !replica.stuck))
     const isNew = all.every(({ host, stuck }) => host === undefined && stuck === undefined)
     return stays || isNew
       ? []
-      : { replica, from: all[0] && all.length === 1 ? hostOf(before, all[0]) : '-' }
+      : { replica, from: all[0] && all.length === 1 ? replicaHostName(before, all[0]) : '-' }
   })
 
 export const printMoves = (
-  before: ShownHosts,
-  after: ShownHosts,
-  { out }: Pick<Context, 'out'>,
+  before: PlacementView,
+  after: PlacementView,
+  { out }: Pick<CommandContext, 'out'>,
 ): void => {
-  const moves = movesOf(before, after)
+  const moves = findMoves(before, after)
   for (const { replica, from } of moves) {
     out.line(
       printable(
-        `${replicaName(replica)}  ${replica.stuck ?? `${from} -> ${hostOf(after, replica)}`}`,
+        `${replicaName(replica)}  ${replica.stuck ?? `${from} -> ${replicaHostName(after, replica)}`}`,
       ),
     )
   }
@@ -39,17 +39,17 @@ export const printMoves = (
 
 /** Gives the hosts an order, waits until the replicas have followed it, and prints where they went. */
 export const followMoves = async (
-  host: Host,
+  host: HostClient,
   path: string,
   body: object | undefined,
-  context: Context,
-): Promise<ShownHosts> => {
+  context: CommandContext,
+): Promise<PlacementView> => {
   const before = await host.hosts()
   await host.post(path, body)
   const progress = createProgress(context.err)
   const until = performance.now() + MOVE_MS
   for (let now = await host.hosts(); ; now = await host.hosts({ watch: now.index })) {
-    const moved = new Set(movesOf(before, now).map(({ replica }) => replica))
+    const moved = new Set(findMoves(before, now).map(({ replica }) => replica))
     const open = now.replicas.filter(
       (one) => one.stuck === undefined && (one.moving || (moved.has(one) && !one.ready)),
     )
@@ -58,7 +58,7 @@ export const followMoves = async (
       ({ status }) => status?.state === 'failed' || (status?.restarts ?? 0) > 2,
     )
     if (first && !failing && performance.now() < until) {
-      progress.say(
+      progress.update(
         printable(`moving ${open.map(replicaName).join(', ')} ${replicaReason(first)}`.trim()),
       )
       continue
@@ -69,7 +69,7 @@ export const followMoves = async (
     if (!late) return now
     throw new CliError(
       'failed',
-      `${replicaName(late)} is not ready on ${hostOf(now, late)}: ${replicaReason(late)}`,
+      `${replicaName(late)} is not ready on ${replicaHostName(now, late)}: ${replicaReason(late)}`,
       {
         hint: 'the hosts keep trying; see: serfnode ps',
       },

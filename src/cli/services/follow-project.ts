@@ -1,11 +1,17 @@
-import type { ShownService } from '../../placement/shown.ts'
-import type { Context } from '../command.ts'
+import type { ServiceView } from '../../placement/shown.ts'
+import type { CommandContext } from '../command.ts'
 import { printable } from '../printable.ts'
 import type { Progress } from '../progress.ts'
-import type { ProjectState } from './call-host.ts'
+import type { ProjectProgress } from './call-host.ts'
 
 /** What a service is doing, in a few words. */
-export const doing = ({ state, ready, wanted, replicas, trouble }: ShownService): string => {
+export const describeServiceState = ({
+  state,
+  ready,
+  wanted,
+  replicas,
+  trouble,
+}: ServiceView): string => {
   if (state === 'ready') {
     const done = replicas.length > 0 && replicas.every((one) => one.state === 'done')
     return done ? 'done' : wanted === 1 ? 'ready' : `ready (${wanted})`
@@ -23,26 +29,28 @@ const stepOf = (text: string): string => text.replace(/\d+ of \d+ MB/g, '')
 
 /** Shows each change on its way, and gives how it was at the end. */
 export const followProject = async (
-  states: AsyncIterable<ProjectState>,
+  states: AsyncIterable<ProjectProgress>,
   progress: Progress,
-  { signal }: Pick<Context, 'signal'>,
-): Promise<readonly ShownService[]> => {
+  { signal }: Pick<CommandContext, 'signal'>,
+): Promise<readonly ServiceView[]> => {
   const said = new Map<string, { text: string; at: number }>()
-  let last: readonly ShownService[] = []
+  let last: readonly ServiceView[] = []
   for await (const { services } of states) {
     last = services
     if (progress.rewrites) {
       const open = services.filter(({ state }) => state !== 'ready' && state !== 'stopped')
-      progress.say(open.map((one) => `${one.name} ${doing(one)}`).join(', ') || 'ready')
+      progress.update(
+        open.map((one) => `${one.name} ${describeServiceState(one)}`).join(', ') || 'ready',
+      )
       continue
     }
     for (const one of services) {
-      const now = doing(one)
+      const now = describeServiceState(one)
       const before = said.get(one.name)
       const at = performance.now()
       const isNews = before === undefined || stepOf(before.text) !== stepOf(now)
       if (!isNews && (before.text === now || at - before.at < COUNT_MS)) continue
-      progress.say(printable(`${one.name}: ${now}`))
+      progress.update(printable(`${one.name}: ${now}`))
       said.set(one.name, { text: now, at })
     }
   }

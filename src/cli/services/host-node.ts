@@ -1,29 +1,29 @@
-import { unlessGone } from '../../children/clear.ts'
+import { ignoreNotFound } from '../../children/clear.ts'
 import { LABEL } from '../../children/labels.ts'
 import { STATE_DIR } from '../../cluster/state.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
 import { resolveEngine } from '../../docker/endpoint/resolve.ts'
 import { isDockerError } from '../../docker/errors.ts'
-import { inspectIfThere } from '../../docker/inspect-if-there.ts'
+import { inspectIfExists } from '../../docker/inspect-if-there.ts'
 import { ensureHostNetwork } from '../../replicas/host-network.ts'
-import { HOME } from '../../replicas/replica-container.ts'
+import { HOST_VOLUME_SCOPE } from '../../replicas/replica-container.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
-import { ensureOwnImage, OWN_IMAGE } from '../image/own-image.ts'
+import type { CommandContext } from '../command.ts'
+import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/own-image.ts'
 import { isNode } from '../nodes.ts'
 import type { Progress } from '../progress.ts'
-import { SOCKET, socketOnHost } from '../run/host-path.ts'
-import { usualSocket } from '../usual-socket.ts'
-import { type Host, hostAt } from './call-host.ts'
+import { DEFAULT_DOCKER_SOCKET, findHostSocketPath } from '../run/host-path.ts'
+import { defaultSocketPath } from '../usual-socket.ts'
+import { createHostClient, type HostClient } from './call-host.ts'
 import { replaceHostNode } from './replace-host.ts'
 
 /** The container that `up` starts, and the volume with what it keeps. */
-export const HOST_NODE = HOME
+export const HOST_NODE = HOST_VOLUME_SCOPE
 export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
 export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 
 /** On the node that `up` has started, which `down` removes again. */
-export const BY_UP = 'io.serfnode.by-up'
+export const STARTED_BY_UP_LABEL = 'io.serfnode.by-up'
 
 const isHostSetting = (variable: string): boolean =>
   /^SERFNODE_HOST=(1|true|yes|on)$/i.test(variable)
@@ -39,20 +39,20 @@ export const runsServices = ({ Config }: ContainerInspect): boolean =>
 /** The node of this engine that runs its services, whoever has started it. */
 export const findHostNode = async (docker: Docker): Promise<ContainerInspect | undefined> => {
   const all = await docker.listContainers({ all: true, labels: [LABEL.image] })
-  const nodes = await Promise.all(all.filter(isNode).map(({ Id }) => inspectIfThere(docker, Id)))
+  const nodes = await Promise.all(all.filter(isNode).map(({ Id }) => inspectIfExists(docker, Id)))
   const found = nodes.filter((one) => one && runsServices(one))
   return found.find((one) => one?.State.Running) ?? found[0]
 }
 
 /** The same, to be asked; undefined if it does not run. */
-export const findHost = async (context: Context): Promise<Host | undefined> => {
+export const findHost = async (context: CommandContext): Promise<HostClient | undefined> => {
   const docker = await context.docker()
   const found = await findHostNode(docker)
-  return found?.State.Running ? hostAt(docker, found.Id, context.signal) : undefined
+  return found?.State.Running ? createHostClient(docker, found.Id, context.signal) : undefined
 }
 
 /** The same; throws CliError `no-node` if it does not run. */
-export const needHost = async (context: Context): Promise<Host> => {
+export const requireHost = async (context: CommandContext): Promise<HostClient> => {
   const host = await findHost(context)
   if (host) return host
   const found = await findHostNode(await context.docker())
@@ -64,19 +64,22 @@ export const needHost = async (context: Context): Promise<Host> => {
 /** The same, which is started if it does not run, made if there is none, and replaced if it is an old one. */
 export const ensureHostNode = async (
   docker: Docker,
-  context: Context,
+  context: CommandContext,
   progress: Progress,
 ): Promise<ContainerInspect> => {
   const found = await findHostNode(docker)
-  if (found?.Config.Labels[BY_UP] !== undefined && (await isOutdated(docker, found, context))) {
-    progress.say('replacing the node of this host by the new version')
+  if (
+    found?.Config.Labels[STARTED_BY_UP_LABEL] !== undefined &&
+    (await isOutdated(docker, found, context))
+  ) {
+    progress.update('replacing the node of this host by the new version')
     const next = await createHostNode(docker, context, found)
     await replaceHostNode(docker, { before: found, next, name: HOST_NODE }, context.signal)
     return docker.inspectContainer(next)
   }
   if (found?.State.Running) return found
   const id = found?.Id ?? (await createHostNode(docker, context))
-  progress.say('starting the node of this host')
+  progress.update('starting the node of this host')
   // The node would make the network, too, a second later.
   await Promise.all([docker.startContainer(id), ensureHostNetwork(docker)])
   return docker.inspectContainer(id)
@@ -86,10 +89,10 @@ export const ensureHostNode = async (
 const isOutdated = async (
   docker: Docker,
   { Image }: ContainerInspect,
-  context: Context,
+  context: CommandContext,
 ): Promise<boolean> => {
-  await ensureOwnImage(docker, context, 'of this version')
-  const image = await docker.inspectImage(OWN_IMAGE)
+  await ensureSerfnodeImage(docker, context, 'of this version')
+  const image = await docker.inspectImage(SERFNODE_IMAGE)
   return image !== undefined && image.Id !== Image
 }
 
@@ -101,23 +104,23 @@ const given = (env: NodeJS.ProcessEnv): string[] =>
 
 const createHostNode = async (
   docker: Docker,
-  context: Context,
+  context: CommandContext,
   before?: ContainerInspect,
 ): Promise<string> => {
   const name = before ? `${HOST_NODE}_new` : HOST_NODE
   // What a replacement that was interrupted has left.
   if (before && before.Name !== `/${name}`)
-    await unlessGone(docker.removeContainer(name, { force: true, volumes: true }))
-  await ensureOwnImage(docker, context, 'of this version')
+    await ignoreNotFound(docker.removeContainer(name, { force: true, volumes: true }))
+  await ensureSerfnodeImage(docker, context, 'of this version')
   const { address } = await resolveEngine(context.engine, context.env, () =>
-    usualSocket(context.env),
+    defaultSocketPath(context.env),
   )
   const body = {
-    Image: OWN_IMAGE,
+    Image: SERFNODE_IMAGE,
     Env: before?.Config.Env ?? [...HOST_ENV, ...given(context.env)],
-    Labels: { [BY_UP]: '1' },
+    Labels: { [STARTED_BY_UP_LABEL]: '1' },
     HostConfig: {
-      Binds: [`${await socketOnHost(docker, address)}:${SOCKET}`, HOST_VOLUME],
+      Binds: [`${await findHostSocketPath(docker, address)}:${DEFAULT_DOCKER_SOCKET}`, HOST_VOLUME],
       RestartPolicy: { Name: 'unless-stopped' },
     },
   }

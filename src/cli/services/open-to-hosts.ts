@@ -2,10 +2,10 @@ import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { OPEN_FILE } from '../../cluster/state.ts'
-import { readIfThere } from '../../lib/files.ts'
+import { OPEN_TO_HOSTS_FILE } from '../../cluster/state.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { pause } from '../../lib/wait.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { parseStatus } from '../node-status.ts'
 import { isHostNode } from './host-node.ts'
 
@@ -15,12 +15,12 @@ const OPEN_MS = 90_000
  * In the node of a host, which opens no port of its own until somebody asks for its token: makes other hosts reach it,
  * for good. Its services and their connections go on.
  */
-export const openToHosts = async ({ env, runDir, err, signal }: Context): Promise<void> => {
+export const openToHosts = async ({ env, runDir, err, signal }: CommandContext): Promise<void> => {
   if (!isHostNode(env) || env['SERFNODE_REACH']) return
-  const status = async () => parseStatus(await readIfThere(join(runDir, 'status.json')))
+  const status = async () => parseStatus(await readFileIfExists(join(runDir, 'status.json')))
   if ((await status())?.reach === 'hosts') return
   err.line('opening the ports of the cluster, so that other hosts can join')
-  await writeFile(OPEN_FILE, '')
+  await writeFile(OPEN_TO_HOSTS_FILE, '')
   await promisify(execFile)('s6-svc', ['-r', '/run/service/agent'], { timeout: OPEN_MS })
   for (
     const until = performance.now() + OPEN_MS;

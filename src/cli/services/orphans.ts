@@ -1,7 +1,7 @@
-import type { Project } from '../../compose/project.ts'
-import type { Context } from '../command.ts'
+import type { ComposeProject } from '../../compose/project.ts'
+import type { CommandContext } from '../command.ts'
 import { confirm } from '../confirm.ts'
-import { needProject, type ProjectOptions } from './project-options.ts'
+import { type ProjectOptions, requireProject } from './project-options.ts'
 
 type Options = ProjectOptions & {
   removeOrphans: boolean | undefined
@@ -9,7 +9,11 @@ type Options = ProjectOptions & {
 }
 
 /** Removes services that run and are in no profile of the file, if the user agrees. Asks once about each. */
-export const createClearOrphans = (project: Project, options: Options, context: Context) => {
+export const createOrphanRemover = (
+  project: ComposeProject,
+  options: Options,
+  context: CommandContext,
+) => {
   const known = new Set(Object.keys(project.services))
   return async (running: readonly { project: string; name: string }[]): Promise<void> => {
     const others = new Set(
@@ -19,7 +23,7 @@ export const createClearOrphans = (project: Project, options: Options, context: 
     )
     if (others.size === 0) return
     for (const name of others) known.add(name)
-    const { services } = await needProject({ ...options, profile: ['*'] }, context, 'up')
+    const { services } = await requireProject({ ...options, profile: ['*'] }, context, 'up')
     const orphans = [...others].filter((name) => !Object.hasOwn(services, name))
     if (orphans.length === 0) return
     const which = orphans.join(', ')

@@ -1,36 +1,36 @@
 import { resolve } from 'node:path'
-import type { Project } from '../../compose/project.ts'
-import type { ImageFacts } from '../../compose/service-spec.ts'
-import { below, entriesOf, itemsOf, textOf } from '../../compose/tree.ts'
+import type { ComposeProject } from '../../compose/project.ts'
+import type { ServiceImageInfo } from '../../compose/service-spec.ts'
+import { asEntries, asList, asString, getPath } from '../../compose/tree.ts'
 import type { Docker, ImageInspect } from '../../docker/client.ts'
-import { imageMark } from '../../docker/image-mark.ts'
-import { readIfThere } from '../../lib/files.ts'
-import { buildFailure } from '../build/build-failure.ts'
-import { buildContext } from '../build/context.ts'
-import { needsBuildkit } from '../build/needs-buildkit.ts'
-import { showBuild } from '../build/show-build.ts'
+import { imageFingerprint } from '../../docker/image-mark.ts'
+import { readFileIfExists } from '../../lib/files.ts'
+import { explainBuildFailure } from '../build/build-failure.ts'
+import { packBuildContext } from '../build/context.ts'
+import { findBuildkitFeatures } from '../build/needs-buildkit.ts'
+import { createBuildOutput } from '../build/show-build.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { buildImage } from '../image/build-image.ts'
 import type { Progress } from '../progress.ts'
 import { warn } from '../warn.ts'
-import { otherEngines } from './engines.ts'
+import { connectOtherEngines } from './engines.ts'
 import { findHost } from './host-node.ts'
 
-export type ImageOptions = {
+export type ProjectImageOptions = {
   /** Build those that are there, too. */
   build?: boolean
   /** In place of what the file says. */
   pull?: string
 }
 
-type Working = { docker: Docker; progress: Progress; context: Context }
+type Working = { docker: Docker; progress: Progress; context: CommandContext }
 
 type Platform = { platform: string | undefined }
 
-const factsOf = (image: ImageInspect, isBuilt: boolean): ImageFacts => ({
+const factsOf = (image: ImageInspect, isBuilt: boolean): ServiceImageInfo => ({
   id: image.Id,
-  mark: imageMark(image),
+  mark: imageFingerprint(image),
   arch: image.Architecture,
   ...(!isBuilt && image.RepoDigests[0] !== undefined && { digest: image.RepoDigests[0] }),
   volumes: Object.keys(image.Config.Volumes),
@@ -51,25 +51,25 @@ const findElsewhere = async (
 }
 
 /** The images of these services, which are pulled or built where that is needed, by service. */
-export const projectImages = async (
-  project: Project,
+export const prepareProjectImages = async (
+  project: ComposeProject,
   names: readonly string[],
-  options: ImageOptions,
+  options: ProjectImageOptions,
   working: Working,
-): Promise<Map<string, ImageFacts>> => {
-  const found = new Map<string, ImageFacts>()
+): Promise<Map<string, ServiceImageInfo>> => {
+  const found = new Map<string, ServiceImageInfo>()
   let engines: Promise<Docker[]> | undefined
   // A node that is just being replaced knows no others.
   const others = () =>
     (engines ??= findHost(working.context)
-      .then(otherEngines)
+      .then(connectOtherEngines)
       .catch(() => []))
   for (const name of names) {
     const service = project.services[name]
-    const ref = textOf(below(service, 'image')) || `${project.name}-${name}`
-    const build = below(service, 'build')
-    const platform = textOf(below(service, 'platform')) || undefined
-    const policy = options.pull ?? textOf(below(service, 'pull_policy'))
+    const ref = asString(getPath(service, 'image')) || `${project.name}-${name}`
+    const build = getPath(service, 'build')
+    const platform = asString(getPath(service, 'platform')) || undefined
+    const policy = options.pull ?? asString(getPath(service, 'pull_policy'))
     const there = (await working.docker.inspectImage(ref)) ?? (await findElsewhere(ref, others()))
     if (build !== undefined && (options.build || policy === 'build' || !there)) {
       await buildOne(ref, build, { ...working, platform })
@@ -94,9 +94,9 @@ const pullOne = async (
   isThere: boolean,
   { docker, progress, platform, context: { err, signal } }: Working & Platform,
 ): Promise<void> => {
-  progress.say(`${name}: pulling ${ref}`)
+  progress.update(`${name}: pulling ${ref}`)
   const onProgress = ({ id, status }: { id?: string; status?: string }): void => {
-    if (progress.rewrites) progress.say([`${name}:`, id, status].filter(Boolean).join(' '))
+    if (progress.rewrites) progress.update([`${name}:`, id, status].filter(Boolean).join(' '))
   }
   await docker
     .pullImage(ref, { onProgress, signal, ...(platform && { platform }) })
@@ -110,51 +110,51 @@ const pullOne = async (
 
 const buildOne = async (
   ref: string,
-  build: Parameters<typeof below>[0],
+  build: Parameters<typeof getPath>[0],
   { docker, context, platform }: Working & Platform,
 ): Promise<void> => {
-  const at = (key: string) => below(build, key)
-  const dir = textOf(at('context'))
+  const at = (key: string) => getPath(build, key)
+  const dir = asString(at('context'))
   if (/^(?:git@|https?:|git:|ssh:)/.test(dir)) {
     throw new CliError('usage', `build ${ref}: the context ${dir} is not on this machine`, {
       hint: 'clone it, and name the folder',
     })
   }
   const inline = at('dockerfile_inline')
-  const file = textOf(at('dockerfile')) || 'Dockerfile'
-  const text = inline === undefined ? await readIfThere(resolve(dir, file)) : textOf(inline)
+  const file = asString(at('dockerfile')) || 'Dockerfile'
+  const text = inline === undefined ? await readFileIfExists(resolve(dir, file)) : asString(inline)
   if (text === undefined)
     throw new CliError('usage', `build ${ref}: ${resolve(dir, file)} is not there`)
   const isInside = inline === undefined && !file.startsWith('..') && !file.startsWith('/')
   const name = isInside ? file : '.serfnode.Dockerfile'
   const strings = (key: string): Record<string, string> =>
-    Object.fromEntries(entriesOf(at(key)).map(([one, value]) => [one, textOf(value)]))
-  const show = showBuild(context.err)
+    Object.fromEntries(asEntries(at(key)).map(([one, value]) => [one, asString(value)]))
+  const show = createBuildOutput(context.err)
   const options = {
     tag: ref,
     dockerfile: name,
     buildArgs: strings('args'),
     labels: strings('labels'),
-    buildkit: needsBuildkit(text).length > 0,
+    buildkit: findBuildkitFeatures(text).length > 0,
     ...(platform && { platform }),
-    ...(at('target') !== undefined && { target: textOf(at('target')) }),
-    ...(at('network') !== undefined && { network: textOf(at('network')) }),
+    ...(at('target') !== undefined && { target: asString(at('target')) }),
+    ...(at('network') !== undefined && { network: asString(at('network')) }),
     ...(at('no_cache') === true && { noCache: true }),
     ...(at('pull') === true && { pull: true }),
-    extraHosts: itemsOf(at('extra_hosts')).map((one) => textOf(one).replace('=', ':')),
-    cacheFrom: itemsOf(at('cache_from')).map(textOf),
+    extraHosts: asList(at('extra_hosts')).map((one) => asString(one).replace('=', ':')),
+    cacheFrom: asList(at('cache_from')).map(asString),
   }
   const tar = () =>
-    buildContext({
+    packBuildContext({
       dir,
       always: isInside ? [file] : [],
       replaced: isInside ? {} : { [name]: text },
     })
   try {
     await buildImage(docker, tar, options, { onProgress: show.line, signal: context.signal })
-    for (const tag of itemsOf(at('tags'))) await docker.tagImage(ref, textOf(tag))
+    for (const tag of asList(at('tags'))) await docker.tagImage(ref, asString(tag))
   } catch (error) {
-    throw buildFailure(error, { tag: ref, dockerfile: text, step: show.step() })
+    throw explainBuildFailure(error, { tag: ref, dockerfile: text, step: show.step() })
   } finally {
     show.done()
   }

@@ -1,10 +1,10 @@
 import { homedir } from 'node:os'
 import { openProject } from '../../compose/open-project.ts'
-import type { Project } from '../../compose/project.ts'
-import { createFindings } from '../../config/config-error.ts'
+import type { ComposeProject } from '../../compose/project.ts'
+import { createDiagnostics } from '../../config/config-error.ts'
 import { readTextFile } from '../../config/text-file.ts'
 import { CliError } from '../cli-error.ts'
-import { type Context, listOption, option } from '../command.ts'
+import { type CommandContext, listOption, option } from '../command.ts'
 import { warn } from '../warn.ts'
 
 export type ProjectOptions = {
@@ -38,9 +38,9 @@ const readIfThere = async (path: string): Promise<string | undefined> => {
 /** The project that is meant; undefined: there is no file. Mistakes in it are thrown, warnings printed. */
 export const findProject = async (
   { file, projectName, envFile, profile }: ProjectOptions,
-  { cwd, env, err }: Pick<Context, 'cwd' | 'env' | 'err'>,
-): Promise<Project | undefined> => {
-  const findings = createFindings()
+  { cwd, env, err }: Pick<CommandContext, 'cwd' | 'env' | 'err'>,
+): Promise<ComposeProject | undefined> => {
+  const findings = createDiagnostics()
   const project = await openProject({
     folder: cwd,
     files: file,
@@ -60,11 +60,11 @@ export const findProject = async (
 }
 
 /** The same; throws CliError `usage` if there is no file. `command` is for the hint. */
-export const needProject = async (
+export const requireProject = async (
   options: ProjectOptions,
-  context: Pick<Context, 'cwd' | 'env' | 'err'>,
+  context: Pick<CommandContext, 'cwd' | 'env' | 'err'>,
   command: string,
-): Promise<Project> => {
+): Promise<ComposeProject> => {
   const project = await findProject(options, context)
   if (project) return project
   throw new CliError('usage', 'no compose.yaml here or in a folder above', {

@@ -1,14 +1,14 @@
 // Which volumes `down --volumes` deletes. It follows Compose: the volumes that the file names and
 // does not mark as external, and the anonymous volumes of the file's services.
 
-import { leftVolumes } from '../../children/left-volumes.ts'
+import { findLeftoverVolumes } from '../../children/left-volumes.ts'
 import { removeVolumeIfFree } from '../../children/remove-volume.ts'
-import type { Project } from '../../compose/project.ts'
-import { below, entriesOf, textOf } from '../../compose/tree.ts'
-import type { Docker, Volume } from '../../docker/client.ts'
-import type { Context } from '../command.ts'
+import type { ComposeProject } from '../../compose/project.ts'
+import { asEntries, asString, getPath } from '../../compose/tree.ts'
+import type { Docker, DockerVolume } from '../../docker/client.ts'
+import type { CommandContext } from '../command.ts'
 import { printable } from '../printable.ts'
-import { findProject, needProject, type ProjectOptions } from './project-options.ts'
+import { findProject, type ProjectOptions, requireProject } from './project-options.ts'
 
 export type VolumeScope = {
   project: string
@@ -24,20 +24,20 @@ export type VolumeDeletion = { name: string; marker?: string }
 export const readVolumeScope = async (
   project: string,
   options: ProjectOptions,
-  context: Pick<Context, 'cwd' | 'env' | 'err'>,
+  context: Pick<CommandContext, 'cwd' | 'env' | 'err'>,
 ): Promise<VolumeScope> => {
   const hasFile = options.file !== undefined || Boolean(context.env['COMPOSE_FILE'])
   if (options.projectName === undefined || hasFile)
-    return toVolumeScope(await needProject(options, context, 'down'))
+    return toVolumeScope(await requireProject(options, context, 'down'))
   // A file in this folder may be another project's, or broken: it can only protect volumes.
   const nearby = await findProject(options, context).catch(() => undefined)
   return { project, external: nearby ? toVolumeScope(nearby).external : [] }
 }
 
-export const toVolumeScope = (project: Project): VolumeScope => {
-  const volumes = entriesOf(project['volumes']).map(([key, volume]) => ({
-    name: textOf(below(volume, 'name')) || key,
-    isExternal: below(volume, 'external') !== undefined,
+export const toVolumeScope = (project: ComposeProject): VolumeScope => {
+  const volumes = asEntries(project['volumes']).map(([key, volume]) => ({
+    name: asString(getPath(volume, 'name')) || key,
+    isExternal: getPath(volume, 'external') !== undefined,
   }))
   return {
     project: project.name,
@@ -47,14 +47,14 @@ export const toVolumeScope = (project: Project): VolumeScope => {
 }
 
 export const selectVolumes = (
-  volumes: readonly Volume[],
+  volumes: readonly DockerVolume[],
   { project, external, declared }: VolumeScope,
 ): VolumeDeletion[] => {
   const named = volumes
     .filter(({ Labels }) => Labels['com.docker.compose.project'] === project)
     .filter(({ Name }) => declared?.volumes.includes(Name) ?? true)
     .map(({ Name }) => ({ name: Name }))
-  const anonymous = leftVolumes(volumes).flatMap(({ child = '', name, note }) => {
+  const anonymous = findLeftoverVolumes(volumes).flatMap(({ child = '', name, note }) => {
     const [owner, service = ''] = child.split('/')
     const isInScope = owner === project && (declared?.services.includes(service) ?? true)
     return isInScope ? [{ name, marker: note }] : []
@@ -66,7 +66,7 @@ export const selectVolumes = (
 export const removeProjectVolumes = async (
   docker: Pick<Docker, 'listVolumes' | 'removeVolume'>,
   scope: VolumeScope,
-  { err }: Pick<Context, 'err'>,
+  { err }: Pick<CommandContext, 'err'>,
 ): Promise<void> => {
   for (const { name, marker } of selectVolumes(await docker.listVolumes(), scope)) {
     if (!(await removeVolumeIfFree(docker, name))) {

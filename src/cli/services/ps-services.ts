@@ -1,16 +1,16 @@
-import type { Context } from '../command.ts'
-import type { ShownNode } from '../engine-view.ts'
+import type { CommandContext } from '../command.ts'
+import type { EngineNodeView } from '../engine-view.ts'
 import { renderNodes } from '../node-table.ts'
-import { findHost, needHost } from './host-node.ts'
+import { findHost, requireHost } from './host-node.ts'
 import { renderReplicas } from './replica-table.ts'
 
 const ANSWER_MS = 15_000
 
-export const psOfServices = async (
+export const printServices = async (
   json: boolean | undefined,
-  context: Context,
+  context: CommandContext,
 ): Promise<number> => {
-  const { index: _, ...shown } = await (await needHost(context)).hosts()
+  const { index: _, ...shown } = await (await requireHost(context)).hosts()
   context.out.write(
     json ? `${JSON.stringify(shown, null, 2)}\n` : renderReplicas(shown, context.out),
   )
@@ -18,7 +18,10 @@ export const psOfServices = async (
 }
 
 /** The nodes of an engine, and the replicas of all hosts unless all of them are here. */
-export const psOfHost = async (nodes: readonly ShownNode[], context: Context): Promise<void> => {
+export const printNodesAndServices = async (
+  nodes: readonly EngineNodeView[],
+  context: CommandContext,
+): Promise<void> => {
   const { out } = context
   const host = await findHost({ ...context, signal: AbortSignal.timeout(ANSWER_MS) })
   // The line of a node that runs no services has the reason.

@@ -1,19 +1,19 @@
-import { clearContainer } from '../../children/clear.ts'
+import { stopAndRemoveContainer } from '../../children/clear.ts'
 import { LABEL } from '../../children/labels.ts'
 import { removeNode } from '../../children/remove-node.ts'
 import { removeVolumeIfFree } from '../../children/remove-volume.ts'
-import { seen } from '../../children/types.ts'
+import { toObservedContainer } from '../../children/types.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
-import { lookAtContainers } from '../../replicas/look.ts'
-import { HOME } from '../../replicas/replica-container.ts'
-import { placeOf } from '../../replicas/rollout.ts'
-import type { Context } from '../command.ts'
-import type { Host } from './call-host.ts'
+import { inspectReplicas } from '../../replicas/look.ts'
+import { HOST_VOLUME_SCOPE } from '../../replicas/replica-container.ts'
+import { parseReplicaId } from '../../replicas/rollout.ts'
+import type { CommandContext } from '../command.ts'
+import type { HostClient } from './call-host.ts'
 import { HOST_NODE } from './host-node.ts'
 import { removeNetwork } from './remove-network.ts'
 
 /** Whether the node has nothing that would be lost with it: no service, no other host, no stored value. */
-export const isIdle = async (host: Host): Promise<boolean> => {
+export const isHostIdle = async (host: HostClient): Promise<boolean> => {
   const [services, { hosts }, { items }, left] = await Promise.all([
     host.services(),
     host.hosts(),
@@ -25,16 +25,20 @@ export const isIdle = async (host: Host): Promise<boolean> => {
 
 /** Removes the containers of a project from an engine, or those of all projects. Their volumes stay. */
 export const removeReplicas = async (docker: Docker, project?: string): Promise<void> => {
-  const all = (await lookAtContainers(docker)).map(seen)
-  const own = all.filter(({ child }) => project === undefined || placeOf(child).project === project)
-  await Promise.all(own.map((one) => clearContainer(docker, one, { home: HOME })))
+  const all = (await inspectReplicas(docker)).map(toObservedContainer)
+  const own = all.filter(
+    ({ child }) => project === undefined || parseReplicaId(child).project === project,
+  )
+  await Promise.all(
+    own.map((one) => stopAndRemoveContainer(docker, one, { home: HOST_VOLUME_SCOPE })),
+  )
 }
 
 /** Removes the node of a host and all that it has made, but for the data of services. */
 export const removeHost = async (
   docker: Docker,
   node: ContainerInspect,
-  { err }: Pick<Context, 'err'>,
+  { err }: Pick<CommandContext, 'err'>,
 ): Promise<void> => {
   await removeNode(docker, node.Id, { volumes: false })
   await removeReplicas(docker)

@@ -1,19 +1,19 @@
 import { LABEL } from '../../children/labels.ts'
 import type { Docker } from '../../docker/client.ts'
 import { isDockerError } from '../../docker/errors.ts'
-import { NETWORK } from '../../replicas/replica-container.ts'
-import type { Context } from '../command.ts'
+import { REPLICA_NETWORK } from '../../replicas/replica-container.ts'
+import type { CommandContext } from '../command.ts'
 import { printable } from '../printable.ts'
 import { warn } from '../warn.ts'
 
-const COMMAND = `docker network rm ${NETWORK}`
+const COMMAND = `docker network rm ${REPLICA_NETWORK}`
 
 /** Removes the network of a host's services, if Serfnode made it. Warns when the engine refuses. */
 export const removeNetwork = async (
   docker: Pick<Docker, 'listNetworks' | 'inspectNetwork' | 'removeNetwork'>,
-  err: Pick<Context['err'], 'line' | 'paint'>,
+  err: Pick<CommandContext['err'], 'line' | 'paint'>,
 ): Promise<void> => {
-  const [network] = await docker.listNetworks({ names: [NETWORK] })
+  const [network] = await docker.listNetworks({ names: [REPLICA_NETWORK] })
   if (network?.Labels[LABEL.helper] === undefined) return
   try {
     await docker.removeNetwork(network.Id)
@@ -22,7 +22,10 @@ export const removeNetwork = async (
     if (error.code === 'not-found') return
     const found = await docker.inspectNetwork(network.Id).catch(() => undefined)
     const users = found && Object.values(found.Containers).map(({ Name }) => Name)
-    warn(err, printable(`the Docker network ${NETWORK} stays: ${adviceOf(error.message, users)}`))
+    warn(
+      err,
+      printable(`the Docker network ${REPLICA_NETWORK} stays: ${adviceOf(error.message, users)}`),
+    )
   }
 }
 

@@ -1,11 +1,11 @@
 import { removeHelpers } from '../../children/remove-node.ts'
-import { stopInTime } from '../../children/stop-in-time.ts'
+import { stopNodeContainer } from '../../children/stop-in-time.ts'
 import type { ContainerInspect, Docker } from '../../docker/client.ts'
 import { isDockerError } from '../../docker/errors.ts'
-import { NETWORK } from '../../replicas/replica-container.ts'
+import { REPLICA_NETWORK } from '../../replicas/replica-container.ts'
 import { parseStatus } from '../node-status.ts'
-import { readOf } from '../nodes.ts'
-import { hostAt } from './call-host.ts'
+import { readNodeFile } from '../nodes.ts'
+import { createHostClient } from './call-host.ts'
 
 const GRACE_S = 10
 /** Resolves when it has ended, after 2 s at most. */
@@ -20,23 +20,23 @@ export const replaceHostNode = async (
   { before, next, name }: { before: ContainerInspect; next: string; name: string },
   signal: AbortSignal,
 ): Promise<void> => {
-  const old = parseStatus(await readOf(docker, before.Id, 'status.json'))
+  const old = parseStatus(await readNodeFile(docker, before.Id, 'status.json'))
   // The new one needs the ports at which other hosts reach the old one.
   if (old?.reach === 'hosts') {
-    await stopInTime(docker, before.Id, GRACE_S)
+    await stopNodeContainer(docker, before.Id, GRACE_S)
     await removeHelpers(docker, before.Id)
   }
   await docker.startContainer(next)
-  await hostAt(docker, next, signal).services()
+  await createHostClient(docker, next, signal).services()
   // Whoever has a connection through it learns at once that it has ended.
   await docker.exec(before.Id, { cmd: END_CONNECTIONS }).catch(() => {
     // It does not run.
   })
-  await docker.disconnectNetwork(NETWORK, before.Id).catch((error: unknown) => {
+  await docker.disconnectNetwork(REPLICA_NETWORK, before.Id).catch((error: unknown) => {
     // It was not there.
     if (!isDockerError(error)) throw error
   })
-  await stopInTime(docker, before.Id, GRACE_S)
+  await stopNodeContainer(docker, before.Id, GRACE_S)
   await docker.removeContainer(before.Id, { force: true, volumes: true })
   await docker.renameContainer(next, name)
 }

@@ -1,30 +1,30 @@
-import type { ShownHosts, ShownReplica } from '../../placement/shown-hosts.ts'
-import { childState, reasonOf, styleOf } from '../node-table.ts'
+import type { PlacementView, ReplicaView } from '../../placement/shown-hosts.ts'
+import { childState, formatChildReason, stateStyle } from '../node-table.ts'
 import { printable } from '../printable.ts'
 import type { Screen } from '../screen.ts'
 import { renderTable } from '../table.ts'
 
-export const replicaName = ({ project, service, number }: ShownReplica): string =>
+export const replicaName = ({ project, service, number }: ReplicaView): string =>
   `${project}/${service}.${number}`
 
-export const hostOf = ({ hosts }: ShownHosts, { host }: ShownReplica): string =>
+export const replicaHostName = ({ hosts }: PlacementView, { host }: ReplicaView): string =>
   hosts.find(({ id }) => id === host)?.name ?? '-'
 
-export const replicaState = ({ status, stuck }: ShownReplica): string =>
+export const replicaState = ({ status, stuck }: ReplicaView): string =>
   status ? childState(status) : stuck === undefined ? 'moving' : 'waiting'
 
-export const replicaReason = ({ status, stuck }: ShownReplica): string =>
-  [stuck, status && reasonOf(status, Date.now())].filter(Boolean).join('; ')
+export const replicaReason = ({ status, stuck }: ReplicaView): string =>
+  [stuck, status && formatChildReason(status, Date.now())].filter(Boolean).join('; ')
 
 /** All hosts, all replicas, and what people should know. */
-export const renderReplicas = (shown: ShownHosts, screen: Screen): string => {
+export const renderReplicas = (shown: PlacementView, screen: Screen): string => {
   const hosts = renderTable(
     [
       { title: 'HOST', value: ({ name }) => name, rank: 0 },
       {
         title: 'STATE',
         value: ({ state }) => state,
-        style: ({ state }) => styleOf(state),
+        style: ({ state }) => stateStyle(state),
         rank: 1,
         cut: 'never',
       },
@@ -53,11 +53,11 @@ export const renderReplicas = (shown: ShownHosts, screen: Screen): string => {
   const replicas = renderTable(
     [
       { title: 'REPLICA', value: replicaName, rank: 0, least: 16 },
-      { title: 'HOST', value: (one) => hostOf(shown, one), rank: 1 },
+      { title: 'HOST', value: (one) => replicaHostName(shown, one), rank: 1 },
       {
         title: 'STATE',
         value: replicaState,
-        style: (one) => styleOf(replicaState(one)),
+        style: (one) => stateStyle(replicaState(one)),
         rank: 2,
         cut: 'never',
       },

@@ -1,12 +1,12 @@
 import { LABEL } from '../../children/labels.ts'
 import type { Docker } from '../../docker/client.ts'
-import { OPENER } from '../../replicas/open-ports.ts'
-import { placeOf } from '../../replicas/rollout.ts'
+import { PORT_PUBLISHER } from '../../replicas/open-ports.ts'
+import { parseReplicaId } from '../../replicas/rollout.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
-import { containerNameOf } from '../nodes.ts'
-import type { Host } from './call-host.ts'
-import { otherEngines } from './engines.ts'
+import type { CommandContext } from '../command.ts'
+import { primaryContainerName } from '../nodes.ts'
+import type { HostClient } from './call-host.ts'
+import { connectOtherEngines } from './engines.ts'
 import { findHost } from './host-node.ts'
 import { findProject, type ProjectOptions } from './project-options.ts'
 import { replicaName, replicaReason } from './replica-table.ts'
@@ -30,24 +30,24 @@ export const listReplicas = async (docker: Docker): Promise<ReplicaContainer[]> 
     .map((one) => ({
       docker,
       containerId: one.Id,
-      container: containerNameOf(one),
-      ...placeOf(one.Labels[LABEL.replica] ?? ''),
+      container: primaryContainerName(one),
+      ...parseReplicaId(one.Labels[LABEL.replica] ?? ''),
       isUp: one.State === 'running',
     }))
-    .filter(({ service }) => service !== OPENER)
+    .filter(({ service }) => service !== PORT_PUBLISHER)
     .sort((a, b) => (a.container < b.container ? -1 : 1))
 }
 
 /** The same on all hosts that are up, those of this one first. */
-const allReplicas = async (context: Context): Promise<ReplicaContainer[]> => {
-  const engines = [await context.docker(), ...(await otherEngines(await findHost(context)))]
+const allReplicas = async (context: CommandContext): Promise<ReplicaContainer[]> => {
+  const engines = [await context.docker(), ...(await connectOtherEngines(await findHost(context)))]
   return (await Promise.all(engines.map(listReplicas))).flat()
 }
 
 type Named = { project: string; service: string; number?: number; container?: string }
 
 /** Those called `wanted`: a service, `project/service`, a project, a container, or a replica such as `web.2`. */
-export const replicasCalled = <One extends Named>(
+export const matchReplicas = <One extends Named>(
   all: readonly One[],
   wanted: string,
   project: string | undefined,
@@ -71,14 +71,14 @@ export const replicasCalled = <One extends Named>(
   }
   const [, service, number] = /^(.+)\.(\d+)$/.exec(wanted) ?? []
   return service
-    ? replicasCalled(all, service, project).filter((one) => one.number === Number(number))
+    ? matchReplicas(all, service, project).filter((one) => one.number === Number(number))
     : []
 }
 
 /** The name of the project in this folder, if there is one that can be read. */
-export const projectHere = async (
+export const currentProjectName = async (
   options: ProjectOptions,
-  context: Context,
+  context: CommandContext,
 ): Promise<string | undefined> => {
   if (options.projectName !== undefined) return options.projectName
   if (context.inNode) return undefined
@@ -88,12 +88,12 @@ export const projectHere = async (
 }
 
 /** The same as `replicasCalled`; throws CliError `not-found` if there is none. */
-export const needCalled = <One extends Named>(
+export const requireMatch = <One extends Named>(
   all: readonly One[],
   wanted: string,
   here: string | undefined,
 ): One[] => {
-  const found = replicasCalled(all, wanted, here)
+  const found = matchReplicas(all, wanted, here)
   if (found.length > 0) return found
   const known = [...new Set(all.map(({ project, service }) => `${project}/${service}`))]
   throw new CliError('not-found', `no service ${wanted} runs`, {
@@ -102,13 +102,13 @@ export const needCalled = <One extends Named>(
 }
 
 /** For a name without a container: throws CliError `not-found` with the reason, if a service of that name waits. */
-export const refuseWaiting = async (
+export const assertNotWaiting = async (
   wanted: string,
   here: string | undefined,
-  context: Context,
+  context: CommandContext,
 ): Promise<void> => {
   const { replicas = [] } = (await (await findHost(context))?.hosts()) ?? {}
-  const waiting = replicasCalled(replicas, wanted, here).find((one) => replicaReason(one) !== '')
+  const waiting = matchReplicas(replicas, wanted, here).find((one) => replicaReason(one) !== '')
   if (!waiting) return
   throw new CliError(
     'not-found',
@@ -118,27 +118,34 @@ export const refuseWaiting = async (
 }
 
 /** Finds services of the cluster by name, as `needCalled` does. */
-export const needService = async (host: Host, options: ProjectOptions, context: Context) => {
-  const [all, here] = await Promise.all([host.services(), projectHere(options, context)])
+export const createServiceResolver = async (
+  host: HostClient,
+  options: ProjectOptions,
+  context: CommandContext,
+) => {
+  const [all, here] = await Promise.all([host.services(), currentProjectName(options, context)])
   const known = all
     .filter(({ project }) => project === (options.projectName ?? project))
     .map((one) => ({ ...one, service: one.name }))
-  return (wanted: string) => needCalled(known, wanted, here)
+  return (wanted: string) => requireMatch(known, wanted, here)
 }
 
 /** The containers of these services on all hosts; without names, all of the project in this folder. */
-export const chosenReplicas = async (
+export const selectReplicas = async (
   names: readonly string[],
   options: ProjectOptions,
-  context: Context,
+  context: CommandContext,
 ): Promise<ReplicaContainer[]> => {
-  const [all, here] = await Promise.all([allReplicas(context), projectHere(options, context)])
+  const [all, here] = await Promise.all([
+    allReplicas(context),
+    currentProjectName(options, context),
+  ])
   const own = all.filter(({ project }) => project === here)
   const among = options.projectName ? own : all
   for (const name of names) {
-    if (replicasCalled(among, name, here).length === 0) await refuseWaiting(name, here, context)
+    if (matchReplicas(among, name, here).length === 0) await assertNotWaiting(name, here, context)
   }
-  if (names.length > 0) return names.flatMap((name) => needCalled(among, name, here))
+  if (names.length > 0) return names.flatMap((name) => requireMatch(among, name, here))
   if (own.length > 0) return own
   throw new CliError('not-found', `no service of ${here ?? 'this folder'} runs`, {
     hint: 'start some with: serfnode up',
@@ -146,12 +153,12 @@ export const chosenReplicas = async (
 }
 
 /** The containers of those names that are services, by name; others are left out. */
-export const servicesCalled = async (
+export const findReplicasByName = async (
   names: readonly string[],
-  context: Context,
+  context: CommandContext,
 ): Promise<Map<string, ReplicaContainer[]>> => {
   const all = names.length > 0 ? await allReplicas(context) : []
-  const here = all.length > 0 ? await projectHere({}, context) : undefined
-  const found = names.map((name) => [name, replicasCalled(all, name, here)] as const)
+  const here = all.length > 0 ? await currentProjectName({}, context) : undefined
+  const found = names.map((name) => [name, matchReplicas(all, name, here)] as const)
   return new Map(found.filter(([, replicas]) => replicas.length > 0))
 }

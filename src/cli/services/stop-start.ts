@@ -1,7 +1,7 @@
 import { DEFAULT_GRACE_S } from '../../children/clear.ts'
-import type { ShownReplica } from '../../placement/shown-hosts.ts'
+import type { ReplicaView } from '../../placement/shown-hosts.ts'
 import { CliError } from '../cli-error.ts'
-import type { Host } from './call-host.ts'
+import type { HostClient } from './call-host.ts'
 import type { ReplicaContainer } from './replicas.ts'
 
 const READY_MS = 120_000
@@ -23,7 +23,7 @@ export const stopReplicas = async (replicas: readonly ReplicaContainer[]): Promi
 
 /** Resolves when the hosts have seen it. */
 export const startReplicas = async (
-  host: Host,
+  host: HostClient,
   replicas: readonly ReplicaContainer[],
 ): Promise<void> => {
   await Promise.all(replicas.map(({ docker, containerId }) => docker.startContainer(containerId)))
@@ -32,7 +32,7 @@ export const startReplicas = async (
 
 /** One after the other, so that the others take the connections meanwhile. */
 export const restartReplicas = async (
-  host: Host,
+  host: HostClient,
   replicas: readonly ReplicaContainer[],
 ): Promise<void> => {
   for (const one of replicas) {
@@ -42,9 +42,9 @@ export const restartReplicas = async (
 }
 
 const until = async (
-  host: Host,
+  host: HostClient,
   { container, project, service, number }: ReplicaContainer,
-  is: (one: ShownReplica) => boolean,
+  is: (one: ReplicaView) => boolean,
 ): Promise<void> => {
   const end = performance.now() + READY_MS
   for (let now = await host.hosts(); ; now = await host.hosts({ watch: now.index })) {

@@ -3,18 +3,18 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describeError } from '../../lib/errors.ts'
-import { readIfThere } from '../../lib/files.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { CliError } from '../cli-error.ts'
-import type { Context } from '../command.ts'
-import { listedNode } from '../commands/members.ts'
-import { type NodeStatus, parseStatus } from '../node-status.ts'
+import type { CommandContext } from '../command.ts'
+import { toMemberView } from '../commands/members.ts'
+import { parseStatus, type ReportedNodeStatus } from '../node-status.ts'
 import { openSerf } from '../open-serf.ts'
 
 /** The agent touches its file every 10 s. */
 const SILENT_MS = 30_000
 
 /** One of the two services of a node. */
-export type ServiceReport = {
+export type ProcessReport = {
   /** `silent`: it runs, and does not answer. */
   state: 'up' | 'down' | 'silent' | 'unknown'
   /** When that began; ISO 8601. */
@@ -23,7 +23,7 @@ export type ServiceReport = {
 }
 
 /** One node as `status --json` prints it. */
-export type NodeReport = NodeStatus & {
+export type NodeReport = ReportedNodeStatus & {
   container?: string
   /** Why the service is hidden from others. */
   hidden?: string
@@ -31,30 +31,30 @@ export type NodeReport = NodeStatus & {
   members?: Record<string, number>
   /** The names of the failed ones. */
   failed?: string[]
-  agent: ServiceReport
-  serf: ServiceReport
+  agent: ProcessReport
+  serf: ProcessReport
 }
 
-type Asked = Pick<Context, 'runDir' | 'env' | 'signal'>
+type Asked = Pick<CommandContext, 'runDir' | 'env' | 'signal'>
 
 /** The report of the node we are in, even if parts of it are down. Rejects with CliError `failed`. */
-export const reportNode = async (context: Asked): Promise<NodeReport> => {
+export const collectNodeReport = async (context: Asked): Promise<NodeReport> => {
   const path = join(context.runDir, 'status.json')
-  const status = parseStatus(await readIfThere(path))
+  const status = parseStatus(await readFileIfExists(path))
   if (!status) {
     throw new CliError('failed', 'read the status of this node: it has not written one yet', {
       hint: 'it may still be starting; see: serfnode logs',
     })
   }
   const told = await stat(path)
-  const own = JSON.parse((await readIfThere(join(context.runDir, 'own.json'))) ?? '{}')
+  const own = JSON.parse((await readFileIfExists(join(context.runDir, 'own.json'))) ?? '{}')
   const [agent, serf, cluster] = await Promise.all([
     serviceReport('agent'),
     serviceReport('serf'),
     askCluster(context),
   ])
   const silent = Date.now() - told.mtimeMs > SILENT_MS
-  const hidden = hiddenBecause(status)
+  const hidden = hiddenServiceReason(status)
   return {
     ...status,
     ...(typeof own.Name === 'string' && { container: own.Name.replace(/^\//, '') }),
@@ -70,7 +70,7 @@ export const reportNode = async (context: Asked): Promise<NodeReport> => {
 }
 
 /** Why others do not see the node's service; undefined when they do. */
-export const hiddenBecause = (status: NodeStatus): string | undefined => {
+export const hiddenServiceReason = (status: ReportedNodeStatus): string | undefined => {
   const { phase, service_ip, children } = status
   if (service_ip !== undefined) return undefined
   if (phase === 'stopping') return 'the node stops'
@@ -93,7 +93,7 @@ const askCluster = async (
 ): Promise<{ members: Record<string, number>; failed: string[] } | { reason: string }> => {
   try {
     using serf = await openSerf(context)
-    const all = (await serf.members()).map(listedNode)
+    const all = (await serf.members()).map(toMemberView)
     const members: Record<string, number> = { alive: 0, failed: 0, left: 0 }
     for (const { status } of all) members[status] = (members[status] ?? 0) + 1
     return { members, failed: all.flatMap((one) => (one.status === 'failed' ? one.name : [])) }
@@ -103,7 +103,7 @@ const askCluster = async (
 }
 
 /** As its supervisor sees it; where there is none to ask, it is taken to be up. */
-const serviceReport = async (name: string): Promise<ServiceReport> => {
+const serviceReport = async (name: string): Promise<ProcessReport> => {
   try {
     const argv = ['-o', 'up,updownfor', `/run/service/${name}`]
     const { stdout } = await promisify(execFile)('s6-svstat', argv, { timeout: 2_000 })

@@ -1,24 +1,24 @@
-import { showPorts } from '../commands/members.ts'
-import { showSpan } from '../duration.ts'
-import type { ShownChild } from '../node-status.ts'
-import { childState, reasonOf, showImage, styleOf } from '../node-table.ts'
+import { formatPorts } from '../commands/members.ts'
+import { formatAge } from '../duration.ts'
+import type { ReportedChild } from '../node-status.ts'
+import { childState, formatChildReason, formatImage, stateStyle } from '../node-table.ts'
 import { printable } from '../printable.ts'
 import type { Screen, Style } from '../screen.ts'
 import { type Column, renderTable } from '../table.ts'
 import { wrap } from '../text-width.ts'
-import type { NodeReport, ServiceReport } from './node-report.ts'
+import type { NodeReport, ProcessReport } from './node-report.ts'
 
 type Line = { label: string; text: string; style?: Style }
 
 const LABEL_WIDTH = 11
 const MISSING_SHOWN = 5
 
-const columns = (nowMs: number): Column<ShownChild>[] => [
+const columns = (nowMs: number): Column<ReportedChild>[] => [
   { title: 'CHILD', value: ({ name }) => name, rank: 0, least: 12 },
   {
     title: 'STATE',
     value: childState,
-    style: (child) => styleOf(childState(child)),
+    style: (child) => stateStyle(childState(child)),
     rank: 1,
     cut: 'never',
   },
@@ -31,10 +31,10 @@ const columns = (nowMs: number): Column<ShownChild>[] => [
   },
   { title: 'RESTARTS', value: ({ restarts }) => String(restarts), rank: 2, cut: 'never' },
   { title: 'CONTAINER', value: ({ container }) => container, rank: 5, least: 16 },
-  { title: 'IMAGE', value: ({ image }) => showImage(image), rank: 6, least: 16 },
+  { title: 'IMAGE', value: ({ image }) => formatImage(image), rank: 6, least: 16 },
   {
     title: 'REASON',
-    value: (child) => reasonOf(child, nowMs),
+    value: (child) => formatChildReason(child, nowMs),
     rank: 4,
     cut: 'below',
     optional: true,
@@ -42,7 +42,7 @@ const columns = (nowMs: number): Column<ShownChild>[] => [
 ]
 
 const span = (since: string | undefined, nowMs: number): string =>
-  since === undefined ? '' : showSpan(nowMs - Date.parse(since))
+  since === undefined ? '' : formatAge(nowMs - Date.parse(since))
 
 const names = (all: readonly string[], most = 5): string =>
   all.length <= most
@@ -93,12 +93,12 @@ const serviceLines = (report: NodeReport): Line[] => {
     service_ip === undefined
       ? { label: 'service', text: `hidden, ${hidden}`, style: 'yellow' }
       : { label: 'service', text: `${service_ip}${port}`, style: 'green' },
-    { label: 'ports', text: showPorts(ports) || 'none' },
+    { label: 'ports', text: formatPorts(ports) || 'none' },
   ]
 }
 
 /** What is wrong with the agent or serf, and for how long the rest has been outdated. */
-const troubleLine = (label: string, one: ServiceReport, nowMs: number): Line[] => {
+const troubleLine = (label: string, one: ProcessReport, nowMs: number): Line[] => {
   const { state, since, reason } = one
   if (state === 'up') return []
   const isOld = label === 'agent' && state !== 'unknown'
@@ -116,13 +116,13 @@ export const renderReport = (
 ): string => {
   const { name, id, role, phase, version, timestamp, container, warnings, children } = report
   const age =
-    timestamp === undefined ? '' : `, started ${showSpan(nowMs - Number(timestamp) * 1000)} ago`
+    timestamp === undefined ? '' : `, started ${formatAge(nowMs - Number(timestamp) * 1000)} ago`
   const lines: Line[] = [
     {
       label: 'node',
       text: [name, container && `(container ${container})`].filter(Boolean).join(' '),
     },
-    { label: 'state', text: `${phase}${age}`, style: styleOf(phase) },
+    { label: 'state', text: `${phase}${age}`, style: stateStyle(phase) },
     { label: 'id', text: version === undefined ? id : `${id}, Serfnode ${version}` },
     { label: 'role', text: role },
     clusterLine(report),

@@ -1,23 +1,23 @@
 import type { Member } from '../../catalog/member.ts'
 import { PEER_PORT } from '../../catalog/tags.ts'
 import { joinHostPort, splitHostPort } from '../../lib/host-port.ts'
-import type { PeerPlace } from '../../peer/dial.ts'
+import type { PeerAddress } from '../../peer/dial.ts'
 import type { KnownMember } from '../split/known-members.ts'
-import { isCounted } from '../split/partition.ts'
+import { countsAsMember } from '../split/partition.ts'
 import type { Seed } from '../token.ts'
 
-export type AwayInput = {
+export type AbsentNodesInput = {
   /** Members that are there, or were and did not leave. */
   known: Iterable<KnownMember>
   /** Where a member's peer channel is; undefined when it has none. */
-  placeOf(member: KnownMember): PeerPlace | undefined
+  placeOf(member: KnownMember): PeerAddress | undefined
   now: number
 }
 
 /** Members that were there lately, are not, and did not leave: old keys are kept for them. */
-export const absentNodes = ({ known, placeOf, now }: AwayInput) =>
+export const listAbsentNodes = ({ known, placeOf, now }: AbsentNodesInput) =>
   lost(known)
-    .filter((one) => isCounted(one, now))
+    .filter((one) => countsAsMember(one, now))
     .map((one) => {
       const place = placeOf(one)
       return { name: one.name, ...(place && { place }) }
@@ -27,21 +27,21 @@ export const absentNodes = ({ known, placeOf, now }: AwayInput) =>
  * Peer channels of nodes that may know a later key although they are no members here: seeds, and members
  * of long ago, which may have left while this node was off.
  */
-export const otherPlaces = (
-  { known, placeOf, now }: AwayInput,
+export const listFallbackPeers = (
+  { known, placeOf, now }: AbsentNodesInput,
   { alive, seeds }: { alive: readonly Pick<Member, 'addr' | 'port'>[]; seeds: readonly Seed[] },
-): PeerPlace[] => {
+): PeerAddress[] => {
   const there = new Set(alive.map(({ addr, port }) => joinHostPort(addr, port)))
   const elsewhere = seeds.filter(({ address }) => !there.has(address))
-  const remembered = lost(known).filter((one) => !isCounted(one, now))
-  return [...elsewhere.map(channelOf), ...remembered.flatMap((one) => placeOf(one) ?? [])]
+  const remembered = lost(known).filter((one) => !countsAsMember(one, now))
+  return [...elsewhere.map(seedPeerAddress), ...remembered.flatMap((one) => placeOf(one) ?? [])]
 }
 
 const lost = (known: Iterable<KnownMember>): KnownMember[] =>
   [...known].filter(({ lostAt }) => lostAt !== undefined)
 
 /** The peer channel of the node that gossips at `address`. */
-export const channelOf = ({ address, peer_port = PEER_PORT }: Seed): PeerPlace => ({
+export const seedPeerAddress = ({ address, peer_port = PEER_PORT }: Seed): PeerAddress => ({
   host: splitHostPort(address).host,
   port: peer_port,
 })

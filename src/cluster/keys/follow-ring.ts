@@ -1,19 +1,19 @@
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
-import type { Epochs } from '../secret.ts'
+import type { KeyEpochs } from '../secret.ts'
 import type { KeyMember } from './key-member.ts'
-import { ringOf, toldEpoch } from './ring.ts'
+import { advertisedKeyEpoch, identifyKeyEpochs } from './ring.ts'
 
-export type FollowRingOptions = {
+export type KeyringTrackerOptions = {
   secret: Buffer
   /** The epochs that the node was started with. */
-  epochs: Epochs
+  epochs: KeyEpochs
   /** The keys that the own serf has, the one in use first; undefined when they cannot be read. */
   readKeys(): Promise<readonly string[] | undefined>
   /** All live members, this node included. */
   members(): readonly KeyMember[]
   /** Saves and advertises the epochs, and has a restarted serf begin with them. */
-  onEpochs(epochs: Epochs): Promise<void>
+  onEpochs(epochs: KeyEpochs): Promise<void>
   log: Logger
 }
 
@@ -23,7 +23,7 @@ const FOREIGN =
   'the gossip key was set by hand, so a node that restarts will not know it; to fix this: serfnode keys rotate'
 
 /** Follows the key epochs of this node's serf and saves them when they change. */
-export const followRing = (options: FollowRingOptions) => {
+export const createKeyringTracker = (options: KeyringTrackerOptions) => {
   const { secret, log } = options
   let ring = options.epochs
   let learned: readonly number[] = []
@@ -33,7 +33,7 @@ export const followRing = (options: FollowRingOptions) => {
   let recognised = ''
 
   /** When saving fails, the node goes on following the cluster and tries again at the next look. */
-  const keep = async (epochs: Epochs): Promise<void> => {
+  const keep = async (epochs: KeyEpochs): Promise<void> => {
     kept = ''
     try {
       await options.onEpochs(epochs)
@@ -46,12 +46,12 @@ export const followRing = (options: FollowRingOptions) => {
     }
   }
   const told = (): number[] => {
-    const all = options.members().flatMap(({ tags }) => toldEpoch(tags) ?? [])
+    const all = options.members().flatMap(({ tags }) => advertisedKeyEpoch(tags) ?? [])
     return [...new Set(all)].slice(0, MOST_TOLD)
   }
 
   return {
-    ring: (): Epochs => ring,
+    ring: (): KeyEpochs => ring,
     keep,
     /** Adds epochs, however far from this node's own, that `look` tries to recognise keys by. */
     learn: (epochs: readonly number[]): void => {
@@ -67,7 +67,8 @@ export const followRing = (options: FollowRingOptions) => {
       const found =
         seen === recognised
           ? ring
-          : (ringOf(secret, keys, known) ?? ringOf(secret, keys, [...known, ...told()]))
+          : (identifyKeyEpochs(secret, keys, known) ??
+            identifyKeyEpochs(secret, keys, [...known, ...told()]))
       if (found === undefined) {
         if (!isForeign) log.warn({}, FOREIGN)
         isForeign = true

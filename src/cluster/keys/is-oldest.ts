@@ -1,4 +1,4 @@
-import { FIELDS } from '../../catalog/fields.ts'
+import { FIELD_VALIDATORS } from '../../catalog/fields.ts'
 import type { KeyMember } from './key-member.ts'
 
 /**
@@ -14,7 +14,7 @@ export const isOldest = (
   const [first] = members
     .flatMap(({ id, tags }) => {
       const started = tags['timestamp'] ?? ''
-      const counts = FIELDS.timestamp(started) && (id === self || reaches(id))
+      const counts = FIELD_VALIDATORS.timestamp(started) && (id === self || reaches(id))
       return counts ? [{ id, started: Number(started) }] : []
     })
     .sort((a, b) => a.started - b.started || (a.id < b.id ? -1 : 1))

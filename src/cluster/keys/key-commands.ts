@@ -2,7 +2,7 @@ import { SerfnodeError } from '../../lib/errors.ts'
 import type { SerfKeyReply } from '../../serf/client.ts'
 import { ClusterError } from '../cluster-error.ts'
 import { gossipKey } from '../secret.ts'
-import { likelyEpochs } from './ring.ts'
+import { nearbyKeyEpochs } from './ring.ts'
 
 /** What of Serf changes keys: each asks all members that it counts, and rejects unless all do it. */
 export type KeySerf = {
@@ -13,7 +13,7 @@ export type KeySerf = {
 }
 
 /** Gossip keys by their epochs, on all members that are there. Each rejects with ClusterError `keys`. */
-export const keyCommands = (serf: () => KeySerf, secret: Buffer) => {
+export const createKeyCommands = (serf: () => KeySerf, secret: Buffer) => {
   const onAll = async <T>(deed: string, act: () => Promise<T>): Promise<T> => {
     try {
       return await act()
@@ -34,10 +34,10 @@ export const keyCommands = (serf: () => KeySerf, secret: Buffer) => {
     remove: (epoch: number) =>
       onAll(`remove the gossip key of epoch ${epoch}`, () => serf().removeKey(keyOf(epoch))),
     /** How many members there are, and how many hold the key of each epoch near those known. */
-    list: async (known: Iterable<number>): Promise<{ members: number; held: Held }> => {
+    list: async (known: Iterable<number>): Promise<{ members: number; held: KeyHolderCounts }> => {
       const { keys, numNodes } = await onAll('list the gossip keys', () => serf().listKeys())
       const held = new Map<number, number>()
-      for (const epoch of likelyEpochs(known)) {
+      for (const epoch of nearbyKeyEpochs(known)) {
         const count = keys[keyOf(epoch)]
         if (count !== undefined) held.set(epoch, count)
       }
@@ -46,10 +46,10 @@ export const keyCommands = (serf: () => KeySerf, secret: Buffer) => {
   }
 }
 
-export type KeyCommands = ReturnType<typeof keyCommands>
+export type KeyCommands = ReturnType<typeof createKeyCommands>
 
 /** Epochs, and how many members hold their keys. */
-export type Held = ReadonlyMap<number, number>
+export type KeyHolderCounts = ReadonlyMap<number, number>
 
 /** Serf tells of each member that failed, and of the silent ones only how many. */
 const whoFailed = (error: unknown): string => {

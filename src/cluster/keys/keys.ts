@@ -1,30 +1,30 @@
 import { describeError } from '../../lib/errors.ts'
-import { inTurn } from '../../lib/in-turn.ts'
+import { createSerialQueue } from '../../lib/in-turn.ts'
 import { pause } from '../../lib/wait.ts'
-import { waker } from '../../lib/waker.ts'
-import type { PeerPlace } from '../../peer/dial.ts'
+import { createWaker } from '../../lib/waker.ts'
+import type { PeerAddress } from '../../peer/dial.ts'
 import { ClusterError } from '../cluster-error.ts'
-import { type Epochs, epochsOf, LAST_EPOCH, MOST_EPOCHS } from '../secret.ts'
-import { type FollowRingOptions, followRing } from './follow-ring.ts'
+import { type KeyEpochs, MAX_KEY_EPOCH, MAX_KEYRING_SIZE, toKeyEpochs } from '../secret.ts'
+import { createKeyringTracker, type KeyringTrackerOptions } from './follow-ring.ts'
 import { isOldest } from './is-oldest.ts'
-import { type KeySerf, keyCommands } from './key-commands.ts'
-import { likelyEpochs, toldEpoch } from './ring.ts'
-import { settleKeys } from './settle.ts'
+import { createKeyCommands, type KeySerf } from './key-commands.ts'
+import { advertisedKeyEpoch, nearbyKeyEpochs } from './ring.ts'
+import { convergeKeys } from './settle.ts'
 
 /** A node that this one does not see, and the address of its peer channel; plain Serf agents have none. */
-export type AwayNode = { name: string; place?: PeerPlace }
+export type AbsentNode = { name: string; place?: PeerAddress }
 
-export type KeysOptions = FollowRingOptions & {
+export type KeyManagerOptions = KeyringTrackerOptions & {
   self: string
   serf(): KeySerf
   /** Whether the peer channel of this member answers. */
   reaches(id: string): boolean
   /** Members that disappeared lately without leaving. */
-  absent(): readonly AwayNode[]
+  absent(): readonly AbsentNode[]
   /** Addresses of nodes that should be in the cluster and are not members here. */
-  seeds(): readonly PeerPlace[]
+  seeds(): readonly PeerAddress[]
   /** Asks a node for its key epochs over the peer channel; undefined when it cannot be asked. */
-  ask(place: PeerPlace, signal: AbortSignal): Promise<Epochs | undefined>
+  ask(place: PeerAddress, signal: AbortSignal): Promise<KeyEpochs | undefined>
   /** The warning to show about older keys that are kept; undefined: none. */
   onKept(message: string | undefined): void
   joinNow(): void
@@ -36,7 +36,7 @@ export type KeysOptions = FollowRingOptions & {
 }
 
 /** The keys of a node as its API shows them; older ones are kept for the nodes in `kept_for`. */
-export type KeysShown = { epoch: number; epochs: number[]; members: number; kept_for: string[] }
+export type KeyringStatus = { epoch: number; epochs: number[]; members: number; kept_for: string[] }
 
 const ASKED_AT_ONCE = 3
 const RETRY_MS = 1_000
@@ -53,12 +53,12 @@ const SEEDS_EVERY = 10
  * epochs from nodes that are not members here. The oldest working node also moves all members to the
  * newest epoch, and removes older keys once no member is missing.
  */
-export const createKeys = (options: KeysOptions) => {
+export const createKeyManager = (options: KeyManagerOptions) => {
   const { secret, log, signal } = options
-  const commands = keyCommands(options.serf, secret)
-  const wake = waker()
-  const { look, learn, keep, ring } = followRing(options)
-  const takeTurn = inTurn()
+  const commands = createKeyCommands(options.serf, secret)
+  const wake = createWaker()
+  const { look, learn, keep, ring } = createKeyringTracker(options)
+  const takeTurn = createSerialQueue()
   let asked = 0
   let rounds = 0
   let roundsAsOldest = 0
@@ -72,15 +72,15 @@ export const createKeys = (options: KeysOptions) => {
    * is only a reason to ask the members which keys they hold.
    */
   const told = (): number[] => {
-    const likely = new Set(likelyEpochs(ring().epochs).filter((epoch) => epoch > newest()))
-    const epochs = options.members().flatMap(({ tags }) => toldEpoch(tags) ?? [])
+    const likely = new Set(nearbyKeyEpochs(ring().epochs).filter((epoch) => epoch > newest()))
+    const epochs = options.members().flatMap(({ tags }) => advertisedKeyEpoch(tags) ?? [])
     return [...new Set(epochs)].filter((epoch) => likely.has(epoch))
   }
 
   const advance = async (epoch: number, others: readonly number[] = []): Promise<void> => {
     for (const one of new Set([...others, epoch])) await commands.install(one)
     // Saved before it is used: a node that dies in between must find its cluster again.
-    await keep(epochsOf(ring().epoch, [...ring().epochs, ...others, epoch]))
+    await keep(toKeyEpochs(ring().epoch, [...ring().epochs, ...others, epoch]))
     await commands.use(epoch)
     await look()
   }
@@ -121,7 +121,7 @@ export const createKeys = (options: KeysOptions) => {
     const isAnybodyAbsent = (): boolean => options.absent().length > 0
     const known = ring().epochs
     await takeTurn(async () => {
-      const kept = await settleKeys(commands, { target, known, isAnybodyAbsent })
+      const kept = await convergeKeys(commands, { target, known, isAnybodyAbsent })
       settled = state
       againAt = performance.now() + AGAIN_MS
       await look()
@@ -131,7 +131,7 @@ export const createKeys = (options: KeysOptions) => {
     })
   }
 
-  const shown = (): KeysShown => {
+  const shown = (): KeyringStatus => {
     const { epoch, epochs } = ring()
     const kept_for = epochs.length > 1 ? options.absent().map(({ name }) => name) : []
     return { epoch, epochs: [...epochs], members: options.members().length, kept_for }
@@ -166,13 +166,13 @@ export const createKeys = (options: KeysOptions) => {
      * Begins the next epoch and resolves when every member uses its key. Rejects with ClusterError
      * `conflict`, or `keys` when some members do not have it in time; `run` then finishes the job.
      */
-    rotate: async (until: AbortSignal): Promise<KeysShown> => {
+    rotate: async (until: AbortSignal): Promise<KeyringStatus> => {
       await takeTurn(look)
       const { epoch: inUse, epochs } = ring()
-      if (epochs.length >= MOST_EPOCHS) throw tooMany(shown())
+      if (epochs.length >= MAX_KEYRING_SIZE) throw tooMany(shown())
       const last = newest()
       const epoch = last > inUse ? last : last + 1
-      if (epoch > LAST_EPOCH) throw new ClusterError('conflict', NO_MORE)
+      if (epoch > MAX_KEY_EPOCH) throw new ClusterError('conflict', NO_MORE)
       const end = performance.now() + (options.rotateMs ?? 20_000)
       for (;;) {
         try {
@@ -194,17 +194,17 @@ export const createKeys = (options: KeysOptions) => {
   }
 }
 
-export type Keys = ReturnType<typeof createKeys>
+export type KeyManager = ReturnType<typeof createKeyManager>
 
-const NO_MORE = `rotate the gossip key: epoch ${LAST_EPOCH} is the last one; start a new cluster, with a new secret`
+const NO_MORE = `rotate the gossip key: epoch ${MAX_KEY_EPOCH} is the last one; start a new cluster, with a new secret`
 
-const tooMany = ({ epochs, kept_for }: KeysShown): ClusterError =>
+const tooMany = ({ epochs, kept_for }: KeyringStatus): ClusterError =>
   new ClusterError(
     'conflict',
     `rotate the gossip key: there are ${epochs.length} keys already, kept for ${kept_for.join(', ') || 'missing members'}; start these members again, or remove them with: serf force-leave ID`,
   )
 
-const keptMessage = ({ epoch, epochs, kept_for }: KeysShown): string | undefined => {
+const keptMessage = ({ epoch, epochs, kept_for }: KeyringStatus): string | undefined => {
   const older = epochs.filter((one) => one < epoch)
   if (older.length === 0 || kept_for.length === 0) return undefined
   const names = kept_for.slice(0, 3).join(', ')

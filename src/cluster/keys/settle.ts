@@ -1,6 +1,6 @@
 import type { KeyCommands } from './key-commands.ts'
 
-export type SettleOptions = {
+export type ConvergeKeysOptions = {
   /** The newest epoch of the own serf. */
   target: number
   /** All epochs of the own serf. */
@@ -14,9 +14,9 @@ export type SettleOptions = {
  * done before is done again without harm, so that it does not matter where the last try ended.
  * Resolves to the older epochs that are still held.
  */
-export const settleKeys = async (
+export const convergeKeys = async (
   commands: KeyCommands,
-  { target, known, isAnybodyAbsent }: SettleOptions,
+  { target, known, isAnybodyAbsent }: ConvergeKeysOptions,
 ): Promise<number[]> => {
   const { members, held } = await commands.list([...known, target])
   const newest = Math.max(target, ...held.keys())

@@ -1,4 +1,4 @@
-import type { Probes } from '../../peer/probes.ts'
+import type { ProbeResults } from '../../peer/probes.ts'
 import type { KnownMembers } from './known-members.ts'
 
 /** So many rounds in a row without any answer are no lost packets, where others answer. */
@@ -7,9 +7,9 @@ const MISSES = 4
 const SUSPECTED_MS = 30_000
 const NOBODY: ReadonlySet<string> = new Set()
 
-export type DoubtInput = {
+export type SuspectInput = {
   known: KnownMembers
-  probes: Pick<Probes, 'of'>
+  probes: Pick<ProbeResults, 'of'>
   /** When Serf last had no answer of a member, unix ms. */
   suspectedAt: ReadonlyMap<string, number>
   /** Who was doubted until now. */
@@ -21,13 +21,13 @@ export type DoubtInput = {
  * Members that are as good as dead while Serf still waits for somebody to confirm it: neither its probes
  * nor ours are answered. With two of four hosts gone it waits twice as long as with one.
  */
-export const doubtedMembers = ({
+export const findSuspectedMembers = ({
   known,
   probes,
   suspectedAt,
   before,
   now,
-}: DoubtInput): ReadonlySet<string> => {
+}: SuspectInput): ReadonlySet<string> => {
   const alive = [...known.values()].filter(({ status }) => status === 'alive')
   const missesOf = ({ id }: { id: string }): number => probes.of(id).misses
   const silent = alive.filter((one) => missesOf(one) >= MISSES)

@@ -1,10 +1,10 @@
 import type { ListedMember } from '../../catalog/member.ts'
-import type { Probes } from '../../peer/probes.ts'
+import type { ProbeResults } from '../../peer/probes.ts'
 
-export type HoldBackOptions = {
+export type FlapFilterOptions = {
   /** Whether a member of this name is shown as failed. */
   hasFailed(name: string): boolean
-  probes: Pick<Probes, 'of'>
+  probes: Pick<ProbeResults, 'of'>
   now(): number
 }
 
@@ -17,7 +17,7 @@ const MOST_MS = 120_000
  * A host behind NAT joins others, and nobody can open a connection to it: Serf has it fail, and come back
  * when it joins again, twice a minute. Such a member stays failed here until it has answered once.
  */
-export const createHoldBack = ({ hasFailed, probes, now }: HoldBackOptions) => {
+export const createFlapFilter = ({ hasFailed, probes, now }: FlapFilterOptions) => {
   const aliveSince = new Map<string, number>()
   return (listed: ListedMember): ListedMember => {
     const { name, status } = listed

@@ -19,7 +19,7 @@ export type KnownMember = Readonly<
 
 export type KnownMembers = ReadonlyMap<string, KnownMember>
 
-export type LookOptions = {
+export type KnownMembersContext = {
   self: string
   /** When this node, or its agent, was started: what it was before is nobody to miss. */
   startedAt: number
@@ -32,17 +32,17 @@ export type LookOptions = {
 const OVERLAP_MS = 15_000
 const FORGET_MS = 30 * 24 * 3_600_000
 /** As many as are kept on disk. */
-export const MOST_LOST = 128
+export const MAX_LOST_MEMBERS = 128
 
 /**
  * What is known after a look at Serf's list. Who left is forgotten, and so is who has a successor:
  * another member at its address, or a later one of its name. All others are kept, for longer than
  * Serf does.
  */
-export const lookAtMembers = (
+export const updateKnownMembers = (
   before: KnownMembers,
   members: readonly Member[],
-  { self, startedAt, now, isDead }: LookOptions,
+  { self, startedAt, now, isDead }: KnownMembersContext,
 ): KnownMembers => {
   const next = new Map<string, KnownMember>()
   const listed = new Set<string>([self])
@@ -85,7 +85,7 @@ const trimmed = (
     const later = newest.get(name) ?? Number.NEGATIVE_INFINITY
     const isReplaced = places.has(placeOf(at)) || later > lostAt - OVERLAP_MS
     // Whom Serf lists is known again at the next look.
-    const isKept = status === 'failed' || (now - lostAt <= FORGET_MS && ++kept <= MOST_LOST)
+    const isKept = status === 'failed' || (now - lostAt <= FORGET_MS && ++kept <= MAX_LOST_MEMBERS)
     if (isReplaced || !isKept) known.delete(id)
   }
   return known

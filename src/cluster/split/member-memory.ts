@@ -1,16 +1,16 @@
-import { isAt } from '../../catalog/address.ts'
-import type { Catalog, Member, Snapshot } from '../../catalog/catalog.ts'
+import { matchesAddress } from '../../catalog/address.ts'
+import type { Catalog, CatalogSnapshot, Member } from '../../catalog/catalog.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
-import { steadyNow } from '../../lib/steady-now.ts'
-import { waker } from '../../lib/waker.ts'
+import { monotonicNow } from '../../lib/steady-now.ts'
+import { createWaker } from '../../lib/waker.ts'
 import { serializePeers } from '../peers.ts'
-import type { Lost } from '../whom-to-join.ts'
-import { type KnownMember, type KnownMembers, lookAtMembers } from './known-members.ts'
-import { isCounted } from './partition.ts'
-import { fromRemembered } from './remembered.ts'
+import type { LostMember } from '../whom-to-join.ts'
+import { type KnownMember, type KnownMembers, updateKnownMembers } from './known-members.ts'
+import { countsAsMember } from './partition.ts'
+import { restoreKnownMembers } from './remembered.ts'
 
-export type MemberMemoryOptions = {
+export type MemberTrackerOptions = {
   /** The member name of this node. */
   self: string
   isAgentRestart: boolean
@@ -27,27 +27,29 @@ const SAVE_AGAIN_MS = 60_000
 const MOST_DEATHS = 256
 
 /** Remembers the members that are there, and those that were and did not leave. */
-export const createMemberMemory = (options: MemberMemoryOptions) => {
+export const createMemberTracker = (options: MemberTrackerOptions) => {
   const { self, catalog, log, signal } = options
-  const saving = waker()
+  const saving = createWaker()
   const deaths: { places: readonly string[]; until: number }[] = []
-  const startedAt = steadyNow()
-  let known = fromRemembered(options.remembered, { ...options, now: startedAt })
-  let looked: Snapshot | undefined
+  const startedAt = monotonicNow()
+  let known = restoreKnownMembers(options.remembered, { ...options, now: startedAt })
+  let looked: CatalogSnapshot | undefined
 
   const isDead = ({ tags, ...at }: Pick<Member, 'addr' | 'port' | 'tags'>): boolean =>
-    deaths.some(({ places, until }) => isAt(places, at) && Number(tags['timestamp']) < until)
+    deaths.some(
+      ({ places, until }) => matchesAddress(places, at) && Number(tags['timestamp']) < until,
+    )
   /** Takes in the catalog as it is now; a thousand members that have changed cost one look. */
   const look = (): KnownMembers => {
     const snapshot = catalog.snapshot()
     // Before the first list nothing is known, and while serf is away nothing new is.
     if (snapshot === looked || snapshot.version === 0 || snapshot.stale) return known
     looked = snapshot
-    known = lookAtMembers(known, snapshot.members, {
+    known = updateKnownMembers(known, snapshot.members, {
       self,
       startedAt,
       isDead,
-      now: steadyNow(),
+      now: monotonicNow(),
     })
     saving.now()
     return known
@@ -60,9 +62,10 @@ export const createMemberMemory = (options: MemberMemoryOptions) => {
     /** Whether Serf's list was seen since the start, or since the last death. */
     hasLooked: (): boolean => looked !== undefined,
     /** Members that count as a part of the cluster. */
-    counted: (): KnownMember[] => [...look().values()].filter((one) => isCounted(one, steadyNow())),
+    counted: (): KnownMember[] =>
+      [...look().values()].filter((one) => countsAsMember(one, monotonicNow())),
     /** Members that were there and are not, and did not leave. */
-    lost: (): Lost[] =>
+    lost: (): LostMember[] =>
       [...look().values()].flatMap(({ addr, port, lostAt }) =>
         lostAt === undefined ? [] : [{ addr, port, lostAt }],
       ),
@@ -89,4 +92,4 @@ export const createMemberMemory = (options: MemberMemoryOptions) => {
   }
 }
 
-export type MemberMemory = ReturnType<typeof createMemberMemory>
+export type MemberTracker = ReturnType<typeof createMemberTracker>

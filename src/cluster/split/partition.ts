@@ -32,7 +32,7 @@ export type Partition = Readonly<{
 
 export type PartitionInput = {
   known: KnownMembers
-  probes: { of(id: string): ProbeState; lonelySince(): number | undefined }
+  probes: { of(id: string): ProbeState; isolatedSince(): number | undefined }
   /** Unix ms by a clock that nobody sets, as all times here. */
   now: number
   /** How many ms the clock that people see is ahead of it. */
@@ -40,7 +40,7 @@ export type PartitionInput = {
 }
 
 /** A sight, and after how many ms it may be another one although nothing new was heard. */
-export type Sight = { partition: Partition; lookAgainMs: number | undefined }
+export type PartitionAssessment = { partition: Partition; lookAgainMs: number | undefined }
 
 /** A member of which nothing is heard for so long is missing, whatever gossip still says. */
 const SILENT_MS = 10_000
@@ -52,17 +52,22 @@ const SOON_MS = 500
 const SELDOM_MS = 60_000
 
 /** Who counts as a part of the cluster: whoever is there, and who was seen going lately. */
-export const isCounted = (
+export const countsAsMember = (
   { lostAt, isWitnessed }: Pick<KnownMember, 'lostAt' | 'isWitnessed'>,
   now: number,
 ): boolean => lostAt === undefined || (isWitnessed && now - lostAt < COUNTED_MS)
 
 /** How much of the cluster is seen, from what gossip and the probes say. */
-export const seePartition = ({ known, probes, now, ahead = 0 }: PartitionInput): Sight => {
-  const others = [...known.values()].filter((one) => isCounted(one, now))
-  const lonelySince = probes.lonelySince()
-  const isLonely = others.length >= 2 && lonelySince !== undefined
-  const isolated = isLonely && now - lonelySince >= SILENT_MS
+export const assessPartition = ({
+  known,
+  probes,
+  now,
+  ahead = 0,
+}: PartitionInput): PartitionAssessment => {
+  const others = [...known.values()].filter((one) => countsAsMember(one, now))
+  const isolatedSince = probes.isolatedSince()
+  const isLonely = others.length >= 2 && isolatedSince !== undefined
+  const isolated = isLonely && now - isolatedSince >= SILENT_MS
   const missing = others
     .flatMap((one) => missingOf(one, probes.of(one.id), { now, ahead, isolated }) ?? [])
     .sort((a, b) => (a.since === b.since ? compare(a.id, b.id) : compare(a.since, b.since)))

@@ -4,7 +4,7 @@ import type { KnownMember, KnownMembers } from './known-members.ts'
  * What a node knows before its first look. A new agent goes on with what its predecessor saw. A node
  * that was started again knows only where others once were: who left meanwhile is not known.
  */
-export const fromRemembered = (
+export const restoreKnownMembers = (
   remembered: readonly KnownMember[],
   { isAgentRestart, now }: { isAgentRestart: boolean; now: number },
 ): KnownMembers =>

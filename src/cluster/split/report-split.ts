@@ -1,18 +1,18 @@
 import type { Member } from '../../catalog/catalog.ts'
 import type { Logger } from '../../lib/log.ts'
-import { clockAhead, steadyNow } from '../../lib/steady-now.ts'
+import { monotonicNow, wallClockOffsetMs } from '../../lib/steady-now.ts'
 import type { KnownMember, KnownMembers } from './known-members.ts'
 import type { Partition } from './partition.ts'
-import { splitNews, type ToldEvent, toldMissing } from './split-news.ts'
+import { diffPartition, type ReportedEvent, reportedMissingIds } from './split-news.ts'
 
 /** These members are missing, or nobody is any more and these are back. */
-export type SplitReport = { type: 'split' | 'healed'; members: readonly Member[] }
+export type PartitionReport = { type: 'split' | 'healed'; members: readonly Member[] }
 
-export type ReportSplitOptions = {
+export type PartitionReporterOptions = {
   isAgentRestart: boolean
   /** The events of this node so far, also those of the agent before this one. */
-  records(): readonly ToldEvent[]
-  report(event: SplitReport): void
+  records(): readonly ReportedEvent[]
+  report(event: PartitionReport): void
   log: Logger
 }
 
@@ -20,22 +20,22 @@ export type ReportSplitOptions = {
 const FIRST_MS = 12_000
 
 /** Reports who is missing, once for each change. */
-export const createSplitReports = ({
+export const createPartitionReporter = ({
   isAgentRestart,
   records,
   report,
   log,
-}: ReportSplitOptions) => {
-  const startedAt = steadyNow()
+}: PartitionReporterOptions) => {
+  const startedAt = monotonicNow()
   let told: Set<string> | undefined
   let isIsolationTold = false
   return (partition: Partition, members: KnownMembers): void => {
-    told ??= isAgentRestart ? toldMissing(records()) : new Set()
+    told ??= isAgentRestart ? reportedMissingIds(records()) : new Set()
     const { seen, known, isolated } = partition
     const before = { ids: told, isolated: isIsolationTold }
-    const news = splitNews(before, partition, steadyNow() + clockAhead())
+    const news = diffPartition(before, partition, monotonicNow() + wallClockOffsetMs())
     isIsolationTold = isolated
-    const isEarly = isAgentRestart && steadyNow() - startedAt < FIRST_MS
+    const isEarly = isAgentRestart && monotonicNow() - startedAt < FIRST_MS
     if (!news || (isEarly && news.type === 'healed')) return
     const concerned = news.ids.flatMap((id) => {
       const one = members.get(id)

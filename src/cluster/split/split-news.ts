@@ -4,7 +4,7 @@ import type { MissingMember, Partition } from './partition.ts'
  * What is to be told: `split`, of those that are newly missing, or of all when the node has found
  * itself cut off; or `healed`, of those that are back.
  */
-export type SplitNews = { type: 'split' | 'healed'; ids: readonly string[] }
+export type PartitionChange = { type: 'split' | 'healed'; ids: readonly string[] }
 
 /** What is seen now. */
 type SeenSplit = Pick<Partition, 'isolated'> & {
@@ -12,10 +12,10 @@ type SeenSplit = Pick<Partition, 'isolated'> & {
 }
 
 /** A history of events, as far as it tells of splits. */
-export type ToldEvent = { type: string; members?: readonly { id: string }[] }
+export type ReportedEvent = { type: string; members?: readonly { id: string }[] }
 
 /** What was told so far: who is missing, and whether the node is the one that is cut off. */
-export type ToldSplit = { ids: ReadonlySet<string>; isolated: boolean }
+export type ReportedPartition = { ids: ReadonlySet<string>; isolated: boolean }
 
 /** Who answers is not told as missing before Serf has said so for as long. */
 const DOUBTED_MS = 10_000
@@ -25,11 +25,11 @@ const DOUBTED_MS = 10_000
  * by one is no news until nobody is missing any more. After a cut of one direction the one who came
  * back spreads that the others are dead, and they take a moment to say that they are not.
  */
-export const splitNews = (
-  told: ToldSplit,
+export const diffPartition = (
+  told: ReportedPartition,
   { missing, isolated }: SeenSplit,
   now: number,
-): SplitNews | undefined => {
+): PartitionChange | undefined => {
   const isNewlyIsolated = isolated && !told.isolated && missing.length > 0
   if (isNewlyIsolated) return { type: 'split', ids: missing.map(({ id }) => id) }
   const isSure = ({ state, since }: Pick<MissingMember, 'state' | 'since'>): boolean =>
@@ -41,7 +41,7 @@ export const splitNews = (
 }
 
 /** Who was told as missing by the agent that ran before this one. */
-export const toldMissing = (records: readonly ToldEvent[]): Set<string> => {
+export const reportedMissingIds = (records: readonly ReportedEvent[]): Set<string> => {
   const told = new Set<string>()
   for (const { type, members = [] } of records) {
     if (type === 'healed') told.clear()

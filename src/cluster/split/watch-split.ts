@@ -1,26 +1,26 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Logger } from '../../lib/log.ts'
-import { clockAhead, steadyNow } from '../../lib/steady-now.ts'
-import { together } from '../../lib/wait.ts'
-import { waker } from '../../lib/waker.ts'
-import type { Probes } from '../../peer/probes.ts'
+import { monotonicNow, wallClockOffsetMs } from '../../lib/steady-now.ts'
+import { alignedDelayMs } from '../../lib/wait.ts'
+import { createWaker } from '../../lib/waker.ts'
+import type { ProbeResults } from '../../peer/probes.ts'
 import type { SerfLogLine } from '../../serf/log-line.ts'
-import { doubtedMembers } from './doubted.ts'
-import type { MemberMemory } from './member-memory.ts'
-import { type Partition, seePartition } from './partition.ts'
+import { findSuspectedMembers } from './doubted.ts'
+import type { MemberTracker } from './member-memory.ts'
+import { assessPartition, type Partition } from './partition.ts'
 
-export type WatchSplitOptions = {
+export type PartitionWatcherOptions = {
   catalog: Pick<Catalog, 'changes' | 'doubt'>
-  memory: MemberMemory
+  memory: MemberTracker
   /** Which members answer. */
-  probes: Probes
+  probes: ProbeResults
   /** The partition has changed. */
   show(partition: Partition): void
   /** Writes the file that children read, when it differs. */
   write(partition: Partition): Promise<void>
   /** Reports who is missing, when that has changed. */
-  report(partition: Partition, known: ReturnType<MemberMemory['known']>): void
+  report(partition: Partition, known: ReturnType<MemberTracker['known']>): void
   /** A member that was missing answers: now is the time to join. */
   onAnswer(): void
   log: Logger
@@ -32,21 +32,21 @@ const CHECK_MS = 2_000
 const ISOLATED = 'this node is cut off: it reaches less than half of the other members'
 
 /** Watches which members are missing, as this node sees it. */
-export const createSplitWatch = (options: WatchSplitOptions) => {
+export const createPartitionWatcher = (options: PartitionWatcherOptions) => {
   const { catalog, memory, probes, log, signal } = options
-  const wake = waker()
+  const wake = createWaker()
   const suspectedAt = new Map<string, number>()
   let doubted: ReadonlySet<string> = new Set()
   let answering: ReadonlySet<string> = new Set()
   let partition: Partition | undefined
 
   const doubt = (): void => {
-    doubted = doubtedMembers({
+    doubted = findSuspectedMembers({
       known: memory.look(),
       probes,
       suspectedAt,
       before: doubted,
-      now: steadyNow(),
+      now: monotonicNow(),
     })
     for (const id of suspectedAt.keys()) if (!memory.known().has(id)) suspectedAt.delete(id)
     catalog.doubt(doubted)
@@ -56,7 +56,12 @@ export const createSplitWatch = (options: WatchSplitOptions) => {
   const show = async (): Promise<number> => {
     doubt()
     const known = memory.look()
-    const sight = seePartition({ known, probes, now: steadyNow(), ahead: clockAhead() })
+    const sight = assessPartition({
+      known,
+      probes,
+      now: monotonicNow(),
+      ahead: wallClockOffsetMs(),
+    })
     if (!isDeepStrictEqual(sight.partition, partition)) {
       const { isolated, seen, known: all } = sight.partition
       if (isolated && !partition?.isolated) log.warn({ seen, known: all }, ISOLATED)
@@ -66,7 +71,7 @@ export const createSplitWatch = (options: WatchSplitOptions) => {
     // Before the event, because whoever hears it reads the file.
     await options.write(partition ?? sight.partition)
     if (memory.hasLooked()) options.report(sight.partition, memory.known())
-    return Math.min(sight.lookAgainMs ?? CHECK_MS, together(CHECK_MS))
+    return Math.min(sight.lookAgainMs ?? CHECK_MS, alignedDelayMs(CHECK_MS))
   }
 
   const noticeAnswers = (): void => {
@@ -90,7 +95,7 @@ export const createSplitWatch = (options: WatchSplitOptions) => {
     /** A line of Serf's log. */
     line: (line: SerfLogLine): void => {
       if (line.type === 'suspect' && memory.known().has(line.id))
-        suspectedAt.set(line.id, steadyNow())
+        suspectedAt.set(line.id, monotonicNow())
     },
     /** Runs until the signal aborts. */
     run: async (): Promise<void> => {

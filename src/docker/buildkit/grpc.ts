@@ -3,7 +3,7 @@ import { type Duplex, Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 
 /** Answers one call: the messages that it is answered with, of the message that came. */
-export type Method = (request: () => Promise<Buffer>) => AsyncIterable<Buffer>
+export type GrpcMethod = (request: () => Promise<Buffer>) => AsyncIterable<Buffer>
 
 const HEAD_BYTES = 5
 const HEADERS = { ':status': 200, 'content-type': 'application/grpc' }
@@ -18,7 +18,7 @@ async function* framed(messages: AsyncIterable<Buffer>): AsyncGenerator<Buffer> 
   }
 }
 
-const answer = async (stream: ServerHttp2Stream, method: Method | undefined): Promise<void> => {
+const answer = async (stream: ServerHttp2Stream, method: GrpcMethod | undefined): Promise<void> => {
   if (!method) {
     stream.respond({ ...HEADERS, 'grpc-status': UNIMPLEMENTED }, { endStream: true })
     return
@@ -31,7 +31,7 @@ const answer = async (stream: ServerHttp2Stream, method: Method | undefined): Pr
 }
 
 /** Serves the calls of gRPC that come by a connection, until that is closed. */
-export const serveGrpc = (socket: Duplex, methods: Readonly<Record<string, Method>>): void => {
+export const serveGrpc = (socket: Duplex, methods: Readonly<Record<string, GrpcMethod>>): void => {
   const server = createServer()
   // Whoever called notices it, and so does the connection's owner.
   const ignore = () => {}

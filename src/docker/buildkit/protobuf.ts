@@ -1,9 +1,9 @@
 /** A message's values by their field numbers: bytes of strings and messages, or numbers. */
-export type Fields = Record<number, (Buffer | number)[]>
+export type ProtobufFields = Record<number, (Buffer | number)[]>
 
 /** Reads a message of protobuf without its schema. Throws RangeError when it is cut or none. */
-export const readFields = (message: Buffer): Fields => {
-  const fields: Fields = {}
+export const readFields = (message: Buffer): ProtobufFields => {
+  const fields: ProtobufFields = {}
   let at = 0
   const varint = (): number => {
     let value = 0
@@ -30,11 +30,12 @@ export const readFields = (message: Buffer): Fields => {
 }
 
 /** The messages in a repeated field. */
-export const messagesIn = (fields: Fields, field: number): Fields[] =>
+export const getMessages = (fields: ProtobufFields, field: number): ProtobufFields[] =>
   (fields[field] ?? []).flatMap((value) => (Buffer.isBuffer(value) ? [readFields(value)] : []))
 
 /** A field of text; empty when it is not there, as protobuf leaves out what is empty. */
-export const textIn = (fields: Fields, field: number): string => String(fields[field]?.at(-1) ?? '')
+export const getString = (fields: ProtobufFields, field: number): string =>
+  String(fields[field]?.at(-1) ?? '')
 
 /** One field with a length: bytes, text or a message. */
 export const writeBytes = (field: number, data: Buffer): Buffer =>

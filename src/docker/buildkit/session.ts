@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto'
 import { Readable } from 'node:stream'
-import type { Connection } from '../connection.ts'
+import type { EngineConnection } from '../connection.ts'
 import { DockerError, isDockerError } from '../errors.ts'
-import type { Logins } from '../logins.ts'
-import { wireError } from '../wire-errors.ts'
-import { type Method, serveGrpc } from './grpc.ts'
-import { readFields, textIn, writeBytes } from './protobuf.ts'
+import type { CredentialStore } from '../logins.ts'
+import { toConnectionError } from '../wire-errors.ts'
+import { type GrpcMethod, serveGrpc } from './grpc.ts'
+import { getString, readFields, writeBytes } from './protobuf.ts'
 
 /** The connection on which BuildKit asks for what a build needs of us. */
-export type Session = {
+export type BuildKitSession = {
   /** By which a build finds it, and the context in it. */
   query: { session: string; remote: string }
   /** Aborts with the reason when the context cannot be read to its end. */
@@ -19,7 +19,7 @@ export type Session = {
 type Offer = {
   deed: string
   context: AsyncIterable<unknown>
-  logins: Logins | undefined
+  logins: CredentialStore | undefined
   signal: AbortSignal | undefined
 }
 
@@ -29,7 +29,7 @@ const SERVING = Buffer.from([8, 1])
 const NO_SESSIONS = [403, 404, 501]
 
 /** Docker Hub's registry has another name than its images. Most images need no login: then it is empty. */
-const login = async (host: string, logins: Logins | undefined): Promise<Buffer> => {
+const login = async (host: string, logins: CredentialStore | undefined): Promise<Buffer> => {
   const ref = host === 'registry-1.docker.io' ? 'any' : `${host}/any`
   const known = await logins?.forImage(ref).catch(() => undefined)
   if (!known) return Buffer.alloc(0)
@@ -41,12 +41,12 @@ const login = async (host: string, logins: Logins | undefined): Promise<Buffer> 
 const methodsOf = (
   { deed, context, logins }: Offer,
   broken: AbortController,
-): Record<string, Method> => ({
+): Record<string, GrpcMethod> => ({
   '/grpc.health.v1.Health/Check': async function* () {
     yield SERVING
   },
   '/moby.filesync.v1.Auth/Credentials': async function* (request) {
-    yield await login(textIn(readFields(await request()), 1), logins)
+    yield await login(getString(readFields(await request()), 1), logins)
   },
   '/moby.upload.v1.Upload/Pull': async function* () {
     try {
@@ -56,7 +56,7 @@ const methodsOf = (
         }
       }
     } catch (error) {
-      broken.abort(wireError(deed, error, { at: 'the build context' }))
+      broken.abort(toConnectionError(deed, error, { at: 'the build context' }))
       throw error
     }
   },
@@ -64,9 +64,9 @@ const methodsOf = (
 
 /** Undefined when the engine has no sessions: then it is no BuildKit that builds there, as with Podman. */
 export const openSession = async (
-  { upgrade }: Connection,
+  { upgrade }: EngineConnection,
   offer: Offer,
-): Promise<Session | undefined> => {
+): Promise<BuildKitSession | undefined> => {
   const { deed, signal } = offer
   const id = randomUUID()
   const headers = { Upgrade: 'h2c', 'X-Docker-Expose-Session-Uuid': id }

@@ -1,5 +1,5 @@
-import { garbled } from '../wire-errors.ts'
-import { type Fields, messagesIn, readFields, textIn } from './protobuf.ts'
+import { malformedError } from '../wire-errors.ts'
+import { getMessages, getString, type ProtobufFields, readFields } from './protobuf.ts'
 
 /** As the classic builder says it: output, or what is under way. */
 type Line = { stream: string } | { id: string; status: string }
@@ -19,7 +19,7 @@ const stepOf = (name: string): string | undefined => {
  * like those of the classic builder. Steps may run at once: when another one has spoken meanwhile, a step's title
  * stands again before its output.
  */
-export const readTrace = (deed: string) => {
+export const createTraceReader = (deed: string) => {
   const vertexes = new Map<string, Vertex>()
   let speaking: string | undefined
   let atStart = true
@@ -38,8 +38,8 @@ export const readTrace = (deed: string) => {
     return stream.split(/(?<=\n)/).map((line) => ({ stream: line }))
   }
 
-  const onVertex = (fields: Fields): Line[] => {
-    const [digest, name, error] = [textIn(fields, 1), textIn(fields, 3), textIn(fields, 7)]
+  const onVertex = (fields: ProtobufFields): Line[] => {
+    const [digest, name, error] = [getString(fields, 1), getString(fields, 3), getString(fields, 7)]
     const [isCached, isStarted] = [fields[4] !== undefined, fields[5] !== undefined]
     const step = stepOf(name)
     const known = vertexes.get(digest)
@@ -54,13 +54,13 @@ export const readTrace = (deed: string) => {
     return speak(digest, isCached ? ' ---> Using cache\n' : '')
   }
 
-  const linesOf = (told: Fields): Line[] => [
-    ...messagesIn(told, 1).flatMap(onVertex),
-    ...messagesIn(told, 2).flatMap((status) => {
-      const [id, text] = [textIn(status, 1), textIn(status, 3)]
+  const linesOf = (told: ProtobufFields): Line[] => [
+    ...getMessages(told, 1).flatMap(onVertex),
+    ...getMessages(told, 2).flatMap((status) => {
+      const [id, text] = [getString(status, 1), getString(status, 3)]
       return text === '' ? [] : [{ id, status: text }]
     }),
-    ...messagesIn(told, 3).flatMap((log) => speak(textIn(log, 1), textIn(log, 4))),
+    ...getMessages(told, 3).flatMap((log) => speak(getString(log, 1), getString(log, 4))),
   ]
 
   return {
@@ -70,7 +70,12 @@ export const readTrace = (deed: string) => {
       try {
         return linesOf(readFields(Buffer.from(trace, 'base64')))
       } catch (cause) {
-        throw garbled(deed, 'BuildKit sent a progress message that cannot be decoded', trace, cause)
+        throw malformedError(
+          deed,
+          'BuildKit sent a progress message that cannot be decoded',
+          trace,
+          cause,
+        )
       }
     },
   }

@@ -19,7 +19,7 @@ const bad = (text: string, why: string): DockerError => {
 }
 
 /** Reads an address as Docker's client does, `DOCKER_HOST` and `-H` alike. Throws `bad-address`. */
-export const parseAddress = (text: string): EngineAddress => {
+export const parseEngineAddress = (text: string): EngineAddress => {
   const wanted = text.trim()
   const [, kind = 'tcp', rest = ''] = /^(?:([a-z+]+):\/\/)?(.*)$/i.exec(wanted) ?? []
   if (kind === 'unix') return { type: 'unix', path: rest || '/var/run/docker.sock' }
@@ -70,7 +70,7 @@ const urlOf = (text: string, url: string): URL => {
 const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '')
 
 /** An address in Docker's words. */
-export const showAddress = (address: EngineAddress): string => {
+export const formatEngineAddress = (address: EngineAddress): string => {
   if (address.type === 'unix') return `unix://${address.path}`
   const host = address.host.includes(':') ? `[${address.host}]` : address.host
   if (address.type === 'tcp') return `tcp://${host}:${address.port}`

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readIfThere } from '../../lib/files.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { DockerError } from '../errors.ts'
-import { type EngineAddress, parseAddress, type TlsFiles } from './address.ts'
+import { type EngineAddress, parseEngineAddress, type TlsFiles } from './address.ts'
 
 /** An engine with a name, in the store that `docker context` keeps. */
 export type NamedEngine = { name: string; address: EngineAddress; description?: string }
@@ -12,7 +12,7 @@ export type NamedEngine = { name: string; address: EngineAddress; description?: 
 const hashOf = (name: string): string => createHash('sha256').update(name).digest('hex')
 
 /** The certificates in `folder`; those that are not there are left out. */
-export const tlsIn = (folder: string, verify: boolean): TlsFiles => {
+export const findTlsFiles = (folder: string, verify: boolean): TlsFiles => {
   const path = (name: string) => {
     const file = join(folder, `${name}.pem`)
     return existsSync(file) ? { [name]: file } : {}
@@ -23,8 +23,8 @@ export const tlsIn = (folder: string, verify: boolean): TlsFiles => {
 const parseMeta = (text: string, tlsFolder: string): NamedEngine => {
   const { Name, Metadata, Endpoints } = JSON.parse(text)
   const { Host, SkipTLSVerify } = Endpoints.docker
-  const address = parseAddress(String(Host || 'unix://'))
-  const tls = tlsIn(tlsFolder, SkipTLSVerify !== true)
+  const address = parseEngineAddress(String(Host || 'unix://'))
+  const tls = findTlsFiles(tlsFolder, SkipTLSVerify !== true)
   const isTls = address.type === 'tcp' && (!tls.verify || tls.ca || tls.cert)
   const description = Metadata?.Description
   return {
@@ -36,7 +36,7 @@ const parseMeta = (text: string, tlsFolder: string): NamedEngine => {
 
 const readMeta = async (config: string, hash: string): Promise<NamedEngine | undefined> => {
   const file = join(config, 'contexts/meta', hash, 'meta.json')
-  const text = await readIfThere(file)
+  const text = await readFileIfExists(file)
   if (text === undefined) return undefined
   try {
     return parseMeta(text, join(config, 'contexts/tls', hash, 'docker'))
@@ -50,13 +50,13 @@ export const readContext = (config: string, name: string): Promise<NamedEngine |
   readMeta(config, hashOf(name))
 
 /** What could be read, and why the rest could not. */
-export type Listed = { found: NamedEngine[]; problems: unknown[] }
+export type EngineListing = { found: NamedEngine[]; problems: unknown[] }
 
 /** One that is damaged must not hide the others. */
-export const readEach = async (
+export const readEngines = async (
   names: readonly string[],
   read: (name: string) => Promise<NamedEngine | undefined>,
-): Promise<Listed> => {
+): Promise<EngineListing> => {
   const all = await Promise.allSettled(names.map(read))
   return {
     found: all
@@ -67,16 +67,16 @@ export const readEach = async (
 }
 
 /** All contexts by name. */
-export const listContexts = async (config: string): Promise<Listed> => {
+export const listContexts = async (config: string): Promise<EngineListing> => {
   const hashes = await readdir(join(config, 'contexts/meta')).catch((): string[] => [])
-  return readEach(hashes, (hash) => readMeta(config, hash))
+  return readEngines(hashes, (hash) => readMeta(config, hash))
 }
 
 /** What `docker context use` has chosen. */
 export const currentContext = async (config: string): Promise<string | undefined> => {
   const file = join(config, 'config.json')
   try {
-    const { currentContext: name } = JSON.parse((await readIfThere(file)) || '{}')
+    const { currentContext: name } = JSON.parse((await readFileIfExists(file)) || '{}')
     return typeof name === 'string' && name !== '' ? name : undefined
   } catch (cause) {
     throw new DockerError('bad-address', `read ${file}`, { cause })

@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readIfThere } from '../../lib/files.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { DockerError } from '../errors.ts'
-import { parseAddress } from './address.ts'
-import { type Listed, type NamedEngine, readEach, tlsIn } from './contexts.ts'
+import { parseEngineAddress } from './address.ts'
+import { type EngineListing, findTlsFiles, type NamedEngine, readEngines } from './contexts.ts'
 
 const TLS_PORT = 2376
 const NAME = /^[a-zA-Z0-9][\w.-]*$/
@@ -19,14 +19,14 @@ export const readMachine = async (
   if (!NAME.test(name)) return undefined
   const folder = join(store, 'machines', name)
   const file = join(folder, 'config.json')
-  const text = await readIfThere(file)
+  const text = await readFileIfExists(file)
   if (text === undefined) return undefined
   try {
     const { Driver, DriverName } = JSON.parse(text)
     const { IPAddress, URL: url } = Driver
     if (!IPAddress && !url) throw new Error('it has no address: the machine never came up')
-    const address = parseAddress(url || `tcp://${IPAddress}:${TLS_PORT}`)
-    const tls = tlsIn(folder, true)
+    const address = parseEngineAddress(url || `tcp://${IPAddress}:${TLS_PORT}`)
+    const tls = findTlsFiles(folder, true)
     return {
       name,
       address: address.type === 'tcp' && tls.ca ? { ...address, tls } : address,
@@ -38,7 +38,7 @@ export const readMachine = async (
 }
 
 /** All machines by name. */
-export const listMachines = async (store: string): Promise<Listed> => {
+export const listMachines = async (store: string): Promise<EngineListing> => {
   const names = await readdir(join(store, 'machines')).catch((): string[] => [])
-  return readEach(names, (name) => readMachine(store, name))
+  return readEngines(names, (name) => readMachine(store, name))
 }

@@ -1,4 +1,4 @@
-import { type Endpoint, unixEndpoint } from '../endpoint.ts'
+import { type EngineEndpoint, unixEndpoint } from '../endpoint.ts'
 import type { EngineAddress } from './address.ts'
 import type { SshOptions } from './ssh.ts'
 
@@ -6,7 +6,7 @@ import type { SshOptions } from './ssh.ts'
 export const openEndpoint = async (
   address: EngineAddress,
   options: SshOptions,
-): Promise<Endpoint> => {
+): Promise<EngineEndpoint> => {
   if (address.type === 'unix') return unixEndpoint(address.path)
   if (address.type === 'tcp') return (await import('./tcp.ts')).tcpEndpoint(address)
   return (await import('./ssh.ts')).sshEndpoint(address, options)

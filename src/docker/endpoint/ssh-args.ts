@@ -72,7 +72,7 @@ export const probeArgs = (to: SshAddress, options: SshOptions): string[] => [
 ]
 
 /** Runs `command` there, over the login that serves at `control`; asks nothing should that be gone. */
-export const overLogin = (
+export const commandArgs = (
   to: SshAddress,
   options: SshOptions,
   control: string,

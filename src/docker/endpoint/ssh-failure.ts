@@ -62,7 +62,7 @@ const FAILURES: Failure[] = [
   ],
 ]
 
-export type Login = { at: string; host: string; user?: string; port?: number }
+export type SshTarget = { at: string; host: string; user?: string; port?: number }
 
 /** The last line that ssh or the other side said, without its warnings. */
 const lastLine = (said: string): string =>
@@ -73,8 +73,8 @@ const lastLine = (said: string): string =>
     .at(-1) ?? ''
 
 /** What came of a login or of a connection over it, in words that lead on. */
-export const sshFailure = (
-  { at, host, user, port }: Login,
+export const toSshError = (
+  { at, host, user, port }: SshTarget,
   code: number | null,
   said: string,
 ): DockerError => {

@@ -3,9 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DockerError } from '../errors.ts'
-import { showAddress } from './address.ts'
+import { formatEngineAddress } from './address.ts'
 import { exitArgs, loginArgs, probeArgs, type SshAddress, type SshOptions } from './ssh-args.ts'
-import { sshFailure } from './ssh-failure.ts'
+import { toSshError } from './ssh-failure.ts'
 
 /** An sshd gives people two minutes to type their password. */
 const LOGIN_MS = 130_000
@@ -57,7 +57,7 @@ const fingerprintOf = async (to: SshAddress, options: SshOptions): Promise<strin
 }
 
 const failure = async (to: SshAddress, options: SshOptions, { code, said }: Ended) => {
-  const failed = sshFailure({ ...to, at: showAddress(to) }, code, said)
+  const failed = toSshError({ ...to, at: formatEngineAddress(to) }, code, said)
   if (failed.facts['hostKey'] === undefined) return failed
   const print = await fingerprintOf(to, options)
   if (!print) return failed
@@ -65,15 +65,15 @@ const failure = async (to: SshAddress, options: SshOptions, { code, said }: Ende
   return new DockerError('denied', `${message}; it shows ${print}`, { facts })
 }
 
-export type Login = {
+export type SshLogin = {
   /** The socket at which other ssh programs share it. */
   control: string
   end(): Promise<void>
 }
 
 /** Logs in once, for all that follows; asks for a password or about a host key as ssh does. */
-export const logIn = async (to: SshAddress, options: SshOptions): Promise<Login> => {
-  const at = showAddress(to)
+export const logIn = async (to: SshAddress, options: SshOptions): Promise<SshLogin> => {
+  const at = formatEngineAddress(to)
   const base = tmpdir().length > MOST_PATH ? '/tmp' : tmpdir()
   const folder = await mkdtemp(join(base, 'serfnode-ssh-'))
   const control = join(folder, 's')

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { connect as connectTls } from 'node:tls'
-import type { Endpoint } from '../endpoint.ts'
+import type { EngineEndpoint } from '../endpoint.ts'
 import { DockerError } from '../errors.ts'
-import { type EngineAddress, showAddress, type TlsFiles } from './address.ts'
-import { agentOf } from './agent.ts'
+import { type EngineAddress, formatEngineAddress, type TlsFiles } from './address.ts'
+import { createHttpAgent } from './agent.ts'
 
 type TcpAddress = Extract<EngineAddress, { type: 'tcp' }>
 
@@ -17,11 +17,11 @@ const readFiles = async ({ ca, cert, key }: TlsFiles) => {
 }
 
 /** An engine behind a port, by TLS where the address has certificates. */
-export const tcpEndpoint = async (address: TcpAddress): Promise<Endpoint> => {
+export const tcpEndpoint = async (address: TcpAddress): Promise<EngineEndpoint> => {
   const { host, port, tls } = address
-  const at = showAddress(address)
+  const at = formatEngineAddress(address)
   if (!tls) return { at, opening: { host, port, agent: false } }
   const files = await readFiles(tls)
   const options = { ...files, host, port, rejectUnauthorized: tls.verify }
-  return { at, opening: { agent: agentOf(() => connectTls(options)) } }
+  return { at, opening: { agent: createHttpAgent(() => connectTls(options)) } }
 }

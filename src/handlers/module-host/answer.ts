@@ -2,7 +2,7 @@
 const MOST_BYTES = 64 * 1024
 
 /** What a function returned, as the bytes of an answer. Throws TypeError for what is no JSON. */
-export const answerBytes = (answer: unknown): Buffer | undefined => {
+export const encodeAnswer = (answer: unknown): Buffer | undefined => {
   if (answer === undefined || answer === null) return undefined
   if (typeof answer === 'string') return Buffer.from(answer).subarray(0, MOST_BYTES)
   if (answer instanceof Uint8Array) return Buffer.from(answer).subarray(0, MOST_BYTES)

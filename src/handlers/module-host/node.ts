@@ -5,15 +5,15 @@ import type {
   HandlerNode,
   Payload,
 } from '../../client/handler-types.ts'
-import { LARGE_LIMIT } from '../../events/limits.ts'
+import { MAX_LARGE_PAYLOAD_BYTES } from '../../events/limits.ts'
 import type { FromModule, ToModule } from '../wire.ts'
-import { readPayload } from './read-payload.ts'
+import { decodePayload } from './read-payload.ts'
 
 type Reply = Extract<ToModule, { type: 'item' | 'result' }>
 type Call = { onItem: (value: unknown) => void; onEnd: (error?: Error, value?: unknown) => void }
 
 /** The `node` object for the user's code: it sends calls over the pipe, and `take` receives the replies. */
-export const createNode = (send: (message: FromModule) => void) => {
+export const createNodeClient = (send: (message: FromModule) => void) => {
   const calls = new Map<number, Call>()
   let last = 0
   let catalog: HandlerCatalog | undefined
@@ -95,7 +95,7 @@ type WireRecord = { type: string; payload?: string }
 
 const decoded = (record: WireRecord): HandlerAskRecord => {
   if (record.type !== 'answer') return record as unknown as HandlerAskRecord
-  return { ...record, ...readPayload(record.payload) } as unknown as HandlerAskRecord
+  return { ...record, ...decodePayload(record.payload) } as unknown as HandlerAskRecord
 }
 
 const encoded = (payload: Payload = ''): string => {
@@ -103,7 +103,7 @@ const encoded = (payload: Payload = ''): string => {
   const text = isWritten ? payload : JSON.stringify(payload)
   if (text === undefined) throw new TypeError(`a ${typeof payload} cannot be a payload`)
   const bytes = Buffer.from(text as string)
-  if (bytes.length > LARGE_LIMIT) {
+  if (bytes.length > MAX_LARGE_PAYLOAD_BYTES) {
     throw new RangeError(`the payload has ${bytes.length} bytes, more than any event can carry`)
   }
   return bytes.toString('base64')

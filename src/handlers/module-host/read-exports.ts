@@ -1,7 +1,7 @@
 import type { HandlerEvent, HandlerNode } from '../../client/handler-types.ts'
-import { keyFor, readEventKey } from '../event-keys.ts'
+import { findMatchingKey, parseEventKey } from '../event-keys.ts'
 
-export type Hears = (event: HandlerEvent, node: HandlerNode) => unknown
+export type HandlerFunction = (event: HandlerEvent, node: HandlerNode) => unknown
 
 const SHAPE = "export default { 'user:deploy'(event, node) {} }"
 
@@ -14,18 +14,18 @@ export const readExports = (found: unknown) => {
   if (typeof handlers !== 'object' || handlers === null) {
     throw new TypeError(`no handlers: expected ${SHAPE}`)
   }
-  const functions = new Map<string, Hears>()
+  const functions = new Map<string, HandlerFunction>()
   for (const [name, hears] of Object.entries(handlers)) {
-    const key = readEventKey(name)
+    const key = parseEventKey(name)
     if (key === undefined) throw new TypeError(`no such event: ${name}; expected as in ${SHAPE}`)
     if (typeof hears !== 'function') throw new TypeError(`${name}: expected a function`)
     // Bound, so that `this` is the object, as it looks in the source.
-    functions.set(key, hears.bind(handlers) as Hears)
+    functions.set(key, hears.bind(handlers) as HandlerFunction)
   }
   if (functions.size === 0) throw new TypeError(`handles no events: expected ${SHAPE}`)
   return {
     keys: [...functions.keys()],
-    handlerOf: (event: HandlerEvent): Hears | undefined =>
-      functions.get(keyFor(functions.keys(), event) ?? ''),
+    handlerOf: (event: HandlerEvent): HandlerFunction | undefined =>
+      functions.get(findMatchingKey(functions.keys(), event) ?? ''),
   }
 }

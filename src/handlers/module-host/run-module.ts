@@ -1,13 +1,13 @@
 import { existsSync, writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { pathToFileURL } from 'node:url'
-import { BUNDLE_ENDING } from '../bundle-ending.ts'
-import { type FromModule, lineCutter, type ToModule } from '../wire.ts'
-import { answerBytes } from './answer.ts'
+import { BUNDLE_SUFFIX } from '../bundle-ending.ts'
+import { createLineReader, type FromModule, type ToModule } from '../wire.ts'
+import { encodeAnswer } from './answer.ts'
 import { describeThrown } from './describe-thrown.ts'
-import { createNode } from './node.ts'
+import { createNodeClient } from './node.ts'
 import { readExports } from './read-exports.ts'
-import { shownEvent } from './shown-event.ts'
+import { toHandlerEvent } from './shown-event.ts'
 
 /** A snapshot of a thousand members has some hundred KB. */
 const LINE_LIMIT = 64 * 1024 * 1024
@@ -34,7 +34,7 @@ export const runModule = async (file: string, pipe: Socket): Promise<void> => {
   pipe.once('close', () => process.exit(0))
   pipe.on('error', () => process.exit(0))
 
-  const { node, take } = createNode(send)
+  const { node, take } = createNodeClient(send)
   const stops = new Map<number, AbortController>()
   const loaded = loadModule(file)
 
@@ -42,9 +42,9 @@ export const runModule = async (file: string, pipe: Socket): Promise<void> => {
     const stop = new AbortController()
     stops.set(seq, stop)
     try {
-      const shown = shownEvent(event, stop.signal)
+      const shown = toHandlerEvent(event, stop.signal)
       const hears = (await loaded).handlerOf(shown)
-      const answer = hears ? answerBytes(await hears(shown, node)) : undefined
+      const answer = hears ? encodeAnswer(await hears(shown, node)) : undefined
       const isAnswer = shown.type === 'query' && answer !== undefined
       send({ type: 'done', seq, ...(isAnswer && { answer: answer.toString('base64') }) })
     } catch (error) {
@@ -62,7 +62,7 @@ export const runModule = async (file: string, pipe: Socket): Promise<void> => {
   }
   pipe.on(
     'data',
-    lineCutter(LINE_LIMIT, (line) => onMessage(JSON.parse(line))),
+    createLineReader(LINE_LIMIT, (line) => onMessage(JSON.parse(line))),
   )
   try {
     send({ type: 'ready', keys: (await loaded).keys })
@@ -75,7 +75,7 @@ export const runModule = async (file: string, pipe: Socket): Promise<void> => {
 
 const loadModule = async (file: string) => {
   // What `serfnode build` made of it; else the source, from which the runtime takes the types.
-  const bundle = `${file}${BUNDLE_ENDING}`
+  const bundle = `${file}${BUNDLE_SUFFIX}`
   const found: unknown = await import(pathToFileURL(existsSync(bundle) ? bundle : file).href)
   return readExports(found)
 }

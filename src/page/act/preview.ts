@@ -1,16 +1,16 @@
-import { isTrouble } from '../../past/moments.ts'
-import type { ShownHosts, ShownReplica } from '../../placement/shown-hosts.ts'
+import { isProblem } from '../../past/moments.ts'
+import type { PlacementView, ReplicaView } from '../../placement/shown-hosts.ts'
 import { isHosts } from '../gather/checks.ts'
-import type { Cluster } from '../gather/cluster.ts'
-import { hostToAsk } from '../known.ts'
-import { PageError, read } from '../link.ts'
-import { createAffected } from '../picture/picture.ts'
+import type { ClusterMonitor } from '../gather/cluster.ts'
+import { hostToQuery } from '../known.ts'
+import { DashboardError, fetchJson } from '../link.ts'
+import { createImpactFinder } from '../picture/picture.ts'
 import { replicaId, replicaName } from '../picture/services.ts'
-import type { Deed, Item } from '../wire.ts'
+import type { DashboardAction, DashboardItem } from '../wire.ts'
 
 /** What happens to each replica on the way from one placement to another. */
-export const changesOf = (before: ShownHosts, after: ShownHosts): string[] => {
-  const on = ({ host }: ShownReplica): string =>
+export const describePlacementChanges = (before: PlacementView, after: PlacementView): string[] => {
+  const on = ({ host }: ReplicaView): string =>
     after.hosts.find(({ id }) => id === host)?.name ?? 'no host'
   const old = new Map(before.replicas.map((one) => [replicaId(one), one]))
   const changes = after.replicas.flatMap((next) => {
@@ -31,14 +31,14 @@ export const changesOf = (before: ShownHosts, after: ShownHosts): string[] => {
 }
 
 /** Who answers to the name of an item's service or role while the item does not. */
-const meanwhile = (item: Item, cluster: Cluster): string[] => {
+const meanwhile = (item: DashboardItem, cluster: ClusterMonitor): string[] => {
   const own = item.kind === 'child' ? cluster.item(item.parents?.[0] ?? '') : item
   const whole = cluster.item(own.parents?.[0] ?? '')
   const others = whole.names?.at(-1)?.to.filter((id) => id !== own.id).length
   if (others === undefined) return []
   if (others > 0)
     return [`Its open connections end. ${others} more of ${whole.name} can take new ones.`]
-  const users = createAffected(cluster.now().picture?.items ?? new Map())(whole).map(
+  const users = createImpactFinder(cluster.now().picture?.items ?? new Map())(whole).map(
     (id) => cluster.item(id).name,
   )
   return [
@@ -48,13 +48,13 @@ const meanwhile = (item: Item, cluster: Cluster): string[] => {
 }
 
 /** The containers that a restart is about. Those in trouble first: the last good one may not come back either. */
-export const restarted = (item: Item, cluster: Cluster): Item[] =>
+export const restartTargets = (item: DashboardItem, cluster: ClusterMonitor): DashboardItem[] =>
   (item.parts?.map(cluster.item) ?? [item])
     .filter(({ source }) => source)
-    .sort((a, b) => Number(isTrouble(b)) - Number(isTrouble(a)))
+    .sort((a, b) => Number(isProblem(b)) - Number(isProblem(a)))
 
-const ofRestart = (item: Item, cluster: Cluster): string[] => {
-  const all = restarted(item, cluster)
+const ofRestart = (item: DashboardItem, cluster: ClusterMonitor): string[] => {
+  const all = restartTargets(item, cluster)
   if (!all[0]) return ['No replica has a container, so nothing happens.']
   return [
     ...all.map(
@@ -66,10 +66,11 @@ const ofRestart = (item: Item, cluster: Cluster): string[] => {
   ]
 }
 
-const ofRollback = (item: Item, { known }: Cluster): string[] => {
+const ofRollback = (item: DashboardItem, { known }: ClusterMonitor): string[] => {
   const { previous, trouble, version } =
     known.services?.find(({ project, name }) => `${project}/${name}` === item.name) ?? {}
-  if (!previous) throw new PageError('no-answer', 'its earlier version is not known at the moment')
+  if (!previous)
+    throw new DashboardError('no-answer', 'its earlier version is not known at the moment')
   return [
     ...(trouble && trouble.version !== version
       ? ['The failed update was already rolled back. This goes back one version more.']
@@ -88,9 +89,9 @@ const ofRollback = (item: Item, { known }: Cluster): string[] => {
 }
 
 /** What a deed will do. Where replicas go is asked of the rule that places them. */
-export const stepsOf = async (
-  { verb, id, replicas }: Deed,
-  cluster: Cluster,
+export const previewAction = async (
+  { verb, id, replicas }: DashboardAction,
+  cluster: ClusterMonitor,
   signal: AbortSignal,
 ): Promise<string[]> => {
   const item = cluster.item(id)
@@ -107,8 +108,8 @@ export const stepsOf = async (
   if (verb === 'undrain')
     return [`${item.name} takes new replicas again. To move others back: serfnode rebalance`]
   const ask = (query: Record<string, string>) =>
-    read<ShownHosts>(cluster.link(), `/hosts?${new URLSearchParams(query)}`, isHosts, {
-      of: hostToAsk(cluster.known),
+    fetchJson<PlacementView>(cluster.link(), `/hosts?${new URLSearchParams(query)}`, isHosts, {
+      of: hostToQuery(cluster.known),
       signal,
     })
   const supposed = ask(
@@ -116,5 +117,5 @@ export const stepsOf = async (
       ? { scale: `${item.name}=${replicas}` }
       : { drained: id.slice('host/'.length) },
   )
-  return changesOf(...(await Promise.all([ask({}), supposed])))
+  return describePlacementChanges(...(await Promise.all([ask({}), supposed])))
 }

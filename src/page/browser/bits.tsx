@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { Level } from '../../past/moments.ts'
-import type { Item } from '../wire.ts'
+import type { StatusLevel } from '../../past/moments.ts'
+import type { DashboardItem } from '../wire.ts'
 
 export const hrefOf = (id: string): string => `#/${id.split('/').map(encodeURIComponent).join('/')}`
 
@@ -9,12 +9,12 @@ export const counted = (count: number, one: string, many = `${one}s`): string =>
   `${count.toLocaleString('en')} ${count === 1 ? one : many}`
 
 /** Each level has a shape of its own, and words stand beside it. */
-export const Mark = ({ level }: { level: Level }) => (
+export const Mark = ({ level }: { level: StatusLevel }) => (
   <span class={`mark ${level}`} aria-hidden="true" />
 )
 
 /** A small link to an item; `label` in place of its name. */
-export const Chip = ({ item, label = item.name }: { item: Item; label?: string }) => (
+export const Chip = ({ item, label = item.name }: { item: DashboardItem; label?: string }) => (
   <a
     class={`chip ${item.level}`}
     href={hrefOf(item.id)}

@@ -1,14 +1,14 @@
 import { useState } from 'preact/hooks'
-import { LEVELS, type Moment } from '../../past/moments.ts'
-import { BEAT_MS, type Item, type News } from '../wire.ts'
+import { STATUS_LEVELS, type TimelineEntry } from '../../past/moments.ts'
+import { type DashboardItem, type DashboardUpdate, HEARTBEAT_MS } from '../wire.ts'
 import { follow, Refusal, useRepeated } from './ask.ts'
 
-export type Items = ReadonlyMap<string, Item>
+export type Items = ReadonlyMap<string, DashboardItem>
 
 /** All news so far. An item is the same object as long as it does not change. */
-export type Shown = Omit<News, 'items' | 'gone' | 'moments'> & {
+export type Shown = Omit<DashboardUpdate, 'items' | 'gone' | 'moments'> & {
   items: Items
-  moments: readonly Moment[]
+  moments: readonly TimelineEntry[]
   /** Of the way to `serfnode open`. */
   phase: 'asking' | 'live' | 'ended' | 'refused'
 }
@@ -22,7 +22,10 @@ const NOTHING: Shown = {
   phase: 'asking',
 }
 
-const after = (before: Shown, { items, gone, moments = before.moments, ...rest }: News): Shown => {
+const after = (
+  before: Shown,
+  { items, gone, moments = before.moments, ...rest }: DashboardUpdate,
+): Shown => {
   if (items.length + gone.length === 0)
     return { ...rest, items: before.items, moments, phase: 'live' }
   const next = new Map(before.items)
@@ -39,11 +42,11 @@ export const useCluster = (): Shown => {
     async (signal) => {
       // A connection may die without a word, as when a phone leaves the room.
       const silent = new AbortController()
-      const wait = () => setTimeout(() => silent.abort(), 5 * BEAT_MS)
+      const wait = () => setTimeout(() => silent.abort(), 5 * HEARTBEAT_MS)
       let [now, timer] = [NOTHING, wait()]
       let end: Shown['phase'] = 'ended'
       try {
-        for await (const news of follow<News | null>(
+        for await (const news of follow<DashboardUpdate | null>(
           '/news',
           {},
           AbortSignal.any([signal, silent.signal]),
@@ -64,13 +67,14 @@ export const useCluster = (): Shown => {
   return shown
 }
 
-export const itemsOf = (items: Items, ids: readonly string[] = []): Item[] =>
+export const itemsOf = (items: Items, ids: readonly string[] = []): DashboardItem[] =>
   ids.flatMap((id) => items.get(id) ?? [])
 
 const { compare } = new Intl.Collator('en', { numeric: true })
 
 /** Trouble first. Others keep their places when they start or stop. */
-export const byUrgency = (a: Item, b: Item): number => {
-  const rank = ({ level }: Item): number => Math.min(LEVELS.indexOf(level), LEVELS.indexOf('busy'))
+export const byUrgency = (a: DashboardItem, b: DashboardItem): number => {
+  const rank = ({ level }: DashboardItem): number =>
+    Math.min(STATUS_LEVELS.indexOf(level), STATUS_LEVELS.indexOf('busy'))
   return rank(a) - rank(b) || compare(a.name, b.name)
 }

@@ -1,4 +1,4 @@
-import { MINUTE_MS, MINUTES, type Minute } from '../../past/usage.ts'
+import { HISTORY_MINUTES, MINUTE_MS, type UsageMinute } from '../../past/usage.ts'
 import { Section } from './bits.tsx'
 
 const KINDS = [
@@ -7,7 +7,7 @@ const KINDS = [
   ['connections', 'Forwarded connections', (value: number) => `${value} this minute`],
 ] as const
 
-export const Curves = ({ minutes: given }: { minutes: readonly Minute[] | undefined }) => {
+export const Curves = ({ minutes: given }: { minutes: readonly UsageMinute[] | undefined }) => {
   const minutes = given ?? []
   const last = minutes.at(-1)
   return (
@@ -20,7 +20,7 @@ export const Curves = ({ minutes: given }: { minutes: readonly Minute[] | undefi
             // A minute without figures is a gap.
             const path = minutes.map((one, at) => {
               const isNext = minutes[at - 1]?.at === one.at - MINUTE_MS
-              return `${isNext ? 'L' : 'M'}${MINUTES - 0.5 - (last.at - one.at) / MINUTE_MS} ${19 - (18 * one[key]) / (most || 1)}h0`
+              return `${isNext ? 'L' : 'M'}${HISTORY_MINUTES - 0.5 - (last.at - one.at) / MINUTE_MS} ${19 - (18 * one[key]) / (most || 1)}h0`
             })
             return (
               <figure key={key}>
@@ -31,7 +31,11 @@ export const Curves = ({ minutes: given }: { minutes: readonly Minute[] | undefi
                     highest: {key === 'connections' ? `${most} a minute` : show(most)}
                   </span>
                 </figcaption>
-                <svg viewBox={`0 0 ${MINUTES} 20`} preserveAspectRatio="none" aria-hidden="true">
+                <svg
+                  viewBox={`0 0 ${HISTORY_MINUTES} 20`}
+                  preserveAspectRatio="none"
+                  aria-hidden="true"
+                >
                   <path d={path.join('')} />
                 </svg>
               </figure>

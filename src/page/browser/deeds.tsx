@@ -1,8 +1,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { Deed, Item, Preview, Verb } from '../wire.ts'
+import type { ActionPreview, ActionVerb, DashboardAction, DashboardItem } from '../wire.ts'
 import { ask, useRepeated } from './ask.ts'
 
-const WORDS: Record<Verb, string> = {
+const WORDS: Record<ActionVerb, string> = {
   restart: 'Restart',
   scale: 'Scale',
   rollback: 'Roll back',
@@ -10,16 +10,16 @@ const WORDS: Record<Verb, string> = {
   undrain: 'Undrain',
 }
 
-type Asking = { item: Item; verb: Verb; onEnd(deed?: Deed): void }
+type Asking = { item: DashboardItem; verb: ActionVerb; onEnd(deed?: DashboardAction): void }
 
 /** Shows what will happen, and asks. */
 const Question = ({ item: { id, name, parts, previous }, verb, onEnd }: Asking) => {
   const dialog = useRef<HTMLDialogElement>(null)
   const [count, setCount] = useState(`${parts?.length}`)
-  const [found, setFound] = useState<Preview & { count: string }>()
+  const [found, setFound] = useState<ActionPreview & { count: string }>()
   // As it was when the question was asked.
   const [version] = useState(previous)
-  const deed: Deed = {
+  const deed: DashboardAction = {
     version,
     verb,
     id,
@@ -32,10 +32,12 @@ const Question = ({ item: { id, name, parts, previous }, verb, onEnd }: Asking) 
   useRepeated(
     3_000,
     async (signal) => {
-      const answer = await ask<Preview>('/preview', deed, signal).catch(({ message }: Error) => ({
-        steps: [],
-        refusal: message,
-      }))
+      const answer = await ask<ActionPreview>('/preview', deed, signal).catch(
+        ({ message }: Error) => ({
+          steps: [],
+          refusal: message,
+        }),
+      )
       if (!signal.aborted) setFound({ ...answer, count })
     },
     [count],
@@ -88,10 +90,10 @@ const Question = ({ item: { id, name, parts, previous }, verb, onEnd }: Asking) 
   )
 }
 
-export const Deeds = ({ item }: { item: Item }) => {
-  const [verb, setVerb] = useState<Verb>()
+export const Deeds = ({ item }: { item: DashboardItem }) => {
+  const [verb, setVerb] = useState<ActionVerb>()
   const [outcome, setOutcome] = useState('')
-  const onEnd = (deed?: Deed): void => {
+  const onEnd = (deed?: DashboardAction): void => {
     setVerb(undefined)
     if (!deed) return
     const say = (text: string) => setOutcome(`${WORDS[deed.verb]}: ${text}`)

@@ -1,7 +1,7 @@
 import { Fragment } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import { isTrouble } from '../../past/moments.ts'
-import type { Details, Item, PortLink } from '../wire.ts'
+import { isProblem } from '../../past/moments.ts'
+import type { DashboardItem, ItemDetails, PortLink } from '../wire.ts'
 import { ask, useRepeated } from './ask.ts'
 import { Chip, Mark, Section, useMore } from './bits.tsx'
 import { byUrgency, itemsOf, type Shown } from './cluster.ts'
@@ -12,7 +12,7 @@ import { Relations } from './relations.tsx'
 import { Timeline } from './timeline.tsx'
 import { Why } from './verdict.tsx'
 
-const PARTS: Partial<Record<Item['kind'], string>> = {
+const PARTS: Partial<Record<DashboardItem['kind'], string>> = {
   host: 'Runs here',
   service: 'Replicas',
   role: 'Nodes',
@@ -33,7 +33,7 @@ const Port = ({ label, host = location.hostname, port }: PortLink) => {
   )
 }
 
-const Parts = ({ of, parts }: { of: Item; parts: readonly Item[] }) => {
+const Parts = ({ of, parts }: { of: DashboardItem; parts: readonly DashboardItem[] }) => {
   const [some, more] = useMore(parts, 20, 500)
   return (
     <Section title={PARTS[of.kind] ?? ''}>
@@ -50,9 +50,15 @@ const Parts = ({ of, parts }: { of: Item; parts: readonly Item[] }) => {
   )
 }
 
-export const ItemPage = ({ item, shown: { items, moments } }: { item: Item; shown: Shown }) => {
+export const ItemPage = ({
+  item,
+  shown: { items, moments },
+}: {
+  item: DashboardItem
+  shown: Shown
+}) => {
   const { id, kind, level, name, state, facts = [], lines = [] } = item
-  const [details, setDetails] = useState<Details>()
+  const [details, setDetails] = useState<ItemDetails>()
   useRepeated(5_000, async (signal) => setDetails(await ask('/details', { id }, signal)), [id])
   const [parents, parts] = [
     itemsOf(items, item.parents),
@@ -66,7 +72,7 @@ export const ItemPage = ({ item, shown: { items, moments } }: { item: Item; show
   const chosen = useRef('')
   const logged =
     items.get(chosen.current) ??
-    [...parts.filter(isTrouble), item, ...parts].find(({ source }) => source)
+    [...parts.filter(isProblem), item, ...parts].find(({ source }) => source)
   chosen.current = logged?.id ?? ''
   const ids = new Set([id, ...(kind === 'role' ? (item.parts ?? []) : [])])
   return (

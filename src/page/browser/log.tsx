@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { Item, LogLine } from '../wire.ts'
+import type { DashboardItem, DashboardLogLine } from '../wire.ts'
 import { follow, useRepeated } from './ask.ts'
 import { clockOf, Section } from './bits.tsx'
 
@@ -21,7 +21,7 @@ const marked = (line: string, search: string) => {
 }
 
 /** The output of an item as it is written. It stands still while it is paused or scrolled up. */
-export const Log = ({ item: { id, name } }: { item: Item }) => {
+export const Log = ({ item: { id, name } }: { item: DashboardItem }) => {
   const [typed, setTyped] = useState('')
   const [search, setSearch] = useState('')
   const [rows, setRows] = useState<readonly VNode[]>([])
@@ -39,7 +39,7 @@ export const Log = ({ item: { id, name } }: { item: Item }) => {
     async (signal) => {
       let count = 0
       setRows([])
-      for await (const lines of follow<LogLine[]>(
+      for await (const lines of follow<DashboardLogLine[]>(
         '/log',
         { id, ...(search && { search }) },
         signal,

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Item } from '../wire.ts'
+import type { DashboardItem } from '../wire.ts'
 import { Chip, hrefOf, Mark, Section } from './bits.tsx'
 import { byUrgency, type Items, itemsOf, type Shown } from './cluster.ts'
 import { Timeline } from './timeline.tsx'
@@ -15,10 +15,10 @@ const MOST_CHIPS = 12
 /** The browser lays out only those blocks of cards that can be seen. It fills one to four columns. */
 const BLOCK = 12
 
-const Card = ({ item, all }: { item: Item; all: readonly Item[] }) => {
+const Card = ({ item, all }: { item: DashboardItem; all: readonly DashboardItem[] }) => {
   const { id, kind, level, name, state, where } = item
   const parts = all.toSorted(byUrgency).slice(0, MOST_CHIPS)
-  const labelOf = (part: Item): string =>
+  const labelOf = (part: DashboardItem): string =>
     kind === 'service'
       ? `${part.name.split('/').at(-1)}${part.where ? ` on ${part.where}` : ''}`
       : part.name
@@ -47,10 +47,10 @@ const Card = ({ item, all }: { item: Item; all: readonly Item[] }) => {
   )
 }
 
-const drawn = new WeakMap<Item, { all: readonly Item[]; card: VNode }>()
+const drawn = new WeakMap<DashboardItem, { all: readonly DashboardItem[]; card: VNode }>()
 
 /** The same element as long as nothing on it changes, which Preact then passes over. */
-const cardOf = (item: Item, items: Items): VNode => {
+const cardOf = (item: DashboardItem, items: Items): VNode => {
   const [all, before] = [itemsOf(items, item.parts), drawn.get(item)]
   if (before && all.every((one, at) => one === before.all[at])) return before.card
   const card = <Card key={item.id} item={item} all={all} />
@@ -59,7 +59,7 @@ const cardOf = (item: Item, items: Items): VNode => {
 }
 
 const Groups = ({ items, filter }: { items: Items; filter: string }) => {
-  const has = ({ name }: Item): boolean => name.toLowerCase().includes(filter)
+  const has = ({ name }: DashboardItem): boolean => name.toLowerCase().includes(filter)
   const groups = GROUPS.flatMap(([title, kinds]) => {
     const all = [...items.values()]
       .filter(

@@ -1,10 +1,10 @@
-import type { Item } from '../wire.ts'
+import type { DashboardItem } from '../wire.ts'
 import { Chip, hrefOf, Mark, Section } from './bits.tsx'
 import { type Items, itemsOf } from './cluster.ts'
 
 const MOST_TARGETS = 6
 
-const Box = ({ item, items }: { item: Item; items: Items }) => (
+const Box = ({ item, items }: { item: DashboardItem; items: Items }) => (
   <div class={`card ${item.level}`}>
     <h3>
       <Mark level={item.level} />
@@ -25,12 +25,12 @@ const Box = ({ item, items }: { item: Item; items: Items }) => (
 )
 
 /** Who needs a service or role, and whom it needs, each with where its names lead. */
-export const Relations = ({ item, items }: { item: Item; items: Items }) => {
+export const Relations = ({ item, items }: { item: DashboardItem; items: Items }) => {
   const users = [...items.values()].filter(({ names, needs }) => names && needs?.includes(item.id))
   const [first = [], ...rest] = [users, [item], itemsOf(items, item.needs)].filter(
     ({ length }) => length > 0,
   )
-  const boxes = (all: readonly Item[]) => (
+  const boxes = (all: readonly DashboardItem[]) => (
     <div class="boxes">
       {all.map((one) => (
         <Box key={one.id} item={one} items={items} />

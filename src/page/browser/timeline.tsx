@@ -1,4 +1,4 @@
-import type { Moment } from '../../past/moments.ts'
+import type { TimelineEntry } from '../../past/moments.ts'
 import { clockOf, hrefOf, Mark, Section, useMore } from './bits.tsx'
 import type { Items } from './cluster.ts'
 
@@ -9,7 +9,7 @@ export const Timeline = ({
   items,
 }: {
   title: string
-  moments: readonly Moment[]
+  moments: readonly TimelineEntry[]
   items: Items
 }) => {
   const [some, more] = useMore(moments.toReversed(), 15)

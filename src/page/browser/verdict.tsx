@@ -1,15 +1,20 @@
-import { isTrouble, type Level } from '../../past/moments.ts'
-import type { Item } from '../wire.ts'
+import { isProblem, type StatusLevel } from '../../past/moments.ts'
+import type { DashboardItem } from '../wire.ts'
 import { Chip, counted, hrefOf, Mark, useMore, When } from './bits.tsx'
 import { byUrgency, type Items, itemsOf, type Shown } from './cluster.ts'
 
 /** What users notice comes first. Replicas, children and roles are in the trouble of one of these. */
-const WHOLES: readonly Item['kind'][] = ['service', 'node', 'host']
+const WHOLES: readonly DashboardItem['kind'][] = ['service', 'node', 'host']
 
-export type Verdict = { level: Level; text: string; more?: string; troubles: readonly Item[] }
+export type Verdict = {
+  level: StatusLevel
+  text: string
+  more?: string
+  troubles: readonly DashboardItem[]
+}
 
 export const verdictOf = ({ phase, lost, items }: Shown): Verdict => {
-  const only = (level: Level, text: string, more = ''): Verdict => ({
+  const only = (level: StatusLevel, text: string, more = ''): Verdict => ({
     level,
     text,
     more,
@@ -36,11 +41,11 @@ export const verdictOf = ({ phase, lost, items }: Shown): Verdict => {
     )
   const all = [...items.values()]
   const wholes = all.filter(({ kind }) => WHOLES.includes(kind))
-  const isOnLostHost = ({ parents, source }: Item): boolean =>
+  const isOnLostHost = ({ parents, source }: DashboardItem): boolean =>
     !source &&
     itemsOf(items, parents).some(({ kind, level }) => kind === 'host' && level === 'down')
   const troubles = wholes
-    .filter((one) => isTrouble(one) && !isOnLostHost(one))
+    .filter((one) => isProblem(one) && !isOnLostHost(one))
     .sort(
       (a, b) =>
         Number(b.isCause ?? false) - Number(a.isCause ?? false) ||
@@ -68,7 +73,7 @@ export const Why = ({
   item: { reason, since, affects, advice },
   items,
 }: {
-  item: Item
+  item: DashboardItem
   items: Items
 }) => {
   const [affected, more] = useMore(itemsOf(items, affects), 5)
@@ -111,7 +116,7 @@ export const Why = ({
 
 export const FirstLook = ({ verdict, shown }: { verdict: Verdict; shown: Shown }) => {
   const [troubles, more] = useMore(verdict.troubles, 3)
-  const last = verdict.level === 'ok' && shown.moments.findLast(isTrouble)
+  const last = verdict.level === 'ok' && shown.moments.findLast(isProblem)
   return (
     <section class={`verdict ${verdict.level}`} aria-label="Summary">
       <h1 tabIndex={-1}>

@@ -9,7 +9,7 @@ import {
   isText,
   mayBe,
 } from '../../lib/is.ts'
-import { LEVELS } from '../../past/moments.ts'
+import { STATUS_LEVELS } from '../../past/moments.ts'
 
 // What the page uses of each answer. A member may send anything.
 
@@ -123,7 +123,7 @@ export const isMoments = watched({
     time: isTime,
     text: isText,
     about: texts,
-    level: (one) => LEVELS.some((level) => level === one),
+    level: (one) => STATUS_LEVELS.some((level) => level === one),
   }),
 })
 

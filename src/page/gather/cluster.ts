@@ -1,14 +1,14 @@
 import { createFeed } from '../../catalog/feed.ts'
 import type { Member } from '../../client/api-types.ts'
 import { pause } from '../../lib/wait.ts'
-import { waker } from '../../lib/waker.ts'
-import { hostToAsk, isAlive, nothingKnown } from '../known.ts'
-import { type Link, type Links, PageError } from '../link.ts'
-import { type Picture, pictureOf } from '../picture/picture.ts'
-import type { Item, News } from '../wire.ts'
-import { gather } from './gather.ts'
-import { keepLink } from './keep-link.ts'
-import { below } from './watch.ts'
+import { createWaker } from '../../lib/waker.ts'
+import { emptyClusterData, hostToQuery, isAlive } from '../known.ts'
+import { DashboardError, type NodeLink, type NodeLinks } from '../link.ts'
+import { buildModel, type DashboardModel } from '../picture/picture.ts'
+import type { DashboardItem, DashboardUpdate } from '../wire.ts'
+import { collect } from './gather.ts'
+import { maintainLink } from './keep-link.ts'
+import { childController } from './watch.ts'
 
 /** Answers about one change come within this time, and make one picture. */
 const SETTLE_MS = 100
@@ -18,17 +18,17 @@ const LINGER_MS = 3_000
 const IDLE_MS = 10_000
 
 /** The cluster as the page shows it. Nodes are asked only while somebody looks. */
-export const followCluster = (links: Links, signal: AbortSignal) => {
-  const known = nothingKnown()
+export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
+  const known = emptyClusterData()
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
-  let picture: Picture | undefined
-  let link: Link | undefined
-  let lost: News['lost']
+  let picture: DashboardModel | undefined
+  let link: NodeLink | undefined
+  let lost: DashboardUpdate['lost']
   let viewers = 0
   let running: AbortController | undefined
 
-  const use = async (next: Link, until: AbortSignal): Promise<void> => {
-    const wake = waker()
+  const use = async (next: NodeLink, until: AbortSignal): Promise<void> => {
+    const wake = createWaker()
     const old = new Set<unknown>([
       undefined,
       known.members,
@@ -38,7 +38,7 @@ export const followCluster = (links: Links, signal: AbortSignal) => {
     ])
     /** Half of the answers, or those of an earlier link, might look as if all were well. */
     const isWhole = (): boolean => {
-      const work = hostToAsk(known) && !known.workProblem ? [known.hosts, known.services] : []
+      const work = hostToQuery(known) && !known.workProblem ? [known.hosts, known.services] : []
       return ![known.members, known.nodes.get(known.self), ...work].some((one) => old.has(one))
     }
     link = next
@@ -49,14 +49,14 @@ export const followCluster = (links: Links, signal: AbortSignal) => {
         if (until.aborted) return
         if (!isWhole()) continue
         const began = performance.now()
-        picture = pictureOf(known, Date.now(), links.machine)
+        picture = buildModel(known, Date.now(), links.machine)
         lost = undefined
         feed.publish(['news'])
         // A large cluster always has news, and the browser needs the processor, too.
         await pause(Math.min(MOST_REST_MS, 10 * (performance.now() - began)), until)
       }
     }
-    await Promise.all([draw(), gather({ link, known, onChange: wake.now, signal: until })])
+    await Promise.all([draw(), collect({ link, known, onChange: wake.now, signal: until })])
   }
 
   const onLost = (reason: string): void => {
@@ -82,27 +82,27 @@ export const followCluster = (links: Links, signal: AbortSignal) => {
       viewers++
       until.addEventListener('abort', leave, { once: true })
       if (!running) {
-        running = below(signal)
-        void keepLink({ links, known, use, onLost, signal: running.signal })
+        running = childController(signal)
+        void maintainLink({ links, known, use, onLost, signal: running.signal })
       }
       return feed.read(until)
     },
     /** These three throw PageError. */
-    link: (): Link => {
+    link: (): NodeLink => {
       if (link) return link
-      throw new PageError('no-answer', 'no node answers')
+      throw new DashboardError('no-answer', 'no node answers')
     },
-    item: (id: string): Item => {
+    item: (id: string): DashboardItem => {
       const found = picture?.items.get(id)
       if (found) return found
-      throw new PageError('not-found', 'this is no longer in the cluster')
+      throw new DashboardError('not-found', 'this is no longer in the cluster')
     },
-    memberOf: ({ source, name }: Item): Member => {
+    memberOf: ({ source, name }: DashboardItem): Member => {
       const found = known.members.find((one) => one.id === source?.member && isAlive(one))
       if (found) return found
-      throw new PageError('conflict', `${name} is on no host that answers`)
+      throw new DashboardError('conflict', `${name} is on no host that answers`)
     },
   }
 }
 
-export type Cluster = ReturnType<typeof followCluster>
+export type ClusterMonitor = ReturnType<typeof createClusterMonitor>

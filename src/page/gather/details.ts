@@ -1,34 +1,34 @@
-import type { Minute, Usage } from '../../past/usage.ts'
-import { isAlive, isOwnPort } from '../known.ts'
-import { read } from '../link.ts'
-import type { Details, Item } from '../wire.ts'
+import type { UsageHistory, UsageMinute } from '../../past/usage.ts'
+import { isAlive, isInternalPort } from '../known.ts'
+import { fetchJson } from '../link.ts'
+import type { DashboardItem, ItemDetails } from '../wire.ts'
 import { isUsage } from './checks.ts'
-import type { Cluster } from './cluster.ts'
+import type { ClusterMonitor } from './cluster.ts'
 
 const AT_ONCE = 8
 
 /** An item with all that is below it. */
-const wholeOf = (item: Item, cluster: Cluster): Item[] => [
+const wholeOf = (item: DashboardItem, cluster: ClusterMonitor): DashboardItem[] => [
   item,
   ...(item.parts ?? []).flatMap((id) => wholeOf(cluster.item(id), cluster)),
 ]
 
 /** The figures of an item and its parts together, as far as their nodes answer. */
-export const detailsOf = async (
-  cluster: Cluster,
+export const fetchDetails = async (
+  cluster: ClusterMonitor,
   id: string,
   signal: AbortSignal,
-): Promise<Details> => {
+): Promise<ItemDetails> => {
   const item = cluster.item(id)
   const sources = wholeOf(item, cluster).flatMap(({ source }) => source ?? [])
   const ids = new Set(sources.map(({ member }) => member))
   const members = cluster.known.members.filter((one) => ids.has(one.id) && isAlive(one)).values()
-  const sums = new Map<number, Minute>()
+  const sums = new Map<number, UsageMinute>()
 
   const ask = async (): Promise<void> => {
     for (const of of members) {
       // Older nodes keep none.
-      const found = await read<{ usage: Usage }>(cluster.link(), '/usage', isUsage, {
+      const found = await fetchJson<{ usage: UsageHistory }>(cluster.link(), '/usage', isUsage, {
         of,
         signal,
       }).catch(() => undefined)
@@ -50,7 +50,7 @@ export const detailsOf = async (
   return {
     minutes: [...sums.values()].sort((a, b) => a.at - b.at),
     ports: node
-      ? (await cluster.links.published(node.id)).filter(({ port }) => !isOwnPort(node, port))
+      ? (await cluster.links.published(node.id)).filter(({ port }) => !isInternalPort(node, port))
       : [],
   }
 }

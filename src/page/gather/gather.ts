@@ -1,26 +1,26 @@
 import type { EventRecord, Member, Members, Services } from '../../client/api-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Is } from '../../lib/is.ts'
-import { MOST_MOMENTS, type Moment } from '../../past/moments.ts'
-import type { ShownService } from '../../placement/shown.ts'
-import type { ShownHosts } from '../../placement/shown-hosts.ts'
-import { hostMembers, hostToAsk, type Known, startOf } from '../known.ts'
-import { read } from '../link.ts'
-import { childEventOf } from '../picture/event-moments.ts'
+import { MAX_TIMELINE_ENTRIES, type TimelineEntry } from '../../past/moments.ts'
+import type { ServiceView } from '../../placement/shown.ts'
+import type { PlacementView } from '../../placement/shown-hosts.ts'
+import { type ClusterData, hostMembers, hostToQuery, startTimeMs } from '../known.ts'
+import { fetchJson } from '../link.ts'
+import { parseChildEvent } from '../picture/event-moments.ts'
 import { isEvents, isHosts, isMembers, isMoments, isServices, isServing } from './checks.ts'
-import { gatherNodes } from './nodes.ts'
-import { forEachMember, type Gathering, watch } from './watch.ts'
+import { collectNodeStatuses } from './nodes.ts'
+import { type CollectContext, forEachMember, watch } from './watch.ts'
 
-type Moments = { moments: readonly Moment[] }
+type Moments = { moments: readonly TimelineEntry[] }
 
 /** What a host has seen, and before its own start what the oldest one has. */
-const gatherMoments = async (of: Member, gathering: Gathering): Promise<void> => {
+const gatherMoments = async (of: Member, gathering: CollectContext): Promise<void> => {
   const { link, known, onChange, signal } = gathering
-  let [earlier, own] = [known.moments, [] as readonly Moment[]]
+  let [earlier, own] = [known.moments, [] as readonly TimelineEntry[]]
   const merge = (): void => {
-    const start = Math.min(startOf(of), ...own.slice(0, 1).map(({ time }) => Date.parse(time)))
+    const start = Math.min(startTimeMs(of), ...own.slice(0, 1).map(({ time }) => Date.parse(time)))
     known.moments = [...earlier.filter(({ time }) => Date.parse(time) < start), ...own].slice(
-      -MOST_MOMENTS,
+      -MAX_TIMELINE_ENTRIES,
     )
   }
   const watching = watch<Moments>(gathering, '/moments', isMoments, {
@@ -34,7 +34,7 @@ const gatherMoments = async (of: Member, gathering: Gathering): Promise<void> =>
   // Without its answer the line of time is only shorter.
   const found =
     oldest.id !== of.id &&
-    (await read<Moments>(link, '/moments', isMoments, { of: oldest, signal }).catch(
+    (await fetchJson<Moments>(link, '/moments', isMoments, { of: oldest, signal }).catch(
       () => undefined,
     ))
   if (found) {
@@ -45,10 +45,10 @@ const gatherMoments = async (of: Member, gathering: Gathering): Promise<void> =>
   await watching
 }
 
-const gatherWork = (of: Member, gathering: Gathering) => {
+const gatherWork = (of: Member, gathering: CollectContext) => {
   const { known } = gathering
   const problems = new Map<string, string>()
-  const follow = <T>(path: string, is: Is, partOf: (value: T) => Partial<Known>) =>
+  const follow = <T>(path: string, is: Is, partOf: (value: T) => Partial<ClusterData>) =>
     watch<T>(gathering, path, is, {
       of,
       take: (value) => {
@@ -61,17 +61,17 @@ const gatherWork = (of: Member, gathering: Gathering) => {
       },
     })
   return Promise.all([
-    follow<ShownHosts>('/hosts', isHosts, (hosts) => ({ hosts })),
-    follow<{ services: ShownService[] }>('/projects', isServices, ({ services }) => ({ services })),
+    follow<PlacementView>('/hosts', isHosts, (hosts) => ({ hosts })),
+    follow<{ services: ServiceView[] }>('/projects', isServices, ({ services }) => ({ services })),
     gatherMoments(of, gathering),
   ])
 }
 
 /** Keeps all that is known up to date over one link, until the signal aborts. Rejects if it gives no members. */
-export const gather = async (given: Gathering): Promise<void> => {
+export const collect = async (given: CollectContext): Promise<void> => {
   const { known } = given
   const onChange = (): void => {
-    const host = hostToAsk(known)
+    const host = hostToQuery(known)
     if (!host)
       Object.assign(known, { hosts: undefined, services: undefined, workProblem: undefined })
     followWork(host ? [host] : [])
@@ -79,7 +79,7 @@ export const gather = async (given: Gathering): Promise<void> => {
   }
   const gathering = { ...given, onChange }
   const followWork = forEachMember(given, gatherWork)
-  const nodes = gatherNodes(gathering)
+  const nodes = collectNodeStatuses(gathering)
   let events: readonly EventRecord[] = []
   await Promise.all([
     nodes.run(),
@@ -99,8 +99,8 @@ export const gather = async (given: Gathering): Promise<void> => {
     }),
     watch<{ events: EventRecord[] }>(given, '/events', isEvents, {
       take: ({ events: news }) => {
-        for (const one of news) nodes.askSoon(childEventOf(one)?.node ?? '')
-        events = [...events, ...news].slice(-MOST_MOMENTS)
+        for (const one of news) nodes.askSoon(parseChildEvent(one)?.node ?? '')
+        events = [...events, ...news].slice(-MAX_TIMELINE_ENTRIES)
         known.events = events
       },
       // The next answer has them all again.

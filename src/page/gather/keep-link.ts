@@ -1,10 +1,10 @@
 import type { NodeStatus } from '../../client/api-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/wait.ts'
-import { isAlive, type Known, machineOf } from '../known.ts'
-import { inTime, type Link, type Links, read } from '../link.ts'
+import { type ClusterData, isAlive, machineAddress } from '../known.ts'
+import { fetchJson, type NodeLink, type NodeLinks, withDeadline } from '../link.ts'
 import { isNodeStatus } from './checks.ts'
-import { below } from './watch.ts'
+import { childController } from './watch.ts'
 
 const BEAT_MS = 1_000
 const SILENT_MS = 3_000
@@ -14,35 +14,35 @@ const STAGGER_MS = 400
 const TRIED = 8
 const BACK_MS = 10_000
 
-export type KeepLinkOptions = {
-  links: Links
-  known: Known
+export type MaintainLinkOptions = {
+  links: NodeLinks
+  known: ClusterData
   /** Uses the link until its signal aborts. */
-  use(link: Link, signal: AbortSignal): Promise<void>
+  use(link: NodeLink, signal: AbortSignal): Promise<void>
   onLost(reason: string): void
   signal: AbortSignal
 }
 
 /** The first link that answers. `round` moves on through the members. */
 const openAny = async (
-  { links, known, signal }: KeepLinkOptions,
+  { links, known, signal }: MaintainLinkOptions,
   lost: string | undefined,
   round: number,
 ) => {
   const all = known.members
-    .filter((one) => one.status !== 'left' && machineOf(one, known) === one.addr)
+    .filter((one) => one.status !== 'left' && machineAddress(one, known) === one.addr)
     .sort((a, b) => Number(isAlive(b) && b.id !== lost) - Number(isAlive(a) && a.id !== lost))
   const from = (round % Math.ceil(all.length / TRIED)) * TRIED
   const ways = [
     (until: AbortSignal) => links.near(lost, until),
     ...all.slice(from, from + TRIED).map((one) => (until: AbortSignal) => links.far(one, until)),
-  ].map((open) => ({ open, end: below(signal) }))
+  ].map((open) => ({ open, end: childController(signal) }))
   const tries = ways.map(({ open, end }, at) =>
-    inTime(end.signal, OPEN_MS, async (until) => {
+    withDeadline(end.signal, OPEN_MS, async (until) => {
       // While nothing is wrong, the node that was chosen has time to be the first.
       await pause(at * STAGGER_MS + (at > 0 && !lost ? SILENT_MS : 0), until)
       const link = await open(end.signal)
-      await read(link, '/node', isNodeStatus, { signal: until })
+      await fetchJson(link, '/node', isNodeStatus, { signal: until })
       return { link, end, isFar: at > 0 }
     }),
   )
@@ -58,20 +58,23 @@ const openAny = async (
 }
 
 /** Rejects when the node no longer answers. */
-const beat = async (link: Link, signal: AbortSignal): Promise<never> => {
+const beat = async (link: NodeLink, signal: AbortSignal): Promise<never> => {
   for (;;) {
     await pause(BEAT_MS, signal)
-    await read(link, '/node', isNodeStatus, { signal, ms: SILENT_MS })
+    await fetchJson(link, '/node', isNodeStatus, { signal, ms: SILENT_MS })
   }
 }
 
 /** Resolves when a node of the engine answers again, and sees no less than the one that is asked in its place. */
-const untilBack = async ({ links, known }: KeepLinkOptions, signal: AbortSignal): Promise<void> => {
+const untilBack = async (
+  { links, known }: MaintainLinkOptions,
+  signal: AbortSignal,
+): Promise<void> => {
   const seenBy = (status: NodeStatus | undefined): number => status?.partition?.seen ?? 0
   while (!signal.aborted) {
     await pause(BACK_MS, signal)
-    const status = await inTime(signal, OPEN_MS, async (until) =>
-      read<NodeStatus>(await links.near(undefined, until), '/node', isNodeStatus, {
+    const status = await withDeadline(signal, OPEN_MS, async (until) =>
+      fetchJson<NodeStatus>(await links.near(undefined, until), '/node', isNodeStatus, {
         signal: until,
       }),
     ).catch(() => undefined)
@@ -80,7 +83,7 @@ const untilBack = async ({ links, known }: KeepLinkOptions, signal: AbortSignal)
 }
 
 /** Has a link to some node in use until the signal aborts. */
-export const keepLink = async (options: KeepLinkOptions): Promise<void> => {
+export const maintainLink = async (options: MaintainLinkOptions): Promise<void> => {
   const { known, use, onLost, signal } = options
   let lost: string | undefined
   for (let failures = 0; !signal.aborted; ) {

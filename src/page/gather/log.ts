@@ -1,12 +1,12 @@
 import { stripVTControlCharacters } from 'node:util'
-import { split } from '../../client/lines.ts'
+import { splitStream } from '../../client/lines.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/wait.ts'
-import { begin, decoded, PageError } from '../link.ts'
-import type { LogLine } from '../wire.ts'
+import { DashboardError, decodeUtf8, openResponse } from '../link.ts'
+import type { DashboardLogLine } from '../wire.ts'
 import { isLogLine } from './checks.ts'
-import type { Cluster } from './cluster.ts'
-import { below } from './watch.ts'
+import type { ClusterMonitor } from './cluster.ts'
+import { childController } from './watch.ts'
 
 const TAIL = 200
 const SEARCHED = 5_000
@@ -31,11 +31,11 @@ const inWords = (line: string): string => {
 
 /** The output of an item in portions, also across restarts and moves. With `search`, only the lines that have it. */
 export async function* followLog(
-  cluster: Cluster,
+  cluster: ClusterMonitor,
   { id, search }: { id: string; search: string },
   signal: AbortSignal,
-): AsyncGenerator<LogLine[]> {
-  let waiting: LogLine[] = []
+): AsyncGenerator<DashboardLogLine[]> {
+  let waiting: DashboardLogLine[] = []
   let lastNote = ''
   let reading: { member: string; last: string; end: AbortController } | undefined
 
@@ -48,16 +48,16 @@ export async function* followLog(
     const item = cluster.item(id)
     const [of, link] = [cluster.memberOf(item), cluster.link()]
     const before = reading?.member === of.id ? reading.last : ''
-    const own = { member: of.id, last: before, end: below(signal) }
+    const own = { member: of.id, last: before, end: childController(signal) }
     reading = own
     const tail = search && !before ? SEARCHED : TAIL
     const child = item.source?.child
     const path = `${child ? `/children/${encodeURIComponent(child)}` : ''}/logs?follow=1&tail=${tail}`
-    const body = await begin(link, path, { of, signal: own.end.signal })
+    const body = await openResponse(link, path, { of, signal: own.end.signal })
     // By the lines' own times: a busy node hands on a flood slowly.
     let [second, count, all] = ['', 0, 0]
-    for await (const text of split(decoded(body), '\n')) {
-      const one: LogLine = JSON.parse(text)
+    for await (const text of splitStream(decodeUtf8(body), '\n')) {
+      const one: DashboardLogLine = JSON.parse(text)
       if (!isLogLine(one)) return
       count = one.time.startsWith(second) ? count + 1 : 1
       second = one.time.slice(0, 19)
@@ -75,7 +75,7 @@ export async function* followLog(
     for (; !signal.aborted; await pause(AGAIN_MS, signal)) {
       await readOnce().catch((error: unknown) => {
         // A lost link is shown at the top of the page.
-        if (error instanceof PageError && cluster.now().lost === undefined)
+        if (error instanceof DashboardError && cluster.now().lost === undefined)
           note(`No log at this time: ${describeError(error)}`)
       })
       reading?.end.abort()

@@ -2,10 +2,10 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Member, NodeStatus } from '../../client/api-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/wait.ts'
-import { isAlive, startOf } from '../known.ts'
-import { PageError, read } from '../link.ts'
+import { isAlive, startTimeMs } from '../known.ts'
+import { DashboardError, fetchJson } from '../link.ts'
 import { isNodeStatus } from './checks.ts'
-import { forEachMember, type Gathering, watch } from './watch.ts'
+import { type CollectContext, forEachMember, watch } from './watch.ts'
 
 /** An agent hands on 64 requests at a time, and several people may look. */
 const WATCHED = 12
@@ -15,7 +15,7 @@ const REST_MS = 100
 const DUE_MS = 5_000
 
 /** Keeps the status of each node. The first ones are watched; others are asked in turn, and first if they have changed. */
-export const gatherNodes = (gathering: Gathering) => {
+export const collectNodeStatuses = (gathering: CollectContext) => {
   const { link, known, onChange, signal } = gathering
   let others = new Map<string, { member: Member; askedAt: number }>()
 
@@ -23,7 +23,7 @@ export const gatherNodes = (gathering: Gathering) => {
     take: (status: NodeStatus) => void known.nodes.set(id, { status }),
     onError: (error: unknown): void => {
       // One whose API is off is not in trouble for that.
-      const isRefusal = error instanceof PageError && error.code === 'refused'
+      const isRefusal = error instanceof DashboardError && error.code === 'refused'
       known.nodes.set(
         id,
         isRefusal ? {} : { ...known.nodes.get(id), problem: describeError(error) },
@@ -42,7 +42,7 @@ export const gatherNodes = (gathering: Gathering) => {
       const { member: of } = next
       const { take, onError } = noting(of)
       const before = JSON.stringify(known.nodes.get(of.id))
-      await read<NodeStatus>(link, '/node', isNodeStatus, { of, signal, ms: ANSWER_MS }).then(
+      await fetchJson<NodeStatus>(link, '/node', isNodeStatus, { of, signal, ms: ANSWER_MS }).then(
         take,
         (error) => signal.aborted || onError(error),
       )
@@ -62,7 +62,7 @@ export const gatherNodes = (gathering: Gathering) => {
       // A plain Serf agent has no start, and no API.
       const all = known.members
         .filter(
-          (one) => one.id === known.self || (isAlive(one) && startOf(one) > 0 && !one.refused),
+          (one) => one.id === known.self || (isAlive(one) && startTimeMs(one) > 0 && !one.refused),
         )
         .sort((a, b) => Number(b.id === known.self) - Number(a.id === known.self))
       watchAll(all.slice(0, WATCHED))

@@ -2,11 +2,16 @@ import { setMaxListeners } from 'node:events'
 import type { Member } from '../../client/api-types.ts'
 import type { Is } from '../../lib/is.ts'
 import { pause } from '../../lib/wait.ts'
-import type { Known } from '../known.ts'
-import { type Link, read } from '../link.ts'
+import type { ClusterData } from '../known.ts'
+import { fetchJson, type NodeLink } from '../link.ts'
 
 /** What all who fill `known` over one link share. */
-export type Gathering = { link: Link; known: Known; onChange(): void; signal: AbortSignal }
+export type CollectContext = {
+  link: NodeLink
+  known: ClusterData
+  onChange(): void
+  signal: AbortSignal
+}
 
 const WAIT_S = 20
 const ANSWER_MS = (WAIT_S + 10) * 1000
@@ -14,19 +19,19 @@ const ANSWER_MS = (WAIT_S + 10) * 1000
 const REST_MS = 200
 const AGAIN_MS = 1_000
 
-export type Watching<T> = { of?: Member; take(value: T): void; onError?(error: unknown): void }
+export type WatchHandlers<T> = { of?: Member; take(value: T): void; onError?(error: unknown): void }
 
 /** Hands on each new answer to `path` until the signal aborts. */
 export const watch = async <T>(
-  { link, onChange, signal }: Gathering,
+  { link, onChange, signal }: CollectContext,
   path: string,
   is: Is,
-  { of, take, onError }: Watching<T>,
+  { of, take, onError }: WatchHandlers<T>,
 ): Promise<void> => {
   for (let index = ''; !signal.aborted; await pause(index ? REST_MS : AGAIN_MS, signal)) {
     try {
       const query = index && `?watch=${index}&wait=${WAIT_S}s`
-      const value = await read<T & { index: string }>(link, path + query, is, {
+      const value = await fetchJson<T & { index: string }>(link, path + query, is, {
         of,
         signal,
         ms: ANSWER_MS,
@@ -44,7 +49,7 @@ export const watch = async <T>(
 }
 
 /** A controller that aborts with `signal`, too. */
-export const below = (signal: AbortSignal): AbortController => {
+export const childController = (signal: AbortSignal): AbortController => {
   const own = new AbortController()
   setMaxListeners(0, own.signal)
   const end = (): void => own.abort()
@@ -57,8 +62,8 @@ export const below = (signal: AbortSignal): AbortController => {
 
 /** Keeps `run` going for each member of the last list that it was given. */
 export const forEachMember = (
-  gathering: Gathering,
-  run: (member: Member, gathering: Gathering) => Promise<unknown>,
+  gathering: CollectContext,
+  run: (member: Member, gathering: CollectContext) => Promise<unknown>,
 ) => {
   const running = new Map<string, AbortController>()
   return (members: readonly Member[]): void => {
@@ -68,7 +73,7 @@ export const forEachMember = (
       running.delete(id)
     }
     for (const member of members.filter(({ id }) => !running.has(id))) {
-      const end = below(gathering.signal)
+      const end = childController(gathering.signal)
       running.set(member.id, end)
       void run(member, { ...gathering, signal: end.signal })
     }

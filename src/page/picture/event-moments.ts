@@ -1,14 +1,14 @@
 import type { EventRecord } from '../../client/api-types.ts'
 import { hasFields, isText } from '../../lib/is.ts'
-import type { Level, Moment } from '../../past/moments.ts'
-import { hostIdOf, type Known, nameOf } from '../known.ts'
+import type { StatusLevel, TimelineEntry } from '../../past/moments.ts'
+import { type ClusterData, displayName, getHostId } from '../known.ts'
 
 type ChildEvent = { eventname: string; processname: string; node: string; expected?: unknown }
 
 const isChildEvent = hasFields({ eventname: isText, processname: isText, node: isText })
 
 /** What the event `supervisor` says. */
-export const childEventOf = ({ name, payload = '' }: EventRecord): ChildEvent | undefined => {
+export const parseChildEvent = ({ name, payload = '' }: EventRecord): ChildEvent | undefined => {
   try {
     const found = name === 'supervisor' && JSON.parse(payload)
     return isChildEvent(found) ? found : undefined
@@ -18,7 +18,7 @@ export const childEventOf = ({ name, payload = '' }: EventRecord): ChildEvent | 
   }
 }
 
-const SAID = new Map<string, [Level, string]>([
+const SAID = new Map<string, [StatusLevel, string]>([
   ['member-join', ['ok', 'joined']],
   ['member-leave', ['off', 'left']],
   ['member-failed', ['down', 'stopped answering']],
@@ -30,12 +30,12 @@ const SAID = new Map<string, [Level, string]>([
 ])
 
 /** Joins, deaths, children and users' events. */
-export const eventMoments = (known: Known): Moment[] => {
+export const eventTimeline = (known: ClusterData): TimelineEntry[] => {
   const { events, members } = known
   const byId = new Map(members.map((one) => [one.id, one]))
-  return events.flatMap((event): Moment | Moment[] => {
+  return events.flatMap((event): TimelineEntry | TimelineEntry[] => {
     const { time, type, name, payload } = event
-    const child = childEventOf(event)
+    const child = parseChildEvent(event)
     if (type === 'user' && !child) {
       const text = `event ${name}${payload ? `: ${payload.slice(0, 120)}` : ''}`
       return { time, level: 'off', text, about: [] }
@@ -53,11 +53,11 @@ export const eventMoments = (known: Known): Moment[] => {
     }
     return (event.members ?? []).map(({ id, name }) => {
       const member = byId.get(id)
-      const host = member && hostIdOf(member)
+      const host = member && getHostId(member)
       return {
         time,
         level,
-        text: `${host ? `the node of ${nameOf(member, known)}` : name} ${what}`,
+        text: `${host ? `the node of ${displayName(member, known)}` : name} ${what}`,
         about: [host ? `host/${host}` : `node/${name}`],
       }
     })

@@ -1,22 +1,22 @@
 import type { Member } from '../../client/api-types.ts'
-import type { ShownHost } from '../../placement/shown-hosts.ts'
-import { isAlive, type Known, machineOf } from '../known.ts'
-import type { Item } from '../wire.ts'
+import type { HostView } from '../../placement/shown-hosts.ts'
+import { type ClusterData, isAlive, machineAddress } from '../known.ts'
+import type { DashboardItem } from '../wire.ts'
 import {
   CHECK_MACHINE,
-  factsOf,
   groupBy,
-  type Look,
-  memberTrouble,
-  type Troubled,
-  warningLook,
+  type ItemStatus,
+  memberProblem,
+  type ProblemStarts,
+  toFacts,
+  warningStatus,
 } from './looks.ts'
-import { shownMembers } from './nodes.ts'
-import { isAway } from './services.ts'
+import { visibleMembers } from './nodes.ts'
+import { isUnreachable } from './services.ts'
 
-const hostLook = (host: ShownHost, member: Member | undefined, known: Known): Look => {
-  const trouble = member && memberTrouble(member, known)
-  if (isAway(host) && trouble?.level !== 'down') {
+const hostLook = (host: HostView, member: Member | undefined, known: ClusterData): ItemStatus => {
+  const trouble = member && memberProblem(member, known)
+  if (isUnreachable(host) && trouble?.level !== 'down') {
     return member?.status === 'left'
       ? {
           level: 'down',
@@ -33,49 +33,58 @@ const hostLook = (host: ShownHost, member: Member | undefined, known: Known): Lo
   }
   const warnings = [...host.warnings, ...(known.nodes.get(host.member)?.status?.warnings ?? [])]
   const level = host.state === 'up' ? 'ok' : host.state === 'drained' ? 'off' : 'busy'
-  return trouble ?? warningLook(warnings, known) ?? { level, state: `is ${host.state}` }
+  return trouble ?? warningStatus(warnings, known) ?? { level, state: `is ${host.state}` }
 }
 
 /** The hosts that share services, and the machines of other nodes; without their parts. */
-export const hostItems = (known: Known, troubled: Troubled, machine: string | undefined) => {
+export const hostItems = (
+  known: ClusterData,
+  troubled: ProblemStarts,
+  machine: string | undefined,
+) => {
   const members = new Map(known.members.map((one) => [one.id, one]))
-  const byMachine = new Map<string, Item>()
-  const items = (known.hosts?.hosts ?? []).map((host): Item => {
+  const byMachine = new Map<string, DashboardItem>()
+  const items = (known.hosts?.hosts ?? []).map((host): DashboardItem => {
     const [id, member] = [`host/${host.id}`, members.get(host.member)]
     const look = hostLook(host, member, known)
-    const item: Item = {
+    const item: DashboardItem = {
       id,
       kind: 'host',
       name: host.name,
       ...look,
       since: look.since ?? troubled.get(id),
-      facts: factsOf({
-        Address: member && machineOf(member, known),
+      facts: toFacts({
+        Address: member && machineAddress(member, known),
         Labels: Object.entries(host.labels)
           .map((pair) => pair.join('='))
           .join(', '),
         'Fetching images': host.fetching.join(', '),
         Serfnode: known.nodes.get(host.member)?.status?.version,
       }),
-      ...(!isAway(host) && {
+      ...(!isUnreachable(host) && {
         verbs: [host.state === 'drained' ? 'undrain' : 'drain'],
         source: { member: host.member, usage: '' },
       }),
     }
-    if (member) byMachine.set(machineOf(member, known), item)
+    if (member) byMachine.set(machineAddress(member, known), item)
     return item
   })
-  for (const [address, there] of groupBy(shownMembers(known), (one) => [machineOf(one, known)])) {
+  for (const [address, there] of groupBy(visibleMembers(known), (one) => [
+    machineAddress(one, known),
+  ])) {
     if (byMachine.has(address)) continue
     const isUp = there.some(isAlive)
-    const item: Item = {
+    const item: DashboardItem = {
       id: `host/@${address}`,
       kind: 'host',
       name: address || (isUp ? (machine ?? 'this machine') : 'unknown'),
-      ...((!isUp && memberTrouble(there[0]!, known)) || { level: 'ok', state: 'is up' }),
+      ...((!isUp && memberProblem(there[0]!, known)) || { level: 'ok', state: 'is up' }),
     }
     items.push(item)
     byMachine.set(address, item)
   }
-  return { items, hostOf: (member: Member): Item => byMachine.get(machineOf(member, known))! }
+  return {
+    items,
+    hostOf: (member: Member): DashboardItem => byMachine.get(machineAddress(member, known))!,
+  }
 }

@@ -1,25 +1,28 @@
 import type { Child, Member } from '../../client/api-types.ts'
 import { joinHostPort } from '../../lib/host-port.ts'
-import { isTrouble, type Level } from '../../past/moments.ts'
-import { hostToAsk, isAlive, type Known, peerPortOf } from '../known.ts'
-import type { Item } from '../wire.ts'
+import { isProblem, type StatusLevel } from '../../past/moments.ts'
+import { type ClusterData, getPeerPort, hostToQuery, isAlive } from '../known.ts'
+import type { DashboardItem } from '../wire.ts'
 
 /** How something is. */
-export type Look = Pick<Item, 'level' | 'state' | 'reason' | 'since' | 'advice' | 'isCause'>
+export type ItemStatus = Pick<
+  DashboardItem,
+  'level' | 'state' | 'reason' | 'since' | 'advice' | 'isCause'
+>
 
 /** By item: when its trouble began, if it has not been well again. */
-export type Troubled = ReadonlyMap<string, string>
+export type ProblemStarts = ReadonlyMap<string, string>
 
 /** `clock` in Unix ms. */
-export type Times = { troubled: Troubled; clock: number }
+export type StatusTimes = { troubled: ProblemStarts; clock: number }
 
 /** What has run for so long is well, even if the news of that was lost. */
 const STEADY_MS = 30_000
 
-export const joined = (parts: readonly (string | false | undefined)[]): string | undefined =>
+export const joinReasons = (parts: readonly (string | false | undefined)[]): string | undefined =>
   [...new Set(parts.filter(Boolean))].join('; ') || undefined
 
-export const factsOf = (facts: Record<string, string | false | undefined>): [string, string][] =>
+export const toFacts = (facts: Record<string, string | false | undefined>): [string, string][] =>
   Object.entries(facts).flatMap(([label, text]): [string, string][] =>
     text ? [[label, text]] : [],
   )
@@ -36,17 +39,17 @@ export const groupBy = <T>(
 }
 
 /** The part that has been in trouble longest. */
-export const worstOf = (parts: readonly Item[]): Item | undefined =>
-  parts.filter(isTrouble).sort((a, b) => ((a.since ?? '~') < (b.since ?? '~') ? -1 : 1))[0]
+export const oldestProblem = (parts: readonly DashboardItem[]): DashboardItem | undefined =>
+  parts.filter(isProblem).sort((a, b) => ((a.since ?? '~') < (b.since ?? '~') ? -1 : 1))[0]
 
 /** Of a whole, from its part in trouble. */
-export const becauseOf = ({ name, state, reason, since, advice }: Item) => ({
+export const causedBy = ({ name, state, reason, since, advice }: DashboardItem) => ({
   reason: `${name} ${state}${reason ? `: ${reason}` : ''}`,
   since,
   advice,
 })
 
-const STATES = new Map<string, [Level, string, string?]>([
+const STATES = new Map<string, [StatusLevel, string, string?]>([
   ['running', ['ok', 'runs']],
   ['done', ['off', 'has finished']],
   ['backoff', ['down', 'keeps failing', 'Read its log. It is tried again by itself.']],
@@ -56,11 +59,11 @@ const STATES = new Map<string, [Level, string, string?]>([
 ])
 
 /** Of a child or a replica. */
-export const containerLook = (
+export const containerItemStatus = (
   child: Child,
   troubledSince: string | undefined,
   clock: number,
-): Look => {
+): ItemStatus => {
   const { state, since, health, waiting_for = [], last_reason, last_lines } = child
   if (health?.status === 'unhealthy') {
     const advice = 'Read its log, and what its health check printed.'
@@ -97,7 +100,7 @@ export const containerLook = (
     state: text,
     advice,
     since: (level !== 'busy' && troubledSince) || since,
-    reason: joined([last_reason, last && `“${last}”`]),
+    reason: joinReasons([last_reason, last && `“${last}”`]),
   }
 }
 
@@ -106,14 +109,14 @@ export const containerFacts = ({ container, restarts, last_reason, health, warni
   Restarts: `${restarts}`,
   'Last exit': last_reason,
   Health: health?.status,
-  Warnings: joined(warnings),
+  Warnings: joinReasons(warnings),
 })
 
 export const CHECK_MACHINE =
   'Check that its machine is on and connected, and that Docker and its node run there.'
 
 /** What is wrong with a member itself, whatever it runs. */
-export const memberTrouble = (member: Member, known: Known): Look | undefined => {
+export const memberProblem = (member: Member, known: ClusterData): ItemStatus | undefined => {
   const { self, nodes, workProblem } = known
   const { partition } = nodes.get(self)?.status ?? {}
   const { state, since } = partition?.missing.find(({ id }) => id === member.id) ?? {}
@@ -158,7 +161,7 @@ export const memberTrouble = (member: Member, known: Known): Look | undefined =>
     }
   }
   const { problem } = nodes.get(member.id) ?? {}
-  if (!problem && workProblem && hostToAsk(known)?.id === member.id) {
+  if (!problem && workProblem && hostToQuery(known)?.id === member.id) {
     return { level: 'warn', state: 'does not show the services', reason: workProblem }
   }
   if (!isAlive(member) || !(problem || state)) return undefined
@@ -167,18 +170,18 @@ export const memberTrouble = (member: Member, known: Known): Look | undefined =>
     state: 'does not answer',
     reason: problem,
     since,
-    advice: `If this lasts, check its machine, and that TCP port ${peerPortOf(member)} is let through.`,
+    advice: `If this lasts, check its machine, and that TCP port ${getPeerPort(member)} is let through.`,
   }
 }
 
 /** Not for what is over and stands in the line of time, nor for the address of a member that is shown as missing. */
-export const warningLook = (
+export const warningStatus = (
   warnings: readonly string[],
-  { hosts, members }: Known,
-): Look | undefined => {
+  { hosts, members }: ClusterData,
+): ItemStatus | undefined => {
   const isShown = (text: string): boolean =>
     hosts?.notices.some((one) => text.includes(one.text)) ||
     members.some((one) => !isAlive(one) && text.startsWith(`${joinHostPort(one.addr, one.port)} `))
-  const reason = joined(warnings.filter((text) => !isShown(text)))
+  const reason = joinReasons(warnings.filter((text) => !isShown(text)))
   return reason ? { level: 'warn', state: 'has a warning', reason } : undefined
 }

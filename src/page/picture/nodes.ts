@@ -1,24 +1,24 @@
 import type { Member, Service } from '../../client/api-types.ts'
-import { hostIdOf, isAlive, isOwnPort, type Known, startOf } from '../known.ts'
-import type { Item, PortLink } from '../wire.ts'
+import { type ClusterData, getHostId, isAlive, isInternalPort, startTimeMs } from '../known.ts'
+import type { DashboardItem, PortLink } from '../wire.ts'
 import {
-  becauseOf,
   CHECK_MACHINE,
+  causedBy,
   containerFacts,
-  containerLook,
-  factsOf,
+  containerItemStatus,
   groupBy,
-  type Look,
-  memberTrouble,
-  type Times,
-  warningLook,
-  worstOf,
+  type ItemStatus,
+  memberProblem,
+  oldestProblem,
+  type StatusTimes,
+  toFacts,
+  warningStatus,
 } from './looks.ts'
 
 const MOST_PORTS = 20
 
 /** The members that are shown as nodes. One that failed and is back under its name is one node. */
-export const shownMembers = ({ self, members, nodes, hosts }: Known): Member[] => {
+export const visibleMembers = ({ self, members, nodes, hosts }: ClusterData): Member[] => {
   const listed = new Set(members.map(({ id }) => id))
   // Serf may have forgotten those that the node still misses.
   const missed = (nodes.get(self)?.status?.partition?.missing ?? [])
@@ -38,28 +38,32 @@ export const shownMembers = ({ self, members, nodes, hosts }: Known): Member[] =
     .flatMap((same) =>
       same.some(isAlive)
         ? same.filter(isAlive)
-        : same.sort((a, b) => startOf(b) - startOf(a)).slice(0, 1),
+        : same.sort((a, b) => startTimeMs(b) - startTimeMs(a)).slice(0, 1),
     )
-    .filter((one) => one.status !== 'left' && !(hosts && hostIdOf(one)))
+    .filter((one) => one.status !== 'left' && !(hosts && getHostId(one)))
 }
 
-const nodeLook = (member: Member, known: Known, children: readonly Item[]): Look => {
+const nodeLook = (
+  member: Member,
+  known: ClusterData,
+  children: readonly DashboardItem[],
+): ItemStatus => {
   const { phase = 'up', warnings = [] } = known.nodes.get(member.id)?.status ?? {}
-  const worst = worstOf(children)
+  const worst = oldestProblem(children)
   if (member.status === 'leaving') return { level: 'busy', state: 'is leaving' }
   if (phase !== 'up') return { level: phase === 'drained' ? 'off' : 'busy', state: `is ${phase}` }
   if (worst)
     return {
       level: worst.level,
       state: member.tags['service'] ? 'works in part' : 'does not serve',
-      ...becauseOf(worst),
+      ...causedBy(worst),
     }
   if (children.some(({ level }) => level === 'busy')) return { level: 'busy', state: 'is starting' }
   return (
-    warningLook(warnings, known) ?? {
+    warningStatus(warnings, known) ?? {
       level: 'ok',
       state: 'is up',
-      since: new Date(startOf(member)).toJSON() ?? undefined,
+      since: new Date(startTimeMs(member)).toJSON() ?? undefined,
     }
   )
 }
@@ -73,15 +77,19 @@ const portsOf = ({ ports, service_ip }: Service): PortLink[] =>
     )
     .slice(0, MOST_PORTS)
 
-const roleItem = (role: string, nodes: readonly Item[], serving: readonly string[]): Item => {
-  const worst = worstOf(nodes)
+const roleItem = (
+  role: string,
+  nodes: readonly DashboardItem[],
+  serving: readonly string[],
+): DashboardItem => {
+  const worst = oldestProblem(nodes)
   const level = serving.length > 0 ? (worst ? 'warn' : 'ok') : worst ? 'down' : 'off'
   return {
     id: `role/${role}`,
     kind: 'role',
     name: role,
     level,
-    ...(worst && becauseOf(worst)),
+    ...(worst && causedBy(worst)),
     state: nodes.length > 0 ? `has ${serving.length} of ${nodes.length} ready` : 'has no node',
     parts: nodes.map(({ id }) => id),
     needs: [...new Set(nodes.flatMap(({ needs = [] }) => needs))],
@@ -94,13 +102,13 @@ const roleItem = (role: string, nodes: readonly Item[], serving: readonly string
 
 /** Nodes with their children, and their roles. */
 export const nodeItems = (
-  known: Known,
-  { troubled, clock }: Times,
-  hostOf: (member: Member) => Item,
-): Item[] => {
+  known: ClusterData,
+  { troubled, clock }: StatusTimes,
+  hostOf: (member: Member) => DashboardItem,
+): DashboardItem[] => {
   const services = new Map(known.serving.map((one) => [one.id, one]))
   const [ids, taken] = [new Map<string, string>(), new Set<string>()]
-  const items = shownMembers(known).flatMap((member): Item[] => {
+  const items = visibleMembers(known).flatMap((member): DashboardItem[] => {
     // By name, so that its page stays when it is restarted.
     const key = taken.has(member.name) ? member.id : member.name
     const id = `node/${key}`
@@ -110,24 +118,24 @@ export const nodeItems = (
     const [host, service, trouble] = [
       hostOf(member),
       services.get(member.id),
-      memberTrouble(member, known),
+      memberProblem(member, known),
     ]
     const isThere = status !== undefined && isAlive(member)
     const shared = {
       where: host.name,
-      ports: service ? portsOf(service).filter(({ port }) => !isOwnPort(member, port)) : [],
+      ports: service ? portsOf(service).filter(({ port }) => !isInternalPort(member, port)) : [],
     }
     const children = (status?.children ?? []).map(
-      (child): Item => ({
+      (child): DashboardItem => ({
         id: `child/${key}/${child.name}`,
         kind: 'child',
         name: child.name,
         parents: [id],
         ...shared,
         ...(isThere
-          ? containerLook(child, troubled.get(`child/${key}/${child.name}`), clock)
+          ? containerItemStatus(child, troubled.get(`child/${key}/${child.name}`), clock)
           : { level: 'off', state: 'cannot be seen' }),
-        facts: factsOf({ Image: child.image, ...containerFacts(child) }),
+        facts: toFacts({ Image: child.image, ...containerFacts(child) }),
         lines: child.last_lines,
         ...(isThere && {
           verbs: ['restart'],
@@ -135,7 +143,7 @@ export const nodeItems = (
         }),
       }),
     )
-    const node: Item = {
+    const node: DashboardItem = {
       id,
       kind: 'node',
       name: member.name,
@@ -150,7 +158,7 @@ export const nodeItems = (
         }),
       parents: [...(member.role === 'no_role' ? [] : [`role/${member.role}`]), host.id],
       needs: (status?.needs ?? []).map((role) => `role/${role}`),
-      facts: factsOf({
+      facts: toFacts({
         Member: member.id,
         Address: member.addr,
         Serfnode: status?.version,

@@ -1,38 +1,38 @@
 import { splitHostPort } from '../../lib/host-port.ts'
-import type { ShownService } from '../../placement/shown.ts'
-import type { ShownHost, ShownReplica } from '../../placement/shown-hosts.ts'
-import { type Known, machineOf } from '../known.ts'
-import type { Item, PortLink } from '../wire.ts'
+import type { ServiceView } from '../../placement/shown.ts'
+import type { HostView, ReplicaView } from '../../placement/shown-hosts.ts'
+import { type ClusterData, machineAddress } from '../known.ts'
+import type { DashboardItem, PortLink } from '../wire.ts'
 import {
-  becauseOf,
   CHECK_MACHINE,
+  causedBy,
   containerFacts,
-  containerLook,
-  factsOf,
+  containerItemStatus,
   groupBy,
-  joined,
-  type Look,
-  type Times,
-  worstOf,
+  type ItemStatus,
+  joinReasons,
+  oldestProblem,
+  type StatusTimes,
+  toFacts,
 } from './looks.ts'
 
-export const isAway = (host: ShownHost | undefined): boolean =>
+export const isUnreachable = (host: HostView | undefined): boolean =>
   host?.state === 'gone' || host?.state === 'missing'
 
-export const replicaId = ({ project, service, number, only }: ShownReplica): string =>
+export const replicaId = ({ project, service, number, only }: ReplicaView): string =>
   `replica/${project}/${service}/${number}${only ? `/${only}` : ''}`
 
-export const replicaName = ({ project, service, number }: ShownReplica): string =>
+export const replicaName = ({ project, service, number }: ReplicaView): string =>
   `${project}/${service}.${number}`
 
 const replicaLook = (
-  replica: ShownReplica,
-  host: ShownHost | undefined,
-  { troubled, clock }: Times,
-): Look => {
+  replica: ReplicaView,
+  host: HostView | undefined,
+  { troubled, clock }: StatusTimes,
+): ItemStatus => {
   const { status, stuck, ready } = replica
   const since = troubled.get(replicaId(replica))
-  if (host && isAway(host) && status?.state !== 'done') {
+  if (host && isUnreachable(host) && status?.state !== 'done') {
     const advice = stuck
       ? `Bring ${host.name} back. If it is lost with its data: serfnode forget ${host.name}`
       : CHECK_MACHINE
@@ -44,7 +44,7 @@ const replicaLook = (
     }
   }
   if (status)
-    return containerLook(
+    return containerItemStatus(
       status.state === 'running' && !ready ? { ...status, state: 'starting' } : status,
       since,
       clock,
@@ -60,17 +60,17 @@ const replicaLook = (
 }
 
 const serviceLook = (
-  { state, trouble, version }: ShownService,
-  replicas: readonly Item[],
+  { state, trouble, version }: ServiceView,
+  replicas: readonly DashboardItem[],
   { ready, isMoving, since }: { ready: number; isMoving: boolean; since: string | undefined },
-): Look => {
+): ItemStatus => {
   if (state === 'stopping') return { level: 'busy', state: 'is being removed' }
-  const worst = worstOf(replicas)
+  const worst = oldestProblem(replicas)
   const some = `has ${ready} of ${replicas.length} ready`
   if (worst && state === 'stopped')
-    return { ...becauseOf(worst), level: 'warn', state: ready > 0 ? some : 'is stopped' }
+    return { ...causedBy(worst), level: 'warn', state: ready > 0 ? some : 'is stopped' }
   if (worst || state === 'failed') {
-    const why = worst ? becauseOf(worst) : { reason: trouble?.reason, since: replicas[0]?.since }
+    const why = worst ? causedBy(worst) : { reason: trouble?.reason, since: replicas[0]?.since }
     return ready > 0
       ? { level: 'warn', state: some, ...why }
       : { level: 'down', state: 'is down', ...why }
@@ -80,7 +80,7 @@ const serviceLook = (
     return {
       level: 'warn',
       state: 'could not be updated',
-      reason: joined([trouble.reason, ...trouble.lines.slice(-1).map((line) => `“${line}”`)]),
+      reason: joinReasons([trouble.reason, ...trouble.lines.slice(-1).map((line) => `“${line}”`)]),
       since,
       advice,
     }
@@ -92,17 +92,21 @@ const serviceLook = (
   return { level: state === 'ready' ? 'ok' : 'busy', state: some }
 }
 
-const portsOf = ({ open_at }: ShownService, machine: string | undefined): PortLink[] =>
+const portsOf = ({ open_at }: ServiceView, machine: string | undefined): PortLink[] =>
   open_at.map(({ port, at }) => ({
     label: `port ${port}`,
     ...(at.includes(':') ? splitHostPort(at) : { host: machine, port: Number(at) }),
   }))
 
-const versionOf = ({ image, version }: Pick<ShownService, 'image' | 'version'>): string =>
+const versionOf = ({ image, version }: Pick<ServiceView, 'image' | 'version'>): string =>
   `${image}, version ${version.slice(0, 6)}`
 
 /** Services of Compose files and their replicas. `machine`: where the engine is. */
-export const serviceItems = (known: Known, times: Times, machine: string | undefined): Item[] => {
+export const serviceItems = (
+  known: ClusterData,
+  times: StatusTimes,
+  machine: string | undefined,
+): DashboardItem[] => {
   const hosts = new Map(known.hosts?.hosts.map((one) => [one.id, one]))
   const asked = known.members.find(({ id }) => id === hosts.get(known.hosts?.self ?? '')?.member)
   const byService = groupBy(known.hosts?.replicas ?? [], ({ project, service }) => [
@@ -112,13 +116,13 @@ export const serviceItems = (known: Known, times: Times, machine: string | undef
   return (known.services ?? []).flatMap((service) => {
     const { project, previous } = service
     const name = `${project}/${service.name}`
-    const ports = portsOf(service, (asked && machineOf(asked, known)) || machine)
+    const ports = portsOf(service, (asked && machineAddress(asked, known)) || machine)
     const all = byService.get(name) ?? []
-    const replicas = all.map((replica): Item => {
+    const replicas = all.map((replica): DashboardItem => {
       const { status, why, stuck, unfit, number } = replica
       const host = hosts.get(replica.host ?? '')
       const source =
-        host && status && !isAway(host)
+        host && status && !isUnreachable(host)
           ? { member: host.member, child: status.name, usage: `${name}/${number}` }
           : undefined
       const others = Object.entries(unfit)
@@ -133,7 +137,7 @@ export const serviceItems = (known: Known, times: Times, machine: string | undef
         ...replicaLook(replica, host, times),
         where: host?.name,
         parents: [`service/${name}`, ...(host ? [`host/${host.id}`] : [])],
-        facts: factsOf({
+        facts: toFacts({
           'Why there': why,
           Stays: status && stuck,
           'Why not elsewhere': others.join('; '),
@@ -144,7 +148,7 @@ export const serviceItems = (known: Known, times: Times, machine: string | undef
       }
     })
     const ready = all.filter((one) => one.ready)
-    const whole: Item = {
+    const whole: DashboardItem = {
       id: `service/${name}`,
       kind: 'service',
       name,
@@ -163,7 +167,7 @@ export const serviceItems = (known: Known, times: Times, machine: string | undef
           to: ready.filter(({ status }) => status?.state !== 'done').map(replicaId),
         },
       ],
-      facts: factsOf({ Image: versionOf(service), 'Rollback to': previous && versionOf(previous) }),
+      facts: toFacts({ Image: versionOf(service), 'Rollback to': previous && versionOf(previous) }),
       previous: previous?.version,
       verbs: [
         'restart',

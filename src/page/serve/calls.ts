@@ -1,29 +1,29 @@
 import { describeError } from '../../lib/errors.ts'
 import { fieldsOf, neededText, numberField, textField } from '../../surfaces/http/body.ts'
 import { HttpError } from '../../surfaces/http/http-error.ts'
-import { type Answer, json, NDJSON_TYPE } from '../../surfaces/http/route.ts'
-import { act, checkWay } from '../act/act.ts'
-import { stepsOf } from '../act/preview.ts'
-import type { Cluster } from '../gather/cluster.ts'
-import { detailsOf } from '../gather/details.ts'
+import { json, NDJSON_TYPE, type RouteResponse } from '../../surfaces/http/route.ts'
+import { checkControlAccess, runAction } from '../act/act.ts'
+import { previewAction } from '../act/preview.ts'
+import type { ClusterMonitor } from '../gather/cluster.ts'
+import { fetchDetails } from '../gather/details.ts'
 import { followLog } from '../gather/log.ts'
-import { below } from '../gather/watch.ts'
-import type { Deed, Preview } from '../wire.ts'
-import { followNews } from './news.ts'
+import { childController } from '../gather/watch.ts'
+import type { ActionPreview, DashboardAction } from '../wire.ts'
+import { streamUpdates } from './news.ts'
 
-export type CallsOptions = {
-  cluster: Cluster
+export type DashboardRoutesOptions = {
+  cluster: ClusterMonitor
   mayControl: boolean
   /** Somebody has given an order, such as `restart shop/web`. */
   onDeed(text: string): void
   signal: AbortSignal
 }
 
-type Call = (body: unknown, gone: AbortSignal) => Answer | Promise<Answer>
+type Call = (body: unknown, gone: AbortSignal) => RouteResponse | Promise<RouteResponse>
 
 const ONLY_READ = 'This page may only look. To act, run: serfnode open --control'
 
-const stream = (values: AsyncIterable<unknown>): Answer => {
+const stream = (values: AsyncIterable<unknown>): RouteResponse => {
   const lines = async function* () {
     for await (const value of values) yield `${JSON.stringify(value)}\n`
   }
@@ -31,13 +31,13 @@ const stream = (values: AsyncIterable<unknown>): Answer => {
 }
 
 /** What a browser with a session may ask, by path. */
-export const createCalls = ({
+export const createDashboardRoutes = ({
   cluster,
   mayControl,
   onDeed,
   signal,
-}: CallsOptions): ReadonlyMap<string, Call> => {
-  const deedOf = (body: unknown): Deed => {
+}: DashboardRoutesOptions): ReadonlyMap<string, Call> => {
+  const deedOf = (body: unknown): DashboardAction => {
     const fields = fieldsOf(body, ['verb', 'id', 'replicas', 'version'])
     const { id, name, verbs } = cluster.item(neededText(fields, 'id'))
     const verb = verbs?.find((one) => one === fields['verb'])
@@ -49,9 +49,9 @@ export const createCalls = ({
   }
 
   const calls: Record<string, Call> = {
-    '/news': (_, gone) => stream(followNews(cluster, mayControl, gone)),
+    '/news': (_, gone) => stream(streamUpdates(cluster, mayControl, gone)),
     '/details': async (body, gone) =>
-      json(await detailsOf(cluster, neededText(fieldsOf(body, ['id']), 'id'), gone)),
+      json(await fetchDetails(cluster, neededText(fieldsOf(body, ['id']), 'id'), gone)),
     '/log': (body, gone) => {
       const fields = fieldsOf(body, ['id', 'search'])
       return stream(
@@ -64,11 +64,14 @@ export const createCalls = ({
     },
     '/preview': async (body, gone) => {
       const deed = deedOf(body)
-      const steps = await stepsOf(deed, cluster, gone)
+      const steps = await previewAction(deed, cluster, gone)
       const refusal = mayControl
-        ? await checkWay(cluster.item(deed.id), cluster, gone).then(() => undefined, describeError)
+        ? await checkControlAccess(cluster.item(deed.id), cluster, gone).then(
+            () => undefined,
+            describeError,
+          )
         : ONLY_READ
-      return json({ steps, refusal } satisfies Preview)
+      return json({ steps, refusal } satisfies ActionPreview)
     },
     '/act': async (body) => {
       if (!mayControl) throw new HttpError('forbidden', ONLY_READ)
@@ -78,9 +81,9 @@ export const createCalls = ({
         `${deed.verb} ${kind === 'child' ? deed.id.slice('child/'.length) : name}${deed.replicas === undefined ? '' : `=${deed.replicas}`}`,
       )
       // It goes on when the browser is closed.
-      const done = below(signal)
+      const done = childController(signal)
       cluster.look(done.signal)
-      await act(deed, cluster, done.signal).finally(() => done.abort())
+      await runAction(deed, cluster, done.signal).finally(() => done.abort())
       return json({})
     },
   }

@@ -1,20 +1,20 @@
 import { isDeepStrictEqual } from 'node:util'
-import { atEachChange } from '../../lib/at-each-change.ts'
-import { waker } from '../../lib/waker.ts'
-import type { Cluster } from '../gather/cluster.ts'
-import type { Picture } from '../picture/picture.ts'
-import { BEAT_MS, type News } from '../wire.ts'
+import { runOnEachChange } from '../../lib/at-each-change.ts'
+import { createWaker } from '../../lib/waker.ts'
+import type { ClusterMonitor } from '../gather/cluster.ts'
+import type { DashboardModel } from '../picture/picture.ts'
+import { type DashboardUpdate, HEARTBEAT_MS } from '../wire.ts'
 
 /** What has changed for one browser, no faster than it reads. Null: nothing is known yet. */
-export async function* followNews(
-  cluster: Cluster,
+export async function* streamUpdates(
+  cluster: ClusterMonitor,
   mayControl: boolean,
   signal: AbortSignal,
-): AsyncGenerator<News | null> {
-  const wake = waker()
-  void atEachChange(cluster.look(signal), wake.now)
-  let sent: Picture | undefined
-  for (; !signal.aborted; await wake.next(BEAT_MS, signal)) {
+): AsyncGenerator<DashboardUpdate | null> {
+  const wake = createWaker()
+  void runOnEachChange(cluster.look(signal), wake.now)
+  let sent: DashboardModel | undefined
+  for (; !signal.aborted; await wake.next(HEARTBEAT_MS, signal)) {
     const { picture, lost } = cluster.now()
     if (!picture) {
       yield lost ? { cluster: '', via: '', mayControl, lost, items: [], gone: [] } : null

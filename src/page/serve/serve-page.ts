@@ -9,18 +9,18 @@ import { joinHostPort } from '../../lib/host-port.ts'
 import { fieldsOf, neededText } from '../../surfaces/http/body.ts'
 import { createGuard } from '../../surfaces/http/guard.ts'
 import { HttpError } from '../../surfaces/http/http-error.ts'
-import { problemOf } from '../../surfaces/http/problem.ts'
+import { toProblem } from '../../surfaces/http/problem.ts'
 import { readJson } from '../../surfaces/http/read-body.ts'
-import { type Answer, json } from '../../surfaces/http/route.ts'
-import { send } from '../../surfaces/http/send.ts'
-import { followCluster } from '../gather/cluster.ts'
-import { below } from '../gather/watch.ts'
-import type { Links } from '../link.ts'
-import { type CallsOptions, createCalls } from './calls.ts'
+import { json, type RouteResponse } from '../../surfaces/http/route.ts'
+import { sendResponse } from '../../surfaces/http/send.ts'
+import { createClusterMonitor } from '../gather/cluster.ts'
+import { childController } from '../gather/watch.ts'
+import type { NodeLinks } from '../link.ts'
+import { createDashboardRoutes, type DashboardRoutesOptions } from './calls.ts'
 import { createSessions } from './sessions.ts'
 
-export type PageOptions = Omit<CallsOptions, 'cluster'> & {
-  links: Links
+export type DashboardOptions = Omit<DashboardRoutesOptions, 'cluster'> & {
+  links: NodeLinks
   /** Has the files that `browser/` was bundled to. */
   folder: string
   place: { host: string; port: number }
@@ -54,19 +54,23 @@ const HEADERS = {
 const STALLED_MS = 30_000
 
 /** Serves the page until the signal aborts. Resolves when it listens; `invite` gives an address for one browser. */
-export const servePage = async (options: PageOptions): Promise<{ invite(): string }> => {
+export const serveDashboard = async (options: DashboardOptions): Promise<{ invite(): string }> => {
   const { links, folder, place, certificate } = options
-  const { signal } = below(options.signal)
+  const { signal } = childController(options.signal)
   const scheme = certificate ? 'https' : 'http'
   const guard = createGuard({ hosts: [], scheme })
   const sessions = createSessions()
-  const calls = createCalls({ ...options, signal, cluster: followCluster(links, signal) })
-  const files = new Map<string, Answer>()
+  const calls = createDashboardRoutes({
+    ...options,
+    signal,
+    cluster: createClusterMonitor(links, signal),
+  })
+  const files = new Map<string, RouteResponse>()
   for (const [path, name, type] of FILES) {
     files.set(path, { type: `${type}; charset=utf-8`, body: await readFile(join(folder, name)) })
   }
 
-  const handle = async (request: IncomingMessage, gone: AbortSignal): Promise<Answer> => {
+  const handle = async (request: IncomingMessage, gone: AbortSignal): Promise<RouteResponse> => {
     const { method, url = '', headers } = request
     // They say nothing about the cluster, and the address may be opened from a page such as a web terminal.
     const file = method === 'GET' && files.get(url)
@@ -91,13 +95,13 @@ export const servePage = async (options: PageOptions): Promise<{ invite(): strin
   }
 
   const onRequest = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const gone = below(signal)
+    const gone = childController(signal)
     response.on('close', () => gone.abort())
     const answer = await handle(request, gone.signal).catch((error: unknown) => ({
       ...json({ detail: describeError(error) }),
-      status: problemOf(error).status,
+      status: toProblem(error).status,
     }))
-    await send(
+    await sendResponse(
       response,
       { ...answer, headers: HEADERS },
       { withoutBody: false, stalledMs: STALLED_MS },

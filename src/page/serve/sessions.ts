@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto'
 
-export const CODE_MS = 60_000
+export const CODE_TTL_MS = 60_000
 
 const fresh = (bytes: number): string => randomBytes(bytes).toString('base64url')
 
@@ -14,7 +14,7 @@ export const createSessions = (now: () => number = Date.now) => {
   return {
     invite: (): string => {
       const code = fresh(16)
-      codes.set(digest(code), now() + CODE_MS)
+      codes.set(digest(code), now() + CODE_TTL_MS)
       return code
     },
     /** A new session; undefined for a code that is wrong, used or too old. */

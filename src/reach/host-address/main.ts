@@ -1,11 +1,11 @@
-import { ownHostAddress } from '../own-address.ts'
+import { findHostAddress } from '../own-address.ts'
 
 /**
  * Runs for a moment on the host's own network and prints the host's address: the one from which it
  * reaches the first of its arguments that it has a way to, else that of its default route.
  */
 const main = async (): Promise<string> =>
-  (await ownHostAddress(process.argv.slice(2))) ?? 'the host has no default route: set SERF_IP'
+  (await findHostAddress(process.argv.slice(2))) ?? 'the host has no default route: set SERF_IP'
 
 main().then(
   (line) => process.stdout.write(`${line}\n`),

@@ -1,13 +1,13 @@
-import { type Command, type Payload, wirePayload } from '../command.ts'
+import { encodePayload, type SerfCommand, type SerfPayload } from '../command.ts'
 
-export type EventRequest = { name: string; payload?: Payload; coalesce: boolean }
+export type EventRequest = { name: string; payload?: SerfPayload; coalesce: boolean }
 
 // > {Name: str, Payload: bin, Coalesce: bool}
-export const event: Command<EventRequest, void> = {
+export const event: SerfCommand<EventRequest, void> = {
   name: 'event',
   request: ({ name, payload, coalesce }) => ({
     Name: name,
-    Payload: wirePayload(payload),
+    Payload: encodePayload(payload),
     Coalesce: coalesce,
   }),
 }

@@ -1,4 +1,4 @@
-import type { Command } from '../command.ts'
+import type { SerfCommand } from '../command.ts'
 import { asFields, asNumber, fieldsField, flagField, listField, numberField } from '../fields.ts'
 
 export type GetCoordinateRequest = { name: string }
@@ -13,7 +13,7 @@ export type SerfCoordinate = {
 
 // > {Node: str}
 // < {Coord: {Vec: [float64], Error, Adjustment, Height}, Ok: bool}
-export const getCoordinate: Command<GetCoordinateRequest, SerfCoordinate | undefined> = {
+export const getCoordinate: SerfCommand<GetCoordinateRequest, SerfCoordinate | undefined> = {
   name: 'get-coordinate',
   request: ({ name }) => ({ Node: name }),
   response: (body) => {

@@ -1,4 +1,4 @@
-import type { Command } from '../command.ts'
+import type { SerfCommand } from '../command.ts'
 import {
   KEY_SLOW_MS,
   type KeyRequest,
@@ -10,7 +10,7 @@ import {
 
 // > {Key: str}              (added to every keyring; used only to read until `use-key`)
 // < {Messages, Keys, NumNodes, NumErr, NumResp}
-export const installKey: Command<KeyRequest, SerfKeyReply> = {
+export const installKey: SerfCommand<KeyRequest, SerfKeyReply> = {
   name: 'install-key',
   request: keyRequest,
   response: readKeyReply,

@@ -1,6 +1,6 @@
-import type { Command } from '../command.ts'
+import type { SerfCommand } from '../command.ts'
 import { asFields, countField } from '../fields.ts'
-import { refusalReason } from '../refusal-reason.ts'
+import { parseRefusalReason } from '../refusal-reason.ts'
 
 export type JoinRequest = {
   /** `host` or `host:port`. */
@@ -11,12 +11,12 @@ export type JoinRequest = {
 
 // > {Existing: [str], Replay: bool}
 // < {Num: int32}            (how many of them answered; an error only when none did)
-export const join: Command<JoinRequest, number> = {
+export const join: SerfCommand<JoinRequest, number> = {
   name: 'join',
   request: ({ addrs, replay }) => ({ Existing: addrs, Replay: replay }),
   response: (body) => countField(asFields(body, 'body'), 'Num'),
   facts: (joined, errorText) => {
-    const reason = refusalReason(errorText)
+    const reason = parseRefusalReason(errorText)
     return { joined, ...(reason && { reason }) }
   },
   heals: true,

@@ -1,7 +1,7 @@
-import type { Command } from '../command.ts'
+import type { SerfCommand } from '../command.ts'
 
 // > no body                 (Serf answers, then ends)
-export const leave: Command<void, void> = {
+export const leave: SerfCommand<void, void> = {
   name: 'leave',
   slowMs: 15_000,
 }

@@ -1,4 +1,4 @@
-import type { Command } from '../command.ts'
+import type { SerfCommand } from '../command.ts'
 import { readMembers, type SerfMember } from '../member.ts'
 
 /** Go regular expressions, each for the whole value; what is left out matches everything. */
@@ -10,7 +10,7 @@ export type MembersFilteredRequest = {
 
 // > {Tags: {str: str}, Status: str, Name: str}
 // < {Members: [member]}, or the connection is closed when one is no regular expression
-export const membersFiltered: Command<MembersFilteredRequest, SerfMember[]> = {
+export const membersFiltered: SerfCommand<MembersFilteredRequest, SerfMember[]> = {
   name: 'members-filtered',
   request: ({ name, status, tags = {} }) => ({
     Tags: Object.fromEntries(Object.entries(tags).map(([tag, regex]) => [tag, whole(regex)])),

@@ -1,9 +1,9 @@
-import type { Command } from '../command.ts'
+import type { SerfCommand } from '../command.ts'
 import { readMembers, type SerfMember } from '../member.ts'
 
 // > no body
 // < {Members: [member]}
-export const members: Command<void, SerfMember[]> = {
+export const members: SerfCommand<void, SerfMember[]> = {
   name: 'members',
   response: readMembers,
 }

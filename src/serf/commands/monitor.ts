@@ -1,4 +1,4 @@
-import type { StreamCommand } from '../command.ts'
+import type { SerfStreamCommand } from '../command.ts'
 import { asFields, textField } from '../fields.ts'
 
 type Level = 'trace' | 'debug' | 'info' | 'warn' | 'err'
@@ -10,7 +10,7 @@ export type MonitorRequest = { logLevel: SerfLogLevel }
 
 // > {LogLevel: str}         (one monitor a connection)
 // < records {Log: str}      (first the last 512 lines, then as they come)
-export const monitor: StreamCommand<MonitorRequest, string> = {
+export const monitor: SerfStreamCommand<MonitorRequest, string> = {
   name: 'monitor',
   request: ({ logLevel }) => ({ LogLevel: logLevel }),
   record: (body) => textField(asFields(body, 'record'), 'Log'),

@@ -1,10 +1,10 @@
-import { type Payload, type StreamCommand, wireCount, wirePayload } from '../command.ts'
+import { checkUint, encodePayload, type SerfPayload, type SerfStreamCommand } from '../command.ts'
 import { SerfError } from '../errors.ts'
 import { asFields, bytesField, textField } from '../fields.ts'
 
 export type QueryRequest = {
   name: string
-  payload?: Payload
+  payload?: SerfPayload
   /** Exact names; none means all. */
   filterNodes?: readonly string[]
   /** Go regular expressions by tag, found anywhere in the value unless anchored. */
@@ -27,16 +27,16 @@ export type QueryRecord = {
 // > {FilterNodes: [str], FilterTags: {str: str}, RequestAck: bool, RelayFactor: uint8,
 //    Timeout: int64 nanoseconds, Name: str, Payload: bin}
 // < records {Type: ack | response | done, From: str, Payload: bin}, `done` at the deadline
-export const query: StreamCommand<QueryRequest, QueryRecord> = {
+export const query: SerfStreamCommand<QueryRequest, QueryRecord> = {
   name: 'query',
   request: ({ name, payload, ...rest }) => ({
     FilterNodes: rest.filterNodes ?? [],
     FilterTags: rest.filterTags ?? {},
     RequestAck: rest.requestAck ?? false,
-    RelayFactor: wireCount('query: relayFactor', rest.relayFactor ?? 0, 0xff),
-    Timeout: wireCount('query: timeoutMs', Math.round(rest.timeoutMs ?? 0), 3_600_000) * 1e6,
+    RelayFactor: checkUint('query: relayFactor', rest.relayFactor ?? 0, 0xff),
+    Timeout: checkUint('query: timeoutMs', Math.round(rest.timeoutMs ?? 0), 3_600_000) * 1e6,
     Name: name,
-    Payload: wirePayload(payload),
+    Payload: encodePayload(payload),
   }),
   record: (body) => {
     const fields = asFields(body, 'record')

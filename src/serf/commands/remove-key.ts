@@ -1,4 +1,4 @@
-import type { Command } from '../command.ts'
+import type { SerfCommand } from '../command.ts'
 import {
   KEY_SLOW_MS,
   type KeyRequest,
@@ -10,7 +10,7 @@ import {
 
 // > {Key: str}              (not the one in use)
 // < {Messages, Keys, NumNodes, NumErr, NumResp}
-export const removeKey: Command<KeyRequest, SerfKeyReply> = {
+export const removeKey: SerfCommand<KeyRequest, SerfKeyReply> = {
   name: 'remove-key',
   request: keyRequest,
   response: readKeyReply,

@@ -1,4 +1,4 @@
-import type { StreamCommand } from '../command.ts'
+import type { SerfStreamCommand } from '../command.ts'
 import { SerfError } from '../errors.ts'
 import {
   asFields,
@@ -44,7 +44,7 @@ export type SerfEvent = SerfMemberEvent | SerfUserEvent | SerfQueryEvent
 // < records {Event: member-*, Members: [member]}
 //         | {Event: user, LTime: uint64, Name: str, Payload: bin, Coalesce: bool}
 //         | {Event: query, ID: uint64, LTime: uint64, Name: str, Payload: bin}
-export const stream: StreamCommand<StreamRequest, SerfEvent> = {
+export const stream: SerfStreamCommand<StreamRequest, SerfEvent> = {
   name: 'stream',
   request: ({ types }) => ({ Type: types }),
   record: (body) => {

@@ -1,4 +1,4 @@
-import type { Command } from '../command.ts'
+import type { SerfCommand } from '../command.ts'
 
 export type TagsRequest = {
   set?: Readonly<Record<string, string>>
@@ -6,7 +6,7 @@ export type TagsRequest = {
 }
 
 // > {Tags: {str: str}, DeleteTags: [str]}      (a tag in both is set)
-export const tags: Command<TagsRequest, void> = {
+export const tags: SerfCommand<TagsRequest, void> = {
   name: 'tags',
   request: ({ set = {}, remove = [] }) => ({ Tags: set, DeleteTags: remove }),
   slowMs: 6_000,

@@ -1,4 +1,4 @@
-import type { Command } from '../command.ts'
+import type { SerfCommand } from '../command.ts'
 import {
   KEY_SLOW_MS,
   type KeyRequest,
@@ -10,7 +10,7 @@ import {
 
 // > {Key: str}              (must be installed; from now on it encrypts)
 // < {Messages, Keys, NumNodes, NumErr, NumResp}
-export const useKey: Command<KeyRequest, SerfKeyReply> = {
+export const useKey: SerfCommand<KeyRequest, SerfKeyReply> = {
   name: 'use-key',
   request: keyRequest,
   response: readKeyReply,

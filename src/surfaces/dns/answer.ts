@@ -1,6 +1,6 @@
 import { type Answer, AUTHORITATIVE_ANSWER, encode, TRUNCATED_RESPONSE } from 'dns-packet'
-import { type Found, lookUp, type Shown } from './look-up.ts'
-import { HEADER_BYTES, readQuestion, UDP_MAX } from './question.ts'
+import { type LookupContext, type LookupResult, lookUp } from './look-up.ts'
+import { HEADER_BYTES, MAX_UDP_BYTES, parseQuestion } from './question.ts'
 
 const [FORMERR, NOTIMP] = [1, 4] as const
 const QR = 0x8000
@@ -8,16 +8,16 @@ const OPCODE = 0x7800
 const RECURSION_DESIRED = 0x0100
 const TCP_MAX = 65_535
 
-export type Asked = Shown & { transport: 'udp' | 'tcp' }
+export type DnsRequestContext = LookupContext & { transport: 'udp' | 'tcp' }
 
 /**
  * The answer to a DNS packet; undefined when it is no question at all. Never throws, whatever the
  * packet holds: it may come from any child.
  */
-export const answerPacket = (packet: Buffer, asked: Asked): Buffer | undefined => {
+export const answerPacket = (packet: Buffer, asked: DnsRequestContext): Buffer | undefined => {
   if (packet.length < HEADER_BYTES || packet.readUInt16BE(2) & QR) return undefined
   if (packet.readUInt16BE(2) & OPCODE) return bare(packet, NOTIMP)
-  const read = readQuestion(packet)
+  const read = parseQuestion(packet)
   if (read === undefined) return bare(packet, FORMERR)
   const { question, bytes, hasOpt, udpMax } = read
   const limit = asked.transport === 'tcp' ? TCP_MAX : udpMax
@@ -27,7 +27,7 @@ export const answerPacket = (packet: Buffer, asked: Asked): Buffer | undefined =
 type Frame = { packet: Buffer; question: Buffer; limit: number; hasOpt: boolean }
 
 // What does not fit goes: first the addresses of targets, then all where TCP can be asked, else some.
-const fit = (found: Found, frame: Frame): Buffer => {
+const fit = (found: LookupResult, frame: Frame): Buffer => {
   const whole = write(found, frame)
   if (whole.length <= frame.limit) return whole
   const few = { ...found, glue: [] }
@@ -39,7 +39,7 @@ const fit = (found: Found, frame: Frame): Buffer => {
   return fit({ ...few, answers: few.answers.slice(0, Math.max(1, share)) }, frame)
 }
 
-const write = (found: Found, { packet, question, hasOpt }: Frame, more = 0): Buffer => {
+const write = (found: LookupResult, { packet, question, hasOpt }: Frame, more = 0): Buffer => {
   const flags = AUTHORITATIVE_ANSWER | found.rcode | more | asWished(packet)
   const additionals = hasOpt ? [...found.glue, OPT] : found.glue
   const { answers, authorities } = found
@@ -58,7 +58,7 @@ const write = (found: Found, { packet, question, hasOpt }: Frame, more = 0): Buf
 const OPT: Answer = {
   type: 'OPT',
   name: '.',
-  udpPayloadSize: UDP_MAX,
+  udpPayloadSize: MAX_UDP_BYTES,
   extendedRcode: 0,
   ednsVersion: 0,
   flags: 0,

@@ -3,15 +3,15 @@ import { once } from 'node:events'
 import { isIPv4 } from 'node:net'
 import { decode, encode, type Question, RECURSION_DESIRED } from 'dns-packet'
 
-export type Server = { host: string; port: number; timeoutMs: number }
+export type DnsServer = { host: string; port: number; timeoutMs: number }
 
-export type Wanted = Server & { name: string; type: 'A' | 'AAAA' }
+export type AddressQuery = DnsServer & { name: string; type: 'A' | 'AAAA' }
 
 /**
  * The addresses that a server tells for a name. Throws when it tells an error, says nothing in
  * time, or is not there.
  */
-export const askAddresses = async (wanted: Wanted): Promise<string[]> => {
+export const queryAddresses = async (wanted: AddressQuery): Promise<string[]> => {
   const { name, type } = wanted
   const message = await exchange(wanted, { name, type })
   const { answers = [], rcode } = decode(message) as ReturnType<typeof decode> & { rcode: string }
@@ -20,14 +20,14 @@ export const askAddresses = async (wanted: Wanted): Promise<string[]> => {
 }
 
 /** Whether a server answers, be it with an error. It is asked for what every resolver knows. */
-export const saysAnything = (server: Server): Promise<boolean> =>
+export const isResponsive = (server: DnsServer): Promise<boolean> =>
   exchange(server, { name: '.', type: 'NS' }).then(
     () => true,
     () => false,
   )
 
 const exchange = async (
-  { host, port, timeoutMs }: Server,
+  { host, port, timeoutMs }: DnsServer,
   question: Pick<Question, 'name' | 'type'>,
 ): Promise<Buffer> => {
   const socket = createSocket(isIPv4(host) ? 'udp4' : 'udp6')

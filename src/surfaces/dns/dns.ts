@@ -1,18 +1,18 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pause } from '../../lib/wait.ts'
-import { sayLeftOut } from '../left-out.ts'
+import { createOmittedNamesWarning } from '../left-out.ts'
 import {
-  isSameShown,
-  keepShown,
-  type Shown,
-  type Surface,
-  type SurfaceContext,
+  type CatalogOutput,
+  type CatalogView,
+  isSameView,
+  type OutputContext,
+  runOutputLoop,
 } from '../surface.ts'
 import { nameServices } from './names.ts'
-import type { OwnNode } from './own-names.ts'
-import { renderNames } from './render.ts'
-import { replaceNames } from './replace-names.ts'
+import type { LocalDnsNode } from './own-names.ts'
+import { renderDnsmasqHosts } from './render.ts'
+import { writeDnsmasqHosts } from './replace-names.ts'
 
 /**
  * The rest after a write, for each line that dnsmasq has to read. Measured: it reads 100 in 1 ms and
@@ -20,34 +20,34 @@ import { replaceNames } from './replace-names.ts'
  */
 const REST_MS = 0.2
 
-export type DnsOptions = {
+export type DnsOutputOptions = {
   /** The folder of this surface; dnsmasq reads `hosts/` in it. */
   folder: string
-  own?: OwnNode
+  own?: LocalDnsNode
   checkMs?: number
 }
 
 /** Names of the zone, in the hosts folder from which dnsmasq answers whether we live or not. */
-export const dns: Surface<DnsOptions> = {
+export const dnsOutput: CatalogOutput<DnsOutputOptions> = {
   name: 'dns',
-  run: async ({ folder, own, checkMs = 10_000, ...context }: SurfaceContext & DnsOptions) => {
+  run: async ({ folder, own, checkMs = 10_000, ...context }: OutputContext & DnsOutputOptions) => {
     const hosts = join(folder, 'hosts')
-    const warn = sayLeftOut('dns', context.log)
-    let shown: Shown | undefined
+    const warn = createOmittedNamesWarning('dns', context.log)
+    let shown: CatalogView | undefined
     let written: Map<string, string> | undefined
 
     const show = async (): Promise<void> => {
       const now = context.catalog.snapshot()
-      if (shown && isSameShown(now, shown)) return
+      if (shown && isSameView(now, shown)) return
       const names = nameServices(now.services)
-      const wanted = renderNames(names.services, now.ways, own)
+      const wanted = renderDnsmasqHosts(names.services, now.endpoints, own)
       written ??= await readNames(hosts)
       let lines = 0
       for (const file of inOrder(written, wanted)) {
         const text = wanted.get(file) ?? ''
         // Each write is read again by dnsmasq, so an equal one is spared.
         if (text === (written.get(file) ?? '')) continue
-        await replaceNames(folder, file, text)
+        await writeDnsmasqHosts(folder, file, text)
         written.set(file, text)
         lines += text.split('\n').length
       }
@@ -56,7 +56,7 @@ export const dns: Surface<DnsOptions> = {
       if (lines > 0) await pause(lines * REST_MS, context.signal)
     }
 
-    await keepShown(context, { name: 'dns', checkMs, show })
+    await runOutputLoop(context, { name: 'dns', checkMs, show })
   },
 }
 

@@ -1,6 +1,6 @@
 import { deferred } from '../../lib/deferred.ts'
 import type { Logger } from '../../lib/log.ts'
-import { pause, together } from '../../lib/wait.ts'
+import { alignedDelayMs, pause } from '../../lib/wait.ts'
 import type { ResolvConf } from './resolv-conf.ts'
 
 /** The name servers that a supervisor runs for the node. */
@@ -14,10 +14,10 @@ export type DnsServers = {
   /** Whether they answer for that name. */
   answer(name: string, timeoutMs: number): Promise<boolean>
   /** Why they could not listen; undefined when they could. Only asked while they are down. */
-  whyNoPort(): Promise<string | undefined>
+  findPortProblem(): Promise<string | undefined>
 }
 
-export type KeepDnsOptions = {
+export type DnsSupervisorOptions = {
   servers: DnsServers
   resolvConf: Pick<ResolvConf, 'whyNot' | 'note' | 'point' | 'back'>
   isWanted: boolean
@@ -44,7 +44,7 @@ const off = (why: string): string =>
   `DNS is off: ${why}; names of the cluster are in the hosts file only`
 
 /** Runs the node's name servers, and has resolv.conf name them for as long as they answer. */
-export const createDnsKeeper = (options: KeepDnsOptions) => {
+export const createDnsSupervisor = (options: DnsSupervisorOptions) => {
   const { servers, resolvConf, onProblem, log, signal } = options
   const opened = deferred()
   const answered = deferred()
@@ -74,7 +74,7 @@ export const createDnsKeeper = (options: KeepDnsOptions) => {
     const why = await resolvConf.whyNot()
     if (why !== undefined) return why
     await resolvConf.note()
-    return await servers.whyNoPort()
+    return await servers.findPortProblem()
   }
 
   /** Starts the servers if they can listen; true when they answer. */
@@ -135,7 +135,7 @@ export const createDnsKeeper = (options: KeepDnsOptions) => {
       // `open` and this one would be in each other's way.
       await opened.promise
       while (!signal.aborted) {
-        await pause(together(problem === undefined ? CHECK_MS : RETRY_MS), signal)
+        await pause(alignedDelayMs(problem === undefined ? CHECK_MS : RETRY_MS), signal)
         // While the node stops, its supervisor restores resolv.conf, whether this agent ends or hangs.
         if (!signal.aborted && !options.isStopping()) await look()
       }

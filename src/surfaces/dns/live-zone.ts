@@ -1,11 +1,11 @@
 import type { Catalog } from '../../catalog/catalog.ts'
 import { nameServices } from './names.ts'
-import type { OwnNode } from './own-names.ts'
-import { makeZone, type Zone } from './zone.ts'
+import type { LocalDnsNode } from './own-names.ts'
+import { buildZone, type Zone } from './zone.ts'
 
 export type LiveZoneOptions = {
   catalog: Pick<Catalog, 'snapshot'>
-  own: OwnNode
+  own: LocalDnsNode
   /** It knows no members at first, and must not deny what its predecessor has told. */
   isAgentRestart: boolean
 }
@@ -20,7 +20,7 @@ export const createLiveZone = ({ catalog, own, isAgentRestart }: LiveZoneOptions
     const { services, members, version } = catalog.snapshot()
     if (isAgentRestart && version === 0) return undefined
     if (made?.serial !== version) {
-      made = { zone: makeZone(nameServices(services), members, own), serial: version }
+      made = { zone: buildZone(nameServices(services), members, own), serial: version }
     }
     return made
   }

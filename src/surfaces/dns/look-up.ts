@@ -1,7 +1,7 @@
 import type { Answer } from 'dns-packet'
 import { ZONE } from '../../catalog/node-names.ts'
-import type { Question } from './question.ts'
-import type { Records, Zone } from './zone.ts'
+import type { DnsQuestion } from './question.ts'
+import type { Zone, ZoneRecords } from './zone.ts'
 
 /** Of SRV records: all alike, and not 0, with which HAProxy sends a server nothing. */
 const WEIGHT = 1
@@ -11,7 +11,7 @@ const TTL_S = 1
 
 const [NXDOMAIN, NOTIMP, REFUSED] = [3, 4, 5] as const
 
-export type Shown = {
+export type LookupContext = {
   zone: Zone
   /** Grows with each change of the zone. */
   serial: number
@@ -19,10 +19,18 @@ export type Shown = {
   random: () => number
 }
 
-export type Found = { rcode: number; answers: Answer[]; authorities: Answer[]; glue: Answer[] }
+export type LookupResult = {
+  rcode: number
+  answers: Answer[]
+  authorities: Answer[]
+  glue: Answer[]
+}
 
 /** What the zone has for a question: NXDOMAIN for no such name, no answers for none of the type. */
-export const lookUp = (question: Question, { zone, serial, random }: Shown): Found => {
+export const lookUp = (
+  question: DnsQuestion,
+  { zone, serial, random }: LookupContext,
+): LookupResult => {
   const name = question.name.toLowerCase()
   const isOurs = name === ZONE || name.endsWith(`.${ZONE}`)
   const isTransfer = question.type === 'AXFR' || question.type === 'IXFR'
@@ -37,7 +45,7 @@ export const lookUp = (question: Question, { zone, serial, random }: Shown): Fou
   return { rcode: 0, answers, authorities: [], glue: glueOf(answers, zone) }
 }
 
-const negative = (rcode: number, ...authorities: Answer[]): Found => ({
+const negative = (rcode: number, ...authorities: Answer[]): LookupResult => ({
   rcode,
   answers: [],
   authorities,
@@ -45,8 +53,8 @@ const negative = (rcode: number, ...authorities: Answer[]): Found => ({
 })
 
 const answersOf = (
-  { name, type }: Question,
-  { a, aaaa, srv, txt }: Records,
+  { name, type }: DnsQuestion,
+  { a, aaaa, srv, txt }: ZoneRecords,
   random: () => number,
 ): Answer[] => {
   const common = { name, ttl: TTL_S }

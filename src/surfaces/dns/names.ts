@@ -1,10 +1,10 @@
 import { isHostName } from '../../catalog/host-name.ts'
 import type { NodeInfo } from '../../catalog/node-info.ts'
-import { nodeName, nodeNames, ZONE } from '../../catalog/node-names.ts'
-import { byRole } from '../../catalog/oldest.ts'
+import { nodeDnsName, nodeDnsNames, ZONE } from '../../catalog/node-names.ts'
+import { groupByRole } from '../../catalog/oldest.ts'
 
 /** A node whose name is no DNS name. */
-export type LeftOut = { name: string; reason: 'not a DNS name' }
+export type OmittedDnsName = { name: string; reason: 'not a DNS name' }
 
 /** A service and the names that lead to it, all of them lower case and without the end dot. */
 export type NamedService = {
@@ -23,14 +23,14 @@ export type NamedService = {
  * The zone's names, each role's services oldest first, and the nodes' names that it cannot have. A
  * role that it cannot have is not in the hosts file either, which has the same rules and says so.
  */
-export type Names = { services: readonly NamedService[]; leftOut: readonly LeftOut[] }
+export type ZoneNames = { services: readonly NamedService[]; leftOut: readonly OmittedDnsName[] }
 
 /**
  * Names for services: `<role>.serf` is at all of a role. `oldest.<role>.serf` is at one, and so is
  * `leader.<role>.serf`, unless another one leads. `<node>.node.serf` is at the nodes of that name; where two have it, each is at its member name too.
  */
-export const nameServices = (services: readonly NodeInfo[]): Names => {
-  const nodes = nodeNames(services)
+export const nameServices = (services: readonly NodeInfo[]): ZoneNames => {
+  const nodes = nodeDnsNames(services)
   const ofNodes = new Set([...nodes.values()].flat())
   const taken = new Set<string>()
   const named = rolesByAge(services).flatMap(([role, list]) => {
@@ -54,13 +54,15 @@ export const nameServices = (services: readonly NodeInfo[]): Names => {
       }
     })
   })
-  const odd = services.filter(({ name }) => nodeName(name) === undefined).map(({ name }) => name)
-  const leftOut = [...new Set(odd)].map((name): LeftOut => ({ name, reason: 'not a DNS name' }))
+  const odd = services.filter(({ name }) => nodeDnsName(name) === undefined).map(({ name }) => name)
+  const leftOut = [...new Set(odd)].map(
+    (name): OmittedDnsName => ({ name, reason: 'not a DNS name' }),
+  )
   return { services: named, leftOut }
 }
 
 // Where two roles differ only in case, who came first keeps the name, as in the hosts file.
 const rolesByAge = (services: readonly NodeInfo[]): [string, readonly NodeInfo[]][] =>
-  [...byRole(services)].sort(
+  [...groupByRole(services)].sort(
     ([, [a]], [, [b]]) => Number(a?.timestamp ?? 0) - Number(b?.timestamp ?? 0),
   )

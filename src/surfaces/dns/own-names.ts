@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { nodeName } from '../../catalog/node-names.ts'
-import { readIfThere } from '../../lib/files.ts'
-import { replaceNames } from './replace-names.ts'
+import { nodeDnsName } from '../../catalog/node-names.ts'
+import { readFileIfExists } from '../../lib/files.ts'
+import { writeDnsmasqHosts } from './replace-names.ts'
 import { ZONE_ADDRESS } from './servers.ts'
 
 /** This node by its name, as its own programs know it. */
-export type OwnNode = {
+export type LocalDnsNode = {
   name: string
   address: string
   /** The member name, if `address` is the own container's: there each port has its own number. */
@@ -19,15 +19,15 @@ export type OwnNode = {
  * own: programs look for themselves before they serve. The other, which is returned, is known to the DNS
  * of this node only: on the host's network another server may listen at the same address.
  */
-export const writeOwnNames = async (
+export const writeLocalNames = async (
   folder: string,
-  { name, address }: OwnNode,
+  { name, address }: LocalDnsNode,
 ): Promise<string> => {
   await mkdir(join(folder, 'hosts'), { recursive: true, mode: 0o755 })
-  const before = await readIfThere(join(folder, 'hosts/self'))
+  const before = await readFileIfExists(join(folder, 'hosts/self'))
   const here = before?.split(/\s/)[1] ?? `${randomBytes(8).toString('hex')}.here.serf`
-  const own = nodeName(name)
+  const own = nodeDnsName(name)
   const text = `${ZONE_ADDRESS} ${here}\n${own === undefined ? '' : `${address} ${own}\n`}`
-  if (text !== before) await replaceNames(folder, 'self', text)
+  if (text !== before) await writeDnsmasqHosts(folder, 'self', text)
   return here
 }

@@ -2,24 +2,24 @@ import { decode } from 'dns-packet'
 
 export const HEADER_BYTES = 12
 /** The longest datagram that travels whole everywhere; dnsmasq takes no longer one either. */
-export const UDP_MAX = 1232
+export const MAX_UDP_BYTES = 1232
 
-export type Question = { name: string; type: string; class?: string | undefined }
+export type DnsQuestion = { name: string; type: string; class?: string | undefined }
 
 /** The only question of a packet, its bytes, and what its asker takes; undefined: malformed. */
-export const readQuestion = (packet: Buffer) => {
+export const parseQuestion = (packet: Buffer) => {
   const end = questionEnd(packet)
   if (end === undefined) return undefined
   try {
     const { questions, additionals = [] } = decode(packet)
-    const question: Question | undefined = questions?.[0]
+    const question: DnsQuestion | undefined = questions?.[0]
     if (question === undefined) return undefined
     const opt = additionals.find((each) => each.type === 'OPT')
     return {
       question,
       bytes: packet.subarray(HEADER_BYTES, end),
       hasOpt: opt !== undefined,
-      udpMax: Math.max(512, Math.min(UDP_MAX, opt?.udpPayloadSize ?? 0)),
+      udpMax: Math.max(512, Math.min(MAX_UDP_BYTES, opt?.udpPayloadSize ?? 0)),
     }
   } catch {
     // Whatever the library could not read is a malformed packet.

@@ -1,11 +1,11 @@
-import { isNodeName, nodeName, ZONE } from '../../catalog/node-names.ts'
-import { allOf, leaderName } from '../../ways/find-ways.ts'
-import type { Way } from '../../ways/way.ts'
-import { hasWay } from '../surface.ts'
+import { isNodeDnsName, nodeDnsName, ZONE } from '../../catalog/node-names.ts'
+import { allMembersName, leaderName } from '../../ways/find-ways.ts'
+import type { Endpoint } from '../../ways/way.ts'
+import { hasEndpoint } from '../surface.ts'
 import type { NamedService } from './names.ts'
-import type { OwnNode } from './own-names.ts'
+import type { LocalDnsNode } from './own-names.ts'
 
-const [ALL, LEADER] = [allOf(''), leaderName('')]
+const [ALL, LEADER] = [allMembersName(''), leaderName('')]
 
 /** How many files share the services: of a thousand, each has some sixteen. */
 const FILES = 64
@@ -18,12 +18,12 @@ const FILES = 64
  * All services of one address are in one file: of a name that two files have at one address, dnsmasq
  * keeps only the first, and loses it with that file though the other has it still.
  */
-export const renderNames = (
+export const renderDnsmasqHosts = (
   services: readonly NamedService[],
   /** Where names lead; absent: each to the address of its service. One that is not in it leads nowhere yet. */
-  ways?: ReadonlyMap<string, Way>,
+  endpoints?: ReadonlyMap<string, Endpoint>,
   /** Its own name is elsewhere. */
-  own?: OwnNode,
+  own?: LocalDnsNode,
 ): Map<string, string> => {
   const files = new Map<string, string>()
   const add = (address: string, names: readonly string[]): void => {
@@ -33,16 +33,16 @@ export const renderNames = (
   }
   const ofNodes = new Set(services.flatMap(({ node }) => node))
   const moved = new Map(
-    [...(ways?.values() ?? [])].flatMap((way) =>
-      isNodeName(way.name)
+    [...(endpoints?.values() ?? [])].flatMap((way) =>
+      isNodeDnsName(way.name)
         ? nodeOfWay(way)
         : namesOfWay(way).filter(([name]) => !ofNodes.has(name)),
     ),
   )
-  const led = { services: [], ...(ways && { ways }) }
+  const led = { services: [], ...(endpoints && { endpoints }) }
   for (const { service, node, names } of services) {
-    const shown = hasWay(led, service.role) ? names : node
-    const ownName = own && service.id === own.id ? nodeName(own.name) : undefined
+    const shown = hasEndpoint(led, service.role) ? names : node
+    const ownName = own && service.id === own.id ? nodeDnsName(own.name) : undefined
     add(
       service.service_ip,
       shown.filter((name) => !moved.has(name) && name !== ownName),
@@ -52,14 +52,15 @@ export const renderNames = (
   return files
 }
 
-const nodeOfWay = ({ name, ip, isWhole }: Way): [string, string][] => (isWhole ? [] : [[name, ip]])
+const nodeOfWay = ({ name, ip, isWhole }: Endpoint): [string, string][] =>
+  isWhole ? [] : [[name, ip]]
 
 /**
  * `all.web.serf` is where the hosts file has `all.web`, and `leader.web.serf` is at the member that leads. Some port
  * of a role may not be at the address of its service, where perhaps another service is: then `web.serf` and
  * `oldest.web.serf` lead as the hosts file does.
  */
-const namesOfWay = ({ name, ip, isWhole }: Way): [string, string][] => {
+const namesOfWay = ({ name, ip, isWhole }: Endpoint): [string, string][] => {
   const full = `${name.toLowerCase()}.${ZONE}`
   if (name.startsWith(LEADER)) return [[full, ip]]
   const ofOldest: [string, string][] = [

@@ -6,7 +6,7 @@ import { join } from 'node:path'
  * it under its first name too. Nothing is flushed to the disk, since the folder does not outlive the
  * container's run.
  */
-export const replaceNames = async (
+export const writeDnsmasqHosts = async (
   folder: string,
   file: string,
   text: string,

@@ -1,11 +1,17 @@
 import { access, constants, open, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readIfThere } from '../../lib/files.ts'
-import { inTurn } from '../../lib/in-turn.ts'
-import { createUntouched } from '../../lib/untouched.ts'
-import { SurfaceError } from '../surface.ts'
+import { readFileIfExists } from '../../lib/files.ts'
+import { createSerialQueue } from '../../lib/in-turn.ts'
+import { createFileChangeGuard } from '../../lib/untouched.ts'
+import { OutputError } from '../surface.ts'
 import { writeInPlace } from '../write-in-place.ts'
-import { isOurs, originalText, ourText, upstreamOf, upstreamText } from './resolv-text.ts'
+import {
+  isManaged,
+  recoverOriginal,
+  renderManaged,
+  renderUpstream,
+  upstreamServers,
+} from './resolv-text.ts'
 
 /** Far more than any resolv.conf. */
 const BYTES_MAX = 64 * 1024
@@ -20,31 +26,31 @@ export type ResolvConfOptions = {
   /** All addresses of ours: asked for something else, they would ask themselves. */
   own: readonly string[]
   /** Servers to ask in place of those in the file. */
-  given?: readonly string[]
+  overrides?: readonly string[]
 }
 
 /** The node's resolv.conf, led to our DNS and back. */
 export const createResolvConf = (options: ResolvConfOptions) => {
-  const { path, folder, address, own, given = [] } = options
+  const { path, folder, address, own, overrides = [] } = options
   const kept = join(folder, 'resolv.conf')
   const upstream = join(folder, 'upstream')
   let wasEmpty = false
   let last: ReadonlySet<string> = new Set()
   // Each file is written beside its place first, and two writers would share that.
-  const takeTurn = inTurn()
+  const takeTurn = createSerialQueue()
 
   const serversIn = (original: string): string[] =>
-    given.length > 0 ? [...given] : upstreamOf(original, own)
+    overrides.length > 0 ? [...overrides] : upstreamServers(original, own)
 
   const keep = (original: string): Promise<void> =>
     takeTurn(async () => {
-      await replace(upstream, upstreamText(serversIn(original), last))
+      await replace(upstream, renderUpstream(serversIn(original), last))
       await replace(kept, original)
     })
   const servers = async (): Promise<string[]> =>
-    serversIn((await readIfThere(kept, 'latin1')) ?? '')
+    serversIn((await readFileIfExists(kept, 'latin1')) ?? '')
 
-  const untouched = createUntouched([path, kept])
+  const untouched = createFileChangeGuard([path, kept])
 
   /** Whether it led to us already. */
   const point = async (): Promise<boolean> => {
@@ -54,10 +60,10 @@ export const createResolvConf = (options: ResolvConfOptions) => {
     const wait = isEmpty && !wasEmpty
     wasEmpty = isEmpty
     if (wait) return false
-    if (!isOurs(text) && !isEmpty) await keep(text)
-    const original = await readIfThere(kept, 'latin1')
+    if (!isManaged(text) && !isEmpty) await keep(text)
+    const original = await readFileIfExists(kept, 'latin1')
     if (original === undefined) return false
-    const wanted = ourText(original, address)
+    const wanted = renderManaged(original, address)
     if (text === wanted) return true
     await writeInPlace(path, (now) => (now === text ? wanted : now))
     return false
@@ -73,9 +79,9 @@ export const createResolvConf = (options: ResolvConfOptions) => {
     /** Notes what Docker made of it, so that dnsmasq knows whom to ask. */
     note: async (): Promise<void> => {
       const text = await readSome(path)
-      if (!isOurs(text)) await keep(text)
+      if (!isManaged(text)) await keep(text)
       // A node that was killed led it here: a container whose network we share has it still.
-      else if ((await readIfThere(kept)) === undefined) await keep(originalText(text))
+      else if ((await readFileIfExists(kept)) === undefined) await keep(recoverOriginal(text))
     },
     /** The servers that dnsmasq asks for all else, in the order of resolv.conf. */
     upstream: servers,
@@ -83,17 +89,17 @@ export const createResolvConf = (options: ResolvConfOptions) => {
     askLast: (some: readonly string[]): Promise<void> =>
       takeTurn(async () => {
         last = new Set(some)
-        const wanted = upstreamText(await servers(), last)
-        const text = await readIfThere(upstream)
+        const wanted = renderUpstream(await servers(), last)
+        const text = await readFileIfExists(upstream)
         if (text !== undefined && text !== wanted) await replace(upstream, wanted)
       }),
     /** Leads to our DNS, whoever has written the file since. */
     point: (): Promise<void> => untouched.unless(point, { isNew: false }),
     /** Makes it again what it was before. */
     back: async (): Promise<void> => {
-      const original = await readIfThere(kept, 'latin1')
+      const original = await readFileIfExists(kept, 'latin1')
       if (original === undefined) return
-      await writeInPlace(path, (text) => (isOurs(text) ? original : text))
+      await writeInPlace(path, (text) => (isManaged(text) ? original : text))
     },
   }
 }
@@ -110,7 +116,7 @@ const readSome = async (path: string): Promise<string> => {
     await file.close()
   }
   const message = `read ${path}: more than ${BYTES_MAX} bytes`
-  throw new SurfaceError('not-written', message, { retryable: true })
+  throw new OutputError('not-written', message, { retryable: true })
 }
 
 // dnsmasq follows `upstream` and must never see half of it.

@@ -3,20 +3,20 @@ import { isIP } from 'node:net'
 const MARK = '# kept by serfnode'
 
 /** Whether a resolv.conf is one of ours. */
-export const isOurs = (text: string): boolean => text.startsWith(MARK)
+export const isManaged = (text: string): boolean => text.startsWith(MARK)
 
 /**
  * The resolv.conf that leads to our DNS: search domains and options as they were, and only one
  * server. A second one would be asked for our names too: musl asks all and believes the first.
  */
-export const ourText = (original: string, address: string): string => {
+export const renderManaged = (original: string, address: string): string => {
   const rest = original.split('\n').filter((line) => !SERVER.test(line))
   const before = serversOf(original).join(' ') || 'none'
   return [`${MARK}; servers before: ${before}`, `nameserver ${address}`, ...rest].join('\n')
 }
 
 /** What `ours` was made of, as far as it tells: its own servers are noted in its first line. */
-export const originalText = (ours: string): string => {
+export const recoverOriginal = (ours: string): string => {
   const [mark = '', ...rest] = ours.split('\n')
   const servers = (mark.split('servers before: ')[1] ?? '').split(' ').filter(isServer)
   return [
@@ -26,11 +26,11 @@ export const originalText = (ours: string): string => {
 }
 
 /** The servers to ask for all else; `own` are addresses of ours. */
-export const upstreamOf = (original: string, own: readonly string[]): string[] =>
+export const upstreamServers = (original: string, own: readonly string[]): string[] =>
   serversOf(original).filter((server) => server !== '0.0.0.0' && !own.includes(server))
 
 /** A resolv.conf of `servers`, with those in `last` behind the others. */
-export const upstreamText = (servers: readonly string[], last: ReadonlySet<string>): string =>
+export const renderUpstream = (servers: readonly string[], last: ReadonlySet<string>): string =>
   [...servers.filter((one) => !last.has(one)), ...servers.filter((one) => last.has(one))]
     .map((server) => `nameserver ${server}\n`)
     .join('')

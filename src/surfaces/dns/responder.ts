@@ -2,13 +2,13 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
 import { untilAborted } from '../../lib/wait.ts'
-import { type Asked, answerPacket } from './answer.ts'
+import { answerPacket, type DnsRequestContext } from './answer.ts'
 
 export type ResponderOptions = {
   host: string
   port: number
   /** The zone as it is at this moment; while it is undefined nothing is answered. */
-  zone: () => Pick<Asked, 'zone' | 'serial'> | undefined
+  zone: () => Pick<DnsRequestContext, 'zone' | 'serial'> | undefined
   /** A connection that is silent for so long is closed. */
   idleMs?: number
   signal: AbortSignal
@@ -27,7 +27,10 @@ const WAITING_MAX = 256 * 1024
  */
 export const runResponder = async (options: ResponderOptions): Promise<void> => {
   const { host, port, zone, idleMs = IDLE_MS, signal } = options
-  const answer = (packet: Buffer, transport: Asked['transport']): Buffer | undefined => {
+  const answer = (
+    packet: Buffer,
+    transport: DnsRequestContext['transport'],
+  ): Buffer | undefined => {
     const shown = packet.length > QUESTION_MAX ? undefined : zone()
     return shown && answerPacket(packet, { ...shown, transport, random: Math.random })
   }

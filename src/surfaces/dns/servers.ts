@@ -1,22 +1,22 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { askAddresses, saysAnything } from './ask.ts'
+import { isResponsive, queryAddresses } from './ask.ts'
 
 /** Where the children ask, where dnsmasq asks for the rest of the zone, where the agent answers. */
 export const DNS_ADDRESS = '127.0.0.1'
 export const ZONE_ADDRESS = '127.0.0.2'
 export const AGENT_ADDRESS = '127.0.0.3'
-export const OWN_ADDRESSES = [DNS_ADDRESS, ZONE_ADDRESS, AGENT_ADDRESS]
+export const LOCAL_DNS_ADDRESSES = [DNS_ADDRESS, ZONE_ADDRESS, AGENT_ADDRESS]
 export const DNS_PORT = 53
 
 /**
  * Whether this node's own dnsmasq answers. Only that one knows `name`, and answers at once that it has
  * no AAAA.
  */
-export const dnsAnswers = async (name: string, timeoutMs: number): Promise<boolean> => {
+export const probeDnsmasq = async (name: string, timeoutMs: number): Promise<boolean> => {
   const ask = (type: 'A' | 'AAAA') =>
-    askAddresses({ host: DNS_ADDRESS, port: DNS_PORT, name, type, timeoutMs })
+    queryAddresses({ host: DNS_ADDRESS, port: DNS_PORT, name, type, timeoutMs })
   try {
     const [v4, v6] = await Promise.all([ask('A'), ask('AAAA')])
     return v4.includes(ZONE_ADDRESS) && v6.length === 0
@@ -27,11 +27,11 @@ export const dnsAnswers = async (name: string, timeoutMs: number): Promise<boole
 }
 
 /** Whether one of the container's former servers answers. A far one may take its time. */
-export const serverAnswers = (host: string): Promise<boolean> =>
-  saysAnything({ host, port: DNS_PORT, timeoutMs: 750 })
+export const probeUpstream = (host: string): Promise<boolean> =>
+  isResponsive({ host, port: DNS_PORT, timeoutMs: 750 })
 
 /** Why the port cannot be opened; undefined when it can. Only asked while our dnsmasq is down. */
-export const whyNoPort = async (): Promise<string | undefined> => {
+export const findPortProblem = async (): Promise<string | undefined> => {
   const udp = createSocket('udp4')
   const tcp = createServer()
   try {

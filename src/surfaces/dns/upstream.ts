@@ -2,7 +2,7 @@ import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/wait.ts'
 import type { ResolvConf } from './resolv-conf.ts'
 
-export type UpstreamOptions = {
+export type UpstreamMonitorOptions = {
   resolvConf: Pick<ResolvConf, 'upstream' | 'askLast'>
   /** Whether a server says anything at all. */
   answers(server: string): Promise<boolean>
@@ -19,7 +19,7 @@ const TRIES = 2
  * the resolver of a child asks again, which takes seconds. It could ask all at once, but then the
  * quickest is believed: the one that fails, or that does not know the names of a private network.
  */
-export const createUpstream = (options: UpstreamOptions) => {
+export const createUpstreamMonitor = (options: UpstreamMonitorOptions) => {
   const { resolvConf, answers, log, signal, lookMs = 5_000 } = options
   let said = ''
 

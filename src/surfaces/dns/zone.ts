@@ -1,16 +1,16 @@
 import { isIPv6 } from 'node:net'
 import type { Member } from '../../catalog/member.ts'
-import { nodeName, ZONE } from '../../catalog/node-names.ts'
-import type { NamedService, Names } from './names.ts'
-import type { OwnNode } from './own-names.ts'
+import { nodeDnsName, ZONE } from '../../catalog/node-names.ts'
+import type { NamedService, ZoneNames } from './names.ts'
+import type { LocalDnsNode } from './own-names.ts'
 
 export type SrvRecord = { port: number; target: string }
 
 /** What is at one name; a name above others exists with nothing of its own. */
-export type Records = { a: string[]; aaaa: string[]; srv: SrvRecord[]; txt: string[][] }
+export type ZoneRecords = { a: string[]; aaaa: string[]; srv: SrvRecord[]; txt: string[][] }
 
 /** Every name that exists, lower case and without the end dot. */
-export type Zone = ReadonlyMap<string, Records>
+export type Zone = ReadonlyMap<string, ZoneRecords>
 
 /** A member's tags are at the names of its node. */
 export type TaggedMember = Pick<Member, 'id' | 'tags'>
@@ -19,15 +19,15 @@ export type TaggedMember = Pick<Member, 'id' | 'tags'>
  * All records of the zone: addresses, SRV at `_<port>._tcp.<role>.serf`, TXT of tags. The `own` node is
  * there by its name before it serves.
  */
-export const makeZone = (
-  { services }: Names,
+export const buildZone = (
+  { services }: ZoneNames,
   members: readonly TaggedMember[],
-  own?: OwnNode,
+  own?: LocalDnsNode,
 ): Zone => {
-  const zone = new Map<string, Records>()
+  const zone = new Map<string, ZoneRecords>()
   at(zone, ZONE)
   const tags = new Map(members.map((member) => [member.id, member.tags]))
-  const ownName = own && nodeName(own.name)
+  const ownName = own && nodeDnsName(own.name)
   for (const named of services) {
     const isOwn = named.service.id === own?.id
     const names = isOwn ? named.names.filter((name) => name !== ownName) : named.names
@@ -40,17 +40,17 @@ export const makeZone = (
   return zone
 }
 
-const at = (zone: Map<string, Records>, name: string): Records => {
+const at = (zone: Map<string, ZoneRecords>, name: string): ZoneRecords => {
   const found = zone.get(name)
   if (found) return found
-  const made: Records = { a: [], aaaa: [], srv: [], txt: [] }
+  const made: ZoneRecords = { a: [], aaaa: [], srv: [], txt: [] }
   zone.set(name, made)
   const dot = name.indexOf('.')
   if (dot > 0) at(zone, name.slice(dot + 1))
   return made
 }
 
-const addAddress = (zone: Map<string, Records>, names: readonly string[], ip: string): void => {
+const addAddress = (zone: Map<string, ZoneRecords>, names: readonly string[], ip: string): void => {
   const type = isIPv6(ip) ? 'aaaa' : 'a'
   for (const name of names) {
     const list = at(zone, name)[type]
@@ -60,7 +60,7 @@ const addAddress = (zone: Map<string, Records>, names: readonly string[], ip: st
 }
 
 const addPorts = (
-  zone: Map<string, Records>,
+  zone: Map<string, ZoneRecords>,
   { service, role, own }: NamedService,
   isOwn: boolean,
 ): void => {

@@ -2,14 +2,14 @@ import { join } from 'node:path'
 import type { NodeInfo } from '../../catalog/node-info.ts'
 import { describeError } from '../../lib/errors.ts'
 import { replaceFile } from '../../lib/files.ts'
-import { createUntouched } from '../../lib/untouched.ts'
-import { keepShown, type Surface, SurfaceError } from '../surface.ts'
+import { createFileChangeGuard } from '../../lib/untouched.ts'
+import { type CatalogOutput, OutputError, runOutputLoop } from '../surface.ts'
 import { renderById, renderByRole } from './render.ts'
-import { sameText } from './same-text.ts'
+import { hasContent } from './same-text.ts'
 
 const NAMES = ['serfnodes_by_id.json', 'serfnodes_by_role.json'] as const
 
-export type FilesOptions = {
+export type FilesOutputOptions = {
   /** Folders that get both files: the node's root and the folder shared with the children. */
   folders?: readonly string[]
   /** How often the files are looked at for what others did to them. */
@@ -17,13 +17,13 @@ export type FilesOptions = {
 }
 
 /** The services of the cluster as two JSON files. */
-export const files: Surface<FilesOptions> = {
+export const filesOutput: CatalogOutput<FilesOutputOptions> = {
   name: 'files',
   run: async ({ folders = ['/', '/serfnode'], checkMs = 1_000, ...context }) => {
     let shown: readonly NodeInfo[] | undefined
     let texts: [string, Buffer][] = []
 
-    const untouched = createUntouched(
+    const untouched = createFileChangeGuard(
       folders.flatMap((folder) => NAMES.map((name) => join(folder, name))),
     )
     const show = (): Promise<void> =>
@@ -46,7 +46,7 @@ export const files: Surface<FilesOptions> = {
         for (const [name, text] of texts) {
           // One folder that cannot be written must not keep the others back.
           const path = join(folder, name)
-          if (await sameText(path, text)) continue
+          if (await hasContent(path, text)) continue
           isRight = false
           await replaceFile(path, text).catch((error) => {
             problems.push(`write ${path}: ${describeError(error)}`)
@@ -54,11 +54,11 @@ export const files: Surface<FilesOptions> = {
         }
       }
       if (problems.length > 0) {
-        throw new SurfaceError('not-written', problems.join('; '), { retryable: true })
+        throw new OutputError('not-written', problems.join('; '), { retryable: true })
       }
       return isRight
     }
 
-    await keepShown(context, { name: 'files', checkMs, show })
+    await runOutputLoop(context, { name: 'files', checkMs, show })
   },
 }

@@ -1,6 +1,6 @@
 import type { NodeInfo } from '../../catalog/node-info.ts'
-import { byRole } from '../../catalog/oldest.ts'
-import { onceEach } from '../../lib/once-each.ts'
+import { groupByRole } from '../../catalog/oldest.ts'
+import { memoizeFrozen } from '../../lib/once-each.ts'
 
 /** The text of `serfnodes_by_id.json`: member name to node info. */
 export const renderById = (services: readonly NodeInfo[]): string =>
@@ -10,7 +10,7 @@ export const renderById = (services: readonly NodeInfo[]): string =>
 export const renderByRole = (services: readonly NodeInfo[]): string =>
   json(
     sorted(
-      [...byRole(services)].map(([role, list]) => [
+      [...groupByRole(services)].map(([role, list]) => [
         role,
         `[\n    ${list.map(inList).join(',\n    ')}\n  ]`,
       ]),
@@ -38,7 +38,7 @@ const inOrder = (service: NodeInfo): NodeInfo => ({
 })
 
 const indented = (by: string) =>
-  onceEach((service: NodeInfo) =>
+  memoizeFrozen((service: NodeInfo) =>
     JSON.stringify(inOrder(service), null, 2).replaceAll('\n', `\n${by}`),
   )
 const [inObject, inList] = [indented('  '), indented('    ')]

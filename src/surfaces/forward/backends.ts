@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto'
 import { joinHostPort } from '../../lib/host-port.ts'
-import type { Forwarded, Target } from '../../ways/way.ts'
+import type { Backend, ProxyRoute } from '../../ways/way.ts'
 
 /** What the forwarder of a node does. */
-export type Forwarding = {
+export type ProxySpec = {
   /** Where the kernel hands over what children send to `FORWARD_NET`. */
   port: number
   /** Where what is sent to an address goes on to. */
-  ways: readonly Forwarded[]
+  endpoints: readonly ProxyRoute[]
   /** An address of this node at which other containers reach `port`, too. */
-  alsoAt?: string
+  serviceAddress?: string
   /** Ports of this node for forwarders of other nodes, which nobody else can reach there. */
   served?: {
     /** All addresses, by IPv4 alone or with IPv6. */
@@ -22,11 +22,11 @@ export type Forwarding = {
   /** The certificate of the cluster with its key; absent: no other forwarder is reached, or reaches this one. */
   certificate?: string
   /** Forwarders that do not answer, as `address:port`; they get no connections that others can take. */
-  silent?: ReadonlySet<string>
+  unreachable?: ReadonlySet<string>
 }
 
 /** Where connections of one kind go. Its servers change while the forwarder runs, the rest does not. */
-export type Backend = {
+export type HaproxyBackend = {
   name: string
   /** It gets the connections to this address, and port; absent: those from other hosts. */
   to?: { ip: string; port?: number }
@@ -37,25 +37,34 @@ export type Backend = {
 }
 
 /** Ends the name by which a forwarder asks another one for a port. */
-export const SERVED = '.port.serfnode'
+export const SNI_SUFFIX = '.port.serfnode'
 
 /** Between forwarders: both sides show the certificate of the cluster. */
-export const tlsOf = (certificate: string): string =>
+export const tlsOptions = (certificate: string): string =>
   `ssl crt ${certificate} ca-file ${certificate} verify required`
 
 /** A backend for each name, and before it one for each port that has targets of its own. */
-export const nameBackends = ({ ways, certificate, silent, served }: Forwarding): Backend[] =>
-  ways.flatMap(({ own, targets, ports, service }) => [
+export const toHaproxyBackends = ({
+  endpoints,
+  certificate,
+  unreachable,
+  served,
+}: ProxySpec): HaproxyBackend[] =>
+  endpoints.flatMap(({ virtualAddress, backends, ports, service }) => [
     ...[...ports].map(([port, moved]) => ({
-      name: `${own}_${port}`,
-      to: { ip: own, port },
-      servers: serversOf(audible(moved, silent), certificate),
+      name: `${virtualAddress}_${port}`,
+      to: { ip: virtualAddress, port },
+      servers: serversOf(audible(moved, unreachable), certificate),
     })),
     {
-      name: own,
-      to: { ip: own },
+      name: virtualAddress,
+      to: { ip: virtualAddress },
       ...(service && { waits: served ? ('far' as const) : ('near' as const) }),
-      servers: serversOf(audible(targets, silent), certificate, service ? `-${service.id}` : ''),
+      servers: serversOf(
+        audible(backends, unreachable),
+        certificate,
+        service ? `-${service.id}` : '',
+      ),
     },
     ...(service && served
       ? [
@@ -69,26 +78,27 @@ export const nameBackends = ({ ways, certificate, silent, served }: Forwarding):
   ])
 
 const audible = (
-  targets: readonly Target[],
-  silent: ReadonlySet<string> = new Set(),
-): readonly Target[] => {
-  const found = targets.filter(({ ip, port = 0 }) => !silent.has(joinHostPort(ip, port)))
-  return found.length > 0 ? found : targets
+  backends: readonly Backend[],
+  unreachable: ReadonlySet<string> = new Set(),
+): readonly Backend[] => {
+  const found = backends.filter(({ ip, port = 0 }) => !unreachable.has(joinHostPort(ip, port)))
+  return found.length > 0 ? found : backends
 }
 
 const MOST_WEIGHT = 256
 
 const serversOf = (
-  targets: readonly Target[],
+  backends: readonly Backend[],
   certificate: string | undefined,
   service = '',
 ): ReadonlyMap<string, string> =>
   new Map(
-    targets.flatMap(({ ip, port, isForwarder, weight = 1 }): [string, string][] => {
+    backends.flatMap(({ ip, port, isRemoteProxy, weight = 1 }): [string, string][] => {
       const host = ip.includes(':') ? `[${ip}]` : ip
       const place = port === undefined ? host : `${host}:${port}`
-      if (!isForwarder) return [named(place)]
-      const tls = certificate && `${tlsOf(certificate)} sni dst_port,concat(${service}${SERVED})`
+      if (!isRemoteProxy) return [named(place)]
+      const tls =
+        certificate && `${tlsOptions(certificate)} sni dst_port,concat(${service}${SNI_SUFFIX})`
       const share = weight > 1 ? ` weight ${Math.min(weight, MOST_WEIGHT)}` : ''
       return tls ? [named(`${place} ${tls}${share}`)] : []
     }),

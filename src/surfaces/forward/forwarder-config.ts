@@ -1,4 +1,10 @@
-import { type Backend, type Forwarding, nameBackends, SERVED, tlsOf } from './backends.ts'
+import {
+  type HaproxyBackend,
+  type ProxySpec,
+  SNI_SUFFIX,
+  tlsOptions,
+  toHaproxyBackends,
+} from './backends.ts'
 
 // A connection that says nothing for days is a right one: the ends decide, as without a forwarder. One whose
 // other end is gone is found by the kernel.
@@ -19,18 +25,20 @@ const HEAD = `defaults
 `
 
 /** The configuration of HAProxy: what can only be changed by a reload, and the names, which come after it. */
-export type ForwarderConfig = { fixed: string; names: string; backends: readonly Backend[] }
+export type HaproxyConfig = { fixed: string; names: string; backends: readonly HaproxyBackend[] }
 
 /**
  * A connection that meets a dead member waits for a second and goes to the next one. `control` is the path
  * of HAProxy's own socket.
  */
-export const forwarderConfig = (forwarding: Forwarding, control: string): ForwarderConfig => {
-  const backends = nameBackends(forwarding)
+export const renderHaproxyConfig = (forwarding: ProxySpec, control: string): HaproxyConfig => {
+  const backends = toHaproxyBackends(forwarding)
   const names = [
     'frontend names',
     `  bind 127.0.0.1:${forwarding.port}`,
-    ...(forwarding.alsoAt ? [`  bind ${forwarding.alsoAt}:${forwarding.port}`] : []),
+    ...(forwarding.serviceAddress
+      ? [`  bind ${forwarding.serviceAddress}:${forwarding.port}`]
+      : []),
     ...backends.flatMap(({ name, to }) => {
       if (!to) return []
       const port = to.port === undefined ? '' : ` { dst_port ${to.port} }`
@@ -58,7 +66,7 @@ const lines = (all: readonly string[]): string => all.map((line) => `${line}\n`)
 /** Ten seconds in all. */
 const PATIENCE = { near: ['  timeout connect 250ms', '  retries 40'], far: ['  retries 10'] }
 
-const backendLines = ({ name, servers, waits }: Backend): string[] => [
+const backendLines = ({ name, servers, waits }: HaproxyBackend): string[] => [
   `backend ${name}`,
   ...(waits ? PATIENCE[waits] : []),
   ...[...servers].map(([id, server]) => `  server ${id} ${server}`),
@@ -70,15 +78,15 @@ const FOR_SERVICES = [
   '  use_backend here-%[ssl_fc_sni,field(2,-.)]',
 ]
 
-const servedLines = ({ served, certificate, alsoAt }: Forwarding): string[] => {
-  if (!served || !certificate || (served.ports.length === 0 && !alsoAt)) return []
+const servedLines = ({ served, certificate, serviceAddress }: ProxySpec): string[] => {
+  if (!served || !certificate || (served.ports.length === 0 && !serviceAddress)) return []
   const { host, port, address, ports } = served
   const place = host.includes(':') ? `${host}:${port} v4v6` : `${host}:${port}`
   return [
     'frontend hosts',
-    `  bind ${place} ${tlsOf(certificate)} ssl-min-ver TLSv1.3`,
-    ...ports.map((one) => `  use_backend own_${one} if { ssl_fc_sni ${one}${SERVED} }`),
-    ...(alsoAt ? FOR_SERVICES : []),
+    `  bind ${place} ${tlsOptions(certificate)} ssl-min-ver TLSv1.3`,
+    ...ports.map((one) => `  use_backend own_${one} if { ssl_fc_sni ${one}${SNI_SUFFIX} }`),
+    ...(serviceAddress ? FOR_SERVICES : []),
     ...ports.flatMap((one) => [`backend own_${one}`, `  server s ${address}:${one}`]),
   ]
 }

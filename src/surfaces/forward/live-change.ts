@@ -1,17 +1,17 @@
 import { joinHostPort } from '../../lib/host-port.ts'
-import type { Backend } from './backends.ts'
+import type { HaproxyBackend } from './backends.ts'
 
 /** `isOn`: it gets connections; `place`: its `address:port`, with port 0 where each port is itself. */
 export type RunningServer = { isOn: boolean; place: string }
 
 /** Servers of the running forwarder by backend. */
-export type Running = ReadonlyMap<string, ReadonlyMap<string, RunningServer>>
+export type RunningBackends = ReadonlyMap<string, ReadonlyMap<string, RunningServer>>
 
 /** The field of a server's port. */
 const PORT = 18
 
 /** Reads what HAProxy answers to `show servers state`; backends without servers are not in it. */
-export const readRunning = (answer: string): Running => {
+export const parseServerState = (answer: string): RunningBackends => {
   const running = new Map<string, Map<string, RunningServer>>()
   for (const line of answer.split('\n')) {
     const fields = line.split(' ')
@@ -25,7 +25,7 @@ export const readRunning = (answer: string): Running => {
 }
 
 /** Reads the process ids in what HAProxy's master answers to `show proc`: the present worker, then old ones. */
-export const readWorkers = (answer: string): string[] =>
+export const parseWorkerPids = (answer: string): string[] =>
   answer.split('\n').flatMap((line) => /^(\d+)\s+worker\b/.exec(line)?.[1] ?? [])
 
 /** The servers in what HAProxy answers to `show stat`. */
@@ -41,7 +41,7 @@ const readServers = (answer: string) => {
 }
 
 /** Of those, the addresses that have connections, or got one in the last second. */
-export const readUsed = (answer: string): Set<string> => {
+export const parseActiveAddresses = (answer: string): Set<string> => {
   const used = readServers(answer).filter(
     ({ field }) => Number(field('scur')) > 0 || ['0', '1'].includes(field('lastsess')),
   )
@@ -49,7 +49,9 @@ export const readUsed = (answer: string): Set<string> => {
 }
 
 /** How many connections each of them has had. */
-export const readCounts = (answer: string): { counter: string; ip: string; count: number }[] =>
+export const parseConnectionCounts = (
+  answer: string,
+): { counter: string; ip: string; count: number }[] =>
   readServers(answer).map(({ field, ip }) => ({
     counter: `${field('# pxname')}/${field('svname')}`,
     ip,
@@ -60,7 +62,7 @@ export const readCounts = (answer: string): { counter: string; ip: string; count
 const CONNECTING = /\bscb=\[[0-7],/
 
 /** Reads the established connections in what HAProxy answers to `show sess`. */
-export const readSessions = (answer: string): { id: string; backend: string; server: string }[] =>
+export const parseSessions = (answer: string): { id: string; backend: string; server: string }[] =>
   answer.split('\n').flatMap((line) => {
     const [, id, backend, server] = /^(0x[0-9a-f]+): .*\bbe=(\S+) srv=(\S+)/.exec(line) ?? []
     return id && backend && server && !CONNECTING.test(line) ? [{ id, backend, server }] : []
@@ -70,9 +72,9 @@ export const readSessions = (answer: string): { id: string; backend: string; ser
  * The commands by which a running forwarder gets other servers. No connection notices them, and no second
  * process stays for the old ones. Undefined: it needs its new configuration.
  */
-export const liveChange = (
-  backends: readonly Backend[],
-  running: Running,
+export const planRuntimeCommands = (
+  backends: readonly HaproxyBackend[],
+  running: RunningBackends,
 ): string[] | undefined => {
   const wanted = new Map(backends.map((one) => [one.name, one.servers]))
   if (backends.some(({ name, servers }) => servers.size > 0 && !running.has(name))) return undefined

@@ -1,5 +1,5 @@
 import { ZONE } from '../../catalog/node-names.ts'
-import { FORWARD_PREFIX } from '../../ways/loopback.ts'
+import { VIRTUAL_PREFIX } from '../../ways/loopback.ts'
 
 /*
  * Our lines in a hosts file. Readers come at any moment, between two of their own reads too, so
@@ -16,7 +16,7 @@ const MARK = '# kept by serfnode'
 const BEGIN = '# begin: names of the cluster'
 const END = '# end'
 const WITHOUT_MARK = new RegExp(
-  `^(\\S+\\t\\S+\\.node\\.${ZONE} |${FORWARD_PREFIX.replaceAll('.', '\\.')}\\S+\\t)\\S+$`,
+  `^(\\S+\\t\\S+\\.node\\.${ZONE} |${VIRTUAL_PREFIX.replaceAll('.', '\\.')}\\S+\\t)\\S+$`,
 )
 const SLOT = 64
 /**

@@ -1,16 +1,16 @@
-import { createUntouched } from '../../lib/untouched.ts'
-import { sayLeftOut } from '../left-out.ts'
-import { isSameShown, keepShown, type Shown, type Surface } from '../surface.ts'
+import { createFileChangeGuard } from '../../lib/untouched.ts'
+import { createOmittedNamesWarning } from '../left-out.ts'
+import { type CatalogOutput, type CatalogView, isSameView, runOutputLoop } from '../surface.ts'
 import { writeInPlace } from '../write-in-place.ts'
-import { type HostAddress, type LeftOut, renderHosts } from './render.ts'
+import { type HostsEntry, type OmittedHostName, renderHosts } from './render.ts'
 
-export type HostsOptions = {
+export type HostsOutputOptions = {
   /** Aliases of the own children's `links`, for the own node. */
   aliases?: readonly string[]
   /** Names that the user gave an address. */
-  extra?: readonly HostAddress[]
+  extra?: readonly HostsEntry[]
   /** The node itself; anything else of its name wins. */
-  own?: HostAddress
+  own?: HostsEntry
   /** The file was written for the first time, or cannot be. */
   onFirst?: () => void
   path?: string
@@ -19,19 +19,19 @@ export type HostsOptions = {
 }
 
 /** Roles as host names: the hosts file of the node, which its children share. */
-export const hosts: Surface<HostsOptions> = {
+export const hostsOutput: CatalogOutput<HostsOutputOptions> = {
   name: 'hosts',
   run: async ({ path = '/etc/hosts', checkMs = 1_000, ...context }) => {
     const { aliases = [], extra = [], own, onFirst = () => {} } = context
     const { catalog, log } = context
     let wasEmpty = false
-    let right: { text: string; shown: Shown } | undefined
+    let right: { text: string; shown: CatalogView } | undefined
 
-    const warn = sayLeftOut('hosts', log)
-    const untouched = createUntouched([path])
+    const warn = createOmittedNamesWarning('hosts', log)
+    const untouched = createFileChangeGuard([path])
 
     const show = (): Promise<void> => {
-      const isNew = !right || !isSameShown(catalog.snapshot(), right.shown)
+      const isNew = !right || !isSameView(catalog.snapshot(), right.shown)
       return untouched.unless(look, { isNew })
     }
 
@@ -39,9 +39,9 @@ export const hosts: Surface<HostsOptions> = {
     const look = async (): Promise<boolean> => {
       const shown = catalog.snapshot()
       let isRight = false
-      let leftOut: LeftOut[] | undefined
+      let leftOut: OmittedHostName[] | undefined
       await writeInPlace(path, (text) => {
-        isRight = text === right?.text && isSameShown(shown, right.shown)
+        isRight = text === right?.text && isSameView(shown, right.shown)
         if (isRight) return text
         // Somebody may be between his truncate and his write: what we put in now would meet it.
         const empty = text.trim() === ''
@@ -68,6 +68,6 @@ export const hosts: Surface<HostsOptions> = {
         onShown()
         onShown = () => {}
       })
-    await keepShown(context, { name: 'hosts', checkMs, show: showAndTell })
+    await runOutputLoop(context, { name: 'hosts', checkMs, show: showAndTell })
   },
 }

@@ -1,34 +1,34 @@
 import { isHostName } from '../../catalog/host-name.ts'
 import type { NodeInfo } from '../../catalog/node-info.ts'
-import { nodeName, nodeNames } from '../../catalog/node-names.ts'
-import { byRole } from '../../catalog/oldest.ts'
-import { allOf } from '../../ways/find-ways.ts'
-import type { Way } from '../../ways/way.ts'
-import { hasWay } from '../surface.ts'
+import { nodeDnsName, nodeDnsNames } from '../../catalog/node-names.ts'
+import { groupByRole } from '../../catalog/oldest.ts'
+import { allMembersName } from '../../ways/find-ways.ts'
+import type { Endpoint } from '../../ways/way.ts'
+import { hasEndpoint } from '../surface.ts'
 import { foreignNames, layOut, parseHosts } from './block.ts'
 
 /** Why a name is not in the file. */
-export type LeftOutReason =
+export type OmissionReason =
   | 'not a host name'
   | 'defined by a line that is not ours'
   | 'an alias of this node'
   | 'given an address by extra_hosts'
   | 'another role differs only in case'
 
-export type LeftOut = { name: string; reason: LeftOutReason }
+export type OmittedHostName = { name: string; reason: OmissionReason }
 
-export type HostAddress = { name: string; ip: string }
+export type HostsEntry = { name: string; ip: string }
 
-export type HostsWish = {
+export type DesiredHosts = {
   services: readonly NodeInfo[]
   /** Names for the own node; they win over a role of that name. */
   aliases: readonly string[]
   /** Names that the user gave an address; they win over roles, too. */
-  extra?: readonly HostAddress[]
+  extra?: readonly HostsEntry[]
   /** The node itself, unless something else has its name. */
-  own?: HostAddress
+  own?: HostsEntry
   /** Where names lead from here; absent: each to the address of its service. */
-  ways?: ReadonlyMap<string, Way>
+  endpoints?: ReadonlyMap<string, Endpoint>
 }
 
 const SAME = 'another role differs only in case'
@@ -40,8 +40,8 @@ const SAME = 'another role differs only in case'
  */
 export const renderHosts = (
   current: string,
-  wish: HostsWish,
-): { text: string; leftOut: LeftOut[] } => {
+  wish: DesiredHosts,
+): { text: string; leftOut: OmittedHostName[] } => {
   const { aliases, extra = [] } = wish
   const own = wish.own ? [wish.own] : []
   const fixed = [...aliases.map((name) => ({ name, ip: '127.0.0.1' })), ...extra, ...own]
@@ -51,11 +51,11 @@ export const renderHosts = (
   )
   const foreign = foreignNames(parsed.foreign)
   const names = new Map<string, string>()
-  const taken = new Map<string, LeftOutReason>(
+  const taken = new Map<string, OmissionReason>(
     [...foreign].map((name) => [name, 'defined by a line that is not ours']),
   )
-  const leftOut: LeftOut[] = []
-  const add = (name: string, before: string, now: LeftOutReason): void => {
+  const leftOut: OmittedHostName[] = []
+  const add = (name: string, before: string, now: OmissionReason): void => {
     const reason = isHostName(name) ? taken.get(name.toLowerCase()) : 'not a host name'
     if (reason) leftOut.push({ name, reason })
     else names.set(name, `${before} ${name}`)
@@ -69,23 +69,23 @@ export const renderHosts = (
     names.set(name, `${ip} ${name}`)
     taken.set(name.toLowerCase(), 'given an address by extra_hosts')
   }
-  const nodes = nodeNames(wish.services)
+  const nodes = nodeDnsNames(wish.services)
   for (const [role, service] of rolesByAge(wish.services)) {
     // Where the name would lead now may be another service.
-    if (!hasWay(wish, role)) continue
+    if (!hasEndpoint(wish, role)) continue
     const [node] = nodes.get(service) ?? []
-    const before = (way: Way | undefined): string => {
+    const before = (way: Endpoint | undefined): string => {
       const ip = way?.ip ?? service.service_ip
-      return way?.isForwarded || node === undefined || foreign.has(node) ? ip : `${ip} ${node}`
+      return way?.isProxied || node === undefined || foreign.has(node) ? ip : `${ip} ${node}`
     }
-    add(role, before(wish.ways?.get(role)), SAME)
-    const all = wish.ways?.get(allOf(role))
+    add(role, before(wish.endpoints?.get(role)), SAME)
+    const all = wish.endpoints?.get(allMembersName(role))
     if (!all || taken.has(all.name.toLowerCase())) continue
     names.set(all.name, `${before(all)} ${all.name}`)
     taken.set(all.name.toLowerCase(), SAME)
   }
   for (const { name, ip } of own) {
-    const node = nodeName(name)
+    const node = nodeDnsName(name)
     if (taken.has(name.toLowerCase())) continue
     names.set(
       name,
@@ -97,6 +97,6 @@ export const renderHosts = (
 
 // Where two roles differ only in case, who came first keeps the name.
 const rolesByAge = (services: readonly NodeInfo[]): [string, NodeInfo][] =>
-  [...byRole(services)]
+  [...groupByRole(services)]
     .flatMap(([role, [first]]): [string, NodeInfo][] => (first ? [[role, first]] : []))
     .sort(([, a], [, b]) => Number(a.timestamp) - Number(b.timestamp))

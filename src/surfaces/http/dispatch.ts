@@ -4,31 +4,31 @@ import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { createGuard, type GuardOptions } from './guard.ts'
 import { HttpError } from './http-error.ts'
-import type { Live } from './live.ts'
-import type { Metrics } from './metrics.ts'
+import type { ChangeTracker } from './live.ts'
+import type { ApiMetrics } from './metrics.ts'
 import type { NodeApi } from './node-api.ts'
-import { problemHeaders, problemOf } from './problem.ts'
-import { readQuery } from './query.ts'
+import { problemHeaders, toProblem } from './problem.ts'
+import { parseQuery } from './query.ts'
 import { hasBody, readJson } from './read-body.ts'
-import { allows, isNode, type Right } from './right.ts'
-import { type Answer, type Call, json, PROBLEM_TYPE, type Route } from './route.ts'
+import { type GrantedRight, hasRight, isPeerRight } from './right.ts'
+import { json, PROBLEM_TYPE, type Route, type RouteRequest, type RouteResponse } from './route.ts'
 import type { createRouter } from './router.ts'
-import { send } from './send.ts'
+import { sendResponse } from './send.ts'
 
 const URL_LIMIT = 2_048
 
 export type DispatchOptions = {
   api: NodeApi
-  live: Live
-  metrics: Metrics
+  live: ChangeTracker
+  metrics: ApiMetrics
   find: ReturnType<typeof createRouter>
   log: Logger
 }
 
 /** One request from its first check to the last byte of its answer; never rejects. */
-export const createDispatch = (
+export const createDispatcher = (
   { api, live, metrics, find, log }: DispatchOptions,
-  { right, stalledMs, ...guarded }: GuardOptions & { right: Right; stalledMs: number },
+  { right, stalledMs, ...guarded }: GuardOptions & { right: GrantedRight; stalledMs: number },
 ) => {
   const guard = createGuard(guarded)
   const ownId = (): string => api.node.status().id
@@ -37,7 +37,7 @@ export const createDispatch = (
     request: IncomingMessage,
     signal: AbortSignal,
     found: (route: Route) => void,
-  ): Promise<Answer> => {
+  ): Promise<RouteResponse> => {
     const { method = '', url = '', headers } = request
     if (url.length > URL_LIMIT) {
       throw new HttpError('url-size', `an address may have ${URL_LIMIT} characters at most`)
@@ -46,13 +46,13 @@ export const createDispatch = (
     const at = url.indexOf('?')
     const { route, params } = find(method, at < 0 ? url : url.slice(0, at))
     found(route)
-    if (!allows(right, route)) throw notAllowed(right, route)
+    if (!hasRight(right, route)) throw notAllowed(right, route)
     const search = at < 0 ? '' : url.slice(at + 1)
-    const query = route.takesRest ? {} : readQuery(search, route.query ?? {})
+    const query = route.takesRest ? {} : parseQuery(search, route.query ?? {})
     if (!route.takes && hasBody(request)) {
       throw new HttpError('json', `${method} ${route.path} takes no body`)
     }
-    const call: Call = {
+    const call: RouteRequest = {
       api,
       live,
       params,
@@ -68,8 +68,8 @@ export const createDispatch = (
     return route.handle(call)
   }
 
-  const refusal = (error: unknown, request: IncomingMessage): Answer => {
-    const problem = problemOf(error)
+  const refusal = (error: unknown, request: IncomingMessage): RouteResponse => {
+    const problem = toProblem(error)
     if (!(error instanceof SerfnodeError)) {
       log.error({ path: request.url?.slice(0, 200), error: describeError(error) }, 'http: failed')
     }
@@ -92,11 +92,11 @@ export const createDispatch = (
       waits = /watch=|^\/v1\/records\//.test(request.url ?? '')
     }).catch((error: unknown) => refusal(error, request))
     // Whoever asked the address of one node must not take the answer of another.
-    if (isNode(right)) answer.headers = { ...answer.headers, [MEMBER_HEADER]: ownId() }
+    if (isPeerRight(right)) answer.headers = { ...answer.headers, [MEMBER_HEADER]: ownId() }
     const withoutBody = request.method === 'HEAD'
     const isStream = typeof answer.body === 'object' && Symbol.asyncIterator in answer.body
     try {
-      await send(response, answer, { withoutBody, stalledMs })
+      await sendResponse(response, answer, { withoutBody, stalledMs })
     } catch (error) {
       // The answer has begun: all that is left is to break it off, so that it is not taken as whole.
       log.warn({ path, error: describeError(error) }, 'http: response aborted')
@@ -107,7 +107,7 @@ export const createDispatch = (
   }
 }
 
-const notAllowed = (right: Right, { right: needed }: Route): HttpError => {
+const notAllowed = (right: GrantedRight, { right: needed }: Route): HttpError => {
   const why =
     right === 'gossip'
       ? 'this node does not serve its API to other nodes (SERFNODE_API=off)'

@@ -6,7 +6,7 @@ const UNKNOWN = 'unknown'
  * Connections that have not proved themselves yet, `most` at a time: one more and the oldest is cut,
  * so that whoever begins many and ends none keeps nobody else out.
  */
-export const createHandshakes = (most: number) => {
+export const createHandshakeTracker = (most: number) => {
   const under = new Map<string, Socket>()
   const proved = new WeakSet<Socket>()
   const addresses = new WeakMap<Socket, string>()

@@ -1,7 +1,7 @@
 import { SerfnodeError } from '../../lib/errors.ts'
 
 /** Our own refusals, each with its HTTP status and title. */
-export const REFUSALS = {
+export const HTTP_ERRORS = {
   query: [400, 'Wrong query'],
   json: [400, 'Wrong body'],
   unauthorized: [401, 'Token needed'],
@@ -20,7 +20,7 @@ export const REFUSALS = {
   busy: [503, 'Too busy'],
 } as const satisfies Record<string, readonly [number, string]>
 
-export type HttpErrorCode = keyof typeof REFUSALS
+export type HttpErrorCode = keyof typeof HTTP_ERRORS
 
 /** A request that is refused; `facts.headers` go with the answer. */
 export class HttpError extends SerfnodeError<HttpErrorCode> {}

@@ -1,8 +1,8 @@
-import { type Change, changeOf } from '../../catalog/change.ts'
-import type { Snapshot } from '../../catalog/snapshot.ts'
+import { type CatalogChange, diffMember } from '../../catalog/change.ts'
+import type { CatalogSnapshot } from '../../catalog/snapshot.ts'
 
 /** What made one version of the catalog of the one seen before. */
-export type Step = { version: number; text: string }
+export type JournalEntry = { version: number; text: string }
 
 const MOST_STEPS = 1_000
 const MOST_CHARS = 1_000_000
@@ -13,11 +13,14 @@ const MOST_CHANGES = 200
  * The catalog's last changes, kept once for all who follow it: a reader is only a version, so a slow
  * one costs no memory and is told when what it has missed is gone.
  */
-export const createJournal = (snapshot: () => Snapshot, indexOf: (version: number) => string) => {
+export const createJournal = (
+  snapshot: () => CatalogSnapshot,
+  indexOf: (version: number) => string,
+) => {
   let seen = snapshot()
   /** Everything after this version is in `steps`. */
   let from = seen.version
-  let steps: Step[] = []
+  let steps: JournalEntry[] = []
   let chars = 0
 
   const forgetUntil = (version: number): void => {
@@ -49,7 +52,7 @@ export const createJournal = (snapshot: () => Snapshot, indexOf: (version: numbe
     look,
     version: (): number => seen.version,
     /** The steps after `version`; undefined when they are not known (any more). */
-    since: (version: number): readonly Step[] | undefined => {
+    since: (version: number): readonly JournalEntry[] | undefined => {
       look()
       if (version < from || version > seen.version) return undefined
       return version === seen.version ? [] : steps.filter((step) => step.version > version)
@@ -57,13 +60,13 @@ export const createJournal = (snapshot: () => Snapshot, indexOf: (version: numbe
   }
 }
 
-export type Journal = ReturnType<typeof createJournal>
+export type CatalogJournal = ReturnType<typeof createJournal>
 
-const changesBetween = (before: Snapshot, after: Snapshot): Change[] => {
+const changesBetween = (before: CatalogSnapshot, after: CatalogSnapshot): CatalogChange[] => {
   const old = new Map(before.members.map((member) => [member.id, member]))
-  const changes: Change[] = []
+  const changes: CatalogChange[] = []
   for (const member of after.members) {
-    const change = changeOf(old.get(member.id), member)
+    const change = diffMember(old.get(member.id), member)
     old.delete(member.id)
     if (change) changes.push(change)
   }

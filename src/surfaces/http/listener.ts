@@ -5,15 +5,15 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TlsOptions } from 'node:tls'
 import { createConnectionLimit } from './connection-limit.ts'
-import { createHandshakes } from './handshakes.ts'
-import { oneAtATime } from './one-at-a-time.ts'
+import { createHandshakeTracker } from './handshakes.ts'
+import { rejectPipelining } from './one-at-a-time.ts'
 import { PROBLEM_TYPE } from './route.ts'
 
 /** Where to listen: a unix socket of root's, or an address. */
-export type Place = { path: string } | { host: string; port: number }
+export type ListenAddress = { path: string } | { host: string; port: number }
 
 /** What callers may take; times in milliseconds. */
-export type Limits = {
+export type ListenerLimits = {
   connections: number
   /** Of one address. */
   perSource: number
@@ -25,16 +25,16 @@ export type Limits = {
 }
 
 /** An encrypted place, and who is told of those that fail in its handshake; not of what is broken off. */
-export type Secure = {
+export type ListenerTls = {
   tls: TlsOptions
   /** `code` is Node's, such as `ERR_SSL_...` or `ERR_TLS_HANDSHAKE_TIMEOUT`. */
   onRefused(code: string, address: string): void
 }
 
 export type ListenerOptions = {
-  place: Place
-  secure?: Secure | undefined
-  limits: Limits
+  place: ListenAddress
+  secure?: ListenerTls | undefined
+  limits: ListenerLimits
   onRequest: RequestListener
   onConnect(request: IncomingMessage, socket: Duplex): void
   signal: AbortSignal
@@ -56,14 +56,14 @@ export const listen = async (options: ListenerOptions): Promise<void> => {
     connectionsCheckingInterval: Math.min(1_000, limits.headersMs),
     noDelay: true,
   }
-  const onRequest = oneAtATime(options.onRequest)
+  const onRequest = rejectPipelining(options.onRequest)
   const server = secure
     ? createTlsServer({ ...how, ...secure.tls }, onRequest)
     : createServer(how, onRequest)
   server.maxHeadersCount = 64
   server.on('connection', createConnectionLimit(limits))
   server.on('connect', options.onConnect)
-  const handshakes = createHandshakes(HANDSHAKES)
+  const handshakes = createHandshakeTracker(HANDSHAKES)
   if (secure) {
     server.on('connection', handshakes.began)
     server.on('secureConnection', handshakes.ended)
@@ -87,7 +87,7 @@ export const listen = async (options: ListenerOptions): Promise<void> => {
   }
 }
 
-const open = (server: Server | TlsServer, place: Place): Promise<void> =>
+const open = (server: Server | TlsServer, place: ListenAddress): Promise<void> =>
   new Promise((resolve, reject) => {
     server.once('error', reject)
     server.once('listening', resolve)

@@ -1,21 +1,21 @@
-import { SurfaceError } from '../surface.ts'
-import { createJournal, type Journal } from './journal.ts'
-import type { NodeApi, ShownNode } from './node-api.ts'
-import { createPulse, type Pulse } from './pulse.ts'
+import { OutputError } from '../surface.ts'
+import { type CatalogJournal, createJournal } from './journal.ts'
+import type { NodeApi, NodeView } from './node-api.ts'
+import { createNotifier, type Notifier } from './pulse.ts'
 import { createSlots } from './slots.ts'
 
 /** What can be watched: it has an index, which is another one after each change. */
-export type Watched = 'catalog' | 'node' | 'events'
+export type WatchTopic = 'catalog' | 'node' | 'events'
 
 /** The moving side of the node, shared by all requests. */
-export type Live = {
+export type ChangeTracker = {
   /**
    * Where `what` is now: `<life>.<letter><number>`. The life makes an index of a former agent, or of
    * a former node for events, differ from all of this one.
    */
-  index(what: Watched): string
+  index(what: WatchTopic): string
   /** Resolves when `what` is not at `index` (any more), after `ms`, or on abort. */
-  leaves(what: Watched, index: string, ms: number, signal: AbortSignal): Promise<void>
+  leaves(what: WatchTopic, index: string, ms: number, signal: AbortSignal): Promise<void>
   /** The index at a version of the catalog. */
   catalogIndex(version: number): string
   /** The index at an event of this number. */
@@ -29,9 +29,9 @@ export type Live = {
    * handed on costs another node as much, and large payloads are held in memory. Slow readers of one
    * kind keep only their like waiting.
    */
-  hold: Readonly<Record<Costly, (signal: AbortSignal) => void>>
-  journal: Journal
-  pulse: Pulse
+  hold: Readonly<Record<LimitedOperation, (signal: AbortSignal) => void>>
+  journal: CatalogJournal
+  pulse: Notifier
   /** Keeps all this up to date until `signal` aborts; throws when a source ends. */
   run(signal: AbortSignal): Promise<void>
 }
@@ -40,7 +40,7 @@ export type Live = {
  * `raise`: a large event; `body`: a large payload, for a child, here or at another node; `nodeBody`: one
  * for a node that has to hear it; `farLog`: for other nodes.
  */
-export type Costly = 'query' | 'log' | 'farLog' | 'handOn' | 'raise' | 'body' | 'nodeBody'
+export type LimitedOperation = 'query' | 'log' | 'farLog' | 'handOn' | 'raise' | 'body' | 'nodeBody'
 
 type Source = { changes(signal: AbortSignal): AsyncIterable<unknown> }
 
@@ -51,16 +51,16 @@ const BODIES_AT_ONCE = 4
 
 const LETTERS = { catalog: 'c', node: 'n', events: 'e' } as const
 
-export const createLive = (api: NodeApi): Live => {
-  const pulse = createPulse()
+export const createChangeTracker = (api: NodeApi): ChangeTracker => {
+  const pulse = createNotifier()
   const catalogIndex = (version: number): string => `${api.life}.c${version}`
   const journal = createJournal(api.catalog.snapshot, catalogIndex)
-  let status: ShownNode | undefined
+  let status: NodeView | undefined
   let statuses = 0
   const nodeLife = (): string => api.node.status().id.slice(-6)
   const eventIndex = (number: number): string => `${nodeLife()}.e${number}`
 
-  const index = (what: Watched): string => {
+  const index = (what: WatchTopic): string => {
     if (what === 'catalog') return catalogIndex(api.catalog.snapshot().version)
     if (what === 'events') return eventIndex(api.events.history.last)
     const now = api.node.status()
@@ -68,7 +68,7 @@ export const createLive = (api: NodeApi): Live => {
     status = now
     return `${api.life}.n${statuses}`
   }
-  const numberOf = (given: string, what: Watched, life: string): number | undefined => {
+  const numberOf = (given: string, what: WatchTopic, life: string): number | undefined => {
     const prefix = `${life}.${LETTERS[what]}`
     const digits = given.startsWith(prefix) ? given.slice(prefix.length) : ''
     return /^\d{1,15}$/.test(digits) ? Number(digits) : undefined
@@ -78,7 +78,7 @@ export const createLive = (api: NodeApi): Live => {
       journal.look()
       pulse.ring()
     }
-    if (!signal.aborted) throw new SurfaceError('catalog-ended', 'serve http: no more changes')
+    if (!signal.aborted) throw new OutputError('catalog-ended', 'serve http: no more changes')
   }
 
   return {

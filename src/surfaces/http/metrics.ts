@@ -66,7 +66,7 @@ export const createMetrics = (api: NodeApi) => {
   }
 }
 
-export type Metrics = ReturnType<typeof createMetrics>
+export type ApiMetrics = ReturnType<typeof createMetrics>
 
 type Set = (value: number, labels?: Record<string, string>) => void
 type Define = (name: string, help: string, labelNames: string[], set: (is: Set) => void) => unknown

@@ -1,17 +1,17 @@
 import type { Member } from '../../catalog/member.ts'
-import type { Snapshot } from '../../catalog/snapshot.ts'
-import type { ChildStatus } from '../../children/status.ts'
+import type { CatalogSnapshot } from '../../catalog/snapshot.ts'
+import type { TaskStatus } from '../../children/status.ts'
 import type { Partition } from '../../cluster/split/partition.ts'
-import type { Ask, EventHistory, Raise } from '../../events/types.ts'
+import type { EmitEvent, EventHistory, RunQuery } from '../../events/types.ts'
 import type { HandlerReport } from '../../handlers/types.ts'
-import type { Usage } from '../../past/usage.ts'
-import type { PeerAnswer, PeerCall } from '../../peer/dial.ts'
+import type { UsageHistory } from '../../past/usage.ts'
+import type { PeerRequest, PeerResponse } from '../../peer/dial.ts'
 import type { Kv } from '../../records/kv.ts'
 import type { Table } from '../../records/table.ts'
 import type { ProjectsApi } from './projects-api.ts'
 
 /** This node as its status tells it; no `service_ip`: the service is hidden. */
-export type ShownNode = {
+export type NodeView = {
   id: string
   name: string
   role: string
@@ -36,17 +36,17 @@ export type ShownNode = {
   warnings: readonly string[]
   /** Absent until the node has looked. */
   partition?: Partition
-  children: readonly ChildStatus[]
+  children: readonly TaskStatus[]
 }
 
 /** A line of a child's output; `time` is when the engine got it. */
-export type ShownLine = { time: string; stream: 'stdout' | 'stderr'; line: string }
+export type LogLineView = { time: string; stream: 'stdout' | 'stderr'; line: string }
 
 /** How much of an output is wanted. */
-export type LogsWanted = { tail: number; follow: boolean; signal: AbortSignal }
+export type LogsRequest = { tail: number; follow: boolean; signal: AbortSignal }
 
 /** Where a name of the hosts file leads from this node. */
-export type ShownName = {
+export type NameView = {
   name: string
   /** The address that the name stands for. */
   ip: string
@@ -57,7 +57,7 @@ export type ShownName = {
 }
 
 /** Whether another member is reached over the peer channel; `none`: it has no such channel. */
-export type ShownChannel = {
+export type ChannelView = {
   id: string
   name: string
   channel: 'ok' | 'unreachable' | 'none' | 'unknown'
@@ -67,7 +67,7 @@ export type ShownChannel = {
 export type EventCounts = { raised: number; refused: number; queries: number }
 
 /** The epochs of the gossip key, and the names of those for whom older ones are kept. */
-export type ShownKeys = {
+export type KeysView = {
   epoch: number
   epochs: readonly number[]
   members: number
@@ -79,26 +79,26 @@ export type NodeApi = {
   /** Word characters; another one in each life of the agent, so that indexes of two lives differ. */
   life: string
   catalog: {
-    snapshot(): Snapshot
+    snapshot(): CatalogSnapshot
     changes(signal: AbortSignal): AsyncIterable<unknown>
   }
   node: {
     /** The same object as long as nothing changes. */
-    status(): ShownNode
+    status(): NodeView
     changes(signal: AbortSignal): AsyncIterable<unknown>
   }
   /** Each rejects with SerfnodeError: `not-found`, `conflict`, or what the engine says. */
   children: {
-    logs(name: string, options: LogsWanted): Promise<AsyncIterable<ShownLine>>
+    logs(name: string, options: LogsRequest): Promise<AsyncIterable<LogLineView>>
     restart(name: string): Promise<void>
     stop(name: string): Promise<void>
     start(name: string): Promise<void>
   }
   /** The node's own output; rejects as those of children. */
-  logs(options: LogsWanted): Promise<AsyncIterable<ShownLine>>
+  logs(options: LogsRequest): Promise<AsyncIterable<LogLineView>>
   events: {
-    raise: Raise
-    ask: Ask
+    raise: EmitEvent
+    ask: RunQuery
     history: EventHistory
     counts(): EventCounts
     /** The payload of a large event; undefined when it is not kept (any more). */
@@ -107,15 +107,15 @@ export type NodeApi = {
   /** The other nodes, over the peer channel. */
   peers: {
     /** Rejects with PeerError. */
-    get(member: Member, call: PeerCall): Promise<PeerAnswer>
-    channels(): readonly ShownChannel[]
+    get(member: Member, call: PeerRequest): Promise<PeerResponse>
+    channels(): readonly ChannelView[]
     /** Connections that did not prove that they are of this cluster. */
     refused(): number
   }
   /** Each fails with SerfnodeError: `conflict` where there is no secret, `keys` for now. */
   trust: {
-    keys(): ShownKeys
-    rotate(signal: AbortSignal): Promise<ShownKeys>
+    keys(): KeysView
+    rotate(signal: AbortSignal): Promise<KeysView>
     /** What Serf refused since the agent started, by reason. */
     refused(): Readonly<Record<string, number>>
   }
@@ -125,10 +125,10 @@ export type NodeApi = {
   drain: { drain(): Promise<void>; undrain(): Promise<void> }
   /** Services of Compose files; absent: this node takes none. */
   projects: ProjectsApi | undefined
-  usage(): Promise<Usage>
+  usage(): Promise<UsageHistory>
   kv: Kv
   /** A table that this node shares with others. */
   table(name: string): Table | undefined
   handlers(): readonly HandlerReport[]
-  names(): readonly ShownName[]
+  names(): readonly NameView[]
 }

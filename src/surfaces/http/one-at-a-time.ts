@@ -5,7 +5,7 @@ import type { Socket } from 'node:net'
  * Cuts a connection that sends a request before the last one is answered. Nobody needs that, and Node
  * would begin them all at once, however many, and say of none but the first that its caller is gone.
  */
-export const oneAtATime = (onRequest: RequestListener): RequestListener => {
+export const rejectPipelining = (onRequest: RequestListener): RequestListener => {
   const busy = new WeakSet<Socket>()
   return (request, response) => {
     const { socket } = request

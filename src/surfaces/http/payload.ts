@@ -1,7 +1,7 @@
 import { HttpError } from './http-error.ts'
 
 /** The bytes of a body's `payload` (a text as it is, other JSON as its text) or `payload_base64`. */
-export const givenPayload = (body: Readonly<Record<string, unknown>>): Uint8Array => {
+export const decodePayload = (body: Readonly<Record<string, unknown>>): Uint8Array => {
   const { payload, payload_base64: base64 } = body
   if (base64 === undefined) {
     if (payload === undefined) return new Uint8Array()

@@ -1,13 +1,13 @@
-import type { Need } from './right.ts'
-import type { Listen } from './serve-http.ts'
+import type { RequiredRight } from './right.ts'
+import type { ListenerConfig } from './serve-http.ts'
 
 /** Limits for a published port, where one caller must not take all connections. */
 const PUBLISHED_LIMITS = { perSource: 64 }
 
-export type Placed = {
+export type ListenerSettings = {
   api: {
     /** What callers may do; absent: the API is served at the control socket only. */
-    right?: Exclude<Need, 'run'>
+    right?: Exclude<RequiredRight, 'run'>
     /** On loopback. */
     port?: number
     publish?: { host: string; port: number; token: string }
@@ -17,13 +17,19 @@ export type Placed = {
   controlSocket: string
   /** Where the peer channel listens; port 0 when it does not. */
   peerPlace: { host: string; port: number }
-  secure: NonNullable<Listen['secure']>
+  secure: NonNullable<ListenerConfig['secure']>
 }
 
 /** Where the API is served, and what callers may do there. */
-export const placesOf = (given: Placed): Listen[] => [...ownPlaces(given), ...peerPlaces(given)]
+export const configureListeners = (given: ListenerSettings): ListenerConfig[] => [
+  ...ownPlaces(given),
+  ...peerPlaces(given),
+]
 
-const ownPlaces = ({ api: { right, port, publish, hosts }, controlSocket }: Placed): Listen[] => [
+const ownPlaces = ({
+  api: { right, port, publish, hosts },
+  controlSocket,
+}: ListenerSettings): ListenerConfig[] => [
   { name: 'control socket', place: { path: controlSocket }, right: 'run' },
   ...(right && port !== undefined
     ? [
@@ -52,7 +58,7 @@ const ownPlaces = ({ api: { right, port, publish, hosts }, controlSocket }: Plac
 ]
 
 /** For other nodes of the cluster, which prove themselves by its secret. */
-const peerPlaces = ({ api, secure, peerPlace }: Placed): Listen[] =>
+const peerPlaces = ({ api, secure, peerPlace }: ListenerSettings): ListenerConfig[] =>
   peerPlace.port === 0
     ? []
     : [

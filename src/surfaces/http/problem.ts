@@ -1,8 +1,8 @@
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
-import { HttpError, REFUSALS } from './http-error.ts'
+import { HTTP_ERRORS, HttpError } from './http-error.ts'
 
 /** An error as RFC 9457 has it; `code` is one of a closed set, for programs. */
-export type Problem = {
+export type ProblemDetails = {
   type: string
   title: string
   status: number
@@ -14,7 +14,7 @@ export type Problem = {
 const STATUS: Readonly<Record<string, readonly [number, string]>> = {
   name: [400, 'Wrong name'],
   payload: [400, 'Wrong payload'],
-  filter: REFUSALS.json,
+  filter: HTTP_ERRORS.json,
   'no-member': [404, 'Nobody of that name'],
   'payload-size': [413, 'Payload too large'],
   rate: [429, 'Too many events'],
@@ -30,7 +30,7 @@ const STATUS: Readonly<Record<string, readonly [number, string]>> = {
 }
 
 /** `error` as a problem; unknown codes are 503 when retryable, else 502, and our own defects 500. */
-export const problemOf = (error: unknown): Problem => {
+export const toProblem = (error: unknown): ProblemDetails => {
   if (!(error instanceof SerfnodeError)) {
     return problem(
       500,
@@ -40,7 +40,7 @@ export const problemOf = (error: unknown): Problem => {
     )
   }
   const { code } = error
-  const known = error instanceof HttpError ? REFUSALS[error.code] : statusOf(error)
+  const known = error instanceof HttpError ? HTTP_ERRORS[error.code] : statusOf(error)
   const [status, title] = known ?? (error.retryable ? UNAVAILABLE : FAILED)
   // A filter is a part of the body, and callers know the code of a wrong body.
   return problem(status, title, code === 'filter' ? 'json' : code, describeError(error))
@@ -55,7 +55,7 @@ const statusOf = ({ code, retryable }: SerfnodeError): readonly [number, string]
 const UNAVAILABLE = [503, 'Not available now'] as const
 const FAILED = [502, 'Failed'] as const
 
-const problem = (status: number, title: string, code: string, detail: string): Problem => ({
+const problem = (status: number, title: string, code: string, detail: string): ProblemDetails => ({
   type: `urn:serfnode:problem:${code}`,
   title,
   status,

@@ -1,28 +1,28 @@
 import type { Duplex } from 'node:stream'
-import type { Moment } from '../../past/moments.ts'
-import type { ShownService } from '../../placement/shown.ts'
-import type { ShownHosts } from '../../placement/shown-hosts.ts'
-import type { Supposed } from '../../placement/suppose.ts'
+import type { TimelineEntry } from '../../past/moments.ts'
+import type { ServiceView } from '../../placement/shown.ts'
+import type { PlacementView } from '../../placement/shown-hosts.ts'
+import type { WhatIf } from '../../placement/suppose.ts'
 import { HttpError } from './http-error.ts'
 
 /** What HTTP needs of a node that runs services. It checks what callers have sent, and fails with SerfnodeError. */
 export type ProjectsApi = {
-  list(): readonly ShownService[]
+  list(): readonly ServiceView[]
   changes(signal: AbortSignal): AsyncIterable<unknown>
   up(project: string, services: unknown): Promise<void>
   scale(project: string, replicas: unknown): Promise<void>
   /** Without `only`, all of its services. */
   down(project: string, only?: readonly string[]): Promise<void>
   rollback(project: string, service: string, version?: string): Promise<void>
-  hosts(supposed: Supposed): Promise<ShownHosts>
-  moments(): readonly Moment[]
+  hosts(supposed: WhatIf): Promise<PlacementView>
+  moments(): readonly TimelineEntry[]
   order(host: string, given: unknown): Promise<void>
   rebalance(): Promise<void>
   /** A connection to the Docker engine of the host with this id. */
   engine(host: string, mayHandOn: boolean): Promise<Duplex>
 }
 
-export const projectsOf = ({
+export const requireProjects = ({
   api,
 }: {
   api: { projects: ProjectsApi | undefined }

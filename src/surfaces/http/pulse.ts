@@ -2,14 +2,14 @@
 const AT_ONCE = 8
 
 /** Wakes all who wait, each at most once a ring. */
-export type Pulse = {
+export type Notifier = {
   ring(): void
   /** Resolves at the next ring, after `ms`, or when `signal` aborts. */
   next(ms: number, signal: AbortSignal): Promise<void>
 }
 
 // A promise shared by all would keep something of every waiter until it rings.
-export const createPulse = (): Pulse => {
+export const createNotifier = (): Notifier => {
   const waiting = new Set<() => void>()
   return {
     ring: () => {

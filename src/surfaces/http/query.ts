@@ -1,10 +1,10 @@
 import { HttpError } from './http-error.ts'
-import type { Param } from './route.ts'
+import type { QueryParam } from './route.ts'
 
 /** The parameters, each known, given once and of its pattern; throws HttpError `query`. */
-export const readQuery = (
+export const parseQuery = (
   search: string,
-  known: Readonly<Record<string, Param>>,
+  known: Readonly<Record<string, QueryParam>>,
 ): Record<string, string> => {
   const query: Record<string, string> = {}
   for (const [name, value] of new URLSearchParams(search)) {

@@ -1,14 +1,14 @@
 /** What a route needs. Who may `run` any container is root on the host: the control socket alone gives that. */
-export type Need = 'read' | 'events' | 'control' | 'run'
+export type RequiredRight = 'read' | 'events' | 'control' | 'run'
 
 /**
  * What a listener lets its callers do. `peer` is for other nodes: they read, raise nothing, control
  * nothing and have nothing handed on; so no route may ask for it. `gossip` is for them where the API
  * is off: they have only what gossip itself needs of each other.
  */
-export type Right = Need | 'peer' | 'gossip'
+export type GrantedRight = RequiredRight | 'peer' | 'gossip'
 
-const INCLUDED: Readonly<Record<Exclude<Right, 'gossip'>, readonly Need[]>> = {
+const INCLUDED: Readonly<Record<Exclude<GrantedRight, 'gossip'>, readonly RequiredRight[]>> = {
   read: ['read'],
   events: ['read', 'events'],
   control: ['read', 'events', 'control'],
@@ -16,10 +16,11 @@ const INCLUDED: Readonly<Record<Exclude<Right, 'gossip'>, readonly Need[]>> = {
   peer: ['read'],
 }
 
-type Asked = { right: Need; isForGossip?: true }
+type Asked = { right: RequiredRight; isForGossip?: true }
 
-export const allows = (given: Right, { right, isForGossip }: Asked): boolean =>
-  (isNode(given) && isForGossip === true) || (given !== 'gossip' && INCLUDED[given].includes(right))
+export const hasRight = (given: GrantedRight, { right, isForGossip }: Asked): boolean =>
+  (isPeerRight(given) && isForGossip === true) ||
+  (given !== 'gossip' && INCLUDED[given].includes(right))
 
 /** Whether the callers are other nodes. */
-export const isNode = (given: Right): boolean => given === 'peer' || given === 'gossip'
+export const isPeerRight = (given: GrantedRight): boolean => given === 'peer' || given === 'gossip'

@@ -1,15 +1,15 @@
-import type { Live } from './live.ts'
+import type { ChangeTracker } from './live.ts'
 import type { NodeApi } from './node-api.ts'
 import type { JsonSchema } from './openapi/schemas.ts'
-import type { Need, Right } from './right.ts'
+import type { GrantedRight, RequiredRight } from './right.ts'
 
 /** A parameter of the query string; `pattern` is all that is let through. */
-export type Param = { pattern: RegExp; meaning: string }
+export type QueryParam = { pattern: RegExp; meaning: string }
 
 /** What a route is handed: all of it checked at the edge. */
-export type Call = {
+export type RouteRequest = {
   api: NodeApi
-  live: Live
+  live: ChangeTracker
   /** Parts of the path, decoded. */
   params: Readonly<Record<string, string>>
   /** Only the parameters that the route knows, each of its pattern. */
@@ -17,7 +17,7 @@ export type Call = {
   /** The query string as it came. */
   search: string
   /** What the caller may do. */
-  right: Right
+  right: GrantedRight
   /** Lower case names. */
   header(name: string): string | undefined
   /** The parsed JSON body. */
@@ -26,7 +26,7 @@ export type Call = {
   signal: AbortSignal
 }
 
-export type Answer = {
+export type RouteResponse = {
   status?: number
   type?: string
   headers?: Record<string, string>
@@ -42,11 +42,11 @@ export type Route = {
   path: string
   /** The last part of the path is all that is left of it, not decoded, and the query is not read. */
   takesRest?: true
-  right: Need
+  right: RequiredRight
   /** Nodes need it of each other: they have it whatever its right, and where the API is off, too. */
   isForGossip?: true
   summary: string
-  query?: Readonly<Record<string, Param>>
+  query?: Readonly<Record<string, QueryParam>>
   /** The JSON body; a route without has none. */
   takes?: JsonSchema
   /** In bytes; 64 KiB when absent. */
@@ -55,7 +55,7 @@ export type Route = {
   gives: Readonly<Record<string, JsonSchema>>
   /** Other answers than 200, by status. */
   also?: Readonly<Record<string, string>>
-  handle(call: Call): Answer | Promise<Answer>
+  handle(call: RouteRequest): RouteResponse | Promise<RouteResponse>
 }
 
 export const JSON_TYPE = 'application/json'
@@ -64,7 +64,7 @@ export const PROBLEM_TYPE = 'application/problem+json'
 export const EVENT_STREAM_TYPE = 'text/event-stream'
 
 /** A value as the whole answer; the line is ended for people who read it on a terminal. */
-export const json = (value: unknown): Answer => ({
+export const json = (value: unknown): RouteResponse => ({
   type: JSON_TYPE,
   body: `${JSON.stringify(value)}\n`,
 })

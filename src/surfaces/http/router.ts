@@ -1,7 +1,7 @@
 import { HttpError } from './http-error.ts'
 import type { Route } from './route.ts'
 
-export type Found = { route: Route; params: Record<string, string> }
+export type RouteMatch = { route: Route; params: Record<string, string> }
 
 /** Finds the route of a request; throws HttpError `no-route` or `method`. */
 export const createRouter = (routes: readonly Route[]) => {
@@ -9,7 +9,7 @@ export const createRouter = (routes: readonly Route[]) => {
     const parts = route.path.split('/')
     return { route, parts, rest: route.takesRest ? parts.length - 1 : undefined }
   })
-  return (method: string, path: string): Found => {
+  return (method: string, path: string): RouteMatch => {
     const parts = path.split('/')
     const fitting = compiled.flatMap(({ route, parts: pattern, rest }) => {
       const params = match(pattern, parts, rest)

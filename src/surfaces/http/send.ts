@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http'
-import type { Answer } from './route.ts'
+import type { RouteResponse } from './route.ts'
 
 const HEADERS = {
   'x-content-type-options': 'nosniff',
@@ -12,9 +12,9 @@ const SLICE = 64 * 1024
  * Sends an answer. What the kernel does not take stays with us, so a reader that stalls is cut: of a
  * stream no more than one piece waits for it. Resolves when all is sent or the reader is gone.
  */
-export const send = async (
+export const sendResponse = async (
   response: ServerResponse,
-  { status = 200, type, headers, body = '' }: Answer,
+  { status = 200, type, headers, body = '' }: RouteResponse,
   { withoutBody, stalledMs }: { withoutBody: boolean; stalledMs: number },
 ): Promise<void> => {
   const isStream = typeof body === 'object' && Symbol.asyncIterator in body

@@ -1,46 +1,46 @@
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause, untilAborted } from '../../lib/wait.ts'
-import { createDispatch } from './dispatch.ts'
-import { type Limits, listen, type Place, type Secure } from './listener.ts'
-import { createLive } from './live.ts'
+import { createDispatcher } from './dispatch.ts'
+import { type ListenAddress, type ListenerLimits, type ListenerTls, listen } from './listener.ts'
+import { createChangeTracker } from './live.ts'
 import { createMetrics } from './metrics.ts'
 import type { NodeApi } from './node-api.ts'
-import { openApi } from './openapi/document.ts'
-import type { Right } from './right.ts'
+import { buildOpenApiDocument } from './openapi/document.ts'
+import type { GrantedRight } from './right.ts'
 import { createRouter } from './router.ts'
 import { createRoutes } from './routes/routes.ts'
 import { createTunnel } from './tunnel.ts'
 
 /** One place where the API is served. */
-export type Listen = {
+export type ListenerConfig = {
   /** In messages: `control socket`. */
   name: string
   /** What is not there when its port is taken; the API when absent. */
   what?: string
-  place: Place
+  place: ListenAddress
   /** Encrypted, once this is known; undefined: then nobody listens there. */
-  secure?: Promise<Secure | undefined>
+  secure?: Promise<ListenerTls | undefined>
   /** The setting that moves it. */
   setting?: string
-  right: Right
+  right: GrantedRight
   /** Names that a Host may have besides addresses and localhost; absent: any. */
   hosts?: readonly string[]
   /** Who calls must bring it. */
   token?: string
-  limits?: Partial<Limits>
+  limits?: Partial<ListenerLimits>
 }
 
 export type ServeHttpOptions = {
   api: NodeApi
-  listen: readonly Listen[]
+  listen: readonly ListenerConfig[]
   /** What is wrong with a place, told when it changes; undefined: it listens. */
   onProblem(name: string, problem: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
 
-const LIMITS: Limits = {
+const LIMITS: ListenerLimits = {
   connections: 256,
   perSource: 256,
   headersMs: 5_000,
@@ -57,22 +57,22 @@ export const serveHttp = async (options: ServeHttpOptions): Promise<void> => {
   const { api, log, onProblem } = options
   const failed = new AbortController()
   const signal = AbortSignal.any([options.signal, failed.signal])
-  const live = createLive(api)
+  const live = createChangeTracker(api)
   const metrics = createMetrics(api)
   const routes = createRoutes({
     metrics,
-    description: () => openApi(routes, api),
+    description: () => buildOpenApiDocument(routes, api),
     find: () => shared.find,
   })
   const shared = { api, live, metrics, find: createRouter(routes), log }
 
-  const keepListening = async ({ secure: wanted, ...listener }: Listen) => {
+  const keepListening = async ({ secure: wanted, ...listener }: ListenerConfig) => {
     const { name, place, right } = listener
     const aborted = untilAborted(signal).then(() => undefined)
     const secure = await Promise.race([wanted, aborted])
     if (wanted && !secure) return
     const limits = { ...LIMITS, ...listener.limits }
-    const dispatch = createDispatch(shared, { ...listener, ...limits })
+    const dispatch = createDispatcher(shared, { ...listener, ...limits })
     // Null: nothing yet, not even that it is well.
     let said: string | undefined | null = null
     const tell = (problem: string | undefined): void => {
@@ -112,7 +112,7 @@ export const serveHttp = async (options: ServeHttpOptions): Promise<void> => {
 }
 
 const problemOf = (
-  { name, place, setting, what = 'API' }: Omit<Listen, 'secure'>,
+  { name, place, setting, what = 'API' }: Omit<ListenerConfig, 'secure'>,
   error: unknown,
 ): string => {
   const { code } = error as NodeJS.ErrnoException

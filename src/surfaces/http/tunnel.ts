@@ -1,17 +1,17 @@
 import type { IncomingMessage } from 'node:http'
 import { type Duplex, pipeline } from 'node:stream'
 import type { NodeApi } from './node-api.ts'
-import { isNode, type Right } from './right.ts'
+import { type GrantedRight, isPeerRight } from './right.ts'
 
 /**
  * `CONNECT <host id>` leads to the Docker engine of a host. It is for those who may run any container there anyway:
  * the control socket, and nodes that have the secret. All others are cut off.
  */
 export const createTunnel =
-  ({ projects }: Pick<NodeApi, 'projects'>, right: Right) =>
+  ({ projects }: Pick<NodeApi, 'projects'>, right: GrantedRight) =>
   async ({ url = '' }: IncomingMessage, socket: Duplex): Promise<void> => {
     socket.on('error', () => socket.destroy())
-    const isAllowed = right === 'run' || isNode(right)
+    const isAllowed = right === 'run' || isPeerRight(right)
     // The caller knows which host it could not reach.
     const engine =
       isAllowed && (await projects?.engine(url, right === 'run').catch(() => undefined))

@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto'
-import { within } from '../../lib/within.ts'
+import { createTimeoutSignal } from '../../lib/within.ts'
 import { HttpError } from './http-error.ts'
-import type { Watched } from './live.ts'
-import { type Answer, type Call, JSON_TYPE, type Param } from './route.ts'
+import type { WatchTopic } from './live.ts'
+import { JSON_TYPE, type QueryParam, type RouteRequest, type RouteResponse } from './route.ts'
 
 const DEFAULT_WAIT_MS = 30_000
 const LONGEST_WAIT_MS = 300_000
 
 /** The parameters of all that can be watched. */
-export const WATCH: Readonly<Record<string, Param>> = {
+export const WATCH_PARAMS: Readonly<Record<string, QueryParam>> = {
   watch: {
     pattern: /^[\w.-]{1,64}$/,
     meaning:
@@ -25,12 +25,12 @@ export const WATCH: Readonly<Record<string, Param>> = {
  * Answers with what is there, after it has changed where the caller watches; 304 when it is what the
  * caller has.
  */
-export const watched = async (
-  call: Call,
-  what: Watched,
+export const longPoll = async (
+  call: RouteRequest,
+  what: WatchTopic,
   body: (index: string) => object,
   { etag: of = 'index' }: { etag?: 'index' | 'body' } = {},
-): Promise<Answer> => {
+): Promise<RouteResponse> => {
   const { watch, wait } = call.query
   if (wait !== undefined && watch === undefined) {
     throw new HttpError('query', 'wait: has no meaning without watch')
@@ -51,13 +51,13 @@ export const watched = async (
 type Source = { changes(signal: AbortSignal): AsyncIterable<unknown> }
 
 /** Looks after each change of `source` until `isOther`, for `ms` at most. */
-export const untilOther = async (
+export const waitForChange = async (
   source: Source,
   isOther: () => boolean | Promise<boolean>,
   ms: number,
   signal: AbortSignal,
 ): Promise<void> => {
-  const until = within(signal, ms, () => 'late')
+  const until = createTimeoutSignal(signal, ms, () => 'late')
   // Its reader ends with the request.
   const changes = source.changes(until.signal)
   try {
@@ -69,22 +69,22 @@ export const untilOther = async (
 }
 
 /** As `watched`, for a value whose index is made of the value itself. Such an index holds on every node. */
-export const watchedValue = async (
-  call: Call,
+export const longPollValue = async (
+  call: RouteRequest,
   source: Source,
   look: () => object | Promise<object>,
-): Promise<Answer> => {
+): Promise<RouteResponse> => {
   let found = { index: '' }
   const isOther = async (): Promise<boolean> => {
     const value = await look()
     found = { index: digest(bytesOf(value)), ...value }
     return found.index !== call.query['watch']
   }
-  await untilOther(source, isOther, waitMs(call.query['wait']), call.signal)
+  await waitForChange(source, isOther, waitMs(call.query['wait']), call.signal)
   return answer(call, found.index, () => bytesOf(found))
 }
 
-const answer = (call: Call, tag: string, body: () => string | Buffer): Answer => {
+const answer = (call: RouteRequest, tag: string, body: () => string | Buffer): RouteResponse => {
   const headers = { etag: `"${tag}"`, 'cache-control': 'no-cache' }
   if (isKnown(call.header('if-none-match'), headers.etag)) return { status: 304, headers }
   return { type: JSON_TYPE, headers, body: body() }
@@ -94,7 +94,7 @@ const answer = (call: Call, tag: string, body: () => string | Buffer): Answer =>
 const FIRST_LIST_MS = 2_000
 
 /** A list that was never read must not be taken for an empty cluster. */
-const firstList = async ({ api, live, signal }: Call): Promise<void> => {
+const firstList = async ({ api, live, signal }: RouteRequest): Promise<void> => {
   if (api.catalog.snapshot().version > 0) return
   await live.leaves('catalog', live.index('catalog'), FIRST_LIST_MS, signal)
   if (api.catalog.snapshot().version > 0) return

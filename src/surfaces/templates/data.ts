@@ -1,10 +1,10 @@
-import { leaders } from '../../catalog/leader.ts'
+import { listLeaders } from '../../catalog/leader.ts'
 import type { NodeInfo, Ports } from '../../catalog/node-info.ts'
-import { byRole } from '../../catalog/oldest.ts'
-import type { Snapshot } from '../../catalog/snapshot.ts'
+import { groupByRole } from '../../catalog/oldest.ts'
+import type { CatalogSnapshot } from '../../catalog/snapshot.ts'
 
 /** A member as a template sees it. */
-export type ShownMember = {
+export type TemplateMember = {
   id: string
   name: string
   role: string
@@ -18,9 +18,9 @@ export type ShownMember = {
 /** What a template is filled with. */
 export type TemplateData = {
   /** The members of each role whose service is up, the oldest first. */
-  roles: Readonly<Record<string, readonly ShownMember[]>>
+  roles: Readonly<Record<string, readonly TemplateMember[]>>
   /** Who leads each role. */
-  leaders: Readonly<Record<string, ShownMember>>
+  leaders: Readonly<Record<string, TemplateMember>>
   /** The values of the store, by key. */
   kv: Readonly<Record<string, string>>
   /** This node. */
@@ -28,15 +28,18 @@ export type TemplateData = {
 }
 
 /** `ips`: where this node reaches each port of a member under its own number; absent: at its service. */
-export type Known = Pick<Snapshot, 'services' | 'members'> & {
+export type TemplateSource = Pick<CatalogSnapshot, 'services' | 'members'> & {
   ips?: ReadonlyMap<string, string>
   kv?: readonly { key: string; value: string }[]
 }
 
-export const templateData = (snapshot: Known, self: TemplateData['self']): TemplateData => {
+export const templateData = (
+  snapshot: TemplateSource,
+  self: TemplateData['self'],
+): TemplateData => {
   const tags = new Map(snapshot.members.map((member) => [member.id, member.tags]))
-  const leading = new Map(leaders(snapshot).map(({ role, service }) => [role, service]))
-  const shown = (service: NodeInfo): ShownMember => {
+  const leading = new Map(listLeaders(snapshot).map(({ role, service }) => [role, service]))
+  const shown = (service: NodeInfo): TemplateMember => {
     const { id, name, role, service_ip, ports } = service
     const address = snapshot.ips?.get(id) ?? service_ip
     return {
@@ -49,7 +52,7 @@ export const templateData = (snapshot: Known, self: TemplateData['self']): Templ
       leader: leading.get(role) === service,
     }
   }
-  const roles = [...byRole(snapshot.services)]
+  const roles = [...groupByRole(snapshot.services)]
   return {
     roles: Object.fromEntries(roles.map(([role, list]) => [role, list.map(shown)])),
     leaders: Object.fromEntries([...leading].map(([role, service]) => [role, shown(service)])),

@@ -1,10 +1,10 @@
-import { type FillTemplate, readTemplate } from '../../lib/template.ts'
+import { compileTemplate, type TemplateRenderer } from '../../lib/template.ts'
 import { pause } from '../../lib/wait.ts'
-import { keepShown, type SurfaceContext } from '../surface.ts'
-import { type Known, type TemplateData, templateData } from './data.ts'
+import { type OutputContext, runOutputLoop } from '../surface.ts'
+import { type TemplateData, type TemplateSource, templateData } from './data.ts'
 
 /** A file of a child that is made from the catalog. */
-export type Template = {
+export type ChildTemplate = {
   child: string
   path: string
   text: string
@@ -12,8 +12,8 @@ export type Template = {
   every: number
 }
 
-export type TemplatesOptions<T extends Template> = Omit<SurfaceContext, 'catalog'> & {
-  catalog: { snapshot(): Known; changes(signal: AbortSignal): AsyncIterable<unknown> }
+export type TemplatesOptions<T extends ChildTemplate> = Omit<OutputContext, 'catalog'> & {
+  catalog: { snapshot(): TemplateSource; changes(signal: AbortSignal): AsyncIterable<unknown> }
   templates: readonly T[]
   self: TemplateData['self']
   /** What a child that runs has now; undefined: it does not run. */
@@ -24,22 +24,22 @@ export type TemplatesOptions<T extends Template> = Omit<SurfaceContext, 'catalog
    */
   deliver(template: T, text: string): Promise<boolean>
   /** The child has the right text after all, since the members are as they were. */
-  isRightAgain?(template: T): void
+  onRecovered?(template: T): void
   checkMs?: number
 }
 
 /** Files in children, made anew when members come, go or change. */
-export const createTemplates = <T extends Template>(options: TemplatesOptions<T>) => {
+export const createTemplates = <T extends ChildTemplate>(options: TemplatesOptions<T>) => {
   const { templates, self, read, deliver, checkMs = 10_000, ...context } = options
   const { catalog, signal } = context
-  const fills = new Map<T, Promise<FillTemplate>>()
+  const fills = new Map<T, Promise<TemplateRenderer>>()
   /** What a child has, or will have when it starts. */
   const given = new Map<T, string>()
 
   const refused = new Set<T>()
 
   const fill = async (template: T): Promise<string> => {
-    const read = fills.get(template) ?? readTemplate(template.text)
+    const read = fills.get(template) ?? compileTemplate(template.text)
     fills.set(template, read)
     return (await read)(templateData(catalog.snapshot(), self))
   }
@@ -53,7 +53,7 @@ export const createTemplates = <T extends Template>(options: TemplatesOptions<T>
       if (before === undefined) return
       given.set(template, before)
       if (text === before) {
-        if (refused.delete(template)) options.isRightAgain?.(template)
+        if (refused.delete(template)) options.onRecovered?.(template)
         return
       }
       refused.add(template)
@@ -68,7 +68,7 @@ export const createTemplates = <T extends Template>(options: TemplatesOptions<T>
       ...context,
       catalog: { snapshot: () => ({ services: [] }), changes: catalog.changes },
     }
-    return keepShown(shown, { name, checkMs, show })
+    return runOutputLoop(shown, { name, checkMs, show })
   }
 
   return {

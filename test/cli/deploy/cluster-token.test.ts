@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { complaint } from '../../../src/cli/deploy/cluster-token.ts'
+import { extractErrorMessage } from '../../../src/cli/deploy/cluster-token.ts'
 
 test('a node that had to be waited for has complained of nothing', () => {
   const waited = 'waiting up to 20 s for the node to start\n'
-  assert.equal(complaint(waited), '')
-  assert.equal(complaint(`${waited}warning: for this engine only\n`), 'for this engine only')
+  assert.equal(extractErrorMessage(waited), '')
   assert.equal(
-    complaint(`${waited}error: no secret yet\nserfnode logs\n`),
+    extractErrorMessage(`${waited}warning: for this engine only\n`),
+    'for this engine only',
+  )
+  assert.equal(
+    extractErrorMessage(`${waited}error: no secret yet\nserfnode logs\n`),
     'no secret yet\nserfnode logs',
   )
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { imagesToRun, lackingImages } from '../../../src/cli/deploy/lacking-images.ts'
+import { findMissingImages, imageFingerprints } from '../../../src/cli/deploy/lacking-images.ts'
 import type { ImageInspect } from '../../../src/docker/client.ts'
 
 /** As an engine tells of it: `store` is how that counts ids, `layer` what is in the image. */
@@ -27,14 +27,14 @@ const engine = (store: string, layers: Record<string, string>) => {
 const here = engine('containerd', { node: 'n1', own: 'o2', same: 's1', always: 'a1' })
 const node = { name: 'node', image: imageOf('containerd', 'n1') }
 const signal = new AbortController().signal
-const progress = { say: () => {} }
+const progress = { update: () => {} }
 
 const lacking = async (there: ReturnType<typeof engine>, ...images: string[]) => {
   const children = images.map((image) => ({
     image,
     pull: image === 'always' ? ('always' as const) : ('missing' as const),
   }))
-  const found = await lackingImages(node, children, { here, there, progress, signal })
+  const found = await findMissingImages(node, children, { here, there, progress, signal })
   return found.map(({ name }) => name)
 }
 
@@ -58,7 +58,7 @@ describe('the images that a host lacks', () => {
 
   test('tell a node from one whose child was built anew', async () => {
     const run = (layer: string) =>
-      imagesToRun(node, [{ image: 'own' }], engine('containerd', { own: layer }))
+      imageFingerprints(node, [{ image: 'own' }], engine('containerd', { own: layer }))
     assert.notDeepEqual(await run('o1'), await run('o2'))
     assert.deepEqual(await run('o1'), await run('o1'))
   })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { lostOptions } from '../../../src/cli/deploy/lost-options.ts'
+import { findDroppedOptions } from '../../../src/cli/deploy/lost-options.ts'
 import { parsePublish } from '../../../src/cli/run/publish.ts'
 import { inspected, volume } from '../../children/facts.ts'
 
@@ -25,7 +25,7 @@ const old = {
 }
 
 test('the options that a successor lacks are named, variables without their values', () => {
-  assert.deepEqual(lostOptions(old, bare, settings), [
+  assert.deepEqual(findDroppedOptions(old, bare, settings), [
     '-v rows:/data',
     '-p 8080:80',
     '-p 81',
@@ -44,10 +44,10 @@ test('an option that is given again is not lost, also with another value', () =>
     network: 'wan',
     privileged: true,
   }
-  assert.deepEqual(lostOptions(old, node, settings), [])
+  assert.deepEqual(findDroppedOptions(old, node, settings), [])
 })
 
 test('a port of the host is lost when the successor publishes its service at another one', () => {
-  const lost = lostOptions(old, { ...bare, publish: parsePublish('80') }, settings)
+  const lost = findDroppedOptions(old, { ...bare, publish: parsePublish('80') }, settings)
   assert.ok(lost.includes('-p 8080:80'), lost.join())
 })

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { fromOldFlags } from '../../../src/cli/deploy/old-flags.ts'
+import { translateLegacyFlags } from '../../../src/cli/deploy/old-flags.ts'
 import { serfnode } from '../harness.ts'
 
 describe('the flags of 2015', () => {
   test('are the command deploy, in any order', () => {
     for (const line of ['--deploy --ip h1 --key /key', '--ip=h1 --user u --stop', '--docker']) {
       const words = line.split(' ')
-      assert.deepEqual(fromOldFlags(words), ['deploy', ...words])
+      assert.deepEqual(translateLegacyFlags(words), ['deploy', ...words])
     }
     for (const line of ['stop web', 'deploy --ip h1', '--help', '--version', '']) {
-      assert.deepEqual(fromOldFlags(line.split(' ')), line.split(' '))
+      assert.deepEqual(translateLegacyFlags(line.split(' ')), line.split(' '))
     }
   })
 

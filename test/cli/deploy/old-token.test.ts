@@ -1,28 +1,28 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { TOKEN_FILE, withOldToken } from '../../../src/cli/deploy/old-token.ts'
+import { inheritToken, TOKEN_FILE } from '../../../src/cli/deploy/old-token.ts'
 import { findNodes } from '../../../src/cli/nodes.ts'
-import type { NodeContainer } from '../../../src/cli/run/docker-run-line.ts'
+import type { NodeRunSpec } from '../../../src/cli/run/docker-run-line.ts'
 import type { Settings } from '../../../src/config/types.ts'
 import type { Docker } from '../../../src/docker/client.ts'
-import { container, engine, id } from '../shown-engine.ts'
+import { container, fakeEngine, id } from '../shown-engine.ts'
 
 const boot = { id: 'db-a.123456', name: 'db-a', role: 'db', cluster: 'shop' }
 
 describe('the token of a node that is replaced', () => {
   const docker = {
-    ...engine([container({})], { [`${id('a')} boot.json`]: boot }),
+    ...fakeEngine([container({})], { [`${id('a')} boot.json`]: boot }),
     exec: async () => ({ exitCode: 0, stdout: 'SN1-x\n', stderr: '' }),
   } as unknown as Docker
   const tokenFor = async (change: { env?: string[]; volumes?: string[] }, cluster = 'shop') => {
-    const node: Pick<NodeContainer, 'env' | 'volumes' | 'files'> = {
+    const node: Pick<NodeRunSpec, 'env' | 'volumes' | 'files'> = {
       env: [],
       volumes: [],
       ...change,
     }
     const settings = { cluster } as Settings
     const old = (await findNodes(docker)).find(({ containerId }) => containerId === id('a'))
-    const { files = [] } = await withOldToken(docker, node, { settings, old })
+    const { files = [] } = await inheritToken(docker, node, { settings, old })
     return files.map(({ name }) => name)
   }
 

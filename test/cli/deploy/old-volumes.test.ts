@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LABEL } from '../../../src/children/labels.ts'
-import { withOldVolumes } from '../../../src/cli/deploy/old-volumes.ts'
+import { inheritAnonymousVolumes } from '../../../src/cli/deploy/old-volumes.ts'
 import { ANONYMOUS, inspected, volume } from '../../children/facts.ts'
 
 const SHARED = 'e'.repeat(64)
@@ -9,7 +9,7 @@ const mounts = [volume(ANONYMOUS, '/data'), volume(SHARED, '/serfnode'), volume(
 
 test('a node in the place of another one has its anonymous volumes, and so has the next', () => {
   const wanted = { volumes: ['/data', 'named:/named'], labels: ['mine'] }
-  const first = withOldVolumes(wanted, inspected({ Mounts: mounts }))
+  const first = inheritAnonymousVolumes(wanted, inspected({ Mounts: mounts }))
   assert.deepEqual(first, {
     volumes: ['named:/named', `${ANONYMOUS}:/data`],
     labels: ['mine', `${LABEL.inherited}=${ANONYMOUS}`],
@@ -20,10 +20,10 @@ test('a node in the place of another one has its anonymous volumes, and so has t
     Config: { ...Config, Labels: { [LABEL.inherited]: ANONYMOUS } },
     HostConfig: { ...HostConfig, Binds: first.volumes },
   })
-  assert.deepEqual(withOldVolumes(wanted, second), first)
+  assert.deepEqual(inheritAnonymousVolumes(wanted, second), first)
 })
 
 test('a node keeps what it is given in the place of such a volume', () => {
   const wanted = { volumes: ['other:/data'], labels: [] }
-  assert.equal(withOldVolumes(wanted, inspected({ Mounts: mounts })), wanted)
+  assert.equal(inheritAnonymousVolumes(wanted, inspected({ Mounts: mounts })), wanted)
 })

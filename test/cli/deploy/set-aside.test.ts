@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { LABEL } from '../../../src/children/labels.ts'
-import { deployedNode } from '../../../src/cli/deploy/put-node.ts'
-import { inspectIfThere } from '../../../src/docker/inspect-if-there.ts'
+import { findDeployedNode } from '../../../src/cli/deploy/put-node.ts'
+import { inspectIfExists } from '../../../src/docker/inspect-if-there.ts'
 import { Labels, realEngine } from '../../docker/real-engine.ts'
 
 const { docker, prefix, create, run } = realEngine('set-aside')
@@ -13,22 +13,22 @@ describe('a node that a run which was cut off has set aside', () => {
     const id = await create('web_before', { Labels: DEPLOYED })
     const ofNode = { ...Labels, [LABEL.owner]: id, [LABEL.child]: 'app' }
     const child = await create('app_before', { Labels: ofNode })
-    assert.equal((await deployedNode(docker, `${prefix}-web`))?.Id, id)
+    assert.equal((await findDeployedNode(docker, `${prefix}-web`))?.Id, id)
     assert.equal((await docker.inspectContainer(child)).Name, `/${prefix}-app`)
   })
 
   test('is removed when its successor is there', async () => {
     const successor = await create('api', { Labels: DEPLOYED })
     const id = await create('api_before', { Labels: DEPLOYED })
-    assert.equal((await deployedNode(docker, `${prefix}-api`))?.Id, successor)
-    assert.equal(await inspectIfThere(docker, id), undefined)
+    assert.equal((await findDeployedNode(docker, `${prefix}-api`))?.Id, successor)
+    assert.equal(await inspectIfExists(docker, id), undefined)
   })
 
   test('is not one that runs, or that somebody else has made', async () => {
     await run('db_before', { Labels: DEPLOYED })
     await create('mq_before')
     for (const name of ['db', 'mq']) {
-      assert.equal(await deployedNode(docker, `${prefix}-${name}`), undefined)
+      assert.equal(await findDeployedNode(docker, `${prefix}-${name}`), undefined)
     }
   })
 })

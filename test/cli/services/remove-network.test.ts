@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { LABEL } from '../../../src/children/labels.ts'
 import { removeNetwork } from '../../../src/cli/services/remove-network.ts'
-import type { Network } from '../../../src/docker/client.ts'
+import type { DockerNetwork } from '../../../src/docker/client.ts'
 import { DockerError } from '../../../src/docker/errors.ts'
 
 const IN_USE = new DockerError('bad-request', 'network serfnode id bf41 has active endpoints')
@@ -12,8 +12,8 @@ const printed = async (refusal: DockerError, users: string[]): Promise<string> =
   const Containers = Object.fromEntries(users.map((Name) => [Name, { Name }]))
   const network = { Id: 'bf41', Labels: { [LABEL.helper]: 'network' }, Containers }
   const docker = {
-    listNetworks: async () => [network as unknown as Network],
-    inspectNetwork: async () => network as unknown as Network,
+    listNetworks: async () => [network as unknown as DockerNetwork],
+    inspectNetwork: async () => network as unknown as DockerNetwork,
     removeNetwork: () => Promise.reject(refusal),
   }
   const lines: string[] = []

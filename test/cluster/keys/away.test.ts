@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { absentNodes, otherPlaces } from '../../../src/cluster/keys/away.ts'
+import { listAbsentNodes, listFallbackPeers } from '../../../src/cluster/keys/away.ts'
 import type { KnownMember } from '../../../src/cluster/split/known-members.ts'
 
 const HOUR_MS = 3_600_000
@@ -26,9 +26,9 @@ test('keys are kept for members that went lately; others, and seeds, are only as
     now: NOW,
   }
   const place = { id: 'n2.2', host: '10.0.0.2', port: 7947 }
-  assert.deepEqual(absentNodes(away), [{ name: 'n2', place }])
+  assert.deepEqual(listAbsentNodes(away), [{ name: 'n2', place }])
   const seeds = [{ address: '10.0.0.1:7946' }, { address: '10.0.0.9:7946', peer_port: 7950 }]
-  assert.deepEqual(otherPlaces(away, { alive: [known(1)], seeds }), [
+  assert.deepEqual(listFallbackPeers(away, { alive: [known(1)], seeds }), [
     { host: '10.0.0.9', port: 7950 },
     { id: 'n3.3', host: '10.0.0.3', port: 7947 },
   ])

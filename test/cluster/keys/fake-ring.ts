@@ -1,10 +1,10 @@
-import { createKeys, type KeysOptions } from '../../../src/cluster/keys/keys.ts'
-import { type Epochs, epochsOf, gossipKey, gossipKeys } from '../../../src/cluster/secret.ts'
+import { createKeyManager, type KeyManagerOptions } from '../../../src/cluster/keys/keys.ts'
+import { gossipKey, gossipKeys, type KeyEpochs, toKeyEpochs } from '../../../src/cluster/secret.ts'
 import { SerfError } from '../../../src/serf/client.ts'
-import { keptLog } from '../../support/kept-log.ts'
+import { recordingLogger } from '../../support/kept-log.ts'
 
 export const SECRET = Buffer.alloc(32, 7)
-export const keyOf = (epoch: number): string => gossipKey({ secret: SECRET, epoch })
+export const keyForEpoch = (epoch: number): string => gossipKey({ secret: SECRET, epoch })
 
 /** Serfs that hold keys and answer key commands, without gossip; the first one is asked. */
 export const fakeSerfs = (rings: Record<string, string[]>) => {
@@ -23,7 +23,7 @@ export const fakeSerfs = (rings: Record<string, string[]>) => {
     return { ...facts, keys: {} }
   }
   const nameOf = (key: string): string => {
-    const epoch = Array.from({ length: 64 }, (_, at) => at).find((at) => keyOf(at) === key)
+    const epoch = Array.from({ length: 64 }, (_, at) => at).find((at) => keyForEpoch(at) === key)
     return epoch === undefined ? 'foreign' : `${epoch}`
   }
   return {
@@ -55,19 +55,19 @@ export const fakeSerfs = (rings: Record<string, string[]>) => {
 }
 
 /** The keys of the node `a` among fake serfs, which is their oldest one. */
-export const keysOf = (
+export const createTestKeyManager = (
   serfs: ReturnType<typeof fakeSerfs>,
   signal: AbortSignal,
-  given: Partial<KeysOptions> = {},
+  given: Partial<KeyManagerOptions> = {},
 ) => {
-  const told: Epochs[] = []
+  const told: KeyEpochs[] = []
   const kept: (string | undefined)[] = []
-  const log = keptLog()
+  const log = recordingLogger()
   let joins = 0
-  const keys = createKeys({
+  const keys = createKeyManager({
     self: 'a',
     secret: SECRET,
-    epochs: epochsOf(0),
+    epochs: toKeyEpochs(0),
     serf: () => serfs.serf,
     readKeys: async () => [...(serfs.rings['a'] ?? [])],
     members: () =>
@@ -89,5 +89,5 @@ export const keysOf = (
 }
 
 /** As a serf of these epochs holds them. */
-export const ringAt = (epoch: number, others: readonly number[] = []): string[] =>
-  gossipKeys({ secret: SECRET, ...epochsOf(epoch, others) })
+export const keyringAt = (epoch: number, others: readonly number[] = []): string[] =>
+  gossipKeys({ secret: SECRET, ...toKeyEpochs(epoch, others) })

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { followRing } from '../../../src/cluster/keys/follow-ring.ts'
-import { type Epochs, epochsOf } from '../../../src/cluster/secret.ts'
-import { keptLog } from '../../support/kept-log.ts'
-import { ringAt, SECRET } from './fake-ring.ts'
+import { createKeyringTracker } from '../../../src/cluster/keys/follow-ring.ts'
+import { type KeyEpochs, toKeyEpochs } from '../../../src/cluster/secret.ts'
+import { recordingLogger } from '../../support/kept-log.ts'
+import { keyringAt, SECRET } from './fake-ring.ts'
 
 const follow = ({
   keys,
@@ -14,12 +14,12 @@ const follow = ({
   fails?: number
   told?: string[]
 }) => {
-  const done: Epochs[] = []
-  const log = keptLog()
+  const done: KeyEpochs[] = []
+  const log = recordingLogger()
   let left = fails
-  const ring = followRing({
+  const ring = createKeyringTracker({
     secret: SECRET,
-    epochs: epochsOf(0),
+    epochs: toKeyEpochs(0),
     readKeys: async () => keys,
     members: () => told.map((epoch, at) => ({ id: `${at}`, tags: { epoch } })),
     onEpochs: async (epochs) => {
@@ -34,7 +34,7 @@ const follow = ({
 
 describe("the epochs of the node's serf", () => {
   test('that cannot be kept are followed, said once, and tried again until they are', async () => {
-    const { look, ring, done, said } = follow({ keys: ringAt(1, [0]), fails: 2 })
+    const { look, ring, done, said } = follow({ keys: keyringAt(1, [0]), fails: 2 })
     await look()
     assert.deepEqual([ring().epoch, done, said().length], [1, [], 1])
     await look()
@@ -44,17 +44,17 @@ describe("the epochs of the node's serf", () => {
   })
 
   test('are known when they were learned, however far from the own ones', async () => {
-    const { look, learn, ring, said } = follow({ keys: ringAt(40) })
+    const { look, learn, ring, said } = follow({ keys: keyringAt(40) })
     learn([39, 40])
     await look()
     assert.deepEqual([ring().epoch, said()], [40, []])
   })
 
   test('are looked for where members say, when nothing else explains the key in use', async () => {
-    const { look, ring } = follow({ keys: ringAt(40), told: ['7', '40'] })
+    const { look, ring } = follow({ keys: keyringAt(40), told: ['7', '40'] })
     await look()
     assert.equal(ring().epoch, 40)
-    const foreign = follow({ keys: ringAt(40), told: ['999999'] })
+    const foreign = follow({ keys: keyringAt(40), told: ['999999'] })
     await foreign.look()
     assert.match(foreign.said()[0] ?? '', /set by hand/)
   })

@@ -3,34 +3,34 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { joinProblem } from '../../../src/cluster/join-problem.ts'
-import { type AwayNode, createKeys } from '../../../src/cluster/keys/keys.ts'
-import { createRefusals } from '../../../src/cluster/refusals.ts'
-import { type Epochs, epochsOf, gossipKeys } from '../../../src/cluster/secret.ts'
-import { readKeyring, renderKeyring } from '../../../src/cluster/serf-config.ts'
+import { describeJoinFailure } from '../../../src/cluster/join-problem.ts'
+import { type AbsentNode, createKeyManager } from '../../../src/cluster/keys/keys.ts'
+import { createRefusalTracker } from '../../../src/cluster/refusals.ts'
+import { gossipKeys, type KeyEpochs, toKeyEpochs } from '../../../src/cluster/secret.ts'
+import { parseKeyring, renderKeyring } from '../../../src/cluster/serf-config.ts'
 import { pause } from '../../../src/lib/wait.ts'
-import type { PeerPlace } from '../../../src/peer/dial.ts'
+import type { PeerAddress } from '../../../src/peer/dial.ts'
 import type { SerfMember } from '../../../src/serf/client.ts'
-import { readLogLine } from '../../../src/serf/log-line.ts'
+import { parseLogLine } from '../../../src/serf/log-line.ts'
 import { connectSerf } from '../../support/connect-serf.ts'
 import { eventually } from '../../support/eventually.ts'
-import { keptLog } from '../../support/kept-log.ts'
+import { recordingLogger } from '../../support/kept-log.ts'
 import { startSerf } from '../../support/serf.ts'
 
 const SECRET = Buffer.alloc(32, 7)
 
 type NodeOptions = {
   secret?: Buffer
-  epochs?: Epochs
+  epochs?: KeyEpochs
   started: number
-  absent?: () => AwayNode[]
-  seeds?: () => PeerPlace[]
-  ask?: () => Promise<Epochs | undefined>
+  absent?: () => AbsentNode[]
+  seeds?: () => PeerAddress[]
+  ask?: () => Promise<KeyEpochs | undefined>
 }
 
 /** A real serf with a keyring and our keys beside it, as in a node. */
 const startNode = async (name: string, options: NodeOptions) => {
-  const { secret = SECRET, epochs = epochsOf(0) } = options
+  const { secret = SECRET, epochs = toKeyEpochs(0) } = options
   const folder = await mkdtemp(join(tmpdir(), 'sntest-keys-'))
   const path = join(folder, 'keyring.json')
   await writeFile(path, renderKeyring(gossipKeys({ secret, ...epochs })), { mode: 0o600 })
@@ -51,13 +51,13 @@ const startNode = async (name: string, options: NodeOptions) => {
       members = await rpc.members().catch(() => members)
     }
   }
-  const log = keptLog()
-  const keys = createKeys({
+  const log = recordingLogger()
+  const keys = createKeyManager({
     self: name,
     secret,
     epochs,
     serf: () => blocking,
-    readKeys: async () => readKeyring(await readFile(path, 'utf8')),
+    readKeys: async () => parseKeyring(await readFile(path, 'utf8')),
     members: () =>
       members
         .filter(({ status }) => status === 'alive')
@@ -82,7 +82,7 @@ const startNode = async (name: string, options: NodeOptions) => {
     log,
     alive: () => members.filter(({ status }) => status === 'alive').length,
     statusOf: (other: string) => members.find((one) => one.name === other)?.status,
-    held: async () => readKeyring(await readFile(path, 'utf8'))?.length,
+    held: async () => parseKeyring(await readFile(path, 'utf8'))?.length,
     async [Symbol.asyncDispose]() {
       stop.abort()
       rpc.close()
@@ -143,7 +143,7 @@ describe('a cluster of real serfs', () => {
   })
 
   test('keeps the old key for a member that is away, which learns the new one and comes back', async () => {
-    let away: AwayNode[] = []
+    let away: AbsentNode[] = []
     const absent = () => away
     await using a = await startNode('a', { started: 1, absent })
     await using b = await startNode('b', { started: 2 })
@@ -181,14 +181,14 @@ describe('a join that Serf refuses', () => {
       () => assert.fail('it joined'),
       (reason: unknown) => reason,
     )
-    return joinProblem(to, error)
+    return describeJoinFailure(to, error)
   }
   const saidBy = (serf: { log(): string }): string[] => {
-    const refusals = createRefusals(() => 0)
+    const refusals = createRefusalTracker(() => 0)
     return serf
       .log()
       .split('\n')
-      .flatMap((line) => refusals.line(readLogLine(line))?.message ?? [])
+      .flatMap((line) => refusals.line(parseLogLine(line))?.message ?? [])
   }
 
   test('for another secret says so on both sides, on the cluster once', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { doubtedMembers } from '../../../src/cluster/split/doubted.ts'
+import { findSuspectedMembers } from '../../../src/cluster/split/doubted.ts'
 import type { KnownMember } from '../../../src/cluster/split/known-members.ts'
 import type { ProbeState } from '../../../src/peer/probes.ts'
 
@@ -33,7 +33,7 @@ const doubted = (
     hasAnswered = true,
   } = {},
 ) => [
-  ...doubtedMembers({
+  ...findSuspectedMembers({
     known,
     probes: {
       of: (id): ProbeState => {

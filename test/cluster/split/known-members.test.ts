@@ -4,9 +4,9 @@ import type { Member, MemberStatus } from '../../../src/catalog/member.ts'
 import {
   type KnownMember,
   type KnownMembers,
-  lookAtMembers,
+  updateKnownMembers,
 } from '../../../src/cluster/split/known-members.ts'
-import { fromRemembered } from '../../../src/cluster/split/remembered.ts'
+import { restoreKnownMembers } from '../../../src/cluster/split/remembered.ts'
 
 const NONE: KnownMembers = new Map()
 const DAY_MS = 24 * 3_600_000
@@ -32,7 +32,7 @@ const looks = (
 ): KnownMember[] => {
   let known = first
   for (const [now, members] of rows) {
-    known = lookAtMembers(known, members, { self: 'n1.1', startedAt: 0, now, isDead })
+    known = updateKnownMembers(known, members, { self: 'n1.1', startedAt: 0, now, isDead })
   }
   return [...known.values()]
 }
@@ -144,7 +144,7 @@ describe('remembered members', () => {
 
   test('are of the past, also when the clock was set back meanwhile', () => {
     for (const isAgentRestart of [true, false]) {
-      const known = fromRemembered(remembered, { isAgentRestart, now: 5 })
+      const known = restoreKnownMembers(remembered, { isAgentRestart, now: 5 })
       for (const { firstSeen, lostAt = 0 } of known.values()) {
         assert.equal(Math.max(firstSeen, lostAt), 5)
       }
@@ -152,7 +152,7 @@ describe('remembered members', () => {
   })
 
   test('are to a restarted agent what they were', () => {
-    const first = fromRemembered(remembered, { isAgentRestart: true, now: 50 })
+    const first = restoreKnownMembers(remembered, { isAgentRestart: true, now: 50 })
     const known = looks([[60, [member(2), member(3, 'failed')]]], { first })
     assert.deepEqual(inShort(known), [
       ['n2.2', 'alive', undefined],
@@ -162,7 +162,7 @@ describe('remembered members', () => {
   })
 
   test('are to a restarted node places to look at, until it sees them itself', () => {
-    const first = fromRemembered(remembered, { isAgentRestart: false, now: 50 })
+    const first = restoreKnownMembers(remembered, { isAgentRestart: false, now: 50 })
     const alone = looks([[60, []]], { first })
     assert.deepEqual(inShort(alone), [
       ['n2.2', 'forgotten', 50],

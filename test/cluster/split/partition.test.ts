@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { KnownMember } from '../../../src/cluster/split/known-members.ts'
-import { seePartition } from '../../../src/cluster/split/partition.ts'
-import { splitNews, toldMissing } from '../../../src/cluster/split/split-news.ts'
+import { assessPartition } from '../../../src/cluster/split/partition.ts'
+import { diffPartition, reportedMissingIds } from '../../../src/cluster/split/split-news.ts'
 import type { ProbeState } from '../../../src/peer/probes.ts'
 
 /** Nobody is missing in a cluster of one. */
@@ -46,11 +46,11 @@ const see = (
   probes: Readonly<Record<string, ProbeState>> = {},
   lonelySeconds?: number,
 ) =>
-  seePartition({
+  assessPartition({
     known: new Map(members.map((one) => [one.id, one])),
     probes: {
       of: (id) => probes[id] ?? ANSWERS,
-      lonelySince: () => (lonelySeconds === undefined ? undefined : ago(lonelySeconds)),
+      isolatedSince: () => (lonelySeconds === undefined ? undefined : ago(lonelySeconds)),
     },
     now: NOW,
   })
@@ -132,11 +132,11 @@ describe('news of a split', () => {
     some.map((id) => ({ id, state: 'cut or dead' as const, since: iso(20) }))
   const newsOf = (
     told: string[],
-    missing: Parameters<typeof splitNews>[1]['missing'],
+    missing: Parameters<typeof diffPartition>[1]['missing'],
     isolated: { told?: boolean; now?: boolean } = {},
   ) => {
     const before = { ids: new Set(told), isolated: isolated.told ?? false }
-    return splitNews(before, { missing, isolated: isolated.now ?? false }, NOW)
+    return diffPartition(before, { missing, isolated: isolated.now ?? false }, NOW)
   }
 
   test('are those newly missing, then nothing until nobody is', () => {
@@ -175,6 +175,6 @@ describe('news of a split', () => {
       { type: 'split', members: ids('b') },
       { type: 'split', members: ids('c') },
     ]
-    assert.deepEqual([...toldMissing(records)], ['b', 'c'])
+    assert.deepEqual([...reportedMissingIds(records)], ['b', 'c'])
   })
 })

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { parseAddress, showAddress } from '../../../src/docker/endpoint/address.ts'
+import { formatEngineAddress, parseEngineAddress } from '../../../src/docker/endpoint/address.ts'
 
 describe('the address of an engine', () => {
   // What Docker's own client makes of the same words.
-  const cases: [string, ReturnType<typeof parseAddress>, string?][] = [
+  const cases: [string, ReturnType<typeof parseEngineAddress>, string?][] = [
     ['unix:///run/x.sock', { type: 'unix', path: '/run/x.sock' }],
     ['unix://', { type: 'unix', path: '/var/run/docker.sock' }, 'unix:///var/run/docker.sock'],
     ['tcp://10.0.0.5:2376', { type: 'tcp', host: '10.0.0.5', port: 2376 }],
@@ -19,8 +19,8 @@ describe('the address of an engine', () => {
   ]
   for (const [text, address, shown = text] of cases) {
     test(`is read from ${text} and shown again`, () => {
-      assert.deepEqual(parseAddress(text), address)
-      assert.equal(showAddress(address), shown)
+      assert.deepEqual(parseEngineAddress(text), address)
+      assert.equal(formatEngineAddress(address), shown)
     })
   }
 
@@ -36,13 +36,14 @@ describe('the address of an engine', () => {
       'tcp://h1:2375/path',
       'tcp://h1:nonsense',
     ]
-    for (const text of bad) assert.throws(() => parseAddress(text), { code: 'bad-address' }, text)
+    for (const text of bad)
+      assert.throws(() => parseEngineAddress(text), { code: 'bad-address' }, text)
   })
 
   test('is refused with a password, which is not repeated', () => {
     for (const address of ['h1', 'h1:nonsense']) {
       assert.throws(
-        () => parseAddress(`ssh://ops:hunter2:x@${address}`),
+        () => parseEngineAddress(`ssh://ops:hunter2:x@${address}`),
         (error: Error) =>
           /ssh:\/\/ops:\.\.\.@h1/.test(error.message) && !/hunter/.test(error.message),
       )

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { showAddress } from '../../../src/docker/endpoint/address.ts'
+import { formatEngineAddress } from '../../../src/docker/endpoint/address.ts'
 import {
   type EngineChoice,
   listEngines,
@@ -42,7 +42,7 @@ describe('the engine that is meant', () => {
 
   const meant = async (choice: EngineChoice, env: NodeJS.ProcessEnv = {}) => {
     const { name, address } = await resolveEngine(choice, { HOME: home, ...env }, () => '/usual')
-    return `${name} ${showAddress(address)}`
+    return `${name} ${formatEngineAddress(address)}`
   }
 
   test('is that of a flag, then of DOCKER_HOST, then of DOCKER_CONTEXT, then the chosen context', async () => {
@@ -89,7 +89,7 @@ describe('the engine that is meant', () => {
     await machine('never-up', {})
     const { found, problems } = await listEngines({ HOME: home })
     assert.deepEqual(
-      found.map(({ name, address }) => `${name} ${showAddress(address)}`),
+      found.map(({ name, address }) => `${name} ${formatEngineAddress(address)}`),
       [
         'far ssh://ops@h1',
         'secure tcp://h2:2376',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { sshFailure } from '../../../src/docker/endpoint/ssh-failure.ts'
+import { toSshError } from '../../../src/docker/endpoint/ssh-failure.ts'
 
 describe('an ssh that fails', () => {
   const login = { at: 'ssh://ops@h1:22', host: 'h1', user: 'ops', port: 22 }
@@ -43,7 +43,7 @@ describe('an ssh that fails', () => {
   ]
   for (const [said, code, what, hint] of cases) {
     test(`says what to do after: ${said.slice(0, 60)}`, () => {
-      const error = sshFailure(login, 255, said)
+      const error = toSshError(login, 255, said)
       assert.equal(error.code, code)
       assert.match(error.message, /^reach ssh:\/\/ops@h1:22: /)
       assert.match(error.message, what)
@@ -53,7 +53,7 @@ describe('an ssh that fails', () => {
 
   test('shows the last words of one that nobody foresaw, without warnings', () => {
     const said = 'Warning: Permanently added h1.\r\nthe dog ate the packets\r\n'
-    assert.match(sshFailure(login, 1, said).message, /^reach \S+: the dog ate the packets$/)
-    assert.match(sshFailure(login, 1, '').message, /ssh exited with code 1/)
+    assert.match(toSshError(login, 1, said).message, /^reach \S+: the dog ate the packets$/)
+    assert.match(toSshError(login, 1, '').message, /ssh exited with code 1/)
   })
 })

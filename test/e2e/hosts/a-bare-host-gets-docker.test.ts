@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { type BareHost, openBareHost } from '../../support/ansible/bare-host.ts'
-import { type Desk, startDesk } from '../../support/ansible/desk.ts'
-import { changes, inventory } from '../../support/ansible/inventory.ts'
+import { type ControlMachine, startControlMachine } from '../../support/ansible/desk.ts'
+import { inventory, parseChangeCounts } from '../../support/ansible/inventory.ts'
 import { noLab } from '../../support/lab/check.ts'
 
 const INSTALL = 'cd deploy && ansible-playbook docker.yml'
 
 describe('a bare host', { skip: noLab() }, () => {
   let host: BareHost
-  let desk: Desk
+  let desk: ControlMachine
 
   before(async () => {
     host = await openBareHost()
-    desk = await startDesk(host.network, host)
+    desk = await startControlMachine(host.network, host)
     const hosts = { bare: { ansible_host: host.address } }
     await desk.write('deploy/hosts', inventory(hosts, { docker_user: 'games' }))
   })
@@ -45,6 +45,6 @@ describe('a bare host', { skip: noLab() }, () => {
   test('is not touched again', async () => {
     const { code, stdout } = await desk.run(INSTALL)
     assert.equal(code, 0, stdout.slice(-3000))
-    assert.deepEqual(changes(stdout), { bare: 0 })
+    assert.deepEqual(parseChangeCounts(stdout), { bare: 0 })
   })
 })

@@ -2,7 +2,12 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { noLab } from '../../support/lab/check.ts'
-import { partitionOf, startCluster, untilPartition, untilWhole } from '../../support/lab/cluster.ts'
+import {
+  readPartition,
+  startCluster,
+  untilConnected,
+  untilPartition,
+} from '../../support/lab/cluster.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import type { LabNode } from '../../support/lab/nodes.ts'
 
@@ -51,7 +56,7 @@ describe('three hosts', { skip: noLab() }, () => {
       )
       await untilMatch(() => status(2), /this node itself is cut off/)
       await lab.heal()
-      await untilWhole(nodes)
+      await untilConnected(nodes)
     })
   }
 
@@ -73,15 +78,15 @@ describe('three hosts', { skip: noLab() }, () => {
     assert.deepEqual([partition.isolated, partition.missing.length], [false, 1])
     await untilPartition(at(1), { split: false })
     await lab.heal()
-    await untilWhole(nodes)
+    await untilConnected(nodes)
   })
 
   test('do not take one for cut off that stopped as it should', async () => {
     await lab.host('h3').docker('stop', at(2).container)
-    await untilWhole([at(0), at(1)])
+    await untilConnected([at(0), at(1)])
     assert.equal((await eventsOf(at(0))).length % 2, 0)
     await lab.host('h3').docker('start', at(2).container)
-    await untilWhole(nodes)
+    await untilConnected(nodes)
   })
 
   test('miss one whose power is cut, and have it back', async () => {
@@ -89,10 +94,10 @@ describe('three hosts', { skip: noLab() }, () => {
     await untilPartition(at(0), { split: true, seen: 2 })
     // Until Serf is sure, others might still hear of it.
     await eventually(async () =>
-      assert.equal((await partitionOf(at(0))).missing[0]?.state, 'cut or dead'),
+      assert.equal((await readPartition(at(0))).missing[0]?.state, 'cut or dead'),
     )
     await lab.boot('h3')
     await lab.host('h3').docker('start', at(2).container)
-    await untilWhole(nodes)
+    await untilConnected(nodes)
   })
 })

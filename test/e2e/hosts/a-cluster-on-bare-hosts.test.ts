@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
-import { bytesSent, type Desk, openDesk } from '../../support/ansible/desk.ts'
-import { changes, hostsOf, inventory } from '../../support/ansible/inventory.ts'
-import { docker, type Ran } from '../../support/docker.ts'
+import { bytesSent, type ControlMachine, openControlMachine } from '../../support/ansible/desk.ts'
+import { inventory, inventoryHosts, parseChangeCounts } from '../../support/ansible/inventory.ts'
+import { docker, type ExecResult } from '../../support/docker.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
 import { buildNodeImage } from '../../support/lab/images.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { labNode } from '../../support/lab/nodes.ts'
-import { runHere } from '../../support/lab/programs.ts'
+import { runLocally } from '../../support/lab/programs.ts'
 import { openSsh } from '../../support/lab/ssh.ts'
 
 const IMAGE = 'sntest-deployed'
@@ -27,7 +27,7 @@ const PASSWORD = 'a pass word of nobody'
 const IMAGES_MB = 100
 
 const buildChild = (version: number) =>
-  runHere('docker', ['build', '-q', '-t', CHILD, '-'], {
+  runLocally('docker', ['build', '-q', '-t', CHILD, '-'], {
     input: `FROM ${BASE}\nLABEL version=${version}\n`,
   })
 
@@ -40,7 +40,7 @@ const [UP = '', DOWN = ''] = [...page.matchAll(/```sh\n(.*)\n```/g)].map(([, lin
 
 describe('a cluster on bare hosts', { skip: noLab() }, () => {
   let lab: Lab
-  let desk: Desk
+  let desk: ControlMachine
 
   const addresses = () => lab.hosts.map(({ address }) => `${address}:7946\n`).join('')
   const nodes = () => lab.hosts.map((host) => labNode(host, 'serfnode'))
@@ -51,11 +51,11 @@ describe('a cluster on bare hosts', { skip: noLab() }, () => {
 
   before(async () => {
     lab = await openLab({ hosts: 2, images: [] })
-    desk = await openDesk(lab, await openSsh(lab))
+    desk = await openControlMachine(lab, await openSsh(lab))
     await buildNodeImage(IMAGE, YML)
     await buildChild(1)
     await desk.write('/root/password', PASSWORD)
-    await desk.write('deploy/hosts', inventory(hostsOf(lab), VARIABLES))
+    await desk.write('deploy/hosts', inventory(inventoryHosts(lab), VARIABLES))
   })
   after(async () => {
     await desk?.close()
@@ -63,7 +63,7 @@ describe('a cluster on bare hosts', { skip: noLab() }, () => {
     await docker('rmi', IMAGE, CHILD)
   })
 
-  const up = async (options = ''): Promise<Ran> => {
+  const up = async (options = ''): Promise<ExecResult> => {
     const ran = await desk.run(`${UP} ${options}`)
     assert.equal(ran.code, 0, ran.stderr.slice(-3000))
     return ran
@@ -102,7 +102,7 @@ describe('a cluster on bare hosts', { skip: noLab() }, () => {
     const before = await bytesSent(desk)
     const { stdout, stderr } = await up()
     assert.equal(stdout, addresses())
-    assert.deepEqual(changes(stderr), { h1: 0, h2: 0 })
+    assert.deepEqual(parseChangeCounts(stderr), { h1: 0, h2: 0 })
     const sent = (await bytesSent(desk)) - before
     // Ansible's own modules, about a megabyte for each host.
     assert.ok(sent < 5e6, `${sent} bytes`)
@@ -129,7 +129,7 @@ describe('a cluster on bare hosts', { skip: noLab() }, () => {
   })
 
   test('takes a second node of a host in, and replaces only the one whose settings have changed', async () => {
-    const hosts = hostsOf(lab)
+    const hosts = inventoryHosts(lab)
     const { stdout } = await up('--limit h2 serfnode_name=web my_role=web')
     // The port of gossip is taken there.
     assert.match(stdout, /:7948$/m)
@@ -137,7 +137,7 @@ describe('a cluster on bare hosts', { skip: noLab() }, () => {
       'deploy/hosts',
       inventory({ ...hosts, h2: { ...hosts['h2'], my_role: 'db' } }, VARIABLES),
     )
-    const { h1, h2 = 0 } = changes((await up()).stderr)
+    const { h1, h2 = 0 } = parseChangeCounts((await up()).stderr)
     assert.equal(h1, 0)
     assert.ok(h2 > 0)
     await untilEqual(alive, [3, 3])

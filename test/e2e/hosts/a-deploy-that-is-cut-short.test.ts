@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { type Desk, openDesk } from '../../support/ansible/desk.ts'
-import { hostsOf, inventory, problems } from '../../support/ansible/inventory.ts'
+import { type ControlMachine, openControlMachine } from '../../support/ansible/desk.ts'
+import { inventory, inventoryHosts, parseMissingHosts } from '../../support/ansible/inventory.ts'
 import { eventually } from '../../support/eventually.ts'
 import { noLab } from '../../support/lab/check.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
@@ -12,14 +12,14 @@ const ARRIVING = '/srv/serfnode/images'
 
 describe('a deploy that is cut short', { skip: noLab() }, () => {
   let lab: Lab
-  let desk: Desk
+  let desk: ControlMachine
   let access: SshAccess
 
   before(async () => {
     lab = await openLab({ hosts: 3, images: [] })
     access = await openSsh(lab)
-    desk = await openDesk(lab, access)
-    await desk.write('deploy/hosts', inventory(hostsOf(lab)))
+    desk = await openControlMachine(lab, access)
+    await desk.write('deploy/hosts', inventory(inventoryHosts(lab)))
   })
   after(async () => {
     await desk?.close()
@@ -41,7 +41,7 @@ describe('a deploy that is cut short', { skip: noLab() }, () => {
     const { code, stdout, stderr } = await running
     assert.notEqual(code, 0)
     assert.equal(stdout, `${lab.host('h1').address}:7946\n`)
-    const { h2 = '', h3 = '' } = problems(stderr)
+    const { h2 = '', h3 = '' } = parseMissingHosts(stderr)
     assert.match(h2, /the disk is full: images need \d+ MB.*; make room there/)
     assert.match(h3, /it was lost on the way; see whether it is switched on/)
   })

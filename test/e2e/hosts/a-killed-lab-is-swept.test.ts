@@ -5,12 +5,12 @@ import { mkdir, mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { attempt } from '../../../scripts/setup/run.ts'
+import { tryRun } from '../../../scripts/setup/run.ts'
 import { eventually } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
-import { noLab, whyNot } from '../../support/lab/check.ts'
+import { findUnmetRequirement, noLab } from '../../support/lab/check.ts'
 import { attachLab, openLab } from '../../support/lab/lab.ts'
-import { LAB_FOLDERS, namesOf } from '../../support/lab/names.ts'
+import { LAB_FOLDERS, labNames } from '../../support/lab/names.ts'
 import { sweepLabs } from '../../support/lab/sweep.ts'
 
 const LAB = join(import.meta.dirname, '../../support/lab/lab.ts')
@@ -19,12 +19,12 @@ const OPEN_MS = 600_000
 
 /** All that has the lab's id in its name. */
 const traces = async (id: string): Promise<string[]> => {
-  const { folder, data, netns, cgroup } = namesOf(id)
+  const { folder, data, netns, cgroup } = labNames(id)
   const paths = [folder, data, `/run/netns/${netns}`, `/sys/fs/cgroup/${cgroup}`]
   for (const name of await readdir('/sys/fs/cgroup').catch(() => [])) {
     paths.push(join('/sys/fs/cgroup', name, cgroup))
   }
-  const { stdout } = await attempt('ps', ['-eo', 'pid,args'])
+  const { stdout } = await tryRun('ps', ['-eo', 'pid,args'])
   const processes = stdout.split('\n').filter((line) => line.includes(folder))
   return [...paths.filter((path) => existsSync(path)), ...processes]
 }
@@ -87,11 +87,11 @@ describe('a lab whose test was killed', { skip: noLab() }, () => {
   })
 
   test('of which a folder alone is left does not stay either', async () => {
-    const other = namesOf(`x${process.pid}`)
+    const other = labNames(`x${process.pid}`)
     const lab = await openLab({ hosts: 1, images: [], id: `x${process.pid}` })
     await lab.kill('h1')
     // As after the machine itself was restarted.
-    await attempt('ip', ['netns', 'del', other.netns])
+    await tryRun('ip', ['netns', 'del', other.netns])
     await rm(other.data, { recursive: true })
     await lab.close()
     assert.deepEqual(await traces(lab.id), [])
@@ -113,13 +113,13 @@ test('a folder that only begins like a lab of ours stops no sweep', { skip: noLa
 
 describe('a machine that can have no lab', () => {
   test('is told that it takes root', () => {
-    const why = whyNot({ uid: 1000, has: () => true })
+    const why = findUnmetRequirement({ uid: 1000, has: () => true })
     assert.deepEqual([why?.code, why?.message.includes('needs Linux and root')], ['not_root', true])
-    assert.equal(whyNot({ uid: 0, has: () => true }), undefined)
+    assert.equal(findUnmetRequirement({ uid: 0, has: () => true }), undefined)
   })
 
   test('is told which programs are missing, and the packages that have them', () => {
-    const why = whyNot({ uid: 0, has: (program) => !/^(iptables|ip)/.test(program) })
+    const why = findUnmetRequirement({ uid: 0, has: (program) => !/^(iptables|ip)/.test(program) })
     assert.match(why?.message ?? '', /needs ip, iptables, .*apt-get install iproute2 iptables\)/)
   })
 })

@@ -10,13 +10,13 @@ import { IMAGE } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import {
-  echoed,
+  countEchoes,
   reaches,
   startEcho,
-  startTalk,
-  stopTalk,
-  talk,
-  untilTalk,
+  startStream,
+  stopStream,
+  streamStatus,
+  untilStream,
 } from '../../support/lab/traffic.ts'
 
 const WHAT_A_SENDER_IS_TOLD = {
@@ -104,11 +104,11 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
   for (const how of ['input', 'output', 'link'] as const) {
     test(`cuts a host off by ${how}: itself and its containers, old connections too; and heals`, async () => {
       const h1 = lab.host('h1')
-      await startTalk(h1, lab.host('h3').address)
-      await eventually(() => talk(h1))
-      await untilTalk(h1, 'heard')
+      await startStream(h1, lab.host('h3').address)
+      await eventually(() => streamStatus(h1))
+      await untilStream(h1, 'heard')
       await lab.cut({ host: 'h3', how })
-      await untilTalk(h1, 'silent')
+      await untilStream(h1, 'silent')
       await untilReached('h3', { h1: false, h2: false })
       await untilReached('h3', { h1: false, h2: false }, 'echo')
       const sent = await lab.host('h3').tryExec(['bash', '-c', `echo >/dev/udp/${h1.address}/9`])
@@ -117,15 +117,15 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
       await untilReached('h1', { h2: true, h3: false }, 'echo')
       await lab.heal()
       await untilReached('h3', { h1: true, h2: true }, 'echo')
-      await untilTalk(h1, 'heard')
-      assert.equal((await talk(h1)).end, '', 'it is the connection of before')
-      await stopTalk(h1)
+      await untilStream(h1, 'heard')
+      assert.equal((await streamStatus(h1)).end, '', 'it is the connection of before')
+      await stopStream(h1)
     })
   }
 
   test('cuts one pair in one direction: h3 does not hear h1, all else goes on', async () => {
     await lab.cut({ host: 'h3', how: 'input', from: ['h1'] })
-    assert.equal(await echoed(lab.host('h1'), lab.host('h3').address, 20), 0)
+    assert.equal(await countEchoes(lab.host('h1'), lab.host('h3').address, 20), 0)
     await untilReached('h1', { h3: false, h2: true })
     await untilReached('h2', { h3: true, h1: true }, 'echo')
     await lab.heal()
@@ -145,11 +145,11 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
   test('loses the share of packets that it is told to', async () => {
     const [h1, h2] = [lab.host('h1'), lab.host('h2')]
     // A busy machine may lose some, too.
-    const allComeBack = async () => assert.equal(await echoed(h1, h2.address, 1_000), 1_000)
+    const allComeBack = async () => assert.equal(await countEchoes(h1, h2.address, 1_000), 1_000)
     await eventually(allComeBack)
     await lab.loss(20)
     await eventually(async () => {
-      const back = await echoed(h1, h2.address, 1_000)
+      const back = await countEchoes(h1, h2.address, 1_000)
       // 20 % on the way there and 20 % on the way back: 64 % in the mean, and six times its spread.
       assert.equal(Boolean(back > 550 && back < 730), true, `${back} of 1000`)
     })
@@ -159,16 +159,16 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
 
   test('switches a host off without a last word, and on again with what it kept', async () => {
     const [h1, h2] = [lab.host('h1'), lab.host('h2')]
-    await startTalk(h1, h2.address)
-    await eventually(() => talk(h1))
-    await untilTalk(h1, 'heard')
+    await startStream(h1, h2.address)
+    await eventually(() => streamStatus(h1))
+    await untilStream(h1, 'heard')
     await lab.cut({ host: 'h2', how: 'input', from: ['h3'] })
     await h2.write('/srv/kept', 'kept')
     await lab.kill('h2')
     assert.equal(await h2.isOn(), false)
     await assert.rejects(h2.docker('ps'), { code: 'host_down' })
-    await untilTalk(h1, 'silent')
-    assert.equal((await talk(h1)).end, '', 'nobody closed the connection')
+    await untilStream(h1, 'silent')
+    assert.equal((await streamStatus(h1)).end, '', 'nobody closed the connection')
     await lab.boot('h2')
     assert.equal(await h2.exec(['cat', '/srv/kept']), 'kept')
     // The container was told to restart always.

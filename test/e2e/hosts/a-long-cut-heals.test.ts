@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { noLab } from '../../support/lab/check.ts'
-import { startCluster, untilPartition, untilWhole } from '../../support/lab/cluster.ts'
+import { startCluster, untilConnected, untilPartition } from '../../support/lab/cluster.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import type { LabNode } from '../../support/lab/nodes.ts'
 
@@ -35,7 +35,7 @@ describe('four hosts of which Serf forgets after 5 s who has failed', { skip: no
     // Each half still knows whom it misses.
     await Promise.all(nodes.map((node) => untilPartition(node, { seen: 2, known: 4 })))
     await lab.heal()
-    await untilWhole(nodes)
+    await untilConnected(nodes)
     await untilEqual(() => Promise.all(nodes.map(listedBy)), [4, 4, 4, 4])
   })
 
@@ -87,6 +87,6 @@ describe('two hosts', { skip: noLab() }, () => {
       ),
     )
     await lab.heal()
-    await untilWhole(nodes)
+    await untilConnected(nodes)
   })
 })

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
-import { type Desk, openDesk } from '../../support/ansible/desk.ts'
-import { changes, hostsOf, inventory } from '../../support/ansible/inventory.ts'
+import { type ControlMachine, openControlMachine } from '../../support/ansible/desk.ts'
+import { inventory, inventoryHosts, parseChangeCounts } from '../../support/ansible/inventory.ts'
 import { docker } from '../../support/docker.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE } from '../../support/images.ts'
@@ -18,7 +18,7 @@ const [, PLAY = ''] = /```yaml\n([\s\S]*?)```/.exec(page) ?? []
 
 describe('the play of the page on deploying', { skip: noLab() }, () => {
   let lab: Lab
-  let desk: Desk
+  let desk: ControlMachine
   const play = async () => {
     const ran = await desk.run('cd deploy && ansible-playbook own.yml')
     assert.equal(ran.code, 0, ran.stdout.slice(-3000))
@@ -28,8 +28,8 @@ describe('the play of the page on deploying', { skip: noLab() }, () => {
   before(async () => {
     await buildNodeImage(IMAGE, { children: { app: { image: BASE, command: 'sleep 1d' } } })
     lab = await openLab({ hosts: 1, images: [IMAGE, BASE] })
-    desk = await openDesk(lab, await openSsh(lab))
-    await desk.write('deploy/hosts', inventory(hostsOf(lab), { image_name: IMAGE }))
+    desk = await openControlMachine(lab, await openSsh(lab))
+    await desk.write('deploy/hosts', inventory(inventoryHosts(lab), { image_name: IMAGE }))
     await desk.write('deploy/own.yml', PLAY)
   })
   after(async () => {
@@ -49,6 +49,6 @@ describe('the play of the page on deploying', { skip: noLab() }, () => {
   })
 
   test('changes nothing the second time', async () => {
-    assert.deepEqual(changes(await play()), { h1: 0 })
+    assert.deepEqual(parseChangeCounts(await play()), { h1: 0 })
   })
 })

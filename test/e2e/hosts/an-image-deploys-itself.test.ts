@@ -3,7 +3,7 @@ import { after, before, describe, test } from 'node:test'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
-import { terminalOf } from '../../support/lab/command.ts'
+import { terminalOnHost } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { labNode, startNode } from '../../support/lab/nodes.ts'
@@ -140,7 +140,7 @@ describe('an image deploys itself', { skip: noLab() }, () => {
   test('by a password that is typed, and away again', async () => {
     await h2!.exec(['sh', '-c', 'chown root:ops /run/docker.sock; chmod 660 /run/docker.sock'])
     const words = ['--stop', '--user', 'ops']
-    using terminal = await terminalOf(h1!, line(['-it', ...KNOWN()], words))
+    using terminal = await terminalOnHost(h1!, line(['-it', ...KNOWN()], words))
     await eventually(() => assert.match(terminal.output(), /password: $/))
     terminal.type('a pass word\n')
     assert.equal(await terminal.ended, 0, terminal.output())

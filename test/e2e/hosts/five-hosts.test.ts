@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
-import { untilHearing } from '../../support/hearing.ts'
+import { untilReceivingEvents } from '../../support/hearing.ts'
 import { IMAGE } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
-import { startCluster, untilPartition, untilWhole } from '../../support/lab/cluster.ts'
+import { startCluster, untilConnected, untilPartition } from '../../support/lab/cluster.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
-import { livesOf } from '../../support/lab/lives.ts'
+import { nodeFingerprints } from '../../support/lab/lives.ts'
 import { untilNames, untilSameCatalogs } from '../../support/lab/names-on.ts'
 import type { LabNode } from '../../support/lab/nodes.ts'
 
@@ -59,10 +59,10 @@ describe('five hosts', { skip: noLab() }, () => {
         return [node.container, isThere ? node.host.address : undefined]
       }),
     )
-  const untouched = async () => assert.deepEqual(await livesOf(nodes, ['app']), lives)
+  const untouched = async () => assert.deepEqual(await nodeFingerprints(nodes, ['app']), lives)
   const untilOneAgain = async () => {
     await lab.heal()
-    await untilWhole(nodes)
+    await untilConnected(nodes)
     await untilNames(nodes, namesOf(nodes))
     await untilSameCatalogs(nodes, nodes.length)
     await untouched()
@@ -85,7 +85,7 @@ describe('five hosts', { skip: noLab() }, () => {
         nodes.map(({ container }) => `app_app_${container}`),
       )
     })
-    lives = await livesOf(nodes, ['app'])
+    lives = await nodeFingerprints(nodes, ['app'])
   })
   after(() => lab?.close())
 
@@ -134,7 +134,7 @@ describe('five hosts', { skip: noLab() }, () => {
   test('that lose power all at once are whole again, with children and handlers', async () => {
     await Promise.all(lab.hosts.map(({ name }) => lab.kill(name)))
     await Promise.all(lab.hosts.map(({ name }) => lab.boot(name)))
-    await untilWhole(nodes, BOOTED_MS)
+    await untilConnected(nodes, BOOTED_MS)
     await untilNames(nodes, namesOf(nodes))
     await untilSameCatalogs(nodes, nodes.length)
     await eventually(async () => {
@@ -145,7 +145,7 @@ describe('five hosts', { skip: noLab() }, () => {
     })
     const [, two] = nodes
     assert.ok(two)
-    for (const { host, container } of nodes) await untilHearing(host.docker, [container])
+    for (const { host, container } of nodes) await untilReceivingEvents(host.docker, [container])
     await raise(two, 'booted')
     await untilHeard(nodes, 'booted')
   })

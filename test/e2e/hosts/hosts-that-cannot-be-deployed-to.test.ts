@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { type Desk, openDesk } from '../../support/ansible/desk.ts'
-import { hostsOf, inventory, problems } from '../../support/ansible/inventory.ts'
+import { type ControlMachine, openControlMachine } from '../../support/ansible/desk.ts'
+import { inventory, inventoryHosts, parseMissingHosts } from '../../support/ansible/inventory.ts'
 import { untilMatch } from '../../support/eventually.ts'
 import { IMAGE, SOCKET } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
@@ -10,11 +10,14 @@ import { openSsh } from '../../support/lab/ssh.ts'
 
 describe('deploy.sh', { skip: noLab() }, () => {
   let lab: Lab
-  let desk: Desk
+  let desk: ControlMachine
 
   before(async () => {
     lab = await openLab({ hosts: 2 })
-    desk = await openDesk(lab, await openSsh(lab, [{ name: 'ops', password: 'a pass word' }]))
+    desk = await openControlMachine(
+      lab,
+      await openSsh(lab, [{ name: 'ops', password: 'a pass word' }]),
+    )
     await desk.run('ssh-keygen -q -t ed25519 -N "" -f /root/other')
   })
   after(async () => {
@@ -37,7 +40,7 @@ describe('deploy.sh', { skip: noLab() }, () => {
     const { code, stdout, stderr } = await desk.run('deploy/deploy.sh')
     assert.notEqual(code, 0)
     assert.equal(stdout, `${lab.host('h1').address}:7946\n`)
-    const found = problems(stderr)
+    const found = parseMissingHosts(stderr)
     assert.deepEqual(Object.keys(found).sort(), [
       'humble',
       'locked',
@@ -53,7 +56,7 @@ describe('deploy.sh', { skip: noLab() }, () => {
   })
 
   test('tells hosts of two clusters apart, and brings them together when told', async () => {
-    await desk.write('deploy/hosts', inventory(hostsOf(lab)))
+    await desk.write('deploy/hosts', inventory(inventoryHosts(lab)))
     const other = lab.host('h2')
     const mine = ['--name', 'mine', ...SOCKET, '-e', 'SERFNODE_REACH=hosts', IMAGE]
     await other.docker('run', '-d', ...mine)
@@ -61,7 +64,7 @@ describe('deploy.sh', { skip: noLab() }, () => {
     const { code, stdout, stderr } = await desk.run('deploy/deploy.sh')
     assert.notEqual(code, 0)
     assert.equal(stdout.trim().split('\n').length, 1)
-    const { h2 = '' } = problems(stderr)
+    const { h2 = '' } = parseMissingHosts(stderr)
     assert.match(h2, /node mine is of another cluster than h1; to have the host join, remove that/)
     assert.notEqual(await other.docker('ps', '-q', '--filter', 'name=mine'), '')
 

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { DESK_ADDRESS, type Desk, openDesk } from '../../support/ansible/desk.ts'
-import { changes, hostsOf, inventory } from '../../support/ansible/inventory.ts'
+import {
+  CONTROL_MACHINE_ADDRESS,
+  type ControlMachine,
+  openControlMachine,
+} from '../../support/ansible/desk.ts'
+import { inventory, inventoryHosts, parseChangeCounts } from '../../support/ansible/inventory.ts'
 import { docker } from '../../support/docker.ts'
 import { eventually, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
@@ -10,7 +14,7 @@ import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { joinHosts, serving, up } from '../../support/lab/shop.ts'
 import { openSsh } from '../../support/lab/ssh.ts'
 
-const REGISTRY = `${DESK_ADDRESS}:5000`
+const REGISTRY = `${CONTROL_MACHINE_ADDRESS}:5000`
 const CONFIG = `
 version: 0.1
 storage: { filesystem: { rootdirectory: /tmp/registry } }
@@ -19,13 +23,13 @@ http: { addr: 0.0.0.0:5000 }
 
 describe('images by way of a registry', { skip: noLab() }, () => {
   let lab: Lab
-  let desk: Desk
+  let desk: ControlMachine
   /** The desk works with the engine of the first host, which reaches the registry. */
   const deploy = () => desk.run(`DOCKER_HOST=ssh://root@${lab.host('h1').address} deploy/deploy.sh`)
 
   before(async () => {
     lab = await openLab({ hosts: 2 })
-    desk = await openDesk(lab, await openSsh(lab))
+    desk = await openControlMachine(lab, await openSsh(lab))
     await desk.write('/root/registry.yml', CONFIG)
     await docker('exec', '-d', desk.container, 'docker-registry', 'serve', '/root/registry.yml')
     for (const host of lab.hosts) {
@@ -33,10 +37,12 @@ describe('images by way of a registry', { skip: noLab() }, () => {
       await host.write('/etc/docker/daemon.json', `{"insecure-registries":["${REGISTRY}"]}`)
       await host.exec(['sh', '-c', 'kill -HUP "$(cat /run/docker.pid)"'])
       await untilMatch(() => host.docker('info'), new RegExp(REGISTRY))
-      await eventually(() => host.exec(['bash', '-c', `: </dev/tcp/${DESK_ADDRESS}/5000`]))
+      await eventually(() =>
+        host.exec(['bash', '-c', `: </dev/tcp/${CONTROL_MACHINE_ADDRESS}/5000`]),
+      )
     }
     await lab.host('h2').docker('rmi', IMAGE)
-    await desk.write('deploy/hosts', inventory(hostsOf(lab), { remote_registry: REGISTRY }))
+    await desk.write('deploy/hosts', inventory(inventoryHosts(lab), { remote_registry: REGISTRY }))
   })
   after(async () => {
     await desk?.close()
@@ -55,7 +61,7 @@ describe('images by way of a registry', { skip: noLab() }, () => {
   test('are left alone when they are there', async () => {
     const { code, stderr } = await deploy()
     assert.equal(code, 0, stderr.slice(-3000))
-    assert.deepEqual(changes(stderr), { h1: 0, h2: 0 })
+    assert.deepEqual(parseChangeCounts(stderr), { h1: 0, h2: 0 })
   })
 
   test('are pulled for a service by their digest, though the name has moved on', async () => {

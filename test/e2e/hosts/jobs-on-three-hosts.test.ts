@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { ADAMA, imagesOf } from '../../../scripts/setup/example.ts'
-import { type Desk, openDesk } from '../../support/ansible/desk.ts'
+import { ADAMA, exampleImages } from '../../../scripts/setup/example.ts'
+import { type ControlMachine, openControlMachine } from '../../support/ansible/desk.ts'
 import { docker } from '../../support/docker.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
@@ -26,7 +26,7 @@ const [START = '', STOP = ''] = PAGE.match(/^ansible-playbook .*$/gm) ?? []
 describe('the app, queue and minion of Adama', { skip: noLab() }, () => {
   let lab: Lab
   let access: SshAccess
-  let desk: Desk
+  let desk: ControlMachine
   let first = ''
 
   const play = async (line: string): Promise<void> => {
@@ -64,9 +64,9 @@ describe('the app, queue and minion of Adama', { skip: noLab() }, () => {
 
   before(async () => {
     const examples = [...(ADAMA.uses ?? []), ADAMA]
-    lab = await openLab({ hosts: 3, images: [IMAGE, ...examples.flatMap(imagesOf)] })
+    lab = await openLab({ hosts: 3, images: [IMAGE, ...examples.flatMap(exampleImages)] })
     access = await openSsh(lab)
-    desk = await openDesk(lab, access)
+    desk = await openControlMachine(lab, access)
     await desk.run('mkdir examples')
     await docker('cp', EXAMPLE, `${desk.container}:/root/project/examples/adama`)
     const hosts = readFileSync(join(EXAMPLE, 'hosts.example'), 'utf8')

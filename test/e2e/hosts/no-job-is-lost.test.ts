@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { imagesOf, JOBS } from '../../../scripts/setup/example.ts'
+import { exampleImages, JOBS } from '../../../scripts/setup/example.ts'
 import { eventually } from '../../support/eventually.ts'
 import { IMAGE, SOCKET, TIME_TO_STOP } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
@@ -39,7 +39,7 @@ describe('an API, a queue and workers on three hosts', { skip: noLab() }, () => 
     )
 
   before(async () => {
-    lab = await openLab({ hosts: 3, images: [IMAGE, ...imagesOf(JOBS)] })
+    lab = await openLab({ hosts: 3, images: [IMAGE, ...exampleImages(JOBS)] })
     await run('h1', 'queue', '-e', 'SERFNODE_REACH=hosts', 'serfnode-jobs-queue')
     token = await lab.host('h1').docker('exec', 'queue', 'serfnode', 'token')
     await Promise.all([

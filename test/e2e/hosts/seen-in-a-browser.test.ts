@@ -3,15 +3,15 @@ import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { after, before, describe, test } from 'node:test'
 import type { Page, Response } from 'playwright-core'
-import { regionOf, textOf } from '../../support/browser.ts'
+import { findRegion, regionText } from '../../support/browser.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
-import { openDesk, threeTiers } from '../../support/lab/desk.ts'
+import { openWorkstation, threeTiers } from '../../support/lab/desk.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { startNode } from '../../support/lab/nodes.ts'
-import { page as answerOf, replicasOn, run, up } from '../../support/lab/shop.ts'
+import { fetchShop as answerOf, replicasOn, run, up } from '../../support/lab/shop.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
 const AXE = createRequire(import.meta.url).resolve('axe-core/axe.min.js')
@@ -35,18 +35,18 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
   let lab: Lab
   let h1: LabHost
   let h2: LabHost
-  let at: Awaited<ReturnType<typeof openDesk>>
+  let at: Awaited<ReturnType<typeof openWorkstation>>
   let page: Page
   let address: string
   const answers: Response[] = []
   const errors: Error[] = []
 
-  const sees = (region: string, text: RegExp) => untilMatch(textOf(page, region), text)
+  const sees = (region: string, text: RegExp) => untilMatch(regionText(page, region), text)
   /** One click from the overview. */
   const visit = async (region: string, name: string | RegExp): Promise<void> => {
     await page.getByRole('banner').getByRole('link').click()
-    await regionOf(page, region).getByRole('link', { name, exact: true }).click()
-    await regionOf(page, 'History').waitFor()
+    await findRegion(page, region).getByRole('link', { name, exact: true }).click()
+    await findRegion(page, 'History').waitFor()
   }
   const overview = async (text: RegExp) => {
     await page.getByRole('banner').getByRole('link').click()
@@ -66,7 +66,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
   before(async () => {
     lab = await openLab({ hosts: 3 })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
-    at = await openDesk(lab)
+    at = await openWorkstation(lab)
     page = await at.browser.window()
     page
       .on('response', (answer) => answers.push(answer))
@@ -97,7 +97,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
     await sees('Summary', /^All is well/)
     const other = await at.browser.window()
     await other.goto(address)
-    await untilMatch(textOf(other, 'Summary'), /^This address has expired/)
+    await untilMatch(regionText(other, 'Summary'), /^This address has expired/)
     assert.doesNotMatch(await other.content(), /shop/)
     await other.close()
     const { code } = await h2.tryExec([
@@ -124,7 +124,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
       async () => {
         await answerOf(h1)
         assert.match(
-          await textOf(page, 'Last hour')(),
+          await regionText(page, 'Last hour')(),
           /Memory [\d.]+ MB .* highest: [1-9]\d* a minute/,
         )
       },
@@ -220,7 +220,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
     })
     await phone.goto(await (await at.open('--listen', at.desk.address))())
     assert.match(phone.url(), /^https:/)
-    await regionOf(phone, 'Services').getByRole('link', { name: 'shop/api' }).click()
+    await findRegion(phone, 'Services').getByRole('link', { name: 'shop/api' }).click()
     await phone.getByRole('button', { name: 'Restart…' }).click()
     await untilMatch(() => phone.getByRole('dialog').innerText(), /may only look/)
     assert.equal(await phone.evaluate('document.documentElement.scrollWidth'), 360)
@@ -238,7 +238,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
       'Summary',
       /^shop\/db is down.* waits for h2, which has its data Since .*ago\) Affects shop\/api shop\/web To do Bring h2 back.* h2 is missing/,
     )
-    const { y = 0, height = Infinity } = (await regionOf(page, 'Summary').boundingBox()) ?? {}
+    const { y = 0, height = Infinity } = (await findRegion(page, 'Summary').boundingBox()) ?? {}
     assert.ok(y + height <= 768, `it ends at ${y + height}`)
     assert.deepEqual(await barriersOf(page), [])
     await lab.heal()

@@ -4,17 +4,17 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { attempt } from '../../../scripts/setup/run.ts'
+import { tryRun } from '../../../scripts/setup/run.ts'
 import { noLab } from '../../support/lab/check.ts'
 import { attachLab } from '../../support/lab/lab.ts'
-import { namesOf } from '../../support/lab/names.ts'
-import { programOf } from '../../support/program.ts'
+import { labNames } from '../../support/lab/names.ts'
+import { compileProgram } from '../../support/program.ts'
 
 const id = `hand${process.pid}`
-const SCRIPT = await programOf('scripts/lab.ts')
+const SCRIPT = await compileProgram('scripts/lab.ts')
 
 /** What `npm run lab --` runs, each time as a process of its own. */
-const lab = (...args: string[]) => attempt(process.execPath, [SCRIPT, '--lab', id, ...args])
+const lab = (...args: string[]) => tryRun(process.execPath, [SCRIPT, '--lab', id, ...args])
 
 const ok = async (...args: string[]): Promise<string> => {
   const { code, stdout, stderr } = await lab(...args)
@@ -35,7 +35,7 @@ describe('npm run lab', { skip: noLab() }, () => {
     assert.match(said, /h1 10\.77\.0\.11\n.*h2 10\.77\.0\.12/s)
   })
   after(async () => {
-    if (existsSync(namesOf(id).folder)) await (await attachLab(id)).close()
+    if (existsSync(labNames(id).folder)) await (await attachLab(id)).close()
     await rm(folder, { recursive: true, force: true })
   })
 
@@ -114,7 +114,7 @@ describe('npm run lab', { skip: noLab() }, () => {
     assert.match((await ok('help')).replace(/\s+/g, ' '), /cut HOST.*heal.*down/)
     assert.match(await ok('cut', '--help'), /^usage: .*cut HOST/)
     await ok('down')
-    assert.equal(existsSync(namesOf(id).folder), false)
+    assert.equal(existsSync(labNames(id).folder), false)
     const { code, stderr } = await lab('status')
     assert.deepEqual([code, /there is no lab/.test(stderr)], [1, true])
   })

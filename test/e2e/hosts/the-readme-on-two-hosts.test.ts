@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { imagesOf, MYSQL_NGINX } from '../../../scripts/setup/example.ts'
+import { exampleImages, MYSQL_NGINX } from '../../../scripts/setup/example.ts'
 import { IMAGE } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
@@ -18,7 +18,7 @@ const blocks = (): string[] => {
 describe('the two hosts of the README', { skip: noLab() }, () => {
   let lab: Lab
   before(async () => {
-    lab = await openLab({ hosts: 2, images: [IMAGE, ...imagesOf(MYSQL_NGINX)] })
+    lab = await openLab({ hosts: 2, images: [IMAGE, ...exampleImages(MYSQL_NGINX)] })
   })
   after(() => lab?.close())
 

@@ -5,17 +5,17 @@ import { noLab } from '../../support/lab/check.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import {
+  fetchShop,
   joinHosts,
-  lost,
-  page,
+  lostRequests,
+  recordRequests,
   replicasOn,
   run,
   serving,
   untilSettled,
   up,
-  whileAsking,
 } from '../../support/lab/shop.ts'
-import { leftNetwork } from '../../support/left-network.ts'
+import { leftoverNetwork } from '../../support/left-network.ts'
 
 const shop = (text: string) => ({
   services: {
@@ -48,8 +48,8 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     assert.equal(await webHosts(), 'h1,h2,h3')
     for (const host of lab.hosts) {
       const answers = new Set<string>()
-      await untilEqual(async () => answers.add(await page(host)).size, 3)
-      for (const _ of answers) assert.match(await page(host, '/db'), /^data /)
+      await untilEqual(async () => answers.add(await fetchShop(host)).size, 3)
+      for (const _ of answers) assert.match(await fetchShop(host, '/db'), /^data /)
     }
     const ports = (await h2.docker('ps', '--format', '{{.Ports}}')).match(
       /(?<=0\.0\.0\.0:)[\d-]+(?=->)/g,
@@ -73,7 +73,7 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
   })
 
   test('lose no request in an update, in one that is taken back, and while a host is drained', async () => {
-    const asked = await whileAsking(h3, async () => {
+    const asked = await recordRequests(h3, async () => {
       await up(h2, shop('two'))
       await assert.rejects(
         up(h1, shop('')),
@@ -84,7 +84,7 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
       await run(h1, 'undrain', 'h2')
       assert.match(await run(h1, 'rebalance'), /h3 -> h2/)
     })
-    assert.deepEqual(lost(asked), [])
+    assert.deepEqual(lostRequests(asked), [])
     assert.match(asked.at(-1)?.text ?? '', /^two /)
     await untilEqual(webHosts, 'h1,h2,h3')
   })
@@ -93,15 +93,15 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     test(`serve on both sides of a cut (${how}), and are as before when it is healed`, async () => {
       const before = await replicasOn(lab.hosts)
       let cutAt = 0
-      const asked = await whileAsking(h1, async () => {
+      const asked = await recordRequests(h1, async () => {
         await lab.cut({ host: 'h3', how })
         cutAt = Date.now()
         await untilMatch(webHosts, /^h1,h[12],h2,h3,h3,h3$/)
-        assert.match(await page(h3), /^two /)
+        assert.match(await fetchShop(h3), /^two /)
         await lab.heal()
         await untilEqual(() => replicasOn(lab.hosts), before)
       })
-      assert.deepEqual(lost(asked, cutAt), [])
+      assert.deepEqual(lostRequests(asked, cutAt), [])
     })
   }
 
@@ -114,19 +114,19 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
       const names = (await replicasOn(lab.hosts)).map((line) => line.split(' ')[1])
       assert.deepEqual(names.sort(), ['shop-db-1', 'shop-web-1', 'shop-web-2', 'shop-web-3'])
     })
-    for (const host of lab.hosts) await untilMatch(() => page(host, '/db'), /^data /)
+    for (const host of lab.hosts) await untilMatch(() => fetchShop(host, '/db'), /^data /)
     assert.equal(await run(h2, 'exec', 'db', 'cat', '/data/note'), 'kept')
   })
 
   test('take over from a dead host, but for the database, which waits for it', async () => {
     await run(h2, 'rebalance')
     let diedAt = 0
-    const asked = await whileAsking(h2, async () => {
+    const asked = await recordRequests(h2, async () => {
       await lab.kill('h1')
       diedAt = Date.now()
       await untilSettled(h2, 2, 'web')
     })
-    assert.deepEqual(lost(asked, diedAt), [])
+    assert.deepEqual(lostRequests(asked, diedAt), [])
     assert.match(await run(h2, 'ps'), /shop\/db\.1 +h1 +waiting .*waits for h1, which has its data/)
     await untilEqual(async () => (await replicasOn([h2, h3])).length, 3)
   })
@@ -141,11 +141,11 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     assert.match(await run(h3, 'leave'), /shop\/web\.\d +h3 -> h2/)
     const left = 'docker ps -a --format {{.Names}}; docker volume ls -q'
     await untilEqual(() => h3.exec(['sh', '-ec', left]), '')
-    assert.equal(await leftNetwork(h3.docker), '')
+    assert.equal(await leftoverNetwork(h3.docker), '')
     await untilSettled(h2, 1, 'web')
     await eventually(() => assert.rejects(run(h2, 'forget', 'h3'), /no service waits for its data/))
     await run(h2, 'forget', 'h3', '--yes')
     await assert.rejects(run(h2, 'leave'), /no other host is up/)
-    assert.match(await page(h2), /^two /)
+    assert.match(await fetchShop(h2), /^two /)
   })
 })

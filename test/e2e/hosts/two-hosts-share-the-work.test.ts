@@ -9,17 +9,17 @@ import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { startNode } from '../../support/lab/nodes.ts'
 import {
-  lost,
-  page,
+  fetchShop,
+  lostRequests,
+  recordRequests,
   replicasOn,
   run,
   serving,
   untilSettled,
   up,
-  whileAsking,
 } from '../../support/lab/shop.ts'
 import { openSsh, type SshAccess, startSshd } from '../../support/lab/ssh.ts'
-import { leftNetwork } from '../../support/left-network.ts'
+import { leftoverNetwork } from '../../support/left-network.ts'
 
 const shop = (text: string) => {
   const build = { dockerfile_inline: `FROM ${BASE}\nRUN date >/built` }
@@ -49,12 +49,12 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
   after(() => lab?.close())
 
   test('are made by deploy without a lost request, and the built image follows', async () => {
-    assert.deepEqual(lost(await whileAsking(h1, deploy)), [])
+    assert.deepEqual(lostRequests(await recordRequests(h1, deploy)), [])
     await untilEqual(
       () => h2.docker('images', '-q', 'my-web'),
       await h1.docker('images', '-q', 'my-web'),
     )
-    await untilEqual(() => page(h2), await page(h1))
+    await untilEqual(() => fetchShop(h2), await fetchShop(h1))
   })
 
   test('run commands about a replica on the other host', async () => {
@@ -64,7 +64,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     await run(h2, 'stop', 'web')
     await untilMatch(() => run(h2, 'ps'), /shop\/web\.1 +h1 +stopped/)
     await up(h2, shop('one'))
-    assert.match(await page(h2), /^one /)
+    assert.match(await fetchShop(h2), /^one /)
     assert.match(
       await run(h1, '--host', `ssh://root@${h2.address}`, 'exec', 'web', 'printenv', 'TEXT'),
       /^one$/,
@@ -98,13 +98,13 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
       )
     }
     await untilMatch(async () => `${await replicasOn(lab.hosts)}`, /^h1 shop-web-1 [^,]+$/)
-    await untilMatch(() => page(h2), /^later /)
+    await untilMatch(() => fetchShop(h2), /^later /)
   })
 
   test('go on when the first one dies, and nothing moves back by itself', async () => {
     await lab.kill('h1')
     await untilSettled(h2, 1)
-    assert.match(await page(h2), /^later /)
+    assert.match(await fetchShop(h2), /^later /)
     const before = await replicasOn([h2])
     await lab.boot('h1')
     await startSshd(h1, access)
@@ -118,7 +118,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     const left = 'docker ps -a --format {{.Names}}; docker volume ls -q'
     for (const host of lab.hosts) {
       await untilEqual(() => host.exec(['sh', '-ec', left]), '')
-      assert.equal(await leftNetwork(host.docker), '')
+      assert.equal(await leftoverNetwork(host.docker), '')
     }
   })
 })

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
 import { eventually, untilMatch } from '../../support/eventually.ts'
-import { untilHearing } from '../../support/hearing.ts'
+import { untilReceivingEvents } from '../../support/hearing.ts'
 import { IMAGE, SOCKET } from '../../support/images.ts'
 import { noLab } from '../../support/lab/check.ts'
-import { untilWhole } from '../../support/lab/cluster.ts'
+import { untilConnected } from '../../support/lab/cluster.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
-import { livesOf } from '../../support/lab/lives.ts'
+import { nodeFingerprints } from '../../support/lab/lives.ts'
 import { untilNames, untilSameCatalogs } from '../../support/lab/names-on.ts'
 import { type LabNode, labNode, publishedAt, startNode } from '../../support/lab/nodes.ts'
 
@@ -100,7 +100,7 @@ describe('three hosts, of which one has a clock an hour ahead, and one node no D
     const published = [...common, ...secret, ...publishedAt(h3).args]
     await h3.docker('run', '-d', '--name', 'three', ...pairs, ...published, IMAGE)
     nodes = [one, two, labNode(h3, 'three')]
-    await untilWhole(nodes)
+    await untilConnected(nodes)
   })
   after(() => lab?.close())
 
@@ -108,7 +108,7 @@ describe('three hosts, of which one has a clock an hour ahead, and one node no D
     await untilNames(nodes, addresses())
     await untilSameCatalogs(nodes, 3)
     await untilSaid(at(2), /no Docker socket: this node can join a cluster/)
-    for (const { host, container } of nodes) await untilHearing(host.docker, [container])
+    for (const { host, container } of nodes) await untilReceivingEvents(host.docker, [container])
   })
 
   test('hear large events whole, whichever raises them', async () => {
@@ -142,7 +142,7 @@ describe('three hosts, of which one has a clock an hour ahead, and one node no D
       every: 300,
     })
     await lab.host('h3').docker('stop', 'late')
-    await untilWhole(nodes)
+    await untilConnected(nodes)
   })
 
   test('hear a large event late when the channel comes back', async () => {
@@ -165,7 +165,7 @@ describe('three hosts, of which one has a clock an hour ahead, and one node no D
   })
 
   test('live with a copy of a node, its state and its name, and both say so', async () => {
-    const lives = await livesOf(nodes)
+    const lives = await nodeFingerprints(nodes)
     const [h1, h2] = [lab.host('h1'), lab.host('h2')]
     // As a machine is copied: with what lies on its disk, and nothing else.
     await h1.exec(['sh', '-c', `docker cp one:${STATE} - >/srv/state.tar`])
@@ -201,10 +201,10 @@ describe('three hosts, of which one has a clock an hour ahead, and one node no D
       },
       { every: 300 },
     )
-    assert.deepEqual(await livesOf(nodes), lives)
+    assert.deepEqual(await nodeFingerprints(nodes), lives)
     await h2.docker('stop', 'copy')
     await untilSaid(at(0), /no other node has the same name/)
-    await untilWhole(nodes)
+    await untilConnected(nodes)
     await untilNames(nodes, addresses())
   })
 
@@ -221,7 +221,7 @@ describe('three hosts, of which one has a clock an hour ahead, and one node no D
     const before = await life()
     await lab.readdress('h2')
     await lab.heal()
-    await untilWhole(nodes)
+    await untilConnected(nodes)
     await untilNames(nodes, addresses())
     await untilSameCatalogs(nodes, 3)
     assert.equal(await life(), before)

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { ensureSsh, SSH } from '../../../scripts/setup/ssh.ts'
 import { docker, TEST_LABEL } from '../docker.ts'
 import { eventually } from '../eventually.ts'
-import { runHere } from '../lab/programs.ts'
-import { imageFor } from './images.ts'
+import { runLocally } from '../lab/programs.ts'
+import { ansibleImage } from './images.ts'
 
 const LABEL = ['--label', `${TEST_LABEL}=bare`]
 
@@ -52,7 +52,7 @@ export const openBareHost = async (): Promise<BareHost> => {
     await rm(folder, { recursive: true, force: true })
   }
   try {
-    const image = await imageFor('bare')
+    const image = await ansibleImage('bare')
     await docker('network', 'create', ...LABEL, network)
     // Holds the network; the machine itself needs more rights than a container gets.
     await docker(
@@ -67,7 +67,7 @@ export const openBareHost = async (): Promise<BareHost> => {
       'sleep',
       '1d',
     )
-    await runHere('sh', [
+    await runLocally('sh', [
       '-ec',
       'mkdir "$2"; docker export "$1" | tar -x -C "$2"',
       'sh',
@@ -76,9 +76,17 @@ export const openBareHost = async (): Promise<BareHost> => {
     ])
     const [key, hostKey] = [join(folder, 'key'), join(root, 'etc/ssh/ssh_host_ed25519_key')]
     for (const file of [key, hostKey]) {
-      await runHere(join(SSH, 'usr/bin/ssh-keygen'), ['-q', '-t', 'ed25519', '-N', '', '-f', file])
+      await runLocally(join(SSH, 'usr/bin/ssh-keygen'), [
+        '-q',
+        '-t',
+        'ed25519',
+        '-N',
+        '',
+        '-f',
+        file,
+      ])
     }
-    await runHere('install', [
+    await runLocally('install', [
       '-D',
       '-m',
       '600',
@@ -98,7 +106,7 @@ export const openBareHost = async (): Promise<BareHost> => {
     machine = spawn('setpriv', [...bound, net, ...own, 'sh', '-c', START, 'sh', root], {
       stdio: 'ignore',
     })
-    await eventually(() => runHere('nsenter', [net, 'bash', '-c', ': </dev/tcp/127.0.0.1/22']))
+    await eventually(() => runLocally('nsenter', [net, 'bash', '-c', ': </dev/tcp/127.0.0.1/22']))
     return {
       network,
       address,
@@ -106,11 +114,11 @@ export const openBareHost = async (): Promise<BareHost> => {
       knownHosts,
       exec: (line) => {
         const options = ['-F', 'none', '-i', key, '-o', `UserKnownHostsFile=${knownHosts}`]
-        return runHere(join(SSH, 'usr/bin/ssh'), [...options, `root@${address}`, line])
+        return runLocally(join(SSH, 'usr/bin/ssh'), [...options, `root@${address}`, line])
       },
       setWayOut: async (isThere) => {
         const line = ['ip', 'route', isThere ? 'add' : 'del', 'default', 'via', gateway]
-        await runHere('nsenter', [net, ...line])
+        await runLocally('nsenter', [net, ...line])
       },
       close,
     }

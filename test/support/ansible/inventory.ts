@@ -26,11 +26,11 @@ export const inventory = (hosts: Record<string, Variables>, variables: Variables
   ].join('\n')
 
 /** The hosts of a lab, each by its name. */
-export const hostsOf = (lab: Lab): Record<string, Variables> =>
+export const inventoryHosts = (lab: Lab): Record<string, Variables> =>
   Object.fromEntries(lab.hosts.map(({ name, address }) => [name, { ansible_host: address }]))
 
 /** `changed=N` for each host, as Ansible's recap has it. */
-export const changes = (output: string): Record<string, number> =>
+export const parseChangeCounts = (output: string): Record<string, number> =>
   Object.fromEntries(
     [...output.matchAll(/^(\S+) +: ok=\d+ +changed=(\d+)/gm)].map(([, host, count]) => [
       host ?? '',
@@ -39,7 +39,7 @@ export const changes = (output: string): Record<string, number> =>
   )
 
 /** What the report at the end says of each host that is missing. */
-export const problems = (output: string): Record<string, string> => {
+export const parseMissingHosts = (output: string): Record<string, string> => {
   const report =
     /TASK \[serfnode : Report the addresses of the nodes\][\s\S]*?\n\n/.exec(output)?.[0] ?? ''
   // A long text is broken into lines.

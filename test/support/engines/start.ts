@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { imageOf } from '../../../scripts/setup/base.ts'
+import { baseImageName } from '../../../scripts/setup/base.ts'
 import { docker, TEST_LABEL, TEST_PREFIX, tryDocker } from '../docker.ts'
 import { eventually } from '../eventually.ts'
 import { BASE, IMAGE } from '../images.ts'
@@ -40,7 +40,7 @@ export type OtherEngine = {
 
 /** The Debian that the engine's image is made of; that of `trixie` is there, `npm run engines` makes others. */
 const baseOf = ({ suite }: Pick<EngineKind, 'suite'>): string =>
-  suite === 'trixie' ? BASE : imageOf(suite)
+  suite === 'trixie' ? BASE : baseImageName(suite)
 
 const buildEngine = async (name: EngineName): Promise<string> => {
   const kind = ENGINES[name]

@@ -30,7 +30,7 @@ const isThere = (program: string): boolean =>
     })
 
 /** Why there can be no lab; what the machine is like may be given. */
-export const whyNot = ({
+export const findUnmetRequirement = ({
   uid = process.getuid?.(),
   has = isThere,
 }: {
@@ -48,9 +48,9 @@ export const whyNot = ({
 }
 
 /** For `describe(..., { skip })`: why there can be no lab on this machine, or false. */
-export const noLab = (): string | false => whyNot()?.message ?? false
+export const noLab = (): string | false => findUnmetRequirement()?.message ?? false
 
 export const checkMachine = (): void => {
-  const why = whyNot()
+  const why = findUnmetRequirement()
   if (why) throw why
 }

@@ -40,12 +40,12 @@ export const startCluster = async (
     return start(host, { SERFNODE_TOKEN_FILE: '/token', ...peer })
   })
   const nodes = [one, ...(await Promise.all(others))]
-  await untilWhole(nodes)
+  await untilConnected(nodes)
   return nodes
 }
 
 /** `/serfnode/partition.json`, as the node's children read it. */
-export const partitionOf = async (node: LabNode): Promise<Partition> =>
+export const readPartition = async (node: LabNode): Promise<Partition> =>
   JSON.parse(await node.inside('cat', '/serfnode/partition.json'))
 
 /** Waits until the node's partition is as wanted, and gives it. */
@@ -56,7 +56,7 @@ export const untilPartition = async (
 ): Promise<Partition> =>
   eventually(
     async () => {
-      const found = await partitionOf(node)
+      const found = await readPartition(node)
       for (const [key, value] of Object.entries(wanted)) {
         if (JSON.stringify(found[key as keyof Partition]) === JSON.stringify(value)) continue
         const text = JSON.stringify(found)
@@ -68,7 +68,7 @@ export const untilPartition = async (
   )
 
 /** Waits until every node sees all of them and misses nobody. */
-export const untilWhole = async (
+export const untilConnected = async (
   nodes: readonly LabNode[],
   within = PATIENCE_MS,
 ): Promise<void> => {

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { DIST } from '../../../scripts/setup/paths.ts'
-import type { Ran } from '../../../scripts/setup/run.ts'
+import type { ProcessResult } from '../../../scripts/setup/run.ts'
 import { programOnTerminal } from '../terminal.ts'
-import { intoHost } from './engine.ts'
+import { enterHostArgs } from './engine.ts'
 import type { LabHost } from './host.ts'
 import { hostEnv } from './programs.ts'
 
@@ -19,7 +19,7 @@ export const commandOn = (
   host: LabHost,
   argv: readonly string[],
   env: Record<string, string> = {},
-): Promise<Ran> => host.tryExec(lineOf(argv, env))
+): Promise<ProcessResult> => host.tryExec(lineOf(argv, env))
 
 /** The same for one that runs until its host is off. */
 export const spawnCommand = async (
@@ -27,7 +27,7 @@ export const spawnCommand = async (
   argv: readonly string[],
   env: Record<string, string>,
 ) =>
-  spawn('nsenter', [...intoHost(await host.pid()), ...lineOf(argv, env)], {
+  spawn('nsenter', [...enterHostArgs(await host.pid()), ...lineOf(argv, env)], {
     env: { ...process.env, ...hostEnv() },
   })
 
@@ -36,8 +36,11 @@ export const commandOnTerminal = (
   host: LabHost,
   argv: readonly string[],
   env: Record<string, string> = {},
-) => terminalOf(host, lineOf(argv, env))
+) => terminalOnHost(host, lineOf(argv, env))
 
 /** Any program on a terminal of a host. */
-export const terminalOf = async (host: LabHost, line: readonly string[]) =>
-  programOnTerminal(['nsenter', ...intoHost(await host.pid()), ...line], { columns: 100, rows: 24 })
+export const terminalOnHost = async (host: LabHost, line: readonly string[]) =>
+  programOnTerminal(['nsenter', ...enterHostArgs(await host.pid()), ...line], {
+    columns: 100,
+    rows: 24,
+  })

@@ -21,7 +21,7 @@ export const threeTiers = (version: string) => ({
 })
 
 /** Has all hosts but the last run `threeTiers`. The last is somebody's desk, with a browser and ssh to h1. */
-export const openDesk = async (lab: Lab) => {
+export const openWorkstation = async (lab: Lab) => {
   const [h1, desk] = [lab.host('h1'), lab.hosts.at(-1) as LabHost]
   const { key, knownHosts } = await openSsh(lab)
   const ssh = '/srv/home/root/.ssh'

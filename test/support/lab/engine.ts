@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import { probeEngine } from '../../../scripts/setup/engine-socket.ts'
 import { eventually } from '../eventually.ts'
 import { LabError } from './errors.ts'
-import { hostEnv, runHere } from './programs.ts'
-import { tailOf } from './state.ts'
+import { hostEnv, runLocally } from './programs.ts'
+import { readTail } from './state.ts'
 
 const NAMESPACES = ['--net', '--uts', '--mount', '--pid']
 
 /** Arguments for nsenter: all that makes the host, in root's home, where a login leads. */
-export const intoHost = (pid: number): string[] => [
+export const enterHostArgs = (pid: number): string[] => [
   '--target',
   `${pid}`,
   ...NAMESPACES,
@@ -17,7 +17,7 @@ export const intoHost = (pid: number): string[] => [
 ]
 
 /** The engine's socket as it is seen from this machine, for what must not cost an nsenter. */
-export const socketOf = (pid: number): string => `/proc/${pid}/root/run/docker.sock`
+export const engineSocket = (pid: number): string => `/proc/${pid}/root/run/docker.sock`
 
 const pidFileOf = (pid: number): string => `/proc/${pid}/root/run/docker.pid`
 
@@ -38,13 +38,13 @@ export const startEngine = async ({
   const cgroups = ['--exec-opt', 'native.cgroupdriver=cgroupfs', '--cgroup-parent', cgroup]
   const script = 'log=$1; shift; setsid "$@" </dev/null >>"$log" 2>&1 &'
   const line = ['sh', '-c', script, 'sh', log, 'dockerd', ...cgroups]
-  await runHere('nsenter', [...intoHost(pid), ...line], { env: hostEnv() })
+  await runLocally('nsenter', [...enterHostArgs(pid), ...line], { env: hostEnv() })
   const ready = async () => {
-    const state = await probeEngine(socketOf(pid))
+    const state = await probeEngine(engineSocket(pid))
     if (state.type !== 'ready') throw new Error(`the engine's socket is ${state.type}`)
   }
   await eventually(ready, { every: 20 }).catch(async (cause) => {
-    const text = `start the engine of ${name}: the end of ${log}:\n${await tailOf(log)}`
+    const text = `start the engine of ${name}: the end of ${log}:\n${await readTail(log)}`
     throw new LabError('not_ready', text, { cause })
   })
 }
@@ -52,7 +52,7 @@ export const startEngine = async ({
 /** As at a shutdown: containers get their stop signal, and the time Docker gives them. */
 export const stopEngine = async (name: string, pid: number): Promise<void> => {
   if (!existsSync(pidFileOf(pid))) return
-  await runHere('nsenter', [...intoHost(pid), 'sh', '-c', 'kill "$(cat /run/docker.pid)"'])
+  await runLocally('nsenter', [...enterHostArgs(pid), 'sh', '-c', 'kill "$(cat /run/docker.pid)"'])
   await eventually(
     () => {
       if (existsSync(pidFileOf(pid))) throw new Error(`the engine of ${name} still runs`)

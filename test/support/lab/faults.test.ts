@@ -2,19 +2,19 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import {
   describeFaults,
-  type Faults,
-  healed,
+  iptablesRules,
+  type LinkFaults,
   linkIsUp,
   NO_FAULTS,
-  rulesOf,
-  splitCuts,
+  partitionCuts,
   withCut,
   withLoss,
+  withoutFaults,
 } from './faults.ts'
-import { firstAddress, hostNames, macOf, namesOf, nextAddress } from './names.ts'
+import { firstAddress, hostNames, labNames, macAddress, nextAddress } from './names.ts'
 
-const rules = (faults: Faults, host: string) =>
-  rulesOf(faults, host, firstAddress)
+const rules = (faults: LinkFaults, host: string) =>
+  iptablesRules(faults, host, firstAddress)
     .split('\n')
     .filter((line) => line.startsWith('-A'))
 
@@ -56,7 +56,7 @@ describe('faults of links', () => {
   })
 
   test('split hosts in two sides that do not hear each other', () => {
-    const faults = splitCuts(['h1', 'h2'], ['h3']).reduce(withCut, NO_FAULTS)
+    const faults = partitionCuts(['h1', 'h2'], ['h3']).reduce(withCut, NO_FAULTS)
     assert.deepEqual(rules(faults, 'h1'), ['-A LAB-IN -s 10.77.0.13 -j DROP'])
     assert.deepEqual(rules(faults, 'h3'), [
       '-A LAB-IN -s 10.77.0.11 -j DROP',
@@ -67,16 +67,19 @@ describe('faults of links', () => {
   test('are taken back for one host or for all', () => {
     const cut = withCut(NO_FAULTS, { host: 'h1', how: 'input', from: ['h2'] })
     const faults = withLoss(withCut(cut, { host: 'h2', how: 'link' }), 10, ['h1', 'h2'])
-    assert.deepEqual(describeFaults(healed(faults, 'h2'), 'h1'), ['does not hear h2', 'loses 10 %'])
-    assert.deepEqual(describeFaults(healed(faults, 'h2'), 'h2'), [])
-    assert.deepEqual(healed(faults), NO_FAULTS)
+    assert.deepEqual(describeFaults(withoutFaults(faults, 'h2'), 'h1'), [
+      'does not hear h2',
+      'loses 10 %',
+    ])
+    assert.deepEqual(describeFaults(withoutFaults(faults, 'h2'), 'h2'), [])
+    assert.deepEqual(withoutFaults(faults), NO_FAULTS)
   })
 
   test('that make no sense are refused', () => {
     const wrong = [
       () => withCut(NO_FAULTS, { host: 'h1', how: 'input', from: ['h1'] }),
       () => withCut(NO_FAULTS, { host: 'h1', how: 'input', from: [] }),
-      () => splitCuts(['h1', 'h2'], ['h2']),
+      () => partitionCuts(['h1', 'h2'], ['h2']),
       () => withLoss(NO_FAULTS, 101, ['h1']),
       () => withLoss(NO_FAULTS, Number.NaN, ['h1']),
     ]
@@ -86,10 +89,10 @@ describe('faults of links', () => {
 
 describe('names of a lab', () => {
   test('come from its id, which is letters and digits', () => {
-    assert.equal(namesOf('a1').netns, 'snlab-a1')
-    assert.notEqual(namesOf('a1').folder, namesOf('a2').folder)
+    assert.equal(labNames('a1').netns, 'snlab-a1')
+    assert.notEqual(labNames('a1').folder, labNames('a2').folder)
     for (const id of ['', '../x', 'a b', 'x'.repeat(21)]) {
-      assert.throws(() => namesOf(id), { code: 'bad_name' })
+      assert.throws(() => labNames(id), { code: 'bad_name' })
     }
   })
 
@@ -100,8 +103,8 @@ describe('names of a lab', () => {
     }
     const all = hostNames(99)
     assert.equal(new Set(all.map(firstAddress)).size, 99)
-    assert.equal(new Set(all.map(macOf)).size, 99)
-    assert.ok(all.every((host) => /^02(:[0-9a-f]{2}){5}$/.test(macOf(host))))
+    assert.equal(new Set(all.map(macAddress)).size, 99)
+    assert.ok(all.every((host) => /^02(:[0-9a-f]{2}){5}$/.test(macAddress(host))))
   })
 
   test('give a host that moves an address that nobody has', () => {

@@ -5,29 +5,30 @@ import { LabError } from './errors.ts'
  * `from`. `output`: it cannot send, its programs get EPERM. `link`: its card is down.
  * A container on a macvlan network has its own way to the card: only `link` cuts it off.
  */
-export type Cut =
+export type LinkCut =
   | { host: string; how: 'input'; from?: readonly string[] }
   | { host: string; how: 'output'; to?: readonly string[] }
   | { host: string; how: 'link' }
 
 /** What is wrong with the links; kept over a host's restarts, as it would be with real cables. */
-export type Faults = {
-  cuts: Cut[]
+export type LinkFaults = {
+  cuts: LinkCut[]
   /** Percent of the packets that a host loses of those that come in. */
   loss: Record<string, number>
 }
 
-export const NO_FAULTS: Faults = { cuts: [], loss: {} }
+export const NO_FAULTS: LinkFaults = { cuts: [], loss: {} }
 
 /** From whom, or to whom, it is; undefined: everybody. */
-export const peersOf = (cut: Cut): readonly string[] | undefined =>
+export const affectedPeers = (cut: LinkCut): readonly string[] | undefined =>
   cut.how === 'input' ? cut.from : cut.how === 'output' ? cut.to : undefined
 
-const sameCut = (one: Cut, other: Cut): boolean => JSON.stringify(one) === JSON.stringify(other)
+const sameCut = (one: LinkCut, other: LinkCut): boolean =>
+  JSON.stringify(one) === JSON.stringify(other)
 
 /** Adds a cut, after checking it; the same one twice is one. */
-export const withCut = (faults: Faults, cut: Cut): Faults => {
-  const peers = peersOf(cut)
+export const withCut = (faults: LinkFaults, cut: LinkCut): LinkFaults => {
+  const peers = affectedPeers(cut)
   if (peers?.length === 0) throw new LabError('bad_fault', `cut ${cut.host}: from nobody`)
   if (peers?.includes(cut.host)) {
     throw new LabError('bad_fault', `cut ${cut.host}: a host always reaches itself`)
@@ -37,7 +38,7 @@ export const withCut = (faults: Faults, cut: Cut): Faults => {
 }
 
 /** Neither side hears the other; within a side nothing changes. */
-export const splitCuts = (one: readonly string[], other: readonly string[]): Cut[] => {
+export const partitionCuts = (one: readonly string[], other: readonly string[]): LinkCut[] => {
   const both = one.find((host) => other.includes(host))
   if (both !== undefined) throw new LabError('bad_fault', `split: ${both} is on both sides`)
   return [
@@ -46,7 +47,11 @@ export const splitCuts = (one: readonly string[], other: readonly string[]): Cut
   ]
 }
 
-export const withLoss = (faults: Faults, percent: number, hosts: readonly string[]): Faults => {
+export const withLoss = (
+  faults: LinkFaults,
+  percent: number,
+  hosts: readonly string[],
+): LinkFaults => {
   if (!(percent >= 0 && percent <= 100)) {
     throw new LabError('bad_fault', `loss ${percent}: 0 to 100 percent are possible`)
   }
@@ -59,21 +64,21 @@ export const withLoss = (faults: Faults, percent: number, hosts: readonly string
 }
 
 /** Without what was done to `host`, or without any; cuts of others from it stay theirs. */
-export const healed = (faults: Faults, host?: string): Faults => {
+export const withoutFaults = (faults: LinkFaults, host?: string): LinkFaults => {
   if (host === undefined) return NO_FAULTS
   const { [host]: _, ...loss } = faults.loss
   return { cuts: faults.cuts.filter((cut) => cut.host !== host), loss }
 }
 
-export const linkIsUp = (faults: Faults, host: string): boolean =>
+export const linkIsUp = (faults: LinkFaults, host: string): boolean =>
   !faults.cuts.some((cut) => cut.host === host && cut.how === 'link')
 
 /**
  * The host's rules, for iptables-restore. They stand where all traffic of its card passes, before
  * and after any translation of addresses: its own, and that of its containers, established or not.
  */
-export const rulesOf = (
-  faults: Faults,
+export const iptablesRules = (
+  faults: LinkFaults,
   host: string,
   addressOf: (host: string) => string,
 ): string => {
@@ -82,7 +87,7 @@ export const rulesOf = (
     .flatMap((cut) => {
       if (cut.how === 'link') return []
       const [chain, side] = cut.how === 'input' ? ['LAB-IN', '-s'] : ['LAB-OUT', '-d']
-      const peers = peersOf(cut)
+      const peers = affectedPeers(cut)
       if (peers === undefined) return [`-A ${chain} -j DROP`]
       return peers.map((peer) => `-A ${chain} ${side} ${addressOf(peer)} -j DROP`)
     })
@@ -96,7 +101,7 @@ export const rulesOf = (
 }
 
 /** In words, for people. */
-export const describeFaults = (faults: Faults, host: string): string[] => {
+export const describeFaults = (faults: LinkFaults, host: string): string[] => {
   const of = (peers: readonly string[] | undefined) => peers?.join(', ') ?? 'anybody'
   const words = faults.cuts
     .filter((cut) => cut.host === host)

@@ -1,12 +1,12 @@
 import { dirname, join } from 'node:path'
-import { attempt, type Ran } from '../../../scripts/setup/run.ts'
-import { intoHost } from './engine.ts'
+import { type ProcessResult, tryRun } from '../../../scripts/setup/run.ts'
+import { enterHostArgs } from './engine.ts'
 import { LabError } from './errors.ts'
 import { initPid } from './processes.ts'
 import { hostEnv, orThrow } from './programs.ts'
-import { addressOf } from './state.ts'
+import { readAddress } from './state.ts'
 
-export type ExecOptions = {
+export type HostExecOptions = {
   input?: string
   /** A minute unless told; then the program is killed. */
   timeoutMs?: number
@@ -22,9 +22,9 @@ export type LabHost = {
   /** The number of its PID 1 on this machine; throws when it is off. */
   pid(): Promise<number>
   /** Runs a program and tells how it ended, for tests that look at failures. */
-  tryExec(line: readonly string[], options?: ExecOptions): Promise<Ran>
+  tryExec(line: readonly string[], options?: HostExecOptions): Promise<ProcessResult>
   /** Runs a program and gives what it printed, trimmed. */
-  exec(line: readonly string[], options?: ExecOptions): Promise<string>
+  exec(line: readonly string[], options?: HostExecOptions): Promise<string>
   /** Docker's client, with the host's own engine. */
   docker(...args: string[]): Promise<string>
   /** The command of a host that has only Docker: the image's `/alias`. */
@@ -58,7 +58,7 @@ export const createHost = (name: string, labFolder: string, image: string): LabH
   const tryExec: LabHost['tryExec'] = async (line, { input, timeoutMs = 300_000 } = {}) => {
     // Killed on the host: to end nsenter would leave the program behind.
     const limited = ['timeout', `--kill-after=${KILL_AFTER_S}`, `${timeoutMs / 1000}`, ...line]
-    const ran = await attempt('nsenter', [...intoHost(await pid()), ...limited], {
+    const ran = await tryRun('nsenter', [...enterHostArgs(await pid()), ...limited], {
       env: { ...hostEnv(), SERFNODE_IMAGE: image },
       timeoutMs: timeoutMs + KILL_AFTER_S * 1000 + SLACK_MS,
       ...(input === undefined ? {} : { input }),
@@ -72,7 +72,7 @@ export const createHost = (name: string, labFolder: string, image: string): LabH
   return {
     name,
     get address() {
-      return addressOf(labFolder, name)
+      return readAddress(labFolder, name)
     },
     isOn: async () => (await initPid(folder)) !== undefined,
     pid,

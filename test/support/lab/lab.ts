@@ -7,17 +7,17 @@ import { LabError } from './errors.ts'
 import { createHost, type LabHost } from './host.ts'
 import { createLinks, type Links } from './links.ts'
 import { saveLogs } from './logs.ts'
-import { hostNames, namesOf, nextAddress } from './names.ts'
+import { hostNames, labNames, nextAddress } from './names.ts'
 import { createSwitch, plugIn, setAddress, unplug } from './network.ts'
 import { powerOn } from './power.ts'
-import { initPid, killInit, markOf } from './processes.ts'
+import { identifyProcess, initPid, killInit } from './processes.ts'
 import { removeLab } from './remove.ts'
 import {
-  addressOf,
   createHostFolder,
   createState,
   disown,
   type LabRecord,
+  readAddress,
   readRecord,
   writeAddress,
 } from './state.ts'
@@ -58,13 +58,13 @@ export const openLab = async (options: LabOptions): Promise<Lab> => {
   checkMachine()
   await sweepLabs()
   const id = options.id ?? randomBytes(3).toString('hex')
-  const { data, netns, cgroup } = namesOf(id)
+  const { data, netns, cgroup } = labNames(id)
   const record: LabRecord = {
     id,
     hosts: hostNames(options.hosts),
     images: [...(options.images ?? [IMAGE])],
     data,
-    owner: await markOf(process.pid),
+    owner: await identifyProcess(process.pid),
   }
   const folder = await createState(record)
   try {
@@ -91,7 +91,7 @@ export const openLab = async (options: LabOptions): Promise<Lab> => {
 /** A lab that another process has made. */
 export const attachLab = async (id: string): Promise<Lab> => {
   checkMachine()
-  const { folder } = namesOf(id)
+  const { folder } = labNames(id)
   const record = await readRecord(folder)
   if (record === undefined) {
     throw new LabError('unknown_lab', `there is no lab ${id} (npm run lab -- up 3 makes one)`)
@@ -101,7 +101,7 @@ export const attachLab = async (id: string): Promise<Lab> => {
 
 const createLab = (record: LabRecord, folder: string): Lab => {
   const { id, data } = record
-  const { netns, cgroup } = namesOf(id)
+  const { netns, cgroup } = labNames(id)
   const image = record.images[0] ?? IMAGE
   const hosts = record.hosts.map((name) => createHost(name, folder, image))
 
@@ -139,7 +139,7 @@ const createLab = (record: LabRecord, folder: string): Lab => {
       if (pid === undefined) {
         await unplug(netns, name)
         pid = await powerOn({ name, folder: own, data: join(data, name) })
-        await plugIn(netns, { host: name, pid, address: addressOf(folder, name) })
+        await plugIn(netns, { host: name, pid, address: readAddress(folder, name) })
         await apply(name)
       }
       await startEngine({ name, folder: own, pid, cgroup: `/${cgroup}/${name}` })

@@ -7,7 +7,10 @@ const PIDS = 'for s in agent serf; do s6-svstat -o pid /run/service/$s; done'
  * What makes a node, its processes and the containers of its children the same ones that were never
  * started again, as text to compare; `children` by their names in serfnode.yml.
  */
-export const lifeOf = async (node: LabNode, children: readonly string[]): Promise<string> => {
+export const nodeFingerprint = async (
+  node: LabNode,
+  children: readonly string[],
+): Promise<string> => {
   const containers = children.map((child) => `${child}_app_${node.container}`)
   const [lives, pids] = await Promise.all([
     node.host.docker('inspect', '-f', LIFE, node.container, ...containers),
@@ -16,7 +19,7 @@ export const lifeOf = async (node: LabNode, children: readonly string[]): Promis
   return `${lives}\n${pids}`
 }
 
-export const livesOf = (
+export const nodeFingerprints = (
   nodes: readonly LabNode[],
   children: readonly string[] = [],
-): Promise<string[]> => Promise.all(nodes.map((node) => lifeOf(node, children)))
+): Promise<string[]> => Promise.all(nodes.map((node) => nodeFingerprint(node, children)))

@@ -1,6 +1,6 @@
 import { copyFile, mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readIfThere } from '../../../src/lib/files.ts'
+import { readFileIfExists } from '../../../src/lib/files.ts'
 
 /** `docker logs` of a container whose engine may hang or be off: from the files it keeps. */
 const logText = (json: string): string =>
@@ -17,10 +17,10 @@ const logText = (json: string): string =>
     .join('')
 
 const saveContainer = async (from: string, to: string, id: string): Promise<void> => {
-  const config = await readIfThere(join(from, 'config.v2.json'))
+  const config = await readFileIfExists(join(from, 'config.v2.json'))
   if (config === undefined) return
   const { Name } = JSON.parse(config) as { Name: string }
-  const json = await readIfThere(join(from, `${id}-json.log`))
+  const json = await readFileIfExists(join(from, `${id}-json.log`))
   await writeFile(join(to, `${Name.replaceAll('/', '')}.log`), logText(json ?? ''))
 }
 

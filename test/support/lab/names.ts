@@ -17,14 +17,14 @@ export const LAB_FOLDERS = 'serfnode-lab-'
 export const STORES = join(CACHE, 'lab/stores')
 
 /** Folders that this machine did not have: those in which every host has something of its own. */
-export const MADE = join(CACHE, 'lab/made')
+export const CREATED_FOLDERS_FILE = join(CACHE, 'lab/made')
 
 export const MAX_HOSTS = 99
 
 export const isLabId = (text: string): boolean => /^[a-z0-9]{1,20}$/.test(text)
 
 /** All that a lab leaves on this machine has its id in its name. */
-export const namesOf = (id: string) => {
+export const labNames = (id: string) => {
   if (!isLabId(id)) {
     throw new LabError('bad_name', `lab ${id}: a lab's name is of 1 to 20 letters and digits`)
   }
@@ -68,5 +68,5 @@ export const nextAddress = (taken: readonly string[], wanted?: string): string =
 }
 
 /** A network card keeps its address when the machine is switched off and on again. */
-export const macOf = (host: string): string =>
+export const macAddress = (host: string): string =>
   `02:77:00:00:00:${numberOf(host).toString(16).padStart(2, '0')}`

@@ -1,5 +1,5 @@
-import { GATEWAY, macOf } from './names.ts'
-import { runHere } from './programs.ts'
+import { GATEWAY, macAddress } from './names.ts'
+import { runLocally } from './programs.ts'
 
 /** Chains of the host, in the table that Docker leaves alone. */
 const CHAINS = `*mangle
@@ -11,18 +11,18 @@ COMMIT
 `
 
 const ipIn = (netns: string, lines: string[]): Promise<string> =>
-  runHere('ip', ['-n', netns, '-batch', '-'], { input: `${lines.join('\n')}\n` })
+  runLocally('ip', ['-n', netns, '-batch', '-'], { input: `${lines.join('\n')}\n` })
 
 /** In the mount namespace too: there is the lock that iptables and the host's Docker share. */
 const inNetworkOf = (pid: number, script: string, input = ''): Promise<string> =>
-  runHere('nsenter', ['--target', `${pid}`, '--net', '--mount', 'sh', '-ec', script], { input })
+  runLocally('nsenter', ['--target', `${pid}`, '--net', '--mount', 'sh', '-ec', script], { input })
 
 /**
  * The switch: a network namespace with a bridge and nothing else. Since it is not in this machine's
  * own network, nobody's iptables rules, routes and settings meet those of the lab.
  */
 export const createSwitch = async (netns: string): Promise<void> => {
-  await runHere('ip', ['netns', 'add', netns])
+  await runLocally('ip', ['netns', 'add', netns])
   await ipIn(netns, [
     'link set lo up',
     'link add br0 type bridge',
@@ -33,15 +33,17 @@ export const createSwitch = async (netns: string): Promise<void> => {
   ])
   const settings =
     'echo 1 >/proc/sys/net/ipv4/ip_forward; echo 0 >/proc/sys/net/ipv4/icmp_ratelimit'
-  await runHere('nsenter', [`--net=/run/netns/${netns}`, 'sh', '-ec', settings])
+  await runLocally('nsenter', [`--net=/run/netns/${netns}`, 'sh', '-ec', settings])
 }
 
 const hasSwitch = async (netns: string): Promise<boolean> =>
-  (await runHere('ip', ['netns', 'list'])).split('\n').some((line) => line.split(' ')[0] === netns)
+  (await runLocally('ip', ['netns', 'list']))
+    .split('\n')
+    .some((line) => line.split(' ')[0] === netns)
 
 export const removeSwitch = async (netns: string): Promise<void> => {
   if (!(await hasSwitch(netns))) return
-  await runHere('ip', ['netns', 'del', netns]).catch(async (error) => {
+  await runLocally('ip', ['netns', 'del', netns]).catch(async (error) => {
     // Two sweeps at once: the other was quicker.
     if (await hasSwitch(netns)) throw error
   })
@@ -53,7 +55,7 @@ export const plugIn = async (
   { host, pid, address }: { host: string; pid: number; address: string },
 ): Promise<void> => {
   await ipIn(netns, [
-    `link add ${host} type veth peer name eth0 address ${macOf(host)} netns ${pid}`,
+    `link add ${host} type veth peer name eth0 address ${macAddress(host)} netns ${pid}`,
     `link set ${host} master br0 up`,
   ])
   // Faults are made for IPv4; what else a card does by itself would slip through.
@@ -70,7 +72,7 @@ export const plugIn = async (
 
 /** Takes the card out: from now on the host is neither heard nor hears. */
 export const unplug = async (netns: string, host: string): Promise<void> => {
-  const links = await runHere('ip', ['-n', netns, '-oneline', 'link', 'show'])
+  const links = await runLocally('ip', ['-n', netns, '-oneline', 'link', 'show'])
   if (new RegExp(`^\\d+: ${host}[@:]`, 'm').test(links)) await ipIn(netns, [`link del ${host}`])
 }
 

@@ -1,8 +1,8 @@
 import { connectDocker } from '../../../src/docker/client.ts'
 import { eventually } from '../eventually.ts'
 import { IMAGE, SOCKET, TIME_TO_STOP } from '../images.ts'
-import { intoNode } from '../inside.ts'
-import { socketOf } from './engine.ts'
+import { enterNodeCommand } from '../inside.ts'
+import { engineSocket } from './engine.ts'
 import type { LabHost } from './host.ts'
 import { orThrow } from './programs.ts'
 
@@ -15,7 +15,7 @@ export type LabNodeOptions = {
 }
 
 /** As `serf members -format=json` tells it. */
-export type SerfMember = { name: string; address: string; status: string }
+export type ListedMember = { name: string; address: string; status: string }
 
 /** A node on a host of the lab. */
 export type LabNode = {
@@ -25,7 +25,7 @@ export type LabNode = {
   inside(...command: string[]): Promise<string>
   log(): Promise<string>
   /** Serf's word for each member. */
-  members(): Promise<SerfMember[]>
+  members(): Promise<ListedMember[]>
   /** What its hosts file says of a name; undefined when nothing. */
   resolved(name: string): Promise<string | undefined>
 }
@@ -33,8 +33,8 @@ export type LabNode = {
 /** Takes up a node that runs already, as after its host was off. */
 export const labNode = (host: LabHost, container: string): LabNode => {
   const tryInside = async (...command: string[]) => {
-    const engine = connectDocker({ socketPath: socketOf(await host.pid()), timeoutMs: 20_000 })
-    const into = (await intoNode(engine, container)) ?? ['docker', 'exec', container]
+    const engine = connectDocker({ socketPath: engineSocket(await host.pid()), timeoutMs: 20_000 })
+    const into = (await enterNodeCommand(engine, container)) ?? ['docker', 'exec', container]
     return host.tryExec([...into, ...command])
   }
   const inside = async (...command: string[]) =>
@@ -77,7 +77,7 @@ export const startNode = async (
 }
 
 /** `alive` or not for each address; a node that was restarted is there with its earlier life too. */
-const byAddress = (members: readonly SerfMember[]): Record<string, string> => {
+const byAddress = (members: readonly ListedMember[]): Record<string, string> => {
   const found: Record<string, string> = {}
   for (const { address, status } of members) {
     if (found[address] !== 'alive') found[address] = status

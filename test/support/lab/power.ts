@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path'
 import { systemPath } from '../../../scripts/setup/system-path.ts'
 import { eventually } from '../eventually.ts'
 import { LabError } from './errors.ts'
-import { MADE } from './names.ts'
+import { CREATED_FOLDERS_FILE } from './names.ts'
 import { initPid } from './processes.ts'
-import { tailOf } from './state.ts'
+import { readTail } from './state.ts'
 
 const NAMESPACES = ['--net', '--uts', '--mount', '--pid', '--fork']
 
@@ -26,21 +26,25 @@ export const powerOn = async ({
   data: string
 }): Promise<number> => {
   await rm(join(folder, 'pid'), { force: true })
-  await mkdir(dirname(MADE), { recursive: true })
+  await mkdir(dirname(CREATED_FOLDERS_FILE), { recursive: true })
   const logFile = join(folder, 'init.log')
   const log = openSync(logFile, 'a')
   const script = join(import.meta.dirname, 'host-init.sh')
-  const child = spawn('unshare', [...NAMESPACES, 'sh', script, folder, name, data, MADE], {
-    detached: true,
-    stdio: ['ignore', log, log],
-    env: { PATH: systemPath(), HOME: process.env['HOME'] ?? '/root' },
-    cwd: '/',
-  })
+  const child = spawn(
+    'unshare',
+    [...NAMESPACES, 'sh', script, folder, name, data, CREATED_FOLDERS_FILE],
+    {
+      detached: true,
+      stdio: ['ignore', log, log],
+      env: { PATH: systemPath(), HOME: process.env['HOME'] ?? '/root' },
+      cwd: '/',
+    },
+  )
   closeSync(log)
   child.unref()
   const ended = new Promise<never>((_, reject) => {
     const fail = async (cause?: unknown) => {
-      const text = `start host ${name}: ${await tailOf(logFile)}`
+      const text = `start host ${name}: ${await readTail(logFile)}`
       reject(new LabError('not_ready', text, { cause }))
     }
     child.once('error', fail)

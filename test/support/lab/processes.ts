@@ -1,9 +1,9 @@
 import { readdir, readFile } from 'node:fs/promises'
-import { readIfThere } from '../../../src/lib/files.ts'
+import { readFileIfExists } from '../../../src/lib/files.ts'
 import { eventually } from '../eventually.ts'
 
 /** A process, safe against another that gets its number later. */
-export type ProcessMark = { pid: number; startedAt: string }
+export type ProcessIdentity = { pid: number; startedAt: string }
 
 const startOf = async (pid: number): Promise<string | undefined> => {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '') // it has ended
@@ -12,12 +12,12 @@ const startOf = async (pid: number): Promise<string | undefined> => {
   return fields[0] === 'Z' ? undefined : fields[19]
 }
 
-export const markOf = async (pid: number): Promise<ProcessMark> => ({
+export const identifyProcess = async (pid: number): Promise<ProcessIdentity> => ({
   pid,
   startedAt: (await startOf(pid)) ?? '',
 })
 
-export const isAlive = async ({ pid, startedAt }: ProcessMark): Promise<boolean> =>
+export const isAlive = async ({ pid, startedAt }: ProcessIdentity): Promise<boolean> =>
   startedAt !== '' && (await startOf(pid)) === startedAt
 
 const argsOf = async (pid: number): Promise<string[]> =>
@@ -33,7 +33,7 @@ const end = (pid: number): void => {
 
 /** The number, on this machine, of the PID 1 of the host with this folder; undefined when off. */
 export const initPid = async (folder: string): Promise<number | undefined> => {
-  const pid = Number((await readIfThere(`${folder}/pid`)) ?? 0)
+  const pid = Number((await readFileIfExists(`${folder}/pid`)) ?? 0)
   if (!Number.isInteger(pid) || pid <= 1) return undefined
   // The number may belong to another process by now; a zombie has no arguments.
   return (await argsOf(pid)).includes(folder) ? pid : undefined
@@ -43,7 +43,7 @@ export const initPid = async (folder: string): Promise<number | undefined> => {
 export const killInit = async (folder: string): Promise<void> => {
   const pid = await initPid(folder)
   if (pid === undefined) return
-  const mark = await markOf(pid)
+  const mark = await identifyProcess(pid)
   end(pid)
   // It loses its arguments at once, and is gone only when all processes of its namespace are.
   await eventually(
@@ -59,7 +59,7 @@ export const killInit = async (folder: string): Promise<void> => {
  * its maker was killed has no pid file yet.
  */
 export const killInitsBelow = async (folder: string): Promise<void> => {
-  const killed = new Map<number, ProcessMark>()
+  const killed = new Map<number, ProcessIdentity>()
   await eventually(
     async () => {
       const pids = (await readdir('/proc')).map(Number).filter((pid) => pid > 0)
@@ -70,7 +70,7 @@ export const killInitsBelow = async (folder: string): Promise<void> => {
         return isHost && line.some((arg) => arg.startsWith(`${folder}/`))
       })
       for (const pid of found) {
-        if (!killed.has(pid)) killed.set(pid, await markOf(pid))
+        if (!killed.has(pid)) killed.set(pid, await identifyProcess(pid))
         end(pid)
       }
       for (const [pid, mark] of killed) if (!(await isAlive(mark))) killed.delete(pid)

@@ -1,4 +1,4 @@
-import { attempt, type Ran, type RunOptions } from '../../../scripts/setup/run.ts'
+import { type ProcessOptions, type ProcessResult, tryRun } from '../../../scripts/setup/run.ts'
 import { systemPath } from '../../../scripts/setup/system-path.ts'
 import { LabError } from './errors.ts'
 
@@ -11,18 +11,21 @@ export const hostEnv = (): Record<string, string | undefined> => ({
 })
 
 /** Runs a program on this machine; anything but exit 0 is an error with what it wrote. */
-export const runHere = async (
+export const runLocally = async (
   command: string,
   args: readonly string[],
-  options: RunOptions = {},
+  options: ProcessOptions = {},
 ): Promise<string> => {
   const env = { PATH: systemPath(), ...options.env }
-  const ran = await attempt(command, args, { ...options, env })
+  const ran = await tryRun(command, args, { ...options, env })
   return orThrow([command, ...args].join(' '), ran)
 }
 
 /** What a program printed, or an error in its own words. */
-export const orThrow = (line: string, { code, stdout, stderr, timedOut }: Ran): string => {
+export const orThrow = (
+  line: string,
+  { code, stdout, stderr, timedOut }: ProcessResult,
+): string => {
   if (code === 0) return stdout
   const how = timedOut ? 'not done in time' : `exit ${code}`
   const said = (stderr.trim() || stdout.trim()).split('\n').slice(-20).join('\n')

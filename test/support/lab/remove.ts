@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readIfThere } from '../../../src/lib/files.ts'
+import { readFileIfExists } from '../../../src/lib/files.ts'
 import { eventually } from '../eventually.ts'
-import { MADE, namesOf } from './names.ts'
+import { CREATED_FOLDERS_FILE, labNames } from './names.ts'
 import { removeSwitch } from './network.ts'
 import { killInitsBelow } from './processes.ts'
-import { runHere } from './programs.ts'
+import { runLocally } from './programs.ts'
 import { type LabRecord, labFolders } from './state.ts'
 
 const CGROUPS = '/sys/fs/cgroup'
@@ -32,23 +32,23 @@ export const removeLab = async (
   { id, data }: Pick<LabRecord, 'id' | 'data'>,
   folder: string,
 ): Promise<void> => {
-  const { netns, cgroup } = namesOf(id)
+  const { netns, cgroup } = labNames(id)
   await killInitsBelow(folder)
   await removeSwitch(netns)
   await removeCgroups(cgroup)
-  await runHere('rm', ['-rf', '--', data])
+  await runLocally('rm', ['-rf', '--', data])
   // Last: as long as it is there, a sweep finds the rest.
-  await runHere('rm', ['-rf', '--', folder])
+  await runLocally('rm', ['-rf', '--', folder])
   if ((await labFolders()).length === 0) await removeMade()
 }
 
 /** What the machine did not have before there were labs, unless somebody has put something there. */
 const removeMade = async (): Promise<void> => {
-  const made = (await readIfThere(MADE))?.split('\n').filter(Boolean) ?? []
+  const made = (await readFileIfExists(CREATED_FOLDERS_FILE))?.split('\n').filter(Boolean) ?? []
   for (const path of made) {
     await rmdir(path).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOTEMPTY' && error.code !== 'ENOENT') throw error
     })
   }
-  await rm(MADE, { force: true })
+  await rm(CREATED_FOLDERS_FILE, { force: true })
 }

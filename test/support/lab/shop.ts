@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import type { ShownHosts } from '../../../src/placement/shown-hosts.ts'
+import type { PlacementView } from '../../../src/placement/shown-hosts.ts'
 import { eventually } from '../eventually.ts'
 import { IMAGE, SOCKET } from '../images.ts'
 import { commandOn } from './command.ts'
@@ -55,10 +55,14 @@ export const up = async (host: LabHost, file: object): Promise<string> => {
 }
 
 /** Waits until a host sees so many hosts up, and these replicas ready; without a name, all. */
-export const untilSettled = (host: LabHost, count: number, service?: string): Promise<ShownHosts> =>
+export const untilSettled = (
+  host: LabHost,
+  count: number,
+  service?: string,
+): Promise<PlacementView> =>
   eventually(
     async () => {
-      const shown: ShownHosts = JSON.parse(await run(host, 'ps', '--services', '--json'))
+      const shown: PlacementView = JSON.parse(await run(host, 'ps', '--services', '--json'))
       const there = shown.hosts.filter(
         ({ state, fetching }) => state === 'up' && fetching.length === 0,
       )
@@ -95,11 +99,11 @@ export const replicasOn = async (hosts: readonly LabHost[]): Promise<string[]> =
   return (await Promise.all(found)).flat().sort()
 }
 
-export const page = (host: LabHost, path = '/'): Promise<string> =>
+export const fetchShop = (host: LabHost, path = '/'): Promise<string> =>
   host.exec(['curl', '-sS', '--noproxy', '*', '-m', '30', `http://127.0.0.1:8080${path}`])
 
 /** A request: when it began and ended in Unix ms, and its answer if it got one. */
-export type Asked = { at: number; end: number; text?: string }
+export type TimedRequest = { at: number; end: number; text?: string }
 
 /** Asks for a URL every 50 ms, without waiting for earlier answers, until a file is there or ten minutes are over. */
 export const CLIENT = `
@@ -112,10 +116,10 @@ const timer = setInterval(() => {
 }, 50)`
 
 /** The requests of a client on this host while `work` goes on. */
-export const whileAsking = async (
+export const recordRequests = async (
   host: LabHost,
   work: () => Promise<unknown>,
-): Promise<Asked[]> => {
+): Promise<TimedRequest[]> => {
   const file = `/run/asked-${Date.now()}`
   const asking = host.exec(['node', '-e', CLIENT, 'http://127.0.0.1:8080', file, '30000'], {
     timeoutMs: 700_000,
@@ -125,5 +129,5 @@ export const whileAsking = async (
 }
 
 /** Those without an answer, of the requests that began after a time. */
-export const lost = (asked: readonly Asked[], after = 0): Asked[] =>
+export const lostRequests = (asked: readonly TimedRequest[], after = 0): TimedRequest[] =>
   asked.filter(({ at, text }) => at > after && text === undefined)

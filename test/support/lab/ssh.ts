@@ -4,8 +4,8 @@ import { ensureSsh, SSH } from '../../../scripts/setup/ssh.ts'
 import { eventually } from '../eventually.ts'
 import type { LabHost } from './host.ts'
 import type { Lab } from './lab.ts'
-import { namesOf } from './names.ts'
-import { runHere } from './programs.ts'
+import { labNames } from './names.ts'
+import { runLocally } from './programs.ts'
 
 /** Somebody who may log in on the hosts, besides root; by the key too. */
 export type Account = { name: string; password: string }
@@ -56,7 +56,7 @@ Subsystem sftp internal-sftp
 `
 
 const makeKey = async (file: string): Promise<void> => {
-  await runHere(KEYGEN, ['-q', '-t', 'ed25519', '-N', '', '-C', '', '-f', file])
+  await runLocally(KEYGEN, ['-q', '-t', 'ed25519', '-N', '', '-C', '', '-f', file])
 }
 
 /** Lets people log in on a host. After the host was off it is to be called again. */
@@ -66,7 +66,7 @@ export const startSshd = async (
   accounts: readonly Account[] = [],
 ): Promise<void> => {
   const hashes = accounts.map(async ({ name, password }) => {
-    const hash = await runHere('openssl', ['passwd', '-6', '-stdin'], { input: password })
+    const hash = await runLocally('openssl', ['passwd', '-6', '-stdin'], { input: password })
     return `${name} ${hash.trim()}\n`
   })
   const lines = await Promise.all(hashes)
@@ -80,7 +80,7 @@ export const startSshd = async (
 /** Makes throw-away keys for a lab, and lets root and `accounts` log in on all its hosts. */
 export const openSsh = async (lab: Lab, accounts: readonly Account[] = []): Promise<SshAccess> => {
   await ensureSsh(() => {}, AbortSignal.timeout(FETCH_MS))
-  const folder = join(namesOf(lab.id).folder, 'ssh')
+  const folder = join(labNames(lab.id).folder, 'ssh')
   await mkdir(folder, { mode: 0o755 })
   const access = { folder, key: join(folder, 'key'), knownHosts: join(folder, 'known_hosts') }
   await makeKey(access.key)
@@ -89,7 +89,7 @@ export const openSsh = async (lab: Lab, accounts: readonly Account[] = []): Prom
     const hostKey = join(folder, `${name}.key`)
     await makeKey(hostKey)
     await writeFile(join(folder, `${name}.conf`), configOf(hostKey))
-    known.push(`${address} ${await runHere('cat', [`${hostKey}.pub`])}`)
+    known.push(`${address} ${await runLocally('cat', [`${hostKey}.pub`])}`)
   }
   await writeFile(access.knownHosts, known.join(''))
   await chmod(access.knownHosts, 0o644)

@@ -2,11 +2,11 @@ import { existsSync, readFileSync } from 'node:fs'
 import { lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { readIfThere, writeAtomic } from '../../../src/lib/files.ts'
+import { readFileIfExists, writeAtomic } from '../../../src/lib/files.ts'
 import { LabError } from './errors.ts'
-import { type Faults, NO_FAULTS } from './faults.ts'
-import { firstAddress, GATEWAY, LAB_FOLDERS, namesOf } from './names.ts'
-import type { ProcessMark } from './processes.ts'
+import { type LinkFaults, NO_FAULTS } from './faults.ts'
+import { firstAddress, GATEWAY, LAB_FOLDERS, labNames } from './names.ts'
+import type { ProcessIdentity } from './processes.ts'
 
 /** What never changes in the life of a lab. */
 export type LabRecord = {
@@ -17,7 +17,7 @@ export type LabRecord = {
   /** Where the engines keep their things. */
   data: string
   /** The test that has opened it: without that process it is a leftover. None: up by hand. */
-  owner?: ProcessMark
+  owner?: ProcessIdentity
 }
 
 const recordFile = (folder: string) => join(folder, 'lab.json')
@@ -25,7 +25,7 @@ const faultsFile = (folder: string) => join(folder, 'faults.json')
 
 /** The folder is the claim of the name: who makes it has it. */
 export const createState = async (record: LabRecord): Promise<string> => {
-  const { folder } = namesOf(record.id)
+  const { folder } = labNames(record.id)
   await mkdir(folder, { mode: 0o700 }).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code !== 'EEXIST') throw cause
     const hint = `npm run lab -- --lab ${record.id} down removes it`
@@ -37,7 +37,7 @@ export const createState = async (record: LabRecord): Promise<string> => {
 
 /** From now on the lab outlives its maker. */
 export const disown = async ({ owner: _, ...record }: LabRecord): Promise<void> => {
-  await writeAtomic(recordFile(namesOf(record.id).folder), JSON.stringify(record))
+  await writeAtomic(recordFile(labNames(record.id).folder), JSON.stringify(record))
 }
 
 /** A host's folder, with what the host needs at its start. */
@@ -51,7 +51,7 @@ export const createHostFolder = async (folder: string, host: string): Promise<st
 
 /** undefined: there is no such lab, or it is just being made. */
 export const readRecord = async (folder: string): Promise<LabRecord | undefined> => {
-  const text = await readIfThere(recordFile(folder))
+  const text = await readFileIfExists(recordFile(folder))
   return text === undefined ? undefined : JSON.parse(text)
 }
 
@@ -63,13 +63,13 @@ export const labFolders = async (): Promise<string[]> => {
   return paths.filter((_, at) => stats[at]?.isDirectory() && stats[at].uid === 0)
 }
 
-export const readFaults = async (folder: string): Promise<Faults> =>
-  JSON.parse((await readIfThere(faultsFile(folder))) ?? JSON.stringify(NO_FAULTS))
+export const readFaults = async (folder: string): Promise<LinkFaults> =>
+  JSON.parse((await readFileIfExists(faultsFile(folder))) ?? JSON.stringify(NO_FAULTS))
 
-export const writeFaults = (folder: string, faults: Faults): Promise<void> =>
+export const writeFaults = (folder: string, faults: LinkFaults): Promise<void> =>
   writeAtomic(faultsFile(folder), JSON.stringify(faults))
 
-export const addressOf = (folder: string, host: string): string => {
+export const readAddress = (folder: string, host: string): string => {
   const file = join(folder, host, 'address')
   return existsSync(file) ? readFileSync(file, 'utf8') : firstAddress(host)
 }
@@ -78,5 +78,5 @@ export const writeAddress = (folder: string, host: string, address: string): Pro
   writeAtomic(join(folder, host, 'address'), address)
 
 /** The last lines of a file, for an error. */
-export const tailOf = async (file: string, lines = 15): Promise<string> =>
+export const readTail = async (file: string, lines = 15): Promise<string> =>
   (await readFile(file, 'utf8').catch(() => '')).trimEnd().split('\n').slice(-lines).join('\n')

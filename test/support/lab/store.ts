@@ -3,14 +3,14 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, rename, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
-import { createDocker, type Docker, imageId } from '../../../scripts/setup/docker.ts'
+import { createDockerCli, type DockerCli, imageId } from '../../../scripts/setup/docker.ts'
 import { findEngineHost } from '../../../scripts/setup/engine-socket.ts'
-import { socketOf, startEngine, stopEngine } from './engine.ts'
+import { engineSocket, startEngine, stopEngine } from './engine.ts'
 import { LabError } from './errors.ts'
 import { STORES } from './names.ts'
 import { powerOn } from './power.ts'
 import { killInit } from './processes.ts'
-import { hostEnv, runHere } from './programs.ts'
+import { hostEnv, runLocally } from './programs.ts'
 import { createHostFolder } from './state.ts'
 
 /** Of what an engine keeps, all that belongs to images; the rest every engine makes for itself. */
@@ -25,12 +25,12 @@ const CARRY_MS = 5 * 60_000
 /** `docker save` of a name without a tag would carry all its tags. */
 const tagged = (image: string): string => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`)
 
-const machineEngine = async (): Promise<Docker> => {
+const machineEngine = async (): Promise<DockerCli> => {
   const host = await findEngineHost(process.env)
-  return createDocker(host.replace(/^unix:\/\//, ''))
+  return createDockerCli(host.replace(/^unix:\/\//, ''))
 }
 
-const keyOf = async (docker: Docker, images: readonly string[]): Promise<string> => {
+const keyOf = async (docker: DockerCli, images: readonly string[]): Promise<string> => {
   const ids = await Promise.all(images.map((image) => imageId(docker, image)))
   const missing = images.filter((_, at) => ids[at] === undefined)
   if (missing.length > 0) {
@@ -70,14 +70,14 @@ const carry = (images: readonly string[], from: string, to: string): Promise<voi
 type Place = { folder: string; data: string; cgroup: string }
 
 /** A host without a network loads them once; what it keeps becomes the store. */
-const make = async (store: string, images: readonly string[], from: Docker, place: Place) => {
+const make = async (store: string, images: readonly string[], from: DockerCli, place: Place) => {
   const name = 'store'
   const folder = await createHostFolder(place.folder, name)
   const data = join(place.data, name)
   const pid = await powerOn({ name, folder, data })
   try {
     await startEngine({ name, folder, pid, cgroup: `/${place.cgroup}/${name}` })
-    await carry(images, from.socket, socketOf(pid))
+    await carry(images, from.socket, engineSocket(pid))
     await stopEngine(name, pid)
   } finally {
     await killInit(folder)
@@ -98,7 +98,8 @@ const prune = async (used: string): Promise<void> => {
   )
   const old = dated.sort((a, b) => b.usedMs - a.usedMs).slice(MOST_STORES)
   for (const { path, usedMs } of old) {
-    if (path !== used && Date.now() - usedMs > IN_USE_MS) await runHere('rm', ['-rf', '--', path])
+    if (path !== used && Date.now() - usedMs > IN_USE_MS)
+      await runLocally('rm', ['-rf', '--', path])
   }
 }
 
@@ -125,6 +126,6 @@ export const fillData = async (data: string, store: string | undefined): Promise
   for (const name of KEPT) {
     const path = join(store, name)
     if (!existsSync(path)) continue
-    await runHere('cp', [name === LAYERS ? '-al' : '-a', path, data])
+    await runLocally('cp', [name === LAYERS ? '-al' : '-a', path, data])
   }
 }

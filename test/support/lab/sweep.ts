@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { isLabId, LAB_FOLDERS, namesOf } from './names.ts'
+import { isLabId, LAB_FOLDERS, labNames } from './names.ts'
 import { isAlive } from './processes.ts'
 import { removeLab } from './remove.ts'
 import { labFolders, readRecord } from './state.ts'
@@ -22,7 +22,7 @@ export const sweepLabs = async (): Promise<string[]> => {
       const age = Date.now() - (await stat(folder).catch(() => ({ mtimeMs: Date.now() }))).mtimeMs
       if (age < BEING_MADE_MS) continue
     } else if (record.owner === undefined || (await isAlive(record.owner))) continue
-    const lab = record ?? (isLabId(id) ? { id, data: namesOf(id).data } : undefined)
+    const lab = record ?? (isLabId(id) ? { id, data: labNames(id).data } : undefined)
     // A folder that only begins like one of ours.
     if (lab === undefined) continue
     await removeLab(lab, folder)

@@ -57,26 +57,30 @@ export const reaches = async (
 }
 
 /** Datagrams that come back, of `count`. */
-export const echoed = async (from: LabHost, address: string, count: number): Promise<number> => {
+export const countEchoes = async (
+  from: LabHost,
+  address: string,
+  count: number,
+): Promise<number> => {
   const line = [process.execPath, '-e', COUNT, address, `${ECHO_PORT}`, `${count}`]
   return Number(await from.exec(line))
 }
 
-export const stopTalk = async (from: LabHost): Promise<void> => {
+export const stopStream = async (from: LabHost): Promise<void> => {
   const script = 'if [ -e /run/talk.pid ]; then kill "$(cat /run/talk.pid)"; rm /run/talk*; fi'
   await from.exec(['sh', '-c', script])
 }
 
 /** Talks over one connection until it is stopped or the host is off. */
-export const startTalk = async (from: LabHost, address: string): Promise<void> => {
-  await stopTalk(from)
+export const startStream = async (from: LabHost, address: string): Promise<void> => {
+  await stopStream(from)
   const script = 'setsid "$@" </dev/null >/dev/null 2>&1 &'
   const line = [process.execPath, '-e', TALK, address, `${ECHO_PORT}`]
   await from.exec(['sh', '-c', script, 'sh', ...line])
 }
 
 /** What the talk heard until now, and how its connection ended, if it did. */
-export const talk = async (from: LabHost): Promise<{ heard: number; end: string }> => {
+export const streamStatus = async (from: LabHost): Promise<{ heard: number; end: string }> => {
   const [heard, end = ''] = (await from.exec(['cat', '/run/talk'])).split(' ')
   return { heard: Number(heard), end }
 }
@@ -84,10 +88,10 @@ export const talk = async (from: LabHost): Promise<{ heard: number; end: string 
 const WINDOW_MS = 300
 
 /** Waits until the talk is heard, or until it is not any more. */
-export const untilTalk = async (from: LabHost, wanted: 'heard' | 'silent'): Promise<void> => {
+export const untilStream = async (from: LabHost, wanted: 'heard' | 'silent'): Promise<void> => {
   let before = { heard: -1, at: 0 }
   await eventually(async () => {
-    const { heard } = await talk(from)
+    const { heard } = await streamStatus(from)
     const at = performance.now()
     if (before.heard >= 0 && wanted === 'heard' && heard > before.heard) return
     if (heard !== before.heard) before = { heard, at }

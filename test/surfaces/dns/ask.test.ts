@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { test } from 'node:test'
 import { decode, encode } from 'dns-packet'
-import { saysAnything } from '../../../src/surfaces/dns/ask.ts'
+import { isResponsive } from '../../../src/surfaces/dns/ask.ts'
 
 const REFUSED = 5
 
@@ -13,14 +13,14 @@ test('a server that refuses says something, one that is silent or gone does not'
   await once(server, 'listening')
   const { port } = server.address()
   // Never answered: any time is long enough.
-  assert.equal(await saysAnything({ host, port, timeoutMs: 50 }), false)
+  assert.equal(await isResponsive({ host, port, timeoutMs: 50 }), false)
   server.on('message', (packet, from) => {
     const { id = 0, questions = [] } = decode(packet)
     const answer = encode({ type: 'response', id, flags: REFUSED, questions })
     server.send(answer, from.port, from.address)
   })
-  assert.equal(await saysAnything({ host, port, timeoutMs: 60_000 }), true)
+  assert.equal(await isResponsive({ host, port, timeoutMs: 60_000 }), true)
   server.close()
   await once(server, 'close')
-  assert.equal(await saysAnything({ host, port, timeoutMs: 60_000 }), false)
+  assert.equal(await isResponsive({ host, port, timeoutMs: 60_000 }), false)
 })

@@ -4,9 +4,9 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
-import { dns } from '../../../src/surfaces/dns/dns.ts'
+import { dnsOutput } from '../../../src/surfaces/dns/dns.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fakeCatalog, keepingLog, service } from '../fake-catalog.ts'
+import { fakeCatalog, recordingLog, service } from '../fake-catalog.ts'
 
 const web = service(1, { service: '172.17.0.3' })
 const db = service(2, { role: 'db', service: '172.17.0.4' })
@@ -17,8 +17,14 @@ const start = async (t: TestContext, folder?: string) => {
   mkdirSync(join(at, 'hosts'), { recursive: true })
   const fake = fakeCatalog([web])
   const stop = new AbortController()
-  const { log, lines } = keepingLog()
-  const done = dns.run({ catalog: fake.catalog, signal: stop.signal, log, folder: at, checkMs: 20 })
+  const { log, lines } = recordingLog()
+  const done = dnsOutput.run({
+    catalog: fake.catalog,
+    signal: stop.signal,
+    log,
+    folder: at,
+    checkMs: 20,
+  })
   t.after(() => {
     stop.abort()
     return done

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { encode } from 'dns-packet'
 import { answerPacket } from '../../../src/surfaces/dns/answer.ts'
-import { createChance } from '../../catalog/random.ts'
+import { createRandom } from '../../catalog/random.ts'
 import { service } from '../fake-catalog.ts'
-import { asked, question, zoneOf } from './zone.ts'
+import { question, requestContext, testZone } from './zone.ts'
 
-const zone = zoneOf([service(1, { role: 'db', ports: '5432t5432' })], {
+const zone = testZone([service(1, { role: 'db', ports: '5432t5432' })], {
   'web-1.000001': { role: 'db' },
 })
 const SEEDS = [
@@ -36,7 +36,7 @@ const SEEDS = [
 /** Throws when an answer is not one to this packet, or is none where one is due. */
 const judge = (packet: Buffer): number | undefined => {
   const transport = packet.length % 2 === 0 ? 'udp' : 'tcp'
-  const answer = answerPacket(packet, asked(zone, { transport }))
+  const answer = answerPacket(packet, requestContext(zone, { transport }))
   const isQuestion = packet.length >= 12 && (packet.readUInt16BE(2) & 0x8000) === 0
   assert.equal(answer !== undefined, isQuestion, packet.toString('hex'))
   if (!answer) return undefined
@@ -48,7 +48,7 @@ const judge = (packet: Buffer): number | undefined => {
 
 describe('hostile packets', () => {
   test('100,000 mutated ones are answered or passed over, and nothing throws', () => {
-    const { below, pick, times } = createChance(53)
+    const { below, pick, times } = createRandom(53)
     const rcodes = new Set<number | undefined>()
     for (let round = 0; round < 100_000; round++) {
       const packet = Buffer.from(pick(SEEDS))
@@ -64,7 +64,7 @@ describe('hostile packets', () => {
   })
 
   test('50,000 random ones too, with counts and types of every kind', () => {
-    const { below, pick, times } = createChance(54)
+    const { below, pick, times } = createRandom(54)
     for (let round = 0; round < 50_000; round++) {
       const packet = Buffer.from(times(90, () => below(256)))
       if (packet.length >= 12 && below(2) === 0) {
@@ -89,6 +89,6 @@ describe('hostile packets', () => {
       Buffer.from([2, 100, 98, 4, 115, 101, 114, 102, 0, 0, 1, 0, 1]),
       Buffer.alloc(65_000, Buffer.from([0xc0, 12])),
     ])
-    for (let round = 0; round < 20; round++) answerPacket(packet, asked(zone))
+    for (let round = 0; round < 20; round++) answerPacket(packet, requestContext(zone))
   })
 })

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createDnsKeeper } from '../../../src/surfaces/dns/keep-dns.ts'
+import { createDnsSupervisor } from '../../../src/surfaces/dns/keep-dns.ts'
 import { eventually } from '../../support/eventually.ts'
-import { keptLog } from '../../support/kept-log.ts'
+import { recordingLogger } from '../../support/kept-log.ts'
 
 /** DNS that is kept over servers of which `state` tells what they do; `steps` is what was done. */
 const keeping = (change: { isAgentRestart?: boolean; isWanted?: boolean } = {}) => {
@@ -11,14 +11,14 @@ const keeping = (change: { isAgentRestart?: boolean; isWanted?: boolean } = {}) 
   const problems: (string | undefined)[] = []
   const state = { port: undefined as string | undefined, answers: true }
   const step = (name: string) => async (): Promise<void> => void steps.push(name)
-  const dns = createDnsKeeper({
+  const dns = createDnsSupervisor({
     servers: {
       isStarted: async () => true,
       prepare: async () => 'x.here.serf',
       start: step('start'),
       stop: step('stop'),
       answer: async () => state.answers,
-      whyNoPort: async () => state.port,
+      findPortProblem: async () => state.port,
     },
     resolvConf: {
       whyNot: async () => undefined,
@@ -30,7 +30,7 @@ const keeping = (change: { isAgentRestart?: boolean; isWanted?: boolean } = {}) 
     isAgentRestart: false,
     isStopping: () => false,
     onProblem: (problem) => problems.push(problem),
-    log: keptLog(),
+    log: recordingLogger(),
     signal: stop.signal,
     ...change,
   })

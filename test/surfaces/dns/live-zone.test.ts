@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCatalog } from '../../../src/catalog/catalog.ts'
 import { createLiveZone } from '../../../src/surfaces/dns/live-zone.ts'
-import { listed } from '../../catalog/random.ts'
+import { listedMember } from '../../catalog/random.ts'
 
 test('a restarted agent says nothing of the zone before it has read the members', () => {
   const catalog = createCatalog({ self: 'web-1.000001' })
@@ -11,6 +11,6 @@ test('a restarted agent says nothing of the zone before it has read the members'
   // Nobody has asked a new one for anything that it could deny.
   assert.ok(createLiveZone({ catalog, own, isAgentRestart: false })())
   assert.equal(restarted(), undefined)
-  catalog.apply([listed(1)])
+  catalog.apply([listedMember(1)])
   assert.ok(restarted()?.zone.has('web-1.node.serf'))
 })

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { NodeInfo } from '../../../src/catalog/node-info.ts'
 import { nameServices } from '../../../src/surfaces/dns/names.ts'
-import { renderNames } from '../../../src/surfaces/dns/render.ts'
-import { createFindWays } from '../../../src/ways/find-ways.ts'
-import { createChance, HOSTILE } from '../../catalog/random.ts'
+import { renderDnsmasqHosts } from '../../../src/surfaces/dns/render.ts'
+import { createEndpointResolver } from '../../../src/ways/find-ways.ts'
+import { createRandom, HOSTILE } from '../../catalog/random.ts'
 import { service } from '../fake-catalog.ts'
 
 /** The lines of all files. */
 const lines = (...services: NodeInfo[]) =>
-  [...renderNames(nameServices(services).services).values()].flatMap(linesOf).sort()
+  [...renderDnsmasqHosts(nameServices(services).services).values()].flatMap(linesOf).sort()
 const linesOf = (text: string) => text.split('\n').filter(Boolean)
 const named = (number: number, name: string, role = 'web') =>
   service(number, { name, role, service: `10.0.0.${number}`, timestamp: `${number}` })
@@ -30,11 +30,11 @@ describe('the names of the zone', () => {
 
   test('of a role lead as its ways do where the addresses do not have all ports', () => {
     const services = [named(1, 'a'), { ...named(2, 'db-1', 'db'), ports: { '80/tcp': ['8080'] } }]
-    const ways = createFindWays()(services, new Map())
-    const [ip, all] = ['db', 'all.db'].map((name) => ways.find((way) => way.name === name)?.ip)
-    const files = renderNames(
+    const endpoints = createEndpointResolver()(services, new Map())
+    const [ip, all] = ['db', 'all.db'].map((name) => endpoints.find((way) => way.name === name)?.ip)
+    const files = renderDnsmasqHosts(
       nameServices(services).services,
-      new Map(ways.map((way) => [way.name, way])),
+      new Map(endpoints.map((way) => [way.name, way])),
     )
     assert.deepEqual([...files.values()].flatMap(linesOf).sort(), [
       '10.0.0.1 a.node.serf web.serf oldest.web.serf leader.web.serf',
@@ -87,7 +87,7 @@ describe('the names of the zone', () => {
     const onHost = Array.from({ length: 20 }, (_, at) =>
       service(at + 1, { name: `web-${at}`, service: '192.0.2.1' }),
     )
-    const files = renderNames(nameServices(onHost).services)
+    const files = renderDnsmasqHosts(nameServices(onHost).services)
     assert.deepEqual(
       [...files.values()].map((text) => linesOf(text).length),
       [20],
@@ -96,7 +96,7 @@ describe('the names of the zone', () => {
 
   test('have no role that leads nowhere yet, and its nodes all the same', () => {
     const services = [service(1, { role: 'web', name: 'a' })]
-    const files = renderNames(nameServices(services).services, new Map())
+    const files = renderDnsmasqHosts(nameServices(services).services, new Map())
     assert.match([...files.values()].join(''), /^\S+ a\.node\.serf\n$/)
   })
 
@@ -108,12 +108,12 @@ describe('the names of the zone', () => {
   })
 
   test('have no line but of an address and names of the zone, whatever members send', () => {
-    const { pick, times, below } = createChance(4)
+    const { pick, times, below } = createRandom(4)
     for (let round = 0; round < 500; round++) {
       const services = times(6, () =>
         odd(1 + below(9), { role: pick(HOSTILE), name: pick(HOSTILE), id: pick(HOSTILE) }),
       )
-      for (const file of renderNames(nameServices(services).services).values()) {
+      for (const file of renderDnsmasqHosts(nameServices(services).services).values()) {
         assert.match(file, /^(\d+\.\d+\.\d+\.\d+( [a-z0-9_.-]+\.serf)+\n)+$/)
       }
     }

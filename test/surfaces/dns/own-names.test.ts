@@ -7,9 +7,9 @@ import { describe, test } from 'node:test'
 import { createCatalog } from '../../../src/catalog/catalog.ts'
 import { createLiveZone } from '../../../src/surfaces/dns/live-zone.ts'
 import { nameServices } from '../../../src/surfaces/dns/names.ts'
-import { writeOwnNames } from '../../../src/surfaces/dns/own-names.ts'
-import { renderNames } from '../../../src/surfaces/dns/render.ts'
-import { told } from './zone.ts'
+import { writeLocalNames } from '../../../src/surfaces/dns/own-names.ts'
+import { renderDnsmasqHosts } from '../../../src/surfaces/dns/render.ts'
+import { resolveRecords } from './zone.ts'
 
 const OWN = { name: 'Rabbit-h1', address: '172.17.0.3' }
 
@@ -18,12 +18,12 @@ describe('the own name of a node', () => {
     const folder = await mkdtemp(join(tmpdir(), 'sntest-own-'))
     t.after(() => rm(folder, { recursive: true }))
     const text = () => readFileSync(join(folder, 'hosts/self'), 'utf8')
-    const here = await writeOwnNames(folder, OWN)
+    const here = await writeLocalNames(folder, OWN)
     assert.equal(text(), `127.0.0.2 ${here}\n172.17.0.3 rabbit-h1.node.serf\n`)
     // An agent that was restarted asks for the same name, at an address that may be another.
-    assert.equal(await writeOwnNames(folder, { ...OWN, address: '172.17.0.9' }), here)
+    assert.equal(await writeLocalNames(folder, { ...OWN, address: '172.17.0.9' }), here)
     assert.equal(text(), `127.0.0.2 ${here}\n172.17.0.9 rabbit-h1.node.serf\n`)
-    assert.equal(await writeOwnNames(folder, { ...OWN, name: 'a..b' }), here)
+    assert.equal(await writeLocalNames(folder, { ...OWN, name: 'a..b' }), here)
     assert.equal(text(), `127.0.0.2 ${here}\n`)
     assert.deepEqual(readdirSync(join(folder, 'hosts')), ['self'])
   })
@@ -42,10 +42,13 @@ describe('the own name of a node', () => {
     ])
     const own = { ...OWN, id: 'rabbit-h1.000001' }
     const zone = createLiveZone({ catalog, own, isAgentRestart: false })()?.zone ?? new Map()
-    assert.deepEqual(told(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
-    assert.deepEqual(told(zone, '_80._tcp.mq.serf', 'SRV'), ['NOERROR', '80 rabbit-h1.node.serf'])
+    assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
+    assert.deepEqual(resolveRecords(zone, '_80._tcp.mq.serf', 'SRV'), [
+      'NOERROR',
+      '80 rabbit-h1.node.serf',
+    ])
     const { services } = catalog.snapshot()
-    const lines = [...renderNames(nameServices(services).services, undefined, own).values()]
+    const lines = [...renderDnsmasqHosts(nameServices(services).services, undefined, own).values()]
     assert.deepEqual(lines, ['10.0.0.5 mq.serf oldest.mq.serf leader.mq.serf\n'])
   })
 
@@ -53,8 +56,8 @@ describe('the own name of a node', () => {
     const catalog = createCatalog({ self: 'rabbit-h1.000001' })
     const shown = createLiveZone({ catalog, own: OWN, isAgentRestart: false })()
     const zone = shown?.zone ?? new Map()
-    assert.deepEqual(told(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
-    assert.deepEqual(told(zone, 'rabbit-h1.node.serf', 'TXT'), ['NOERROR'])
-    assert.deepEqual(told(zone, 'other.node.serf', 'A'), ['NXDOMAIN'])
+    assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
+    assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'TXT'), ['NOERROR'])
+    assert.deepEqual(resolveRecords(zone, 'other.node.serf', 'A'), ['NXDOMAIN'])
   })
 })

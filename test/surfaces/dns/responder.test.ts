@@ -4,14 +4,14 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { describe, type TestContext, test } from 'node:test'
 import { decode } from 'dns-packet'
-import { askAddresses } from '../../../src/surfaces/dns/ask.ts'
+import { queryAddresses } from '../../../src/surfaces/dns/ask.ts'
 import { runResponder } from '../../../src/surfaces/dns/responder.ts'
 import { eventually, PATIENCE_MS } from '../../support/eventually.ts'
 import { freePort } from '../../support/free-port.ts'
 import { service } from '../fake-catalog.ts'
-import { question, zoneOf } from './zone.ts'
+import { question, testZone } from './zone.ts'
 
-const zone = zoneOf(
+const zone = testZone(
   Array.from({ length: 300 }, (_, at) =>
     service(at + 1, { service: `10.0.${at >> 8}.${at & 255}` }),
   ),
@@ -28,7 +28,7 @@ const start = async (t: TestContext, idleMs = PATIENCE_MS) => {
     return done
   })
   const ask = (name: string, type: 'A' | 'AAAA' = 'A', timeoutMs = 60_000) =>
-    askAddresses({ host, port, name, type, timeoutMs })
+    queryAddresses({ host, port, name, type, timeoutMs })
   await eventually(() => ask('web-1.node.serf', 'A', 2_000))
   return { stop, done, host, port, ask, options }
 }

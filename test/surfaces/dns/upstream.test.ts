@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
 import { createResolvConf } from '../../../src/surfaces/dns/resolv-conf.ts'
-import { createUpstream } from '../../../src/surfaces/dns/upstream.ts'
+import { createUpstreamMonitor } from '../../../src/surfaces/dns/upstream.ts'
 import { eventually } from '../../support/eventually.ts'
-import { keptLog } from '../../support/kept-log.ts'
+import { recordingLogger } from '../../support/kept-log.ts'
 
 const [ONE, TWO, THREE] = ['10.0.0.1', '10.0.0.2', '10.0.0.3'] as const
 
@@ -23,9 +23,9 @@ const start = async (t: TestContext, servers: readonly string[]) => {
   await resolvConf.point()
   const silent = new Map<string, number>()
   const asked: string[] = []
-  const log = keptLog()
+  const log = recordingLogger()
   const stop = new AbortController()
-  const upstream = createUpstream({
+  const upstream = createUpstreamMonitor({
     resolvConf,
     answers: async (server) => {
       asked.push(server)

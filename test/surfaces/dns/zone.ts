@@ -1,14 +1,14 @@
 import { decode, encode, type Packet, type RecordType } from 'dns-packet'
 import type { NodeInfo } from '../../../src/catalog/node-info.ts'
-import { type Asked, answerPacket } from '../../../src/surfaces/dns/answer.ts'
+import { answerPacket, type DnsRequestContext } from '../../../src/surfaces/dns/answer.ts'
 import { nameServices } from '../../../src/surfaces/dns/names.ts'
-import { makeZone, type Zone } from '../../../src/surfaces/dns/zone.ts'
+import { buildZone, type Zone } from '../../../src/surfaces/dns/zone.ts'
 
-export const zoneOf = (
+export const testZone = (
   services: readonly NodeInfo[],
   tags: Record<string, Record<string, string>> = {},
 ): Zone =>
-  makeZone(
+  buildZone(
     nameServices(services),
     Object.entries(tags).map(([id, each]) => ({ id, tags: each })),
   )
@@ -24,7 +24,10 @@ export const question = (name: string, type: AnyType, packet: Packet = {}): Buff
     ...packet,
   })
 
-export const asked = (zone: Zone, changes: Partial<Asked> = {}): Asked => ({
+export const requestContext = (
+  zone: Zone,
+  changes: Partial<DnsRequestContext> = {},
+): DnsRequestContext => ({
   zone,
   serial: 5,
   transport: 'udp',
@@ -34,14 +37,14 @@ export const asked = (zone: Zone, changes: Partial<Asked> = {}): Asked => ({
 
 export type Reply = ReturnType<typeof decode> & { rcode: string; bytes: number }
 
-export const reply = (packet: Buffer, wish: Asked): Reply | undefined => {
+export const reply = (packet: Buffer, wish: DnsRequestContext): Reply | undefined => {
   const answer = answerPacket(packet, wish)
   return answer && { ...(decode(answer) as Reply), bytes: answer.length }
 }
 
 /** What is answered, as `dig +short` would show it, and how: status, then records. */
-export const told = (zone: Zone, name: string, type: RecordType): string[] => {
-  const { rcode, answers = [] } = reply(question(name, type), asked(zone)) as Reply
+export const resolveRecords = (zone: Zone, name: string, type: RecordType): string[] => {
+  const { rcode, answers = [] } = reply(question(name, type), requestContext(zone)) as Reply
   const texts = answers.map((each) => {
     if (each.type === 'SRV') return `${each.data.port} ${each.data.target}`
     if (each.type === 'TXT') return String(each.data)

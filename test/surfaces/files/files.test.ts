@@ -5,11 +5,11 @@ import { copyFile, mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
-import { files } from '../../../src/surfaces/files/files.ts'
+import { filesOutput } from '../../../src/surfaces/files/files.ts'
 import { renderById, renderByRole } from '../../../src/surfaces/files/render.ts'
 import { HOSTILE } from '../../catalog/random.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fakeCatalog, keepingLog, service } from '../fake-catalog.ts'
+import { fakeCatalog, recordingLog, service } from '../fake-catalog.ts'
 
 const young = service(3, { role: 'rabbit', timestamp: '1000' })
 const old = service(4, { role: 'rabbit', timestamp: '999' })
@@ -72,9 +72,9 @@ describe('the files surface', () => {
     for (const each of folders.slice(extra.length)) await mkdir(each)
     const fake = fakeCatalog([old])
     const stop = new AbortController()
-    const { log, lines } = keepingLog()
+    const { log, lines } = recordingLog()
     const context = { catalog: fake.catalog, signal: stop.signal, log }
-    const done = files.run({ ...context, folders, checkMs: 20 })
+    const done = filesOutput.run({ ...context, folders, checkMs: 20 })
     t.after(async () => {
       stop.abort()
       await done

@@ -1,14 +1,14 @@
-import type { Way } from '../../../src/ways/way.ts'
+import type { Endpoint } from '../../../src/ways/way.ts'
 
 /** A way that needs the forwarder. */
-export const way = (change: Partial<Way> = {}): Way => ({
+export const fakeEndpoint = (change: Partial<Endpoint> = {}): Endpoint => ({
   name: 'db',
   members: ['a'],
   ip: '127.77.0.5',
-  isForwarded: true,
+  isProxied: true,
   isWhole: false,
-  own: '127.77.0.5',
-  targets: [{ id: 'a', ip: '10.0.0.1', isForwarder: false }],
+  virtualAddress: '127.77.0.5',
+  backends: [{ id: 'a', ip: '10.0.0.1', isRemoteProxy: false }],
   ports: new Map(),
   ...change,
 })

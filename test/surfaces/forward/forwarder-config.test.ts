@@ -1,18 +1,21 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Forwarding } from '../../../src/surfaces/forward/backends.ts'
-import { forwarderConfig } from '../../../src/surfaces/forward/forwarder-config.ts'
-import { way } from './fake-way.ts'
+import type { ProxySpec } from '../../../src/surfaces/forward/backends.ts'
+import { renderHaproxyConfig } from '../../../src/surfaces/forward/forwarder-config.ts'
+import { fakeEndpoint } from './fake-way.ts'
 
-const textOf = (forwarding: Partial<Forwarding>): string => {
-  const { fixed, names } = forwarderConfig({ port: 7841, ways: [], ...forwarding }, '/c.sock')
+const textOf = (forwarding: Partial<ProxySpec>): string => {
+  const { fixed, names } = renderHaproxyConfig(
+    { port: 7841, endpoints: [], ...forwarding },
+    '/c.sock',
+  )
   return fixed + names
 }
 
 describe('the configuration of the forwarder', () => {
   test('tells names by the address that was asked for, and a moved port before the others', () => {
-    const moved = [{ id: 'a', ip: '10.0.0.1', port: 32770, isForwarder: false }]
-    const text = textOf({ ways: [way({ ports: new Map([[5432, moved]]) })] })
+    const moved = [{ id: 'a', ip: '10.0.0.1', port: 32770, isRemoteProxy: false }]
+    const text = textOf({ endpoints: [fakeEndpoint({ ports: new Map([[5432, moved]]) })] })
     const rules = text.split('\n').filter((line) => /use_backend|server s[0-9a-f]/.test(line))
     assert.deepEqual(
       rules.map((line) => line.replace(/ s[0-9a-f]{12} /, ' ID ')),
@@ -26,9 +29,11 @@ describe('the configuration of the forwarder', () => {
   })
 
   test('reaches other forwarders with the certificate of the cluster alone', () => {
-    const ways = [way({ targets: [{ id: 'a', ip: '10.0.0.1', port: 7840, isForwarder: true }] })]
-    assert.doesNotMatch(textOf({ ways }), /10\.0\.0\.1/)
-    const text = textOf({ ways, certificate: '/c.pem' })
+    const endpoints = [
+      fakeEndpoint({ backends: [{ id: 'a', ip: '10.0.0.1', port: 7840, isRemoteProxy: true }] }),
+    ]
+    assert.doesNotMatch(textOf({ endpoints }), /10\.0\.0\.1/)
+    const text = textOf({ endpoints, certificate: '/c.pem' })
     assert.match(text, /10\.0\.0\.1:7840 .*ssl crt \/c\.pem ca-file \/c\.pem verify required/)
   })
 
@@ -37,12 +42,12 @@ describe('the configuration of the forwarder', () => {
       id: ip,
       ip,
       port: 7840,
-      isForwarder: true,
+      isRemoteProxy: true,
     }))
     assert.ok(a && b)
-    const silent = new Set(['10.0.0.1:7840'])
-    const textWith = (...targets: (typeof a)[]) =>
-      textOf({ ways: [way({ targets })], certificate: '/c.pem', silent })
+    const unreachable = new Set(['10.0.0.1:7840'])
+    const textWith = (...backends: (typeof a)[]) =>
+      textOf({ endpoints: [fakeEndpoint({ backends })], certificate: '/c.pem', unreachable })
     assert.doesNotMatch(textWith(a, b), /10\.0\.0\.1/)
     assert.match(textWith(a), /10\.0\.0\.1/)
   })

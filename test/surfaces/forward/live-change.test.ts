@@ -1,33 +1,33 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { nameBackends } from '../../../src/surfaces/forward/backends.ts'
+import { toHaproxyBackends } from '../../../src/surfaces/forward/backends.ts'
 import {
-  liveChange,
-  readRunning,
-  readSessions,
-  readWorkers,
+  parseServerState,
+  parseSessions,
+  parseWorkerPids,
+  planRuntimeCommands,
 } from '../../../src/surfaces/forward/live-change.ts'
-import type { Way } from '../../../src/ways/way.ts'
-import { way } from './fake-way.ts'
+import type { Endpoint } from '../../../src/ways/way.ts'
+import { fakeEndpoint } from './fake-way.ts'
 
-const backendsOf = (...ways: Way[]) => nameBackends({ port: 7841, ways })
-const target = (ip: string) => ({ id: ip, ip, isForwarder: false })
+const backendsOf = (...endpoints: Endpoint[]) => toHaproxyBackends({ port: 7841, endpoints })
+const target = (ip: string) => ({ id: ip, ip, isRemoteProxy: false })
 const [a, b] = [target('10.0.0.1'), target('10.0.0.2')]
 /** As HAProxy answers when it runs with these ways. */
-const runningWith = (...ways: Way[]) => {
-  const lines = backendsOf(...ways).flatMap(({ name, servers }) =>
+const runningWith = (...endpoints: Endpoint[]) => {
+  const lines = backendsOf(...endpoints).flatMap(({ name, servers }) =>
     [...servers.keys()].map(
       (id) => `5 ${name} 1 ${id} 10.0.0.1 2 0 1 1 0 1 0 0 0 0 0 0 - 7840 - 1 0 - - 0`,
     ),
   )
-  return readRunning(['1', '# be_id be_name srv_id', ...lines, ''].join('\n'))
+  return parseServerState(['1', '# be_id be_name srv_id', ...lines, ''].join('\n'))
 }
 const idOf = (one: typeof a) =>
-  [...(backendsOf(way({ targets: [one] }))[0]?.servers.keys() ?? [])][0]
+  [...(backendsOf(fakeEndpoint({ backends: [one] }))[0]?.servers.keys() ?? [])][0]
 
 describe('a running forwarder', () => {
   test('is read with the place of each server', () => {
-    const [servers] = runningWith(way()).values()
+    const [servers] = runningWith(fakeEndpoint()).values()
     assert.deepEqual([...(servers?.values() ?? [])], [{ isOn: true, place: '10.0.0.1:7840' }])
   })
 
@@ -41,14 +41,14 @@ describe('a running forwarder', () => {
 # programs
 
 `
-    assert.deepEqual(readWorkers(answer), ['219', '165'])
+    assert.deepEqual(parseWorkerPids(answer), ['219', '165'])
   })
 
   test('tells its connections and where they go', () => {
     const answer = `0x5581: proto=tcpv4 src=127.0.0.1:4 fe=names be=127.77.0.5 srv=sab12 ts=00 epoch=0
 0x5582: proto=unix_stream src=unix:1 fe=GLOBAL be=<NONE> srv=<none> ts=00 epoch=0
 `
-    assert.deepEqual(readSessions(answer)[0], {
+    assert.deepEqual(parseSessions(answer)[0], {
       id: '0x5581',
       backend: '127.77.0.5',
       server: 'sab12',
@@ -59,17 +59,23 @@ describe('a running forwarder', () => {
     const line = (id: string, state: number) =>
       `${id}: proto=tcpv4 fe=names be=b srv=s ts=00 scf=[8,0h,fd=20] scb=[${state},1h,fd=15]\n`
     assert.deepEqual(
-      readSessions(line('0x1', 5) + line('0x2', 8)).map(({ id }) => id),
+      parseSessions(line('0x1', 5) + line('0x2', 8)).map(({ id }) => id),
       ['0x2'],
     )
   })
 
   test('needs nothing when it has all servers', () => {
-    assert.deepEqual(liveChange(backendsOf(way()), runningWith(way())), [])
+    assert.deepEqual(
+      planRuntimeCommands(backendsOf(fakeEndpoint()), runningWith(fakeEndpoint())),
+      [],
+    )
   })
 
   test('gets a new member, and gives one that is gone no connections', () => {
-    const change = liveChange(backendsOf(way({ targets: [b] })), runningWith(way({ targets: [a] })))
+    const change = planRuntimeCommands(
+      backendsOf(fakeEndpoint({ backends: [b] })),
+      runningWith(fakeEndpoint({ backends: [a] })),
+    )
     assert.deepEqual(change, [
       `add server 127.77.0.5/${idOf(b)} 10.0.0.2`,
       `enable server 127.77.0.5/${idOf(b)}`,
@@ -79,7 +85,7 @@ describe('a running forwarder', () => {
   })
 
   test('keeps the place of a name that is gone, so that it can come back', () => {
-    const change = liveChange([], runningWith(way()))
+    const change = planRuntimeCommands([], runningWith(fakeEndpoint()))
     assert.deepEqual(
       change?.map((one) => one.split(' ')[0]),
       ['disable', 'del'],
@@ -87,9 +93,12 @@ describe('a running forwarder', () => {
   })
 
   test('reads its configuration for a new name, and when a port leads elsewhere no more', () => {
-    const other = way({ own: '127.77.0.6' })
-    assert.equal(liveChange(backendsOf(way(), other), runningWith(way())), undefined)
-    const moved = way({ ports: new Map([[80, [b]]]) })
-    assert.equal(liveChange(backendsOf(way()), runningWith(moved)), undefined)
+    const other = fakeEndpoint({ virtualAddress: '127.77.0.6' })
+    assert.equal(
+      planRuntimeCommands(backendsOf(fakeEndpoint(), other), runningWith(fakeEndpoint())),
+      undefined,
+    )
+    const moved = fakeEndpoint({ ports: new Map([[80, [b]]]) })
+    assert.equal(planRuntimeCommands(backendsOf(fakeEndpoint()), runningWith(moved)), undefined)
   })
 })

@@ -6,13 +6,13 @@ import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
-import { hosts } from '../../../src/surfaces/hosts/hosts.ts'
+import { hostsOutput } from '../../../src/surfaces/hosts/hosts.ts'
 import { renderHosts } from '../../../src/surfaces/hosts/render.ts'
 import { writeInPlace } from '../../../src/surfaces/write-in-place.ts'
-import { createChance } from '../../catalog/random.ts'
+import { createRandom } from '../../catalog/random.ts'
 import { eventually } from '../../support/eventually.ts'
-import { programOf } from '../../support/program.ts'
-import { fakeCatalog, keepingLog, service } from '../fake-catalog.ts'
+import { compileProgram } from '../../support/program.ts'
+import { fakeCatalog, recordingLog, service } from '../fake-catalog.ts'
 
 const BASE = '127.0.0.1 localhost\n'
 const mysql = service(1, { role: 'mysql', service: '172.17.0.3' })
@@ -36,9 +36,9 @@ const start = async (
   if (text !== null) writeFileSync(at, text)
   const fake = fakeCatalog([mysql])
   const stop = new AbortController()
-  const { log, lines } = keepingLog()
+  const { log, lines } = recordingLog()
   const context = { catalog: fake.catalog, signal: stop.signal, log }
-  const done = hosts.run({ ...context, path: at, aliases, checkMs: 20 })
+  const done = hostsOutput.run({ ...context, path: at, aliases, checkMs: 20 })
   t.after(() => {
     stop.abort()
     return done.catch(() => {}) // A test that expects an error awaits `done` itself.
@@ -199,7 +199,7 @@ describe('a reader of the hosts file', () => {
   >
 
   const readWhile = async (t: TestContext, path: string, write: () => Promise<unknown>) => {
-    const program = await programOf('test/surfaces/hosts/hosts-reader.ts')
+    const program = await compileProgram('test/surfaces/hosts/hosts-reader.ts')
     const reader = fork(program, [path, '20000'], { execArgv: [] })
     t.after(() => reader.kill('SIGKILL'))
     await once(reader, 'message')
@@ -215,7 +215,7 @@ describe('a reader of the hosts file', () => {
   }
 
   const churn = () => {
-    const chance = createChance(8)
+    const chance = createRandom(8)
     return () =>
       [99, ...Array.from({ length: 40 }, (_, at) => at + 1).filter(() => chance.below(2))].map(
         (at) => service(at, { role: `role-${at}`, service: `10.0.${chance.below(2)}.${at}` }),

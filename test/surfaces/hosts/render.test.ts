@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { renderHosts } from '../../../src/surfaces/hosts/render.ts'
-import { createFindWays } from '../../../src/ways/find-ways.ts'
-import { createChance, HOSTILE } from '../../catalog/random.ts'
+import { createEndpointResolver } from '../../../src/ways/find-ways.ts'
+import { createRandom, HOSTILE } from '../../catalog/random.ts'
 import { service } from '../fake-catalog.ts'
 
 const DOCKER = `127.0.0.1\tlocalhost
@@ -57,8 +57,10 @@ describe('the hosts file', () => {
   test('leads to where the ways of this node lead, and has all members of a role beside', () => {
     const young = service(3, { role: 'mysql', service: '172.17.0.5', timestamp: '1000' })
     const services = [mysql, young, { ...web, ports: { '80/tcp': ['8080'] } }]
-    const ways = new Map(createFindWays()(services, new Map()).map((way) => [way.name, way]))
-    const { text } = renderHosts(DOCKER, { services, aliases: [], ways })
+    const endpoints = new Map(
+      createEndpointResolver()(services, new Map()).map((way) => [way.name, way]),
+    )
+    const { text } = renderHosts(DOCKER, { services, aliases: [], endpoints })
     assert.deepEqual(ours(text).sort(), [
       '127.77.137.255 all.web',
       '127.77.171.125 web',
@@ -68,8 +70,8 @@ describe('the hosts file', () => {
     // Podman takes the marks away.
     const bare = entries(text).map((line) => `${line.replace(' ', '\t')}\n`)
     assert.deepEqual(ours(renderHosts(bare.join(''), { services: [], aliases: [] }).text), [])
-    ways.delete('web')
-    assert.doesNotMatch(renderHosts(DOCKER, { services, aliases: [], ways }).text, / web /)
+    endpoints.delete('web')
+    assert.doesNotMatch(renderHosts(DOCKER, { services, aliases: [], endpoints }).text, / web /)
   })
 
   test('forgets a role without a member, and is as Docker made it when none is left', () => {
@@ -163,7 +165,7 @@ describe('the hosts file', () => {
   })
 
   test('moves no line of another name when one comes, goes or changes', () => {
-    const chance = createChance(6)
+    const chance = createRandom(6)
     let text = DOCKER
     for (let round = 0; round < 400; round++) {
       const services = Array.from({ length: 12 }, (_, at) => at)
@@ -236,7 +238,7 @@ describe('a damaged block', () => {
   })
 
   test('of any shape leaves foreign lines alone and becomes right in one step', () => {
-    const chance = createChance(7)
+    const chance = createRandom(7)
     const pieces = [
       ...whole.split('\n').map((line) => `${line}\n`),
       '10.7.7.7 other\n',

@@ -1,17 +1,21 @@
 import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http'
 
-export type To = { socketPath: string } | { port: number }
-export type Asking = {
+export type ServerAddress = { socketPath: string } | { port: number }
+export type TestRequest = {
   method?: string
   headers?: Record<string, string>
   body?: unknown
   /** As it is, in place of `body`. */
   raw?: string | Buffer
 }
-export type Answered = { status: number; headers: IncomingHttpHeaders; text: string }
+export type TestResponse = { status: number; headers: IncomingHttpHeaders; text: string }
 
 /** Begins a request and gives the answer as soon as its headers are there. */
-export const open = (to: To, path: string, asking: Asking = {}): Promise<IncomingMessage> =>
+export const openRequest = (
+  to: ServerAddress,
+  path: string,
+  asking: TestRequest = {},
+): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {
     const { method = 'GET', headers = {}, body, raw } = asking
     const text = raw ?? (body === undefined ? undefined : JSON.stringify(body))
@@ -26,26 +30,37 @@ export const open = (to: To, path: string, asking: Asking = {}): Promise<Incomin
     asked.end(text)
   })
 
-const readAll = async (answer: IncomingMessage): Promise<Answered> => {
+const readAll = async (answer: IncomingMessage): Promise<TestResponse> => {
   let text = ''
   answer.setEncoding('utf8')
   for await (const piece of answer) text += piece
   return { status: answer.statusCode ?? 0, headers: answer.headers, text }
 }
 
-export const ask = async (to: To, path: string, asking: Asking = {}): Promise<Answered> =>
-  readAll(await open(to, path, asking))
+export const sendRequest = async (
+  to: ServerAddress,
+  path: string,
+  asking: TestRequest = {},
+): Promise<TestResponse> => readAll(await openRequest(to, path, asking))
 
 /** The JSON of an answer that must be a 200. */
-export const get = async (to: To, path: string, headers: Record<string, string> = {}) => {
-  const { status, text } = await ask(to, path, { headers })
+export const get = async (
+  to: ServerAddress,
+  path: string,
+  headers: Record<string, string> = {},
+) => {
+  const { status, text } = await sendRequest(to, path, { headers })
   if (status !== 200) throw new Error(`${path}: ${status} ${text}`)
   return JSON.parse(text)
 }
 
 /** The code of the problem that the answer is. */
-export const refusal = async (to: To, path: string, asking: Asking = {}): Promise<string> => {
-  const answer = await open(to, path, asking)
+export const getErrorCode = async (
+  to: ServerAddress,
+  path: string,
+  asking: TestRequest = {},
+): Promise<string> => {
+  const answer = await openRequest(to, path, asking)
   // It may be a stream that never ends.
   if (answer.statusCode === 200) {
     answer.destroy()

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { DockerError } from '../../../src/docker/errors.ts'
 import { EventError } from '../../../src/events/errors.ts'
-import { type Asking, ask, refusal } from './ask.ts'
-import { serving, smallNode } from './small-node.ts'
+import { getErrorCode, sendRequest, type TestRequest } from './ask.ts'
+import { createFakeNode, startServer } from './small-node.ts'
 
-const json = (body: unknown): Asking => ({ method: 'POST', body })
+const json = (body: unknown): TestRequest => ({ method: 'POST', body })
 
 describe('bad input', () => {
-  const node = smallNode()
-  let served: Awaited<ReturnType<typeof serving>>
+  const node = createFakeNode()
+  let served: Awaited<ReturnType<typeof startServer>>
   before(async () => {
-    served = await serving(node)
+    served = await startServer(node)
   })
   after(() => served[Symbol.asyncDispose]())
   beforeEach(() => {
@@ -33,8 +33,8 @@ describe('bad input', () => {
   }
   for (const [what, body] of Object.entries(BODIES)) {
     test(`an event or query with ${what} is refused`, async () => {
-      assert.equal(await refusal(served, '/v1/events', json(body)), '400 json')
-      assert.equal(await refusal(served, '/v1/queries', json(body)), '400 json')
+      assert.equal(await getErrorCode(served, '/v1/events', json(body)), '400 json')
+      assert.equal(await getErrorCode(served, '/v1/queries', json(body)), '400 json')
       assert.equal(node.raised.length + node.asked.length, 0)
     })
   }
@@ -62,7 +62,7 @@ describe('bad input', () => {
     { nodes: Array(101).fill('a') },
   ]) {
     test(`a filter that is empty or wrong is never sent: ${JSON.stringify(filter).slice(0, 40)}`, async () => {
-      const refused = await refusal(served, '/v1/queries', json({ name: 'load', filter }))
+      const refused = await getErrorCode(served, '/v1/queries', json({ name: 'load', filter }))
       assert.equal(refused, '400 json')
       assert.equal(node.asked.length, 0)
     })
@@ -71,7 +71,7 @@ describe('bad input', () => {
   test('what fits is asked as it was given', async () => {
     const filter = { nodes: ['web-1', 'é b'], role: 'my role', tags: { 'my zone': 'a b' } }
     const body = { name: 'load', payload: { v: 1 }, filter, timeout_ms: 500 }
-    assert.equal((await ask(served, '/v1/queries', json(body))).status, 200)
+    assert.equal((await sendRequest(served, '/v1/queries', json(body))).status, 200)
     const [{ signal: _, payload, ...rest } = { signal: undefined, payload: undefined }] = node.asked
     assert.deepEqual(rest, { name: 'load', filter, timeoutMs: 500 })
     assert.equal(Buffer.from(payload ?? []).toString(), '{"v":1}')
@@ -79,7 +79,7 @@ describe('bad input', () => {
 
   for (const timeout_ms of [0, 49, 60_001, 1.5, '500', null]) {
     test(`a timeout of ${JSON.stringify(timeout_ms)} is refused`, async () => {
-      const refused = await refusal(served, '/v1/queries', json({ name: 'load', timeout_ms }))
+      const refused = await getErrorCode(served, '/v1/queries', json({ name: 'load', timeout_ms }))
       assert.equal(refused, '400 json')
     })
   }
@@ -87,7 +87,7 @@ describe('bad input', () => {
   test('a body that is no JSON, of another type, or too large is refused', async () => {
     const type = { 'content-type': 'application/json' }
     const post = (raw: string | Buffer, headers: Record<string, string> = type) =>
-      refusal(served, '/v1/events', { method: 'POST', raw, headers })
+      getErrorCode(served, '/v1/events', { method: 'POST', raw, headers })
     assert.equal(await post('{"name":'), '400 json')
     assert.equal(await post(''), '400 json')
     assert.equal(await post('{"name":"x"}', {}), '415 media-type')
@@ -96,8 +96,8 @@ describe('bad input', () => {
     const deep = `${'['.repeat(30_000)}${']'.repeat(30_000)}`
     assert.equal(await post(deep), '400 json')
     assert.equal(await post(`{"name":"x","payload":${deep}}`), '400 json')
-    assert.equal(await refusal(served, '/v1/node', { raw: '{}', headers: type }), '400 json')
-    assert.equal((await ask(served, '/v1/events', json({ name: 'x' }))).status, 202)
+    assert.equal(await getErrorCode(served, '/v1/node', { raw: '{}', headers: type }), '400 json')
+    assert.equal((await sendRequest(served, '/v1/events', json({ name: 'x' }))).status, 202)
   })
 
   test('parameters that are unknown, doubled or malformed are refused', async () => {
@@ -113,13 +113,13 @@ describe('bad input', () => {
       '__proto__=1',
       'role=%C3%A4',
     ]) {
-      assert.equal(await refusal(served, `/v1/services?${query}`), '400 query', query)
+      assert.equal(await getErrorCode(served, `/v1/services?${query}`), '400 query', query)
     }
     for (const query of ['since=-1', 'since=x', 'limit=10000', 'since=1&watch=a.e1']) {
-      assert.equal(await refusal(served, `/v1/events?${query}`), '400 query', query)
+      assert.equal(await getErrorCode(served, `/v1/events?${query}`), '400 query', query)
     }
-    assert.equal(await refusal(served, '/v1/children/web/logs?tail=99999'), '400 query')
-    assert.equal(await refusal(served, '/v1/stream?topics=all'), '400 query')
+    assert.equal(await getErrorCode(served, '/v1/children/web/logs?tail=99999'), '400 query')
+    assert.equal(await getErrorCode(served, '/v1/stream?topics=all'), '400 query')
   })
 
   test('paths that are not there, malformed or too long are refused', async () => {
@@ -134,9 +134,9 @@ describe('bad input', () => {
       '/v1/children/..%2f..%2fetc/logs',
       '/v1/children/__proto__',
     ]) {
-      assert.equal(await refusal(served, path), '404 no-route', path)
+      assert.equal(await getErrorCode(served, path), '404 no-route', path)
     }
-    assert.equal(await refusal(served, `/v1/${'x'.repeat(2_100)}`), '414 url-size')
+    assert.equal(await getErrorCode(served, `/v1/${'x'.repeat(2_100)}`), '414 url-size')
   })
 
   test('what the layers below refuse keeps its code, with the right status', async () => {
@@ -154,12 +154,12 @@ describe('bad input', () => {
       [new Error('a defect of /run/secret'), '500 internal'],
     ] as const) {
       node.behave.raise = () => failure
-      assert.equal(await refusal(served, '/v1/events', json({ name: 'x' })), expected)
+      assert.equal(await getErrorCode(served, '/v1/events', json({ name: 'x' })), expected)
       if (failure !== rate) continue
-      const { headers } = await ask(served, '/v1/events', json({ name: 'x' }))
+      const { headers } = await sendRequest(served, '/v1/events', json({ name: 'x' }))
       assert.equal(headers['retry-after'], '2')
     }
-    const { text } = await ask(served, '/v1/events', json({ name: 'x' }))
+    const { text } = await sendRequest(served, '/v1/events', json({ name: 'x' }))
     assert.doesNotMatch(text, /secret/)
     node.behave.raise = () => undefined
   })

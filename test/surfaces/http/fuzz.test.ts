@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { test } from 'node:test'
-import { createChance, HOSTILE } from '../../catalog/random.ts'
-import { ask } from './ask.ts'
-import { serving, smallNode } from './small-node.ts'
+import { createRandom, HOSTILE } from '../../catalog/random.ts'
+import { sendRequest } from './ask.ts'
+import { createFakeNode, startServer } from './small-node.ts'
 
 const PATHS = ['/v1/members', '/v1/services', '/v1/events', '/v1/queries', '/v1/stream', '/v1/node']
 const WORDS = [
@@ -26,9 +26,9 @@ const VALUES = [null, true, 0, -1, 1.5, '', 'x', [], {}, [[]], { '': '' }, 'a'.r
 const FIELDS = ['name', 'payload', 'payload_base64', 'filter', 'timeout_ms', '__proto__', 'nodes']
 
 test('4,000 requests of all sorts get a clear answer, and none of them a failure of ours', async () => {
-  const { below, pick, times } = createChance(4)
-  const node = smallNode()
-  await using served = await serving(node)
+  const { below, pick, times } = createRandom(4)
+  const node = createFakeNode()
+  await using served = await startServer(node)
   const value = (): unknown =>
     below(4) === 0
       ? Object.fromEntries(times(4, () => [pick(FIELDS), pick(VALUES)]))
@@ -44,7 +44,7 @@ test('4,000 requests of all sorts get a clear answer, and none of them a failure
     if (isStream && asking.method === 'GET') continue
     const to = pick([path, pick(PATHS)])
     if (to === '/v1/stream' && asking.method === 'GET') continue
-    const { status } = await ask(served, encodeURI(to).replaceAll('%25', '%'), asking)
+    const { status } = await sendRequest(served, encodeURI(to).replaceAll('%25', '%'), asking)
     assert.ok(status < 500 || status === 503, `${asking.method} ${to}: ${status}`)
   }
   for (const { filter } of node.asked) {
@@ -57,7 +57,7 @@ test('4,000 requests of all sorts get a clear answer, and none of them a failure
 })
 
 test('2,000 connections of random bytes are answered or cut, and the next caller is served', async () => {
-  const { below, pick, times } = createChance(5)
+  const { below, pick, times } = createRandom(5)
   const parts = [
     'GET ',
     'POST ',
@@ -69,7 +69,7 @@ test('2,000 connections of random bytes are answered or cut, and the next caller
     'é',
     ': ',
   ]
-  await using served = await serving(smallNode())
+  await using served = await startServer(createFakeNode())
   const send = (): Promise<void> =>
     new Promise((resolve) => {
       const socket = connect({ path: served.socketPath })
@@ -80,7 +80,7 @@ test('2,000 connections of random bytes are answered or cut, and the next caller
       socket.end(Buffer.from(text, 'latin1'))
     })
   for (let round = 0; round < 100; round++) await Promise.all(Array.from({ length: 20 }, send))
-  assert.equal((await ask(served, '/healthz')).status, 200)
+  assert.equal((await sendRequest(served, '/healthz')).status, 200)
   assert.deepEqual(
     served.log.lines.filter(({ level }) => level === 'error'),
     [],

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { Socket } from 'node:net'
 import { test } from 'node:test'
 import { TLSSocket } from 'node:tls'
-import { createHandshakes } from '../../../src/surfaces/http/handshakes.ts'
+import { createHandshakeTracker } from '../../../src/surfaces/http/handshakes.ts'
 
 test('the address of a handshake is known after its connection is gone', () => {
-  const handshakes = createHandshakes(64)
+  const handshakes = createHandshakeTracker(64)
   const plain = new Socket()
   Object.defineProperty(plain, 'remoteAddress', { value: '10.0.0.7', configurable: true })
   const encrypted = new TLSSocket(plain)

@@ -4,10 +4,10 @@ import { connect, type Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
 import { clientTls, serverTls } from '../../../src/peer/tls.ts'
-import { caller, credentials } from '../../peer/channel.ts'
+import { createTestClient, credentials } from '../../peer/channel.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePort } from '../../support/free-port.ts'
-import { serving, smallNode } from './small-node.ts'
+import { createFakeNode, startServer } from './small-node.ts'
 
 const ended = (socket: Socket): Promise<void> =>
   new Promise((resolve) => {
@@ -30,9 +30,9 @@ const flood = (socket: Socket): (() => number) => {
 }
 
 describe('the place of the peer channel', () => {
-  const node = smallNode()
+  const node = createFakeNode()
   const refused: string[] = []
-  let served: Awaited<ReturnType<typeof serving>>
+  let served: Awaited<ReturnType<typeof startServer>>
   let port = 0
   /** Where a handshake and a request have as long as in a real node. */
   let patientPort = 0
@@ -46,7 +46,7 @@ describe('the place of the peer channel', () => {
     const limits = { connections: 200, headersMs: 400, requestMs: 800, stalledMs: 400 }
     const patience = { ...limits, headersMs: 60_000, requestMs: 60_000 }
     const place = { host: '127.0.0.1', port }
-    served = await serving(node, [
+    served = await startServer(node, [
       { place, secure, right: 'peer', limits },
       { place: { ...place, port: patientPort }, secure: patient, right: 'peer', limits: patience },
     ])
@@ -56,9 +56,9 @@ describe('the place of the peer channel', () => {
   /** Others are served. On a busy machine they may be too slow once, too. */
   const fine = (): Promise<void> =>
     eventually(async () => {
-      using own = caller()
+      using own = createTestClient()
       const place = { host: '127.0.0.1', port, id: 'web-1.0000a1' }
-      const call = { path: '/healthz', answerMs: 60_000, mostBytes: 1_000 }
+      const call = { path: '/healthz', answerMs: 60_000, maxBytes: 1_000 }
       const { status } = await own.read(place, { ...call, signal: new AbortController().signal })
       assert.equal(status, 200)
     })
@@ -169,7 +169,7 @@ describe('the place of the peer channel', () => {
       onRefused: () => {},
     })
     const place = { host: '127.0.0.1', port: other }
-    const brief = await serving(smallNode(), [{ place, secure, right: 'peer' }])
+    const brief = await startServer(createFakeNode(), [{ place, secure, right: 'peer' }])
     const half = connect({ host: '127.0.0.1', port: other })
     const cut = ended(half)
     await new Promise<void>((resolve) => half.once('connect', () => resolve()))
@@ -181,7 +181,7 @@ describe('the place of the peer channel', () => {
 test('a place whose secret never comes is not listened at', async () => {
   const other = await freePort()
   const place = { host: '127.0.0.1', port: other }
-  await using _served = await serving(smallNode(), [
+  await using _served = await startServer(createFakeNode(), [
     { place, secure: Promise.resolve(undefined), right: 'peer' },
   ])
   const socket = connect({ host: '127.0.0.1', port: other })

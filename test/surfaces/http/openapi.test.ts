@@ -3,8 +3,8 @@ import { describe, test } from 'node:test'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { DockerError } from '../../../src/docker/errors.ts'
 import { eventually } from '../../support/eventually.ts'
-import { type Asking, ask, get } from './ask.ts'
-import { serving, smallNode } from './small-node.ts'
+import { get, sendRequest, type TestRequest } from './ask.ts'
+import { createFakeNode, startServer } from './small-node.ts'
 
 type Operation = {
   operationId: string
@@ -16,7 +16,7 @@ type Operation = {
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/
 
 const fullNode = () => {
-  const node = smallNode()
+  const node = createFakeNode()
   node.bodies.set('d'.repeat(43), Buffer.from('"bytes"'))
   const members = [{ id: 'a.1', name: 'a', role: 'r', addr: '10.0.0.1', status: 'alive' as const }]
   node.heard()
@@ -45,7 +45,10 @@ const description = async (to: { socketPath: string }) => {
 }
 
 /** How each operation is asked, and what of its answers is checked. */
-const CASES: Record<string, { path: string; asking?: Asking; status?: number; type?: string }[]> = {
+const CASES: Record<
+  string,
+  { path: string; asking?: TestRequest; status?: number; type?: string }[]
+> = {
   get_members: [{ path: '/v1/members' }],
   get_services: [{ path: '/v1/services' }, { path: '/v1/services?role=my%20role' }],
   get_names: [{ path: '/v1/names' }],
@@ -126,7 +129,7 @@ const CASES: Record<string, { path: string; asking?: Asking; status?: number; ty
 
 describe('the OpenAPI description', () => {
   test('is one of version 3.1 with an operation for every case here, and no other but the stream', async () => {
-    await using served = await serving(fullNode())
+    await using served = await startServer(fullNode())
     const { paths, document } = await description(served)
     assert.equal(document.openapi, '3.1.0')
     // Wherever it was read: the port is a setting.
@@ -138,13 +141,16 @@ describe('the OpenAPI description', () => {
   })
 
   test('describes what is really answered, and asked', async () => {
-    await using served = await serving(fullNode())
+    await using served = await startServer(fullNode())
     const { paths, check } = await description(served)
     for (const [path, methods] of Object.entries(paths)) {
       for (const [method, operation] of Object.entries(methods)) {
         for (const each of CASES[operation.operationId] ?? []) {
           const { status = 200, type = 'application/json', asking = {} } = each
-          const answer = await ask(served, each.path, { method: method.toUpperCase(), ...asking })
+          const answer = await sendRequest(served, each.path, {
+            method: method.toUpperCase(),
+            ...asking,
+          })
           assert.equal(answer.status, status, `${method} ${each.path}: ${answer.text}`)
           const response = operation.responses[status]
           assert.ok(response, `${path}: ${status} is not described`)
@@ -178,14 +184,14 @@ describe('the OpenAPI description', () => {
   })
 
   test('tells of 304 where a caller may have the answer already, and only there', async () => {
-    await using served = await serving(fullNode())
+    await using served = await startServer(fullNode())
     const { paths } = await description(served)
     for (const [path, { get: operation }] of Object.entries(paths)) {
       if (!operation || path === '/v1/stream' || path.includes('{')) continue
-      const { etag } = (await ask(served, path)).headers
+      const { etag } = (await sendRequest(served, path)).headers
       assert.equal(etag !== undefined, operation.responses[304] !== undefined, path)
       if (etag === undefined) continue
-      const again = await ask(served, path, { headers: { 'if-none-match': etag } })
+      const again = await sendRequest(served, path, { headers: { 'if-none-match': etag } })
       assert.deepEqual([again.status, again.text], [304, ''], path)
     }
   })
@@ -196,9 +202,9 @@ describe('the OpenAPI description', () => {
       yield { time: '2026-01-01T00:00:00.1Z', stream: 'stdout', line: 'hello' }
       throw new DockerError('timeout', 'no answer')
     }
-    await using served = await serving(node)
+    await using served = await startServer(node)
     const { check } = await description(served)
-    const { text } = await ask(served, '/v1/children/db/logs')
+    const { text } = await sendRequest(served, '/v1/children/db/logs')
     const lines = text.trimEnd().split('\n')
     assert.equal(lines.length, 2)
     for (const line of lines) check(['components', 'schemas', 'LogLine'], JSON.parse(line))
@@ -206,7 +212,7 @@ describe('the OpenAPI description', () => {
 
   test('fits what changes: a hidden service, a waiting child, a stale catalog', async () => {
     const node = fullNode()
-    await using served = await serving(node)
+    await using served = await startServer(node)
     const { check } = await description(served)
     node.catalog.markStale()
     const { service_ip: _, children, ...rest } = node.api.node.status()
@@ -216,7 +222,7 @@ describe('the OpenAPI description', () => {
       const schema = (name: string) => ['components', 'schemas', name]
       check(schema('Node'), await get(served, '/v1/node'))
       check(schema('Members'), await get(served, '/v1/members'))
-      const ready = await ask(served, '/readyz')
+      const ready = await sendRequest(served, '/readyz')
       assert.equal(ready.status, 503)
       check(schema('Problem'), JSON.parse(ready.text))
       assert.match(ready.text, /the node is joining; not running: web/)

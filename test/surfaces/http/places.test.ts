@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { placesOf } from '../../../src/surfaces/http/places.ts'
+import { configureListeners } from '../../../src/surfaces/http/places.ts'
 
 const secure = Promise.resolve(undefined)
 const peerPlace = { host: '0.0.0.0', port: 7947 }
@@ -10,8 +10,8 @@ const publish = { host: '0.0.0.0', port: 7381, token: 'x'.repeat(16) }
 const rights = (...[api, place = peerPlace]: Parameters<typeof of>): string[] =>
   of(api, place).map(({ name, right }) => `${name} ${right}`)
 
-const of = (api: Parameters<typeof placesOf>[0]['api'], place = peerPlace) =>
-  placesOf({ api, secure, peerPlace: place, controlSocket: '/run/control.sock' })
+const of = (api: Parameters<typeof configureListeners>[0]['api'], place = peerPlace) =>
+  configureListeners({ api, secure, peerPlace: place, controlSocket: '/run/control.sock' })
 
 describe('the places of the API', () => {
   test('are the children, other nodes, and who has the token', () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createPulse } from '../../../src/surfaces/http/pulse.ts'
+import { createNotifier } from '../../../src/surfaces/http/pulse.ts'
 
 const LONG = 60_000
 
 describe('a pulse', () => {
   test('wakes all who wait, and lets others have their turn in between', async () => {
-    const pulse = createPulse()
+    const pulse = createNotifier()
     let woken = 0
     const all = Array.from({ length: 100 }, async () => {
       await pulse.next(LONG, new AbortController().signal)
@@ -23,7 +23,7 @@ describe('a pulse', () => {
   })
 
   test('wakes nobody twice, and those who come later at the next ring', async () => {
-    const pulse = createPulse()
+    const pulse = createNotifier()
     const stop = new AbortController()
     const first = pulse.next(LONG, stop.signal)
     pulse.ring()
@@ -40,7 +40,7 @@ describe('a pulse', () => {
   })
 
   test('ends a wait by its time and by an abort, also one that came before', async () => {
-    const pulse = createPulse()
+    const pulse = createNotifier()
     const stop = new AbortController()
     await pulse.next(1, stop.signal)
     const waiting = pulse.next(LONG, stop.signal)

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { request } from 'node:http'
 import { describe, test } from 'node:test'
-import type { Right } from '../../../src/surfaces/http/right.ts'
-import { get, open } from './ask.ts'
-import { serving, smallNode } from './small-node.ts'
+import type { GrantedRight } from '../../../src/surfaces/http/right.ts'
+import { get, openRequest } from './ask.ts'
+import { createFakeNode, startServer } from './small-node.ts'
 
 /** Every route, and who may call it. A new one has to be written here, by whoever thought of it. */
 const ALLOWED: Record<string, string> = {
@@ -53,7 +53,7 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/projects/{project}/up': 'run',
 }
 
-const RIGHTS: readonly Right[] = ['read', 'events', 'control', 'run', 'peer', 'gossip']
+const RIGHTS: readonly GrantedRight[] = ['read', 'events', 'control', 'run', 'peer', 'gossip']
 const FILLED: Record<string, string> = {
   '{digest}': 'a'.repeat(43),
   '{child}': 'web',
@@ -73,9 +73,9 @@ const routesOf = ({ paths }: Described): string[] =>
 describe('of all routes', () => {
   for (const right of RIGHTS) {
     test(`those that "${right}" may call are these, and what acts is not done by others`, async () => {
-      const node = smallNode()
-      await using served = await serving(node, [], { right })
-      await using described = await serving(smallNode())
+      const node = createFakeNode()
+      await using served = await startServer(node, [], { right })
+      await using described = await startServer(createFakeNode())
       const allowed: string[] = []
       for (const route of routesOf(await get(described, '/v1/openapi.json'))) {
         const [method = '', path = ''] = route.split(' ')
@@ -85,7 +85,7 @@ describe('of all routes', () => {
           method,
           ...(/events$|queries$/.test(path) && method === 'POST' && { body }),
         }
-        const answer = await open(served, place, asking)
+        const answer = await openRequest(served, place, asking)
         if (answer.statusCode !== 403) allowed.push(route)
         // A stream does not end by itself.
         answer.destroy()
@@ -106,9 +106,9 @@ describe('of all routes', () => {
 
 describe('the engine of a host', () => {
   test('is reached by the control socket and by other nodes, and by no child', async () => {
-    const reached: Right[] = []
+    const reached: GrantedRight[] = []
     for (const right of RIGHTS) {
-      await using served = await serving(smallNode(), [], { right })
+      await using served = await startServer(createFakeNode(), [], { right })
       const asked = request({ socketPath: served.socketPath, method: 'CONNECT', path: 'h1' }).end()
       const [, socket] = await once(asked, 'connect').catch(() => [])
       if (socket) reached.push(right)

@@ -3,8 +3,8 @@ import { connect, type Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { pause } from '../../../src/lib/wait.ts'
 import { eventually } from '../../support/eventually.ts'
-import { ask, open } from './ask.ts'
-import { serving, smallNode } from './small-node.ts'
+import { openRequest, sendRequest } from './ask.ts'
+import { createFakeNode, startServer } from './small-node.ts'
 
 /** Longer than a busy machine may keep a reader from reading. */
 const STALLED_MS = 5_000
@@ -25,20 +25,20 @@ const rude = (path: string): { socket: Socket; text: () => string; closed: Promi
 }
 
 describe('rude callers', () => {
-  const node = smallNode()
-  let served: Awaited<ReturnType<typeof serving>>
+  const node = createFakeNode()
+  let served: Awaited<ReturnType<typeof startServer>>
   before(async () => {
     const limits = { connections: 40, headersMs: 1_000, requestMs: 2_000, stalledMs: STALLED_MS }
-    served = await serving(node, [], { limits })
+    served = await startServer(node, [], { limits })
   })
   after(() => served[Symbol.asyncDispose]())
 
   /** Others are served. On a busy machine they may be too slow once, too. */
   const fine = (): Promise<void> =>
-    eventually(async () => assert.equal((await ask(served, '/healthz')).status, 200))
+    eventually(async () => assert.equal((await sendRequest(served, '/healthz')).status, 200))
   /** How many answers of a route have ended, cut or whole. */
   const endedOf = async (route: string): Promise<number> => {
-    const { text } = await ask(served, '/metrics')
+    const { text } = await sendRequest(served, '/metrics')
     const labels = `serfnode_http_requests_total{route="${route}",status="200"} `
     return Number(text.split(labels)[1]?.split('\n')[0] ?? 0)
   }
@@ -125,9 +125,9 @@ describe('rude callers', () => {
   })
 
   test('a stream whose reader takes nothing is cut; the readers beside it miss nothing', async () => {
-    const stalled = await open(served, '/v1/stream')
+    const stalled = await openRequest(served, '/v1/stream')
     stalled.pause()
-    const beside = await open(served, '/v1/stream')
+    const beside = await openRequest(served, '/v1/stream')
     const mark = 'event: event'
     let seen = 0
     let rest = ''
@@ -158,7 +158,10 @@ describe('rude callers', () => {
   test('a long answer that nobody reads is cut; one who reads slowly gets all of it', async () => {
     for (let count = 0; count < 1_000; count++) node.heard({ payload: 'x'.repeat(1_000) })
     const before = await endedOf('/v1/events')
-    const [stalled, slow] = [await open(served, '/v1/events'), await open(served, '/v1/events')]
+    const [stalled, slow] = [
+      await openRequest(served, '/v1/events'),
+      await openRequest(served, '/v1/events'),
+    ]
     const read = (async () => {
       let size = 0
       // All of it takes longer than a reader may take nothing.
@@ -179,7 +182,7 @@ describe('rude callers', () => {
   })
 
   test('requests that do not wait for the answer before them are cut, and hold nothing', async () => {
-    const watched = JSON.parse((await ask(served, '/v1/members')).text)
+    const watched = JSON.parse((await sendRequest(served, '/v1/members')).text)
     const request = (path: string) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`
     const logs = request('/v1/children/web/logs?follow').repeat(32)
     const watch = request(`/v1/members?watch=${watched.index}&wait=5m`)
@@ -188,7 +191,7 @@ describe('rude callers', () => {
       socket.write(bytes)
       await closed
     }
-    assert.equal((await ask(served, '/v1/children/web/logs')).status, 200)
+    assert.equal((await sendRequest(served, '/v1/children/web/logs')).status, 200)
   })
 
   test('a body whose caller hangs up is no failure of the node', async () => {
@@ -201,7 +204,7 @@ describe('rude callers', () => {
     await closed
     const counted = 'serfnode_http_requests_total{route="/v1/events",status="408"}'
     await eventually(async () =>
-      assert.equal((await ask(served, '/metrics')).text.includes(counted), true),
+      assert.equal((await sendRequest(served, '/metrics')).text.includes(counted), true),
     )
     assert.deepEqual(
       served.log.lines.filter(({ level }) => level === 'error'),

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { freePort } from '../../support/free-port.ts'
-import { type Answered, ask, refusal, type To } from './ask.ts'
-import { serving, smallNode } from './small-node.ts'
+import { getErrorCode, type ServerAddress, sendRequest, type TestResponse } from './ask.ts'
+import { createFakeNode, startServer } from './small-node.ts'
 
 const TOKEN = 'a-token-of-many-letters'
 
@@ -10,17 +10,17 @@ const TOKEN = 'a-token-of-many-letters'
 const fromPage = (origin: string) => ({ origin, 'sec-fetch-site': 'cross-site' })
 
 describe('who calls', () => {
-  let served: Awaited<ReturnType<typeof serving>>
-  let socket: To
+  let served: Awaited<ReturnType<typeof startServer>>
+  let socket: ServerAddress
   let open: { port: number }
   let guarded: { port: number }
   let readOnly: { port: number }
-  const node = smallNode()
+  const node = createFakeNode()
 
   before(async () => {
     const ports = [await freePort(), await freePort(), await freePort()] as const
     const at = (port: number) => ({ place: { host: '127.0.0.1', port } })
-    served = await serving(node, [
+    served = await startServer(node, [
       { ...at(ports[0]), right: 'events', hosts: ['node1.example.org'] },
       { ...at(ports[1]), right: 'control', hosts: [], token: TOKEN },
       { ...at(ports[2]), right: 'read', hosts: [] },
@@ -32,8 +32,8 @@ describe('who calls', () => {
   })
   after(() => served[Symbol.asyncDispose]())
 
-  const withHost = (to: To, host: string): Promise<Answered> =>
-    ask(to, '/healthz', { headers: { host } })
+  const withHost = (to: ServerAddress, host: string): Promise<TestResponse> =>
+    sendRequest(to, '/healthz', { headers: { host } })
 
   for (const host of [
     '127.0.0.1:7380',
@@ -58,7 +58,7 @@ describe('who calls', () => {
     '2130706433',
   ]) {
     test(`another Host is refused: ${JSON.stringify(host)}`, async () => {
-      assert.equal(await refusal(open, '/healthz', { headers: { host } }), '421 host')
+      assert.equal(await getErrorCode(open, '/healthz', { headers: { host } }), '421 host')
     })
   }
 
@@ -69,15 +69,21 @@ describe('who calls', () => {
   test('a page of another origin is refused, at every place', async () => {
     for (const to of [socket, open]) {
       assert.equal(
-        await refusal(to, '/v1/node', { headers: fromPage('http://evil.example') }),
+        await getErrorCode(to, '/v1/node', { headers: fromPage('http://evil.example') }),
         '403 origin',
       )
-      assert.equal(await refusal(to, '/v1/node', { headers: { origin: 'null' } }), '403 origin')
+      assert.equal(
+        await getErrorCode(to, '/v1/node', { headers: { origin: 'null' } }),
+        '403 origin',
+      )
     }
     const own = { origin: `http://127.0.0.1:${open.port}` }
-    assert.equal((await ask(open, '/v1/node', { headers: own })).status, 200)
-    assert.equal(await refusal(open, '/v1/node', { method: 'OPTIONS', headers: own }), '405 method')
-    const { headers } = await ask(open, '/v1/node', { headers: own })
+    assert.equal((await sendRequest(open, '/v1/node', { headers: own })).status, 200)
+    assert.equal(
+      await getErrorCode(open, '/v1/node', { method: 'OPTIONS', headers: own }),
+      '405 method',
+    )
+    const { headers } = await sendRequest(open, '/v1/node', { headers: own })
     assert.deepEqual(
       Object.keys(headers).filter((name) => name.startsWith('access-control')),
       [],
@@ -86,7 +92,7 @@ describe('who calls', () => {
 
   test('where a token is asked for, nothing goes without it, or with another', async () => {
     const bearer = (token: string) => ({ headers: { authorization: `Bearer ${token}` } })
-    assert.equal((await ask(guarded, '/v1/node', bearer(TOKEN))).status, 200)
+    assert.equal((await sendRequest(guarded, '/v1/node', bearer(TOKEN))).status, 200)
     for (const asking of [
       {},
       bearer(''),
@@ -96,11 +102,11 @@ describe('who calls', () => {
       { headers: { authorization: `Basic ${TOKEN}` } },
       { headers: { authorization: TOKEN } },
     ]) {
-      assert.equal(await refusal(guarded, '/v1/node', asking), '401 unauthorized')
-      assert.equal(await refusal(guarded, '/healthz', asking), '401 unauthorized')
-      assert.equal(await refusal(guarded, '/nothing', asking), '401 unauthorized')
+      assert.equal(await getErrorCode(guarded, '/v1/node', asking), '401 unauthorized')
+      assert.equal(await getErrorCode(guarded, '/healthz', asking), '401 unauthorized')
+      assert.equal(await getErrorCode(guarded, '/nothing', asking), '401 unauthorized')
     }
-    const { headers } = await ask(guarded, '/v1/node')
+    const { headers } = await sendRequest(guarded, '/v1/node')
     assert.equal(headers['www-authenticate'], 'Bearer realm="serfnode"')
     assert.ok(!JSON.stringify(served.log.lines).includes(TOKEN))
   })
@@ -108,12 +114,12 @@ describe('who calls', () => {
   test('a right includes those before it and no other', async () => {
     const raise = { method: 'POST', body: { name: 'deploy' } }
     const stop = { method: 'POST' }
-    assert.equal((await ask(readOnly, '/v1/events')).status, 200)
-    assert.equal(await refusal(readOnly, '/v1/events', raise), '403 forbidden')
-    assert.equal(await refusal(readOnly, '/v1/queries', raise), '403 forbidden')
-    assert.equal((await ask(open, '/v1/events', raise)).status, 202)
-    assert.equal(await refusal(open, '/v1/children/web/stop', stop), '403 forbidden')
-    assert.equal((await ask(socket, '/v1/children/web/stop', stop)).status, 204)
+    assert.equal((await sendRequest(readOnly, '/v1/events')).status, 200)
+    assert.equal(await getErrorCode(readOnly, '/v1/events', raise), '403 forbidden')
+    assert.equal(await getErrorCode(readOnly, '/v1/queries', raise), '403 forbidden')
+    assert.equal((await sendRequest(open, '/v1/events', raise)).status, 202)
+    assert.equal(await getErrorCode(open, '/v1/children/web/stop', stop), '403 forbidden')
+    assert.equal((await sendRequest(socket, '/v1/children/web/stop', stop)).status, 204)
     assert.deepEqual(node.done, ['stop web'])
   })
 
@@ -121,11 +127,11 @@ describe('who calls', () => {
     const before = node.done.length
     for (const verb of ['stop', 'start', 'restart']) {
       for (const method of ['GET', 'PUT', 'DELETE', 'PATCH']) {
-        const refused = await refusal(socket, `/v1/children/web/${verb}`, { method })
+        const refused = await getErrorCode(socket, `/v1/children/web/${verb}`, { method })
         assert.equal(refused, '405 method')
       }
     }
-    const head = await ask(socket, '/v1/children/web/stop', { method: 'HEAD' })
+    const head = await sendRequest(socket, '/v1/children/web/stop', { method: 'HEAD' })
     assert.deepEqual([head.status, head.headers['allow'], head.text], [405, 'POST', ''])
     assert.equal(node.done.length, before)
   })

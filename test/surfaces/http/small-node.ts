@@ -4,25 +4,29 @@ import { dirname, join } from 'node:path'
 import { createCatalog } from '../../../src/catalog/catalog.ts'
 import { createFeed } from '../../../src/catalog/feed.ts'
 import type { Member } from '../../../src/catalog/member.ts'
-import type { ChildStatus } from '../../../src/children/status.ts'
+import type { TaskStatus } from '../../../src/children/status.ts'
 import { checkFilter } from '../../../src/events/addressees.ts'
-import type { AskRecord, AskRequest, EventRecord } from '../../../src/events/types.ts'
-import type { PeerAnswer, PeerCall } from '../../../src/peer/dial.ts'
+import type {
+  EventRecord,
+  MemberQueryRecord,
+  MemberQueryRequest,
+} from '../../../src/events/types.ts'
+import type { PeerRequest, PeerResponse } from '../../../src/peer/dial.ts'
 import { createKv } from '../../../src/records/kv.ts'
 import { createTable } from '../../../src/records/table.ts'
 import type {
+  KeysView,
+  LogLineView,
   NodeApi,
-  ShownKeys,
-  ShownLine,
-  ShownNode,
+  NodeView,
 } from '../../../src/surfaces/http/node-api.ts'
-import { type Listen, serveHttp } from '../../../src/surfaces/http/serve-http.ts'
-import { listed } from '../../catalog/random.ts'
+import { type ListenerConfig, serveHttp } from '../../../src/surfaces/http/serve-http.ts'
+import { listedMember } from '../../catalog/random.ts'
 import { eventually, PATIENCE_MS } from '../../support/eventually.ts'
-import { keptLog } from '../../support/kept-log.ts'
-import { smallProjects } from './small-projects.ts'
+import { recordingLogger } from '../../support/kept-log.ts'
+import { createFakeProjects } from './small-projects.ts'
 
-export const child = (name: string, change: Partial<ChildStatus> = {}): ChildStatus => ({
+export const child = (name: string, change: Partial<TaskStatus> = {}): TaskStatus => ({
   name,
   container: `${name}_app_node`,
   image: 'app:1',
@@ -33,7 +37,7 @@ export const child = (name: string, change: Partial<ChildStatus> = {}): ChildSta
   ...change,
 })
 
-const NODE: ShownNode = {
+const NODE: NodeView = {
   id: 'web-1.0000a1',
   name: 'web-1',
   role: 'web',
@@ -53,30 +57,30 @@ const NODE: ShownNode = {
   children: [child('web'), child('db', { last_reason: 'exit 1', restarts: 2 })],
 }
 
-export type Asked = AskRequest & { signal: AbortSignal }
+export type ReceivedQuery = MemberQueryRequest & { signal: AbortSignal }
 
 /** A node of plain objects, with what was done to it. */
-export const smallNode = (life = 'life1') => {
+export const createFakeNode = (life = 'life1') => {
   const catalog = createCatalog({ self: NODE.id })
-  catalog.apply([listed(1), listed(2, { tags: { role: 'my role' } })])
+  catalog.apply([listedMember(1), listedMember(2, { tags: { role: 'my role' } })])
   const news = createFeed<'news'>({ limit: 1, instead: 'news' })
   const changed = createFeed<'news'>({ limit: 1, instead: 'news' })
   let status = NODE
   let records: EventRecord[] = []
   const done: string[] = []
-  const asked: Asked[] = []
+  const asked: ReceivedQuery[] = []
   const raised: { name: string; payload: string }[] = []
   const behave = {
     raise: (): Error | undefined => undefined,
     control: (): Error | undefined => undefined,
-    keys: (): ShownKeys => ({ epoch: 1, epochs: [0, 1], members: 3, kept_for: ['db-1'] }),
-    answers: async function* (_request: Asked): AsyncGenerator<AskRecord> {
+    keys: (): KeysView => ({ epoch: 1, epochs: [0, 1], members: 3, kept_for: ['db-1'] }),
+    answers: async function* (_request: ReceivedQuery): AsyncGenerator<MemberQueryRecord> {
       yield { type: 'end', answered: 0, none: 2, silent: [] }
     },
-    lines: async function* (_follow: boolean, _signal: AbortSignal): AsyncGenerator<ShownLine> {
+    lines: async function* (_follow: boolean, _signal: AbortSignal): AsyncGenerator<LogLineView> {
       yield { time: '2026-01-01T00:00:00.1Z', stream: 'stdout', line: 'hello' }
     },
-    peer: async (_member: Member, _call: PeerCall): Promise<PeerAnswer> => ({
+    peer: async (_member: Member, _call: PeerRequest): Promise<PeerResponse> => ({
       status: 200,
       headers: { 'content-type': 'application/json', 'x-secret': 'not for callers' },
       body: (async function* () {
@@ -153,7 +157,7 @@ export const smallNode = (life = 'life1') => {
       drain: async () => void done.push('drain'),
       undrain: async () => void done.push('undrain'),
     },
-    projects: smallProjects(done, changed.read),
+    projects: createFakeProjects(done, changed.read),
     kv: createKv({ ...table, save: async () => {} }),
     table: () => table,
     handlers: () => [
@@ -185,7 +189,7 @@ export const smallNode = (life = 'life1') => {
     handedOn,
     bodies,
     behave,
-    become: (change: Partial<ShownNode>) => {
+    become: (change: Partial<NodeView>) => {
       status = { ...status, ...change }
       changed.publish(['news'])
     },
@@ -203,16 +207,16 @@ export const smallNode = (life = 'life1') => {
   }
 }
 
-export type SmallNode = ReturnType<typeof smallNode>
+export type FakeNode = ReturnType<typeof createFakeNode>
 
 /** A machine may stand still for longer than the node's deadlines. Tests of those give their own. */
 const limits = { headersMs: PATIENCE_MS, requestMs: PATIENCE_MS, stalledMs: PATIENCE_MS }
 
 /** Serves a small node on a socket of its own, or at `path`, and at a port when told to. */
-export const serving = async (
-  node: SmallNode,
-  more: readonly Omit<Listen, 'name'>[] = [],
-  rights: Partial<Listen> = {},
+export const startServer = async (
+  node: FakeNode,
+  more: readonly Omit<ListenerConfig, 'name'>[] = [],
+  rights: Partial<ListenerConfig> = {},
   path?: string,
 ) => {
   const folder = mkdtempSync(join(tmpdir(), 'sntest-http-'))
@@ -221,11 +225,11 @@ export const serving = async (
   const stop = new AbortController()
   const problems = new Map<string, string | undefined>()
   const told: string[] = []
-  const listen: Listen[] = [
+  const listen: ListenerConfig[] = [
     { name: 'socket', place: { path: socketPath }, right: 'run', limits, ...rights },
     ...more.map((each, at) => ({ name: `port ${at}`, limits, ...each })),
   ]
-  const log = keptLog()
+  const log = recordingLogger()
   const running = serveHttp({
     api: node.api,
     listen,

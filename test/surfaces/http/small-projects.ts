@@ -1,26 +1,29 @@
 import { PassThrough } from 'node:stream'
-import { createMoments } from '../../../src/past/moments.ts'
-import { workStatements } from '../../../src/past/work-statements.ts'
-import { shownServices } from '../../../src/placement/shown.ts'
-import { shownHosts } from '../../../src/placement/shown-hosts.ts'
+import { createTimeline } from '../../../src/past/moments.ts'
+import { observeCluster } from '../../../src/past/work-statements.ts'
+import { toServiceViews } from '../../../src/placement/shown.ts'
+import { toPlacementView } from '../../../src/placement/shown-hosts.ts'
 import type { ProjectsApi } from '../../../src/surfaces/http/projects-api.ts'
-import { simulation } from '../../placement/simulation.ts'
+import { createSimulation } from '../../placement/simulation.ts'
 import { placed, spec } from '../../replicas/spec.ts'
 
 const view = () => {
-  const sim = simulation(2)
+  const sim = createSimulation(2)
   sim.up('h1', { web: spec(), large: placed({ memory: 1e12 }) })
   sim.run(3_000)
   return sim.host('h1').view!
 }
 
 /** Two simulated hosts, whose engines echo. What is asked of them is noted in `done`. */
-export const smallProjects = (done: string[], changes: ProjectsApi['changes']): ProjectsApi => ({
-  list: () => shownServices(view(), new Map()),
-  hosts: async () => shownHosts(view(), 0),
+export const createFakeProjects = (
+  done: string[],
+  changes: ProjectsApi['changes'],
+): ProjectsApi => ({
+  list: () => toServiceViews(view(), new Map()),
+  hosts: async () => toPlacementView(view(), 0),
   moments: () => {
-    const moments = createMoments()
-    moments.look(workStatements(view()), 0)
+    const moments = createTimeline()
+    moments.look(observeCluster(view()), 0)
     return moments.list()
   },
   changes,

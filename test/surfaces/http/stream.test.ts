@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'
 import { describe, test } from 'node:test'
-import { createLive } from '../../../src/surfaces/http/live.ts'
+import { createChangeTracker } from '../../../src/surfaces/http/live.ts'
 import { stream } from '../../../src/surfaces/http/routes/stream.ts'
-import { listed } from '../../catalog/random.ts'
+import { listedMember } from '../../catalog/random.ts'
 import { eventually } from '../../support/eventually.ts'
-import { open, type To } from './ask.ts'
-import { serving, smallNode } from './small-node.ts'
+import { openRequest, type ServerAddress } from './ask.ts'
+import { createFakeNode, startServer } from './small-node.ts'
 
 type Message = { event: string; id: string; data: Record<string, unknown> }
 
 /** What came on a stream so far. */
-const follow = async (to: To, path = '/v1/stream', lastId?: string) => {
+const follow = async (to: ServerAddress, path = '/v1/stream', lastId?: string) => {
   const headers: Record<string, string> = lastId === undefined ? {} : { 'last-event-id': lastId }
-  const answer: IncomingMessage = await open(to, path, { headers })
+  const answer: IncomingMessage = await openRequest(to, path, { headers })
   assert.equal(answer.headers['content-type'], 'text/event-stream')
   const messages: Message[] = []
   let rest = ''
@@ -46,12 +46,12 @@ const follow = async (to: To, path = '/v1/stream', lastId?: string) => {
 
 describe('the stream', () => {
   test('tells changes of the catalog and events, from now on', async () => {
-    const node = smallNode()
-    await using served = await serving(node)
+    const node = createFakeNode()
+    await using served = await startServer(node)
     node.heard()
     const stream = await follow(served)
     await stream.until('hello')
-    node.catalog.apply([listed(1), listed(3)])
+    node.catalog.apply([listedMember(1), listedMember(3)])
     await stream.until('hello', 'catalog')
     const changes = stream.messages[1]?.data['changes'] as {
       type: string
@@ -71,16 +71,16 @@ describe('the stream', () => {
   })
 
   test('goes on after a reconnect where it was, without a gap and without repeating', async () => {
-    const node = smallNode()
-    await using served = await serving(node)
+    const node = createFakeNode()
+    await using served = await startServer(node)
     const first = await follow(served)
     await first.until('hello')
     node.heard()
     await first.until('hello', 'event')
     first.end()
     node.heard()
-    node.catalog.apply([listed(1)])
-    node.catalog.apply([listed(1), listed(4)])
+    node.catalog.apply([listedMember(1)])
+    node.catalog.apply([listedMember(1), listedMember(4)])
     node.heard()
     await eventually(() => assert.equal(node.api.catalog.snapshot().members.length, 2))
     const again = await follow(served, '/v1/stream', first.last())
@@ -103,8 +103,8 @@ describe('the stream', () => {
   })
 
   test('says what is not known any more: of another agent, forgotten, or never given', async () => {
-    const node = smallNode('life2')
-    await using served = await serving(node)
+    const node = createFakeNode('life2')
+    await using served = await startServer(node)
     for (let count = 0; count < 5; count++) node.heard()
     const stream = await follow(served)
     await stream.until('hello')
@@ -129,11 +129,11 @@ describe('the stream', () => {
   })
 
   test('a change too large to be listed is a reset', async () => {
-    const node = smallNode()
-    await using served = await serving(node)
+    const node = createFakeNode()
+    await using served = await startServer(node)
     const stream = await follow(served, '/v1/stream?topics=catalog')
     await stream.until('hello')
-    node.catalog.apply(Array.from({ length: 300 }, (_, at) => listed(at + 1)))
+    node.catalog.apply(Array.from({ length: 300 }, (_, at) => listedMember(at + 1)))
     await stream.until('hello', 'reset')
     node.catalog.markStale()
     await stream.until('hello', 'reset', 'catalog')
@@ -145,8 +145,8 @@ describe('the stream', () => {
   })
 
   test('says that it is still there, though news for others comes all the time', async () => {
-    const node = smallNode()
-    const live = createLive(node.api)
+    const node = createFakeNode()
+    const live = createChangeTracker(node.api)
     const gone = new AbortController()
     const running = live.run(gone.signal)
     const call = { api: node.api, live, signal: gone.signal, header: () => undefined, query: {} }
@@ -164,8 +164,8 @@ describe('the stream', () => {
   })
 
   test('a hundred readers all get every event', async () => {
-    const node = smallNode()
-    await using served = await serving(node)
+    const node = createFakeNode()
+    await using served = await startServer(node)
     const readers = await Promise.all(Array.from({ length: 100 }, () => follow(served)))
     await Promise.all(readers.map((reader) => reader.until('hello')))
     for (let count = 0; count < 50; count++) node.heard()

@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { createCatalog, type ListedMember } from '../../../src/catalog/catalog.ts'
-import { readTemplate } from '../../../src/lib/template.ts'
+import { compileTemplate } from '../../../src/lib/template.ts'
 import { pause } from '../../../src/lib/wait.ts'
 import { templateData } from '../../../src/surfaces/templates/data.ts'
 import { createTemplates } from '../../../src/surfaces/templates/templates.ts'
 import { untilEqual } from '../../support/eventually.ts'
-import { keptLog } from '../../support/kept-log.ts'
+import { recordingLogger } from '../../support/kept-log.ts'
 
 const PAGE = resolve(import.meta.dirname, '../../../docs/templates.md')
 const SELF = { name: 'me', role: 'proxy', address: '10.0.0.9', host: 'h1' }
@@ -32,7 +32,7 @@ const MEMBERS = [
 const fill = async (text: string, members: ListedMember[]): Promise<string> => {
   const catalog = createCatalog({ self: 'me' })
   catalog.apply(members)
-  return (await readTemplate(text))(templateData(catalog.snapshot(), SELF))
+  return (await compileTemplate(text))(templateData(catalog.snapshot(), SELF))
 }
 
 describe('the examples of the page', () => {
@@ -69,7 +69,7 @@ describe('the ports of a member', () => {
     const ips = new Map([['web-1', '127.77.0.1']])
     const text = '{% for one in roles.web %}{{ one.address }}:{{ one.ports["80"] }} {% endfor %}'
     const data = templateData({ ...catalog.snapshot(), ips }, SELF)
-    assert.equal(await (await readTemplate(text))(data), '127.77.0.1:80 10.0.0.2:32768 ')
+    assert.equal(await (await compileTemplate(text))(data), '127.77.0.1:80 10.0.0.2:32768 ')
   })
 })
 
@@ -87,7 +87,7 @@ describe('a file made from a template', () => {
       templates: [{ child: 'proxy', path: '/list', text, every }],
       self: SELF,
       catalog,
-      log: keptLog(),
+      log: recordingLogger(),
       signal: ended.signal,
       checkMs: 50,
       read,

@@ -3,7 +3,7 @@ import { JSON_TYPE, PROBLEM_TYPE, type Route } from '../route.ts'
 import { type JsonSchema, ref, schemas } from './schemas.ts'
 
 /** The description of all routes, OpenAPI 3.1, made of their table. */
-export const openApi = (routes: readonly Route[], api: NodeApi): JsonSchema => {
+export const buildOpenApiDocument = (routes: readonly Route[], api: NodeApi): JsonSchema => {
   const paths: Record<string, Record<string, object>> = {}
   for (const route of routes) {
     paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: operation(route) }

@@ -1,21 +1,21 @@
-import { leaders } from '../../../catalog/leader.ts'
-import { byRole } from '../../../catalog/oldest.ts'
+import { listLeaders } from '../../../catalog/leader.ts'
+import { groupByRole } from '../../../catalog/oldest.ts'
 import { ref } from '../openapi/schemas.ts'
-import { renderedOnce } from '../rendered.ts'
+import { cacheRendering } from '../rendered.ts'
 import { JSON_TYPE, json, type Route } from '../route.ts'
-import { WATCH, watched } from '../watch.ts'
+import { longPoll, WATCH_PARAMS } from '../watch.ts'
 
 const NOT_KNOWN = { 503: 'The agent has no data from Serf yet.' }
 
-const members = renderedOnce(({ stale, self, members }) => ({ stale, self, members }))
-const services = renderedOnce(({ stale, services }) => ({
+const members = cacheRendering(({ stale, self, members }) => ({ stale, self, members }))
+const services = cacheRendering(({ stale, services }) => ({
   stale,
-  services: [...byRole(services).values()].flat(),
+  services: [...groupByRole(services).values()].flat(),
 }))
 
-const leading = renderedOnce((snapshot) => ({
+const leading = cacheRendering((snapshot) => ({
   stale: snapshot.stale,
-  leaders: leaders(snapshot).map(({ role, service, epoch }) => ({
+  leaders: listLeaders(snapshot).map(({ role, service, epoch }) => ({
     role,
     id: service.id,
     name: service.name,
@@ -31,11 +31,11 @@ export const catalogRoutes: readonly Route[] = [
     path: '/v1/members',
     right: 'read',
     summary: 'All members that this node knows, whatever their status.',
-    query: WATCH,
+    query: WATCH_PARAMS,
     gives: { [JSON_TYPE]: ref('Members') },
     also: NOT_KNOWN,
     handle: (call) =>
-      watched(call, 'catalog', (index) => members(call.api.catalog.snapshot(), index)),
+      longPoll(call, 'catalog', (index) => members(call.api.catalog.snapshot(), index)),
   },
   {
     method: 'GET',
@@ -44,16 +44,18 @@ export const catalogRoutes: readonly Route[] = [
     summary: 'The services of live members, sorted by role. The oldest of each role comes first.',
     query: {
       role: { pattern: /^[ -~]{1,128}$/, meaning: 'Only services of this role.' },
-      ...WATCH,
+      ...WATCH_PARAMS,
     },
     gives: { [JSON_TYPE]: ref('Services') },
     also: NOT_KNOWN,
     handle: (call) =>
-      watched(call, 'catalog', (index) => {
+      longPoll(call, 'catalog', (index) => {
         const snapshot = call.api.catalog.snapshot()
         const { role } = call.query
         if (role === undefined) return services(snapshot, index)
-        const of = byRole(snapshot.services.filter((service) => service.role === role)).get(role)
+        const of = groupByRole(snapshot.services.filter((service) => service.role === role)).get(
+          role,
+        )
         return { index, stale: snapshot.stale, services: of ?? [] }
       }),
   },
@@ -63,11 +65,11 @@ export const catalogRoutes: readonly Route[] = [
     right: 'read',
     summary:
       'The member that leads each role: the one that claimed it last, else the oldest. This is not a lock.',
-    query: WATCH,
+    query: WATCH_PARAMS,
     gives: { [JSON_TYPE]: ref('Leaders') },
     also: NOT_KNOWN,
     handle: (call) =>
-      watched(call, 'catalog', (index) => leading(call.api.catalog.snapshot(), index)),
+      longPoll(call, 'catalog', (index) => leading(call.api.catalog.snapshot(), index)),
   },
   {
     method: 'POST',

@@ -1,27 +1,27 @@
-import type { AskFilter, AskRequest } from '../../../events/types.ts'
-import { payloadFields } from '../../../lib/payload-fields.ts'
+import type { MemberQueryFilter, MemberQueryRequest } from '../../../events/types.ts'
+import { toPayloadFields } from '../../../lib/payload-fields.ts'
 import { fieldsOf, neededText, numberField } from '../body.ts'
-import { isForNode } from '../handed-on.ts'
+import { isDirectPeerRequest } from '../handed-on.ts'
 import { HttpError } from '../http-error.ts'
 import { ref } from '../openapi/schemas.ts'
-import { givenPayload } from '../payload.ts'
-import { problemOf } from '../problem.ts'
+import { decodePayload } from '../payload.ts'
+import { toProblem } from '../problem.ts'
 import {
-  type Answer,
   BYTES_TYPE,
-  type Call,
   JSON_TYPE,
   json,
   NDJSON_TYPE,
   type Route,
+  type RouteRequest,
+  type RouteResponse,
 } from '../route.ts'
-import { WATCH, watched } from '../watch.ts'
+import { longPoll, WATCH_PARAMS } from '../watch.ts'
 
 const MOST_EVENTS = 1_000
 /** A payload of a megabyte in base64 fits. */
 const RAISE_LIMIT = 1_500_000
 
-const list = (call: Call): Promise<Answer> => {
+const list = (call: RouteRequest): Promise<RouteResponse> => {
   const { watch, limit = `${MOST_EVENTS}`, since } = call.query
   if (watch !== undefined && since !== undefined) {
     throw new HttpError('query', 'watch and since are both given; keep one')
@@ -38,42 +38,42 @@ const list = (call: Call): Promise<Answer> => {
     return { index: next, events: chosen }
   }
   // Which handler took an event is added later, without a new index.
-  return watched(call, 'events', body, { etag: 'body' })
+  return longPoll(call, 'events', body, { etag: 'body' })
 }
 
-const raise = async ({ api, body }: Call): Promise<Answer> => {
+const raise = async ({ api, body }: RouteRequest): Promise<RouteResponse> => {
   const fields = fieldsOf(body, ['name', 'payload', 'payload_base64'])
-  await api.events.raise(neededText(fields, 'name'), givenPayload(fields), { origin: 'http' })
+  await api.events.raise(neededText(fields, 'name'), decodePayload(fields), { origin: 'http' })
   return { status: 202 }
 }
 
 /** The filter of a query; `ask` checks what is in it. */
-const filterOf = (value: unknown): AskFilter | undefined => {
+const filterOf = (value: unknown): MemberQueryFilter | undefined => {
   if (value === undefined) return undefined
   const filter = fieldsOf(value, ['nodes', 'role', 'tags'])
-  if (Object.keys(filter).length > 0) return filter as AskFilter
+  if (Object.keys(filter).length > 0) return filter as MemberQueryFilter
   throw new HttpError('json', 'filter: is empty; leave it out to ask everybody')
 }
 
-const askOf = (body: unknown): AskRequest => {
+const askOf = (body: unknown): MemberQueryRequest => {
   const known = ['name', 'payload', 'payload_base64', 'filter', 'timeout_ms']
   const fields = fieldsOf(body, known)
   const filter = filterOf(fields['filter'])
   const timeoutMs = numberField(fields, 'timeout_ms', { least: 50, most: 60_000 })
   return {
     name: neededText(fields, 'name'),
-    payload: givenPayload(fields),
+    payload: decodePayload(fields),
     ...(filter && { filter }),
     ...(timeoutMs !== undefined && { timeoutMs }),
   }
 }
 
-async function* records(call: Call, request: AskRequest) {
+async function* records(call: RouteRequest, request: MemberQueryRequest) {
   for await (const record of call.api.events.ask(request, call.signal)) {
     if (record.type === 'end') yield record
     else {
       const { type, id, name, payload } = record
-      yield { type, id, name, ...payloadFields(payload) }
+      yield { type, id, name, ...toPayloadFields(payload) }
     }
   }
 }
@@ -88,13 +88,13 @@ async function* asLines(
     if (!first.done) yield `${JSON.stringify(first.value)}\n`
     for await (const record of rest) yield `${JSON.stringify(record)}\n`
   } catch (error) {
-    yield `${JSON.stringify({ type: 'error', error: problemOf(error) })}\n`
+    yield `${JSON.stringify({ type: 'error', error: toProblem(error) })}\n`
   } finally {
     await rest.return(undefined)
   }
 }
 
-const ask = async (call: Call): Promise<Answer> => {
+const ask = async (call: RouteRequest): Promise<RouteResponse> => {
   const request = askOf(call.body)
   call.live.hold.query(call.signal)
   const asked = records(call, request)
@@ -110,7 +110,7 @@ const ask = async (call: Call): Promise<Answer> => {
   return json({ answers, answered: answers.length })
 }
 
-const body = (call: Call): Answer => {
+const body = (call: RouteRequest): RouteResponse => {
   const { api, live, params, signal } = call
   const { digest = '' } = params
   const bytes = api.events.body(digest)
@@ -119,7 +119,7 @@ const body = (call: Call): Answer => {
     throw new HttpError('not-found', why)
   }
   // Other callers must not delay nodes that need the payload to handle the event.
-  live.hold[isForNode(call) ? 'nodeBody' : 'body'](signal)
+  live.hold[isDirectPeerRequest(call) ? 'nodeBody' : 'body'](signal)
   return { type: BYTES_TYPE, body: bytes }
 }
 
@@ -151,7 +151,7 @@ export const eventRoutes: readonly Route[] = [
         pattern: /^[1-9]\d{0,3}$/,
         meaning: 'The maximum number of events. The default is 1000.',
       },
-      ...WATCH,
+      ...WATCH_PARAMS,
     },
     gives: { [JSON_TYPE]: ref('Events') },
     handle: list,

@@ -1,8 +1,8 @@
 import { ref } from '../openapi/schemas.ts'
-import { type Call, JSON_TYPE, json, PROBLEM_TYPE, type Route } from '../route.ts'
+import { JSON_TYPE, json, PROBLEM_TYPE, type Route, type RouteRequest } from '../route.ts'
 
 /** Why the node is not ready; empty when it is. */
-const reasons = ({ api }: Call): string[] => {
+const reasons = ({ api }: RouteRequest): string[] => {
   const { phase, service_ip, children } = api.node.status()
   const running = children.filter(({ state }) => state === 'running')
   const down = children.filter((one) => !running.includes(one) && one.state !== 'done')

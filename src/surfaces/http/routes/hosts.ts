@@ -1,8 +1,8 @@
 import { fieldsOf } from '../body.ts'
 import { ref } from '../openapi/schemas.ts'
-import { projectsOf } from '../projects-api.ts'
+import { requireProjects } from '../projects-api.ts'
 import { JSON_TYPE, type Route } from '../route.ts'
-import { WATCH, watchedValue } from '../watch.ts'
+import { longPollValue, WATCH_PARAMS } from '../watch.ts'
 
 const NO_HOST = { 404: 'This node runs no services, or there is no such host.' }
 
@@ -13,7 +13,7 @@ export const hostRoutes: readonly Route[] = [
     right: 'read',
     summary: 'The hosts that share the services, and which replica runs where and why.',
     query: {
-      ...WATCH,
+      ...WATCH_PARAMS,
       without: {
         pattern: /^[\w.,-]{1,1000}$/,
         meaning: 'Hosts, with commas between them: the answer is what would be if they were dead.',
@@ -31,10 +31,10 @@ export const hostRoutes: readonly Route[] = [
     gives: { [JSON_TYPE]: ref('Hosts') },
     also: NO_HOST,
     handle: (call) => {
-      const projects = projectsOf(call)
+      const projects = requireProjects(call)
       const { without, drained, scale } = call.query
       const [service, count] = scale?.split('=') ?? []
-      return watchedValue(call, projects, () =>
+      return longPollValue(call, projects, () =>
         projects.hosts({
           dead: without?.split(','),
           drained,
@@ -52,7 +52,7 @@ export const hostRoutes: readonly Route[] = [
     gives: {},
     also: { 204: 'The hosts are applying the change.', ...NO_HOST },
     handle: async (call) => {
-      await projectsOf(call).order(
+      await requireProjects(call).order(
         call.params['host'] ?? '',
         fieldsOf(call.body, ['drained', 'labels', 'forget']),
       )
@@ -67,7 +67,7 @@ export const hostRoutes: readonly Route[] = [
     gives: {},
     also: { 204: 'The hosts are applying the change.' },
     handle: async (call) => {
-      await projectsOf(call).rebalance()
+      await requireProjects(call).rebalance()
       return { status: 204 }
     },
   },

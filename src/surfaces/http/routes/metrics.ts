@@ -1,7 +1,7 @@
-import type { Metrics } from '../metrics.ts'
+import type { ApiMetrics } from '../metrics.ts'
 import type { Route } from '../route.ts'
 
-export const metricsRoute = (metrics: Metrics): Route => ({
+export const metricsRoute = (metrics: ApiMetrics): Route => ({
   method: 'GET',
   path: '/metrics',
   right: 'read',

@@ -1,10 +1,17 @@
 import { HttpError } from '../http-error.ts'
-import type { LogsWanted, ShownLine } from '../node-api.ts'
+import type { LogLineView, LogsRequest } from '../node-api.ts'
 import { ref } from '../openapi/schemas.ts'
-import { problemOf } from '../problem.ts'
-import { isNode } from '../right.ts'
-import { type Answer, type Call, JSON_TYPE, json, NDJSON_TYPE, type Route } from '../route.ts'
-import { WATCH, watched } from '../watch.ts'
+import { toProblem } from '../problem.ts'
+import { isPeerRight } from '../right.ts'
+import {
+  JSON_TYPE,
+  json,
+  NDJSON_TYPE,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+} from '../route.ts'
+import { longPoll, WATCH_PARAMS } from '../watch.ts'
 
 const CHILD = '/v1/children/{child}'
 const NO_CHILD = { 404: 'There is no such child.' }
@@ -19,7 +26,7 @@ const LOGS_QUERY = {
   },
 }
 
-const childOf = ({ api, params }: Call) => {
+const childOf = ({ api, params }: RouteRequest) => {
   const child = api.node.status().children.find(({ name }) => name === params['child'])
   if (child) return child
   const known = api.node.status().children.map(({ name }) => name)
@@ -44,24 +51,24 @@ const control = (verb: 'restart' | 'stop' | 'start', summary: string): Route => 
   },
 })
 
-async function* jsonLines(lines: AsyncIterable<ShownLine>): AsyncGenerator<string> {
+async function* jsonLines(lines: AsyncIterable<LogLineView>): AsyncGenerator<string> {
   try {
     for await (const line of lines) yield `${JSON.stringify(line)}\n`
   } catch (error) {
     // The answer has begun: the failure is its last line.
-    yield `${JSON.stringify({ error: problemOf(error) })}\n`
+    yield `${JSON.stringify({ error: toProblem(error) })}\n`
   }
 }
 
-async function* plainLines(lines: AsyncIterable<ShownLine>): AsyncGenerator<string> {
+async function* plainLines(lines: AsyncIterable<LogLineView>): AsyncGenerator<string> {
   for await (const { line } of lines) yield `${line}\n`
 }
 
 const logs = async (
-  call: Call,
-  read: (wanted: LogsWanted) => Promise<AsyncIterable<ShownLine>>,
-): Promise<Answer> => {
-  call.live.hold[isNode(call.right) ? 'farLog' : 'log'](call.signal)
+  call: RouteRequest,
+  read: (wanted: LogsRequest) => Promise<AsyncIterable<LogLineView>>,
+): Promise<RouteResponse> => {
+  call.live.hold[isPeerRight(call.right) ? 'farLog' : 'log'](call.signal)
   const { tail = '100', follow = 'false' } = call.query
   const lines = await read({
     tail: Number(tail),
@@ -98,19 +105,19 @@ export const nodeRoutes: readonly Route[] = [
     path: '/v1/node',
     right: 'read',
     summary: 'This node: its name, what it advertises, its warnings and its children.',
-    query: WATCH,
+    query: WATCH_PARAMS,
     gives: { [JSON_TYPE]: ref('Node') },
-    handle: (call) => watched(call, 'node', (index) => ({ index, ...call.api.node.status() })),
+    handle: (call) => longPoll(call, 'node', (index) => ({ index, ...call.api.node.status() })),
   },
   {
     method: 'GET',
     path: '/v1/children',
     right: 'read',
     summary: 'The children of this node, in the order of their start.',
-    query: WATCH,
+    query: WATCH_PARAMS,
     gives: { [JSON_TYPE]: ref('Children') },
     handle: (call) =>
-      watched(call, 'node', (index) => {
+      longPoll(call, 'node', (index) => {
         const { children } = call.api.node.status()
         return { index, children }
       }),

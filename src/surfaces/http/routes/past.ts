@@ -1,20 +1,20 @@
 import { ref } from '../openapi/schemas.ts'
-import { projectsOf } from '../projects-api.ts'
+import { requireProjects } from '../projects-api.ts'
 import { JSON_TYPE, json, type Route } from '../route.ts'
-import { WATCH, watchedValue } from '../watch.ts'
+import { longPollValue, WATCH_PARAMS } from '../watch.ts'
 
-export const pastRoutes: readonly Route[] = [
+export const historyRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/v1/moments',
     right: 'read',
     summary: 'The last changes of hosts, services and replicas, as this host saw them.',
-    query: WATCH,
+    query: WATCH_PARAMS,
     gives: { [JSON_TYPE]: ref('Moments') },
     also: { 404: 'This node runs no services.' },
     handle: (call) => {
-      const projects = projectsOf(call)
-      return watchedValue(call, projects, () => ({ moments: projects.moments() }))
+      const projects = requireProjects(call)
+      return longPollValue(call, projects, () => ({ moments: projects.moments() }))
     },
   },
   {

@@ -1,10 +1,10 @@
 import type { Member } from '../../../catalog/member.ts'
-import { HANDED_ON } from '../handed-on.ts'
+import { FORWARDED_HEADERS } from '../handed-on.ts'
 import { HttpError } from '../http-error.ts'
 import { ref } from '../openapi/schemas.ts'
-import { readQuery } from '../query.ts'
-import { isNode } from '../right.ts'
-import { type Answer, type Call, JSON_TYPE, json, type Route } from '../route.ts'
+import { parseQuery } from '../query.ts'
+import { isPeerRight } from '../right.ts'
+import { JSON_TYPE, json, type Route, type RouteRequest, type RouteResponse } from '../route.ts'
 import type { createRouter } from '../router.ts'
 
 const ANSWER_MS = 10_000
@@ -43,7 +43,7 @@ export const nodesRoute = (find: () => ReturnType<typeof createRouter>): Route =
     504: 'The node did not answer in time.',
   },
   handle: (call) => {
-    if (isNode(call.right)) {
+    if (isPeerRight(call.right)) {
       throw new HttpError('forbidden', 'a request from another node is not forwarded again')
     }
     const { node = '', path = '' } = call.params
@@ -54,7 +54,7 @@ export const nodesRoute = (find: () => ReturnType<typeof createRouter>): Route =
         `/v1/${path.slice(0, 100)} cannot be forwarded to another node`,
       )
     }
-    const query = readQuery(call.search, route.query ?? {})
+    const query = parseQuery(call.search, route.query ?? {})
     const member = memberCalled(call, node)
     const { self } = call.api.catalog.snapshot()
     return member.id === self
@@ -63,7 +63,7 @@ export const nodesRoute = (find: () => ReturnType<typeof createRouter>): Route =
   },
 })
 
-const handOn = async (call: Call, member: Member, path: string): Promise<Answer> => {
+const handOn = async (call: RouteRequest, member: Member, path: string): Promise<RouteResponse> => {
   call.live.hold.handOn(call.signal)
   const given = ASKED.flatMap((name) => {
     const value = call.header(name)
@@ -71,7 +71,7 @@ const handOn = async (call: Call, member: Member, path: string): Promise<Answer>
   })
   const { status, headers, body } = await call.api.peers.get(member, {
     path: `/v1/${path}${call.search === '' ? '' : `?${call.search}`}`,
-    headers: { ...Object.fromEntries(given), ...HANDED_ON },
+    headers: { ...Object.fromEntries(given), ...FORWARDED_HEADERS },
     answerMs: call.query['watch'] === undefined ? ANSWER_MS : WATCH_MS,
     signal: call.signal,
   })
@@ -80,7 +80,7 @@ const handOn = async (call: Call, member: Member, path: string): Promise<Answer>
 }
 
 /** The member of this id, else the live one of this name, else the last one of it. */
-const memberCalled = ({ api }: Call, wanted: string): Member => {
+const memberCalled = ({ api }: RouteRequest, wanted: string): Member => {
   const { version, members } = api.catalog.snapshot()
   const ofId = members.find(({ id }) => id === wanted)
   if (ofId) return ofId

@@ -1,8 +1,14 @@
 import { fieldsOf, neededText, textField } from '../body.ts'
 import { ref } from '../openapi/schemas.ts'
-import { type ProjectsApi, projectsOf } from '../projects-api.ts'
-import { type Answer, type Call, JSON_TYPE, NDJSON_TYPE, type Route } from '../route.ts'
-import { WATCH, watchedValue } from '../watch.ts'
+import { type ProjectsApi, requireProjects } from '../projects-api.ts'
+import {
+  JSON_TYPE,
+  NDJSON_TYPE,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+} from '../route.ts'
+import { longPollValue, WATCH_PARAMS } from '../watch.ts'
 
 const PROJECT = '/v1/projects/{project}'
 /** Files of configs and secrets come along. */
@@ -12,8 +18,8 @@ const LIMIT = 16 * 1024 * 1024
 const OVER: ReadonlySet<string> = new Set(['ready', 'stopped', 'failed'])
 
 /** A line whenever something about the project changes, until nothing more is to be expected. */
-async function* followed(call: Call, project: string): AsyncGenerator<string> {
-  const projects = projectsOf(call)
+async function* followed(call: RouteRequest, project: string): AsyncGenerator<string> {
+  const projects = requireProjects(call)
   const ended = new AbortController()
   const signal = AbortSignal.any([call.signal, ended.signal])
   const changes = projects.changes(signal)[Symbol.asyncIterator]()
@@ -41,7 +47,7 @@ const acting = (
     query,
     act,
   }: Pick<Route, 'summary' | 'takes' | 'query'> & {
-    act(projects: ProjectsApi, project: string, call: Call): Promise<void>
+    act(projects: ProjectsApi, project: string, call: RouteRequest): Promise<void>
   },
 ): Route => ({
   method: 'POST',
@@ -52,9 +58,9 @@ const acting = (
   ...(takes && { takes, bodyLimit: LIMIT }),
   gives: { [NDJSON_TYPE]: ref('ProjectState') },
   also: { 404: 'This node runs no services.' },
-  handle: async (call): Promise<Answer> => {
+  handle: async (call): Promise<RouteResponse> => {
     const { project = '' } = call.params
-    await act(projectsOf(call), project, call)
+    await act(requireProjects(call), project, call)
     return { type: NDJSON_TYPE, body: followed(call, project) }
   },
 })
@@ -66,10 +72,10 @@ export const projectRoutes: readonly Route[] = [
     right: 'read',
     summary: 'The services of Compose files on all hosts; empty if this node takes none.',
     gives: { [JSON_TYPE]: ref('Projects') },
-    query: WATCH,
+    query: WATCH_PARAMS,
     handle: (call) => {
       const { projects, node } = call.api
-      return watchedValue(call, projects ?? node, () => ({ services: projects?.list() ?? [] }))
+      return longPollValue(call, projects ?? node, () => ({ services: projects?.list() ?? [] }))
     },
   },
   acting('up', {

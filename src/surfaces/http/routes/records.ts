@@ -2,7 +2,7 @@ import { fieldsOf, neededText } from '../body.ts'
 import { HttpError } from '../http-error.ts'
 import { ref } from '../openapi/schemas.ts'
 import { JSON_TYPE, json, type Route } from '../route.ts'
-import { untilOther, WATCH, watchedValue } from '../watch.ts'
+import { longPollValue, WATCH_PARAMS, waitForChange } from '../watch.ts'
 
 /** Shorter than other nodes wait for an answer. */
 const NEWS_MS = 20_000
@@ -15,14 +15,14 @@ export const recordRoutes: readonly Route[] = [
     right: 'read',
     summary: 'Keys and values of the store that all nodes share.',
     query: {
-      ...WATCH,
+      ...WATCH_PARAMS,
       key: { pattern: KEY, meaning: 'Only this key: up to 256 letters, digits and _ . / : @ -' },
       prefix: { pattern: KEY, meaning: 'Only keys that begin with this.' },
     },
     gives: { [JSON_TYPE]: ref('Kv') },
     handle: (call) => {
       const { key, prefix = key } = call.query
-      return watchedValue(call, call.api.kv, () => ({
+      return longPollValue(call, call.api.kv, () => ({
         items: call.api.kv.list(prefix).filter((one) => key === undefined || one.key === key),
       }))
     },
@@ -56,7 +56,7 @@ export const recordRoutes: readonly Route[] = [
     handle: async ({ api, params, query: { since }, signal }) => {
       const table = api.table(params['table'] ?? '')
       if (!table) throw new HttpError('no-route', 'this node has no such table')
-      await untilOther(table, () => table.index() !== since, NEWS_MS, signal)
+      await waitForChange(table, () => table.index() !== since, NEWS_MS, signal)
       return json(table.since(since))
     },
   },

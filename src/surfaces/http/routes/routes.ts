@@ -1,4 +1,4 @@
-import type { Metrics } from '../metrics.ts'
+import type { ApiMetrics } from '../metrics.ts'
 import type { JsonSchema } from '../openapi/schemas.ts'
 import { JSON_TYPE, json, type Route } from '../route.ts'
 import type { createRouter } from '../router.ts'
@@ -10,7 +10,7 @@ import { hostRoutes } from './hosts.ts'
 import { keysRoutes } from './keys.ts'
 import { metricsRoute } from './metrics.ts'
 import { nodeRoutes } from './node.ts'
-import { pastRoutes } from './past.ts'
+import { historyRoutes } from './past.ts'
 import { channelsRoute, nodesRoute } from './peers.ts'
 import { projectRoutes } from './projects.ts'
 import { recordRoutes } from './records.ts'
@@ -22,7 +22,7 @@ export const createRoutes = ({
   description,
   find,
 }: {
-  metrics: Metrics
+  metrics: ApiMetrics
   description: () => JsonSchema
   /** Finds one of these routes. */
   find: () => ReturnType<typeof createRouter>
@@ -32,7 +32,7 @@ export const createRoutes = ({
   ...eventRoutes,
   ...projectRoutes,
   ...hostRoutes,
-  ...pastRoutes,
+  ...historyRoutes,
   ...recordRoutes,
   streamRoute,
   handlersRoute,

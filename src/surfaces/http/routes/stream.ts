@@ -1,6 +1,6 @@
-import type { Live } from '../live.ts'
+import type { ChangeTracker } from '../live.ts'
 import type { NodeApi } from '../node-api.ts'
-import { type Call, EVENT_STREAM_TYPE, type Route } from '../route.ts'
+import { EVENT_STREAM_TYPE, type Route, type RouteRequest } from '../route.ts'
 
 const HEARTBEAT_MS = 15_000
 /** Read from the history at once. */
@@ -18,7 +18,7 @@ const placeOf = (id: string): Place => {
   return { catalog, events }
 }
 
-const now = (live: Live): Place => ({
+const now = (live: ChangeTracker): Place => ({
   catalog: live.index('catalog'),
   events: live.index('events'),
 })
@@ -27,7 +27,7 @@ const message = (type: string, { catalog, events }: Place, data: string): string
   `event: ${type}\nid: ${catalog}~${events}\ndata: ${data}\n\n`
 
 /** What is in the catalog's journal after the reader's place; moves the place. */
-function* catalogNews(live: Live, place: Place): Generator<string> {
+function* catalogNews(live: ChangeTracker, place: Place): Generator<string> {
   const version = live.versionOf(place.catalog)
   const steps = version === undefined ? undefined : live.journal.since(version)
   if (steps === undefined) {
@@ -42,7 +42,10 @@ function* catalogNews(live: Live, place: Place): Generator<string> {
 }
 
 /** The history after the reader's place; moves the place. */
-function* eventNews({ live, api }: { live: Live; api: NodeApi }, place: Place): Generator<string> {
+function* eventNews(
+  { live, api }: { live: ChangeTracker; api: NodeApi },
+  place: Place,
+): Generator<string> {
   const after = live.eventOf(place.events)
   const last = api.events.history.last
   const news =
@@ -64,7 +67,7 @@ function* eventNews({ live, api }: { live: Live; api: NodeApi }, place: Place): 
 
 /** The messages of a stream until its reader is gone. */
 export async function* stream(
-  call: Pick<Call, 'api' | 'live' | 'signal' | 'header' | 'query'>,
+  call: Pick<RouteRequest, 'api' | 'live' | 'signal' | 'header' | 'query'>,
   topics: readonly Topic[],
   heartbeatMs = HEARTBEAT_MS,
 ): AsyncGenerator<string> {
