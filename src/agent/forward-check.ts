@@ -1,5 +1,4 @@
-import { joinHostPort } from '../lib/host-port.ts'
-import { canConnectTcp } from '../lib/tcp-answers.ts'
+import { canConnectTcp, joinHostPort } from '../lib/host-port.ts'
 import { alignedDelayMs, pause } from '../lib/wait.ts'
 import type { CatalogView } from '../surfaces/surface.ts'
 import type { ProxyRoute } from '../ways/way.ts'

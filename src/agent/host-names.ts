@@ -1,4 +1,4 @@
-import { createSerialQueue } from '../lib/in-turn.ts'
+import { createSerialQueue } from '../lib/deferred.ts'
 import { allocateAddresses, type HostSubnet } from '../replicas/addresses.ts'
 import { formatRoleNames, roleEndpoints, roleKey } from '../replicas/role-ways.ts'
 import {

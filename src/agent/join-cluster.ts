@@ -7,8 +7,8 @@ import { stayJoined } from '../cluster/stay-joined.ts'
 import { decodeToken, type Seed } from '../cluster/token.ts'
 import type { LostMember } from '../cluster/whom-to-join.ts'
 import type { Settings } from '../config/types.ts'
+import { createWaker } from '../lib/deferred.ts'
 import type { Logger } from '../lib/log.ts'
-import { createWaker } from '../lib/waker.ts'
 
 export type JoinerOptions = {
   /** The member name of this node. */

@@ -1,5 +1,5 @@
+import { createSerialQueue } from '../lib/deferred.ts'
 import { readFileIfExists, saveJson } from '../lib/files.ts'
-import { createSerialQueue } from '../lib/in-turn.ts'
 import { ROLE_FILE } from './paths.ts'
 
 /** What of a node's place in its role outlives a restart of its container, and of the host. */

@@ -3,7 +3,7 @@ import { LABEL } from '../children/labels.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import { createLocalAddressLookup } from '../reach/near-places.ts'
+import { createLocalAddressLookup } from '../reach/node-places.ts'
 import type { BootRecord } from './boot.ts'
 import type { LocalEngine } from './own-node.ts'
 

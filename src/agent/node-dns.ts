@@ -5,7 +5,8 @@ import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/wait.ts'
 import { createDnsSupervisor } from '../surfaces/dns/keep-dns.ts'
 import { createLiveZone } from '../surfaces/dns/live-zone.ts'
-import { type LocalDnsNode, writeLocalNames } from '../surfaces/dns/own-names.ts'
+import type { LocalDnsNode } from '../surfaces/dns/own-names.ts'
+import { writeLocalNames } from '../surfaces/dns/own-names.ts'
 import { createResolvConf } from '../surfaces/dns/resolv-conf.ts'
 import { runResponder } from '../surfaces/dns/responder.ts'
 import {
@@ -18,8 +19,8 @@ import {
   probeUpstream,
 } from '../surfaces/dns/servers.ts'
 import { createUpstreamMonitor } from '../surfaces/dns/upstream.ts'
-import { isDnsStarted, startDns, stopDns } from './dns-service.ts'
 import { DNS_DIR, RESOLV_CONF, STOPPING_FILE } from './paths.ts'
+import { controlService, readServiceState } from './s6.ts'
 
 export type NodeDnsOptions = {
   settings: Pick<Settings, 'dns' | 'children'>
@@ -81,3 +82,20 @@ export const createNodeDns = (options: NodeDnsOptions) => {
 }
 
 export type NodeDns = ReturnType<typeof createNodeDns>
+
+const [DNS, ZONE] = ['dns', 'dns-zone']
+
+/** Whether the services are wanted up, as an agent that is restarted may find them. */
+export const isDnsStarted = async (): Promise<boolean> =>
+  (await readServiceState(DNS, 'wantedup')) === 'true'
+
+export const startDns = async (): Promise<void> => {
+  await Promise.all([ZONE, DNS].map((service) => controlService(service, ['-u'])))
+}
+
+/** Resolves when both have ended, or after 2 s. */
+export const stopDns = async (): Promise<void> => {
+  await Promise.all(
+    [DNS, ZONE].map((service) => controlService(service, ['-wD', '-T', '2000', '-d'])),
+  )
+}

@@ -9,7 +9,7 @@ import {
 } from '../cluster/founding.ts'
 import type { KnownMember } from '../cluster/split/known-members.ts'
 import type { Settings } from '../config/types.ts'
-import { runOnEachChange } from '../lib/at-each-change.ts'
+import { runOnEachChange } from '../lib/deferred.ts'
 import { writeAtomic } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/wait.ts'

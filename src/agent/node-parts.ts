@@ -16,7 +16,6 @@ import { hostsOutput } from '../surfaces/hosts/hosts.ts'
 import type { BootRecord } from './boot.ts'
 import { watchNodeDeaths } from './engine-deaths.ts'
 import { serveNodeHttp } from './http-api.ts'
-import { logMemberChanges } from './log-changes.ts'
 import type { Membership } from './membership.ts'
 import { followHost } from './node-beside-host.ts'
 import type { NodeClock } from './node-clock.ts'
@@ -33,7 +32,8 @@ import type { NodeServices } from './node-services.ts'
 import type { NodePartition } from './node-split.ts'
 import type { NodeTemplates } from './node-templates.ts'
 import { createUsageSampler } from './node-usage.ts'
-import { describeLocalNode, type LocalEngine } from './own-node.ts'
+import type { LocalEngine } from './own-node.ts'
+import { describeLocalNode } from './own-node.ts'
 import { DNS_DIR, HOSTS_FILE, SHARED_DIR } from './paths.ts'
 import type { PeerChannel } from './peer-channel.ts'
 import type { StatusFile } from './status.ts'
@@ -205,5 +205,17 @@ export const createComponents = (
       await sight.ports
       await filesOutput.run({ catalog, signal, log })
     },
+  }
+}
+
+/** Logs what happens in the cluster. */
+export const logMemberChanges = async (
+  catalog: Catalog,
+  { log, signal }: { log: Logger; signal: AbortSignal },
+): Promise<void> => {
+  for await (const change of catalog.changes(signal)) {
+    if (change.type === 'snapshot' || change.type === 'member-update') continue
+    const { id, role, addr, status, refused } = change.member
+    log.info({ id, role, addr, status, ...(refused ? { refused } : {}) }, change.type)
   }
 }

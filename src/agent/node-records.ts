@@ -1,5 +1,5 @@
 import type { Catalog } from '../catalog/catalog.ts'
-import { runOnEachChange } from '../lib/at-each-change.ts'
+import { runOnEachChange } from '../lib/deferred.ts'
 import { describeError } from '../lib/errors.ts'
 import { pause } from '../lib/wait.ts'
 import { followPeers, peersToFollow } from '../records/follow-peers.ts'

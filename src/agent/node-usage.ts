@@ -1,7 +1,7 @@
 import { LABEL } from '../children/labels.ts'
 import type { ContainerSummary } from '../docker/container-types.ts'
+import { createSerialQueue } from '../lib/deferred.ts'
 import { describeError } from '../lib/errors.ts'
-import { createSerialQueue } from '../lib/in-turn.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
 import {

@@ -1,8 +1,7 @@
 import type { Partition } from '../cluster/split/partition.ts'
 import { describeError } from '../lib/errors.ts'
-import { replaceFile } from '../lib/files.ts'
+import { createFileChangeGuard, replaceFile } from '../lib/files.ts'
 import type { Logger } from '../lib/log.ts'
-import { createFileChangeGuard } from '../lib/untouched.ts'
 import { hasContent } from '../surfaces/files/same-text.ts'
 import { SHARED_DIR } from './paths.ts'
 

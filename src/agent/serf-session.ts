@@ -1,8 +1,8 @@
 import { followSerf, type SerfMessage } from '../cluster/follow.ts'
 import { toNamesPattern } from '../cluster/hints.ts'
 import { createReplayedLineFilter } from '../cluster/old-lines.ts'
+import { createSerialQueue } from '../lib/deferred.ts'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
-import { createSerialQueue } from '../lib/in-turn.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
 import {

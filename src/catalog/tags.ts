@@ -1,5 +1,6 @@
-import { CatalogError } from './errors.ts'
-import { findInvalidField, type MemberField } from './fields.ts'
+import { SerfnodeError } from '../lib/errors.ts'
+import type { MemberField } from './fields.ts'
+import { findInvalidField } from './fields.ts'
 import { encodeMorePorts } from './more-ports.ts'
 import type { NodeInfo, Ports } from './node-info.ts'
 import { advertisablePorts } from './port-ranges.ts'
@@ -161,3 +162,8 @@ export const parseTags = (member: {
   const { name, role } = fields
   return { name, role, service: Object.freeze({ ...rest, ports, service_ip, timestamp }) }
 }
+
+/** `tags-too-long`: a node's own facts do not fit into Serf's 512 bytes, even without ports. */
+export type CatalogErrorCode = 'tags-too-long'
+
+export class CatalogError extends SerfnodeError<CatalogErrorCode> {}

@@ -1,4 +1,4 @@
-import type { HostConfigSettings } from '../config/host-types.ts'
+import type { HostConfigSettings } from '../config/types.ts'
 import type { ContainerInspect } from '../docker/container-types.ts'
 
 /** The names that the children's settings give an address, with that of the host in place of `host-gateway`. */

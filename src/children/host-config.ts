@@ -1,5 +1,4 @@
-import type { HostConfigSettings } from '../config/host-types.ts'
-import type { ChildSettings, HealthCheck } from '../config/types.ts'
+import type { ChildSettings, HealthCheck, HostConfigSettings } from '../config/types.ts'
 import type { ContainerConfig, HostConfig } from '../docker/container-types.ts'
 import type { ParentNode } from './types.ts'
 

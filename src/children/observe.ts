@@ -1,8 +1,7 @@
 import type { ChildSettings } from '../config/types.ts'
 import type { ContainerInspect, ContainerSummary } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
-import { inspectIfExists } from '../docker/inspect-if-there.ts'
-import { inspectWithNetwork } from '../docker/inspect-with-network.ts'
+import { inspectIfExists, inspectWithNetwork } from '../docker/inspect-if-there.ts'
 import type { RuntimeDocker } from './docker.ts'
 import { LABEL } from './labels.ts'
 

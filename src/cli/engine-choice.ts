@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import type { EngineChoice } from '../docker/endpoint/resolve.ts'
 import { CliError } from './cli-error.ts'
 
@@ -33,4 +34,16 @@ export const extractEngineFlags = (
     engine[name] = value
     at += joined === undefined ? 2 : 1
   }
+}
+
+const USUAL = '/var/run/docker.sock'
+
+/** This machine's engine: the usual place, else 2015's view of it through the host's root. */
+export const defaultSocketPath = (
+  env: NodeJS.ProcessEnv,
+  exists: (path: string) => boolean = existsSync,
+): string => {
+  const socket = env['DOCKER_SOCKET'] ?? '/run/docker.sock'
+  const candidates = [USUAL, `${env['HOST_PREFIX'] ?? '/host'}${socket}`, socket]
+  return candidates.find(exists) ?? USUAL
 }

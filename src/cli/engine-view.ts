@@ -1,15 +1,12 @@
 import { LABEL } from '../children/labels.ts'
 import type { Docker } from '../docker/client.ts'
 import type { ContainerSummary } from '../docker/container-types.ts'
-import { parseStatus, type ReportedChild, type ReportedNodeStatus } from './node-status.ts'
-import {
-  describeNodes,
-  type EngineNode,
-  isNode,
-  primaryContainerName,
-  readNodeFile,
-} from './nodes.ts'
-import { readStartupError } from './start-trouble.ts'
+import { isDockerError } from '../docker/errors.ts'
+import { logLines } from '../docker/log-lines.ts'
+import type { ReportedChild, ReportedNodeStatus } from './node-status.ts'
+import { parseStatus } from './node-status.ts'
+import type { EngineNode } from './nodes.ts'
+import { describeNodes, isNode, primaryContainerName, readNodeFile } from './nodes.ts'
 
 /** A node as `ps --json` prints it. */
 export type EngineNodeView = {
@@ -147,3 +144,23 @@ export const formatPublishedPorts = (
 
 const byNumber = (a: string, b: string): number =>
   Number.parseInt(a, 10) - Number.parseInt(b, 10) || (a < b ? -1 : 1)
+
+const LINES = 20
+const BEGIN = 'serfnode: '
+
+/** The last error with which the agent of a node has ended, from its log. */
+export const readStartupError = async (
+  docker: Pick<Docker, 'logs'>,
+  containerId: string,
+): Promise<string | undefined> => {
+  let last: string | undefined
+  try {
+    for await (const { text } of logLines(docker.logs(containerId, { tail: LINES }))) {
+      if (text.startsWith(BEGIN)) last = text.slice(BEGIN.length)
+    }
+  } catch (error) {
+    // Removed meanwhile, or its log cannot be read: its state is shown without a reason.
+    if (!isDockerError(error)) throw error
+  }
+  return last
+}

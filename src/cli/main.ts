@@ -1,5 +1,5 @@
-import { abortOnStdinEnd } from './ends-with-stdin.ts'
 import { createProcessContext } from './open-context.ts'
+import { abortOnStdinEnd } from './read-stdin.ts'
 import { runCli } from './run-cli.ts'
 
 const interrupt = new AbortController()

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
 import type { EngineChoice } from '../docker/endpoint/resolve.ts'
 import type { ProcessContext } from './command.ts'
+import { defaultSocketPath } from './engine-choice.ts'
 import type { EngineConnection } from './open-engine.ts'
 import { createScreen } from './screen.ts'
-import { defaultSocketPath } from './usual-socket.ts'
 
 /** The node's run-time files; the image's entry makes the folder when it starts a node. */
 const RUN_DIR = '/run/serfnode'

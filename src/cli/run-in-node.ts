@@ -1,7 +1,6 @@
 import type { Docker } from '../docker/client.ts'
 import { CliError } from './cli-error.ts'
 import type { CommandContext } from './command.ts'
-import { ENDS_WITH_STDIN } from './ends-with-stdin.ts'
 import {
   describeNodes,
   type EngineNode,
@@ -10,7 +9,7 @@ import {
   listNodes,
   selectRunningNode,
 } from './nodes.ts'
-import { readStdin } from './read-stdin.ts'
+import { ENDS_WITH_STDIN, readStdin } from './read-stdin.ts'
 
 const CLI = '/usr/local/bin/serfnode'
 const CAPTURE_MS = 10_000

@@ -62,3 +62,7 @@ export const createScreen = (output: Output, env: NodeJS.ProcessEnv): Screen => 
     },
   }
 }
+
+/** Prints a warning. Text from members, children or files has to be `printable` already. */
+export const warn = (err: Pick<Screen, 'line' | 'paint'>, text: string): void =>
+  err.line(`${err.paint('yellow', 'warning:')} ${text}`)

@@ -1,5 +1,5 @@
 import { createPrivateKey } from 'node:crypto'
-import { createSelfSignedPem } from '../lib/self-signed.ts'
+import { createSelfSignedPem } from '../lib/der.ts'
 import { proxyKeySeed } from './secret.ts'
 
 const PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')

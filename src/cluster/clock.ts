@@ -1,6 +1,6 @@
+import { createWaker } from '../lib/deferred.ts'
 import type { Logger } from '../lib/log.ts'
 import { alignedDelayMs } from '../lib/wait.ts'
-import { createWaker } from '../lib/waker.ts'
 
 export type ClusterClockOptions = {
   /** When this node started: unix ms as it was told to others, and ms of `steady`. */

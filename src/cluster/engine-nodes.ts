@@ -1,4 +1,4 @@
-import { stripQuotes } from '../lib/unquoted.ts'
+import { stripQuotes } from '../lib/replace-variables.ts'
 
 /** Another node on the engine of this one, as the engine lists it. */
 export type EngineNode = {

@@ -4,7 +4,6 @@ import { encodeChunkRequest, parsePortChunk } from '../catalog/port-parts.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/wait.ts'
-import { createThrottle } from './turns.ts'
 
 export type FetchPortsOptions = {
   self: string
@@ -148,5 +147,20 @@ const problemsOf = (tell: (problem: string | undefined) => void) => {
       const [first] = problems.values()
       tell(problems.size > 1 ? `${first} (and of ${problems.size - 1} more members)` : first)
     },
+  }
+}
+
+/**
+ * A line in which everybody waits `waitMs` after the one before: no two begin together, and never
+ * faster than that. Whoever aborts gives the turn away at once.
+ */
+export const createThrottle = (
+  waitMs: () => number,
+  wait: (ms: number, signal: AbortSignal) => Promise<void>,
+): ((signal: AbortSignal) => Promise<void>) => {
+  let last: Promise<void> = Promise.resolve()
+  return (signal) => {
+    last = last.then(() => (signal.aborted ? undefined : wait(waitMs(), signal)))
+    return last
   }
 }

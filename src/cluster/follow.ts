@@ -1,4 +1,4 @@
-import { createWaker } from '../lib/waker.ts'
+import { createWaker } from '../lib/deferred.ts'
 import type { SerfEvent, SerfMember } from '../serf/client.ts'
 import type { SerfLogLine } from '../serf/log-line.ts'
 import { createChangedMembers } from './hints.ts'

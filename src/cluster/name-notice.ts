@@ -1,7 +1,7 @@
 import type { Member } from '../catalog/member.ts'
+import { createWaker } from '../lib/deferred.ts'
 import { joinHostPort } from '../lib/host-port.ts'
 import type { Logger } from '../lib/log.ts'
-import { createWaker } from '../lib/waker.ts'
 
 export type DuplicateNamesOptions = {
   /** The member name of this node. */

@@ -1,5 +1,5 @@
 import { posix } from 'node:path'
-import { stripQuotes } from '../lib/unquoted.ts'
+import { stripQuotes } from '../lib/replace-variables.ts'
 import type { RawChild } from './child-keys.ts'
 import { parseEnvFile } from './env-file.ts'
 import type { EnvFileEntry } from './env-file-key.ts'

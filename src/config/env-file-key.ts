@@ -1,5 +1,4 @@
-import { filePath } from './file-path.ts'
-import { boolean } from './scalars.ts'
+import { boolean, filePath } from './scalars.ts'
 import {
   type FieldSpecs,
   fieldsSchema,

@@ -1,12 +1,5 @@
 import type { ConfigProblem } from './config-error.ts'
-import { interpolationWarning } from './dollars.ts'
-import { parseQuotedValue, type QuotedValue } from './env-value.ts'
-import {
-  type Continuation,
-  continuationAfter,
-  isBase64Padding,
-  isValueFragment,
-} from './env-wrap.ts'
+import { interpolationWarning } from './identity.ts'
 
 /** A variable of an env_file; `value` undefined: taken from the node's environment. */
 export type EnvLine = { name: string; value: string | undefined; line: number }
@@ -132,3 +125,76 @@ const endOfLine = (text: string, at: number): number => {
   const end = text.indexOf('\n', at)
   return end < 0 ? text.length : end
 }
+
+/** A value of an env_file and where it ends: at its closing quote, or at the end of its line. */
+export type QuotedValue = { value: string; end: number }
+
+/** The value that begins with the quote at `start`, over as many lines as it takes. */
+export const parseQuotedValue = (text: string, start: number): QuotedValue | undefined => {
+  const quote = text[start]
+  let at = start + 1
+  while (at < text.length && text[at] !== quote) at += text[at] === '\\' ? 2 : 1
+  if (at >= text.length) return undefined
+  const inner = text.slice(start + 1, at)
+  return { value: quote === "'" ? inner.replace(PAIR, escapedQuote) : unescaped(inner), end: at }
+}
+
+const PAIR = /\\./gs
+
+const escapedQuote = (pair: string): string => (pair === "\\'" ? "'" : pair)
+
+const unescaped = (inner: string): string =>
+  inner.replace(/\\(?:0([0-3][0-7]{2})|.)/gs, (pair: string, octal?: string) =>
+    octal === undefined || octal === '000'
+      ? (ESCAPES[pair[1]!] ?? pair)
+      : String.fromCharCode(Number.parseInt(octal, 8)),
+  )
+
+const ESCAPES: Record<string, string> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+  '"': '"',
+  '\\': '\\',
+  $: '$',
+}
+
+/**
+ * Whether the lines after a value may still belong to it, though it has no quotes. `refused`: one
+ * of them was found already.
+ */
+export type Continuation = 'long' | 'words' | 'joined' | 'pem' | 'refused' | undefined
+
+/** What an unquoted value leaves open: it was wrapped, or goes on after a backslash. */
+export const continuationAfter = (value: string): Continuation => {
+  if (value.endsWith('\\')) return 'joined'
+  if (/^-----BEGIN (?!.*-----END )/.test(value)) return 'pem'
+  if (/[\w+/-]{32}$/.test(value)) return 'long'
+  return /\s/.test(value) ? 'words' : undefined
+}
+
+/** Whether a `NAME` without a value is a part of some value, and not to be taken for a name. */
+export const isValueFragment = (name: string, open: Continuation): boolean => {
+  if (!/^[\p{L}_][\p{L}\p{N}_.[\]-]*$/u.test(name)) return true
+  if (name.split(/[_.-]/).some((word) => word.length > LONGEST_WORD)) return true
+  if (open === 'words') return /^\p{L}\p{Ll}+$/u.test(name)
+  if (open === 'joined') return !/^[A-Z][A-Z0-9_]*$/.test(name)
+  return open === 'long' ? !USUAL.test(name) : open !== undefined
+}
+
+/** As isNoBareName, for `NAME=` with nothing, or only another `=`, behind it: the end of base64. */
+export const isBase64Padding = (name: string, rest: string, open: Continuation): boolean => {
+  if (rest !== '' && rest !== '=') return false
+  if (/^[A-Za-z0-9+/]*[+/][A-Za-z0-9+/]*$/.test(name) && rest === '=') return true
+  const isWhole = (name.length + 1 + rest.length) % 4 === 0 && /^[A-Za-z0-9+/]+$/.test(name)
+  return open !== undefined && isWhole && (rest === '=' || !USUAL.test(name))
+}
+
+const LONGEST_WORD = 32
+
+// NAME_2, name, some_name or someName; a piece of base64 is hardly ever one of these.
+const USUAL = /^(?:[A-Z][A-Z0-9_]*|[a-z][a-z0-9]*(?:_[a-z0-9]+)+|[a-z]{2,}(?:[A-Z][a-z]+)*)$/

@@ -1,4 +1,4 @@
-import { stripQuotes } from '../lib/unquoted.ts'
+import { stripQuotes } from '../lib/replace-variables.ts'
 import type { Diagnostics } from './config-error.ts'
 import { parseYaml } from './parse-yaml.ts'
 import type { Setting } from './setting.ts'

@@ -1,5 +1,4 @@
-import { filePath } from './file-path.ts'
-import { boolean, matching, singleLine, string } from './scalars.ts'
+import { boolean, filePath, matching, singleLine, string } from './scalars.ts'
 import {
   type FieldSpecs,
   fieldsSchema,

@@ -1,7 +1,6 @@
 import { posix } from 'node:path'
-import { filePath } from './file-path.ts'
 import { quoteValue } from './printable.ts'
-import { boolean, duration } from './scalars.ts'
+import { boolean, duration, filePath } from './scalars.ts'
 import {
   type FieldSpecs,
   fieldsSchema,

@@ -1,8 +1,8 @@
 import { isIP } from 'node:net'
 import { device, extraHosts, gpus, logging, stringMap, ulimits } from './host-shapes.ts'
-import type { HostConfigSettings } from './host-types.ts'
 import { byteSize, matching, singleLine } from './scalars.ts'
 import { type FieldSpecs, type Located, listOf, located, scalar } from './shape.ts'
+import type { HostConfigSettings } from './types.ts'
 
 /** As written; what `security_opt` names may be a file. */
 export type RawHostConfig = Required<Omit<HostConfigSettings, 'security_opt'>> & {

@@ -1,6 +1,5 @@
 import { isIP } from 'node:net'
 import { isMap } from 'yaml'
-import type { Device, ExtraHost, Gpu, Logging, Ulimit } from './host-types.ts'
 import { checkLabelName, keyValues } from './pairs.ts'
 import { matching, singleLine, string } from './scalars.ts'
 import {
@@ -14,6 +13,7 @@ import {
   type ValueParser,
 } from './shape.ts'
 import { suggest } from './suggest.ts'
+import type { Device, ExtraHost, Gpu, Logging, Ulimit } from './types.ts'
 import { mapEntries, reportInvalid, scalarText, type YamlValue } from './yaml-value.ts'
 
 const limit = scalar<number>({

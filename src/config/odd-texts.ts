@@ -1,6 +1,6 @@
 import { isMap, isNode, isScalar, isSeq, Scalar } from 'yaml'
-import { findPassThroughVariable, interpolationWarning } from './dollars.ts'
-import { hasUnicodeSpace, hasUnicodeSpaceAtEdge } from './strange-space.ts'
+import { findPassThroughVariable, interpolationWarning } from './identity.ts'
+import { hasUnicodeSpace, hasUnicodeSpaceAtEdge } from './text-slips.ts'
 import { joinPath, scalarText, warn, type YamlValue } from './yaml-value.ts'
 
 /**

@@ -1,7 +1,8 @@
 import { isIP } from 'node:net'
-import { NOT_REPLACED } from './dollars.ts'
+import { NOT_REPLACED } from './identity.ts'
 import { isPrintable } from './printable.ts'
-import { Hint, scalar, type ValueParser } from './shape.ts'
+import type { ValueParser } from './shape.ts'
+import { Hint, scalar } from './shape.ts'
 import { suggest } from './suggest.ts'
 
 const TEXT_OR_NUMBER = { type: ['string', 'number'] }
@@ -202,3 +203,12 @@ const OF_THE_MACHINE =
   'localhost localhost4 localhost6 broadcasthost ip6-localhost ip6-loopback ip6-localnet ip6-mcastprefix ip6-allnodes ip6-allrouters ip6-allhosts'.split(
     ' ',
   )
+
+/** A file of the project, or one that the image has. */
+export const filePath = scalar({
+  expected: 'a path beside serfnode.yml, or an absolute path',
+  parse: (found) => {
+    if (found.trim() === '') return undefined
+    return found.split('/').includes('..') ? new Hint('.. leaves the project') : found
+  },
+})

@@ -15,7 +15,7 @@ import {
   portNumber,
 } from './scalars.ts'
 import type { Setting } from './setting.ts'
-import { nodeName, plainName, socketPath, token } from './setting-shapes.ts'
+import { nodeName, plainName, socketPath, token } from './setting.ts'
 import { type Located, listOf, located } from './shape.ts'
 import type { ChildMount, ChildPort, PeerSetting } from './types.ts'
 import { volume } from './volumes.ts'

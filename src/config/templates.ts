@@ -2,9 +2,8 @@ import { posix } from 'node:path'
 import { describeError } from '../lib/errors.ts'
 import { compileTemplate } from '../lib/template.ts'
 import { commandParser } from './command-words.ts'
-import { filePath } from './file-path.ts'
 import { fileId, fileMode } from './given-files.ts'
-import { absolutePath, duration, signal, string } from './scalars.ts'
+import { absolutePath, duration, filePath, signal, string } from './scalars.ts'
 import {
   type FieldSpecs,
   fieldsSchema,

@@ -1,5 +1,5 @@
 import { posix } from 'node:path'
-import { NOT_REPLACED } from './dollars.ts'
+import { NOT_REPLACED } from './identity.ts'
 import { boolean, byteSize, oneOf } from './scalars.ts'
 import {
   type FieldSpecs,

@@ -9,7 +9,7 @@ import {
   type YAMLMap,
 } from 'yaml'
 import { quoteValue } from './printable.ts'
-import { hasUnicodeSpaceAtEdge, NO_BREAK_SPACE } from './strange-space.ts'
+import { hasUnicodeSpaceAtEdge, NO_BREAK_SPACE } from './text-slips.ts'
 import { needsQuotes } from './yaml-slips.ts'
 import { report, warn, type YamlValue } from './yaml-value.ts'
 

@@ -1,6 +1,5 @@
 import { type Document, isCollection, isNode, isPair, isScalar, type Node, visit } from 'yaml'
-import { findUnicodeSpace, NO_BREAK_SPACE } from './strange-space.ts'
-import { COLON_INSIDE } from './text-slips.ts'
+import { COLON_INSIDE, findUnicodeSpace, NO_BREAK_SPACE } from './text-slips.ts'
 
 /** What is wrong, in words that say what to change, and where. */
 export type SyntaxProblem = { message: string; at: number }

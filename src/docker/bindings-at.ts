@@ -1,5 +1,5 @@
 import { isIPv6 } from 'node:net'
-import { isLoopback } from '../lib/is-loopback.ts'
+import { isLoopback } from '../lib/host-port.ts'
 import type { PortBinding } from './container-types.ts'
 
 /**

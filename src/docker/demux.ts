@@ -1,5 +1,4 @@
 import { DockerError } from './errors.ts'
-import type { OutputChunk } from './output-chunk.ts'
 import { malformedError } from './wire-errors.ts'
 
 const HEADER = 8
@@ -60,3 +59,6 @@ export async function* readTtyOutput(
 ): AsyncGenerator<OutputChunk, void, undefined> {
   for await (const data of bytes) yield { stream: 'stdout', data }
 }
+
+/** Part of what a program in a container writes. */
+export type OutputChunk = { stream: 'stdout' | 'stderr'; data: Buffer }

@@ -1,4 +1,4 @@
-import type { OutputChunk } from './output-chunk.ts'
+import type { OutputChunk } from './demux.ts'
 
 /** One line of a container's log. */
 export type ContainerLogLine = {

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { DockerError } from './errors.ts'
-import type { RegistryCredentials } from './login.ts'
+import type { RegistryCredentials } from './logins.ts'
 
 const HELPER_MS = 30_000
 /** What a helper says of a registry that it has no login for. */

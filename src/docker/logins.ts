@@ -1,6 +1,5 @@
 import { readFileIfExists } from '../lib/files.ts'
 import { DockerError } from './errors.ts'
-import type { RegistryCredentials } from './login.ts'
 import { getHelperCredentials, listHelperRegistries } from './login-helper.ts'
 
 /** The logins that `docker login` has kept; what a registry does not ask for is never sent there. */
@@ -101,3 +100,6 @@ export const createCredentialStore = (files: readonly string[]): CredentialStore
 /** A header of the engine, which reads it as base64 for addresses, with its padding. */
 export const encodeAuthHeader = (value: unknown): string =>
   Buffer.from(JSON.stringify(value)).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
+
+/** How a registry knows who asks. */
+export type RegistryCredentials = { username: string; password: string } | { identitytoken: string }

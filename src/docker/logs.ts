@@ -1,6 +1,6 @@
 import { type EngineConnection, withIdleTimeout } from './connection.ts'
+import type { OutputChunk } from './demux.ts'
 import { demux, readTtyOutput } from './demux.ts'
-import type { OutputChunk } from './output-chunk.ts'
 import { apiPath } from './path.ts'
 import { shaped } from './shape.ts'
 import { endOnAbort } from './stream-end.ts'

@@ -10,7 +10,7 @@ import {
 import { join } from 'node:path'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { monotonicNow } from '../lib/steady-now.ts'
+import { monotonicNow } from '../lib/wait.ts'
 import { payloadDigest } from './large.ts'
 
 /** On disk, all together; handlers may be behind, and other nodes have to come for them. */

@@ -1,9 +1,10 @@
 import { createFeed } from '../catalog/feed.ts'
 import type { Member } from '../catalog/member.ts'
 import type { Logger } from '../lib/log.ts'
+import { toPayloadFields } from '../lib/replace-variables.ts'
 import { contentHash, eventId } from './event-id.ts'
-import { type JournalEntry, openJournal, readJournal } from './journal.ts'
-import { toEventRecord } from './record.ts'
+import type { JournalEntry } from './journal.ts'
+import { openJournal, readJournal } from './journal.ts'
 import type { EventHistory, EventRecord, HandlerResult, NodeEvent, RawEvent } from './types.ts'
 
 const EVENTS_KEPT = 1_000
@@ -176,4 +177,31 @@ const memberNews = (happening: RawEvent): { members?: readonly Member[]; gone?: 
   if (happening.type === 'split' || happening.type === 'healed') return {}
   if (happening.type !== 'member-reap') return { members: happening.members }
   return { gone: happening.members.map(({ id }) => id) }
+}
+
+/** A record lists at most so many members, since a whole cluster may join at once. */
+const MEMBERS_SHOWN = 100
+
+/** An event as the history shows it. */
+export const toEventRecord = (
+  event: NodeEvent,
+  by: { origin?: string; via?: string } = {},
+): EventRecord => {
+  const { index, id, time, type } = event
+  return { index, id, time, type, ...details(event), ...by, handled: [] }
+}
+
+const details = (event: RawEvent): Partial<EventRecord> => {
+  if ('members' in event) {
+    const more_members = event.members.length - MEMBERS_SHOWN
+    const members = event.members
+      .slice(0, MEMBERS_SHOWN)
+      .map(({ id, name, role, addr, status }) => ({ id, name, role, addr, status }))
+    return { members, ...(more_members > 0 && { more_members }) }
+  }
+  if (!('payload' in event)) return {}
+  const { name, ltime, payload } = event
+  const large = event.type === 'user' ? event.large : undefined
+  if (!large) return { name, ltime, ...toPayloadFields(payload) }
+  return { name, ltime, payload_bytes: large.bytes, payload_digest: large.digest }
 }

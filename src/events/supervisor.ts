@@ -1,7 +1,7 @@
+import { createWaker } from '../lib/deferred.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { pause } from '../lib/wait.ts'
-import { createWaker } from '../lib/waker.ts'
 import { EventError } from './limits.ts'
 import {
   lastReportedStates,

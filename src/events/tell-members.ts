@@ -1,7 +1,7 @@
 import { classifyChange, type MemberChangeType } from '../catalog/change.ts'
 import type { Member } from '../catalog/member.ts'
 import type { CatalogSnapshot } from '../catalog/snapshot.ts'
-import { runOnEachChange } from '../lib/at-each-change.ts'
+import { runOnEachChange } from '../lib/deferred.ts'
 import type { MemberEvent } from './types.ts'
 
 export type MemberEventsOptions = {

@@ -1,10 +1,10 @@
 import { open, readdir, stat } from 'node:fs/promises'
 import { basename, extname, join } from 'node:path'
 import { describeError } from '../lib/errors.ts'
-import { BUNDLE_SUFFIX } from './bundle-ending.ts'
 import { FIRST_UID, LAST_UID, sandboxCount } from './cells.ts'
 import { eventKeyFromFileName } from './event-keys.ts'
 import type { HandlerSpec } from './types.ts'
+import { BUNDLE_SUFFIX } from './types.ts'
 
 /** One handler of serfnode.yml: what it hears, and how it is run. */
 export type DeclaredHandler = {

@@ -6,7 +6,7 @@ import { HandlerError } from './errors.ts'
 import { type EventSelector, findMatchingKey } from './event-keys.ts'
 import { createJobQueue } from './queue.ts'
 import { createRunTimes } from './run-times.ts'
-import { createThrottledWarning } from './say-seldom.ts'
+import { createThrottledWarning } from './say-output.ts'
 import type { HandlerJob, HandlerReport, HandlerRunner, HandlerSpec } from './types.ts'
 
 export type HandlerOptions = {

@@ -69,3 +69,6 @@ export type HandlerReport = {
   p50_ms?: number
   p95_ms?: number
 }
+
+/** What `serfnode build` makes of a module, beside it: `deploy.ts.bundle.mjs`. */
+export const BUNDLE_SUFFIX = '.bundle.mjs'

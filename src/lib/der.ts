@@ -1,3 +1,6 @@
+import type { KeyObject } from 'node:crypto'
+import { createPublicKey, sign } from 'node:crypto'
+
 /** A value of ASN.1 in DER: its tag, its length and what it holds. */
 export const der = (tag: number, ...parts: readonly Uint8Array[]): Buffer => {
   const body = Buffer.concat(parts)
@@ -13,3 +16,35 @@ export const derOid = (hex: string): Buffer => der(0x06, Buffer.from(hex, 'hex')
 
 export const derString = (tag: number, value: string): Buffer =>
   der(tag, Buffer.from(value, 'latin1'))
+
+const NAME = derSequence(der(0x31, derSequence(derOid('550403'), derString(0x0c, 'serfnode'))))
+// Clocks may be wrong, and it is trusted for its key alone.
+const VALID = derSequence(derString(0x17, '000101000000Z'), derString(0x18, '99991231235959Z'))
+
+const pem = (bytes: Buffer): string =>
+  `-----BEGIN CERTIFICATE-----\n${bytes.toString('base64').replace(/.{64}(?=.)/g, '$&\n')}\n-----END CERTIFICATE-----\n`
+
+/** A certificate for a DNS name, followed by its key, which is Ed25519 or ECDSA. `serial` is a positive integer. */
+export const createSelfSignedPem = (key: KeyObject, name: string, serial: Buffer): string => {
+  const [id, hash] =
+    key.asymmetricKeyType === 'ed25519' ? ['2b6570', null] : ['2a8648ce3d040302', 'sha256']
+  const algorithm = derSequence(derOid(id))
+  const publicKey = createPublicKey(key).export({ format: 'der', type: 'spki' })
+  const version = der(0xa0, der(0x02, Buffer.from([2])))
+  const extensions = der(
+    0xa3,
+    derSequence(derSequence(derOid('551d11'), der(0x04, derSequence(derString(0x82, name))))),
+  )
+  const body = derSequence(
+    version,
+    der(0x02, serial),
+    algorithm,
+    NAME,
+    VALID,
+    NAME,
+    publicKey,
+    extensions,
+  )
+  const signed = derSequence(body, algorithm, der(0x03, Buffer.from([0]), sign(hash, body, key)))
+  return `${pem(signed)}${key.export({ format: 'pem', type: 'pkcs8' })}`
+}

@@ -1,7 +1,7 @@
 import type { Member } from '../client/api-types.ts'
+import { createTimeoutSignal } from '../lib/deferred.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { type Is, isMap } from '../lib/is.ts'
-import { createTimeoutSignal } from '../lib/within.ts'
 import type { PortLink } from './wire.ts'
 
 /** `refused`: a node has answered, and said no. */

@@ -2,10 +2,11 @@ import { once } from 'node:events'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import type { Duplex } from 'node:stream'
-import { MEMBER_HEADER } from '../catalog/member-header.ts'
-import { createTimeoutSignal, type TimeoutSignal } from '../lib/within.ts'
+import type { TimeoutSignal } from '../lib/deferred.ts'
+import { createTimeoutSignal } from '../lib/deferred.ts'
 import { PeerError, toPeerError } from './errors.ts'
-import { clientTls, type PeerCredentials } from './tls.ts'
+import type { PeerCredentials } from './tls.ts'
+import { clientTls } from './tls.ts'
 
 /** Where a channel is; `id` absent: any member of the cluster may answer there, as at a seed. */
 export type PeerAddress = { host: string; port: number; id?: string }
@@ -186,3 +187,6 @@ const timedOut = (place: PeerAddress, { answerMs }: Pick<PeerRequest, 'answerMs'
 
 const failureOf = (place: PeerAddress, error: unknown, signal: AbortSignal): unknown =>
   signal.aborted ? signal.reason : toPeerError(deed(place), error)
+
+/** Whoever answers on the peer channel says its member id by this header. */
+export const MEMBER_HEADER = 'x-serfnode-member'

@@ -1,6 +1,5 @@
 import { createFeed } from '../catalog/feed.ts'
-import { monotonicNow } from '../lib/steady-now.ts'
-import { pause } from '../lib/wait.ts'
+import { monotonicNow, pause } from '../lib/wait.ts'
 
 /** A member as probing needs it. */
 export type ProbeTarget = { id: string }

@@ -1,5 +1,5 @@
 import type { PortMap } from '../docker/container-types.ts'
-import { chooseSharedNetwork, type Neighbor, type SharedNetwork } from './meet.ts'
+import { chooseSharedNetwork, type Neighbor, type SharedNetwork } from './find-beside.ts'
 import { type AttachedNetwork, isOutside } from './networks.ts'
 import { findGossipBinding, findHostBindings } from './published.ts'
 import { findUnpublishedPorts, type RelayPort, type RequestedPort } from './relay-ports.ts'

@@ -1,7 +1,7 @@
 import type { ContainerInspect } from '../docker/container-types.ts'
 import type { DockerNetwork } from '../docker/networks.ts'
 import { MULTI_HOST_DRIVERS, type Reachability, type ReachabilityFacts } from './decide.ts'
-import type { Neighbor } from './meet.ts'
+import type { Neighbor } from './find-beside.ts'
 import { inspectAttachedNetworks } from './networks.ts'
 import { findHostAddress, findLocalAddress, isLocalAddress } from './own-address.ts'
 import { type ListenPortSettings, reserveListenPorts } from './own-ports.ts'

@@ -1,7 +1,7 @@
+import type { createWaker } from '../lib/deferred.ts'
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause, untilAborted } from '../lib/wait.ts'
-import type { createWaker } from '../lib/waker.ts'
 import type { ReachabilityDecision } from './decide.ts'
 
 export type WatchReachabilityOptions = {

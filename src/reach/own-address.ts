@@ -1,7 +1,9 @@
 import { createSocket } from 'node:dgram'
 import { readFile } from 'node:fs/promises'
 import { BlockList, isIP, isIPv4 } from 'node:net'
-import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
+import type { NetworkInterfaceInfo } from 'node:os'
+import { networkInterfaces } from 'node:os'
+import { alignedDelayMs, pause } from '../lib/wait.ts'
 
 type Interfaces = NodeJS.Dict<NetworkInterfaceInfo[]>
 
@@ -88,3 +90,20 @@ export const sourceAddressFor = (target: string): Promise<string | undefined> =>
     socket.once('connect', () => end(socket.address().address))
     socket.connect(9, target)
   })
+
+const EVERY_MS = 2_000
+
+/** Calls `onChange` whenever the node's own addresses have changed, until the signal aborts. */
+export const watchLocalAddresses = async (
+  onChange: () => void,
+  signal: AbortSignal,
+): Promise<void> => {
+  let before = localAddresses().join()
+  while (!signal.aborted) {
+    await pause(alignedDelayMs(EVERY_MS), signal)
+    const now = localAddresses().join()
+    if (now === before || signal.aborted) continue
+    before = now
+    onChange()
+  }
+}

@@ -1,12 +1,15 @@
-import { describeError } from '../lib/errors.ts'
+import { describeError, SerfnodeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { type AdvertiseResult, toAdvertisement } from './advertised.ts'
-import { retryBriefly } from './again.ts'
-import { decideReachability, type ReachabilityDecision } from './decide.ts'
+import { pause } from '../lib/wait.ts'
+import type { AdvertiseResult } from './advertised.ts'
+import { toAdvertisement } from './advertised.ts'
+import type { ReachabilityDecision } from './decide.ts'
+import { decideReachability } from './decide.ts'
 import { NetworkError } from './errors.ts'
 import type { LocalNetworkFacts } from './find-facts.ts'
 import { probeHostAddress } from './host-address.ts'
-import { ensureRelay, type RelayDocker } from './relay.ts'
+import type { RelayDocker } from './relay.ts'
+import { ensureRelay } from './relay.ts'
 import type { RelaySpec } from './relay-body.ts'
 import { changeSourcePort } from './source-port.ts'
 
@@ -119,4 +122,20 @@ const publish = async (
   if (decision.serf_port === undefined) throw made.reason
   // Gossip comes through without the relay, which `keepRelay` tries again and reports.
   return toAdvertisement(facts, decision, { serf_ip })
+}
+
+const WITHIN_MS = 6_000
+
+/** Repeats a call that fails for a reason that may pass, for up to six seconds. */
+export const retryBriefly = async <T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> => {
+  const until = performance.now() + WITHIN_MS
+  for (let tries = 1; ; tries++) {
+    try {
+      return await call()
+    } catch (error) {
+      const isPassing = error instanceof SerfnodeError && error.retryable
+      if (signal.aborted || !isPassing || performance.now() > until) throw error
+      await pause(500 * tries, signal)
+    }
+  }
 }

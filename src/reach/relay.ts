@@ -1,10 +1,9 @@
+import { parsePortConflict } from '../docker/advice.ts'
 import type { Docker } from '../docker/client.ts'
 import type { PortMap } from '../docker/container-types.ts'
 import { isDockerError } from '../docker/errors.ts'
 import { inspectIfExists } from '../docker/inspect-if-there.ts'
-import { parsePortConflict } from '../docker/taken-port.ts'
 import { NetworkError } from './errors.ts'
-import { readFirstLogLine } from './first-line.ts'
 import { boundPorts } from './published.ts'
 import {
   matchesRelaySpec,
@@ -14,6 +13,7 @@ import {
   relayName,
 } from './relay-body.ts'
 import { assignHostPorts } from './relay-ports.ts'
+import { readFirstLogLine } from './run-helper.ts'
 
 export type RelayDocker = Pick<
   Docker,

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
+import { createSerialQueue } from '../lib/deferred.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { readFileIfExists, writeDurable } from '../lib/files.ts'
-import { createSerialQueue } from '../lib/in-turn.ts'
 import { isTableEntry, type TableEntry } from './entry.ts'
 import { createTable, type Table } from './table.ts'
 

@@ -1,6 +1,6 @@
+import { createSerialQueue } from '../lib/deferred.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { readFileIfExists, writeDurable } from '../lib/files.ts'
-import { createSerialQueue } from '../lib/in-turn.ts'
 
 /** What a host keeps for itself: by what the others know it, and the address of each service. */
 export type HostStoreData = {

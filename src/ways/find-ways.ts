@@ -4,8 +4,8 @@ import { electLeader } from '../catalog/leader.ts'
 import type { NodeInfo } from '../catalog/node-info.ts'
 import { nodeDnsNames } from '../catalog/node-names.ts'
 import { groupByRole } from '../catalog/oldest.ts'
+import { type ServicePort, servicePorts } from './find-places.ts'
 import { assignVirtualAddresses } from './loopback.ts'
-import { type ServicePort, servicePorts } from './service-ports.ts'
 import type { Backend, Endpoint, MemberLocation } from './way.ts'
 
 /** The name that shares connections over all members of a role. */

@@ -1,5 +1,5 @@
 import type { NodeInfo } from '../catalog/node-info.ts'
-import { servicePorts } from './service-ports.ts'
+import { servicePorts } from './find-places.ts'
 import type { Endpoint, MemberLocation } from './way.ts'
 
 /**

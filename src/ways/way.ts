@@ -1,3 +1,5 @@
+import { isNodeDnsName } from '../catalog/node-names.ts'
+
 /** Where a connection goes on to; `port` absent: to the port that was asked for. */
 export type Backend = {
   /** The member name. */
@@ -49,3 +51,14 @@ export type MemberLocation = {
   /** Ports of the node itself, as its host has them; they are none of its service. */
   nodePorts: ReadonlySet<string>
 }
+
+/**
+ * Where this node reaches each port of another one under its own number, by member name; only of those that
+ * are known by the names of their nodes.
+ */
+export const nodeAddresses = (endpoints: ReadonlyMap<string, Endpoint>): Map<string, string> =>
+  new Map(
+    [...endpoints.values()].flatMap(({ name, members: [id], ip }) =>
+      isNodeDnsName(name) && id !== undefined ? [[id, ip]] : [],
+    ),
+  )

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toContainerCreate } from '../../src/cli/run/create-node.ts'
-import { formatDockerRun, type NodeRunSpec } from '../../src/cli/run/docker-run-line.ts'
+import { formatDockerRun, maskEnv, type NodeRunSpec } from '../../src/cli/run/docker-run-line.ts'
 import { findUsedHostPorts, firstFreePort } from '../../src/cli/run/gossip-port.ts'
 import { toHostPath } from '../../src/cli/run/host-path.ts'
 import { formatPublish, parsePublish } from '../../src/cli/run/publish.ts'
-import { maskEnv } from '../../src/cli/run/secrets.ts'
 import { canPublish, desiredNode, servicePublications } from '../../src/cli/run/wanted-node.ts'
 import type { Docker } from '../../src/docker/client.ts'
 

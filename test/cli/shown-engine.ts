@@ -1,5 +1,5 @@
 import type { ContainerSummary } from '../../src/docker/container-types.ts'
-import type { OutputChunk } from '../../src/docker/output-chunk.ts'
+import type { OutputChunk } from '../../src/docker/demux.ts'
 
 export const id = (letter: string): string => letter.repeat(64)
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { parsePortConflict } from '../../src/docker/advice.ts'
 import { DockerError } from '../../src/docker/errors.ts'
-import { parsePortConflict } from '../../src/docker/taken-port.ts'
 
 const failed = (message: string) => new DockerError('server', 'start', { facts: { message } })
 

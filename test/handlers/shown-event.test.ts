@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { toHandlerEvent } from '../../src/handlers/module-host/shown-event.ts'
+import { toHandlerEvent } from '../../src/handlers/module-host/read-payload.ts'
 
 test('a handler gets the bytes as they were sent, and the text behind a byte-order mark', () => {
   const payload = Buffer.from('\ufeff{"v":3}').toString('base64')

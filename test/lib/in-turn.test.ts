@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createSerialQueue } from '../../src/lib/in-turn.ts'
+import { createSerialQueue } from '../../src/lib/deferred.ts'
 import { pause } from '../../src/lib/wait.ts'
 
 test('deeds in turn begin when the one before has ended, also one that failed', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
 import { describe, test } from 'node:test'
-import { createTimeoutSignal } from '../../src/lib/within.ts'
+import { createTimeoutSignal } from '../../src/lib/deferred.ts'
 import { eventually } from '../support/eventually.ts'
 
 const never = new AbortController().signal

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createWaker } from '../../src/lib/waker.ts'
+import { createWaker } from '../../src/lib/deferred.ts'
 import type { ReachabilityDecision } from '../../src/reach/decide.ts'
 import { watchReachability } from '../../src/reach/follow-reach.ts'
 import { eventually } from '../support/eventually.ts'

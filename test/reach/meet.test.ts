@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { chooseSharedNetwork } from '../../src/reach/meet.ts'
+import { chooseSharedNetwork } from '../../src/reach/find-beside.ts'
 
 const net = (name: string, ip: string) => ({
   name,

@@ -1,8 +1,7 @@
 import { join, relative } from 'node:path'
 import { ConfigError, type ConfigProblem } from '../../config/config-error.ts'
-import { BUNDLE_SUFFIX } from '../../handlers/bundle-ending.ts'
-import { findInstalled } from './find-installed.ts'
-import { clientModulePath } from './own-types.ts'
+import { BUNDLE_SUFFIX } from '../../handlers/types.ts'
+import { clientModulePath, findInstalled } from './find-installed.ts'
 
 type Esbuild = typeof import('esbuild')
 

@@ -4,8 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
 import { ConfigError, type ConfigProblem } from '../../config/config-error.ts'
-import { findInstalled } from './find-installed.ts'
-import { clientTypesPath } from './own-types.ts'
+import { clientTypesPath, findInstalled } from './find-installed.ts'
 
 const CHECK_MS = 120_000
 

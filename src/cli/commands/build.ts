@@ -22,7 +22,7 @@ import { buildImage } from '../image/build-image.ts'
 import { ensureSerfnodeImage, isSerfnodeImage } from '../image/own-image.ts'
 import { printable } from '../printable.ts'
 import { projectName } from '../project-name.ts'
-import { warn } from '../warn.ts'
+import { warn } from '../screen.ts'
 
 type Options = {
   dir?: string

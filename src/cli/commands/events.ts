@@ -12,8 +12,7 @@ import {
 import { formatEvent, formatHandlerResult } from '../events/event-line.ts'
 import { collectEvents, readHistory } from '../events/read-history.ts'
 import { parseSince, type SinceFilter } from '../events/since.ts'
-import { readRemoteEvents } from '../far/far-events.ts'
-import { isLocalNode, openRemoteNode } from '../far/far-node.ts'
+import { isLocalNode, openRemoteNode, readRemoteEvents } from '../far/far-node.ts'
 
 type Options = { follow?: boolean; since?: SinceFilter; node?: string; json?: boolean }
 

@@ -7,10 +7,10 @@ import {
 } from '../../docker/endpoint/resolve.ts'
 import { describeError } from '../../lib/errors.ts'
 import { defineCommand, jsonOption } from '../command.ts'
+import { defaultSocketPath } from '../engine-choice.ts'
 import { printable } from '../printable.ts'
+import { warn } from '../screen.ts'
 import { type Column, renderTable } from '../table.ts'
-import { defaultSocketPath } from '../usual-socket.ts'
-import { warn } from '../warn.ts'
 
 type Options = { json?: boolean }
 

@@ -3,7 +3,7 @@ import { defineCommand } from '../command.ts'
 import { printable } from '../printable.ts'
 import { isHostReachable } from '../services/engines.ts'
 import { requireHost } from '../services/host-node.ts'
-import { drainAndRemoveHost } from '../services/take-out.ts'
+import { drainAndRemoveHost } from '../services/remove-host.ts'
 
 export const leave = defineCommand<object>({
   summary: 'take this machine out of the hosts that share services',

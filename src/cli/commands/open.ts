@@ -1,3 +1,4 @@
+import { spawn } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { renderANSI } from 'uqr'
 import { resolveEngine } from '../../docker/endpoint/resolve.ts'
@@ -5,13 +6,12 @@ import { untilAborted } from '../../lib/wait.ts'
 import { serveDashboard } from '../../page/serve/serve-page.ts'
 import { CliError } from '../cli-error.ts'
 import { defineCommand, nodeOption, option } from '../command.ts'
+import { defaultSocketPath } from '../engine-choice.ts'
 import { findNodes, selectRunningNode } from '../nodes.ts'
 import { openLinks } from '../open/links.ts'
 import { parseListenAddress } from '../open/place.ts'
-import { startBrowser } from '../open/start-browser.ts'
 import { findInstalledFile } from '../own-files.ts'
 import { printable } from '../printable.ts'
-import { defaultSocketPath } from '../usual-socket.ts'
 
 type Options = { node?: string; control?: boolean; listen?: string; browser: boolean }
 
@@ -91,3 +91,14 @@ export const open = defineCommand<Options>({
     return 0
   },
 })
+
+/** Opens an address in the user's browser, if there is one; it is printed anyway. */
+export const startBrowser = (url: string, env: NodeJS.ProcessEnv): void => {
+  const hasScreen = env['DISPLAY'] || env['WAYLAND_DISPLAY']
+  const program =
+    env['BROWSER'] || (process.platform === 'darwin' ? 'open' : hasScreen && 'xdg-open')
+  if (!program) return
+  spawn(program, [url], { env, stdio: 'ignore', detached: true })
+    .on('error', () => {})
+    .unref()
+}

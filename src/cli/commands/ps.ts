@@ -46,7 +46,7 @@ const fromMember = async (node: string, context: CommandContext): Promise<Engine
   const { isLocalNode: isHere, openRemoteNode: openFarNode } = await import('../far/far-node.ts')
   if (await isHere(node, context)) return nodesHere(context)
   const { fetchRemoteStatus: farStatus } = await import('../far/far-status.ts')
-  const { inferNodeContainer: containerOf } = await import('../far/node-container.ts')
+  const { inferNodeContainer: containerOf } = await import('../far/far-status.ts')
   const far = openFarNode(node, context)
   try {
     const status = await farStatus(far)

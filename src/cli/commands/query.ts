@@ -4,7 +4,7 @@ import type {
   MemberQueryRecord,
   MemberQueryRequest,
 } from '../../events/types.ts'
-import { type PayloadFields, toPayloadFields } from '../../lib/payload-fields.ts'
+import { type PayloadFields, toPayloadFields } from '../../lib/replace-variables.ts'
 import { queryMembers } from '../ask-members.ts'
 import { CliError } from '../cli-error.ts'
 import {

@@ -10,9 +10,9 @@ import { CliError } from '../cli-error.ts'
 import { type CommandContext, defineCommand, jsonOption, nodeOption, option } from '../command.ts'
 import { parseStatus } from '../node-status.ts'
 import { openSerf, readBootFile } from '../open-serf.ts'
+import { warn } from '../screen.ts'
 import { localSeedsWarning } from '../seeds-here.ts'
 import { openToHosts } from '../services/open-to-hosts.ts'
-import { warn } from '../warn.ts'
 
 type Options = { json?: boolean; new?: boolean }
 

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
+import { createWaker } from '../../lib/deferred.ts'
 import { describeError } from '../../lib/errors.ts'
-import { createWaker } from '../../lib/waker.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, type CommandContext, defineCommand, nodeOption, option } from '../command.ts'
 import { parseDurationOption } from '../duration.ts'

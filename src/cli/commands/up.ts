@@ -7,6 +7,7 @@ import { resolveEngine } from '../../docker/endpoint/resolve.ts'
 import type { ServiceSpec } from '../../replicas/spec.ts'
 import { CliError } from '../cli-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../command.ts'
+import { defaultSocketPath } from '../engine-choice.ts'
 import { createProgress, type Progress } from '../progress.ts'
 import { createHostClient } from '../services/call-host.ts'
 import { findServiceFailure, publishedAddresses } from '../services/explain-services.ts'
@@ -18,7 +19,6 @@ import { type ProjectImageOptions, prepareProjectImages } from '../services/proj
 import { type ProjectOptions, projectOptions, requireProject } from '../services/project-options.ts'
 import { listReplicas, selectReplicas } from '../services/replicas.ts'
 import { startReplicas } from '../services/stop-start.ts'
-import { defaultSocketPath } from '../usual-socket.ts'
 
 type Options = ProjectOptions &
   ProjectImageOptions & {

@@ -5,7 +5,7 @@ import { type NodeProject, readNodeProject, readNodeProjectFile } from '../../co
 import { findProjectHandlers } from '../build/project-handlers.ts'
 import { argument, defineCommand, jsonOption } from '../command.ts'
 import { printable } from '../printable.ts'
-import { warn } from '../warn.ts'
+import { warn } from '../screen.ts'
 
 type Options = { path?: string; json?: boolean }
 

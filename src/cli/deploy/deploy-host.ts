@@ -16,7 +16,7 @@ import {
   HOST_VOLUME,
   requireHost,
 } from '../services/host-node.ts'
-import { drainAndRemoveHost } from '../services/take-out.ts'
+import { drainAndRemoveHost } from '../services/remove-host.ts'
 import { requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
 

@@ -1,7 +1,7 @@
 import type { Docker, ImageInspect } from '../../docker/client.ts'
 import { getSelfContainerId } from '../../docker/own-container.ts'
 import { CliError } from '../cli-error.ts'
-import { assertNodeImage } from '../run/node-image.ts'
+import { assertNodeImage } from '../run/check-node.ts'
 
 /** An image of the engine here, and the name it has on other engines too. */
 export type LocalImage = { name: string; image: ImageInspect }

@@ -7,7 +7,7 @@ import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import type { NodeRunSpec } from '../run/docker-run-line.ts'
 import type { ClusterToJoin } from './cluster-token.ts'
-import { TOKEN_FILE } from './old-token.ts'
+import { TOKEN_FILE } from './old-name.ts'
 import { type DeploySession, replaceNode } from './replace-node.ts'
 import { recoverBackup } from './set-aside.ts'
 

@@ -3,7 +3,7 @@ import type { CommandContext } from '../command.ts'
 import { findNodes, isOnEngine } from '../nodes.ts'
 import { runInNode, stripNodeOption } from '../run-in-node.ts'
 import { fetchMemberStatuses } from './cluster-view.ts'
-import { inferNodeContainer } from './node-container.ts'
+import { inferNodeContainer } from './far-status.ts'
 
 /**
  * When the cluster has no member of this name, it may be the name of a container. One of this engine is

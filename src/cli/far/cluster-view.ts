@@ -5,8 +5,7 @@ import { formatPorts } from '../commands/members.ts'
 import type { EngineNodeView } from '../engine-view.ts'
 import type { ReportedNodeStatus } from '../node-status.ts'
 import { openRemoteNode } from './far-node.ts'
-import { fetchRemoteStatus } from './far-status.ts'
-import { inferNodeContainer } from './node-container.ts'
+import { fetchRemoteStatus, inferNodeContainer } from './far-status.ts'
 
 /** How long a node may take to answer. */
 const NODE_MS = 5_000

@@ -2,9 +2,11 @@ import { join } from 'node:path'
 import { ApiError } from '../../client/api-error.ts'
 import { splitStream } from '../../client/lines.ts'
 import { createTransport } from '../../client/transport.ts'
+import type { EventRecord } from '../../events/types.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import { apiErrorMessage } from '../agent-api.ts'
-import { CliError, type CliErrorCode } from '../cli-error.ts'
+import type { CliErrorCode } from '../cli-error.ts'
+import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { matchesContainerId } from '../nodes.ts'
 
@@ -83,4 +85,22 @@ const asCliError = (error: unknown, node: string | undefined): unknown => {
       hint: 'see which nodes can be reached, in the column CHANNEL of: serfnode members',
     }),
   })
+}
+
+const WAIT_MS = 60_000
+
+type Answer = { index: string; events: EventRecord[] }
+
+/** The history of another node and, with `follow`, what comes, in lots. Throws CliError. */
+export async function* readRemoteEvents(
+  far: RemoteNode,
+  { follow, signal }: { follow: boolean; signal: AbortSignal },
+): AsyncGenerator<EventRecord[], void, undefined> {
+  let answer = await far.json<Answer>('/events')
+  yield answer.events
+  while (follow && !signal.aborted) {
+    const path = `/events?watch=${answer.index}&wait=${WAIT_MS}ms`
+    answer = await far.json<Answer>(path, { waitMs: WAIT_MS })
+    if (answer.events.length > 0) yield answer.events
+  }
 }

@@ -1,7 +1,10 @@
+import { childContainerName } from '../../children/wanted.ts'
 import type { Members } from '../../client/api-types.ts'
 import { CliError } from '../cli-error.ts'
-import { parseStatus, type ReportedNodeStatus } from '../node-status.ts'
-import { hiddenServiceReason, type NodeReport } from '../status/node-report.ts'
+import type { ReportedNodeStatus } from '../node-status.ts'
+import { parseStatus } from '../node-status.ts'
+import type { NodeReport } from '../status/node-report.ts'
+import { hiddenServiceReason } from '../status/node-report.ts'
 import type { RemoteNode } from './far-node.ts'
 
 const SERF_DOWN = 'the agent of that node reports that serf does not answer'
@@ -31,4 +34,21 @@ export const fetchRemoteReport = async (far: RemoteNode): Promise<NodeReport> =>
     agent: { state: 'up' },
     serf: stale ? { state: 'silent', reason: SERF_DOWN } : { state: 'up' },
   }
+}
+
+const RELAY = '_relay'
+
+/**
+ * The name of a node's container, which its children and its relay have in their names. Undefined for a
+ * node that has neither.
+ */
+export const inferNodeContainer = ({
+  relay,
+  children,
+}: Pick<ReportedNodeStatus, 'relay' | 'children'>): string | undefined => {
+  for (const { name, container } of children) {
+    const before = childContainerName(name, '')
+    if (container.startsWith(before)) return container.slice(before.length)
+  }
+  return relay?.endsWith(RELAY) ? relay.slice(0, -RELAY.length) : undefined
 }

@@ -1,8 +1,7 @@
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { isIP } from 'node:net'
-import { splitHostPort } from '../../lib/host-port.ts'
-import { isLoopback } from '../../lib/is-loopback.ts'
-import { createSelfSignedPem } from '../../lib/self-signed.ts'
+import { createSelfSignedPem } from '../../lib/der.ts'
+import { isLoopback, splitHostPort } from '../../lib/host-port.ts'
 import type { DashboardOptions } from '../../page/serve/serve-page.ts'
 import { CliError } from '../cli-error.ts'
 

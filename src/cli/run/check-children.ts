@@ -2,7 +2,7 @@ import type { Docker } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import type { Progress } from '../progress.ts'
-import { describeChildProblem, explainChildren } from './explain-children.ts'
+import { describeChildProblem, explainChildren } from './explain-start.ts'
 import { hasGivenUp, QUICK_CHECK_MS, watchChildren } from './watch-children.ts'
 
 type Wish = {

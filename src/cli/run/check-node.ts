@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
+import { LABEL } from '../../children/labels.ts'
 import type { LoadedSettings } from '../../config/load-settings.ts'
-import type { Docker } from '../../docker/client.ts'
+import type { Docker, ImageInspect } from '../../docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
 import { loadImageSettings } from './image-project.ts'
@@ -38,4 +39,16 @@ export const checkNode = async (
     return second ?? first
   })
   return loadImageSettings(docker, { image: node.image, env, mounted, ...(yaml && { yaml }) })
+}
+
+/** Throws CliError `usage` unless nodes can be started of the image. */
+export const assertNodeImage = (name: string, { Config }: ImageInspect): void => {
+  if (Config.Labels[LABEL.image] !== undefined) return
+  throw new CliError(
+    'usage',
+    `start a node from ${name}: this image is not based on the image serfnode`,
+    {
+      hint: 'make a project with "serfnode init", name your image in its serfnode.yml, and build it with: serfnode build -t NAME',
+    },
+  )
 }

@@ -1,6 +1,6 @@
 import type { FileToWrite } from '../../docker/archive.ts'
-import { formatPublish, type PortPublication } from './publish.ts'
-import { maskEnv } from './secrets.ts'
+import type { PortPublication } from './publish.ts'
+import { formatPublish } from './publish.ts'
 
 /** The node to start, in the words of `docker run`. */
 export type NodeRunSpec = {
@@ -41,4 +41,22 @@ export const formatDockerRun = (node: NodeRunSpec): string => {
   const words = pairs.filter(([flag, value]) => flag !== '--restart' || value !== 'no').flat()
   const privileged = node.privileged ? ['--privileged'] : []
   return ['docker', 'run', '-d', ...privileged, ...words, node.image].map(quoted).join(' ')
+}
+
+const SECRET_NAME = /PASSW|SECRET|TOKEN|KEY|CREDENTIAL|AUTH/i
+const TOKEN = /SN1-[^\s"',;]*/gi
+/** `scheme://user:PASSWORD@host` */
+const URL_PASSWORD = /(:\/\/[^/\s:@]*:)[^@\s/]+@/g
+
+/**
+ * An environment entry as it may be shown: the value masked when the name says that it is a
+ * secret, tokens and passwords in URLs masked in any value.
+ */
+export const maskEnv = (entry: string): string => {
+  const at = entry.indexOf('=')
+  if (at < 0) return entry
+  const [name, value] = [entry.slice(0, at), entry.slice(at + 1)]
+  // A path to a secret is none.
+  if (SECRET_NAME.test(name) && !name.endsWith('_FILE') && value !== '') return `${name}=********`
+  return `${name}=${value.replace(TOKEN, 'SN1-********').replace(URL_PASSWORD, '$1********@')}`
 }

@@ -1,10 +1,17 @@
 import type { Docker } from '../../docker/client.ts'
+import { isDockerError } from '../../docker/errors.ts'
+import { logLines } from '../../docker/log-lines.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { renderAgentLine } from '../logs/log-line.ts'
-import { printLogTail } from './show-tail.ts'
+import { createProgramLineFormatter } from '../logs/program-text.ts'
+import type { ReportedChild } from '../node-status.ts'
+import { formatChildReason } from '../node-table.ts'
+import { printable } from '../printable.ts'
+import type { Screen } from '../screen.ts'
+import { warn } from '../screen.ts'
 import type { NodeStartResult } from './wait-up.ts'
-import { fetchNodeStatus } from './watch-children.ts'
+import { fetchNodeStatus, hasFailed } from './watch-children.ts'
 
 const keepsTrying = (name: string): string =>
   `it keeps trying; watch it with: serfnode logs -f ${name}; to remove it: serfnode rm ${name}`
@@ -43,4 +50,40 @@ export const explainStartFailure = async (
   return new CliError(code, `start node ${name}: it exited with code ${exitCode} and was removed`, {
     hint: 'see the log above',
   })
+}
+
+const LINES = 10
+
+/** One child that is not up, in a line: `app: exited with code 1; next try in 2s`. */
+export const describeChildProblem = (child: ReportedChild): string =>
+  printable(`child ${child.name}: ${formatChildReason(child, Date.now()) || child.state}`)
+
+/** Says on stderr which children are not up and why, with the end of the log of each that has failed. */
+export const explainChildren = async (
+  docker: Pick<Docker, 'logs'>,
+  children: readonly ReportedChild[],
+  { err }: Pick<CommandContext, 'err'>,
+): Promise<void> => {
+  for (const child of children) {
+    if (!hasFailed(child)) {
+      err.line(`not up yet: ${describeChildProblem(child)}`)
+      continue
+    }
+    warn(err, describeChildProblem(child))
+    const render = createProgramLineFormatter(err.colours)
+    await printLogTail(docker, child.container, { err, lines: LINES, render }).catch((error) => {
+      // Without an image there is no container, and so no log.
+      if (!isDockerError(error)) throw error
+    })
+  }
+}
+
+/** The end of a container's log, on stderr. */
+export const printLogTail = async (
+  docker: Pick<Docker, 'logs'>,
+  id: string,
+  { err, lines, render }: { err: Screen; lines: number; render: (text: string) => string },
+): Promise<void> => {
+  const chunks = docker.logs(id, { tail: lines, timestamps: true })
+  for await (const { text } of logLines(chunks)) err.line(`  ${render(text)}`)
 }

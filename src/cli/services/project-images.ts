@@ -13,7 +13,7 @@ import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { buildImage } from '../image/build-image.ts'
 import type { Progress } from '../progress.ts'
-import { warn } from '../warn.ts'
+import { warn } from '../screen.ts'
 import { connectOtherEngines } from './engines.ts'
 import { findHost } from './host-node.ts'
 

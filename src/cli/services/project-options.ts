@@ -5,7 +5,7 @@ import { createDiagnostics } from '../../config/config-error.ts'
 import { readTextFile } from '../../config/text-file.ts'
 import { CliError } from '../cli-error.ts'
 import { type CommandContext, listOption, option } from '../command.ts'
-import { warn } from '../warn.ts'
+import { warn } from '../screen.ts'
 
 export type ProjectOptions = {
   file?: string[]

@@ -4,7 +4,7 @@ import { isDockerError } from '../../docker/errors.ts'
 import { REPLICA_NETWORK } from '../../replicas/replica-container.ts'
 import type { CommandContext } from '../command.ts'
 import { printable } from '../printable.ts'
-import { warn } from '../warn.ts'
+import { warn } from '../screen.ts'
 
 const COMMAND = `docker network rm ${REPLICA_NETWORK}`
 

@@ -1,7 +1,7 @@
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { KeyEpochs } from '../secret.ts'
-import type { KeyMember } from './key-member.ts'
+import type { KeyMember } from './ring.ts'
 import { advertisedKeyEpoch, identifyKeyEpochs } from './ring.ts'
 
 export type KeyringTrackerOptions = {

@@ -1,7 +1,6 @@
+import { createSerialQueue, createWaker } from '../../lib/deferred.ts'
 import { describeError } from '../../lib/errors.ts'
-import { createSerialQueue } from '../../lib/in-turn.ts'
 import { pause } from '../../lib/wait.ts'
-import { createWaker } from '../../lib/waker.ts'
 import type { PeerAddress } from '../../peer/dial.ts'
 import { ClusterError } from '../cluster-error.ts'
 import { type KeyEpochs, MAX_KEY_EPOCH, MAX_KEYRING_SIZE, toKeyEpochs } from '../secret.ts'

@@ -1,4 +1,5 @@
-import { gossipKey, isKeyEpoch, type KeyEpochs, toKeyEpochs } from '../secret.ts'
+import type { KeyEpochs } from '../secret.ts'
+import { gossipKey, isKeyEpoch, toKeyEpochs } from '../secret.ts'
 
 /** Others may have rotated so often while this node saw nothing of it. */
 const AHEAD = 16
@@ -45,3 +46,6 @@ export const parseKeyEpochs = (found: unknown): KeyEpochs | undefined => {
   if (!isKeyEpoch(epoch) || !Array.isArray(epochs) || epochs.length > 16) return undefined
   return epochs.every(isKeyEpoch) ? toKeyEpochs(epoch, epochs) : undefined
 }
+
+/** A live member as far as its keys go. */
+export type KeyMember = { id: string; tags: Readonly<Record<string, string>> }

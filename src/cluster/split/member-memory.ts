@@ -1,14 +1,18 @@
 import { matchesAddress } from '../../catalog/address.ts'
 import type { Catalog, CatalogSnapshot, Member } from '../../catalog/catalog.ts'
+import { createWaker } from '../../lib/deferred.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
-import { monotonicNow } from '../../lib/steady-now.ts'
-import { createWaker } from '../../lib/waker.ts'
+import { monotonicNow } from '../../lib/wait.ts'
 import { serializePeers } from '../peers.ts'
 import type { LostMember } from '../whom-to-join.ts'
-import { type KnownMember, type KnownMembers, updateKnownMembers } from './known-members.ts'
+import {
+  type KnownMember,
+  type KnownMembers,
+  restoreKnownMembers,
+  updateKnownMembers,
+} from './known-members.ts'
 import { countsAsMember } from './partition.ts'
-import { restoreKnownMembers } from './remembered.ts'
 
 export type MemberTrackerOptions = {
   /** The member name of this node. */

@@ -1,6 +1,6 @@
 import type { Member } from '../../catalog/catalog.ts'
 import type { Logger } from '../../lib/log.ts'
-import { monotonicNow, wallClockOffsetMs } from '../../lib/steady-now.ts'
+import { monotonicNow, wallClockOffsetMs } from '../../lib/wait.ts'
 import type { KnownMember, KnownMembers } from './known-members.ts'
 import type { Partition } from './partition.ts'
 import { diffPartition, type ReportedEvent, reportedMissingIds } from './split-news.ts'

@@ -1,13 +1,12 @@
 import { existsSync, writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { pathToFileURL } from 'node:url'
-import { BUNDLE_SUFFIX } from '../bundle-ending.ts'
+import { BUNDLE_SUFFIX } from '../types.ts'
 import { createLineReader, type FromModule, type ToModule } from '../wire.ts'
-import { encodeAnswer } from './answer.ts'
 import { describeThrown } from './describe-thrown.ts'
 import { createNodeClient } from './node.ts'
 import { readExports } from './read-exports.ts'
-import { toHandlerEvent } from './shown-event.ts'
+import { encodeAnswer, toHandlerEvent } from './read-payload.ts'
 
 /** A snapshot of a thousand members has some hundred KB. */
 const LINE_LIMIT = 64 * 1024 * 1024

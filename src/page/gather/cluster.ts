@@ -1,7 +1,7 @@
 import { createFeed } from '../../catalog/feed.ts'
 import type { Member } from '../../client/api-types.ts'
+import { createWaker } from '../../lib/deferred.ts'
 import { pause } from '../../lib/wait.ts'
-import { createWaker } from '../../lib/waker.ts'
 import { emptyClusterData, hostToQuery, isAlive } from '../known.ts'
 import { DashboardError, type NodeLink, type NodeLinks } from '../link.ts'
 import { buildModel, type DashboardModel } from '../picture/picture.ts'

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { runOnEachChange } from '../../lib/at-each-change.ts'
-import { createWaker } from '../../lib/waker.ts'
+import { createWaker, runOnEachChange } from '../../lib/deferred.ts'
 import type { ClusterMonitor } from '../gather/cluster.ts'
 import type { DashboardModel } from '../picture/picture.ts'
 import { type DashboardUpdate, HEARTBEAT_MS } from '../wire.ts'

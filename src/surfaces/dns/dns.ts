@@ -1,10 +1,10 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pause } from '../../lib/wait.ts'
-import { createOmittedNamesWarning } from '../left-out.ts'
 import {
   type CatalogOutput,
   type CatalogView,
+  createOmittedNamesWarning,
   isSameView,
   type OutputContext,
   runOutputLoop,

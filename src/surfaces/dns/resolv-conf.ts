@@ -1,17 +1,10 @@
 import { access, constants, open, rename, writeFile } from 'node:fs/promises'
+import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { readFileIfExists } from '../../lib/files.ts'
-import { createSerialQueue } from '../../lib/in-turn.ts'
-import { createFileChangeGuard } from '../../lib/untouched.ts'
+import { createSerialQueue } from '../../lib/deferred.ts'
+import { createFileChangeGuard, readFileIfExists } from '../../lib/files.ts'
 import { OutputError } from '../surface.ts'
 import { writeInPlace } from '../write-in-place.ts'
-import {
-  isManaged,
-  recoverOriginal,
-  renderManaged,
-  renderUpstream,
-  upstreamServers,
-} from './resolv-text.ts'
 
 /** Far more than any resolv.conf. */
 const BYTES_MAX = 64 * 1024
@@ -124,3 +117,51 @@ const replace = async (path: string, text: string): Promise<void> => {
   await writeFile(`${path}.new`, text, { encoding: 'latin1', mode: 0o644 })
   await rename(`${path}.new`, path)
 }
+
+const MARK = '# kept by serfnode'
+
+/** Whether a resolv.conf is one of ours. */
+export const isManaged = (text: string): boolean => text.startsWith(MARK)
+
+/**
+ * The resolv.conf that leads to our DNS: search domains and options as they were, and only one
+ * server. A second one would be asked for our names too: musl asks all and believes the first.
+ */
+export const renderManaged = (original: string, address: string): string => {
+  const rest = original.split('\n').filter((line) => !SERVER.test(line))
+  const before = serversOf(original).join(' ') || 'none'
+  return [`${MARK}; servers before: ${before}`, `nameserver ${address}`, ...rest].join('\n')
+}
+
+/** What `ours` was made of, as far as it tells: its own servers are noted in its first line. */
+export const recoverOriginal = (ours: string): string => {
+  const [mark = '', ...rest] = ours.split('\n')
+  const servers = (mark.split('servers before: ')[1] ?? '').split(' ').filter(isServer)
+  return [
+    ...servers.map((server) => `nameserver ${server}`),
+    ...rest.filter((line) => !SERVER.test(line)),
+  ].join('\n')
+}
+
+/** The servers to ask for all else; `own` are addresses of ours. */
+export const upstreamServers = (original: string, own: readonly string[]): string[] =>
+  serversOf(original).filter((server) => server !== '0.0.0.0' && !own.includes(server))
+
+/** A resolv.conf of `servers`, with those in `last` behind the others. */
+export const renderUpstream = (servers: readonly string[], last: ReadonlySet<string>): string =>
+  [...servers.filter((one) => !last.has(one)), ...servers.filter((one) => last.has(one))]
+    .map((server) => `nameserver ${server}\n`)
+    .join('')
+
+const SERVER = /^\s*nameserver\s+(\S+)/
+/** What resolvers take; the rest of them was never asked. */
+const SERVERS_MAX = 3
+
+const serversOf = (text: string): string[] =>
+  text
+    .split('\n')
+    .flatMap((line) => SERVER.exec(line)?.[1] ?? [])
+    .filter(isServer)
+    .slice(0, SERVERS_MAX)
+
+const isServer = (text: string): boolean => isIP(text.replace(/%\w+$/, '')) !== 0

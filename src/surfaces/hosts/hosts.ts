@@ -1,6 +1,11 @@
-import { createFileChangeGuard } from '../../lib/untouched.ts'
-import { createOmittedNamesWarning } from '../left-out.ts'
-import { type CatalogOutput, type CatalogView, isSameView, runOutputLoop } from '../surface.ts'
+import { createFileChangeGuard } from '../../lib/files.ts'
+import {
+  type CatalogOutput,
+  type CatalogView,
+  createOmittedNamesWarning,
+  isSameView,
+  runOutputLoop,
+} from '../surface.ts'
 import { writeInPlace } from '../write-in-place.ts'
 import { type HostsEntry, type OmittedHostName, renderHosts } from './render.ts'
 

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { MEMBER_HEADER } from '../../catalog/member-header.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
+import { MEMBER_HEADER } from '../../peer/dial.ts'
 import { createGuard, type GuardOptions } from './guard.ts'
 import { HttpError } from './http-error.ts'
 import type { ChangeTracker } from './live.ts'

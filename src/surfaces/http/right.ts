@@ -1,3 +1,5 @@
+import type { RouteRequest } from './route.ts'
+
 /** What a route needs. Who may `run` any container is root on the host: the control socket alone gives that. */
 export type RequiredRight = 'read' | 'events' | 'control' | 'run'
 
@@ -24,3 +26,15 @@ export const hasRight = (given: GrantedRight, { right, isForGossip }: Asked): bo
 
 /** Whether the callers are other nodes. */
 export const isPeerRight = (given: GrantedRight): boolean => given === 'peer' || given === 'gossip'
+
+const HEADER = 'x-serfnode-handed-on'
+
+/** Goes with what a node asks of another for a caller of its own. */
+export const FORWARDED_HEADERS = { [HEADER]: '1' } as const
+
+/** Whether another node asks, and for itself. */
+export const isDirectPeerRequest = ({
+  right,
+  header,
+}: Pick<RouteRequest, 'right' | 'header'>): boolean =>
+  isPeerRight(right) && header(HEADER) === undefined

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { createTimeoutSignal } from '../../lib/within.ts'
+import { createTimeoutSignal } from '../../lib/deferred.ts'
 import { HttpError } from './http-error.ts'
 import type { WatchTopic } from './live.ts'
 import { JSON_TYPE, type QueryParam, type RouteRequest, type RouteResponse } from './route.ts'

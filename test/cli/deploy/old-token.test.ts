@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { inheritToken, TOKEN_FILE } from '../../../src/cli/deploy/old-token.ts'
+import { inheritToken, TOKEN_FILE } from '../../../src/cli/deploy/old-name.ts'
 import { findNodes } from '../../../src/cli/nodes.ts'
 import type { NodeRunSpec } from '../../../src/cli/run/docker-run-line.ts'
 import type { Settings } from '../../../src/config/types.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LABEL } from '../../../src/children/labels.ts'
-import { inheritAnonymousVolumes } from '../../../src/cli/deploy/old-volumes.ts'
+import { inheritAnonymousVolumes } from '../../../src/cli/deploy/old-name.ts'
 import { ANONYMOUS, inspected, volume } from '../../children/facts.ts'
 
 const SHARED = 'e'.repeat(64)

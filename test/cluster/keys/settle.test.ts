@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'
-import type { KeyMember } from '../../../src/cluster/keys/key-member.ts'
 import type { KeyManagerOptions } from '../../../src/cluster/keys/keys.ts'
+import type { KeyMember } from '../../../src/cluster/keys/ring.ts'
 import { pause } from '../../../src/lib/wait.ts'
 import { eventually } from '../../support/eventually.ts'
 import { createTestKeyManager, fakeSerfs, keyForEpoch, keyringAt } from './fake-ring.ts'

@@ -4,9 +4,9 @@ import type { Member, MemberStatus } from '../../../src/catalog/member.ts'
 import {
   type KnownMember,
   type KnownMembers,
+  restoreKnownMembers,
   updateKnownMembers,
 } from '../../../src/cluster/split/known-members.ts'
-import { restoreKnownMembers } from '../../../src/cluster/split/remembered.ts'
 
 const NONE: KnownMembers = new Map()
 const DAY_MS = 24 * 3_600_000

@@ -1,11 +1,11 @@
 import type { MemberQueryFilter, MemberQueryRequest } from '../../../events/types.ts'
-import { toPayloadFields } from '../../../lib/payload-fields.ts'
+import { toPayloadFields } from '../../../lib/replace-variables.ts'
 import { fieldsOf, neededText, numberField } from '../body.ts'
-import { isDirectPeerRequest } from '../handed-on.ts'
 import { HttpError } from '../http-error.ts'
 import { ref } from '../openapi/schemas.ts'
 import { decodePayload } from '../payload.ts'
 import { toProblem } from '../problem.ts'
+import { isDirectPeerRequest } from '../right.ts'
 import {
   BYTES_TYPE,
   JSON_TYPE,

@@ -1,9 +1,8 @@
 import type { Member } from '../../../catalog/member.ts'
-import { FORWARDED_HEADERS } from '../handed-on.ts'
 import { HttpError } from '../http-error.ts'
 import { ref } from '../openapi/schemas.ts'
 import { parseQuery } from '../query.ts'
-import { isPeerRight } from '../right.ts'
+import { FORWARDED_HEADERS, isPeerRight } from '../right.ts'
 import { JSON_TYPE, json, type Route, type RouteRequest, type RouteResponse } from '../route.ts'
 import type { createRouter } from '../router.ts'
 

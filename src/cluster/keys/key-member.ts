@@ -1,2 +1,0 @@
-/** A live member as far as its keys go. */
-export type KeyMember = { id: string; tags: Readonly<Record<string, string>> }

@@ -1,2 +1,0 @@
-/** What `serfnode build` makes of a module, beside it: `deploy.ts.bundle.mjs`. */
-export const BUNDLE_SUFFIX = '.bundle.mjs'
