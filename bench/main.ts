@@ -22,8 +22,8 @@ const USAGE = `usage: npm run bench [-- SCENARIO... [options]]
   --quick       a few runs of each, to see that it works
   --runs N      N runs of each instead of its own number
   --json FILE   the report with all samples (always in dist/bench.json)
-  --write       keeps the results of these scenarios, without those that failed, and makes docs/figures.md
-                and docs/figures-method.md anew
+  --write       keeps the results of these scenarios, without those that failed, and makes bench/figures.md
+                and bench/method.md anew
   --render      makes these pages from the results that are kept, and measures nothing
   --strict      exit 1 when a target is missed
 scenarios: ${SCENARIOS.map(({ name }) => name).join(', ')}

@@ -10,7 +10,7 @@ import { stopSignal } from './setup/stop-signal.ts'
 import { lockTests } from './test/lock.ts'
 import { type Engine, setUp, tearDown } from './test/set-up.ts'
 
-const STORY = 'test/e2e/any-engine.test.ts'
+const STORY = 'test/e2e/children/other-engines.test.ts'
 const STORY_MS = 900_000
 
 const signal = stopSignal()

@@ -1,13 +1,13 @@
 import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
-import { composeKeysPage } from '../src/compose/keys-page.ts'
-import { serfnodeSchema } from '../src/config/serfnode-yml.ts'
-import { settingsPage } from '../src/config/settings-page.ts'
+import { composeKeysPage } from '../src/spec/compose/reference-page.ts'
+import { settingsPage } from '../src/spec/node-file/reference-page.ts'
+import { serfnodeSchema } from '../src/spec/node-file/serfnode-yml.ts'
 
 /** The files that are made of the source, by their path in the project. */
 export const generatedFiles = (): Record<string, string> => ({
-  'docs/compose-keys.md': composeKeysPage(),
-  'docs/settings.md': settingsPage(),
+  'docs/reference/compose-keys.md': composeKeysPage(),
+  'docs/reference/serfnode-yml.md': settingsPage(),
   'serfnode.schema.json': `${JSON.stringify(serfnodeSchema(), null, 2)}\n`,
 })
 

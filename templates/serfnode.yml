@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=serfnode.schema.json
 #
-# The containers of this node. "serfnode validate" checks this file, docs/settings.md explains all keys.
+# The containers of this node. "serfnode validate" checks this file, docs/reference/serfnode-yml.md explains all keys.
 
 # The node. Each key is also a variable for "docker run -e", which wins: ROLE, PEER, ...
 serfnode:

@@ -1,7 +1,7 @@
 import { type FileHandle, mkdir, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { run } from '../../scripts/setup/run.ts'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import { until } from '../kit/until.ts'
 import { isAtGate, isUp, killMember, type Started, startMember } from './members.ts'
 import type { Order, Outcome, Place } from './orders.ts'

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { tryRun } from '../../scripts/setup/run.ts'
-import { connectSerf, type SerfConnection } from '../../src/serf/client.ts'
+import { connectSerf, type SerfConnection } from '../../src/drivers/serf/client.ts'
 import { RPC_PORT, type Started } from './members.ts'
 import type { Place } from './orders.ts'
 

@@ -1,6 +1,6 @@
 import { Resolver } from 'node:dns/promises'
 import { createInterface } from 'node:readline'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 
 // `dns-clock SERVER`: reads `name address`, asks the server for the name every 2 ms until it is at
 // that address, and prints `address milliseconds` by the clock that all processes of the machine share.

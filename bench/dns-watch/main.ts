@@ -1,5 +1,5 @@
 import { Resolver } from 'node:dns/promises'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 
 // `dns-watch SERVER NAME...`: asks the server for each name every 25 ms, and prints
 // `NAME ADDRESS milliseconds` whenever that is another one, with `-` when there is none.

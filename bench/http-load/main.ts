@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { Agent, get } from 'node:http'
-import { connect } from '../../src/client/index.ts'
+import { connect } from '../../src/api/client/index.ts'
 
 /** What one run of the load saw; times in ms. */
 export type LoadResult = { perSecond: number; p50: number; p99: number; bad: number }

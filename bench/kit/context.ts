@@ -1,4 +1,4 @@
-import type { Docker } from '../../src/docker/client.ts'
+import type { Docker } from '../../src/drivers/docker/client.ts'
 import type { TestCluster } from '../../test/support/cluster.ts'
 import type { EngineEvents } from './engine-events.ts'
 import type { Figure } from './figure.ts'

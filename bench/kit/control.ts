@@ -1,4 +1,4 @@
-import { connect, type Serfnode } from '../../src/client/index.ts'
+import { connect, type Serfnode } from '../../src/api/client/index.ts'
 import { pidOf } from './processes.ts'
 
 /** The API of a node over its control socket, which root on the machine reaches by the node's PID 1. */

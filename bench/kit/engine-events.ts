@@ -1,4 +1,4 @@
-import type { Docker } from '../../src/docker/client.ts'
+import type { Docker } from '../../src/drivers/docker/client.ts'
 import { until } from './until.ts'
 
 export type EngineEvents = {

@@ -1,4 +1,4 @@
-import type { Serfnode } from '../../src/client/index.ts'
+import type { Serfnode } from '../../src/api/client/index.ts'
 
 type Listed = { index: string; stale: boolean; alive: number }
 

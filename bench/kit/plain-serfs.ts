@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { connectSerf, type SerfConnection } from '../../src/serf/client.ts'
+import { connectSerf, type SerfConnection } from '../../src/drivers/serf/client.ts'
 import { containerAddress } from '../../test/support/cluster.ts'
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'

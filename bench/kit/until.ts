@@ -1,4 +1,4 @@
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 
 /**
  * Calls `probe` every `everyMs` until it gives something other than undefined; so an instant that

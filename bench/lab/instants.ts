@@ -1,4 +1,4 @@
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 
 /** When a thing has happened: an instant, `true` for just now, or not yet. */
 export type Instant = number | boolean | undefined

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import type { Partition } from '../../src/cluster/split/partition.ts'
+import type { Partition } from '../../src/cluster/partition/partition.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { labNames } from '../../test/support/lab/names.ts'
 import type { LabNode } from '../../test/support/lab/nodes.ts'

@@ -1,4 +1,4 @@
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'

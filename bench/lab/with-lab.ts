@@ -1,6 +1,6 @@
 import { describeError } from '../../src/lib/errors.ts'
-import { noLab } from '../../test/support/lab/check.ts'
 import { type Lab, openLab } from '../../test/support/lab/lab.ts'
+import { noLab } from '../../test/support/lab/requirements.ts'
 import type { Context } from '../kit/context.ts'
 
 /** Opens a lab for a piece of work and closes it, when the bench is cut short too. */

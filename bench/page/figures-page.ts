@@ -15,7 +15,7 @@ const section = ({ title, scenarios, about }: Subject, { results }: Results): st
   return [`## ${title}`, ...(about === undefined ? [] : [about]), table].join('\n\n')
 }
 
-/** docs/figures.md */
+/** bench/figures.md */
 export const renderFiguresPage = (results: Results): string =>
   `${[
     '# Figures',

@@ -69,7 +69,7 @@ const section = ({ scenario, title, run, tookS, figures }: Stored): string => {
   ].join('\n\n')
 }
 
-/** docs/figures-method.md */
+/** bench/method.md */
 export const renderMethodPage = ({ runs, results }: Results): string => {
   const scenarios = SUBJECTS.flatMap((subject) => subject.scenarios)
   const sorted = scenarios.flatMap((name) => results.filter(({ scenario }) => scenario === name))

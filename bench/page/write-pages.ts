@@ -7,8 +7,8 @@ import type { Results } from './results.ts'
 
 /** The pages by their path in the repository. */
 export const renderPages = (results: Results): Record<string, string> => ({
-  'docs/figures.md': renderFiguresPage(results),
-  'docs/figures-method.md': renderMethodPage(results),
+  'bench/figures.md': renderFiguresPage(results),
+  'bench/method.md': renderMethodPage(results),
 })
 
 export const writePages = async (results: Results): Promise<void> => {

@@ -1,4 +1,4 @@
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { type LabNode, startNode } from '../../test/support/lab/nodes.ts'
 import type { Context, Scenario } from '../kit/context.ts'

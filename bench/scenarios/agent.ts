@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import { containerFingerprint } from '../../test/support/node.ts'
 import type { Context, Scenario } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'

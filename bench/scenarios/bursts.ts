@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
 import { handlerFiles } from '../../test/support/handler-files.ts'
 import type { Scenario } from '../kit/context.ts'

@@ -2,7 +2,7 @@ import {
   bytesSent,
   type ControlMachine,
   openControlMachine,
-} from '../../test/support/ansible/desk.ts'
+} from '../../test/support/ansible/control-machine.ts'
 import { inventory, inventoryHosts } from '../../test/support/ansible/inventory.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'

@@ -1,4 +1,4 @@
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import { containerAddress } from '../../test/support/cluster.ts'
 import {
   buildDnsTools,

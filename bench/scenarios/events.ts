@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import { API_TOOLS, buildApiTools } from '../../test/support/api.ts'
 import { docker } from '../../test/support/docker.ts'
 import { handlerFiles } from '../../test/support/handler-files.ts'

@@ -1,4 +1,4 @@
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import type { Context, Scenario } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import { type LoadedCluster, loadedNodes, loadedSerfs } from '../kit/loaded-cluster.ts'

@@ -1,4 +1,4 @@
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import type { Context, Scenario } from '../kit/context.ts'
 import { controlOf } from '../kit/control.ts'
 import { type DnsClock, startDnsClock } from '../kit/dns-clock.ts'

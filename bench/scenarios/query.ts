@@ -1,4 +1,4 @@
-import type { Serfnode } from '../../src/client/index.ts'
+import type { Serfnode } from '../../src/api/client/index.ts'
 import type { Scenario } from '../kit/context.ts'
 import { controlOf } from '../kit/control.ts'
 import { startNodes } from '../kit/nodes.ts'

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import { containerAddress } from '../../test/support/cluster.ts'
 import type { Context, Scenario } from '../kit/context.ts'
 import { controlOf } from '../kit/control.ts'

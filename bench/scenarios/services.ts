@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import { asks, type ComposeProject, composeProject, pageService } from '../kit/compose-project.ts'

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { connectSerf } from '../../src/serf/client.ts'
+import { connectSerf } from '../../src/drivers/serf/client.ts'
 
 // `stream-clock PORT KEY_FILE`: prints `name payload nanoseconds` as soon as it has a record of a user
 // event from serf's stream, by the clock that all processes of the machine share.

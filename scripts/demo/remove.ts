@@ -1,9 +1,9 @@
-import { LABEL } from '../../src/children/labels.ts'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
+import { LABEL } from '../../src/runtime/labels.ts'
 import { type DockerCli, dockerLines } from '../setup/docker.ts'
 import type { Steps } from '../setup/steps.ts'
 import type { Demo } from './demo.ts'
-import { findContainer } from './find.ts'
+import { findContainer } from './find-container.ts'
 
 const GONE_WITHIN_MS = 60_000
 

@@ -1,7 +1,7 @@
 import { type DockerCli, imageId } from '../setup/docker.ts'
+import { freePort } from './availability.ts'
 import type { Demo, RunningNode } from './demo.ts'
-import { findContainer } from './find.ts'
-import { freePort } from './free.ts'
+import { findContainer } from './find-container.ts'
 import { removeNodes } from './remove.ts'
 
 /**

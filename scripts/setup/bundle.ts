@@ -40,7 +40,7 @@ const bundlePage = async (times: Times): Promise<void> => {
   await mkdir(outdir, { recursive: true })
   const { outputFiles } = await build({
     entryPoints: ['index.html', 'main.tsx', 'style.css'].map((name) =>
-      join(ROOT, 'src/page/browser', name),
+      join(ROOT, 'src/dashboard/browser', name),
     ),
     outdir,
     write: false,

@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import { DIST, ROOT } from './paths.ts'
 
-const SOURCE = join(ROOT, 'src/client/index.ts')
+const SOURCE = join(ROOT, 'src/api/client/index.ts')
 
 /** Makes what `import ... from 'serfnode'` needs outside a checkout: one module, and its types. */
 export const buildClient = async (into = join(DIST, 'client')): Promise<void> => {

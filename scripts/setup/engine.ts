@@ -1,17 +1,17 @@
 import { existsSync } from 'node:fs'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import { otherRun } from '../test/lock.ts'
 import { aptInstall, hasApt } from './apt.ts'
 import { createDockerCli, type DockerCli, dockerLines, hasClient } from './docker.ts'
-import { findEngineHost, probeEngine } from './engine-socket.ts'
-import { SetupError } from './errors.ts'
 import {
   dockerdConfig,
   type EnginePurpose,
   findDockerdPid,
   startDockerd,
   stopDockerd,
-} from './own-engine.ts'
+} from './dockerd.ts'
+import { findEngineHost, probeEngine } from './engine-socket.ts'
+import { SetupError } from './errors.ts'
 import { run, tryRun } from './run.ts'
 import type { ReportProgress, Steps } from './steps.ts'
 import { systemPath } from './system-path.ts'

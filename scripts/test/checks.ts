@@ -15,7 +15,7 @@ export const CHECKS: Check[] = [
   {
     name: 'types of the page',
     program: 'tsc',
-    args: ['-p', 'src/page/browser', '--singleThreaded'],
+    args: ['-p', 'src/dashboard/browser', '--singleThreaded'],
   },
 ]
 

@@ -8,9 +8,9 @@ const WAYS: [Need, string[]][] = [
     [
       'test/support/docker.ts',
       'test/support/lab/engine.ts',
-      'test/docker/real-engine.ts',
-      'test/children/stand-in.ts',
-      'scripts/setup/own-engine.ts',
+      'test/drivers/docker/real-engine.ts',
+      'test/runtime/stand-in-node.ts',
+      'scripts/setup/dockerd.ts',
     ],
   ],
   ['serf', ['test/support/serf.ts']],

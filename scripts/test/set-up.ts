@@ -1,5 +1,5 @@
 import { LOCAL_ARCH } from '../../src/cli/image/node-runtime.ts'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 import type { DockerCli } from '../setup/docker.ts'
 import { ensureEngine, stopEngineIfOurs } from '../setup/engine.ts'
 import { ensureImage } from '../setup/image.ts'

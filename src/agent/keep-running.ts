@@ -1,6 +1,6 @@
 import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
-import { backoffMs, pause } from '../lib/wait.ts'
+import { backoffMs, pause } from '../lib/time.ts'
 
 /**
  * Runs one part of the agent until the signal aborts. A part that throws is started again after a

@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
-import { ClusterError } from '../cluster/cluster-error.ts'
-import { configuredTokens } from '../cluster/named-peers.ts'
-import { OPEN_TO_HOSTS_FILE } from '../cluster/state.ts'
-import { decodeToken } from '../cluster/token.ts'
-import { ConfigError } from '../config/config-error.ts'
-import { loadSettings } from '../config/load-settings.ts'
-import { readBytesFile, readTextFile } from '../config/text-file.ts'
+import { ClusterError } from '../cluster/membership/cluster-error.ts'
+import { configuredTokens } from '../cluster/peer-settings.ts'
+import { OPEN_TO_HOSTS_FILE } from '../cluster/secret/secret-file.ts'
+import { decodeToken } from '../cluster/secret/token.ts'
 import { describeError } from '../lib/errors.ts'
 import { createLog } from '../lib/log.ts'
-import { LOGIN_FILES, PROJECT_FILE, STOPPING_FILE } from './paths.ts'
+import { loadSettings } from '../spec/node-file/load-settings.ts'
+import { ConfigError } from '../spec/yaml/config-error.ts'
+import { readBytesFile, readTextFile } from '../spec/yaml/read-file.ts'
+import { LOGIN_FILES, PROJECT_FILE, STOPPING_FILE } from './node/paths.ts'
 import { runNode } from './run-node.ts'
 
 const readProjectText = async (): Promise<string | undefined> => {
@@ -28,7 +28,7 @@ const readProjectText = async (): Promise<string | undefined> => {
 }
 
 const NO_HANDLERS =
-  '/handler is ignored: replace the Python class of 2015 with a script in /handlers (docs/migrating-from-2015.md)'
+  '/handler is ignored: replace the Python class of 2015 with a script in /handlers (docs/migrate/from-2015.md)'
 
 /** Exit codes: 2 wrong settings, 1 a failure after which the supervisor starts the agent again. */
 const main = async (): Promise<number> => {

@@ -1,9 +1,9 @@
-import type { LocalNodeState } from '../catalog/own-facts.ts'
-import type { NodeAdvertisement } from '../catalog/tags.ts'
+import type { LocalNodeState } from '../cluster/catalog/local-node-state.ts'
+import type { NodeAdvertisement } from '../cluster/catalog/tags.ts'
 import type { Logger } from '../lib/log.ts'
-import { pause } from '../lib/wait.ts'
-import type { StatusFile } from './status.ts'
-import type { ChildSupervision } from './supervision.ts'
+import { pause } from '../lib/time.ts'
+import type { StatusFile } from './node/status.ts'
+import type { ChildSupervision } from './runtime/child-supervision.ts'
 
 /** How long to wait at most until serf has taken the tags without the service. */
 const HIDE_MS = 1_000

@@ -1,6 +1,6 @@
-import { ConfigError } from '../config/config-error.ts'
-import { isDockerError } from '../docker/errors.ts'
+import { isDockerError } from '../drivers/docker/errors.ts'
 import { SerfnodeError } from '../lib/errors.ts'
+import { ConfigError } from '../spec/yaml/config-error.ts'
 
 export type CliErrorCode =
   | 'usage'

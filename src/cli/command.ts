@@ -1,7 +1,7 @@
 import { Argument, Option } from 'commander'
-import type { Docker } from '../docker/client.ts'
-import type { EngineChoice } from '../docker/endpoint/resolve.ts'
-import type { Screen } from './screen.ts'
+import type { Docker } from '../drivers/docker/client.ts'
+import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
+import type { Screen } from './output/screen.ts'
 
 /** Standard input; `setRawMode` where it is a terminal. */
 export type Stdin = AsyncIterable<Uint8Array> & {

@@ -1,5 +1,5 @@
-import { createProcessContext } from './open-context.ts'
-import { abortOnStdinEnd } from './read-stdin.ts'
+import { abortOnStdinEnd } from './input/stdin.ts'
+import { createProcessContext } from './process-context.ts'
 import { runCli } from './run-cli.ts'
 
 const interrupt = new AbortController()

@@ -1,6 +1,6 @@
-import type { Ports } from '../catalog/node-info.ts'
-import type { TaskStatus } from '../children/status.ts'
-import type { MissingMember, Partition } from '../cluster/split/partition.ts'
+import type { Ports } from '../cluster/catalog/node-info.ts'
+import type { MissingMember, Partition } from '../cluster/partition/partition.ts'
+import type { TaskStatus } from '../spec/task/status.ts'
 
 /** A child as commands show it. A node of another version may have other states, or no `since`. */
 export type ReportedChild = Omit<TaskStatus, 'state' | 'since' | 'health'> & {

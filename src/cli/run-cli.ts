@@ -2,9 +2,9 @@ import { CommanderError, Command as Program } from 'commander'
 import { VERSION } from '../lib/version.ts'
 import { toExitCode } from './cli-error.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
-import { translateLegacyFlags } from './deploy/old-flags.ts'
-import { ENGINE_FLAGS_HELP, extractEngineFlags } from './engine-choice.ts'
-import { formatError } from './explain.ts'
+import { translateLegacyFlags } from './deploy/legacy-flags.ts'
+import { ENGINE_FLAGS_HELP, extractEngineFlags } from './engine/choice.ts'
+import { formatError } from './output/format-error.ts'
 import { COMMANDS } from './registry.ts'
 
 const describe = (program: Program, command: Command): void => {
@@ -35,7 +35,7 @@ const execute = async (
   const { asksOthers } = command
   const isAboutNode = command.place === 'node' && !command.needsNoNode?.(options)
   if (isAboutNode && !context.inNode) {
-    const { runInNode } = await import('./run-in-node.ts')
+    const { runInNode } = await import('./engine/run-in-node.ts')
     const stdin = command.readsStdin?.(options) ?? false
     return runInNode(context.argv, { node: options['node'], stdin, asksOthers }, context)
   }
@@ -45,7 +45,7 @@ const execute = async (
     return await run(options)
   } catch (error) {
     if (!(asksOthers && context.inNode)) throw error
-    const { retryByContainerName: orByContainer } = await import('./far/by-container.ts')
+    const { retryByContainerName: orByContainer } = await import('./remote/container-fallback.ts')
     const again = (node: string): Promise<number> => run({ ...options, node })
     return orByContainer(error, options['node'], context, again)
   }
@@ -81,7 +81,7 @@ const runLine = async (context: CommandContext): Promise<number> => {
     })
   const called = calledBy(argv)
   if (called === undefined) {
-    const { settingsHelp } = await import('../config/settings-help.ts')
+    const { settingsHelp } = await import('../spec/settings/settings-help.ts')
     const variables = settingsHelp(context.out.columns ?? 80)
     program.addHelpText(
       'after',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { stopNode } from '../../src/agent/stop-node.ts'
-import { recordingLogger } from '../support/kept-log.ts'
+import { recordingLogger } from '../support/recording-logger.ts'
 
 type Options = Parameters<typeof stopNode>[0]
 

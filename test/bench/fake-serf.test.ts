@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { type FakeSerf, startFakeSerf } from '../../bench/fake-serf/serf.ts'
-import { parseMember } from '../../src/catalog/member.ts'
-import type { SerfConnection } from '../../src/serf/client.ts'
+import { parseMember } from '../../src/cluster/catalog/member.ts'
+import type { SerfConnection } from '../../src/drivers/serf/client.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 
 const first = async <T>(items: AsyncIterable<T>, fits: (item: T) => boolean): Promise<T> => {

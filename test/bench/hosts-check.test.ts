@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { faultIn } from '../../bench/hosts-reader/check.ts'
-import { layOut, parseHosts } from '../../src/surfaces/hosts/block.ts'
+import { layOut, parseHosts } from '../../src/network/hosts-file/managed-block.ts'
 
 const docker = '127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost\n172.17.0.2\tabc\n'
 const foreign = new Set(docker.split('\n'))

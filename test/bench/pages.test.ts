@@ -31,7 +31,9 @@ describe('the pages of figures', () => {
   })
 
   test('link in their opening to every table with a missed target, and count these', () => {
-    const [opening = '', ...tables] = (renderPages(results)['docs/figures.md'] ?? '').split('\n## ')
+    const [opening = '', ...tables] = (renderPages(results)['bench/figures.md'] ?? '').split(
+      '\n## ',
+    )
     const marked = tables
       .map((table) => ({ title: table.split('\n')[0], count: table.split(': MISSED').length - 1 }))
       .filter(({ count }) => count > 0)

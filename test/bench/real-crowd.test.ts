@@ -4,7 +4,7 @@ import { describe, test } from 'node:test'
 import type { Scenario } from '../../bench/kit/context.ts'
 import { openCrowd } from '../../bench/kit/crowd.ts'
 import { runScenarios } from '../../bench/kit/run-scenarios.ts'
-import { noLab } from '../support/lab/check.ts'
+import { noLab } from '../support/lab/requirements.ts'
 
 /** Three of each, and what they came to. */
 const three: Scenario = {

@@ -10,7 +10,7 @@ import { BASE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
 import { untilChild } from '../support/node.ts'
 import { makeReleasedImage } from '../support/released.ts'
-import { startProgram } from '../support/running.ts'
+import { startProgram } from '../support/running-program.ts'
 
 const WRITE = 'echo row >> /data/rows; echo row >> /named/rows; echo written; exec sleep 1d'
 

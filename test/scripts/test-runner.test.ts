@@ -14,7 +14,7 @@ import type { FileResult } from '../../scripts/test/results.ts'
 import { type Job, runAll } from '../../scripts/test/run-all.ts'
 import { runTestFiles } from '../../scripts/test/run-files.ts'
 import { type Container, ofTests } from '../../scripts/test/sweep.ts'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 
 const GOOD = "test('t', () => {})"
 
@@ -133,8 +133,8 @@ describe('what a test file needs', () => {
   test('is told by what it imports, however far away', async () => {
     const files = [
       'test/lib/log.test.ts',
-      'test/serf/real-pair.test.ts',
-      'test/e2e/api.test.ts',
+      'test/drivers/serf/real-pair.test.ts',
+      'test/e2e/api/from-a-child.test.ts',
       'test/e2e/hosts/five-hosts.test.ts',
     ]
     const compiled = await compileTests(files)
@@ -147,9 +147,9 @@ describe('what a test file needs', () => {
 describe('the images that a test file needs besides', () => {
   test('are told by its imports and by its name', async () => {
     const files = [
-      'test/e2e/dns.test.ts',
-      'test/e2e/hosts/a-play-of-ones-own.test.ts',
-      'test/e2e/the-demo.test.ts',
+      'test/e2e/network/dns.test.ts',
+      'test/e2e/ansible/custom-playbook.test.ts',
+      'test/e2e/examples/demo.test.ts',
     ]
     const compiled = await compileTests(files)
     const kinds = files.map((file) => kindOf(file, compiled.importsOf(file)))
@@ -229,7 +229,7 @@ describe('files that run at the same time', () => {
 
 describe('quick files', () => {
   test('share a process by folder, but for long ones and those with a hook for all tests', () => {
-    const long = 'test/placement/faults.test.ts'
+    const long = 'test/scheduler/faults.test.ts'
     const texts: Record<string, string> = {
       'test/lib/a.test.ts': '',
       'test/placement/b.test.ts': "describe('s', () => {\n  after(() => {})\n})",
@@ -252,8 +252,16 @@ describe('quick files', () => {
 describe('the order of stories', () => {
   const [longest = ''] = FIRST
   test('begins with the longest and ends with the short files', () => {
-    const found = inOrder(['test/children/faults.test.ts', 'test/e2e/dns.test.ts', longest])
-    assert.deepEqual(found, [longest, 'test/e2e/dns.test.ts', 'test/children/faults.test.ts'])
+    const found = inOrder([
+      'test/runtime/children/faults.test.ts',
+      'test/e2e/network/dns.test.ts',
+      longest,
+    ])
+    assert.deepEqual(found, [
+      longest,
+      'test/e2e/network/dns.test.ts',
+      'test/runtime/children/faults.test.ts',
+    ])
   })
 
   test('names only files that are there', () => {

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { printOnFailure } from './at-failure.ts'
 import { clusterLogs, docker, sweep, TEST_LABEL, TEST_PREFIX, tryDocker } from './docker.ts'
 import { eventually } from './eventually.ts'
+import { printOnFailure } from './failure-logs.ts'
 import { IMAGE, SOCKET, TIME_TO_STOP } from './images.ts'
 import { inside, tryInside } from './inside.ts'
 

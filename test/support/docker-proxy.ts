@@ -8,7 +8,7 @@ import {
 } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { deferred } from '../../src/lib/deferred.ts'
+import { deferred } from '../../src/lib/async.ts'
 
 export type ProxyFault =
   /** The engine is asked only after `ms`. */

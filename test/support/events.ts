@@ -1,4 +1,4 @@
-import type { EventRecord } from '../../src/events/types.ts'
+import type { EventRecord } from '../../src/events/bus/types.ts'
 import { eventually } from './eventually.ts'
 import { inside } from './inside.ts'
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { pause } from '../../src/lib/wait.ts'
+import { pause } from '../../src/lib/time.ts'
 
 /**
  * How long a condition may take to come true. It only ends a test that would wait for ever: how quick
  * something is depends on the machine, and is measured in bench/. An event may be a minute late by nature
- * (docs/events.md). What takes longer has a `within` of its own, and nothing has less.
+ * (docs/nodes/events.md). What takes longer has a `within` of its own, and nothing has less.
  */
 export const PATIENCE_MS = Number(process.env['TEST_PATIENCE_MS'] ?? 180_000)
 

@@ -1,4 +1,4 @@
-import { type FreePortOptions, holdPort } from '../../src/reach/free-port.ts'
+import { type FreePortOptions, holdPort } from '../../src/network/advertise/free-port.ts'
 
 /** Below the ports that the kernel gives to outgoing connections. */
 export const randomPort = (): number => 15_000 + Math.floor(Math.random() * 16_000)

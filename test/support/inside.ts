@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
-import { connectDocker, type Docker } from '../../src/docker/client.ts'
-import type { ContainerInspect } from '../../src/docker/container-types.ts'
+import { connectDocker, type Docker } from '../../src/drivers/docker/client.ts'
+import type { ContainerInspect } from '../../src/drivers/docker/container-types.ts'
 import { type ExecResult, tryDocker } from './docker.ts'
 
 const NAMESPACES = ['--mount', '--uts', '--ipc', '--net', '--pid', '--root', '--wd']

@@ -1,4 +1,4 @@
-import type { TaskStatus } from '../../src/children/status.ts'
+import type { TaskStatus } from '../../src/spec/task/status.ts'
 import { docker, tryDocker } from './docker.ts'
 import { eventually } from './eventually.ts'
 import { inside, tryInside } from './inside.ts'

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CACHE, ROOT } from '../../scripts/setup/paths.ts'
-import { buildBaseImage } from '../../src/cli/image/make-image.ts'
+import { buildBaseImage } from '../../src/cli/image/build-base-image.ts'
 import { fetchNodeRuntime, LOCAL_ARCH } from '../../src/cli/image/node-runtime.ts'
-import { connectDocker } from '../../src/docker/client.ts'
+import { connectDocker } from '../../src/drivers/docker/client.ts'
 import { BASE } from './images.ts'
 
 /** The version that users have, whose nodes this one takes over. */

@@ -1,5 +1,5 @@
-import { createSerfSession, type SerfSessionOptions } from '../../src/agent/serf-session.ts'
-import { recordingLogger } from './kept-log.ts'
+import { createSerfSession, type SerfSessionOptions } from '../../src/agent/serf/serf-session.ts'
+import { recordingLogger } from './recording-logger.ts'
 
 /** A session of which one part at most is asked for more than to be there. */
 export const createTestSession = (

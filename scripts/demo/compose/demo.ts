@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { pause } from '../../../src/lib/wait.ts'
+import { pause } from '../../../src/lib/time.ts'
 import { type DockerCli, dockerLines } from '../../setup/docker.ts'
 import { MYSQL_NGINX } from '../../setup/example.ts'
 import { ROOT } from '../../setup/paths.ts'

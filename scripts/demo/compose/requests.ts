@@ -1,4 +1,4 @@
-import { pause } from '../../../src/lib/wait.ts'
+import { pause } from '../../../src/lib/time.ts'
 
 const EVERY_MS = 20
 const ANSWER_MS = 15_000

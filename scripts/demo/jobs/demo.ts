@@ -1,7 +1,7 @@
 import { JOBS } from '../../setup/example.ts'
 import type { Demo } from '../demo.ts'
 import { plainNode } from '../plain-node.ts'
-import { waitUntilUp } from '../until-up.ts'
+import { waitUntilUp } from '../wait-until-up.ts'
 import { report } from './report.ts'
 
 const CLUSTER = 'jobs'

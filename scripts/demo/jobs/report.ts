@@ -1,4 +1,4 @@
-import { pause } from '../../../src/lib/wait.ts'
+import { pause } from '../../../src/lib/time.ts'
 import { indent, type RunningNode } from '../demo.ts'
 
 const DONE_WITHIN_MS = 30_000

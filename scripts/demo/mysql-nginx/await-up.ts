@@ -1,6 +1,6 @@
 import type { ReportProgress } from '../../setup/steps.ts'
 import type { RunningNode } from '../demo.ts'
-import { waitUntilUp } from '../until-up.ts'
+import { waitUntilUp } from '../wait-until-up.ts'
 
 const UP_WITHIN_MS = 90_000
 

@@ -1,4 +1,4 @@
-import { pause } from '../../../src/lib/wait.ts'
+import { pause } from '../../../src/lib/time.ts'
 import type { DockerCli } from '../../setup/docker.ts'
 import { indent, type RunningNode } from '../demo.ts'
 import { fetchPage } from './await-up.ts'

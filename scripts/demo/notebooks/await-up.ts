@@ -1,7 +1,7 @@
 import type { DockerCli } from '../../setup/docker.ts'
 import type { ReportProgress } from '../../setup/steps.ts'
 import type { RunningNode } from '../demo.ts'
-import { waitUntilUp } from '../until-up.ts'
+import { waitUntilUp } from '../wait-until-up.ts'
 
 const UP_WITHIN_MS = 60_000
 

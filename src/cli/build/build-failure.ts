@@ -1,5 +1,5 @@
-import { requiresLogin } from '../../docker/advice.ts'
-import { isDockerError } from '../../docker/errors.ts'
+import { requiresLogin } from '../../drivers/docker/diagnose.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CliError } from '../cli-error.ts'
 import { findBuildkitFeatures, findSyntaxDirective } from './needs-buildkit.ts'
 

@@ -1,7 +1,7 @@
 import { join, relative } from 'node:path'
-import { ConfigError, type ConfigProblem } from '../../config/config-error.ts'
-import { BUNDLE_SUFFIX } from '../../handlers/types.ts'
-import { clientModulePath, findInstalled } from './find-installed.ts'
+import { BUNDLE_SUFFIX } from '../../events/handlers/types.ts'
+import { ConfigError, type ConfigProblem } from '../../spec/yaml/config-error.ts'
+import { clientModulePath, findInstalled } from './toolchain.ts'
 
 type Esbuild = typeof import('esbuild')
 

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
-import { ConfigError, type ConfigProblem } from '../../config/config-error.ts'
-import { clientTypesPath, findInstalled } from './find-installed.ts'
+import { ConfigError, type ConfigProblem } from '../../spec/yaml/config-error.ts'
+import { clientTypesPath, findInstalled } from './toolchain.ts'
 
 const CHECK_MS = 120_000
 

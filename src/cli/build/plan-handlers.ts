@@ -1,4 +1,4 @@
-import type { NodeProject } from '../../config/project.ts'
+import type { NodeProject } from '../../spec/node-file/project.ts'
 import { bundleModules } from './bundle-modules.ts'
 import { checkTypes } from './check-types.ts'
 import { mayCopy } from './dockerfile.ts'

@@ -1,7 +1,7 @@
 import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
-import type { NodeProject } from '../../config/project.ts'
-import { findHandlers } from '../../handlers/find-handlers.ts'
+import { findHandlers } from '../../events/handlers/find-handlers.ts'
+import type { NodeProject } from '../../spec/node-file/project.ts'
 
 export const HANDLERS_FOLDER = 'handlers'
 

@@ -16,7 +16,7 @@ export const completion = defineCommand<Options>({
   ],
   place: 'anywhere',
   run: async ({ shell }, { out }) => {
-    const { loadCompletions: allWords } = await import('../completion/words.ts')
+    const { loadCompletions: allWords } = await import('../completion/spec.ts')
     const words = await allWords()
     if (shell === 'bash') out.write((await import('../completion/bash.ts')).bashScript(words))
     else out.write((await import('../completion/zsh.ts')).zshScript(words))

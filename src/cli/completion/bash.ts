@@ -1,4 +1,4 @@
-import type { CommandCompletion, CompletionSource } from './words.ts'
+import type { CommandCompletion, CompletionSource } from './spec.ts'
 
 const fill = (kind: CompletionSource): string => {
   switch (kind.type) {

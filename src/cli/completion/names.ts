@@ -1,7 +1,7 @@
-import { LABEL } from '../../children/labels.ts'
-import { pause } from '../../lib/wait.ts'
+import { pause } from '../../lib/time.ts'
+import { LABEL } from '../../runtime/labels.ts'
 import type { CommandContext } from '../command.ts'
-import { isNode, primaryContainerName } from '../nodes.ts'
+import { isNode, primaryContainerName } from '../engine/nodes.ts'
 
 /** Short, since the user waits for the completion. */
 const DEADLINE_MS = 1_000
@@ -34,7 +34,7 @@ export const completeNames = async (
 }
 
 const contextNames = async (env: CommandContext['env']): Promise<string[]> => {
-  const { listEngines } = await import('../../docker/endpoint/resolve.ts')
+  const { listEngines } = await import('../../drivers/docker/endpoint/resolve.ts')
   const { found } = await listEngines(env)
   return found.map(({ name }) => name).filter((name) => HARMLESS.test(name))
 }

@@ -1,4 +1,4 @@
-import type { CommandCompletion, CompletionSource, OptionCompletion } from './words.ts'
+import type { CommandCompletion, CompletionSource, OptionCompletion } from './spec.ts'
 
 /** In single quotes for the shell. */
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`

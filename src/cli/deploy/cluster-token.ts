@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises'
-import { clusterId } from '../../cluster/secret.ts'
-import { decodeToken } from '../../cluster/token.ts'
-import type { Docker } from '../../docker/client.ts'
+import { clusterId } from '../../cluster/secret/secret.ts'
+import { decodeToken } from '../../cluster/secret/token.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import { type EngineNode, findNodes, selectRunningNode } from '../nodes.ts'
+import { type EngineNode, findNodes, selectRunningNode } from '../engine/nodes.ts'
 
 const TOKEN = /^SN\d-/
 /** The node of a host opens its ports first. */

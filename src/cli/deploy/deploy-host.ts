@@ -1,13 +1,10 @@
-import type { Docker } from '../../docker/client.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
-import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/own-image.ts'
-import { findNodes } from '../nodes.ts'
-import { printable } from '../printable.ts'
-import { createProgress } from '../progress.ts'
-import { createHostClient, type HostClient } from '../services/call-host.ts'
-import { isHostReachable } from '../services/engines.ts'
-import { hostPath } from '../services/follow-moves.ts'
+import { findNodes } from '../engine/nodes.ts'
+import { isHostReachable } from '../hosts/engines.ts'
+import { hostPath } from '../hosts/follow-moves.ts'
+import { createHostClient, type HostClient } from '../hosts/host-client.ts'
 import {
   findHost,
   findHostNode,
@@ -15,8 +12,11 @@ import {
   HOST_NODE,
   HOST_VOLUME,
   requireHost,
-} from '../services/host-node.ts'
-import { drainAndRemoveHost } from '../services/remove-host.ts'
+} from '../hosts/host-node.ts'
+import { drainAndRemoveHost } from '../hosts/remove-host.ts'
+import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/base-image.ts'
+import { printable } from '../output/printable.ts'
+import { createProgress } from '../output/progress.ts'
 import { requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
 

@@ -1,8 +1,8 @@
-import type { SshHost } from '../../docker/endpoint/ssh.ts'
+import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
-import { printable } from '../printable.ts'
-import type { Progress } from '../progress.ts'
+import { printable } from '../output/printable.ts'
+import type { Progress } from '../output/progress.ts'
 
 /** Exit codes of the script, beyond those of apt. */
 const ENDS: Record<number, [what: string, hint: string]> = {

@@ -1,7 +1,7 @@
 import { type FileHandle, open, stat } from 'node:fs/promises'
-import { type JournalEntry, parseJournalEntry } from '../../events/journal.ts'
-import type { EventRecord } from '../../events/types.ts'
-import { pause } from '../../lib/wait.ts'
+import { type JournalEntry, parseJournalEntry } from '../../events/bus/journal.ts'
+import type { EventRecord } from '../../events/bus/types.ts'
+import { pause } from '../../lib/time.ts'
 
 const LOOK_MS = 200
 const CHUNK = 256 * 1024

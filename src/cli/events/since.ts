@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander'
-import { parseDurationOption } from '../duration.ts'
+import { parseDurationOption } from '../input/duration.ts'
 
 /** From where events are shown. */
 export type SinceFilter = { index: number } | { agoMs: number } | { timeMs: number }

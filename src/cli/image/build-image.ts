@@ -1,5 +1,5 @@
-import type { BuildProgress, Docker, ImageBuildOptions } from '../../docker/client.ts'
-import { isDockerError } from '../../docker/errors.ts'
+import type { BuildProgress, Docker, ImageBuildOptions } from '../../drivers/docker/client.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
 
 type Control = { onProgress: (line: BuildProgress) => void; signal: AbortSignal }
 

@@ -1,9 +1,9 @@
-import type { ContainerLogLine } from '../../docker/log-lines.ts'
-import { printable } from '../printable.ts'
-import type { Screen, Style } from '../screen.ts'
-import { truncateMiddle } from '../text-width.ts'
-import { renderAgentLine } from './log-line.ts'
-import { createProgramLineFormatter } from './program-text.ts'
+import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
+import { printable } from '../output/printable.ts'
+import type { Screen, Style } from '../output/screen.ts'
+import { truncateMiddle } from '../output/text-width.ts'
+import { renderAgentLine } from './agent-line.ts'
+import { createProgramLineFormatter } from './program-line.ts'
 import type { LogSource } from './sources.ts'
 
 /** A line of a log with where it is from. */

@@ -1,10 +1,10 @@
-import { LABEL } from '../../children/labels.ts'
-import type { Docker } from '../../docker/client.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { LABEL } from '../../runtime/labels.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
-import { findNodes, isOnEngine, resolveNode } from '../nodes.ts'
-import { connectOtherEngines } from '../services/engines.ts'
-import { findHost } from '../services/host-node.ts'
+import { findNodes, isOnEngine, resolveNode } from '../engine/nodes.ts'
+import { connectOtherEngines } from '../hosts/engines.ts'
+import { findHost } from '../hosts/host-node.ts'
 import {
   assertNotWaiting,
   currentProjectName,

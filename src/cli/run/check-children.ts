@@ -1,8 +1,8 @@
-import type { Docker } from '../../docker/client.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
-import type { Progress } from '../progress.ts'
-import { describeChildProblem, explainChildren } from './explain-start.ts'
+import type { Progress } from '../output/progress.ts'
+import { describeChildProblem, explainChildren } from './explain-failure.ts'
 import { hasGivenUp, QUICK_CHECK_MS, watchChildren } from './watch-children.ts'
 
 type Wish = {

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises'
-import { LABEL } from '../../children/labels.ts'
-import type { LoadedSettings } from '../../config/load-settings.ts'
-import type { Docker, ImageInspect } from '../../docker/client.ts'
+import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import type { LoadedSettings } from '../../spec/node-file/load-settings.ts'
 import { CliError } from '../cli-error.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
-import { loadImageSettings } from './image-project.ts'
+import { loadImageSettings } from './image-settings.ts'
 
 const readYaml = async (path: string | undefined) => {
   if (path === undefined) return undefined

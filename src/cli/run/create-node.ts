@@ -1,7 +1,7 @@
-import { parsePortConflict } from '../../docker/advice.ts'
-import type { Docker } from '../../docker/client.ts'
-import type { ContainerCreate, PortMap } from '../../docker/container-types.ts'
-import { isDockerError } from '../../docker/errors.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerCreate, PortMap } from '../../drivers/docker/container-types.ts'
+import { parsePortConflict } from '../../drivers/docker/diagnose.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CliError } from '../cli-error.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
 

@@ -1,4 +1,4 @@
-import type { FileToWrite } from '../../docker/archive.ts'
+import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { PortPublication } from './publish.ts'
 import { formatPublish } from './publish.ts'
 

@@ -1,6 +1,6 @@
-import type { Docker } from '../../docker/client.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import { listNodes } from '../nodes.ts'
+import { listNodes } from '../engine/nodes.ts'
 
 /** Serf's own port. */
 export const GOSSIP_PORT = 7946

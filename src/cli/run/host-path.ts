@@ -1,9 +1,9 @@
 import { realpath } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Docker } from '../../docker/client.ts'
-import type { MountPoint } from '../../docker/container-types.ts'
-import type { EngineAddress } from '../../docker/endpoint/address.ts'
-import { getSelfContainerId } from '../../docker/own-container.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import type { MountPoint } from '../../drivers/docker/container-types.ts'
+import type { EngineAddress } from '../../drivers/docker/endpoint/address.ts'
+import { getSelfContainerId } from '../../drivers/docker/self-container.ts'
 
 /** Where an engine has its socket. */
 export const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock'

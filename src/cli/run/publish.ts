@@ -1,4 +1,4 @@
-import type { PortBinding } from '../../docker/container-types.ts'
+import type { PortBinding } from '../../drivers/docker/container-types.ts'
 import { CliError } from '../cli-error.ts'
 
 /** A container port and where it is published: `80/tcp` at `{ HostPort: '8080' }`. */

@@ -1,16 +1,16 @@
-import type { Settings } from '../../config/types.ts'
-import type { Docker } from '../../docker/client.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import type { Settings } from '../../spec/types.ts'
 import { CliError } from '../cli-error.ts'
 import { createNode } from './create-node.ts'
-import type { NodeRunSpec } from './docker-run-line.ts'
-import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from './gossip-port.ts'
-import type { PortPublication } from './publish.ts'
 import {
   canPublish,
   gossipPublications,
   peerPublication,
   servicePublications,
-} from './wanted-node.ts'
+} from './desired-node.ts'
+import type { NodeRunSpec } from './docker-run-line.ts'
+import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from './gossip-port.ts'
+import type { PortPublication } from './publish.ts'
 
 /** Ports that are tried when others take them at the same moment, or when the host has them. */
 const MOST_TRIES = 20

@@ -1,8 +1,8 @@
-import type { Docker } from '../../docker/client.ts'
-import { pause } from '../../lib/wait.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { pause } from '../../lib/time.ts'
+import { readNodeFile } from '../engine/nodes.ts'
 import { parseStatus, type ReportedChild, type ReportedNodeStatus } from '../node-status.ts'
-import { readNodeFile } from '../nodes.ts'
-import type { Progress } from '../progress.ts'
+import type { Progress } from '../output/progress.ts'
 
 const LOOK_EVERY_MS = 200
 /** A program with a mistake in its settings has ended by then. */

@@ -1,8 +1,8 @@
-import type { ServiceView } from '../../placement/shown.ts'
+import type { ServiceView } from '../../scheduler/service-view.ts'
 import type { CommandContext } from '../command.ts'
-import { printable } from '../printable.ts'
-import type { Progress } from '../progress.ts'
-import type { ProjectProgress } from './call-host.ts'
+import type { ProjectProgress } from '../hosts/host-client.ts'
+import { printable } from '../output/printable.ts'
+import type { Progress } from '../output/progress.ts'
 
 /** What a service is doing, in a few words. */
 export const describeServiceState = ({

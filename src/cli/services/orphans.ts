@@ -1,6 +1,6 @@
-import type { ComposeProject } from '../../compose/project.ts'
+import type { ComposeProject } from '../../spec/compose/project.ts'
 import type { CommandContext } from '../command.ts'
-import { confirm } from '../confirm.ts'
+import { confirm } from '../input/confirm.ts'
 import { type ProjectOptions, requireProject } from './project-options.ts'
 
 type Options = ProjectOptions & {

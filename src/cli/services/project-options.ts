@@ -1,11 +1,11 @@
 import { homedir } from 'node:os'
-import { openProject } from '../../compose/open-project.ts'
-import type { ComposeProject } from '../../compose/project.ts'
-import { createDiagnostics } from '../../config/config-error.ts'
-import { readTextFile } from '../../config/text-file.ts'
+import { openProject } from '../../spec/compose/open-project.ts'
+import type { ComposeProject } from '../../spec/compose/project.ts'
+import { createDiagnostics } from '../../spec/yaml/config-error.ts'
+import { readTextFile } from '../../spec/yaml/read-file.ts'
 import { CliError } from '../cli-error.ts'
 import { type CommandContext, listOption, option } from '../command.ts'
-import { warn } from '../screen.ts'
+import { warn } from '../output/screen.ts'
 
 export type ProjectOptions = {
   file?: string[]

@@ -1,13 +1,13 @@
 // Which volumes `down --volumes` deletes. It follows Compose: the volumes that the file names and
 // does not mark as external, and the anonymous volumes of the file's services.
 
-import { findLeftoverVolumes } from '../../children/left-volumes.ts'
-import { removeVolumeIfFree } from '../../children/remove-volume.ts'
-import type { ComposeProject } from '../../compose/project.ts'
-import { asEntries, asString, getPath } from '../../compose/tree.ts'
-import type { Docker, DockerVolume } from '../../docker/client.ts'
+import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
+import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
+import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
+import { asEntries, asString, getPath } from '../../spec/compose/compose-value.ts'
+import type { ComposeProject } from '../../spec/compose/project.ts'
 import type { CommandContext } from '../command.ts'
-import { printable } from '../printable.ts'
+import { printable } from '../output/printable.ts'
 import { findProject, type ProjectOptions, requireProject } from './project-options.ts'
 
 export type VolumeScope = {

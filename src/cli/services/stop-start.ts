@@ -1,7 +1,7 @@
-import { DEFAULT_GRACE_S } from '../../children/clear.ts'
-import type { ReplicaView } from '../../placement/shown-hosts.ts'
+import { DEFAULT_GRACE_S } from '../../runtime/remove-container.ts'
+import type { ReplicaView } from '../../scheduler/placement-view.ts'
 import { CliError } from '../cli-error.ts'
-import type { HostClient } from './call-host.ts'
+import type { HostClient } from '../hosts/host-client.ts'
 import type { ReplicaContainer } from './replicas.ts'
 
 const READY_MS = 120_000

@@ -1,5 +1,5 @@
-import { FIELD_VALIDATORS } from '../../catalog/fields.ts'
-import type { KeyMember } from './ring.ts'
+import { FIELD_VALIDATORS } from '../catalog/fields.ts'
+import type { KeyMember } from './keyring.ts'
 
 /**
  * Whether this node has run longer than every other node that it reaches. Only nodes that answer on

@@ -1,8 +1,8 @@
+import type { SerfKeyReply } from '../../drivers/serf/client.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
-import type { SerfKeyReply } from '../../serf/client.ts'
-import { ClusterError } from '../cluster-error.ts'
-import { gossipKey } from '../secret.ts'
-import { nearbyKeyEpochs } from './ring.ts'
+import { ClusterError } from '../membership/cluster-error.ts'
+import { gossipKey } from '../secret/secret.ts'
+import { nearbyKeyEpochs } from './keyring.ts'
 
 /** What of Serf changes keys: each asks all members that it counts, and rejects unless all do it. */
 export type KeySerf = {

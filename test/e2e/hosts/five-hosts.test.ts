@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { untilReceivingEvents } from '../../support/event-readiness.ts'
 import { eventually } from '../../support/eventually.ts'
-import { untilReceivingEvents } from '../../support/hearing.ts'
 import { IMAGE } from '../../support/images.ts'
-import { noLab } from '../../support/lab/check.ts'
 import { startCluster, untilConnected, untilPartition } from '../../support/lab/cluster.ts'
+import { nodeFingerprints } from '../../support/lab/fingerprint.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
-import { nodeFingerprints } from '../../support/lab/lives.ts'
-import { untilNames, untilSameCatalogs } from '../../support/lab/names-on.ts'
+import { untilNames, untilSameCatalogs } from '../../support/lab/name-resolution.ts'
 import type { LabNode } from '../../support/lab/nodes.ts'
+import { noLab } from '../../support/lab/requirements.ts'
 
 /** Serf is sure only after 38 s that several of five are gone. */
 const SPLIT_MS = 180_000

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
-import { noLab } from '../../support/lab/check.ts'
 import { untilPartition } from '../../support/lab/cluster.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { type LabNode, labNode, startNode } from '../../support/lab/nodes.ts'
+import { noLab } from '../../support/lab/requirements.ts'
 import { snippet } from '../../support/readme.ts'
 
 const PORT = 80

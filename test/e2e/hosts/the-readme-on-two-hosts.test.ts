@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { exampleImages, MYSQL_NGINX } from '../../../scripts/setup/example.ts'
 import { IMAGE } from '../../support/images.ts'
-import { noLab } from '../../support/lab/check.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { noLab } from '../../support/lab/requirements.ts'
 import { ROOT } from '../../support/readme.ts'
 
 /** The sh blocks of the section, as they stand. */

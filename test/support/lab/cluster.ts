@@ -1,4 +1,4 @@
-import type { Partition } from '../../../src/cluster/split/partition.ts'
+import type { Partition } from '../../../src/cluster/partition/partition.ts'
 import { eventually, PATIENCE_MS } from '../eventually.ts'
 import type { Lab } from './lab.ts'
 import { type LabNode, publishedAt, startNode } from './nodes.ts'

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { IMAGE } from '../images.ts'
-import { checkMachine } from './check.ts'
 import { startEngine, stopEngine } from './engine.ts'
 import { LabError } from './errors.ts'
 import { createHost, type LabHost } from './host.ts'
+import { fillData, prepareStore } from './image-store.ts'
 import { createLinks, type Links } from './links.ts'
 import { saveLogs } from './logs.ts'
 import { hostNames, labNames, nextAddress } from './names.ts'
@@ -12,6 +12,7 @@ import { createSwitch, plugIn, setAddress, unplug } from './network.ts'
 import { powerOn } from './power.ts'
 import { identifyProcess, initPid, killInit } from './processes.ts'
 import { removeLab } from './remove.ts'
+import { checkMachine } from './requirements.ts'
 import {
   createHostFolder,
   createState,
@@ -21,7 +22,6 @@ import {
   readRecord,
   writeAddress,
 } from './state.ts'
-import { fillData, prepareStore } from './store.ts'
 import { sweepLabs } from './sweep.ts'
 
 export type LabOptions = {

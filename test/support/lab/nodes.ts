@@ -1,4 +1,4 @@
-import { connectDocker } from '../../../src/docker/client.ts'
+import { connectDocker } from '../../../src/drivers/docker/client.ts'
 import { eventually } from '../eventually.ts'
 import { IMAGE, SOCKET, TIME_TO_STOP } from '../images.ts'
 import { enterNodeCommand } from '../inside.ts'

@@ -1,0 +1,98 @@
+import { randomBytes } from 'node:crypto'
+import { configureListeners } from '../../api/server/listener/configure-listeners.ts'
+import type { ChannelView, LogLineView, NodeApi } from '../../api/server/node-api.ts'
+import { serveHttp } from '../../api/server/serve-http.ts'
+import type { Catalog } from '../../cluster/catalog/catalog.ts'
+import type { CatalogSource } from '../../cluster/outputs/output.ts'
+import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
+import type { CountedEvents } from '../../events/bus/event-counts.ts'
+import type { EventHistory } from '../../events/bus/types.ts'
+import type { HandlerReport } from '../../events/handlers/types.ts'
+import type { Logger } from '../../lib/log.ts'
+import type { ChildControl } from '../../runtime/children/child-control.ts'
+import type { Settings } from '../../spec/types.ts'
+import type { PeerChannel } from '../cluster/peer-channel.ts'
+import { CONTROL_SOCKET } from '../node/paths.ts'
+import type { StatusFile } from '../node/status.ts'
+
+export type NodeHttpOptions = {
+  settings: Settings
+  childControl: ChildControl
+  catalog: Catalog
+  events: CountedEvents & { history: EventHistory; body(digest: string): Buffer | undefined }
+  status: StatusFile
+  handlers(): readonly HandlerReport[]
+  names: CatalogSource
+  role: { lead: { take: NodeApi['lead'] }; drain: NodeApi['drain'] }
+  /** The other nodes: how they are asked, and which of them answer. */
+  channel: PeerChannel
+  channelTo(id: string): ChannelView['channel']
+  trust: NodeApi['trust']
+  projects: NodeApi['projects']
+  usage: NodeApi['usage']
+  records: Pick<NodeApi, 'kv' | 'table'>
+  /** Where the peer channel listens; port 0 when it does not. */
+  peerPlace: { host: string; port: number }
+  log: Logger
+  signal: AbortSignal
+}
+
+/** Serves the node's HTTP API at every place that the settings name, until the signal aborts. */
+export const serveNodeHttp = (options: NodeHttpOptions): Promise<void> => {
+  const { settings, channel, peerPlace, status, log, signal } = options
+  return serveHttp({
+    api: nodeApi(options),
+    listen: configureListeners({
+      api: settings.api,
+      controlSocket: CONTROL_SOCKET,
+      peerPlace,
+      secure: channel.secure,
+    }),
+    onProblem: (name, problem) => {
+      if (problem !== undefined) log.warn({}, problem)
+      status.setWarning(`api ${name}`, problem)
+    },
+    log,
+    signal,
+  })
+}
+
+const nodeApi = (options: NodeHttpOptions): NodeApi => {
+  const { childControl, catalog, events, status, handlers, channel, channelTo } = options
+  return {
+    life: randomBytes(4).toString('hex'),
+    catalog,
+    node: { status: status.current, changes: status.changes },
+    children: {
+      ...childControl,
+      logs: async (child, how) => shownLines(await childControl.logs(child, how)),
+    },
+    logs: async (how) => shownLines(await childControl.ownLogs(how)),
+    events,
+    handlers,
+    names: () =>
+      [...(options.names.snapshot().endpoints?.values() ?? [])].map(
+        ({ name, ip, isProxied, members }) => ({ name, ip, forwarded: isProxied, members }),
+      ),
+    lead: options.role.lead.take,
+    drain: options.role.drain,
+    trust: options.trust,
+    projects: options.projects,
+    usage: options.usage,
+    kv: options.records.kv,
+    table: options.records.table,
+    peers: {
+      get: channel.get,
+      channels: () => {
+        const { self, members } = catalog.snapshot()
+        const others = members.filter(({ id, status }) => id !== self && status !== 'left')
+        return others.map(({ id, name }) => ({ id, name, channel: channelTo(id) }))
+      },
+      refused: channel.refused,
+    },
+  }
+}
+
+async function* shownLines(lines: AsyncIterable<ContainerLogLine>): AsyncGenerator<LogLineView> {
+  for await (const { time, stream, text } of lines) yield { time, stream, line: text }
+}

@@ -1,0 +1,32 @@
+import { createChannel } from '../../cluster/rpc/channel.ts'
+import type { PeerTimeListener } from '../../cluster/rpc/probe.ts'
+import { formatIdentity } from '../../cluster/rpc/tls.ts'
+import { channelKey, clusterId } from '../../cluster/secret/secret.ts'
+import type { Logger } from '../../lib/log.ts'
+import type { BootRecord } from '../node/boot.ts'
+
+export type PeerChannelOptions = {
+  boot: Pick<BootRecord, 'id'>
+  /** A member was asked whether it answers. */
+  onTime?: PeerTimeListener
+  log: Logger
+  signal: AbortSignal
+}
+
+/** The peer channel of this node, which proves itself by the cluster's secret. */
+export const createPeerChannel = ({ boot, onTime, log, signal }: PeerChannelOptions) => {
+  const { use, ...channel } = createChannel({ onTime, log, signal })
+  return {
+    ...channel,
+    /** The cluster's secret; undefined where gossip is in the clear. Only the first call counts. */
+    useSecret: (secret: Buffer | undefined): void =>
+      use(
+        secret && {
+          key: channelKey(secret),
+          identity: formatIdentity(clusterId(secret), boot.id),
+        },
+      ),
+  }
+}
+
+export type PeerChannel = ReturnType<typeof createPeerChannel>

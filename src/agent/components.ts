@@ -1,0 +1,221 @@
+import type { Catalog } from '../cluster/catalog/catalog.ts'
+import { watchDuplicateNames } from '../cluster/diagnostics/duplicate-names.ts'
+import { wildcardAddress } from '../cluster/membership/serf-config.ts'
+import { waitForCatalog } from '../cluster/outputs/wait-for-catalog.ts'
+import { servePipe } from '../events/bus/pipe.ts'
+import { filesOutput } from '../events/files/files-output.ts'
+import type { Logger } from '../lib/log.ts'
+import { untilAborted } from '../lib/time.ts'
+import { dnsOutput } from '../network/dns/dns-output.ts'
+import { hostsOutput } from '../network/hosts-file/hosts-output.ts'
+import type { ChildControl } from '../runtime/children/child-control.ts'
+import { extraHosts } from '../runtime/children/extra-hosts.ts'
+import { removeOrphanedHelpers } from '../runtime/children/orphaned-helpers.ts'
+import { cleanUpAfterSwarmTask } from '../runtime/children/swarm-cleanup.ts'
+import type { Settings } from '../spec/types.ts'
+import { serveNodeHttp } from './api/http-api.ts'
+import type { NodeClock } from './cluster/clock.ts'
+import { watchNodeDeaths } from './cluster/engine-deaths.ts'
+import type { NodeKeys } from './cluster/keys.ts'
+import type { Membership } from './cluster/membership.ts'
+import type { NodePartition } from './cluster/partition.ts'
+import type { PeerChannel } from './cluster/peer-channel.ts'
+import type { AgentEvents } from './events/events.ts'
+import type { NodeHandlers } from './events/handlers.ts'
+import type { NodeTemplates } from './events/templates.ts'
+import type { SharedTables } from './host/shared-tables.ts'
+import { createUsageSampler } from './host/usage-sampler.ts'
+import type { NodeDns } from './network/dns.ts'
+import type { NodeProxy } from './network/proxy.ts'
+import type { NodeReachability } from './network/reachability.ts'
+import type { BootRecord } from './node/boot.ts'
+import { writeAgentUp, writeMe } from './node/legacy-files.ts'
+import type { LocalEngine } from './node/local-node.ts'
+import { describeLocalNode } from './node/local-node.ts'
+import { DNS_DIR, HOSTS_FILE, SHARED_DIR } from './node/paths.ts'
+import type { StatusFile } from './node/status.ts'
+import type { NodeRole } from './role/role.ts'
+import { followHost } from './runtime/follow-host.ts'
+import type { NodeServices } from './runtime/node-services.ts'
+
+export type ComponentsOptions = {
+  settings: Settings
+  boot: BootRecord
+  isAgentRestart: boolean
+  engine: LocalEngine | undefined
+  childControl: ChildControl
+  catalog: Catalog
+  membership: Membership
+  reach: NodeReachability
+  split: NodePartition
+  channel: PeerChannel
+  clock: NodeClock
+  keys: NodeKeys
+  events: AgentEvents
+  handlers: NodeHandlers
+  dns: NodeDns
+  forward: NodeProxy
+  role: NodeRole
+  templates: NodeTemplates
+  services: NodeServices
+  records: SharedTables
+  status: StatusFile
+  /** Serf answers for the first time. */
+  up: Promise<void>
+  log: Logger
+  signal: AbortSignal
+}
+
+/** What a node does all the time, by name; each returns on abort and may be run again. */
+export const createComponents = (
+  options: ComponentsOptions,
+): Record<string, () => Promise<void>> => {
+  const {
+    settings,
+    boot,
+    engine,
+    catalog,
+    membership,
+    split,
+    events,
+    status,
+    log,
+    signal,
+    forward,
+  } = options
+  const self = describeLocalNode(settings, boot, engine)
+  const own = {
+    aliases: settings.children.flatMap(({ links }) => links.map(({ alias }) => alias)),
+    extra: extraHosts(settings.children, engine?.inspect),
+    own: { name: boot.name, ip: self.address },
+    onFirst: options.role.onNamed,
+  }
+  const sight = waitForCatalog({ catalog, isAgentRestart: options.isAgentRestart, signal })
+  const usage = createUsageSampler({ engine, isHost: settings.host, log, signal })
+  return {
+    serf: membership.parts.serf,
+    join: membership.parts.join,
+    ...split.parts,
+    keys: options.keys.run,
+    lead: options.role.lead.run,
+    founding: options.role.founding.run,
+    clock: options.clock.run,
+    ...options.reach.parts,
+    ...(engine && {
+      'left helpers': async () => {
+        await removeOrphanedHelpers(engine.docker, { cluster: boot.cluster }, log)
+        await untilAborted(signal)
+      },
+      deaths: () =>
+        watchNodeDeaths({
+          docker: engine.docker,
+          // One that was given may be shared with other hosts.
+          hostAddress:
+            boot.ports_at === 'host' && settings.serf_ip === undefined ? boot.serf_ip : undefined,
+          onDeath: (places, until) => {
+            split.died(places, until)
+            catalog.markDead(places, until)
+          },
+          onTaskEnd: (task) =>
+            void cleanUpAfterSwarmTask(engine.docker, { task, cluster: boot.cluster }, log),
+          log,
+          signal,
+        }),
+    }),
+    ports: membership.parts.ports,
+    announcement: async () => {
+      await writeMe(boot)
+      await options.up
+      await writeAgentUp()
+      await untilAborted(signal)
+    },
+    pipe: () =>
+      servePipe({
+        path: `${SHARED_DIR}/parent`,
+        raise: (name, payload) => events.raise(name, Buffer.from(payload), { origin: 'pipe' }),
+        log,
+        signal,
+      }),
+    handlers: options.handlers.run,
+    'member events': events.parts.members,
+    'supervisor events': events.parts.supervisor,
+    hosts: async () => {
+      await Promise.all([sight.names, forward.ready])
+      await hostsOutput.run({ catalog: forward.names, signal, log, path: HOSTS_FILE, ...own })
+    },
+    forwarder: async () => {
+      await sight.names
+      await forward.run()
+    },
+    ...(options.dns.isWanted && {
+      'dns names': async () => {
+        await Promise.all([sight.names, forward.ready, options.dns.opened])
+        await dnsOutput.run({ catalog: forward.names, signal, log, folder: DNS_DIR, own: self })
+      },
+      'dns watch': options.dns.parts.watch,
+      'dns upstream': options.dns.parts.upstream,
+      'dns zone': options.dns.parts.zone,
+    }),
+    api: () =>
+      serveNodeHttp({
+        settings,
+        childControl: options.childControl,
+        catalog,
+        events,
+        status,
+        handlers: options.handlers.report,
+        names: forward.names,
+        role: options.role,
+        channel: options.channel,
+        trust: options.keys,
+        projects: options.services.api,
+        records: options.records,
+        usage: usage.show,
+        channelTo: (id) => split.probes.of(id).channel,
+        peerPlace: { host: wildcardAddress(boot.serf_ip), port: boot.peer_bind },
+        log,
+        signal,
+      }),
+    usage: usage.run,
+    records: options.records.run,
+    services: options.services.run,
+    ...(engine &&
+      options.dns.isWanted &&
+      !settings.host && {
+        'services of the host': async () => {
+          await options.dns.opened
+          await followHost({ engine, boot, log, signal })
+        },
+      }),
+    log: () => logMemberChanges(catalog, { log, signal }),
+    names: () =>
+      watchDuplicateNames({
+        self: boot.id,
+        catalog,
+        onProblem: (problem) => status.setWarning('name', problem),
+        log,
+        signal,
+      }),
+    beat: () => status.beat(signal),
+    templates: async () => {
+      await Promise.all([sight.names, forward.ready])
+      await options.templates.run()
+    },
+    files: async () => {
+      await sight.ports
+      await filesOutput.run({ catalog, signal, log })
+    },
+  }
+}
+
+/** Logs what happens in the cluster. */
+export const logMemberChanges = async (
+  catalog: Catalog,
+  { log, signal }: { log: Logger; signal: AbortSignal },
+): Promise<void> => {
+  for await (const change of catalog.changes(signal)) {
+    if (change.type === 'snapshot' || change.type === 'member-update') continue
+    const { id, role, addr, status, refused } = change.member
+    log.info({ id, role, addr, status, ...(refused ? { refused } : {}) }, change.type)
+  }
+}

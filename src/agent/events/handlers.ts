@@ -1,0 +1,84 @@
+import type { LocalNodeState } from '../../cluster/catalog/local-node-state.ts'
+import { encodeTags } from '../../cluster/catalog/tags.ts'
+import { maxAnswerBytes } from '../../events/bus/limits.ts'
+import type { EventHandlers, HandlerResult } from '../../events/bus/types.ts'
+import { allocateSandboxes } from '../../events/handlers/allocate-sandboxes.ts'
+import {
+  createHandlerDispatcher,
+  type HandlerReport,
+  type ModuleClient,
+} from '../../events/handlers/dispatcher.ts'
+import { type DeclaredHandler, findHandlers } from '../../events/handlers/find-handlers.ts'
+import { writeReports } from '../../events/handlers/write-reports.ts'
+import type { Logger } from '../../lib/log.ts'
+import type { HandlerSettings, Settings } from '../../spec/types.ts'
+import type { BootRecord } from '../node/boot.ts'
+import { HANDLER_DIRS, HANDLERS_DIR, HANDLERS_FILE, MODULE_HOST } from '../node/paths.ts'
+import type { StatusFile } from '../node/status.ts'
+
+export type NodeHandlersOptions = {
+  settings: Settings
+  boot: BootRecord
+  own: LocalNodeState
+  /** The engine's socket, for handlers that want it. */
+  socketPath: string | undefined
+  /** What handler modules can call; not used before the first event. */
+  client: ModuleClient
+  /** Shows what cannot be run. */
+  status: StatusFile
+  onHandled(eventId: string, handled: HandlerResult): void
+  log: Logger
+  signal: AbortSignal
+}
+
+export type NodeHandlers = EventHandlers & {
+  report(): HandlerReport[]
+  settle(ms: number): Promise<void>
+  /** Runs until the signal aborts, and resolves when all processes of handlers have ended. */
+  run(): Promise<void>
+}
+
+/** The node's handlers: those of /handlers and of serfnode.yml, each in a cell of its own. */
+export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<NodeHandlers> => {
+  const { settings, boot, own, socketPath, client, status, onHandled, log, signal } = options
+  const { specs, warnings } = await findHandlers(HANDLERS_DIR, settings.handlers.map(written))
+  if (socketPath === undefined && specs.some(({ dockerSocket }) => dockerSocket)) {
+    warnings.push('some handlers need the Docker socket, but this node has none')
+  }
+  for (const warning of warnings) {
+    log.warn({}, warning)
+    status.setWarning(warning, warning)
+  }
+  const handlers = createHandlerDispatcher({
+    specs,
+    self: () => ({
+      id: boot.id,
+      name: boot.name,
+      role: boot.role,
+      tags: encodeTags(own.facts()).tags,
+    }),
+    client,
+    sandboxes: await allocateSandboxes({ specs, dir: HANDLER_DIRS, socketPath }),
+    host: MODULE_HOST,
+    maxAnswerBytes: maxAnswerBytes(boot.id),
+    onHandled,
+    log,
+    signal,
+  })
+  return {
+    ...handlers,
+    run: async () => {
+      const { report } = handlers
+      await Promise.all([handlers.run(), writeReports(HANDLERS_FILE, { report, log, signal })])
+    },
+  }
+}
+
+const written = (one: HandlerSettings): DeclaredHandler => ({
+  name: one.name,
+  file: one.file,
+  events: one.events,
+  ...(one.timeout !== undefined && { timeoutMs: one.timeout }),
+  ...(one.concurrency !== undefined && { concurrency: one.concurrency }),
+  ...(one.docker_socket !== undefined && { dockerSocket: one.docker_socket }),
+})

@@ -1,0 +1,75 @@
+import { CliError } from '../../cli-error.ts'
+import { defineCommand, option } from '../../command.ts'
+import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
+import { createHostClient } from '../../hosts/host-client.ts'
+import { findHostNode, STARTED_BY_UP_LABEL } from '../../hosts/host-node.ts'
+import { isHostIdle, removeHost, removeReplicas } from '../../hosts/remove-host.ts'
+import { printable } from '../../output/printable.ts'
+import { createProgress } from '../../output/progress.ts'
+import { followProject } from '../../services/follow-project.ts'
+import {
+  type ProjectOptions,
+  projectOptions,
+  requireProject,
+} from '../../services/project-options.ts'
+import { readVolumeScope, removeProjectVolumes } from '../../services/project-volumes.ts'
+
+type Options = ProjectOptions & { volumes?: boolean }
+
+export const down = defineCommand<Options>({
+  summary: 'stop and remove the services of a Compose file',
+  description:
+    'Removes the containers of the project in this folder from all hosts, dependents before their dependencies. Its volumes stay, unless --volumes is given. When no project and no other host is left, the node that managed the services is removed too.',
+  arguments: [],
+  options: [
+    ...projectOptions(),
+    option(
+      '-v, --volumes',
+      'also delete the volumes that the file names, except external ones, and anonymous volumes',
+    ),
+  ],
+  examples: [
+    ['serfnode down', 'the data stays for the next serfnode up'],
+    ['serfnode down -v', 'delete the data too'],
+    ['serfnode down -p shop', 'the project shop, from any folder'],
+  ],
+  place: 'anywhere',
+  run: async ({ volumes, ...options }, context) => {
+    const { err, signal } = context
+    // Its file may be gone.
+    const name = options.projectName ?? (await requireProject(options, context, 'down')).name
+    const scope = volumes ? await readVolumeScope(name, options, context) : undefined
+    const docker = await context.docker()
+    const node = await findHostNode(docker)
+    // It would bring the services back at its next start.
+    if (node && !node.State.Running) await docker.startContainer(node.Id)
+    const host = node && createHostClient(docker, node.Id, signal)
+    if (host) {
+      const [left] = await followProject(
+        host.follow(`/v1/projects/${encodeURIComponent(name)}/down`),
+        createProgress(err),
+        context,
+      )
+      if (left)
+        throw new CliError(
+          'failed',
+          `${left.name} has not stopped: ${left.trouble?.reason ?? 'it was started again'}`,
+        )
+      for (const away of (await host.hosts()).hosts.filter((one) => !isHostReachable(one))) {
+        const data = volumes ? '; to remove its volumes, run this again then' : ''
+        err.line(
+          printable(`${away.name} is not up, and removes its containers when it is back${data}`),
+        )
+      }
+    }
+    // Those that no node knows any more.
+    await removeReplicas(docker, name)
+    if (scope) {
+      for (const engine of [docker, ...(await connectOtherEngines(host))])
+        await removeProjectVolumes(engine, scope, context)
+    }
+    if (host && node.Config.Labels[STARTED_BY_UP_LABEL] && (await isHostIdle(host)))
+      await removeHost(docker, node, context)
+    return 0
+  },
+})

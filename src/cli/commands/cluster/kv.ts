@@ -1,0 +1,102 @@
+import { isUtf8 } from 'node:buffer'
+import type { KvItem } from '../../../cluster/store/kv.ts'
+import { CliError } from '../../cli-error.ts'
+import {
+  argument,
+  type CommandContext,
+  defineCommand,
+  jsonOption,
+  nodeOption,
+} from '../../command.ts'
+import { readStdin } from '../../input/stdin.ts'
+import { callAgent } from '../../local/agent-api.ts'
+import { printable } from '../../output/printable.ts'
+
+type Options = {
+  action: 'get' | 'put' | 'rm' | 'ls' | 'watch'
+  key?: string
+  value?: string
+  json?: boolean
+}
+
+const read = async (
+  query: Record<string, string>,
+  context: CommandContext,
+): Promise<{ index: string; items: KvItem[] }> =>
+  JSON.parse(
+    await callAgent('read the store', `/v1/kv?${new URLSearchParams(query)}`, undefined, context),
+  )
+
+const lineOf = ({ key, value }: { key: string; value: string | null }): string =>
+  printable(value === null ? `${key} was removed` : `${key}=${value}`)
+
+const watch = async (prefix: string, json: boolean, context: CommandContext): Promise<never> => {
+  let known = new Map<string, number>()
+  for (let index = 'first'; ; ) {
+    const found = await read({ prefix, watch: index }, context)
+    const now = new Map(found.items.map(({ key, epoch }) => [key, epoch]))
+    const removed = [...known.keys()]
+      .filter((key) => !now.has(key))
+      .map((key) => ({ key, value: null }))
+    for (const one of [
+      ...found.items.filter(({ key, epoch }) => known.get(key) !== epoch),
+      ...removed,
+    ]) {
+      context.out.line(json ? JSON.stringify(one) : lineOf(one))
+    }
+    known = now
+    index = found.index
+  }
+}
+
+const textToPut = async (value: string | undefined, { stdin }: CommandContext): Promise<string> => {
+  if (value === undefined)
+    throw new CliError('usage', 'kv put needs a value, or - for standard input')
+  if (value !== '-') return value
+  const bytes = await readStdin(stdin)
+  if (isUtf8(bytes)) return bytes.toString()
+  throw new CliError('usage', 'a value is text in UTF-8', { hint: 'encode other data with base64' })
+}
+
+export const kv = defineCommand<Options>({
+  summary: 'read and write small values that all nodes share',
+  description:
+    'Every node has all values and answers from its own copy, even during a network split. The last writer wins. See docs/nodes/kv.md.',
+  arguments: [
+    argument('<action>', 'what to do').choices(['get', 'put', 'rm', 'ls', 'watch']),
+    argument('[key]', 'the key; for ls and watch, what the keys begin with'),
+    argument('[value]', 'for put: a text of up to 64 KB, or - for standard input'),
+  ],
+  options: [nodeOption(), jsonOption()],
+  examples: [
+    ['serfnode kv put shop/banner Sale', 'set a value'],
+    ['serfnode kv get shop/banner', 'print it, on any host'],
+    ['serfnode kv watch shop/', 'a line for each key, and for each change'],
+  ],
+  place: 'node',
+  readsStdin: ({ value }) => value === '-',
+  run: async ({ action, key, value, json = false }, context) => {
+    const { out } = context
+    if (action === 'watch') return watch(key ?? '', json, context)
+    if (action === 'ls') {
+      const { items } = await read({ prefix: key ?? '' }, context)
+      for (const line of json ? [JSON.stringify(items, null, 2)] : items.map(lineOf)) out.line(line)
+      return 0
+    }
+    if (key === undefined) throw new CliError('usage', `kv ${action} needs a key`)
+    if (action !== 'get') {
+      const body = { key, value: action === 'rm' ? null : await textToPut(value, context) }
+      await callAgent(`write ${key}`, '/v1/kv', body, context)
+      return 0
+    }
+    const [item] = (await read({ key }, context)).items
+    if (!item)
+      throw new CliError('not-found', `there is no key ${key}`, {
+        hint: 'to list them: serfnode kv ls',
+      })
+    if (json) out.line(JSON.stringify(item, null, 2))
+    else if (out.columns === undefined) out.line(item.value.replace(/\n$/, ''))
+    else for (const line of item.value.replace(/\n$/, '').split('\n')) out.line(printable(line))
+    return 0
+  },
+})

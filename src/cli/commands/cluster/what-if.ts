@@ -1,0 +1,30 @@
+import { defineCommand, jsonOption, listOption } from '../../command.ts'
+import { findMoves, printMoves } from '../../hosts/follow-moves.ts'
+import { requireHost } from '../../hosts/host-node.ts'
+import { replicaHostName, replicaName } from '../../output/replica-table.ts'
+
+type Options = { kill: string[]; json?: boolean }
+
+export const whatIf = defineCommand<Options>({
+  summary: 'show which hosts would take over if a host died',
+  description: 'It changes nothing.',
+  arguments: [],
+  options: [
+    listOption('--kill <host>', 'the host that dies (may be repeated)').makeOptionMandatory(),
+    jsonOption(),
+  ],
+  examples: [['serfnode what-if --kill h2', 'what would move, and what would wait for h2']],
+  place: 'anywhere',
+  run: async ({ kill, json }, context) => {
+    const host = await requireHost(context)
+    const [before, after] = await Promise.all([host.hosts(), host.hosts({ without: kill.join() })])
+    const moves = findMoves(before, after).map(({ replica, from }) => ({
+      replica: replicaName(replica),
+      from,
+      ...(replica.stuck ? { stuck: replica.stuck } : { to: replicaHostName(after, replica) }),
+    }))
+    if (json) context.out.line(JSON.stringify(moves, null, 2))
+    else printMoves(before, after, context)
+    return 0
+  },
+})

@@ -1,0 +1,57 @@
+import {
+  checkEvent,
+  MAX_LARGE_PAYLOAD_BYTES,
+  MAX_USER_EVENT_BYTES,
+  maxPayloadBytes,
+} from '../../../events/bus/limits.ts'
+import { EVENT_BURST, EVENTS_PER_SECOND } from '../../../events/bus/rate-limiter.ts'
+import { CliError } from '../../cli-error.ts'
+import { argument, defineCommand, nodeOption } from '../../command.ts'
+import { readStdin } from '../../input/stdin.ts'
+import { emitViaAgent, isAgentDown } from '../../local/agent-api.ts'
+import { openSerf } from '../../local/open-serf.ts'
+
+type Options = { name: string; payload?: string }
+
+export const event = defineCommand<Options>({
+  summary: 'send a user event to all members',
+  description: `Gossip carries ${MAX_USER_EVENT_BYTES} bytes for name and payload, ${maxPayloadBytes('8 long..')} of them for the payload if the name has 8 characters. Nodes fetch larger payloads, up to ${MAX_LARGE_PAYLOAD_BYTES} bytes, over the peer channel. A node can send ${EVENTS_PER_SECOND} events a second, and ${EVENT_BURST} at once; it refuses more. Events may arrive in another order.`,
+  arguments: [
+    argument('<name>', '1 to 64 printable characters without spaces'),
+    argument('[payload]', 'the payload; - reads it from stdin'),
+  ],
+  options: [nodeOption()],
+  examples: [
+    ['serfnode event deploy v42', 'send the event deploy to all members'],
+    [
+      'echo \'{"tag": "v42"}\' | serfnode event deploy -',
+      'with a payload that does not appear on the command line',
+    ],
+  ],
+  place: 'node',
+  readsStdin: ({ payload }) => payload === '-',
+  run: async ({ name, payload }, context) => {
+    const bytes = payload === '-' ? await readStdin(context.stdin) : Buffer.from(payload ?? '')
+    const isLarge = bytes.length > maxPayloadBytes(name) && bytes.length <= MAX_LARGE_PAYLOAD_BYTES
+    try {
+      checkEvent(name, isLarge ? Buffer.alloc(0) : bytes)
+    } catch (cause) {
+      throw new CliError('usage', 'send the event', { cause })
+    }
+    try {
+      // The agent counts all events that the node sends, for the limit.
+      await emitViaAgent(name, bytes, context)
+      return 0
+    } catch (error) {
+      if (!isAgentDown(error)) throw error
+    }
+    if (isLarge) {
+      const most = `only ${maxPayloadBytes(name)} are possible with this name while the agent of this node does not answer`
+      const what = `event ${name}: the payload has ${bytes.length} bytes, ${most}`
+      throw new CliError('usage', `send the event: ${what}`)
+    }
+    using serf = await openSerf(context)
+    await serf.event(name, bytes, { coalesce: false })
+    return 0
+  },
+})

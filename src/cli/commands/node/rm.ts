@@ -1,0 +1,77 @@
+import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
+import { getSelfContainerId } from '../../../drivers/docker/self-container.ts'
+import { removeNode } from '../../../runtime/children/remove-node.ts'
+import { CliError } from '../../cli-error.ts'
+import { argument, defineCommand, option } from '../../command.ts'
+import { type EngineNode, findNodes, resolveNode } from '../../engine/nodes.ts'
+import { HOST_NODE, runsServices } from '../../hosts/host-node.ts'
+import { createProgress } from '../../output/progress.ts'
+import { nodeStopTimeoutS } from '../app/stop.ts'
+
+type Options = { nodes: string[]; volumes?: boolean; force?: boolean }
+
+const REMEMBERED = `the services of this host keep running; to remove those of a project: serfnode down
+the volume ${HOST_NODE} remembers them and the other hosts for the next serfnode up; to forget them: docker volume rm ${HOST_NODE}`
+
+/** It would end with the node, before anything is removed. */
+const inItself = ({ container }: EngineNode): CliError =>
+  new CliError('usage', `remove ${container}: a node cannot remove itself`, {
+    hint: `on its host: serfnode rm ${container}`,
+  })
+
+export const rm = defineCommand<Options>({
+  summary: 'remove nodes with their children',
+  description:
+    'A running node first stops its children and leaves the cluster. Volumes stay, and the next node of the same name gets them. Named volumes are kept even with --volumes.',
+  arguments: [argument('<nodes...>', 'container name, id or node name')],
+  options: [
+    option('-v, --volumes', 'also remove the anonymous volumes of the node and its children'),
+    option(
+      '-f, --force',
+      'kill the node instead of stopping it; no error if there is no such node',
+    ),
+  ],
+  examples: [
+    ['serfnode rm web', 'stop and remove a node and its children'],
+    ['serfnode rm -v web1 web2', 'also remove the data in their anonymous volumes'],
+  ],
+  place: 'anywhere',
+  run: async ({ nodes: wanted, volumes = false, force = false }, context) => {
+    const docker = await context.docker()
+    const nodes = await findNodes(docker, wanted)
+    const chosen = new Set<EngineNode>()
+    for (const name of wanted) {
+      try {
+        chosen.add(resolveNode(nodes, name))
+      } catch (error) {
+        const isMissing = error instanceof CliError && error.code === 'no-node'
+        if (!force || !isMissing) throw error
+        context.err.line(`no node ${name} on this engine`)
+      }
+    }
+    const own = context.inNode ? await getSelfContainerId(docker) : undefined
+    for (const node of chosen) if (node.containerId === own) throw inItself(node)
+    const containers = await Promise.all(
+      [...chosen].map(({ containerId }) => inspectIfExists(docker, containerId)),
+    )
+    const hasMemory = containers.some(
+      (one) => one && runsServices(one) && one.Mounts.some(({ Name }) => Name === HOST_NODE),
+    )
+    const progress = createProgress(context.err)
+    // One after the other, since nodes may share volumes.
+    for (const node of chosen) {
+      progress.update(`removing ${node.container}`)
+      await removeNode(docker, node.containerId, {
+        volumes,
+        timeoutS: force ? 0 : await nodeStopTimeoutS(docker, node),
+        onRemoved: (container) => {
+          progress.done()
+          context.out.line(container)
+        },
+      })
+    }
+    progress.done()
+    if (hasMemory) context.err.line(REMEMBERED)
+    return 0
+  },
+})

@@ -1,0 +1,172 @@
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { resolveEngine } from '../../../drivers/docker/endpoint/resolve.ts'
+import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
+import { CliError } from '../../cli-error.ts'
+import { argument, defineCommand, jsonOption, listOption, option } from '../../command.ts'
+import { recoverBackup } from '../../deploy/backup-node.ts'
+import { replaceNode } from '../../deploy/replace-node.ts'
+import { createUndoLog } from '../../deploy/undo-log.ts'
+import { defaultSocketPath } from '../../engine/choice.ts'
+import { listNodes, primaryContainerName } from '../../engine/nodes.ts'
+import { ensureSerfnodeImage, isSerfnodeImage } from '../../image/base-image.ts'
+import { parseDurationOption } from '../../input/duration.ts'
+import { printable } from '../../output/printable.ts'
+import { createProgress, type Progress } from '../../output/progress.ts'
+import { warn } from '../../output/screen.ts'
+import { checkChildren } from '../../run/check-children.ts'
+import { assertNodeImage, checkNode } from '../../run/check-node.ts'
+import { desiredNode, type NodeRunOptions } from '../../run/desired-node.ts'
+import { formatDockerRun } from '../../run/docker-run-line.ts'
+import { explainStartFailure, nextStepHint } from '../../run/explain-failure.ts'
+import { DEFAULT_DOCKER_SOCKET, findHostSocketPath } from '../../run/host-path.ts'
+import { withoutLocalPaths } from '../../run/local-paths.ts'
+import { startNode } from '../../run/start-node.ts'
+import { waitUntilUp } from '../../run/wait-until-up.ts'
+
+type Options = NodeRunOptions & {
+  timeout: number
+  replace?: boolean
+  wait?: boolean
+  json?: boolean
+}
+
+const requireImage = async (
+  docker: Docker,
+  image: string,
+  progress: Progress,
+  signal: AbortSignal,
+) => {
+  if ((await docker.inspectImage(image)) === undefined) {
+    progress.update(`pulling ${image}`)
+    const onProgress = ({ id, status }: { id?: string; status?: string }): void => {
+      if (id === undefined || progress.rewrites) {
+        progress.update([id, status].filter(Boolean).join(': '))
+      }
+    }
+    await docker.pullImage(image, { onProgress, signal }).catch((cause: unknown) => {
+      throw new CliError('failed', `start a node from ${image}`, {
+        cause,
+        // Else the registry has it, and wants a login.
+        ...(!isDockerError(cause, 'denied') && {
+          hint: 'check the name with: docker images; or build the image with: serfnode build',
+        }),
+      })
+    })
+    progress.done()
+  }
+  const found = await docker.inspectImage(image)
+  if (!found)
+    throw new CliError('failed', `start a node from ${image}: the image was removed meanwhile`)
+  assertNodeImage(image, found)
+  return found
+}
+
+export const run = defineCommand<Options>({
+  summary: 'start a node and print its address',
+  description:
+    "Checks the settings, then starts the node with the Docker socket mounted. Publishes the ports for gossip (7946, or the next free one), for the channel between nodes (7947) and for names (7840), and the ports in the image's serfnode.yml. Prints the equivalent docker run line on stderr, and a warning if a child exits at once. For the variables of a node, see: serfnode --help",
+  arguments: [
+    argument('<image>', 'an image built on serfnode'),
+    argument('[yaml]', "a serfnode.yml to use in place of the image's"),
+  ],
+  options: [
+    option('--name <name>', "the container's name"),
+    option('--role <role>', 'the name by which other nodes find this one'),
+    listOption(
+      '--peer <peer>',
+      'where to find the cluster: an address, a name or a token (may be repeated)',
+    ),
+    option('--cluster <name>', 'the name of the cluster'),
+    listOption('-p, --publish <port>', 'publish a port, as in docker run (may be repeated)'),
+    listOption('-e, --env <variable>', 'set a variable, NAME=VALUE or NAME (may be repeated)'),
+    listOption('-v, --volume <volume>', 'mount a volume, as in docker run (may be repeated)'),
+    listOption('-l, --label <label>', 'a label of the container (may be repeated)'),
+    option('--network <network>', 'the network of the node'),
+    option('--restart <policy>', "Docker's restart policy for the node").default('unless-stopped'),
+    option('--privileged', 'give the node itself all rights of root on the host'),
+    option('--timeout <time>', 'how long to wait until it is up')
+      .argParser(parseDurationOption)
+      .default(60_000, '60s'),
+    option('--wait', 'wait until all children are up too, and fail if they are not in time'),
+    option(
+      '--replace',
+      'replace the node with the same --name; give its other options again. If the new node does not come up in time, the old one is started again. If all children of the old node were up, those of the new one must come up too',
+    ),
+    jsonOption(),
+  ],
+  examples: [
+    ['serfnode run my_db --name db --role mysql', 'the first node of a cluster'],
+    ['serfnode run my_web --role web --peer db -p 8080:80', 'a second node, which joins the first'],
+    ['serfnode run my_web --name web --replace', 'update a node to the new image of that name'],
+    ['serfnode run serfnode ./serfnode.yml', 'without building an image: the YAML is mounted'],
+  ],
+  place: 'anywhere',
+  run: async (options, context) => {
+    const { out, err, signal, env, cwd } = context
+    const docker = await context.docker()
+    const { address } = await resolveEngine(context.engine, env, () => defaultSocketPath(env))
+    const given = desiredNode(options, { cwd, env })
+    const progress = createProgress(err)
+    if (isSerfnodeImage(given.image)) await ensureSerfnodeImage(docker, context)
+    const image = await requireImage(docker, given.image, progress, signal)
+    const { settings, warnings } = await checkNode(docker, given, image.Config.Env)
+    for (const warning of warnings) {
+      warn(err, printable(warning))
+    }
+    const wanted = await withoutLocalPaths(given, options.volume ?? [], address)
+    const mounts = [
+      `${await findHostSocketPath(docker, address)}:${DEFAULT_DOCKER_SOCKET}`,
+      ...wanted.volumes,
+    ]
+    const whole = { ...wanted, volumes: mounts }
+    const tell = (up: { id: string; container: string; address: string }): void =>
+      out.line(options.json ? JSON.stringify(up) : up.address)
+    const { name: own } = whole
+    const takesPlace = options.replace && own !== undefined
+    // What an interrupted run has set aside.
+    if (takesPlace) await recoverBackup(docker, own, await inspectIfExists(docker, own))
+    const before =
+      takesPlace && (await listNodes(docker)).find((one) => primaryContainerName(one) === own)
+    if (before) {
+      const { timeout: timeoutMs, wait } = options
+      const place = { settings, timeoutMs, wait, before: before.Id }
+      const node = { ...whole, name: own }
+      const undo = createUndoLog(context)
+      try {
+        const up = await replaceNode(docker, { ...place, node }, { undo, progress }, context)
+        tell({ id: up.id, container: node.name, address: up.address })
+        return 0
+      } catch (error) {
+        progress.done()
+        await undo.run('this engine')
+        const old = await inspectIfExists(docker, before.Id)
+        if (old?.State.Running) err.line(`the old node runs again: ${old.Name.slice(1)}`)
+        throw error
+      }
+    }
+    const { id, node } = await startNode(docker, whole, settings)
+    const name = (await docker.inspectContainer(id)).Name.slice(1)
+    err.line(formatDockerRun({ ...node, name }))
+    for (const file of node.files ?? []) err.line(`with ${options.yaml} copied to /${file.name}`)
+
+    const started = performance.now()
+    const result = await waitUntilUp(docker, id, { timeoutMs: options.timeout, progress, signal })
+    progress.done()
+    if (result.type === 'up') {
+      const isNeeded = options.wait ?? false
+      const up = { id, container: name, address: result.address }
+      if (!isNeeded) tell(up)
+      const timeoutMs = options.timeout - (performance.now() - started)
+      const hint = (isOver: boolean) => nextStepHint(name, isOver)
+      await checkChildren(docker, { id, name }, { timeoutMs, isNeeded, progress, hint }, context)
+      if (isNeeded) tell(up)
+      return 0
+    }
+    if (result.type === 'interrupted') {
+      err.line(`node ${name} is still starting; to remove it: serfnode rm ${name}`)
+      return 130
+    }
+    throw await explainStartFailure(docker, { id, name }, result, context)
+  },
+})

@@ -1,0 +1,32 @@
+import { generateKeyPairSync, randomBytes } from 'node:crypto'
+import { isIP } from 'node:net'
+import type { DashboardOptions } from '../../dashboard/server/serve-dashboard.ts'
+import { isLoopback, splitHostPort } from '../../lib/net.ts'
+import { createSelfSignedPem } from '../../lib/x509.ts'
+import { CliError } from '../cli-error.ts'
+
+/** Where the page is served, by `--listen`. Beyond this machine it is encrypted. */
+export const parseListenAddress = (
+  listen = '0',
+): Pick<DashboardOptions, 'place' | 'certificate'> => {
+  const given = /^\d+$/.test(listen)
+    ? `127.0.0.1:${listen}`
+    : listen.replace(/^localhost\b/, '127.0.0.1')
+  const place = isIP(given) ? { host: given, port: 0 } : splitHostPort(given)
+  if (!isIP(place.host) || /^[0.:]+$/.test(place.host) || !(place.port <= 65_535)) {
+    throw new CliError(
+      'usage',
+      `--listen ${listen}: expected a port, one IP address of this machine, or both`,
+      {
+        hint: 'for example: --listen 192.168.1.20:7443',
+      },
+    )
+  }
+  if (isLoopback(place.host)) return { place }
+  // Browsers take no Ed25519, and some refuse a serial number that they have seen with another key.
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  return {
+    place,
+    certificate: createSelfSignedPem(privateKey, 'serfnode', Buffer.from([1, ...randomBytes(15)])),
+  }
+}

@@ -1,0 +1,30 @@
+import { join } from 'node:path'
+import { connectSerf, type SerfConnection } from '../../drivers/serf/client.ts'
+import { readFileIfExists } from '../../lib/files.ts'
+import { CliError } from '../cli-error.ts'
+import type { CommandContext } from '../command.ts'
+
+const DOWN_HINT =
+  'serf may still be starting, or the node is waiting for the token of its cluster; see: serfnode logs'
+
+/** What the node we are in wrote of itself at its start; empty when it has not come so far. */
+export const readBootFile = async (
+  runDir: string,
+): Promise<{ id?: string; rpcAuth?: string; rpc_port?: number; reach?: string }> =>
+  JSON.parse((await readFileIfExists(join(runDir, 'boot.json'))) ?? '{}')
+
+/** A connection to the serf of the node we are in. Rejects with CliError `failed` when it is down. */
+export const openSerf = async ({
+  runDir,
+  env,
+  signal,
+}: Pick<CommandContext, 'runDir' | 'env' | 'signal'>): Promise<SerfConnection> => {
+  const boot = await readBootFile(runDir)
+  const authKey = (await readFileIfExists(join(runDir, 'rpc-auth')))?.trim() ?? boot.rpcAuth ?? ''
+  const port = Number(boot.rpc_port ?? env['RPC_PORT'] ?? 7373)
+  try {
+    return await connectSerf({ port, authKey, signal })
+  } catch (cause) {
+    throw new CliError('failed', 'ask serf', { cause, hint: DOWN_HINT })
+  }
+}

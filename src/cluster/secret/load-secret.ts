@@ -1,0 +1,70 @@
+import { describeError } from '../../lib/errors.ts'
+import type { Logger } from '../../lib/log.ts'
+import { joinHostPort } from '../../lib/net.ts'
+import { addressPeers, configuredTokens, type PeerSettings } from '../peer-settings.ts'
+import { type AcquiredSecret, acquireSecret, type SecretEngine } from './acquire-secret.ts'
+import { backUpDamagedSecret, readSecret, saveSecret } from './secret-file.ts'
+
+export type LoadSecretOptions = {
+  settings: PeerSettings & { cluster: string; insecure: boolean }
+  /** Where this node is reached, and where it listens. */
+  own: { serf_ip: string; serf_port: number; bind_port: number }
+  /** The addresses of this node's network. */
+  ownAddresses(): readonly string[]
+  engine: SecretEngine | undefined
+  onWaiting(message: string): void
+  log: Logger
+  signal: AbortSignal
+}
+
+/** The cluster's secret, however long it takes; undefined when gossip is not to be encrypted. */
+export const loadSecret = async (
+  options: LoadSecretOptions,
+): Promise<AcquiredSecret | undefined> => {
+  const { settings, engine, onWaiting, log, signal } = options
+  if (settings.insecure) {
+    log.warn({}, 'SERFNODE_INSECURE=1: gossip is not encrypted, and anybody can join')
+    return undefined
+  }
+  const kept = await readSecret().catch((error: unknown) => {
+    log.error(
+      { error: describeError(error) },
+      'the saved secret of the cluster cannot be read, looking for it elsewhere',
+    )
+    return 'damaged' as const
+  })
+  const secret = await acquireSecret({
+    cluster: settings.cluster,
+    tokens: configuredTokens(settings),
+    hasPeer: addressPeers(settings).length > 0,
+    own: kept,
+    engine,
+    save: async (found) => {
+      if (kept === 'damaged') await backUpDamagedSecret()
+      await saveSecret(found)
+    },
+    log,
+    onWaiting: (message) => onWaiting((kept !== 'damaged' && describeSelfPeer(options)) || message),
+    signal,
+  })
+  log.info(
+    { cluster: settings.cluster, from: secret.from, epoch: secret.epoch },
+    'this node has the secret of its cluster',
+  )
+  return secret
+}
+
+/** What to tell a user who named only this node itself as its peer: it would wait for ever. */
+export const describeSelfPeer = ({
+  settings,
+  own,
+  ownAddresses,
+}: Pick<LoadSecretOptions, 'settings' | 'own' | 'ownAddresses'>): string | undefined => {
+  const hosts = new Set(['localhost', '127.0.0.1', own.serf_ip, ...ownAddresses()])
+  const ports = [own.serf_port, own.bind_port]
+  const peers = addressPeers(settings)
+  const isItself = peers.every(({ host, port }) => hosts.has(host) && ports.includes(port))
+  if (!isItself) return undefined
+  const names = peers.map(({ host, port }) => joinHostPort(host, port)).join(', ')
+  return `PEER ${names} is this node itself: name another node of the cluster, or leave out PEER to start a new cluster`
+}

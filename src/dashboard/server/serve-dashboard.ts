@@ -1,0 +1,124 @@
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { fieldsOf, neededText } from '../../api/server/body.ts'
+import { createGuard } from '../../api/server/guard.ts'
+import { HttpError } from '../../api/server/http-error.ts'
+import { toProblem } from '../../api/server/problem.ts'
+import { readJson } from '../../api/server/read-body.ts'
+import { json, type RouteResponse } from '../../api/server/route.ts'
+import { sendResponse } from '../../api/server/send.ts'
+import { describeError } from '../../lib/errors.ts'
+import { joinHostPort } from '../../lib/net.ts'
+import { createClusterMonitor } from '../collect/monitor.ts'
+import { childController } from '../collect/watch.ts'
+import type { NodeLinks } from '../link.ts'
+import { createDashboardRoutes, type DashboardRoutesOptions } from './routes.ts'
+import { createSessions } from './sessions.ts'
+
+export type DashboardOptions = Omit<DashboardRoutesOptions, 'cluster'> & {
+  links: NodeLinks
+  /** Has the files that `browser/` was bundled to. */
+  folder: string
+  place: { host: string; port: number }
+  /** With its key; absent: plain HTTP. */
+  certificate?: string | undefined
+}
+
+const FILES = [
+  ['/', 'index.html', 'text/html'],
+  ['/main.js', 'main.js', 'text/javascript'],
+  ['/style.css', 'style.css', 'text/css'],
+] as const
+
+const HEADERS = {
+  'content-security-policy': [
+    "default-src 'none'",
+    "script-src 'self'",
+    "style-src 'self'",
+    "connect-src 'self'",
+    'img-src data:',
+
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+  ].join('; '),
+  'cross-origin-opener-policy': 'same-origin',
+  'referrer-policy': 'same-origin',
+}
+
+const STALLED_MS = 30_000
+
+/** Serves the page until the signal aborts. Resolves when it listens; `invite` gives an address for one browser. */
+export const serveDashboard = async (options: DashboardOptions): Promise<{ invite(): string }> => {
+  const { links, folder, place, certificate } = options
+  const { signal } = childController(options.signal)
+  const scheme = certificate ? 'https' : 'http'
+  const guard = createGuard({ hosts: [], scheme })
+  const sessions = createSessions()
+  const calls = createDashboardRoutes({
+    ...options,
+    signal,
+    cluster: createClusterMonitor(links, signal),
+  })
+  const files = new Map<string, RouteResponse>()
+  for (const [path, name, type] of FILES) {
+    files.set(path, { type: `${type}; charset=utf-8`, body: await readFile(join(folder, name)) })
+  }
+
+  const handle = async (request: IncomingMessage, gone: AbortSignal): Promise<RouteResponse> => {
+    const { method, url = '', headers } = request
+    // They say nothing about the cluster, and the address may be opened from a page such as a web terminal.
+    const file = method === 'GET' && files.get(url)
+    if (file) return file
+    guard(headers)
+    if (method === 'POST' && url === '/session') {
+      const session = sessions.enter(
+        neededText(fieldsOf(await readJson(request), ['code']), 'code'),
+      )
+      if (session) return json({ session })
+    }
+    // Not a cookie: that would go to every other port of this machine, too.
+    if (!sessions.has(headers.authorization?.replace(/^Bearer /, '') ?? '')) {
+      throw new HttpError(
+        'unauthorized',
+        'this address was used already, or is more than a minute old',
+      )
+    }
+    const call = method === 'POST' && calls.get(url)
+    if (!call) throw new HttpError('no-route', 'there is nothing at this address')
+    return call(await readJson(request), gone)
+  }
+
+  const onRequest = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const gone = childController(signal)
+    response.on('close', () => gone.abort())
+    const answer = await handle(request, gone.signal).catch((error: unknown) => ({
+      ...json({ detail: describeError(error) }),
+      status: toProblem(error).status,
+    }))
+    await sendResponse(
+      response,
+      { ...answer, headers: HEADERS },
+      { withoutBody: false, stalledMs: STALLED_MS },
+    ).catch(() => response.destroy())
+  }
+
+  const how = { headersTimeout: 10_000, requestTimeout: 15_000 }
+  const server = certificate
+    ? createTlsServer(
+        { ...how, cert: certificate, key: certificate, handshakeTimeout: 10_000 },
+        onRequest,
+      )
+    : createServer(how, onRequest)
+  server.maxConnections = 256
+  await once(server.listen({ ...place, signal }), 'listening')
+  signal.addEventListener('abort', () => server.closeAllConnections())
+  const at = joinHostPort(place.host, (server.address() as AddressInfo).port)
+  // After `#`, so that no preview of the link uses it up, and no log has it.
+  return { invite: () => `${scheme}://${at}/#code=${sessions.invite()}` }
+}

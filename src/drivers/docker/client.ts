@@ -1,0 +1,82 @@
+import { type ArchiveApi, createArchiveApi } from './api/archive.ts'
+import { type BuildApi, createBuildApi } from './api/build.ts'
+import { type ContainerApi, createContainerApi } from './api/containers.ts'
+import { createEventApi, type EventApi } from './api/events.ts'
+import { createExecApi, type ExecApi } from './api/exec.ts'
+import { createImageArchiveApi, type ImageArchiveApi } from './api/image-archive.ts'
+import { createImageApi, type ImageApi } from './api/images.ts'
+import { createLogApi, type LogApi } from './api/logs.ts'
+import { createNetworkApi, type NetworkApi } from './api/networks.ts'
+import { createPullApi, type PullApi } from './api/pull.ts'
+import { createReadTextApi, type ReadTextApi } from './api/read-text.ts'
+import { createStatsApi, type StatsApi } from './api/stats.ts'
+import { createSystemApi, type SystemApi } from './api/system.ts'
+import { createVolumeApi, type VolumeApi } from './api/volumes.ts'
+import type { CredentialStore } from './credentials.ts'
+import { type EngineEndpoint, unixEndpoint } from './endpoint/endpoint.ts'
+import { createConnection } from './transport/connection.ts'
+
+export type { FileToWrite } from './api/archive.ts'
+export type { BuildProgress, ImageBuildOptions } from './api/build.ts'
+export type { DockerEvent, DockerEvents, DockerEventsOptions } from './api/events.ts'
+export type { ExecOptions, ExecStream, ExecStreamOptions } from './api/exec.ts'
+export type { ImageInspect, ImageSummary } from './api/images.ts'
+export type { ContainerLogsOptions } from './api/logs.ts'
+export type { DockerNetwork } from './api/networks.ts'
+export type { PullOptions, PullProgress } from './api/pull.ts'
+export type { EngineInfo, EngineVersion } from './api/system.ts'
+export type { DockerVolume } from './api/volumes.ts'
+export type * from './container-types.ts'
+export { DockerError, type DockerErrorCode, isDockerError } from './errors.ts'
+export type { OutputChunk } from './transport/demux.ts'
+
+/** Every method rejects with DockerError, or with the signal's reason after an abort. */
+export type Docker = SystemApi &
+  ContainerApi &
+  LogApi &
+  StatsApi &
+  ExecApi &
+  ArchiveApi &
+  ReadTextApi &
+  ImageApi &
+  ImageArchiveApi &
+  PullApi &
+  BuildApi &
+  EventApi &
+  VolumeApi &
+  NetworkApi
+
+/**
+ * A client of the engine at `socketPath` or `endpoint`. Nothing happens until the first call; only
+ * the endpoint has to be closed, by the code that opened it. `timeoutMs` is for calls that read;
+ * those that create, start or remove have six times as long. `logins` are for images of registries.
+ */
+export const connectDocker = ({
+  timeoutMs = 5000,
+  logins,
+  ...to
+}: ({ socketPath: string } | { endpoint: EngineEndpoint }) & {
+  timeoutMs?: number
+  logins?: CredentialStore
+}): Docker => {
+  const engine = createConnection(
+    'endpoint' in to ? to.endpoint : unixEndpoint(to.socketPath),
+    timeoutMs,
+  )
+  const inside = { ...createExecApi(engine), ...createArchiveApi(engine) }
+  return {
+    ...createSystemApi(engine),
+    ...createContainerApi(engine),
+    ...createLogApi(engine),
+    ...createStatsApi(engine),
+    ...inside,
+    ...createReadTextApi(inside),
+    ...createImageApi(engine),
+    ...createImageArchiveApi(engine),
+    ...createPullApi(engine, logins),
+    ...createBuildApi(engine, logins),
+    ...createEventApi(engine),
+    ...createVolumeApi(engine),
+    ...createNetworkApi(engine),
+  }
+}

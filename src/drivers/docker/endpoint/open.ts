@@ -1,0 +1,13 @@
+import type { EngineAddress } from './address.ts'
+import { type EngineEndpoint, unixEndpoint } from './endpoint.ts'
+import type { SshOptions } from './ssh.ts'
+
+/** Opens the way to an engine: for ssh that is a login. Whoever opens it closes it. */
+export const openEndpoint = async (
+  address: EngineAddress,
+  options: SshOptions,
+): Promise<EngineEndpoint> => {
+  if (address.type === 'unix') return unixEndpoint(address.path)
+  if (address.type === 'tcp') return (await import('./tcp.ts')).tcpEndpoint(address)
+  return (await import('./ssh.ts')).sshEndpoint(address, options)
+}

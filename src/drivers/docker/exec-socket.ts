@@ -1,0 +1,20 @@
+import { Duplex, PassThrough, Readable } from 'node:stream'
+import type { ExecApi, ExecStreamOptions } from './api/exec.ts'
+
+/** The input and output of a program in a container as one connection. It fails when the program complains. */
+export const execSocket = async (
+  docker: Pick<ExecApi, 'execStream'>,
+  id: string,
+  options: Pick<ExecStreamOptions, 'cmd' | 'signal'>,
+  explain = (said: string): string => said,
+): Promise<Duplex> => {
+  const input = new PassThrough()
+  const { output } = await docker.execStream(id, { ...options, stdin: input })
+  const bytes = async function* () {
+    for await (const { stream, data } of output) {
+      if (stream === 'stderr') throw new Error(explain(data.toString()))
+      yield data
+    }
+  }
+  return Duplex.from({ writable: input, readable: Readable.from(bytes(), { objectMode: false }) })
+}

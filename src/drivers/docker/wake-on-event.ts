@@ -1,0 +1,37 @@
+import { describeError } from '../../lib/errors.ts'
+import type { Logger } from '../../lib/log.ts'
+import { backoffMs, pause } from '../../lib/time.ts'
+import type { Docker } from './client.ts'
+
+export type WakeOnDockerEventOptions = {
+  docker: Pick<Docker, 'events'>
+  /** Of containers with `label`; `volume`: one is made or removed. */
+  event: 'start' | 'die' | 'volume'
+  label?: string
+  wake: { now(): void }
+  log: Logger
+  signal: AbortSignal
+}
+
+/** Rings at each such event of the engine, until the signal aborts. */
+export const wakeOnDockerEvent = async (options: WakeOnDockerEventOptions): Promise<void> => {
+  const { docker, event, label = '', wake, log, signal } = options
+  const filters: Record<string, string[]> =
+    event === 'volume'
+      ? { type: ['volume'], event: ['create', 'destroy'] }
+      : { type: ['container'], label: [label], event: [event] }
+  for (let failures = 0; !signal.aborted; failures++) {
+    try {
+      for await (const _ of docker.events({ filters, signal })) {
+        failures = 0
+        wake.now()
+      }
+    } catch (error) {
+      log.debug(
+        { label, error: describeError(error) },
+        'the Docker events about containers beside this node broke off, trying again',
+      )
+    }
+    await pause(backoffMs(failures, { firstMs: 500, maxMs: 10_000 }), signal)
+  }
+}

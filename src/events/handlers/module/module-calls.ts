@@ -1,0 +1,102 @@
+import type { HandlerChild } from '../../../api/client/handler-types.ts'
+import type { CatalogSnapshot } from '../../../cluster/catalog/snapshot.ts'
+import { describeError } from '../../../lib/errors.ts'
+import type { EmitEvent, MemberQueryFilter, MemberQueryRequest, RunQuery } from '../../bus/types.ts'
+import { HandlerError } from '../errors.ts'
+import type { ToModule } from './protocol.ts'
+
+/** What modules may do and read; the agent provides it. */
+export type ModuleClient = {
+  raise: EmitEvent
+  ask: RunQuery
+  snapshot(): CatalogSnapshot
+  children(): readonly HandlerChild[]
+  restartChild(name: string): Promise<void>
+  lead(): Promise<{ role: string; epoch: number }>
+}
+
+const CALLS_AT_ONCE = 64
+
+export type ModuleCallsOptions = {
+  client: ModuleClient
+  /** The origin of the events that the module raises. */
+  origin: string
+  send: (message: ToModule) => void
+}
+
+/** Performs the calls of one module; `end` aborts those that still run. */
+export const createModuleCalls = ({ client, origin, send }: ModuleCallsOptions) => {
+  const running = new Map<number, AbortController>()
+
+  const perform = async (
+    id: number,
+    method: string,
+    args: readonly unknown[],
+  ): Promise<unknown> => {
+    const [first, second, third] = args
+    if (method === 'catalog') return newerThan(first, client.snapshot())
+    if (method === 'children') return client.children()
+    if (method === 'lead') return client.lead()
+    if (method === 'raise') return client.raise(text(first), bytes(second), { origin })
+    if (method === 'restartChild') return client.restartChild(text(first))
+    if (method !== 'ask') throw new HandlerError('wire', `no such call: ${method.slice(0, 40)}`)
+    const request = { name: text(first), payload: bytes(second), ...askOptions(third) }
+    const signal = running.get(id)?.signal ?? AbortSignal.abort()
+    for await (const record of client.ask(request, signal)) {
+      send({ type: 'item', id, value: onWire(record) })
+    }
+    return undefined
+  }
+
+  return {
+    call: async (id: number, method: string, args: readonly unknown[]): Promise<void> => {
+      if (running.size >= CALLS_AT_ONCE || running.has(id)) {
+        send({ type: 'result', id, error: `more than ${CALLS_AT_ONCE} calls at once` })
+        return
+      }
+      running.set(id, new AbortController())
+      try {
+        const value = await perform(id, method, args)
+        send({ type: 'result', id, ...(value !== undefined && { value }) })
+      } catch (error) {
+        send({ type: 'result', id, error: describeError(error) })
+      } finally {
+        running.delete(id)
+      }
+    },
+    cancel: (id: number): void => running.get(id)?.abort(),
+    end: (): void => {
+      for (const one of running.values()) one.abort()
+    },
+  }
+}
+
+/** The catalog, or undefined when the module has this version already. */
+const newerThan = (version: unknown, snapshot: CatalogSnapshot): CatalogSnapshot | undefined =>
+  version === snapshot.version ? undefined : snapshot
+
+const onWire = <T extends object>(record: T): object =>
+  'payload' in record && record.payload instanceof Uint8Array
+    ? { ...record, payload: Buffer.from(record.payload).toString('base64') }
+    : record
+
+const wrong = (what: string): HandlerError => new HandlerError('wire', `expected ${what}`)
+
+const text = (value: unknown): string => {
+  if (typeof value === 'string' && value !== '') return value
+  throw wrong('a name')
+}
+
+const bytes = (value: unknown): Uint8Array => {
+  if (value === undefined || value === null) return new Uint8Array()
+  if (typeof value === 'string') return Buffer.from(value, 'base64')
+  throw wrong('a payload')
+}
+
+/** The options as they came; `ask` checks them. */
+const askOptions = (value: unknown): Pick<MemberQueryRequest, 'filter' | 'timeoutMs'> => {
+  if (value === undefined || value === null) return {}
+  if (typeof value !== 'object') throw wrong('options')
+  const { timeoutMs, ...filter } = value as MemberQueryFilter & { timeoutMs?: unknown }
+  return { filter, ...(timeoutMs !== undefined && { timeoutMs: Number(timeoutMs) }) }
+}

@@ -1,0 +1,24 @@
+import type { Docker } from '../drivers/docker/client.ts'
+
+/** The part of the engine that children are run with. */
+export type RuntimeDocker = Pick<
+  Docker,
+  | 'listContainers'
+  | 'inspectContainer'
+  | 'createContainer'
+  | 'startContainer'
+  | 'stopContainer'
+  | 'restartContainer'
+  | 'removeContainer'
+  | 'renameContainer'
+  | 'connectNetwork'
+  | 'writeFiles'
+  | 'inspectImage'
+  | 'pullImage'
+  | 'listVolumes'
+  | 'createVolume'
+  | 'removeVolume'
+  | 'events'
+  | 'exec'
+  | 'logs'
+>

@@ -1,0 +1,112 @@
+import { isMap } from 'yaml'
+import { CHILD_NAME, childKeyHints, childKeys, type RawChild } from '../container/child-keys.ts'
+import {
+  fieldsSchema,
+  readFields,
+  type ValueParser,
+  type YamlJsonSchema,
+} from '../yaml/value-parser.ts'
+import {
+  isNull,
+  listItems,
+  mapEntries,
+  report,
+  reportInvalid,
+  type YamlEntry,
+  type YamlValue,
+} from '../yaml/yaml-value.ts'
+
+/** One child as written. `at` is the place of its name. */
+export type NamedChild = { name: string; at: YamlValue; written: Partial<RawChild> }
+
+export type RawChildren = {
+  /** Whether the file is a list, whose order is the order of start. */
+  ordered: boolean
+  children: NamedChild[]
+}
+
+const MOST_CHILDREN = 500
+const EXPECTED = 'a map of children, or a list of maps with one child each'
+
+/** `children:` in both spellings: the list of 2015 and a map in Compose's words. */
+export const childrenParser: ValueParser<RawChildren> = {
+  expected: EXPECTED,
+  schema: childrenSchema(),
+  read: (value) => readChildren(value),
+}
+
+/** The JSON Schema of one child. */
+export const childSchema = (): YamlJsonSchema => fieldsSchema(childKeys, true)
+
+const readChildren = (value: YamlValue): RawChildren => {
+  const items = listItems(value)
+  const entries = items?.flatMap((item) => onlyEntry(item) ?? []) ?? mapEntries(value)
+  if (entries === undefined) {
+    reportInvalid(value, EXPECTED)
+    return { ordered: false, children: [] }
+  }
+  if (entries.length > MOST_CHILDREN) {
+    report(value, `found ${entries.length} children, expected ${MOST_CHILDREN} at most`)
+    return { ordered: false, children: [] }
+  }
+  const children: NamedChild[] = []
+  const first = new Map<string, YamlValue>()
+  for (const entry of entries) {
+    const before = first.get(entry.key)
+    if (before !== undefined)
+      report(entry.at, `child "${entry.key}" is here twice${lineOf(before)}`)
+    else {
+      first.set(entry.key, entry.at)
+      children.push(...(readChild(entry) ?? []))
+    }
+  }
+  return { ordered: items !== undefined, children }
+}
+
+const onlyEntry = (item: YamlValue): YamlEntry | undefined => {
+  const entries = mapEntries(item)
+  if (entries === undefined) return reportInvalid(item, 'a map with one child')
+  const [entry, next] = entries
+  if (entry === undefined) return report(item, 'found an empty map, expected a map with one child')
+  if (next !== undefined) {
+    return report(
+      next.at,
+      `found a second key "${next.key}", expected one child; indent it, or begin it with "- "`,
+    )
+  }
+  return { ...entry, value: { ...entry.value, path: `children.${entry.key}` } }
+}
+
+const readChild = ({ key, at, value }: YamlEntry): NamedChild[] | undefined => {
+  if (Object.hasOwn(childKeys, key) && !isMap(value.node)) {
+    return report(at, `"${key}" is a key of a child; indent it further than the child's name`)
+  }
+  if (!CHILD_NAME.test(key)) {
+    const advice = "up to 63 letters, digits, '_', '.' or '-', beginning with a letter or digit"
+    return reportInvalid(at, "a child's name", { advice })
+  }
+  if (isNull(value)) return report(at, `child "${key}" is empty, expected at least "image"`)
+  const written = readFields<RawChild>(value, childKeys, {
+    advice: childKeyHints,
+    extensions: true,
+  })
+  // A child that cannot be read still counts as a name, or links to it would be reported too.
+  return [{ name: key, at: { ...at, path: `children.${key}` }, written: written ?? {} }]
+}
+
+const lineOf = (value: YamlValue): string => {
+  const { range } = value.node as { range?: [number, number, number] }
+  const line = range ? value.source.place(range[0]).line : undefined
+  return line === undefined ? '' : ` (first on line ${line})`
+}
+
+function childrenSchema(): YamlJsonSchema {
+  const child = { $ref: '#/definitions/child' }
+  const map = {
+    type: 'object',
+    patternProperties: { [CHILD_NAME.source]: child },
+    additionalProperties: false,
+  }
+  const item = { ...map, minProperties: 1, maxProperties: 1 }
+  return { anyOf: [map, { type: 'array', items: item }, { type: 'null' }] }
+}

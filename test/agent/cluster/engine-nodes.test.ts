@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { createEngineNodes } from '../../../src/agent/cluster/engine-nodes.ts'
+import type { Docker } from '../../../src/drivers/docker/client.ts'
+import { recordingLogger } from '../../support/recording-logger.ts'
+
+type Listed = {
+  Id: string
+  ip: string
+  State?: string
+  Labels?: Record<string, string>
+  Env?: string[]
+}
+
+const open = (...listed: Listed[]) => {
+  const read: string[] = []
+  const docker = {
+    inspectContainer: async (id: string) => ({
+      Config: { Env: listed.find(({ Id }) => Id === id)?.Env ?? [] },
+    }),
+    listContainers: async () =>
+      listed.map(({ Id, ip, State = 'running', Labels = {} }, Created) => ({
+        Id,
+        State,
+        Labels,
+        Created,
+        Names: [`/${Id}`],
+        NetworkSettings: { Networks: { bridge: { IPAddress: ip, EndpointID: 'first' } } },
+      })),
+    readText: async (id: string) => {
+      read.push(id)
+      if (id === 'broken') return '{'
+      const serf_ip = listed.find(({ Id }) => Id === id)?.ip
+      return JSON.stringify({ cluster: 'c', serf_ip, serf_port: 7946 })
+    },
+  }
+  const nodes = createEngineNodes({
+    docker: docker as unknown as Docker,
+    containerId: 'self',
+    imageId: 'image',
+    cluster: 'c',
+    started: 1_000,
+    isMember: () => false,
+    log: recordingLogger(),
+    now: () => 1_001_000,
+  })
+  return { ...nodes, read }
+}
+
+describe('the nodes that the engine shows', () => {
+  test('are neither this one, children and helpers, nor those that are being removed', async () => {
+    const ip = '172.17.0.5'
+    const nodes = open(
+      { Id: 'self', ip },
+      { Id: 'child', ip, Labels: { 'io.serfnode.child': 'x' } },
+      { Id: 'relay', ip, Labels: { 'io.serfnode.helper': 'relay' } },
+      { Id: 'leaving', ip, State: 'removing' },
+      { Id: 'broken', ip },
+      { Id: 'good', ip: '172.17.0.6' },
+    )
+    assert.deepEqual(await nodes.neighbours(), ['172.17.0.6:7946'])
+    assert.equal(await nodes.addressOf('good'), '172.17.0.6:7946')
+    assert.equal(await nodes.addressOf('child'), undefined)
+  })
+
+  test('are not read when their variables name another cluster', async () => {
+    const nodes = open(
+      { Id: 'other', ip: '172.17.0.5', Env: ['SERFNODE_CLUSTER=d'] },
+      { Id: 'empty', ip: '172.17.0.6', Env: ['SERFNODE_CLUSTER='] },
+      { Id: 'same', ip: '172.17.0.7', Env: ['ROLE=c', 'SERFNODE_CLUSTER=c '] },
+    )
+    await nodes.neighbours()
+    await nodes.neighbours()
+    assert.deepEqual([...new Set(nodes.read)], ['empty', 'same'])
+    assert.equal(await nodes.addressOf('other'), undefined)
+  })
+})

@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { createAgentEvents } from '../../../src/agent/events/events.ts'
+import type { BootRecord } from '../../../src/agent/node/boot.ts'
+import { createCatalog, type ListedMember } from '../../../src/cluster/catalog/catalog.ts'
+import { createLocalNodeState } from '../../../src/cluster/catalog/local-node-state.ts'
+import { eventually } from '../../support/eventually.ts'
+import { recordingLogger } from '../../support/recording-logger.ts'
+import { ADVERTISED } from '../node/advertised-fixture.ts'
+
+const boot: BootRecord = {
+  id: 'web-1.abc123',
+  name: 'web-1',
+  cluster: 'test',
+  role: 'web',
+  rpcAuth: '',
+  ...ADVERTISED,
+  timestamp: '1.000',
+  hostUp: 1,
+}
+
+describe('the events of a node', () => {
+  let dir: string
+  let files = 0
+  before(() => {
+    dir = mkdtempSync(join(tmpdir(), 'sn-events-'))
+  })
+  after(() => rmSync(dir, { recursive: true }))
+
+  const node = ({ path = join(dir, `${files++}`), isAgentRestart = false } = {}) => {
+    const raised: string[] = []
+    const heard: string[] = []
+    const catalog = createCatalog({ self: boot.id })
+    const ended = new AbortController()
+    const events = createAgentEvents({
+      boot,
+      isAgentRestart,
+      catalog,
+      own: createLocalNodeState({ service_port: 0 }, boot),
+      path,
+      bodies: `${path}-bodies`,
+      session: () => ({
+        commands: () => ({
+          event: async (name, payload) => {
+            raised.push(`${name} ${Buffer.from(payload).toString().split('"')[3]}`)
+          },
+          query: () => assert.fail(),
+        }),
+        respond: async () => {},
+        isSettled: () => true,
+      }),
+      handlers: {
+        dispatch: ({ id }) => heard.push(id),
+        answer: async () => undefined,
+      },
+      channel: { fetch: () => assert.fail(), isOpen: () => false },
+      log: recordingLogger(),
+      signal: ended.signal,
+    })
+    return { path, raised, heard, catalog, events, end: () => ended.abort() }
+  }
+  const running = { processes: [{ name: 'app', state: 'running' as const, failures: 0 }], up: true }
+  const waiting = { processes: [], up: false }
+  const listed = (name: string): ListedMember => ({
+    name: `${name}.abc123`,
+    addr: '10.0.0.1',
+    port: 7946,
+    status: 'alive',
+    tags: { name, role: 'web', timestamp: '1.000' },
+  })
+
+  test('begin with `start` when serf is up and the children run, whichever is first', () => {
+    for (const isChildrenFirst of [true, false]) {
+      const { events, heard } = node()
+      const both = [events.serfUp, () => events.updateChildren(running)]
+      events.updateChildren(waiting)
+      for (const each of isChildrenFirst ? both.reverse() : both) {
+        assert.deepEqual(heard, [])
+        each()
+      }
+      events.updateChildren(waiting)
+      events.updateChildren(running)
+      events.serfUp()
+      assert.deepEqual(heard, ['start-1'])
+    }
+  })
+
+  test('have no second `start` when only the agent was restarted', () => {
+    const first = node()
+    first.events.serfUp()
+    first.events.updateChildren(running)
+    const second = node({ path: first.path, isAgentRestart: true })
+    second.events.serfUp()
+    second.events.updateChildren(running)
+    assert.deepEqual([first.heard, second.heard], [['start-1'], []])
+  })
+
+  test('do not take the node for alone before a new agent knows the members', () => {
+    const query = {
+      type: 'query',
+      id: 1,
+      name: 'load',
+      ltime: 7,
+      payload: Buffer.alloc(0),
+    } as const
+    const first = node()
+    first.events.message(query)
+    const second = node({ path: first.path, isAgentRestart: true })
+    second.events.message(query)
+    assert.equal(second.events.history.last, 1, 'it was heard before')
+    second.catalog.apply([listed('web-1')])
+    second.events.message({ ...query, payload: Buffer.from('x') })
+    assert.equal(second.events.history.last, 2)
+  })
+
+  test('tell of the children once somebody is there to hear it', async () => {
+    const { events, raised, catalog, end } = node()
+    const done = events.parts.supervisor()
+    events.updateChildren(running)
+    catalog.apply([listed('web-1')])
+    events.serfUp()
+    await new Promise((next) => setImmediate(next))
+    assert.deepEqual(raised, [])
+    catalog.apply([listed('web-1'), listed('web-2')])
+    await eventually(() => assert.deepEqual(raised, ['supervisor PROCESS_STATE_RUNNING']))
+    end()
+    await done
+  })
+})

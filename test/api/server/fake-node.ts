@@ -1,0 +1,263 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import type { KeysView, LogLineView, NodeApi, NodeView } from '../../../src/api/server/node-api.ts'
+import { type ListenerConfig, serveHttp } from '../../../src/api/server/serve-http.ts'
+import { createCatalog } from '../../../src/cluster/catalog/catalog.ts'
+import type { Member } from '../../../src/cluster/catalog/member.ts'
+import type { PeerRequest, PeerResponse } from '../../../src/cluster/rpc/peer-client.ts'
+import { createKv } from '../../../src/cluster/store/kv.ts'
+import { createTable } from '../../../src/cluster/store/table.ts'
+import { checkFilter } from '../../../src/events/bus/queries/recipients.ts'
+import type {
+  EventRecord,
+  MemberQueryRecord,
+  MemberQueryRequest,
+} from '../../../src/events/bus/types.ts'
+import { createFeed } from '../../../src/lib/feed.ts'
+import type { TaskStatus } from '../../../src/spec/task/status.ts'
+import { listedMember } from '../../cluster/catalog/random.ts'
+import { eventually, PATIENCE_MS } from '../../support/eventually.ts'
+import { recordingLogger } from '../../support/recording-logger.ts'
+import { createFakeProjects } from './fake-projects.ts'
+
+export const child = (name: string, change: Partial<TaskStatus> = {}): TaskStatus => ({
+  name,
+  container: `${name}_app_node`,
+  image: 'app:1',
+  state: 'running',
+  since: '2026-01-01T00:00:00.000Z',
+  restarts: 0,
+  warnings: [],
+  ...change,
+})
+
+const NODE: NodeView = {
+  id: 'web-1.0000a1',
+  name: 'web-1',
+  role: 'web',
+  address: '172.17.0.2',
+  cluster: 'test',
+  version: '1.0.0',
+  reach: 'hosts',
+  relay: 'web1_relay',
+  phase: 'up',
+  ports: { '80/tcp': ['80'] },
+  serf_ip: '172.17.0.2',
+  serf_port: '7946',
+  service_ip: '172.17.0.2',
+  service_port: '0',
+  timestamp: '1700000000.000',
+  warnings: [],
+  children: [child('web'), child('db', { last_reason: 'exit 1', restarts: 2 })],
+}
+
+export type ReceivedQuery = MemberQueryRequest & { signal: AbortSignal }
+
+/** A node of plain objects, with what was done to it. */
+export const createFakeNode = (life = 'life1') => {
+  const catalog = createCatalog({ self: NODE.id })
+  catalog.apply([listedMember(1), listedMember(2, { tags: { role: 'my role' } })])
+  const news = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const changed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  let status = NODE
+  let records: EventRecord[] = []
+  const done: string[] = []
+  const asked: ReceivedQuery[] = []
+  const raised: { name: string; payload: string }[] = []
+  const behave = {
+    raise: (): Error | undefined => undefined,
+    control: (): Error | undefined => undefined,
+    keys: (): KeysView => ({ epoch: 1, epochs: [0, 1], members: 3, kept_for: ['db-1'] }),
+    answers: async function* (_request: ReceivedQuery): AsyncGenerator<MemberQueryRecord> {
+      yield { type: 'end', answered: 0, none: 2, silent: [] }
+    },
+    lines: async function* (_follow: boolean, _signal: AbortSignal): AsyncGenerator<LogLineView> {
+      yield { time: '2026-01-01T00:00:00.1Z', stream: 'stdout', line: 'hello' }
+    },
+    peer: async (_member: Member, _call: PeerRequest): Promise<PeerResponse> => ({
+      status: 200,
+      headers: { 'content-type': 'application/json', 'x-secret': 'not for callers' },
+      body: (async function* () {
+        yield Buffer.from('{"from":"far"}')
+      })(),
+    }),
+  }
+  const handedOn: string[] = []
+  const bodies = new Map<string, Buffer>()
+  const control = (verb: string) => async (name: string) => {
+    const failure = behave.control()
+    if (failure) throw failure
+    done.push(`${verb} ${name}`)
+  }
+  const table = createTable({ by: 'web-1', life: 'a', now: Date.now })
+  table.put('banner', 'Sale')
+  const api: NodeApi & { life: string } = {
+    life,
+    catalog,
+    node: { status: () => status, changes: (signal) => changed.read(signal) },
+    children: {
+      logs: async (_name, { follow, signal }) => {
+        const failure = behave.control()
+        if (failure) throw failure
+        return behave.lines(follow, signal)
+      },
+      restart: control('restart'),
+      stop: control('stop'),
+      start: control('start'),
+    },
+    events: {
+      raise: async (name, payload) => {
+        const failure = behave.raise()
+        if (failure) throw failure
+        raised.push({ name, payload: Buffer.from(payload).toString() })
+      },
+      ask: (request, signal) => {
+        checkFilter(request.filter ?? {})
+        asked.push({ ...request, signal })
+        return behave.answers({ ...request, signal })
+      },
+      history: {
+        get last() {
+          return records.at(-1)?.index ?? 0
+        },
+        since: (index, limit = 1_000) =>
+          records.filter((record) => record.index > index).slice(0, limit),
+        changes: (signal) => news.read(signal),
+      },
+      body: (digest) => bodies.get(digest),
+      counts: () => ({ raised: raised.length, refused: 0, queries: asked.length }),
+    },
+    logs: async ({ follow, signal }) => behave.lines(follow, signal),
+    trust: {
+      keys: () => behave.keys(),
+      rotate: async () => ({ ...behave.keys(), epoch: 2, epochs: [1, 2] }),
+      refused: () => ({ 'other-key': 3 }),
+    },
+    peers: {
+      get: async (member, call) => {
+        handedOn.push(`${member.id} ${call.path}`)
+        return behave.peer(member, call)
+      },
+      channels: () => [
+        { id: 'b.1', name: 'b', channel: 'ok' },
+        { id: 'c.1', name: 'c', channel: 'none' },
+      ],
+      refused: () => 0,
+    },
+    usage: async () => ({ db: [{ at: 60_000, cpu: 0.5, memory: 1e6, connections: 3 }] }),
+    names: () => [{ name: 'db', ip: '127.77.0.5', forwarded: true, members: ['db-1.0000b1'] }],
+    lead: async () => ({ role: 'web', epoch: 7 }),
+    drain: {
+      drain: async () => void done.push('drain'),
+      undrain: async () => void done.push('undrain'),
+    },
+    projects: createFakeProjects(done, changed.read),
+    kv: createKv({ ...table, save: async () => {} }),
+    table: () => table,
+    handlers: () => [
+      {
+        name: 'all.sh',
+        kind: 'executable',
+        file: '/handlers/all.sh',
+        events: ['*'],
+        state: 'idle',
+        runs: 3,
+        failures: 1,
+        timeouts: 0,
+        dropped: 0,
+        refused: 0,
+        queue: 0,
+        running: 0,
+        breaker: 'closed',
+        p50_ms: 12,
+        p95_ms: 20,
+      },
+    ],
+  }
+  return {
+    api,
+    catalog,
+    done,
+    asked,
+    raised,
+    handedOn,
+    bodies,
+    behave,
+    become: (change: Partial<NodeView>) => {
+      status = { ...status, ...change }
+      changed.publish(['news'])
+    },
+    heard: (change: Partial<EventRecord> = {}) => {
+      const index = (records.at(-1)?.index ?? 0) + 1
+      const time = '2026-01-01T00:00:00.000Z'
+      const record = { index, id: `${index}-00000000`, time, type: 'user' as const, handled: [] }
+      records.push({ ...record, name: 'deploy', ltime: index, payload: 'x', ...change })
+      news.publish(['news'])
+    },
+    /** The oldest events are gone. */
+    forget: (count: number) => {
+      records = records.slice(count)
+    },
+  }
+}
+
+export type FakeNode = ReturnType<typeof createFakeNode>
+
+/** A machine may stand still for longer than the node's deadlines. Tests of those give their own. */
+const limits = { headersMs: PATIENCE_MS, requestMs: PATIENCE_MS, stalledMs: PATIENCE_MS }
+
+/** Serves a small node on a socket of its own, or at `path`, and at a port when told to. */
+export const startServer = async (
+  node: FakeNode,
+  more: readonly Omit<ListenerConfig, 'name'>[] = [],
+  rights: Partial<ListenerConfig> = {},
+  path?: string,
+) => {
+  const folder = mkdtempSync(join(tmpdir(), 'sntest-http-'))
+  const socketPath = path ?? join(folder, 'control.sock')
+  mkdirSync(dirname(socketPath), { recursive: true })
+  const stop = new AbortController()
+  const problems = new Map<string, string | undefined>()
+  const told: string[] = []
+  const listen: ListenerConfig[] = [
+    { name: 'socket', place: { path: socketPath }, right: 'run', limits, ...rights },
+    ...more.map((each, at) => ({ name: `port ${at}`, limits, ...each })),
+  ]
+  const log = recordingLogger()
+  const running = serveHttp({
+    api: node.api,
+    listen,
+    onProblem: (name, problem) => {
+      problems.set(name, problem)
+      told.push(name)
+    },
+    log,
+    signal: stop.signal,
+  })
+  running.catch(() => {
+    // The test looks at it, or at what it no longer does.
+  })
+  // One that is never to be told its secret never listens.
+  const expected = await Promise.all(listen.map(async ({ secure }) => !secure || (await secure)))
+  await eventually(
+    () => {
+      if (problems.size < expected.filter(Boolean).length)
+        throw new Error(`only ${[...problems.keys()]} listens`)
+    },
+    { every: 5 },
+  )
+  return {
+    socketPath,
+    problems,
+    told,
+    log,
+    running,
+    async [Symbol.asyncDispose]() {
+      stop.abort()
+      await running.catch(() => {})
+      for (const each of [folder, dirname(socketPath)])
+        rmSync(each, { recursive: true, force: true })
+    },
+  }
+}

@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { request } from 'node:http'
+import { describe, test } from 'node:test'
+import type { GrantedRight } from '../../../src/api/server/rights.ts'
+import { createFakeNode, startServer } from './fake-node.ts'
+import { get, openRequest } from './http-request.ts'
+
+/** Every route, and who may call it. A new one has to be written here, by whoever thought of it. */
+const ALLOWED: Record<string, string> = {
+  'GET /healthz': 'read events control peer gossip',
+  'GET /metrics': 'read events control peer',
+  'GET /readyz': 'read events control peer',
+  'GET /v1/bodies/{digest}': 'read events control peer gossip',
+  'GET /v1/channels': 'read events control peer',
+  'GET /v1/children': 'read events control peer',
+  'GET /v1/children/{child}': 'read events control peer',
+  'GET /v1/children/{child}/logs': 'read events control peer',
+  'GET /v1/events': 'read events control peer',
+  'GET /v1/handlers': 'read events control peer',
+  'GET /v1/keys': 'read events control peer gossip',
+  'GET /v1/leaders': 'read events control peer',
+  'GET /v1/logs': 'read events control peer',
+  'GET /v1/members': 'read events control peer',
+  'GET /v1/names': 'read events control peer',
+  'GET /v1/node': 'read events control peer',
+  'GET /v1/nodes/{node}/{path}': 'read events control',
+  'GET /v1/projects': 'read events control peer',
+  'GET /v1/openapi.json': 'read events control peer',
+  'GET /v1/services': 'read events control peer',
+  'GET /v1/stream': 'read events control peer',
+  'POST /v1/children/{child}/restart': 'control',
+  'POST /v1/children/{child}/start': 'control',
+  'POST /v1/children/{child}/stop': 'control',
+  'POST /v1/drain': 'control',
+  'POST /v1/undrain': 'control',
+  'POST /v1/events': 'events control',
+  'POST /v1/keys/rotate': 'control',
+  'POST /v1/lead': 'events control',
+  'POST /v1/queries': 'events control',
+  'GET /v1/hosts': 'read events control peer',
+  'GET /v1/moments': 'read events control peer',
+  'GET /v1/usage': 'read events control peer',
+  'GET /v1/kv': 'read events control peer',
+  'POST /v1/kv': 'events control',
+  'GET /v1/records/{table}': 'run peer gossip',
+  'POST /v1/hosts/{host}': 'run',
+  'POST /v1/rebalance': 'run',
+  // Whoever may run any container is root on the host.
+  'POST /v1/projects/{project}/down': 'run',
+  'POST /v1/projects/{project}/rollback': 'run',
+  'POST /v1/projects/{project}/scale': 'run',
+  'POST /v1/projects/{project}/up': 'run',
+}
+
+const RIGHTS: readonly GrantedRight[] = ['read', 'events', 'control', 'run', 'peer', 'gossip']
+const FILLED: Record<string, string> = {
+  '{digest}': 'a'.repeat(43),
+  '{child}': 'web',
+  '{node}': 'web-2',
+  '{project}': 'shop',
+  '{path}': 'node',
+}
+
+type Described = { paths: Record<string, Record<string, unknown>> }
+
+/** All routes that are served: `GET /v1/node`. */
+const routesOf = ({ paths }: Described): string[] =>
+  Object.entries(paths).flatMap(([path, methods]) =>
+    Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
+  )
+
+describe('of all routes', () => {
+  for (const right of RIGHTS) {
+    test(`those that "${right}" may call are these, and what acts is not done by others`, async () => {
+      const node = createFakeNode()
+      await using served = await startServer(node, [], { right })
+      await using described = await startServer(createFakeNode())
+      const allowed: string[] = []
+      for (const route of routesOf(await get(described, '/v1/openapi.json'))) {
+        const [method = '', path = ''] = route.split(' ')
+        const place = path.replace(/\{\w+\}/g, (name) => FILLED[name] ?? name)
+        const body = { name: 'deploy' }
+        const asking = {
+          method,
+          ...(/events$|queries$/.test(path) && method === 'POST' && { body }),
+        }
+        const answer = await openRequest(served, place, asking)
+        if (answer.statusCode !== 403) allowed.push(route)
+        // A stream does not end by itself.
+        answer.destroy()
+      }
+      const expected = Object.keys(ALLOWED).filter((route) => {
+        const rights = ALLOWED[route]?.split(' ') ?? []
+        // Whoever may run may do all that others may.
+        return rights.includes(right) || (right === 'run' && rights.includes('control'))
+      })
+      assert.deepEqual(allowed.sort(), expected.sort())
+      if (right !== 'control' && right !== 'run') assert.deepEqual(node.done, [])
+      if (right === 'read' || right === 'peer' || right === 'gossip') {
+        assert.deepEqual([node.raised, node.asked], [[], []])
+      }
+    })
+  }
+})
+
+describe('the engine of a host', () => {
+  test('is reached by the control socket and by other nodes, and by no child', async () => {
+    const reached: GrantedRight[] = []
+    for (const right of RIGHTS) {
+      await using served = await startServer(createFakeNode(), [], { right })
+      const asked = request({ socketPath: served.socketPath, method: 'CONNECT', path: 'h1' }).end()
+      const [, socket] = await once(asked, 'connect').catch(() => [])
+      if (socket) reached.push(right)
+      socket?.destroy()
+    }
+    assert.deepEqual(reached, ['run', 'peer', 'gossip'])
+  })
+})

@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { freePort } from '../../support/free-port.ts'
+import { createFakeNode, startServer } from './fake-node.ts'
+import { getErrorCode, type ServerAddress, sendRequest, type TestResponse } from './http-request.ts'
+
+const TOKEN = 'a-token-of-many-letters'
+
+/** Headers as a browser sends them from a page at `origin`. */
+const fromPage = (origin: string) => ({ origin, 'sec-fetch-site': 'cross-site' })
+
+describe('who calls', () => {
+  let served: Awaited<ReturnType<typeof startServer>>
+  let socket: ServerAddress
+  let open: { port: number }
+  let guarded: { port: number }
+  let readOnly: { port: number }
+  const node = createFakeNode()
+
+  before(async () => {
+    const ports = [await freePort(), await freePort(), await freePort()] as const
+    const at = (port: number) => ({ place: { host: '127.0.0.1', port } })
+    served = await startServer(node, [
+      { ...at(ports[0]), right: 'events', hosts: ['node1.example.org'] },
+      { ...at(ports[1]), right: 'control', hosts: [], token: TOKEN },
+      { ...at(ports[2]), right: 'read', hosts: [] },
+    ])
+    socket = served
+    open = { port: ports[0] }
+    guarded = { port: ports[1] }
+    readOnly = { port: ports[2] }
+  })
+  after(() => served[Symbol.asyncDispose]())
+
+  const withHost = (to: ServerAddress, host: string): Promise<TestResponse> =>
+    sendRequest(to, '/healthz', { headers: { host } })
+
+  for (const host of [
+    '127.0.0.1:7380',
+    'localhost',
+    'LOCALHOST:1',
+    '[::1]:7380',
+    '172.17.0.9',
+    'node1.example.org:7380',
+  ]) {
+    test(`a Host that cannot be rebound is taken: ${host}`, async () => {
+      assert.equal((await withHost(open, host)).status, 200)
+    })
+  }
+
+  for (const host of [
+    'evil.example',
+    'localhost.evil.example',
+    '127.0.0.1.evil.example',
+    'x@127.0.0.1',
+    '127.0.0.1:7380:1',
+    '[::1',
+    '2130706433',
+  ]) {
+    test(`another Host is refused: ${JSON.stringify(host)}`, async () => {
+      assert.equal(await getErrorCode(open, '/healthz', { headers: { host } }), '421 host')
+    })
+  }
+
+  test('at the socket, which no browser reaches, any Host is taken', async () => {
+    assert.equal((await withHost(socket, 'serfnode')).status, 200)
+  })
+
+  test('a page of another origin is refused, at every place', async () => {
+    for (const to of [socket, open]) {
+      assert.equal(
+        await getErrorCode(to, '/v1/node', { headers: fromPage('http://evil.example') }),
+        '403 origin',
+      )
+      assert.equal(
+        await getErrorCode(to, '/v1/node', { headers: { origin: 'null' } }),
+        '403 origin',
+      )
+    }
+    const own = { origin: `http://127.0.0.1:${open.port}` }
+    assert.equal((await sendRequest(open, '/v1/node', { headers: own })).status, 200)
+    assert.equal(
+      await getErrorCode(open, '/v1/node', { method: 'OPTIONS', headers: own }),
+      '405 method',
+    )
+    const { headers } = await sendRequest(open, '/v1/node', { headers: own })
+    assert.deepEqual(
+      Object.keys(headers).filter((name) => name.startsWith('access-control')),
+      [],
+    )
+  })
+
+  test('where a token is asked for, nothing goes without it, or with another', async () => {
+    const bearer = (token: string) => ({ headers: { authorization: `Bearer ${token}` } })
+    assert.equal((await sendRequest(guarded, '/v1/node', bearer(TOKEN))).status, 200)
+    for (const asking of [
+      {},
+      bearer(''),
+      bearer(`${TOKEN}x`),
+      bearer(TOKEN.slice(1)),
+      bearer('x'.repeat(2_000)),
+      { headers: { authorization: `Basic ${TOKEN}` } },
+      { headers: { authorization: TOKEN } },
+    ]) {
+      assert.equal(await getErrorCode(guarded, '/v1/node', asking), '401 unauthorized')
+      assert.equal(await getErrorCode(guarded, '/healthz', asking), '401 unauthorized')
+      assert.equal(await getErrorCode(guarded, '/nothing', asking), '401 unauthorized')
+    }
+    const { headers } = await sendRequest(guarded, '/v1/node')
+    assert.equal(headers['www-authenticate'], 'Bearer realm="serfnode"')
+    assert.ok(!JSON.stringify(served.log.lines).includes(TOKEN))
+  })
+
+  test('a right includes those before it and no other', async () => {
+    const raise = { method: 'POST', body: { name: 'deploy' } }
+    const stop = { method: 'POST' }
+    assert.equal((await sendRequest(readOnly, '/v1/events')).status, 200)
+    assert.equal(await getErrorCode(readOnly, '/v1/events', raise), '403 forbidden')
+    assert.equal(await getErrorCode(readOnly, '/v1/queries', raise), '403 forbidden')
+    assert.equal((await sendRequest(open, '/v1/events', raise)).status, 202)
+    assert.equal(await getErrorCode(open, '/v1/children/web/stop', stop), '403 forbidden')
+    assert.equal((await sendRequest(socket, '/v1/children/web/stop', stop)).status, 204)
+    assert.deepEqual(node.done, ['stop web'])
+  })
+
+  test('reading has no effect: what acts is not to be had by GET or HEAD', async () => {
+    const before = node.done.length
+    for (const verb of ['stop', 'start', 'restart']) {
+      for (const method of ['GET', 'PUT', 'DELETE', 'PATCH']) {
+        const refused = await getErrorCode(socket, `/v1/children/web/${verb}`, { method })
+        assert.equal(refused, '405 method')
+      }
+    }
+    const head = await sendRequest(socket, '/v1/children/web/stop', { method: 'HEAD' })
+    assert.deepEqual([head.status, head.headers['allow'], head.text], [405, 'POST', ''])
+    assert.equal(node.done.length, before)
+  })
+})

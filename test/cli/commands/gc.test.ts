@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
+import { describe, test } from 'node:test'
+import { confirm } from '../../../src/cli/input/confirm.ts'
+import type { Docker } from '../../../src/drivers/docker/client.ts'
+import { createFakeEngine } from '../../runtime/fake-engine.ts'
+import { startFakeNode } from '../../runtime/fake-node.ts'
+import { serfnode } from '../harness.ts'
+
+describe('serfnode gc', () => {
+  /** An engine with the child of a node that is gone. */
+  const start = async () => {
+    const engine = createFakeEngine({ db: ['/data'], serfnode: [] })
+    const node = await startFakeNode(engine, 'web')
+    const volume = engine.volumeAt(await node.run('db'), '/data') ?? ''
+    await engine.docker.removeContainer(node.id, { force: true })
+    const gc = (...argv: string[]) =>
+      serfnode(['gc', ...argv], { docker: async () => engine.docker as unknown as Docker })
+    return { engine, volume, gc }
+  }
+
+  test('removes the child at once, but its volume only when it is told to', async () => {
+    const { engine, volume, gc } = await start()
+    const first = await gc()
+    const left = `left: volume ${volume} (data of child db of node web, at /data)\n`
+    assert.equal(first.stdout, `removed db_app_web (child of web, which is gone)\n${left}`)
+    assert.equal(first.stderr, 'to remove them with all data: serfnode gc --volumes\n')
+    assert.ok(engine.volumes().includes(volume))
+    assert.equal((await gc('--dry-run', '--volumes')).stdout, left)
+    assert.equal((await gc('--volumes')).stdout, `${left}removed volume ${volume}\n`)
+    assert.deepEqual(engine.volumes(), [])
+    assert.equal((await gc()).stderr, 'nothing to remove\n')
+  })
+
+  test('prints as JSON what it did, and volumes only when they are asked for', async () => {
+    const { volume, gc } = await start()
+    const [child, ...others] = JSON.parse((await gc('--json')).stdout)
+    assert.deepEqual([child.container, child.removed, others], ['db_app_web', true, []])
+    assert.deepEqual(JSON.parse((await gc('--json')).stdout), [])
+    const shown = { volume, node: 'web', child: 'db', target: '/data' }
+    const looked = await gc('--json', '--volumes', '--dry-run')
+    assert.deepEqual(JSON.parse(looked.stdout), [{ ...shown, removed: false }])
+    assert.deepEqual(JSON.parse((await gc('--json', '--volumes')).stdout), [
+      { ...shown, removed: true },
+    ])
+  })
+})
+
+test('a question is answered at a terminal only, and only yes means yes', async () => {
+  const ask = (text: string, isTTY = true): Promise<boolean | undefined> => {
+    const stdin = Object.assign(Readable.from([Buffer.from(text)]), { isTTY })
+    const err = { isTty: true, write: () => {} } as never
+    return confirm('remove it?', { stdin, err, signal: new AbortController().signal })
+  }
+  for (const text of ['y\n', 'Yes\n']) assert.equal(await ask(text), true)
+  for (const text of ['\n', 'n\n', 'yesterday\n', '']) assert.equal(await ask(text), false)
+  assert.equal(await ask('y\n', false), undefined)
+})

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { findDeployedNode } from '../../../src/cli/deploy/ensure-node.ts'
+import { inspectIfExists } from '../../../src/drivers/docker/inspect.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
+import { Labels, realEngine } from '../../drivers/docker/real-engine.ts'
+
+const { docker, prefix, create, run } = realEngine('set-aside')
+const DEPLOYED = { ...Labels, [LABEL.deployed]: 'hash' }
+
+describe('a node that a run which was cut off has set aside', () => {
+  test('gets its name back, and those of its children', async () => {
+    const id = await create('web_before', { Labels: DEPLOYED })
+    const ofNode = { ...Labels, [LABEL.owner]: id, [LABEL.child]: 'app' }
+    const child = await create('app_before', { Labels: ofNode })
+    assert.equal((await findDeployedNode(docker, `${prefix}-web`))?.Id, id)
+    assert.equal((await docker.inspectContainer(child)).Name, `/${prefix}-app`)
+  })
+
+  test('is removed when its successor is there', async () => {
+    const successor = await create('api', { Labels: DEPLOYED })
+    const id = await create('api_before', { Labels: DEPLOYED })
+    assert.equal((await findDeployedNode(docker, `${prefix}-api`))?.Id, successor)
+    assert.equal(await inspectIfExists(docker, id), undefined)
+  })
+
+  test('is not one that runs, or that somebody else has made', async () => {
+    await run('db_before', { Labels: DEPLOYED })
+    await create('mq_before')
+    for (const name of ['db', 'mq']) {
+      assert.equal(await findDeployedNode(docker, `${prefix}-${name}`), undefined)
+    }
+  })
+})

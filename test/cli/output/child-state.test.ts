@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { childState, formatChildReason } from '../../../src/cli/output/node-table.ts'
+import { toTaskStatus } from '../../../src/spec/task/status.ts'
+import { container } from '../../runtime/fixtures.ts'
+import { child, NOW, RUN } from '../../runtime/reconcile-input.ts'
+
+const context = { now: NOW, nodeContainer: 'web', stoppedByHand: false, warnings: [] }
+
+/** A child of which the engine has no verdict yet. */
+const unjudged = (isChecked: boolean) => {
+  const seen = container('a', { health: { status: 'starting', checkedAt: 0, output: '' } })
+  const health = { status: 'starting' as const, since: 1, restarts: 0 }
+  const facts = child('a', { containers: [seen], history: { health, run: { ...RUN, isChecked } } })
+  return toTaskStatus(facts, { state: 'running', container: seen }, context)
+}
+
+test('a child whose health check has not succeeded yet is shown as starting', () => {
+  const status = unjudged(false)
+  assert.equal(childState(status), 'starting')
+  assert.match(formatChildReason(status, NOW), /health check has not succeeded yet/)
+})
+
+test('a child is shown as running as soon as it gets connections', () => {
+  const status = unjudged(true)
+  assert.deepEqual([childState(status), formatChildReason(status, NOW)], ['running', ''])
+})
+
+test('the last line of a stopped child is not shown as the reason', () => {
+  const stopped = { ...context, stoppedByHand: true, lastLines: ['listening'] }
+  const status = toTaskStatus(child('a'), { state: 'stopped' }, stopped)
+  assert.equal(formatChildReason(status, NOW), 'stopped by hand')
+})

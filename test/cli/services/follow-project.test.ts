@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { followProject } from '../../../src/cli/services/follow-project.ts'
+
+test('without a terminal, an image on its way does not take a line for each megabyte', async (t) => {
+  let now = 0
+  t.mock.method(performance, 'now', () => now)
+  const web = { name: 'web', ready: 0, wanted: 1 }
+  async function* states() {
+    for (; now < 8_000; now += 100) {
+      const replicas = [{ waiting_for: [`image web (${now / 100} of 80 MB from h1)`] }]
+      yield { services: [{ ...web, state: 'starting', replicas }], over: false } as never
+    }
+    yield { services: [{ ...web, state: 'ready', replicas: [] }], over: true } as never
+  }
+  const lines: string[] = []
+  const progress = { rewrites: false, update: (line: string) => lines.push(line), done: () => {} }
+  await followProject(states(), progress, { signal: new AbortController().signal })
+  assert.deepEqual(lines, [
+    'web: waits for image web (0 of 80 MB from h1)',
+    'web: waits for image web (50 of 80 MB from h1)',
+    'web: ready',
+  ])
+})

@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict'
+import { afterEach, beforeEach, describe, test } from 'node:test'
+import type { KeyManagerOptions } from '../../../src/cluster/keys/key-manager.ts'
+import type { KeyMember } from '../../../src/cluster/keys/keyring.ts'
+import { pause } from '../../../src/lib/time.ts'
+import { eventually } from '../../support/eventually.ts'
+import { createTestKeyManager, fakeSerfs, keyForEpoch, keyringAt } from './fake-keyring.ts'
+
+const DB = { name: 'db' }
+const rounds = (kept: readonly unknown[], more: number) => {
+  const until = kept.length + more
+  return eventually(() => assert.equal(kept.length >= until, true), { every: 5 })
+}
+
+describe('a rotation that was begun', () => {
+  let stop: AbortController
+  let running: Promise<void> | undefined
+  beforeEach(() => {
+    stop = new AbortController()
+    running = undefined
+  })
+  afterEach(async () => {
+    stop.abort()
+    await running
+  })
+  const start = (serfs: ReturnType<typeof fakeSerfs>, given: Partial<KeyManagerOptions> = {}) => {
+    const all = createTestKeyManager(serfs, stop.signal, given)
+    running = all.keys.run()
+    return all
+  }
+
+  test('is finished though an older member does not answer on its channel', async () => {
+    const serfs = fakeSerfs({ a: keyringAt(1, [0]), b: keyringAt(1, [0]) })
+    const members = (): KeyMember[] => [
+      { id: 'a', tags: { timestamp: '5' } },
+      { id: 'b', tags: { timestamp: '1' } },
+    ]
+    start(serfs, { members, reaches: () => false })
+    await eventually(() =>
+      assert.deepEqual(serfs.rings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] }),
+    )
+  })
+
+  test('goes on to the latest key that any member holds', async () => {
+    const serfs = fakeSerfs({ a: keyringAt(1, [0]), b: keyringAt(2, [0, 1]) })
+    start(serfs)
+    await eventually(() =>
+      assert.deepEqual(serfs.rings, { a: [keyForEpoch(2)], b: [keyForEpoch(2)] }),
+    )
+  })
+
+  test('is finished by who began it when the oldest member has not got the key', async () => {
+    const serfs = fakeSerfs({ a: keyringAt(0), b: keyringAt(0) })
+    const members = (): KeyMember[] => [
+      { id: 'a', tags: { timestamp: '5' } },
+      { id: 'b', tags: { timestamp: '1' } },
+    ]
+    const { keys } = start(serfs, { members })
+    serfs.deaf.add('b')
+    await assert.rejects(keys.rotate(stop.signal), { code: 'keys' })
+    serfs.deaf.delete('b')
+    await eventually(() =>
+      assert.deepEqual(serfs.rings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] }),
+    )
+  })
+
+  test('asks nobody again while somebody is away and nothing changes', async () => {
+    const serfs = fakeSerfs({ a: keyringAt(1, [0]), b: keyringAt(1, [0]) })
+    // Long enough for the short waits of before.
+    const now = performance.now.bind(performance)
+    let ahead = 0
+    performance.now = () => now() + ahead
+    try {
+      const { kept } = start(serfs, { absent: () => [DB] })
+      await eventually(() => assert.equal(serfs.done.includes('use 1'), true))
+      await rounds(kept, 3)
+      const before = serfs.done.length
+      ahead = 120_000
+      await rounds(kept, 3)
+      assert.equal(serfs.done.length, before)
+      ahead = 600_000
+      await eventually(() => assert.equal(serfs.done.length > before, true))
+    } finally {
+      performance.now = now
+    }
+  })
+
+  test('is no matter of what members tell in their tags', async () => {
+    const serfs = fakeSerfs({ a: keyringAt(1), b: keyringAt(1) })
+    const members = (): KeyMember[] => [
+      { id: 'a', tags: { timestamp: '1' } },
+      { id: 'b', tags: { timestamp: '2', epoch: '3' } },
+      { id: 'desk', tags: { epoch: '999999' } },
+    ]
+    const { keys, kept } = start(serfs, { members, epochs: { epoch: 1, epochs: [1] } })
+    await rounds(kept, 10)
+    assert.deepEqual(serfs.rings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] })
+    const { epoch } = await keys.rotate(stop.signal)
+    assert.equal(epoch, 2)
+  })
+
+  test('after the last epoch is refused, with what to do', async () => {
+    const last = 999_999
+    const serfs = fakeSerfs({ a: keyringAt(last) })
+    const { keys } = createTestKeyManager(serfs, stop.signal, {
+      epochs: { epoch: last, epochs: [last] },
+    })
+    const message = /epoch 999999 is the last one; start a new cluster/
+    await assert.rejects(keys.rotate(stop.signal), { code: 'conflict', message })
+    assert.deepEqual(serfs.done, [])
+  })
+})
+
+describe('a later epoch that is learned over the channel', () => {
+  test('is not begun by all of a part: who waits finds it done', async () => {
+    const stop = new AbortController()
+    const serfs = fakeSerfs({ a: keyringAt(0), b: keyringAt(0), c: keyringAt(0) })
+    const { keys, joins } = createTestKeyManager(serfs, stop.signal, {
+      absent: () => [{ ...DB, place: { host: '10.0.0.9', port: 7947 } }],
+      ask: async () => ({ epoch: 40, epochs: [40] }),
+      reaches: () => true,
+      members: () => ['b', 'a', 'c'].map((id, at) => ({ id, tags: { timestamp: `${at + 1}` } })),
+      random: () => 0.5,
+    })
+    const running = keys.run()
+    try {
+      await pause(100)
+      assert.deepEqual(serfs.done, [])
+      for (const ring of Object.values(serfs.rings)) ring.splice(0, 1, keyForEpoch(40))
+      await eventually(() => assert.equal(joins() > 0, true))
+      assert.equal(keys.shown().epoch, 40)
+      assert.deepEqual(serfs.done, [])
+    } finally {
+      stop.abort()
+      await running
+    }
+  })
+})

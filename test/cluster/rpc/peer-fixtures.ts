@@ -1,0 +1,54 @@
+import { randomBytes } from 'node:crypto'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { createServer } from 'node:https'
+import type { AddressInfo, Socket } from 'node:net'
+import { createPeerClient } from '../../../src/cluster/rpc/peer-client.ts'
+import { formatIdentity, serverTls } from '../../../src/cluster/rpc/tls.ts'
+
+export const CLUSTER = '0123456789abcdef'
+export const KEY = randomBytes(32)
+
+export const credentials = (member: string, { key = KEY, cluster = CLUSTER } = {}) => ({
+  key,
+  identity: formatIdentity(cluster, member),
+})
+
+/** A caller who is closed at the end of its test. */
+export const createTestClient = (given = credentials('caller.000001')) => {
+  const dial = createPeerClient(given)
+  return { ...dial, [Symbol.dispose]: () => dial.close() }
+}
+
+type Handle = (request: IncomingMessage, response: ServerResponse) => void
+
+/** The other end: a bare server with our TLS, which says that it is `id`. */
+export const startPeerServer = async (
+  handle: Handle = (_request, response) => response.end('{}'),
+  { id = 'db-1.00000a', key = KEY } = {},
+) => {
+  let connections = 0
+  const sockets = new Set<Socket>()
+  const server = createServer(serverTls(credentials(id, { key })), (request, response) => {
+    response.setHeader('x-serfnode-member', id)
+    handle(request, response)
+  })
+  server.on('connection', (socket: Socket) => {
+    connections++
+    sockets.add(socket)
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const { port } = server.address() as AddressInfo
+  const cut = (): void => {
+    for (const socket of sockets) socket.destroy()
+  }
+  return {
+    place: { host: '127.0.0.1', port, id },
+    connections: () => connections,
+    /** Ends all connections, as a restarted agent does. */
+    cut,
+    [Symbol.dispose]: () => {
+      server.close()
+      cut()
+    },
+  }
+}

@@ -1,0 +1,97 @@
+import { Readable } from 'node:stream'
+import type { Child, Member, NodeStatus } from '../../src/api/client/api-types.ts'
+import type { NodeLink, NodeLinks } from '../../src/dashboard/link.ts'
+import { createFeed } from '../../src/lib/feed.ts'
+
+export const SINCE = '2027-01-15T08:00:00.000Z'
+
+export const member = (name: string, rest: Partial<Member> = {}): Member => ({
+  id: `${name}.1`,
+  name,
+  role: 'app',
+  addr: '10.0.0.1',
+  port: 7946,
+  status: 'alive',
+  tags: { timestamp: '1800000000' },
+  ...rest,
+})
+
+export const child = (name: string, rest: Partial<Child> = {}): Child => ({
+  name,
+  container: name,
+  image: name,
+  state: 'running',
+  since: SINCE,
+  restarts: 0,
+  warnings: [],
+  ...rest,
+})
+
+export const nodeStatus = (
+  { id, name, role, addr }: Member,
+  rest: Partial<NodeStatus> = {},
+): NodeStatus => ({
+  index: '1',
+  id,
+  name,
+  role,
+  cluster: 'default',
+  version: '1.0.0',
+  reach: 'hosts',
+  phase: 'up',
+  ports: {},
+
+  serf_ip: addr,
+  serf_port: '7946',
+  service_port: '0',
+  timestamp: '1800000000',
+  warnings: [],
+  children: [child('app')],
+  ...rest,
+})
+
+/** Stands in for nodes where there cannot be real ones: a thousand, or one that lies. `answers` are by path. */
+export const fakeCluster = (
+  members: Member[],
+  answers: Record<string, (of: Member) => object> = {},
+) => {
+  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const all: typeof answers = {
+    '/members': () => ({ self: members[0]?.id, members }),
+    '/services': () => ({
+      services: members.map((one) => ({ ...one, service_ip: one.addr, ports: {} })),
+    }),
+    '/events': () => ({ events: [] }),
+    '/node': nodeStatus,
+    ...answers,
+  }
+  const posted: string[] = []
+  const opened: AbortSignal[] = []
+  let index = 1
+  const link: NodeLink = async (path, { of = members[0]!, method, signal }) => {
+    const { pathname, searchParams } = new URL(path, 'http://node')
+    if (method) posted.push(path)
+    if (searchParams.get('watch') === `${index}`) await feed.read(signal).next()
+    const text = JSON.stringify({ ...all[pathname]?.(of), index: `${index}` })
+    return { status: 200, body: Readable.from([Buffer.from(text)]) }
+  }
+  const open = async (signal: AbortSignal): Promise<NodeLink> => {
+    opened.push(signal)
+    return link
+  }
+  const links: NodeLinks = {
+    near: (_, signal) => open(signal),
+    far: (_, signal) => open(signal),
+    control: (_, __, signal) => open(signal),
+    published: async () => [],
+  }
+  return {
+    links,
+    posted,
+    openLinks: () => opened.filter(({ aborted }) => !aborted).length,
+    changed: (): void => {
+      index++
+      feed.publish(['news'])
+    },
+  }
+}

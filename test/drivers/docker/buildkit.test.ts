@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict'
+import type { Socket } from 'node:net'
+import { Readable } from 'node:stream'
+import { describe, test } from 'node:test'
+import { buildImage } from '../../../src/cli/image/build-image.ts'
+import { getString, readFields, writeBytes } from '../../../src/drivers/docker/buildkit/protobuf.ts'
+import { chunked, http, malformed, withFakeEngine } from './fake-engine.ts'
+
+describe('a build by BuildKit', () => {
+  const noSessions =
+    (status: number, ...lines: string[]) =>
+    (socket: Socket, request: string) =>
+      socket.end(
+        request.includes('/session')
+          ? http(status, '{"message":"no such page"}')
+          : `${chunked(...lines.map((line) => `${line}\n`))}0\r\n\r\n`,
+      )
+  const options = { tag: 'a', buildkit: true }
+
+  test('is left to the engine where that has no sessions', async () => {
+    for (const status of [403, 404, 501]) {
+      await withFakeEngine(
+        noSessions(status, '{"aux":{"ID":"sha256:00"}}'),
+        async ({ docker, seen }) => {
+          assert.equal(await docker.buildImage(Readable.from([]), options), 'sha256:00')
+          const query = new URLSearchParams(seen.at(-1)?.split('?')[1])
+          assert.deepEqual([query.get('version'), query.get('session')], ['2', null])
+        },
+      )
+    }
+  })
+
+  test('takes the place of a classic builder that is not there', () =>
+    withFakeEngine(
+      (socket, request) => {
+        const isDone = request.includes('version=2')
+        socket.end(
+          isDone
+            ? `${chunked('{"aux":{"ID":"sha256:00"}}\n')}0\r\n\r\n`
+            : http(501, '{"message":"not implemented"}'),
+        )
+      },
+      async ({ docker }) => {
+        const control = { onProgress: () => {}, signal: AbortSignal.timeout(60_000) }
+        const context = () => Readable.from([])
+        assert.equal(await buildImage(docker, context, { tag: 'a' }, control), 'sha256:00')
+      },
+    ))
+
+  test('that tells nonsense is malformed', async () => {
+    // Cut, of an unknown kind, and a number without an end.
+    for (const bytes of ['0a05', '0f', 'ffff']) {
+      const aux = Buffer.from(bytes, 'hex').toString('base64')
+      await withFakeEngine(
+        noSessions(404, JSON.stringify({ id: 'moby.buildkit.trace', aux })),
+        ({ docker }) => assert.rejects(docker.buildImage(Readable.from([]), options), malformed),
+      )
+    }
+  })
+})
+
+test('a field of protobuf is read as it was written, however long', () => {
+  for (const length of [0, 127, 128, 20_000]) {
+    const text = 'x'.repeat(length)
+    assert.equal(getString(readFields(writeBytes(3, Buffer.from(text))), 3), text)
+  }
+})

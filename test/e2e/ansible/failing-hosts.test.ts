@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { type ControlMachine, openControlMachine } from '../../support/ansible/control-machine.ts'
+import { inventory, inventoryHosts, parseMissingHosts } from '../../support/ansible/inventory.ts'
+import { untilMatch } from '../../support/eventually.ts'
+import { IMAGE, SOCKET } from '../../support/images.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import { openSsh } from '../../support/lab/ssh.ts'
+
+describe('deploy.sh', { skip: noLab() }, () => {
+  let lab: Lab
+  let desk: ControlMachine
+
+  before(async () => {
+    lab = await openLab({ hosts: 2 })
+    desk = await openControlMachine(
+      lab,
+      await openSsh(lab, [{ name: 'ops', password: 'a pass word' }]),
+    )
+    await desk.run('ssh-keygen -q -t ed25519 -N "" -f /root/other')
+  })
+  after(async () => {
+    await desk?.close()
+    await lab?.close()
+  })
+
+  test('names each host that it cannot deploy to, with a next step, and goes on with the rest', async () => {
+    const [h1, h2] = lab.hosts.map(({ address }) => ({ ansible_host: address }))
+    const known = '-o UserKnownHostsFile=/dev/null'
+    const hosts = {
+      'nowhere.example.com': {},
+      h1: { ...h1 },
+      off: { ansible_host: '10.77.0.99' },
+      locked: { ...h2, ansible_ssh_private_key_file: '/root/other' },
+      strange: { ...h2, ansible_ssh_extra_args: `'${known}'` },
+      humble: { ...h2, ansible_user: 'ops' },
+    }
+    await desk.write('deploy/hosts', inventory(hosts))
+    const { code, stdout, stderr } = await desk.run('deploy/deploy.sh')
+    assert.notEqual(code, 0)
+    assert.equal(stdout, `${lab.host('h1').address}:7946\n`)
+    const found = parseMissingHosts(stderr)
+    assert.deepEqual(Object.keys(found).sort(), [
+      'humble',
+      'locked',
+      'nowhere.example.com',
+      'off',
+      'strange',
+    ])
+    assert.match(found['nowhere.example.com'] ?? '', /Could not resolve.*; correct its name/)
+    assert.match(found['off'] ?? '', /No route to host; see whether it is switched on/)
+    assert.match(found['locked'] ?? '', /Permission denied.*; give the right user and key/)
+    assert.match(found['strange'] ?? '', /Host key verification failed.*; see that it is the right/)
+    assert.match(found['humble'] ?? '', /sudo: command not found; log in as root/)
+  })
+
+  test('tells hosts of two clusters apart, and brings them together when told', async () => {
+    await desk.write('deploy/hosts', inventory(inventoryHosts(lab)))
+    const other = lab.host('h2')
+    const mine = ['--name', 'mine', ...SOCKET, '-e', 'SERFNODE_REACH=hosts', IMAGE]
+    await other.docker('run', '-d', ...mine)
+    await other.docker('exec', 'mine', '/me')
+    const { code, stdout, stderr } = await desk.run('deploy/deploy.sh')
+    assert.notEqual(code, 0)
+    assert.equal(stdout.trim().split('\n').length, 1)
+    const { h2 = '' } = parseMissingHosts(stderr)
+    assert.match(h2, /node mine is of another cluster than h1; to have the host join, remove that/)
+    assert.notEqual(await other.docker('ps', '-q', '--filter', 'name=mine'), '')
+
+    const step = /deploy\.sh stop --limit h2 serfnode_name=/.exec(h2)?.[0] ?? ''
+    assert.equal((await desk.run(`deploy/${step}mine`)).code, 0)
+    assert.equal((await desk.run('deploy/deploy.sh')).code, 0)
+  })
+
+  test('joins the cluster of a token that is given in a file, and no host of another one', async () => {
+    const [first, second] = [lab.host('h1'), lab.host('h2')]
+    await desk.write('/root/token', await first.docker('exec', 'serfnode', 'serfnode', 'token'))
+    const withToken = (options: string) =>
+      desk.run(`deploy/deploy.sh serfnode_token_file=/root/token ${options}`)
+    const joined = await withToken('--limit h2 serfnode_name=late')
+    assert.equal(joined.code, 0, joined.stderr.slice(-3000))
+    const members = () => second.docker('exec', 'late', 'serf', 'members')
+    await untilMatch(members, new RegExp(first.address))
+
+    await second.docker('rm', '-f', 'serfnode', 'late')
+    const other = ['--name', 'mine', ...SOCKET, '-e', 'SERFNODE_REACH=hosts', IMAGE]
+    await second.docker('run', '-d', ...other)
+    await second.docker('exec', 'mine', '/me')
+    const refused = await withToken('--limit h2')
+    assert.notEqual(refused.code, 0)
+    // All hosts of this run have failed, so there is no report.
+    const said = refused.stderr.replace(/\s+/g, ' ')
+    assert.match(said, /h2: node mine is of another cluster than /)
+  })
+})

@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { promisify } from 'node:util'
+import { ROOT } from '../../../scripts/setup/paths.ts'
+import { clusterLogs, docker, sweep, TEST_LABEL, tryDocker } from '../../support/docker.ts'
+import { eventually } from '../../support/eventually.ts'
+
+const CLUSTER = 'sntest-package'
+const LABEL = `--label ${TEST_LABEL}=${CLUSTER}`
+const STEP_MS = 600_000
+/** Where the image of the other tests waits meanwhile. */
+const KEPT = 'sntest-package-kept'
+
+/** A checkout of all that is in this one, committed or not, as npm gets it from a git server. */
+const REPOSITORY = `
+git ls-files -coz --exclude-standard | while IFS= read -r -d '' file; do
+  if [ -f "$file" ]; then printf '%s\\0' "$file"; fi
+done | tar -c --null -T - | tar -x -C "$0"
+cd "$0"
+git init -q
+git add -A
+git -c user.name=test -c user.email=test@localhost commit -qm all`
+
+const HANDLER = `import type { Handlers } from 'serfnode'
+export default { 'query:last'(event) { return event.text } } satisfies Handlers`
+
+describe('the package', () => {
+  let folder = ''
+
+  const shell = (line: string, at = folder, path = process.env['PATH']) =>
+    promisify(execFile)('bash', ['-ec', line, folder], {
+      cwd: at,
+      env: { ...process.env, PATH: path },
+      timeout: STEP_MS,
+      maxBuffer: 64 * 1024 * 1024,
+    })
+  const emptyFolder = async (name: string): Promise<string> => {
+    await mkdir(join(folder, name))
+    return join(folder, name)
+  }
+  const importsFrom = async (at: string) => {
+    const program = "import('serfnode').then(({ connect }) => console.log(typeof connect))"
+    assert.equal((await shell(`node -e "${program}"`, at)).stdout, 'function\n')
+  }
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'sntest-package-'))
+    await docker('tag', 'serfnode', KEPT)
+  })
+  after(async () => {
+    sweep(CLUSTER)
+    await docker('tag', KEPT, 'serfnode')
+    await docker('rmi', KEPT)
+    await tryDocker(['rmi', 'sntest-package-node'])
+    await rm(folder, { recursive: true, force: true })
+  })
+
+  test('from npm pack makes the image that the engine lacks, and starts a node', async () => {
+    await docker('rmi', 'serfnode')
+    await shell(`npm pack --silent --pack-destination "$0"`, ROOT)
+    const at = await emptyFolder('packed')
+    await shell('npm install --silent ../serfnode-*.tgz', at)
+    const { stderr } = await shell(`npx serfnode run serfnode ${LABEL} --cluster ${CLUSTER}`, at)
+    assert.match(stderr, /has no image serfnode yet/)
+    assert.match(stderr, /Step \d+\/\d+/)
+    await importsFrom(at)
+  })
+
+  test('from git builds a project, whose node joins', async () => {
+    await emptyFolder('repository')
+    await shell(REPOSITORY.replaceAll('"$0"', '"$0/repository"'), ROOT)
+    const at = await emptyFolder('from-git')
+    await shell(`npm install --silent "git+file://$0/repository"`, at)
+    await shell('npx serfnode init project', at)
+    await shell('npm install --silent -D esbuild typescript @types/node', at)
+    await writeFile(join(at, 'project/handlers/typed.ts'), HANDLER)
+    const { stderr } = await shell('npx serfnode build project -t sntest-package-node', at)
+    assert.doesNotMatch(stderr, /warning/)
+    await shell(`npx serfnode run sntest-package-node ${LABEL} --cluster ${CLUSTER}`, at)
+    await importsFrom(at)
+  })
+
+  test('installed for the whole machine sees both nodes', async () => {
+    await shell(`npm install --silent -g --prefix "$0/machine" "$0"/serfnode-*.tgz`)
+    const path = [join(folder, 'machine/bin'), process.env['PATH']].join(delimiter)
+    const [node = ''] = (
+      await docker('ps', '--filter', `label=${TEST_LABEL}=${CLUSTER}`, '--format', '{{.Names}}')
+    ).split('\n')
+    await eventually(async () => {
+      const { stdout } = await shell(`serfnode members --node ${node} --json`, folder, path)
+      const alive = JSON.parse(stdout).filter(
+        ({ status }: { status: string }) => status === 'alive',
+      )
+      assert.equal(alive.length, 2, clusterLogs(CLUSTER))
+    })
+  })
+})

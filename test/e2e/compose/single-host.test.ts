@@ -1,0 +1,255 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { get } from 'node:http'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { after, before, describe, test } from 'node:test'
+import { serfnode } from '../../cli/harness.ts'
+import { testCluster } from '../../support/cluster.ts'
+import { docker, tryDocker } from '../../support/docker.ts'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
+import { BASE } from '../../support/images.ts'
+import { leftoverNetwork } from '../../support/leftover-network.ts'
+
+/** A web server that says its text, or what `db` says. */
+const SERVER = `
+use IO::Socket;
+$SIG{TERM} = sub { exit 0 };
+my ($port) = @ARGV;
+die "no text\\n" unless $ENV{TEXT};
+my $server = IO::Socket::INET->new(LocalPort => $port, Listen => 128, ReuseAddr => 1) or die $!;
+# One client at a time: one that says nothing must not keep the others waiting.
+$SIG{ALRM} = sub { die "silence\n" };
+while (my $client = $server->accept) {
+  alarm 30;
+  my $line = my $first = <$client>;
+  $line = <$client> while defined $line && $line =~ /\\S/;
+  my $text = $ENV{TEXT};
+  if ($first =~ /db/) {
+    my $db = IO::Socket::INET->new(PeerAddr => 'db', PeerPort => 5432) or die $!;
+    print $db "GET / HTTP/1.0\\r\\n\\r\\n";
+    local $/;
+    ($text) = <$db> =~ /\\r\\n\\r\\n(.*)/s;
+  }
+  print $client "HTTP/1.1 200 OK\\r\\nConnection: close\\r\\nContent-Length: " . length($text) . "\\r\\n\\r\\n$text";
+  close $client;
+  alarm 0;
+}`
+
+const AGENT = '/run/service/agent'
+const PORT = 18_080
+const PROJECT = 'sntest-shop'
+
+const composeFile = (text: string): string =>
+  JSON.stringify({
+    name: PROJECT,
+    services: {
+      web: {
+        image: BASE,
+        command: 'perl /server.pl 80',
+        configs: ['server.pl'],
+        scale: 2,
+        environment: { TEXT: text },
+        ports: [`${PORT}:80`],
+        depends_on: ['db'],
+      },
+      db: {
+        image: BASE,
+        command: 'perl /server.pl 5432',
+        configs: ['server.pl'],
+        environment: { TEXT: 'data' },
+        volumes: ['data:/data'],
+        expose: ['5432'],
+      },
+    },
+    volumes: { data: {} },
+    // A dollar is written twice.
+    configs: { 'server.pl': { content: SERVER.replaceAll('$', '$$$$') } },
+  })
+
+const ask = (path = '/'): Promise<string> =>
+  new Promise((resolve, reject) => {
+    const url = `http://127.0.0.1:${PORT}${path}`
+    get(url, { agent: false, timeout: 30_000 }, (answer) => {
+      let text = ''
+      answer.setEncoding('utf8').on('data', (part) => {
+        text += part
+      })
+      answer.on('end', () => resolve(text)).on('error', reject)
+    }).on('error', reject)
+  })
+
+/** Containers of the project by name, each with its id. */
+const containers = async (): Promise<string[]> => {
+  const label = `label=com.docker.compose.project=${PROJECT}`
+  const lines = await docker('ps', '--filter', label, '--format', '{{.Names}} {{.ID}}')
+  return lines.split('\n').sort()
+}
+
+describe('serfnode up', () => {
+  const cluster = testCluster('services')
+  const env = { SERFNODE_CLUSTER: cluster.cluster }
+  let cwd = ''
+  const run = (...argv: string[]) => serfnode(argv, { cwd, env })
+  const up = async (says: string, ...options: string[]) => {
+    await writeFile(join(cwd, 'compose.yaml'), composeFile(says))
+    return run('up', ...options)
+  }
+
+  before(async () => {
+    cwd = await mkdtemp(join(tmpdir(), 'sntest-up-'))
+  })
+  after(async () => {
+    await run('down', '-v')
+    cluster[Symbol.dispose]()
+    await rm(cwd, { recursive: true })
+  })
+
+  test('starts what the file says, with its port and its names, and says where to open it', async () => {
+    const { code, stdout, stderr } = await up('one')
+    assert.equal(code, 0, stderr)
+    assert.equal(stdout, `web  http://localhost:${PORT}\n`)
+    assert.equal(await ask(), 'one')
+    assert.equal(await ask('/db'), 'data')
+  })
+
+  test('changes nothing when nothing has changed', async () => {
+    const before = await containers()
+    assert.equal((await up('one')).code, 0)
+    assert.deepEqual(await containers(), before)
+  })
+
+  test('loses none of 10,000 requests through three updates', async () => {
+    const found = { asked: 0, lost: [] as string[], texts: new Set<string>() }
+    let isOver = false
+    const loop = async (): Promise<void> => {
+      while (!isOver || (found.asked < 10_000 && found.lost.length === 0)) {
+        found.asked++
+        await ask().then(
+          (text) => found.texts.add(text),
+          (error) => found.lost.push(String(error)),
+        )
+      }
+    }
+    const loops = [loop(), loop()]
+    try {
+      for (const text of ['two', 'one', 'three']) assert.equal((await up(text)).code, 0)
+    } finally {
+      isOver = true
+    }
+    await Promise.all(loops)
+    assert.deepEqual(found.lost, [])
+    assert.deepEqual([...found.texts], ['one', 'two', 'three'])
+  })
+
+  test('takes back what does not run, and says why', async () => {
+    // Without a text the server ends.
+    const { code, stderr } = await up('')
+    assert.equal(code, 1)
+    assert.match(
+      stderr,
+      /web was not updated and runs as before: exited with code \d+\n {2}no text/,
+    )
+    assert.equal(await ask(), 'three')
+    assert.equal((await up('three')).code, 0)
+  })
+
+  test('has the services go on without their node, and look after them when it is back', async () => {
+    // Those of the last update are gone: two for web, one for db, and one that opens the port.
+    await untilEqual(async () => (await containers()).length, 4)
+    const before = await containers()
+    await docker('restart', 'serfnode-host')
+    assert.deepEqual(await containers(), before)
+    await untilMatch(() => ask().catch(String), /^three$/)
+    const [one = ''] = before
+    await docker('kill', one.split(' ')[0] ?? '')
+    await untilEqual(async () => (await containers()).length, before.length)
+  })
+
+  test('keeps open connections while the agent of the node is started again', async () => {
+    const socket = connect(PORT, '127.0.0.1')
+    await once(socket, 'connect')
+    const agent = () => docker('exec', 'serfnode-host', 's6-svstat', '-o', 'pid', AGENT)
+    const before = await agent()
+    await docker('exec', 'serfnode-host', 's6-svc', '-r', AGENT)
+    await eventually(async () => assert.notEqual(await agent(), before))
+    // It has looked at the services when it answers.
+    assert.equal((await up('three')).code, 0)
+    socket.write('GET / HTTP/1.0\r\n\r\n')
+    assert.match(await text(socket), /three$/)
+  })
+
+  test('has a connection wait for a service that is started again', async () => {
+    const [db = ''] = await containers()
+    await docker('stop', db.split(' ')[0] ?? '')
+    const answer = ask('/db')
+    await run('start', 'db')
+    assert.equal(await answer, 'data')
+  })
+
+  test('has services and nodes of the cluster reach each other by their names', async () => {
+    const command = ['perl', '-e', SERVER, '7000']
+    const children = { app: { image: BASE, command, environment: { TEXT: 'from a node' } } }
+    await cluster.start('other', { role: 'other', yml: JSON.stringify({ children }) })
+    const page = (host: string, port: number): string[] => [
+      'perl',
+      '-MIO::Socket',
+      '-e',
+      `$s = IO::Socket::INET->new(PeerAddr => '${host}', PeerPort => ${port}) or die "$@\n"; print $s "GET / HTTP/1.0\\r\\n\\r\\n"; print <$s>`,
+    ]
+    const asked = (container: string, host: string, port: number) => () =>
+      tryDocker(['exec', container, 'timeout', '10', ...page(host, port)]).then(
+        ({ stdout, stderr }) => stdout + stderr,
+      )
+    await untilMatch(asked(`${PROJECT}-web-1`, 'other', 7000), /from a node$/)
+    await untilMatch(asked(cluster.child('other', 'app'), `db.${PROJECT}.serf`, 5432), /data$/)
+  })
+
+  test('is followed by other commands for its services', async () => {
+    assert.equal((await run('scale', `${PROJECT}/web=0`)).code, 0)
+    const scaled = await run('scale', 'web=1')
+    assert.equal(scaled.stdout, 'web  ready\n', scaled.stderr)
+    assert.equal((await run('exec', 'web', 'printenv', 'TEXT')).stdout, 'three\n')
+    assert.equal((await run('exec', 'web', 'sh', '-c', 'exit 7')).code, 7)
+    assert.equal((await run('restart', 'web')).stdout, `${PROJECT}-web-1\n`)
+    await run('stop', 'web')
+    await untilEqual(async () => (await containers()).some((one) => one.includes('-web-')), false)
+    await run('start', 'web')
+    await untilMatch(() => ask().catch(String), /^three$/)
+    assert.match((await run('ps')).stdout, new RegExp(`${PROJECT}-web-1 +running`))
+  })
+
+  test('does not take the services that were not named for orphans', async () => {
+    const before = await containers()
+    assert.equal((await up('three', 'db', '--remove-orphans')).code, 0)
+    assert.deepEqual(await containers(), before)
+  })
+
+  test('removes a service that is gone from the file, when it is told to', async () => {
+    const file = JSON.parse(composeFile('three'))
+    await writeFile(
+      join(cwd, 'compose.yaml'),
+      JSON.stringify({ ...file, services: { db: file.services.db } }),
+    )
+    assert.match((await run('up')).stderr, /no longer in the file: web/)
+    assert.equal((await run('up', '--remove-orphans')).code, 0)
+    await untilEqual(async () => (await containers()).length, 1)
+  })
+
+  test('leaves nothing behind when it is taken down with its data', async () => {
+    const { code, stderr } = await run('down', '-v')
+    assert.equal(code, 0, stderr)
+    const left = [
+      await docker('ps', '-aq', '--filter', `label=com.docker.compose.project=${PROJECT}`),
+      await docker('ps', '-aq', '--filter', 'name=serfnode-host'),
+      await docker('volume', 'ls', '-q', '--filter', `label=com.docker.compose.project=${PROJECT}`),
+      await docker('volume', 'ls', '-q', '--filter', 'name=serfnode-host'),
+      await leftoverNetwork(docker),
+    ]
+    assert.deepEqual(left, ['', '', '', '', ''])
+    assert.equal((await tryDocker(['inspect', 'serfnode-host'])).code, 1)
+  })
+})

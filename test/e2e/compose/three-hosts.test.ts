@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
+import type { LabHost } from '../../support/lab/host.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import {
+  fetchShop,
+  joinHosts,
+  lostRequests,
+  recordRequests,
+  replicasOn,
+  run,
+  serving,
+  untilSettled,
+  up,
+} from '../../support/lab/shop.ts'
+import { leftoverNetwork } from '../../support/leftover-network.ts'
+
+const shop = (text: string) => ({
+  services: {
+    web: { ...serving(text), ports: ['8080:80'], depends_on: ['db'] },
+    db: { ...serving('data'), volumes: ['data:/data'] },
+  },
+  volumes: { data: {} },
+})
+
+describe('three hosts that share a Compose file', { skip: noLab() }, () => {
+  let lab: Lab
+  let h1: LabHost
+  let h2: LabHost
+  let h3: LabHost
+  const webHosts = async (hosts = lab.hosts): Promise<string> =>
+    (await replicasOn(hosts))
+      .flatMap((line) => (line.includes('-web-') ? line.slice(0, 2) : []))
+      .join()
+
+  before(async () => {
+    lab = await openLab({ hosts: 3 })
+    ;[h1, h2, h3] = [lab.host('h1'), lab.host('h2'), lab.host('h3')]
+    await up(h1, shop('one'))
+    await joinHosts(h1, [h2, h3])
+  })
+  after(() => lab?.close())
+
+  test('spread its replicas, and each host leads to all of them and to the database', async () => {
+    assert.equal(await run(h3, 'scale', 'web=3'), 'web  ready (3)')
+    assert.equal(await webHosts(), 'h1,h2,h3')
+    for (const host of lab.hosts) {
+      const answers = new Set<string>()
+      await untilEqual(async () => answers.add(await fetchShop(host)).size, 3)
+      for (const _ of answers) assert.match(await fetchShop(host, '/db'), /^data /)
+    }
+    const ports = (await h2.docker('ps', '--format', '{{.Ports}}')).match(
+      /(?<=0\.0\.0\.0:)[\d-]+(?=->)/g,
+    )
+    assert.deepEqual(
+      new Set(ports?.flatMap((one) => one.split('-'))),
+      new Set(['7840', '7946', '7947', '8080']),
+    )
+  })
+
+  test('say where a replica runs and why, and what a death would do', async () => {
+    assert.match(
+      await run(h2, 'ps'),
+      /shop\/db\.1 +h1 +running +its data stays where serfnode up was called/,
+    )
+    assert.match(await run(h2, 'explain', 'web.3'), /running on h[23].*\n +why there: \w/)
+    assert.match(
+      await run(h2, 'what-if', '--kill', 'h1'),
+      /^shop\/db\.1 +waits for h1, which has its data\nshop\/web\.1 +h1 -> h[23]$/,
+    )
+  })
+
+  test('lose no request in an update, in one that is taken back, and while a host is drained', async () => {
+    const asked = await recordRequests(h3, async () => {
+      await up(h2, shop('two'))
+      await assert.rejects(
+        up(h1, shop('')),
+        /web was not updated and runs as before: exited with code \d+\n +no text/,
+      )
+      assert.match(await run(h1, 'drain', 'h2'), /^shop\/web\.\d +h2 -> h3$/)
+      assert.equal(await webHosts([h2]), '')
+      await run(h1, 'undrain', 'h2')
+      assert.match(await run(h1, 'rebalance'), /h3 -> h2/)
+    })
+    assert.deepEqual(lostRequests(asked), [])
+    assert.match(asked.at(-1)?.text ?? '', /^two /)
+    await untilEqual(webHosts, 'h1,h2,h3')
+  })
+
+  for (const how of ['link', 'input', 'output'] as const) {
+    test(`serve on both sides of a cut (${how}), and are as before when it is healed`, async () => {
+      const before = await replicasOn(lab.hosts)
+      let cutAt = 0
+      const asked = await recordRequests(h1, async () => {
+        await lab.cut({ host: 'h3', how })
+        cutAt = Date.now()
+        await untilMatch(webHosts, /^h1,h[12],h2,h3,h3,h3$/)
+        assert.match(await fetchShop(h3), /^two /)
+        await lab.heal()
+        await untilEqual(() => replicasOn(lab.hosts), before)
+      })
+      assert.deepEqual(lostRequests(asked, cutAt), [])
+    })
+  }
+
+  test('have all back after a power cut of all, each replica once and the data too', async () => {
+    await run(h1, 'exec', 'db', 'sh', '-c', 'echo kept >/data/note')
+    await Promise.all(lab.hosts.map(({ name }) => lab.kill(name)))
+    await Promise.all(lab.hosts.map(({ name }) => lab.boot(name)))
+    await untilSettled(h2, 3)
+    await eventually(async () => {
+      const names = (await replicasOn(lab.hosts)).map((line) => line.split(' ')[1])
+      assert.deepEqual(names.sort(), ['shop-db-1', 'shop-web-1', 'shop-web-2', 'shop-web-3'])
+    })
+    for (const host of lab.hosts) await untilMatch(() => fetchShop(host, '/db'), /^data /)
+    assert.equal(await run(h2, 'exec', 'db', 'cat', '/data/note'), 'kept')
+  })
+
+  test('take over from a dead host, but for the database, which waits for it', async () => {
+    await run(h2, 'rebalance')
+    let diedAt = 0
+    const asked = await recordRequests(h2, async () => {
+      await lab.kill('h1')
+      diedAt = Date.now()
+      await untilSettled(h2, 2, 'web')
+    })
+    assert.deepEqual(lostRequests(asked, diedAt), [])
+    assert.match(await run(h2, 'ps'), /shop\/db\.1 +h1 +waiting .*waits for h1, which has its data/)
+    await untilEqual(async () => (await replicasOn([h2, h3])).length, 3)
+  })
+
+  test('say for whom a service waits when somebody asks for its log or restarts it', async () => {
+    for (const command of ['logs', 'restart']) {
+      await assert.rejects(run(h2, command, 'db'), /shop\/db\.1 has no container .*: waits for h1/)
+    }
+  })
+
+  test('let a host leave without ssh, which keeps nothing, but not the last one', async () => {
+    assert.match(await run(h3, 'leave'), /shop\/web\.\d +h3 -> h2/)
+    const left = 'docker ps -a --format {{.Names}}; docker volume ls -q'
+    await untilEqual(() => h3.exec(['sh', '-ec', left]), '')
+    assert.equal(await leftoverNetwork(h3.docker), '')
+    await untilSettled(h2, 1, 'web')
+    await eventually(() => assert.rejects(run(h2, 'forget', 'h3'), /no service waits for its data/))
+    await run(h2, 'forget', 'h3', '--yes')
+    await assert.rejects(run(h2, 'leave'), /no other host is up/)
+    assert.match(await fetchShop(h2), /^two /)
+  })
+})

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { DIST } from '../../../scripts/setup/paths.ts'
+import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { BASE, IMAGE } from '../../support/images.ts'
+import type { LabHost } from '../../support/lab/host.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { startNode } from '../../support/lab/nodes.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import {
+  fetchShop,
+  lostRequests,
+  recordRequests,
+  replicasOn,
+  run,
+  serving,
+  untilSettled,
+  up,
+} from '../../support/lab/shop.ts'
+import { openSsh, type SshAccess, startSshd } from '../../support/lab/ssh.ts'
+import { leftoverNetwork } from '../../support/leftover-network.ts'
+
+const shop = (text: string) => {
+  const build = { dockerfile_inline: `FROM ${BASE}\nRUN date >/built` }
+  return { services: { web: { ...serving(text), image: 'my-web', build, ports: ['8080:80'] } } }
+}
+
+describe('two hosts that share a Compose file', { skip: noLab() }, () => {
+  let lab: Lab
+  let access: SshAccess
+  let h1: LabHost
+  let h2: LabHost
+  const deploy = (...more: string[]) => run(h1, 'deploy', '--ip', h2.address, ...more)
+
+  before(async () => {
+    lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
+    ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
+    access = await openSsh(lab)
+    const { key, knownHosts } = access
+    const ssh = '/srv/home/root/.ssh'
+    await h1.exec([
+      'sh',
+      '-ec',
+      `mkdir -m 700 ${ssh}; cp ${key} ${ssh}/id_ed25519; cp ${knownHosts} ${ssh}`,
+    ])
+    await up(h1, shop('one'))
+  })
+  after(() => lab?.close())
+
+  test('are made by deploy without a lost request, and the built image follows', async () => {
+    assert.deepEqual(lostRequests(await recordRequests(h1, deploy)), [])
+    await untilEqual(
+      () => h2.docker('images', '-q', 'my-web'),
+      await h1.docker('images', '-q', 'my-web'),
+    )
+    await untilEqual(() => fetchShop(h2), await fetchShop(h1))
+  })
+
+  test('run commands about a replica on the other host', async () => {
+    assert.match(await run(h2, 'logs', 'web'), /serving one/)
+    const copy = `head -c 3000000 /dev/urandom >/srv/in; node ${join(DIST, 'cli.cjs')} exec web cat </srv/in | cmp - /srv/in`
+    await h2.exec(['sh', '-ec', copy])
+    await run(h2, 'stop', 'web')
+    await untilMatch(() => run(h2, 'ps'), /shop\/web\.1 +h1 +stopped/)
+    await up(h2, shop('one'))
+    assert.match(await fetchShop(h2), /^one /)
+    assert.match(
+      await run(h1, '--host', `ssh://root@${h2.address}`, 'exec', 'web', 'printenv', 'TEXT'),
+      /^one$/,
+    )
+  })
+
+  test('share values, also with the template of another node', async () => {
+    const templates = [{ target: '/banner', content: '<{{ kv["shop/banner"] }}>' }]
+    const app = { image: BASE, command: 'sleep 1d', stop_signal: 'SIGKILL', templates }
+    await h2.write('/srv/node.yml', JSON.stringify({ children: { app } }))
+    await startNode(h2, { role: 'reader', args: ['-v', '/srv/node.yml:/serfnode.yml:ro'] })
+    const banner = () => h2.docker('exec', 'app_app_reader', 'cat', '/banner')
+    await run(h1, 'kv', 'put', 'shop/banner', 'Sale')
+    await untilEqual(banner, '<Sale>')
+    await run(h2, 'kv', 'rm', 'shop/banner', '--node', 'reader')
+    await untilEqual(banner, '<>')
+    await untilEqual(() => run(h1, 'kv', 'ls'), '')
+    await run(h2, 'rm', '-v', 'reader')
+  })
+
+  test('keep the later of two changes during a cut, and both say so', async () => {
+    await lab.cut({ host: 'h2', how: 'input' })
+    await Promise.all(lab.hosts.map((host) => untilSettled(host, 1)))
+    await up(h1, shop('earlier'))
+    await up(h2, shop('later'))
+    await lab.heal()
+    for (const host of lab.hosts) {
+      await untilMatch(
+        () => run(host, 'status'),
+        /the later change, on h2, is kept.*shop\/web ran twice/s,
+      )
+    }
+    await untilMatch(async () => `${await replicasOn(lab.hosts)}`, /^h1 shop-web-1 [^,]+$/)
+    await untilMatch(() => fetchShop(h2), /^later /)
+  })
+
+  test('go on when the first one dies, and nothing moves back by itself', async () => {
+    await lab.kill('h1')
+    await untilSettled(h2, 1)
+    assert.match(await fetchShop(h2), /^later /)
+    const before = await replicasOn([h2])
+    await lab.boot('h1')
+    await startSshd(h1, access)
+    await untilSettled(h1, 2)
+    await untilEqual(() => replicasOn(lab.hosts), before)
+  })
+
+  test('are left clean by deploy --stop and down', async () => {
+    assert.match(await deploy('--stop'), /shop\/web\.1 +h2 -> h1/)
+    await run(h1, 'down', '-v', '-p', 'shop')
+    const left = 'docker ps -a --format {{.Names}}; docker volume ls -q'
+    for (const host of lab.hosts) {
+      await untilEqual(() => host.exec(['sh', '-ec', left]), '')
+      assert.equal(await leftoverNetwork(host.docker), '')
+    }
+  })
+})

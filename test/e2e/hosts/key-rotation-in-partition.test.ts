@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { eventually } from '../../support/eventually.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { type LabNode, publishedAt, startNode, untilStatuses } from '../../support/lab/nodes.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+
+const TOKEN_FILE = '/srv/cluster.token'
+
+const heldOn = async (node: LabNode): Promise<Record<string, number>> => {
+  const { keys } = JSON.parse(await node.inside('serfnode', 'keys', '--json'))
+  return Object.fromEntries(
+    keys.map(({ epoch, members }: { epoch: number; members: number }) => [epoch, members]),
+  )
+}
+
+const untilHeld = (node: LabNode, wanted: Record<string, number>) =>
+  eventually(async () => assert.deepEqual(await heldOn(node), wanted, node.host.name), {
+    every: 500,
+  })
+
+describe('a gossip key that is rotated while one of three hosts is cut off', {
+  skip: noLab(),
+}, () => {
+  let lab: Lab
+  let nodes: LabNode[] = []
+
+  before(async () => {
+    lab = await openLab({ hosts: 3 })
+    const start = (name: string, args: string[], env: Record<string, string>) => {
+      const host = lab.host(name)
+      const published = publishedAt(host)
+      return startNode(host, {
+        role: name,
+        args: [...published.args, '-p', '7947:7947', ...args],
+        env: { ...published.env, ...env },
+      })
+    }
+    const one = await start('h1', [], {})
+    await one.inside('/me')
+    const token = await one.inside('serfnode', 'token')
+    nodes = [one]
+    for (const name of ['h2', 'h3']) {
+      await lab.host(name).write(TOKEN_FILE, token)
+      const secret = ['-v', `${TOKEN_FILE}:/run/secrets/serfnode_token:ro`]
+      nodes.push(await start(name, secret, { PEER: lab.host('h1').address }))
+    }
+    const alive = Object.fromEntries(lab.hosts.map(({ address }) => [address, 'alive']))
+    for (const node of nodes) await untilStatuses(node, alive)
+  })
+  after(() => lab?.close())
+
+  test('is the new one on both others, which keep the old one and say for whom', async () => {
+    const [one, two] = nodes as [LabNode, LabNode]
+    await lab.cut({ host: 'h3', how: 'input' })
+    const { address } = lab.host('h3')
+    await eventually(
+      async () => {
+        const found = (await one.members()).find((member) => member.address === address)
+        assert.equal(found?.status, 'failed')
+      },
+      { every: 500 },
+    )
+    const said = await one.inside('serfnode', 'keys', 'rotate')
+    assert.match(said, /epoch 1: in use by all 2 members/)
+    assert.match(said, /the older key is kept until these members are back or have left: .*h3/)
+    await untilHeld(two, { 0: 2, 1: 2 })
+    await eventually(
+      async () => {
+        const status = await one.inside('serfnode', 'status')
+        assert.match(status.replace(/\s+/g, ' '), /key of epoch 0 is kept.* until .*h3/)
+      },
+      { every: 500 },
+    )
+  })
+
+  test('is learned by the third when it is healed, and the old one goes', async () => {
+    await lab.heal()
+    const alive = Object.fromEntries(lab.hosts.map(({ address }) => [address, 'alive']))
+    for (const node of nodes) await untilStatuses(node, alive)
+    for (const node of nodes) await untilHeld(node, { 1: 3 })
+    // Another node may have taken the key away: this one sees it at its next look.
+    await eventually(
+      async () =>
+        assert.doesNotMatch((await nodes[0]?.inside('serfnode', 'status')) ?? '', /is kept/),
+      { every: 500 },
+    )
+  })
+})

@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { eventually, untilEqual } from '../../support/eventually.ts'
+import { startCluster, untilConnected, untilPartition } from '../../support/lab/cluster.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import type { LabNode } from '../../support/lab/nodes.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+
+/** Serf looks every 15 s for members that have been away for too long. */
+const FORGOTTEN_MS = 240_000
+
+const listedBy = async (node: LabNode): Promise<number> => (await node.members()).length
+
+describe('four hosts of which Serf forgets after 5 s who has failed', { skip: noLab() }, () => {
+  let lab: Lab
+  let nodes: LabNode[] = []
+
+  before(async () => {
+    lab = await openLab({ hosts: 4 })
+    // Without PEER: once they are joined, nothing but memory says where the others are.
+    const env = { SERFNODE_RECONNECT_TIMEOUT: '5s' }
+    nodes = await startCluster(lab, { env, hasPeer: false })
+  })
+  after(() => lab?.close())
+
+  test('cut in two halves that forget each other are one again when it is healed', async () => {
+    await lab.split(['h1', 'h2'], ['h3', 'h4'])
+    await eventually(
+      async () => {
+        const listed = await Promise.all(nodes.map(listedBy))
+        assert.deepEqual(listed, [2, 2, 2, 2])
+      },
+      { within: FORGOTTEN_MS, every: 500 },
+    )
+    // Each half still knows whom it misses.
+    await Promise.all(nodes.map((node) => untilPartition(node, { seen: 2, known: 4 })))
+    await lab.heal()
+    await untilConnected(nodes)
+    await untilEqual(() => Promise.all(nodes.map(listedBy)), [4, 4, 4, 4])
+  })
+
+  test('all switched off and on again find each other without their first one', async () => {
+    await Promise.all(lab.hosts.map(({ name }) => lab.kill(name)))
+    const back = ['h2', 'h3', 'h4']
+    await Promise.all(back.map((name) => lab.boot(name)))
+    await Promise.all(back.map((name) => lab.host(name).docker('start', name.replace('h', 'n'))))
+    await eventually(
+      async () => {
+        for (const node of nodes.slice(1)) {
+          const alive = (await node.members()).filter(({ status }) => status === 'alive')
+          assert.equal(alive.length, 3, node.container)
+        }
+      },
+      { every: 300 },
+    )
+  })
+})
+
+describe('two hosts', { skip: noLab() }, () => {
+  let lab: Lab
+  let nodes: LabNode[] = []
+
+  before(async () => {
+    lab = await openLab({ hosts: 2 })
+    nodes = await startCluster(lab)
+  })
+  after(() => lab?.close())
+
+  test('cannot tell a cut from a death, and say so', async () => {
+    await lab.cut({ host: 'h2', how: 'link' })
+    for (const node of nodes) {
+      const partition = await untilPartition(node, { split: true, seen: 1, known: 2 })
+      assert.equal(partition.isolated, false)
+    }
+    await Promise.all(
+      nodes.map((node) =>
+        eventually(
+          async () => {
+            const status = await node.inside('serfnode', 'status')
+            assert.match(
+              status,
+              /this node sees 1 of 2 members; \S+ last seen \d+s ago, cut or dead/,
+            )
+          },
+          { every: 500 },
+        ),
+      ),
+    )
+    await lab.heal()
+    await untilConnected(nodes)
+  })
+})

@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { tryRun } from '../../../scripts/setup/run.ts'
+import { eventually } from '../../support/eventually.ts'
+import { IMAGE } from '../../support/images.ts'
+import { attachLab, openLab } from '../../support/lab/lab.ts'
+import { LAB_FOLDERS, labNames } from '../../support/lab/names.ts'
+import { findUnmetRequirement, noLab } from '../../support/lab/requirements.ts'
+import { sweepLabs } from '../../support/lab/sweep.ts'
+
+const LAB = join(import.meta.dirname, '../../support/lab/lab.ts')
+/** The first lab with an image carries it into a store. */
+const OPEN_MS = 600_000
+
+/** All that has the lab's id in its name. */
+const traces = async (id: string): Promise<string[]> => {
+  const { folder, data, netns, cgroup } = labNames(id)
+  const paths = [folder, data, `/run/netns/${netns}`, `/sys/fs/cgroup/${cgroup}`]
+  for (const name of await readdir('/sys/fs/cgroup').catch(() => [])) {
+    paths.push(join('/sys/fs/cgroup', name, cgroup))
+  }
+  const { stdout } = await tryRun('ps', ['-eo', 'pid,args'])
+  const processes = stdout.split('\n').filter((line) => line.includes(folder))
+  return [...paths.filter((path) => existsSync(path)), ...processes]
+}
+
+describe('a lab whose test was killed', { skip: noLab() }, () => {
+  let folder = ''
+  let child: ChildProcess
+  const id = `swept${process.pid}`
+
+  /** A test run that opens a lab and then waits to be killed. */
+  const runTest = async (): Promise<void> => {
+    const program = join(folder, 'test.mts')
+    const script = `
+      const { openLab } = await import('${LAB}')
+      const lab = await openLab({ hosts: 2, id: '${id}' })
+      await lab.host('h1').docker('run', '-d', '--entrypoint', 'sleep', '${IMAGE}', '1000')
+      console.log('open')
+      setInterval(() => {}, 1e6)`
+    await writeFile(program, script)
+    const args = ['--import', import.meta.resolve('tsx'), program]
+    child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+    let said = ''
+    child.stdout?.on('data', (text) => {
+      said += text
+    })
+    await eventually(() => assert.match(said, /open/), { within: OPEN_MS })
+  }
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'sntest-swept-'))
+    await runTest()
+  })
+  after(async () => {
+    child?.kill('SIGKILL')
+    await sweepLabs()
+    await rm(folder, { recursive: true, force: true })
+  })
+
+  test('is left alone while it runs, and can be looked at from outside', async () => {
+    assert.ok(!(await sweepLabs()).includes(id))
+    const lab = await attachLab(id)
+    assert.match(await lab.host('h1').docker('ps'), /sleep/)
+    await assert.rejects(openLab({ hosts: 1, id }), { code: 'lab_exists' })
+  })
+
+  test('is removed by the next that opens one, to the last trace', async () => {
+    // Before it is killed: then other tests that open a lab sweep it, too.
+    assert.ok((await traces(id)).length > 4)
+    const gone = new Promise((resolve) => child.once('exit', resolve))
+    child.kill('SIGKILL')
+    await gone
+    const next = await openLab({ hosts: 1, images: [] })
+    try {
+      assert.deepEqual(await traces(id), [])
+      await assert.rejects(attachLab(id), { code: 'unknown_lab' })
+    } finally {
+      await next.close()
+    }
+    assert.deepEqual(await traces(next.id), [])
+  })
+
+  test('of which a folder alone is left does not stay either', async () => {
+    const other = labNames(`x${process.pid}`)
+    const lab = await openLab({ hosts: 1, images: [], id: `x${process.pid}` })
+    await lab.kill('h1')
+    // As after the machine itself was restarted.
+    await tryRun('ip', ['netns', 'del', other.netns])
+    await rm(other.data, { recursive: true })
+    await lab.close()
+    assert.deepEqual(await traces(lab.id), [])
+  })
+})
+
+test('a folder that only begins like a lab of ours stops no sweep', { skip: noLab() }, async () => {
+  const stray = join(tmpdir(), `${LAB_FOLDERS}not_ours-${process.pid}`)
+  await mkdir(stray)
+  try {
+    const hourAgo = new Date(Date.now() - 3_600_000)
+    await utimes(stray, hourAgo, hourAgo)
+    await sweepLabs()
+    assert.ok(existsSync(stray))
+  } finally {
+    await rm(stray, { recursive: true })
+  }
+})
+
+describe('a machine that can have no lab', () => {
+  test('is told that it takes root', () => {
+    const why = findUnmetRequirement({ uid: 1000, has: () => true })
+    assert.deepEqual([why?.code, why?.message.includes('needs Linux and root')], ['not_root', true])
+    assert.equal(findUnmetRequirement({ uid: 0, has: () => true }), undefined)
+  })
+
+  test('is told which programs are missing, and the packages that have them', () => {
+    const why = findUnmetRequirement({ uid: 0, has: (program) => !/^(iptables|ip)/.test(program) })
+    assert.match(why?.message ?? '', /needs ip, iptables, .*apt-get install iproute2 iptables\)/)
+  })
+})

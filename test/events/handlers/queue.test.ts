@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { createJobQueue } from '../../../src/events/handlers/queue.ts'
+import type { HandlerJob } from '../../../src/events/handlers/types.ts'
+import { joinEvent, member, numberedEvent, userEvent } from './samples.ts'
+
+const job = (event: HandlerJob['event']): HandlerJob => ({ event, ids: [event.id] })
+const membersOf = (of: HandlerJob | undefined): string[] =>
+  of && 'members' in of.event ? of.event.members.map(({ id }) => id) : []
+
+describe('what waits for a handler', () => {
+  test('comes out in order, and is refused when the room is full', () => {
+    const queue = createJobQueue({ limit: 2 })
+    assert.ok(queue.push(job(userEvent('a'))))
+    assert.ok(queue.push(job(userEvent('b'))))
+    assert.equal(queue.push(job(userEvent('c'))), false)
+    assert.equal(queue.size, 2)
+    const first = queue.shift()
+    assert.ok(first && 'name' in first.event)
+    assert.equal(first.event.name, 'a')
+    assert.ok(queue.push(job(userEvent('d'))))
+  })
+
+  test('merges member events of one type that follow each other, as Serf does', () => {
+    const queue = createJobQueue()
+    const events = [
+      joinEvent('a'),
+      joinEvent('b', 'a'),
+      numberedEvent({ type: 'start' } as const),
+      joinEvent('c'),
+    ]
+    for (const event of events) queue.push(job(event))
+    const merged = queue.shift()
+    assert.deepEqual(membersOf(merged), ['a', 'b'])
+    assert.deepEqual(merged?.ids, [events[0]?.id, events[1]?.id])
+    assert.equal(queue.shift()?.event.type, 'start')
+    assert.deepEqual(membersOf(queue.shift()), ['c'])
+  })
+
+  test('does not merge joins with leaves', () => {
+    const queue = createJobQueue()
+    queue.push(job(joinEvent('a')))
+    queue.push(job(numberedEvent({ type: 'member-leave', members: [member('a')] } as const)))
+    assert.equal(queue.size, 2)
+  })
+
+  test('merges no more than a bounded number of events into one', () => {
+    const queue = createJobQueue()
+    for (let i = 0; i < 1_001; i++) queue.push(job(joinEvent('a')))
+    assert.deepEqual([queue.shift()?.ids.length, queue.shift()?.ids.length], [1_000, 1])
+  })
+
+  test('has room for a bounded number of members, however they merge', () => {
+    const queue = createJobQueue({ membersLimit: 3 })
+    assert.ok(queue.push(job(joinEvent('a', 'b', 'c', 'd'))), 'one alone always gets in')
+    assert.equal(queue.push(job(joinEvent('e'))), false)
+    assert.ok(queue.push(job(joinEvent('a'))), 'who is known takes no more room')
+    queue.shift()
+    assert.ok(queue.push(job(joinEvent('e'))))
+  })
+})

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { PortMap } from '../../../src/drivers/docker/container-types.ts'
+import { DockerError } from '../../../src/drivers/docker/errors.ts'
+import {
+  makeReachable,
+  makeReachableAtStartup,
+} from '../../../src/network/advertise/make-reachable.ts'
+import type { RelayDocker } from '../../../src/network/advertise/relay/relay.ts'
+import { recordingLogger } from '../../support/recording-logger.ts'
+
+/** A node on an engine that starts nothing, and what the node finds out about itself there. */
+const onBadEngine = (published: PortMap = {}) => {
+  const docker = {
+    listContainers: async () => [],
+    createContainer: async () => {
+      throw new DockerError('bad-request', 'create a container: no room')
+    },
+  }
+  const bridge = { name: 'bridge', driver: 'bridge', internal: false, ip: '172.17.0.2', prefix: 16 }
+  return {
+    facts: async () => ({
+      given: { reach: 'hosts' as const },
+      listen: { gossip: 7946, peer: 7947 },
+      container: { networks: [bridge], published },
+      seeds: [],
+      ports: [],
+      neighbors: [],
+      isToldElsewhere: false,
+      isUnsure: false,
+      rpc_port: 7373,
+      release: () => {},
+    }),
+    engine: {
+      docker: docker as unknown as RelayDocker,
+      node: { id: 'a'.repeat(64), name: 'web', image: 'sha256:0' },
+      labels: { relay: {}, hostAddress: {}, sourcePort: {}, redirect: {} },
+    },
+    log: recordingLogger(),
+    signal: new AbortController().signal,
+  }
+}
+
+describe('what other hosts should reach and the engine does not make', () => {
+  test('leaves a node that starts on its own engine, and it knows why', async () => {
+    const { own, warnings } = await makeReachableAtStartup(onBadEngine())
+    assert.deepEqual([own.reach, own.ports_at, own.relay], ['engine', 'own', undefined])
+    assert.equal(own.problem, 'other hosts cannot reach this node: create a container: no room')
+    assert.deepEqual(warnings, [])
+  })
+
+  test('changes nothing for a node that runs', async () => {
+    await assert.rejects(makeReachable(onBadEngine()), /no room/)
+  })
+
+  test('is no lasting warning where gossip passes: the relay is tried again', async () => {
+    const at = [{ HostIp: '10.0.0.5', HostPort: '7946' }]
+    const { own, warnings } = await makeReachableAtStartup(
+      onBadEngine({ '7946/tcp': at, '7946/udp': at }),
+    )
+    assert.deepEqual([own.reach, own.serf_ip, own.problem], ['hosts', '10.0.0.5', undefined])
+    assert.deepEqual(own.relay?.ports, [
+      { use: 'peer', container: 7947, protocol: 'tcp', host: 7947, fixed: true },
+    ])
+    assert.deepEqual(warnings, [])
+  })
+})

@@ -1,0 +1,147 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { ContainerCreate } from '../../../../src/drivers/docker/container-types.ts'
+import { DockerError } from '../../../../src/drivers/docker/errors.ts'
+import {
+  findRelay,
+  type RelayDocker,
+  startRelay,
+} from '../../../../src/network/advertise/relay/relay.ts'
+import {
+  RELAY_OF,
+  type RelaySpec,
+  relayContainerConfig,
+} from '../../../../src/network/advertise/relay/relay-container.ts'
+
+const NODE = { id: 'a'.repeat(64), name: 'web', image: 'sha256:0' }
+const SPEC: RelaySpec = {
+  node: NODE,
+  labels: { 'io.serfnode.helper': 'relay' },
+  network: 'bridge',
+  target: '172.17.0.2',
+  ports: [
+    { use: 'gossip', container: 7946, protocol: 'tcp' },
+    { use: 'gossip', container: 7946, protocol: 'udp' },
+    { use: 'service', container: 80, protocol: 'tcp', host: 8080, address: '10.0.0.5' },
+  ],
+}
+const never = new AbortController().signal
+
+/** An engine on whose host some ports are taken; what was created on it can be looked at. */
+const engine = ({
+  taken = [] as number[],
+  line = 'ready\n',
+  known = [] as number[],
+  isNamed = true,
+} = {}) => {
+  const created: { name: string; body: ContainerCreate }[] = []
+  const removed: string[] = []
+  const docker = {
+    listContainers: async ({ all = false } = {}) =>
+      all ? [] : [{ Ports: known.map((PublicPort) => ({ PublicPort })) }],
+    createContainer: async (name: string, body: ContainerCreate) => {
+      created.push({ name, body })
+      return { Id: `relay-${created.length}`, Warnings: [] }
+    },
+    startContainer: async () => {
+      const bindings = Object.values(created.at(-1)?.body.HostConfig?.PortBindings ?? {})
+      const ports = bindings.flatMap((some) => some?.map(({ HostPort }) => Number(HostPort)) ?? [])
+      const port = ports.find((one) => taken.includes(one))
+      if (port === undefined) return
+      const message = isNamed
+        ? `Bind for 0.0.0.0:${port} failed: port is already allocated`
+        : 'failed to listen on TCP socket: address already in use'
+      throw new DockerError('server', `start: ${message}`, { facts: { message } })
+    },
+    removeContainer: async (id: string) => void removed.push(id),
+    inspectContainer: async (Id: string) => ({
+      Id,
+      State: { Running: true },
+      // What its image exposes is there too, published nowhere.
+      NetworkSettings: {
+        Ports: { '8443/tcp': null, '9/udp': [], ...created.at(-1)?.body.HostConfig?.PortBindings },
+      },
+    }),
+    async *logs() {
+      yield { stream: 'stdout', data: Buffer.from(line) }
+    },
+  }
+  return { docker: docker as unknown as RelayDocker, created, removed }
+}
+
+describe('a relay', () => {
+  test('lives in the process namespace of its node, on its network, with rights for that alone', () => {
+    const { Cmd, Labels, HostConfig, ExposedPorts } = relayContainerConfig(SPEC)
+    assert.deepEqual(Cmd, ['172.17.0.2', '7946/tcp', '7946/udp', '80/tcp'])
+    assert.equal(Labels?.[RELAY_OF], NODE.id)
+    assert.equal(HostConfig?.PidMode, `container:${NODE.id}`)
+    assert.equal(HostConfig?.NetworkMode, 'bridge')
+    assert.equal(HostConfig?.AutoRemove, true)
+    assert.deepEqual(HostConfig?.CapDrop, ['ALL'])
+    assert.deepEqual(HostConfig?.PortBindings?.['80/tcp'], [
+      { HostPort: '8080', HostIp: '10.0.0.5' },
+    ])
+    assert.deepEqual(Object.keys(ExposedPorts ?? {}), ['7946/tcp', '7946/udp', '80/tcp'])
+  })
+
+  test('takes the next port when the host has the one it wanted, and leaves nothing behind', async () => {
+    const { docker, created, removed } = engine({ known: [7946], taken: [7947, 8080] })
+    const { id, published } = await startRelay(docker, SPEC, never)
+    assert.equal(id, 'relay-3')
+    assert.deepEqual(removed, ['relay-1', 'relay-2'])
+    assert.deepEqual(published['7946/udp'], [{ HostPort: '7948' }])
+    assert.deepEqual(published['80/tcp'], [{ HostPort: '', HostIp: '10.0.0.5' }])
+    assert.deepEqual(new Set(created.map(({ name }) => name)), new Set(['web_relay']))
+  })
+
+  test('takes other ports when the engine does not say which one is taken', async () => {
+    const { docker } = engine({ taken: [7946], isNamed: false })
+    const { published } = await startRelay(docker, SPEC, never)
+    assert.deepEqual(published['7946/tcp'], [{ HostPort: '7947' }])
+  })
+
+  test('fails when the user chose a port that is taken, and when its rules cannot be set', async () => {
+    const [first, second] = SPEC.ports.map((port) => ({ ...port, host: 7946, fixed: true }))
+    const fixed = { ...SPEC, ports: [first, second].filter((port) => port !== undefined) }
+    const busy = engine({ taken: [7946] })
+    await assert.rejects(startRelay(busy.docker, fixed, never), /already allocated/)
+    assert.deepEqual(busy.removed, ['relay-1'])
+
+    const old = engine({ line: 'its rules cannot be set: no such table\n' })
+    const call = startRelay(old.docker, SPEC, never)
+    await assert.rejects(call, { code: 'relay', message: /rules cannot be set: no such table$/ })
+    assert.deepEqual(old.removed, ['relay-1'])
+  })
+
+  test('tells only what it publishes: what its image exposes may be published by the node', async () => {
+    const published = ['7946/tcp', '7946/udp', '80/tcp']
+    const { docker } = engine()
+    const started = await startRelay(docker, SPEC, never)
+    assert.deepEqual(Object.keys(started.published), published)
+    const running = {
+      ...docker,
+      listContainers: async () => [
+        { Id: 'r', State: 'running', Labels: relayContainerConfig(SPEC).Labels },
+      ],
+    }
+    const found = await findRelay(running as unknown as RelayDocker, SPEC)
+    assert.deepEqual(Object.keys(found?.published ?? {}), published)
+  })
+
+  test('that runs is found while it forwards the same to the same address', async () => {
+    const { docker } = engine()
+    const running = (spec: RelaySpec, State = 'running') => ({
+      ...docker,
+      listContainers: async () => [{ Id: 'r', State, Labels: relayContainerConfig(spec).Labels }],
+    })
+    const found = (spec: RelaySpec, State?: string) =>
+      findRelay(running(spec, State) as unknown as RelayDocker, SPEC)
+    assert.equal((await found(SPEC))?.id, 'r')
+    assert.equal(await found(SPEC, 'exited'), undefined)
+    assert.equal(await found({ ...SPEC, target: '172.17.0.3' }), undefined)
+    assert.equal(await found({ ...SPEC, ports: SPEC.ports.slice(1) }), undefined)
+    // The same ports under other numbers of the host are the same.
+    const ports = SPEC.ports.map((port) => ({ ...port, host: 9000 }))
+    assert.equal((await found({ ...SPEC, ports }))?.id, 'r')
+  })
+})

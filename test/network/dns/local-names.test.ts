@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, test } from 'node:test'
+import { createCatalog } from '../../../src/cluster/catalog/catalog.ts'
+import { createLiveZone } from '../../../src/network/dns/live-zone.ts'
+import { writeLocalNames } from '../../../src/network/dns/local-names.ts'
+import { nameServices } from '../../../src/network/dns/names.ts'
+import { renderDnsmasqHosts } from '../../../src/network/dns/render-dnsmasq-hosts.ts'
+import { resolveRecords } from './zone.ts'
+
+const OWN = { name: 'Rabbit-h1', address: '172.17.0.3' }
+
+describe('the own name of a node', () => {
+  test('is in the hosts folder before the catalog has any service', async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), 'sntest-own-'))
+    t.after(() => rm(folder, { recursive: true }))
+    const text = () => readFileSync(join(folder, 'hosts/self'), 'utf8')
+    const here = await writeLocalNames(folder, OWN)
+    assert.equal(text(), `127.0.0.2 ${here}\n172.17.0.3 rabbit-h1.node.serf\n`)
+    // An agent that was restarted asks for the same name, at an address that may be another.
+    assert.equal(await writeLocalNames(folder, { ...OWN, address: '172.17.0.9' }), here)
+    assert.equal(text(), `127.0.0.2 ${here}\n172.17.0.9 rabbit-h1.node.serf\n`)
+    assert.equal(await writeLocalNames(folder, { ...OWN, name: 'a..b' }), here)
+    assert.equal(text(), `127.0.0.2 ${here}\n`)
+    assert.deepEqual(readdirSync(join(folder, 'hosts')), ['self'])
+  })
+
+  test('leads its own programs to the container, where each port has its own number', () => {
+    const catalog = createCatalog({ self: 'rabbit-h1.000001' })
+    const tags = {
+      name: 'rabbit-h1',
+      role: 'mq',
+      service: '10.0.0.5',
+      timestamp: '1',
+      ports: '80t8080',
+    }
+    catalog.apply([
+      { name: 'rabbit-h1.000001', addr: '10.0.0.5', port: 7946, status: 'alive', tags },
+    ])
+    const own = { ...OWN, id: 'rabbit-h1.000001' }
+    const zone = createLiveZone({ catalog, own, isAgentRestart: false })()?.zone ?? new Map()
+    assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
+    assert.deepEqual(resolveRecords(zone, '_80._tcp.mq.serf', 'SRV'), [
+      'NOERROR',
+      '80 rabbit-h1.node.serf',
+    ])
+    const { services } = catalog.snapshot()
+    const lines = [...renderDnsmasqHosts(nameServices(services).services, undefined, own).values()]
+    assert.deepEqual(lines, ['10.0.0.5 mq.serf oldest.mq.serf leader.mq.serf\n'])
+  })
+
+  test('is in the zone too, so that no other question for it is told that there is no such name', () => {
+    const catalog = createCatalog({ self: 'rabbit-h1.000001' })
+    const shown = createLiveZone({ catalog, own: OWN, isAgentRestart: false })()
+    const zone = shown?.zone ?? new Map()
+    assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
+    assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'TXT'), ['NOERROR'])
+    assert.deepEqual(resolveRecords(zone, 'other.node.serf', 'A'), ['NXDOMAIN'])
+  })
+})

@@ -1,0 +1,54 @@
+import { decode, encode, type Packet, type RecordType } from 'dns-packet'
+import type { NodeInfo } from '../../../src/cluster/catalog/node-info.ts'
+import { answerPacket, type DnsRequestContext } from '../../../src/network/dns/answer-packet.ts'
+import { nameServices } from '../../../src/network/dns/names.ts'
+import { buildZone, type Zone } from '../../../src/network/dns/zone.ts'
+
+export const testZone = (
+  services: readonly NodeInfo[],
+  tags: Record<string, Record<string, string>> = {},
+): Zone =>
+  buildZone(
+    nameServices(services),
+    Object.entries(tags).map(([id, each]) => ({ id, tags: each })),
+  )
+
+/** The types of the library leave one out. */
+type AnyType = RecordType | 'ANY'
+
+export const question = (name: string, type: AnyType, packet: Packet = {}): Buffer =>
+  encode({
+    type: 'query',
+    id: 7,
+    questions: [{ name, type: type as RecordType, class: 'IN' }],
+    ...packet,
+  })
+
+export const requestContext = (
+  zone: Zone,
+  changes: Partial<DnsRequestContext> = {},
+): DnsRequestContext => ({
+  zone,
+  serial: 5,
+  transport: 'udp',
+  random: () => 0,
+  ...changes,
+})
+
+export type Reply = ReturnType<typeof decode> & { rcode: string; bytes: number }
+
+export const reply = (packet: Buffer, wish: DnsRequestContext): Reply | undefined => {
+  const answer = answerPacket(packet, wish)
+  return answer && { ...(decode(answer) as Reply), bytes: answer.length }
+}
+
+/** What is answered, as `dig +short` would show it, and how: status, then records. */
+export const resolveRecords = (zone: Zone, name: string, type: RecordType): string[] => {
+  const { rcode, answers = [] } = reply(question(name, type), requestContext(zone)) as Reply
+  const texts = answers.map((each) => {
+    if (each.type === 'SRV') return `${each.data.port} ${each.data.target}`
+    if (each.type === 'TXT') return String(each.data)
+    return 'data' in each && typeof each.data === 'string' ? each.data : each.type
+  })
+  return [rcode, ...texts.sort()]
+}

@@ -1,0 +1,14 @@
+import type { Endpoint } from '../../../src/network/endpoints/endpoint.ts'
+
+/** A way that needs the forwarder. */
+export const fakeEndpoint = (change: Partial<Endpoint> = {}): Endpoint => ({
+  name: 'db',
+  members: ['a'],
+  ip: '127.77.0.5',
+  isProxied: true,
+  isWhole: false,
+  virtualAddress: '127.77.0.5',
+  backends: [{ id: 'a', ip: '10.0.0.1', isRemoteProxy: false }],
+  ports: new Map(),
+  ...change,
+})

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { inspectIfExists } from '../../../src/drivers/docker/inspect.ts'
+import { pause } from '../../../src/lib/time.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
+import { SWARM_TASK_LABEL } from '../../../src/runtime/swarm-task.ts'
+import {
+  docker,
+  inspectChild,
+  sleeper,
+  startStandIn,
+  sweep,
+  TEST_LABELS,
+} from '../stand-in-node.ts'
+
+const SUITE = 'task-ends'
+const DEADLINE_MS = 500
+
+describe('a task of Docker Swarm that stops', () => {
+  before(() => sweep(SUITE))
+  after(() => sweep(SUITE))
+  const startTask = () => startStandIn(SUITE, {}, undefined, { [SWARM_TASK_LABEL]: 'x' })
+
+  test('removes its children even if the engine takes longer than they have to stop', async () => {
+    const task = await startTask()
+    const stopContainer: typeof docker.stopContainer = async (...args) => {
+      await pause(2 * DEADLINE_MS)
+      return docker.stopContainer(...args)
+    }
+    const run = task.supervise([sleeper('app')], { docker: { ...docker, stopContainer } })
+    await run.until('app', { state: 'running' })
+    await run.stopAll({ deadlineMs: DEADLINE_MS })
+    assert.deepEqual([...(await inspectChild(task.id)).keys()], [])
+  })
+
+  test('removes its own helper and that of a killed node, but not that of a live one', async () => {
+    const [task, other] = [await startTask(), await startStandIn(SUITE)]
+    const helperOf = (owner: string) =>
+      docker.createContainer('', {
+        Image: 'serfnode-base:trixie',
+        Cmd: ['true'],
+        Labels: {
+          ...TEST_LABELS,
+          [LABEL.helper]: 'redirect',
+          [LABEL.owner]: owner,
+          [LABEL.cluster]: task.facts.cluster,
+        },
+      })
+    const helpers = await Promise.all([task.id, 'd'.repeat(64), other.id].map(helperOf))
+    await task.supervise([]).stopAll({ deadlineMs: 10_000 })
+    const left = await Promise.all(helpers.map(({ Id }) => inspectIfExists(docker, Id)))
+    assert.deepEqual(left.map(Boolean), [false, false, true])
+  })
+})

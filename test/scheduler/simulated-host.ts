@@ -1,0 +1,144 @@
+import type { TableEntry } from '../../src/cluster/store/entry.ts'
+import { createTable } from '../../src/cluster/store/table.ts'
+import type { ReplicaReport } from '../../src/runtime/replicas/replica-report.ts'
+import { localAssignments } from '../../src/scheduler/assignments.ts'
+import type { ObservedMember } from '../../src/scheduler/liveness.ts'
+import { createScheduler } from '../../src/scheduler/scheduler.ts'
+import type { ClusterView } from '../../src/scheduler/view.ts'
+import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
+
+const START_MS = 800
+const EPOCH = 1_800_000_000_000
+
+/** The image `bad` never gets ready, and `job` ends well. Without `upAt` it does not run. */
+export type SimulatedContainer = { spec: ServiceSpec; createdAt: number; upAt?: number | undefined }
+
+export const isUp = ({ spec, upAt }: SimulatedContainer, now: number): boolean =>
+  upAt !== undefined && upAt <= now && spec.image !== 'bad'
+
+const copyOf = (container: SimulatedContainer, now: number): ReplicaReport => {
+  const { version, image } = container.spec
+  const isReady = isUp(container, now)
+  const state = isReady && image === 'job' ? 'done' : 'running'
+  return {
+    version,
+    isReady,
+    hasRun: container.upAt !== undefined,
+    status: {
+      name: '',
+      container: '',
+      image,
+      state,
+      since: '2027-01-15T08:00:00Z',
+      restarts: 0,
+      warnings: [],
+    },
+    ...(isReady && state === 'running' && { serves: 'ready' }),
+    ...(image === 'bad' && { trouble: { version, reason: 'exited with code 1', lines: [] } }),
+  }
+}
+
+/** The product's table and decisions on a host whose engine and clock are simulated. */
+export const createSimulatedHost = (
+  id: string,
+  time: { now: number },
+  onStart: (key: string) => void,
+) => {
+  let lives = 0
+  const clock = (): number => EPOCH + time.now + host.skewMs
+  const newLife = (records: TableEntry[]) => {
+    const table = createTable({ by: id, life: `${++lives}`, now: clock, records })
+    const decide = createScheduler({ self: id, table, hasPeer: false })
+    return {
+      table,
+      decide,
+      member: `${id}.${lives}`,
+      wakeAt: 0,
+      seen: '',
+      members: new Map<string, ObservedMember>(),
+    }
+  }
+
+  const follow = (view: ClusterView): void => {
+    const { containers } = host
+    const wanted = new Set<string>()
+    for (const [project, { services }] of Object.entries(localAssignments(view))) {
+      for (const [name, { spec, numbers, turn, waits, ends }] of Object.entries(services)) {
+        if (ends === 'later') wanted.add(`${project}/${name}/1`)
+        for (const number of numbers) {
+          const key = `${project}/${name}/${number}`
+          wanted.add(key)
+          const there = containers.get(key)
+          const isRight = there?.upAt !== undefined && there.spec.version === spec.version
+          const isLater = there && isUp(there, time.now) && number > (turn ?? number)
+          if (isRight || isLater || waits?.[number]?.length) continue
+          containers.set(key, { spec, createdAt: clock(), upAt: time.now + START_MS })
+          for (const volume of spec.placement.volumes) host.data.add(volume)
+          host.wakeAt = 0
+          onStart(key)
+        }
+      }
+    }
+    for (const [key, { upAt = 0 }] of containers) {
+      if (upAt > time.now) host.wakeAt = Math.min(host.wakeAt, upAt)
+      if (wanted.has(key) || view.work.projects.size === 0) continue
+      containers.delete(key)
+      host.wakeAt = 0
+    }
+  }
+
+  const host = {
+    id,
+    isOn: true,
+    skewMs: 0,
+    busyMs: 0,
+    memory: 1e9,
+    ...newLife([]),
+    containers: new Map<string, SimulatedContainer>(),
+    data: new Set<string>(),
+    view: undefined as ClusterView | undefined,
+    step: (): void => {
+      const { now } = time
+      if (now < host.wakeAt && host.seen === host.table.index()) return
+      const all = [...host.containers]
+      const { view, wakeAt } = host.decide({
+        facts: {
+          name: id,
+          member: host.member,
+          arch: 'amd64',
+          memory: host.memory,
+          cpus: 2,
+          engineLabels: {},
+          data: [...host.data],
+          fetching: [],
+          ports: {},
+        },
+        local: {
+          containers: new Map(
+            all.map(([key, { createdAt, upAt }]) => [
+              key,
+              { createdAt, isRunning: upAt !== undefined },
+            ]),
+          ),
+          copies: new Map(all.map(([key, one]) => [key, copyOf(one, now)])),
+        },
+        members: [...host.members.values()],
+        now,
+        clock: clock(),
+      })
+      Object.assign(host, { view, wakeAt, seen: host.table.index() })
+      follow(view)
+    },
+    kill: (): void => {
+      host.isOn = false
+      for (const one of host.containers.values()) one.upAt = undefined
+    },
+    /** With the records that its disk has. */
+    boot: (records?: TableEntry[]): void => {
+      Object.assign(host, { isOn: true }, newLife(records ?? host.table.all()))
+    },
+  }
+  return host
+}
+
+export type SimulatedHost = ReturnType<typeof createSimulatedHost>

@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { openProject } from '../../../src/spec/compose/open-project.ts'
+import type { ComposeProject } from '../../../src/spec/compose/project.ts'
+import { type ServiceImageInfo, toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
+import { findUnsupported } from '../../../src/spec/compose/unsupported.ts'
+import { createDiagnostics } from '../../../src/spec/yaml/config-error.ts'
+
+const IMAGE: ServiceImageInfo = {
+  id: 'sha256:1',
+  mark: 'mark',
+  arch: 'amd64',
+  volumes: [],
+  ports: ['80/tcp'],
+}
+
+const projectOf = async (text: string): Promise<ComposeProject> => {
+  const findings = createDiagnostics()
+  const project = await openProject({
+    folder: '/shop',
+    env: {},
+    home: '/home/me',
+    findings,
+    readFile: async (path) => (path === '/shop/compose.yaml' ? text : undefined),
+  })
+  findings.throwIfAny()
+  assert.ok(project)
+  return project
+}
+
+const specOf = async (service: string, { image = IMAGE, more = '' } = {}) =>
+  toServiceSpec(await projectOf(`services:\n  web: ${service}\n${more}`), 'web', {
+    image,
+    files: [],
+  })
+
+describe('a service of a Compose file', () => {
+  test('is what the engine is asked for', async () => {
+    const { container, host } = await specOf(
+      '{image: app, command: [a, b], environment: {A: 1, B: }, mem_limit: 64m, cpus: 0.5, init: true, stop_grace_period: 1m30s, tmpfs: "/t:size=1m", healthcheck: {test: ok, interval: 5s}, ulimits: {nofile: 10}, extra_hosts: ["a:1.2.3.4"]}',
+    )
+    assert.deepEqual(container, {
+      Image: 'app',
+      Cmd: ['a', 'b'],
+      Env: ['A=1'],
+      StopTimeout: 90,
+      Healthcheck: { Test: ['CMD-SHELL', 'ok'], Interval: 5_000_000_000 },
+    })
+    assert.deepEqual(host, {
+      Memory: 67_108_864,
+      NanoCpus: 500_000_000,
+      Init: true,
+      Tmpfs: { '/t': 'size=1m' },
+      Ulimits: [{ Name: 'nofile', Soft: 10, Hard: 10 }],
+      ExtraHosts: ['a:1.2.3.4'],
+      Binds: [],
+      Mounts: [],
+    })
+  })
+
+  test('is made anew when its image is another one, and not when it has more replicas or ports', async () => {
+    const { version } = await specOf('{image: app}')
+    const more = await specOf('{image: app, scale: 3, ports: ["8080:80"], restart: always}')
+    assert.equal(more.version, version)
+    assert.notEqual((await specOf('{image: app, user: me}')).version, version)
+    const image = { ...IMAGE, id: 'sha256:2', mark: 'other' }
+    assert.notEqual((await specOf('{image: app}', { image })).version, version)
+  })
+
+  test('is updated in its place if two would write the same data, or need the same port', async () => {
+    const inPlace = async (service: string, image = IMAGE): Promise<boolean> =>
+      (await specOf(service, { image, more: 'volumes: {data: }' })).in_place
+    assert.equal(await inPlace('{image: app, volumes: ["./a:/a:ro"]}'), false)
+    assert.equal(await inPlace('{image: app, volumes: ["data:/a"]}'), true)
+    assert.equal(await inPlace('{image: app, volumes: ["./a:/a"]}'), true)
+    assert.equal(await inPlace('{image: app, ports: ["53:53/udp"]}'), true)
+    assert.equal(await inPlace('{image: app}', { ...IMAGE, volumes: ['/data'] }), true)
+  })
+
+  test('says what binds it to a host', async () => {
+    const of = async (keys: string, image = IMAGE) => {
+      const { placement } = await specOf(`{image: app, ${keys}}`, {
+        image,
+        more: 'volumes: {data: }',
+      })
+      return [placement.has_data, ...placement.volumes, ...placement.of_home]
+    }
+    const cache = { ...IMAGE, volumes: ['/data'] }
+    assert.deepEqual(await of('volumes: ["data:/a"]'), [true, 'shop_data'])
+    assert.deepEqual(await of('volumes: ["./a:/a:ro"]'), [false, 'path /shop/a'])
+    assert.deepEqual(await of('volumes: ["/etc/localtime:/etc/localtime"]'), [false])
+    assert.deepEqual([await of('', cache), await of('tmpfs: /data', cache)], [[true], [false]])
+  })
+
+  test('has the constraints and reservations of Swarm, and its own word on cuts', async () => {
+    const deploy =
+      '{mode: global, placement: {constraints: ["node.labels.a!=b"]}, resources: {reservations: {memory: 1M, cpus: "0.5"}}}'
+    const { placement } = await specOf(
+      `{image: app, deploy: ${deploy}, x-serfnode: {on_cut: majority}}`,
+    )
+    const { is_global, is_once, memory, cpus, constraints } = placement
+    assert.deepEqual([is_global, is_once, memory, cpus], [true, true, 1_048_576, 0.5])
+    assert.deepEqual(constraints, [{ key: 'node.labels.a', is: false, value: 'b' }])
+    const wrong = await projectOf(
+      'x-serfnode: {on_cut: most}\nservices: {a: {image: x, deploy: {placement: {constraints: [a=b]}}}}',
+    )
+    assert.match(
+      findUnsupported(wrong).join(),
+      /"a=b" is not a constraint such as.*expected both or majority/,
+    )
+  })
+
+  test('names its volumes as Compose does, so that the data is the same', async () => {
+    const { host } = await specOf('{image: app, volumes: ["data:/a"]}', {
+      more: 'volumes: {data: }',
+    })
+    assert.equal(host.Mounts?.[0]?.Source, 'shop_data')
+  })
+
+  test('is refused where it would be another program, each time with what to do', async () => {
+    const project = await projectOf(`
+services:
+  a: {image: x, network_mode: "service:b", dns: [1.1.1.1]}
+  b: {image: x, scale: 2, container_name: one}
+  c: {image: x, network_mode: host, secrets: [s]}
+secrets: {s: {external: true}}`)
+    assert.deepEqual(
+      findUnsupported(project).map((line) => line.split(':')[0]),
+      ['services.a.dns', 'services.a.network_mode', 'services.b.container_name', 'secrets.s'],
+    )
+  })
+})

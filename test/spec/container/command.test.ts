@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { commandParser, splitCommand } from '../../../src/spec/container/command.ts'
+import { Hint } from '../../../src/spec/yaml/value-parser.ts'
+import { stringValue } from '../../../src/spec/yaml/yaml-value.ts'
+import { load } from '../load.ts'
+
+describe('a command', () => {
+  test('is split at spaces as a shell reads its words', () => {
+    const table: Record<string, string[]> = {
+      '': [],
+      ' a  b\tc\n': ['a', 'b', 'c'],
+      'nginx -g "daemon off;"': ['nginx', '-g', 'daemon off;'],
+      [`sh -c 'echo "$HOME"'`]: ['sh', '-c', 'echo "$HOME"'],
+      'a\\ b \\"c': ['a b', '"c'],
+      '"a\\"b\\\\c\\n"': ['a"b\\c\\n'],
+      "'a\\b'": ['a\\b'],
+      [`--x="a b"'c'd ''`]: ['--x=a bcd', ''],
+      'curl http://x/?a=1&b=2;c': ['curl', 'http://x/?a=1&b=2;c'],
+      "echo '&&'": ['echo', '&&'],
+      [`echo "#" # no comment`]: ['echo', '#', '#', 'no', 'comment'],
+    }
+    for (const [command, words] of Object.entries(table)) {
+      assert.deepEqual(splitCommand(command), words, command)
+    }
+  })
+
+  test('goes on after a backslash at the end of a line, as in a shell', () => {
+    const table: Record<string, string[]> = {
+      'serve \\\n  --name web \\\n  --port 80 \\\n': ['serve', '--name', 'web', '--port', '80'],
+      'a \\  \n b \\\r\n c': ['a', 'b', 'c'],
+      'a\\\nb "c\\\nd"': ['ab', 'cd'],
+      "'a\\\nb'": ['a\\\nb'],
+    }
+    for (const [command, words] of Object.entries(table)) {
+      assert.deepEqual(splitCommand(command), words, command)
+    }
+  })
+
+  test('goes on after a backslash in every kind of text that YAML has', async () => {
+    const lines = 'serve \\\n      --name "my web" \\\n      --port 80'
+    const kinds = ['|\n      ', '>\n      ', '>-\n      ', '', '|-\n      '].map(
+      (kind) => kind + lines,
+    )
+    const quoted = [`'${lines}'`, `"${lines.replaceAll(/"/g, '\\"')}"`]
+    for (const command of [
+      ...kinds,
+      ...quoted,
+      `>\n      ${lines.replaceAll('      --', '        --')}`,
+    ]) {
+      const { settings } = await load(`children:\n  web:\n    image: a\n    command: ${command}\n`)
+      const words = ['serve', '--name', 'my web', '--port', '80']
+      assert.deepEqual(settings.children[0]?.command, words, command)
+    }
+    const { settings } = await load('children: {web: {image: a, command: grep \\ a\\ b}}')
+    assert.deepEqual(settings.children[0]?.command, ['grep', ' a b'], 'a space that is meant')
+  })
+
+  test('with an open quote, a last backslash or an operator is refused', () => {
+    for (const command of ['"a', "it's", 'a\\', 'a | b', 'a > b', 'a &', 'a 2>&1']) {
+      assert.ok(splitCommand(command) instanceof Hint, command)
+    }
+  })
+
+  test('that is empty stays empty, to take away what the image has', () => {
+    assert.deepEqual(
+      commandParser.read(stringValue('', 'X', { report: () => {}, warn: () => {} })),
+      [],
+    )
+  })
+})

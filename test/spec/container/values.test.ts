@@ -1,0 +1,262 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { isHostName as isHostNameInCatalog } from '../../../src/cluster/catalog/host-name.ts'
+import { ports } from '../../../src/spec/container/ports.ts'
+import { volume } from '../../../src/spec/container/volumes.ts'
+import {
+  address,
+  boolean,
+  cpuCount,
+  duration,
+  imageName,
+  isHostName,
+  memoryLimit,
+  signal,
+} from '../../../src/spec/yaml/scalars.ts'
+import { suggest } from '../../../src/spec/yaml/suggest.ts'
+import type { ValueParser } from '../../../src/spec/yaml/value-parser.ts'
+import { stringValue } from '../../../src/spec/yaml/yaml-value.ts'
+import { load } from '../load.ts'
+
+const read = <T>(shape: ValueParser<T>, text: string): T | undefined =>
+  shape.read(stringValue(text, 'X', { report: () => {}, warn: () => {} }))
+
+const readAll = <T>(shape: ValueParser<T>, table: Record<string, T | undefined>) => {
+  for (const [text, value] of Object.entries(table)) {
+    assert.deepEqual(read(shape, text), value, `"${text}"`)
+  }
+}
+
+test('durations are read in milliseconds', () => {
+  readAll(duration, {
+    '10s': 10_000,
+    '1m30s': 90_000,
+    '1h': 3_600_000,
+    '250ms': 250,
+    '1.5s': 1500,
+    '24h': 86_400_000,
+    '25h': undefined,
+    '10': undefined,
+    s: undefined,
+    '-1s': undefined,
+    '1s 2s': undefined,
+  })
+})
+
+test('amounts of memory are read in bytes', () => {
+  const MIB = 1024 ** 2
+  readAll(memoryLimit, {
+    '256m': 256 * MIB,
+    '256MB': 256 * MIB,
+    '256 MiB': 256 * MIB,
+    '256Mi': 256 * MIB,
+    '1g': 1024 * MIB,
+    '6144k': 6 * MIB,
+    '6291456': 6 * MIB,
+    '6291456b': 6 * MIB,
+    '6291455': undefined,
+    '0': undefined,
+    '1t': undefined,
+    m: undefined,
+    '9999999999999999g': undefined,
+  })
+})
+
+test('shares of CPUs are numbers above nothing', () => {
+  readAll(cpuCount, {
+    '0.5': 0.5,
+    '2': 2,
+    '.5': 0.5,
+    '0': undefined,
+    '': undefined,
+    '1e3': undefined,
+  })
+})
+
+test('flags are read in the words of YAML 1.1 too', () => {
+  readAll(boolean, {
+    true: true,
+    Yes: true,
+    on: true,
+    '1': true,
+    no: false,
+    OFF: false,
+    y: undefined,
+  })
+})
+
+test('signals are named alike, however they are written', () => {
+  readAll(signal, {
+    SIGTERM: 'SIGTERM',
+    int: 'SIGINT',
+    'sigrtmin+3': 'SIGRTMIN+3',
+    '9': '9',
+    '0': undefined,
+    '65': undefined,
+    TREM: undefined,
+  })
+})
+
+test('names of images are those that Docker takes', () => {
+  const good = [
+    'nginx',
+    'nginx:1.27-alpine',
+    'library/nginx',
+    'localhost:5000/a/b__c:x',
+    'Registry.example/a',
+    `a@sha256:${'0'.repeat(64)}`,
+    `a:b@sha256:${'0'.repeat(64)}`,
+    `sha256:${'a'.repeat(64)}`,
+    'abcdef012345',
+  ]
+  for (const name of good) assert.equal(read(imageName, name), name)
+  const bad = [
+    '',
+    'Nginx',
+    'a b',
+    'a:',
+    ':a',
+    'a/',
+    '/a',
+    'a//b',
+    'a:b:c',
+    '-a',
+    'a@sha256:1',
+    '$A',
+  ]
+  for (const name of bad) assert.equal(read(imageName, name), undefined, name)
+})
+
+test('an address that other nodes cannot use is refused', () => {
+  for (const good of [
+    '10.0.0.1',
+    '172.17.0.2',
+    '192.168.1.1',
+    '8.8.8.8',
+    'fd00::1',
+    '2001:db8::1',
+  ]) {
+    assert.equal(read(address, good), good)
+  }
+  const bad = [
+    '0.0.0.0',
+    '127.0.0.1',
+    '169.254.1.1',
+    '224.0.0.1',
+    '255.255.255.255',
+    '::',
+    '::1',
+    'fe80::1',
+    'ff02::1',
+    '::ffff:127.0.0.1',
+    'web',
+    '10.0.0',
+    '10.0.0.1:80',
+  ]
+  for (const each of bad) assert.equal(read(address, each), undefined, each)
+})
+
+test('host names are those that a node really writes into hosts files', () => {
+  const good = ['db', 'no_role', 'a-b', '1a', 'A', '_x', '0x', 'x0', '0b1', 'ip6-x', 'x'.repeat(63)]
+  const shapes = ['', 'a b', '-a', 'a-', '-', 'my.role', 'a..b', 'a.', 'ä', 'a\n', 'x'.repeat(64)]
+  const numbers = ['10', '10.0.0.1', '0x7f', '0X1', '007', '1e3']
+  const machine = [
+    'localhost',
+    'LOCALHOST',
+    'localhost4',
+    'localhost6',
+    'localhost5',
+    'localhostx',
+    'localhost.db',
+    'db.localhost',
+    'xlocalhost',
+    'broadcasthost',
+    'ip6-localhost',
+    'ip6-loopback',
+    'IP6-Loopback',
+    'ip6-localnet',
+    'ip6-mcastprefix',
+    'ip6-allnodes',
+    'ip6-allrouters',
+    'ip6-allhosts',
+    'ip6-all',
+    'ip6-local',
+  ]
+  for (const name of [...good, ...shapes, ...numbers, ...machine]) {
+    assert.equal(isHostName(name), isHostNameInCatalog(name), JSON.stringify(name))
+  }
+  for (const name of ['db', 'no_role', 'ip6-x']) assert.ok(isHostName(name), name)
+  for (const name of ['my.role', '10', '0x7f', 'localhost', 'ip6-loopback']) {
+    assert.ok(!isHostName(name), name)
+  }
+})
+
+test('a role that no hosts file can have is taken with a warning', async () => {
+  for (const role of ['my.role', '0x7f', 'my role']) {
+    const { settings, warnings } = await load('', { env: { ROLE: role } })
+    assert.equal(settings.role, role)
+    assert.match(warnings.join('\n'), new RegExp(`role "${role}" is not a valid host name`))
+  }
+  assert.deepEqual((await load('', { env: { ROLE: 'web' } })).warnings, [])
+})
+
+test('ports that Docker would not understand are refused', () => {
+  for (const bad of [
+    '',
+    ':80',
+    '80:',
+    'a',
+    '0',
+    '80/sctp',
+    '80/',
+    '1:2:3',
+    '1-200',
+    '5-3',
+    '1-2-3',
+  ]) {
+    assert.equal(read(ports, bad), undefined, bad)
+  }
+  const any = { container: 80, protocol: 'tcp', address: '127.0.0.1' } as const
+  assert.deepEqual(read(ports, '127.0.0.1::80'), [any])
+  assert.equal(read(ports, '1-100')?.length, 100)
+})
+
+test('volumes that mean nothing in a container are refused', () => {
+  const bad = [
+    '',
+    'data',
+    'data:',
+    ':/x',
+    './a:/b',
+    '../a:/b',
+    '~/a:/b',
+    'a:/b',
+    'x:y',
+    '/a:/',
+    '/',
+    '/a:/b:x',
+    '/a:/b:ro:rw',
+    '/a:/serfnode',
+  ]
+  for (const each of bad) assert.equal(read(volume, each), undefined, each)
+  const root = { type: 'bind', source: '/', target: '/host', read_only: false } as const
+  assert.deepEqual(read(volume, '/:/host/'), root)
+})
+
+test('a suggestion is made only when it is near', () => {
+  const names = ['image', 'environment', 'links', 'volumes', 'volumes_from']
+  const near: Record<string, string> = {
+    imgae: 'image',
+    Image: 'image',
+    enviroment: 'environment',
+    env: 'environment',
+    link: 'links',
+    'volumes-from': 'volumes_from',
+    volumez: 'volumes',
+  }
+  for (const [wrong, right] of Object.entries(near)) {
+    assert.equal(suggest(wrong, names), `; did you mean "${right}"?`, wrong)
+  }
+  for (const far of ['x', 'secrets', '', 'y'.repeat(9999)])
+    assert.equal(suggest(far, names), '', far)
+})

@@ -1,0 +1,12 @@
+/**
+ * The network of services, if it was left on an engine; else ''. Call it once, since it tries to remove it.
+ * An empty one that the engine refuses to remove does not count: nobody can (docs/reference/engines.md).
+ */
+export const leftoverNetwork = async (docker: (...args: string[]) => Promise<string>) => {
+  const id = await docker('network', 'ls', '-q', '--filter', 'name=^serfnode$')
+  if (id === '' || (await docker('network', 'inspect', '-f', '{{len .Containers}}', id)) !== '0') {
+    return id
+  }
+  const refusal = await docker('network', 'rm', id).then(() => '', String)
+  return refusal.includes('has active endpoints') ? '' : id
+}
