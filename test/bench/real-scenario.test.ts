@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Scenario } from '../../bench/kit/context.ts'

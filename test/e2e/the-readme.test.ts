@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,example:mysql-nginx alone
+
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

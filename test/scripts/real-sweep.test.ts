@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker
+
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
 import { containerState, testCluster } from '../support/cluster.ts'

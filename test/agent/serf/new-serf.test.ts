@@ -1,3 +1,5 @@
+// @test tier=fast needs=serf
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SerfSessionOptions } from '../../../src/agent/serf/serf-session.ts'

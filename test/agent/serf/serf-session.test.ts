@@ -1,3 +1,5 @@
+// @test tier=fast needs=serf
+
 import assert from 'node:assert/strict'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { test } from 'node:test'

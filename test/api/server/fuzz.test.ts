@@ -1,3 +1,5 @@
+// @test tier=fast long
+
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { test } from 'node:test'

@@ -1,3 +1,5 @@
+// @test tier=fast long
+
 import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'

@@ -1,3 +1,5 @@
+// @test tier=fast long
+
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { statSync } from 'node:fs'

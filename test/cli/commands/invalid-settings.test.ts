@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker
+
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

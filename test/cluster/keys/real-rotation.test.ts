@@ -1,3 +1,5 @@
+// @test tier=fast needs=serf
+
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker
+
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

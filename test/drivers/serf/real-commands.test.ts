@@ -1,3 +1,5 @@
+// @test tier=fast needs=serf
+
 import assert from 'node:assert/strict'
 import { readdir, readFile } from 'node:fs/promises'
 import { after, before, describe, test } from 'node:test'

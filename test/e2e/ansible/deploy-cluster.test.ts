@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,ansible long
+
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'

@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,ansible long
+
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { type ControlMachine, openControlMachine } from '../../support/ansible/control-machine.ts'

@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,ansible
+
 import assert from 'node:assert/strict'
 import { chmod, mkdir, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'

@@ -1,3 +1,5 @@
+// @test tier=fast needs=docker
+
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import {

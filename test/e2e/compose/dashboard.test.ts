@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,chromium long
+
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'

@@ -1,3 +1,5 @@
+// @test tier=fast needs=docker long
+
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'

@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker
+
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

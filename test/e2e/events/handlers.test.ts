@@ -1,3 +1,5 @@
+// @test tier=fast needs=docker
+
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

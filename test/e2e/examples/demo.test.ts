@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,example:mysql-nginx alone
+
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { join, resolve } from 'node:path'

@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,example:jobs
+
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { exampleImages, JOBS } from '../../../scripts/setup/example.ts'

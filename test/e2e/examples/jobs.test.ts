@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,example:jobs shares=demo
+
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { jobs } from '../../../scripts/demo/jobs/demo.ts'

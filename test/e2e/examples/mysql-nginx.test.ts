@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,example:mysql-nginx
+
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,example:notebooks shares=demo
+
 import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import { after, before, describe, test } from 'node:test'

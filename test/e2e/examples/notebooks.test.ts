@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker,example:notebooks shares=demo
+
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,3 +1,5 @@
+// @test tier=slow needs=docker long
+
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { untilReceivingEvents } from '../../support/event-readiness.ts'

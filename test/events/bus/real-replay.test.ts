@@ -1,3 +1,5 @@
+// @test tier=fast needs=serf
+
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

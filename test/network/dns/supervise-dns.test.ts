@@ -1,3 +1,5 @@
+// @test tier=fast long
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createDnsSupervisor } from '../../../src/network/dns/supervise-dns.ts'
