@@ -12,7 +12,9 @@ const commandsOf = (page: string): string[] =>
     .flatMap(([, , block = '']) => block.replace(/\\\n\s*/g, '').split('\n'))
 
 test('nodes that the pages start come back after a power cut', () => {
-  const docs = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
+  const docs = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).filter(
+    (name) => name.endsWith('.md'),
+  )
   const pages = ['README.md', 'templates/README.md', ...docs.map((name) => `docs/${name}`)]
   const started = pages.flatMap(commandsOf).filter((command) => /docker run -d /.test(command))
   assert.ok(started.length > 5)

@@ -20,7 +20,7 @@ const settleMs = async (
     },
     membership: { publish },
     own: { update: () => ({}) } as unknown as Options['own'],
-    status: { set: () => {}, told: () => {} } as unknown as Options['status'],
+    status: { set: () => {}, setAdvertised: () => {} } as unknown as Options['status'],
     supervision: { givenMs: async () => givenMs, stop: async () => {}, done: Promise.resolve() },
     drainMs: 0,
     log: recordingLogger(),
@@ -58,7 +58,7 @@ test('what is to be told of the children is waited for once they are stopped, if
     handlers: { settle: async () => {} },
     membership: { publish: async () => {} },
     own: { update: () => ({}) } as unknown as Options['own'],
-    status: { set: () => {}, told: () => {} } as unknown as Options['status'],
+    status: { set: () => {}, setAdvertised: () => {} } as unknown as Options['status'],
     supervision: {
       givenMs: async () => 500,
       stop: async () => {

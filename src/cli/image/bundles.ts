@@ -2,6 +2,6 @@
 export const BUNDLES = {
   agent: 'agent',
   cli: 'cli',
-  'module-host': 'handlers/module-host',
-  'host-address': 'reach/host-address',
+  'module-host': 'events/handlers/module-host',
+  'host-address': 'network/advertise/host-address',
 }

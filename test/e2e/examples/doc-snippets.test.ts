@@ -31,9 +31,12 @@ describe('the lines of the pages on names and events do what they say', () => {
   const runPython = (text: string) => inside(child, 'python3', '-c', text)
 
   test('names: Python finds the address, Node the port', async () => {
-    const found = await runPython(snippet('dns.md', 'From programs', 'python'))
+    const found = await runPython(snippet('nodes/discovery.md', 'From programs', 'python'))
     assert.match(found, new RegExp(`'${await containerAddress(db)}', 5432`))
-    await untilMatch(() => runNode(snippet('dns.md', 'From programs', 'js')), /port: 5432/)
+    await untilMatch(
+      () => runNode(snippet('nodes/discovery.md', 'From programs', 'js')),
+      /port: 5432/,
+    )
   })
 
   test('the pipe: an event from sh, Python and Node', async () => {
@@ -43,7 +46,7 @@ describe('the lines of the pages on names and events do what they say', () => {
       js: runNode,
     }
     for (const [at, [language, run]] of Object.entries(ways).entries()) {
-      await run(snippet('events.md', 'The pipe', language))
+      await run(snippet('nodes/events.md', 'The pipe', language))
       await eventually(async () => {
         const lines = (await inside(db, 'serfnode', 'events', '--json')).split('\n')
         const heard = lines.filter((line) => line.includes('"via":"pipe"'))

@@ -16,7 +16,7 @@ describe('Redis with Sentinel, as the page has it', () => {
   const cluster = testCluster('redis')
   const names = ['a', 'b', 'c']
   const nodes = names.map(cluster.container)
-  const yml = snippet('leaders.md', 'Redis with Sentinel', 'yaml redis').replaceAll(
+  const yml = snippet('nodes/leaders.md', 'Redis with Sentinel', 'yaml redis').replaceAll(
     'redis:7-alpine',
     TOOLS,
   )

@@ -74,7 +74,7 @@ describe('two hosts that are a swarm', { skip: noLab() }, () => {
   let h2: LabHost
 
   const page = (heading: string): Promise<string> =>
-    h1.exec(['sh', '-ec', snippet('swarm.md', heading, 'sh')])
+    h1.exec(['sh', '-ec', snippet('operate/inside-swarm.md', heading, 'sh')])
 
   /** Waits until so many tasks run, see each other, and have a child each and nothing else. */
   const untilWhole = (count: number, version: string) =>

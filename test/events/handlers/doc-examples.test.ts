@@ -23,8 +23,8 @@ const run = (script: string, input: string): { out: string; err: string } => {
 }
 
 describe('the Python on the pages', { skip: !hasPython && 'there is no python3' }, () => {
-  const [disk = ''] = scriptsOf('handlers.md')
-  const [join = '', deploy = '', load = ''] = scriptsOf('migrating-from-2015.md')
+  const [disk = ''] = scriptsOf('nodes/handlers.md')
+  const [join = '', deploy = '', load = ''] = scriptsOf('migrate/from-2015.md')
 
   test('answers queries', () => {
     assert.ok(JSON.parse(run(disk, '').out).free_mb > 0)

@@ -9,8 +9,8 @@ const CELL = join(import.meta.dirname, '../../../src/events/handlers/sandbox.ts'
 /** Takes all file descriptors but a few, then starts something in a cell. */
 const PROGRAM = `
 import { closeSync, openSync } from 'node:fs'
-import { createCell } from ${JSON.stringify(CELL)}
-const cell = createCell({ uid: 1, gid: 1, groups: [], dir: '/', env: {} })
+import { createSandbox } from ${JSON.stringify(CELL)}
+const cell = createSandbox({ uid: 1, gid: 1, groups: [], dir: '/', env: {} })
 const open = []
 try { for (;;) open.push(openSync('/dev/null')) } catch {}
 for (const one of open.splice(0, 3)) closeSync(one)

@@ -105,7 +105,7 @@ describe('resolv.conf', () => {
     const conf = make()
     await conf.point()
     write('# x\n'.repeat(100_000))
-    await assert.rejects(conf.point(), { name: 'SurfaceError', message: /more than 65536 bytes/ })
+    await assert.rejects(conf.point(), { name: 'OutputError', message: /more than 65536 bytes/ })
     assert.equal(read('resolv.conf'), DOCKER)
   })
 

@@ -188,7 +188,7 @@ describe('the hosts surface', () => {
     const { end, done, shows } = await start(t)
     await shows(/mysql/)
     end()
-    await assert.rejects(done, { name: 'SurfaceError', code: 'catalog-ended' })
+    await assert.rejects(done, { name: 'OutputError', code: 'catalog-ended' })
   })
 })
 

@@ -80,7 +80,7 @@ children:
 
 test('the project that "serfnode init" writes is right as it stands', async () => {
   const here = dirname(fileURLToPath(import.meta.url))
-  const project = await readNodeProject(join(here, '../../templates'))
+  const project = await readNodeProject(join(here, '../../../templates'))
   assert.deepEqual(project.warnings, [])
   assert.deepEqual(project.expose, ['80/tcp'])
   assert.equal(project.role, 'web')
