@@ -1,6 +1,6 @@
 import type { ContainerInspect, PortMap } from '../../drivers/docker/container-types.ts'
 import type { Logger } from '../../lib/log.ts'
-import { type TaskStatus, toTaskStatus } from '../../spec/task/status.ts'
+import type { TaskStatus } from '../../spec/task/status.ts'
 import type { ChildSettings } from '../../spec/types.ts'
 import type { ParentNode } from '../observed-container.ts'
 import type { LastLines } from '../reconciler/last-lines.ts'
@@ -8,6 +8,7 @@ import { childrenUp, hasNewImage, type TaskDecision } from '../reconciler/plan.t
 import { type LoggedStatus, logStatusChange } from '../reconciler/status-log.ts'
 import type { ReconcileInput, TrackedTask } from '../reconciler/task.ts'
 import { newHistory } from '../reconciler/task-history.ts'
+import { toTaskStatus } from '../reconciler/task-status.ts'
 import { concurrentWriterWarnings, findOtherWriters } from '../volumes/concurrent-writers.ts'
 import {
   type AdvertiseAt,

@@ -1,85 +1,83 @@
-import { childContainerName } from '../../runtime/children/child-container.ts'
-import { exitReason } from '../../runtime/reconciler/exit-reason.ts'
-import type { HealthStatus } from '../../runtime/reconciler/health.ts'
-import { isHealthy } from '../../runtime/reconciler/health-policy.ts'
-import type { TaskDecision } from '../../runtime/reconciler/plan.ts'
-import type { TaskState, TrackedTask } from '../../runtime/reconciler/task.ts'
+// The status of one task (a child or a replica), as status.json, the HTTP API and `serfnode ps`
+// show it and as hosts send it to each other. The field names are part of those formats.
+import * as v from 'valibot'
 
-/** A child as status.json, the HTTP API and `serfnode ps` show it; times in ISO 8601. */
-export type TaskStatus = {
-  name: string
-  container: string
-  image: string
-  state: TaskState
-  /** In this state since. */
-  since: string
-  /** By this agent. */
-  restarts: number
-  /** Why it last ended, could not start, or was started again. */
-  last_reason?: string
-  /** What it wrote last before it failed. */
-  last_lines?: readonly string[]
-  /** Absent: it does not run, or has no health check. `output`: of the check that failed last. */
-  health?: { status: HealthStatus; since: string; output?: string }
-  next_try?: string
-  /** `role mysql`, `child db`. */
-  waiting_for?: string[]
-  warnings: string[]
+export const TASK_STATES = [
+  'waiting',
+  'pulling',
+  'starting',
+  'running',
+  'paused',
+  'backoff',
+  'stopping',
+  'stopped',
+  'done',
+  'failed',
+] as const
+
+/** `done`: exited with 0 and is not meant to run again. `failed`: will not be retried. */
+export type TaskState = (typeof TASK_STATES)[number]
+
+const timestamp = v.pipe(v.string(), v.isoTimestamp())
+
+const healthEntries = {
+  status: v.picklist(['starting', 'healthy', 'unhealthy']),
+  since: timestamp,
+  output: v.optional(v.pipe(v.string(), v.description('Output of the last failed health check.'))),
 }
 
-/** The status of one child; `before` is what was shown last. */
-export const toTaskStatus = (
-  { settings, history, wanted }: TrackedTask,
-  decision: TaskDecision,
-  context: {
-    now: number
-    nodeContainer: string
-    stoppedByHand: boolean
-    warnings: readonly string[]
-    lastLines?: readonly string[] | undefined
-    before?: TaskStatus
-  },
-): TaskStatus => {
-  const { now, before } = context
-  const imageReason = history.image.reason
-  // What ended before this agent started is known to the engine alone.
-  const ended =
-    decision.state === 'done' || decision.state === 'failed' ? decision.container : undefined
-  const reason = context.stoppedByHand
-    ? 'stopped by hand'
-    : (imageReason ?? history.reason ?? (ended && exitReason(ended)))
-  return {
-    name: settings.name,
-    container: decision.container?.name ?? childContainerName(settings.name, context.nodeContainer),
-    image: settings.image,
-    state: decision.state,
-    since: since(decision, now, before),
-    restarts: history.restarts,
-    ...(reason !== undefined && { last_reason: reason }),
-    ...(context.lastLines?.length && { last_lines: context.lastLines }),
-    ...healthOf(decision, history),
-    ...(decision.nextTry !== undefined && { next_try: iso(decision.nextTry) }),
-    ...(decision.waitingFor && { waiting_for: decision.waitingFor }),
-    warnings: [...(wanted?.warnings ?? []), ...context.warnings],
-  }
+const statusEntries = {
+  name: v.string(),
+  container: v.pipe(v.string(), v.description('The name of its container.')),
+  image: v.string(),
+  state: v.picklist(TASK_STATES),
+  since: v.pipe(timestamp, v.description('When the child entered this state.')),
+  restarts: v.pipe(
+    v.number(),
+    v.integer(),
+    v.minValue(0),
+    v.description('Restarts by this agent.'),
+  ),
+  last_reason: v.optional(
+    v.pipe(
+      v.string(),
+      v.description('Why the child last exited, could not start, or was restarted.'),
+    ),
+  ),
+  last_lines: v.optional(
+    v.pipe(
+      v.array(v.string()),
+      v.description('The last lines that the child logged before it failed.'),
+    ),
+  ),
+  health: v.optional(
+    v.pipe(
+      v.strictObject(healthEntries),
+      v.description('Absent if the child is not running or has no health check.'),
+    ),
+  ),
+  next_try: v.optional(timestamp),
+  /** For example `role mysql` or `child db`. */
+  waiting_for: v.optional(v.array(v.string())),
+  warnings: v.array(v.string()),
 }
 
-const healthOf = (
-  { state, container }: TaskDecision,
-  history: TrackedTask['history'],
-): Pick<TaskStatus, 'health'> => {
-  if (state !== 'running' || !container?.health || !history.health) return {}
-  const { since } = history.health
-  // It gets connections after a check of our own, while the engine still says `starting`.
-  const status = isHealthy(container, history) ? 'healthy' : history.health.status
-  // What a check prints while all is well is no news.
-  const output = status === 'unhealthy' ? container.health.output : ''
-  return { health: { status, since: iso(since), ...(output !== '' && { output }) } }
-}
+/** Exactly what this release writes. */
+export const TaskStatusSchema = v.strictObject(statusEntries)
 
-const since = ({ state, container }: TaskDecision, now: number, before?: TaskStatus): string => {
-  if (state === 'running' && container) return iso(container.startedAt)
-  return before?.state === state ? before.since : iso(now)
-}
+export type TaskStatus = v.InferOutput<typeof TaskStatusSchema>
 
-const iso = (ms: number): string => new Date(ms).toISOString()
+export type HealthStatus = NonNullable<TaskStatus['health']>['status']
+
+/**
+ * For reading what an older or newer node sends: unknown fields are kept, and states and times may
+ * be any string.
+ */
+export const TolerantTaskStatusSchema = v.looseObject({
+  ...statusEntries,
+  state: v.string(),
+  since: v.string(),
+  restarts: v.optional(v.number()),
+  health: v.optional(v.looseObject({ ...healthEntries, status: v.string(), since: v.string() })),
+  next_try: v.optional(v.string()),
+})

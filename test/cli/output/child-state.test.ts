@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { childState, formatChildReason } from '../../../src/cli/output/node-table.ts'
-import { toTaskStatus } from '../../../src/spec/task/status.ts'
+import { toTaskStatus } from '../../../src/runtime/reconciler/task-status.ts'
 import { container } from '../../runtime/fixtures.ts'
 import { child, NOW, RUN } from '../../runtime/reconcile-input.ts'
 
