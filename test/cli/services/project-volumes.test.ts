@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, type TestContext, test } from 'node:test'
+import { readVolumeScope, selectVolumes } from '../../../src/cli/services/project-volumes.ts'
+import type { DockerVolume } from '../../../src/drivers/docker/client.ts'
+
+const volume = (Name: string, Labels: Record<string, string> = {}) =>
+  ({ Name, Labels }) as DockerVolume
+const named = (name: string, project = 'shop') =>
+  volume(name, { 'com.docker.compose.project': project })
+const anonymous = (name: string, replica: string) => [
+  volume(name),
+  volume(`${name}-marker`, {
+    'io.serfnode.left': name,
+    'io.serfnode.target': '/data',
+    'io.serfnode.replica': replica,
+  }),
+]
+
+const VOLUMES = [
+  named('shop_rows'),
+  named('shop_shared'),
+  named('shop_dropped'),
+  named('blog_rows', 'blog'),
+  ...anonymous('aaa', 'shop/db/1'),
+  ...anonymous('bbb', 'shop/orphan/1'),
+  ...anonymous('ccc', 'blog/db/1'),
+]
+
+const FILE = `
+name: shop
+services:
+  db: { image: db, volumes: ['rows:/rows', 'shared:/shared', 'borrowed:/borrowed'] }
+volumes:
+  rows: {}
+  shared: { external: true, name: shop_shared }
+  borrowed: { name: blog_rows }
+`
+
+const deleted = async (t: TestContext, file: string | undefined, options: object) => {
+  const cwd = await mkdtemp(join(tmpdir(), 'sntest-down-'))
+  t.after(() => rm(cwd, { recursive: true }))
+  if (file !== undefined) await writeFile(join(cwd, 'compose.yaml'), file)
+  const scope = await readVolumeScope('shop', options, { cwd, env: {}, err: undefined as never })
+  return selectVolumes(VOLUMES, scope).map(({ name }) => name)
+}
+
+describe('down --volumes', () => {
+  test("deletes the file's own volumes and the anonymous ones of its services", async (t) => {
+    assert.deepEqual(await deleted(t, FILE, {}), ['shop_rows', 'aaa'])
+  })
+
+  test('follows the file when both the file and the project are given', async (t) => {
+    const options = { projectName: 'shop', file: ['compose.yaml'] }
+    assert.deepEqual(await deleted(t, FILE, options), ['shop_rows', 'aaa'])
+  })
+
+  test("deletes all of the project's volumes when only its name is given", async (t) => {
+    assert.deepEqual(await deleted(t, undefined, { projectName: 'shop' }), [
+      'shop_rows',
+      'shop_shared',
+      'shop_dropped',
+      'aaa',
+      'bbb',
+    ])
+  })
+
+  test('keeps what the file in the folder marks as external, even then', async (t) => {
+    assert.ok(!(await deleted(t, FILE, { projectName: 'shop' })).includes('shop_shared'))
+  })
+})
