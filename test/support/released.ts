@@ -1,39 +1,54 @@
 import { execFile } from 'node:child_process'
 import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { CACHE, ROOT } from '../../scripts/setup/paths.ts'
+import { CACHE, DIST, ROOT } from '../../scripts/setup/paths.ts'
 import { buildBaseImage } from '../../src/cli/image/build-base-image.ts'
 import { fetchNodeRuntime, LOCAL_ARCH } from '../../src/cli/image/node-runtime.ts'
 import { connectDocker } from '../../src/drivers/docker/client.ts'
+import { tryDocker } from './docker.ts'
 import { BASE } from './images.ts'
 
-/** The version that users have, whose nodes this one takes over. */
-const RELEASED = '8485c75ec0cf21b9ef853f38f202777357e59bd9'
-const STEP_MS = 300_000
+/** The commits that users run, by the formats that each one introduced. */
+export const RELEASES = {
+  nodes: '8485c75',
+  hosts: '3b39d06',
+}
 
-const SOURCES = `git archive ${RELEASED} | tar -x -C "$0"`
+export type Release = {
+  /** The path of its command, which the hosts of a lab can read too. */
+  cli: string
+  remove(): Promise<void>
+}
+
+const STEP_MS = 300_000
 const BUNDLE = `import('./scripts/setup/bundle.ts').then(({ bundle }) => bundle())`
 
-/** Builds the image of the released version, from its own sources, as `name`. */
-export const makeReleasedImage = async (name: string): Promise<void> => {
-  const root = await mkdtemp(join(tmpdir(), 'sntest-released-'))
-  const run = (program: string, args: string[], cwd: string) =>
-    promisify(execFile)(program, args, { cwd, timeout: STEP_MS })
+const run = (program: string, args: string[], cwd: string) =>
+  promisify(execFile)(program, args, { cwd, timeout: STEP_MS })
+
+/** Builds the command and the image of a release from its own sources. */
+export const buildRelease = async (commit: string, image: string): Promise<Release> => {
+  const root = await mkdtemp(join(DIST, 'release-'))
+  const remove = async (): Promise<void> => {
+    await tryDocker(['rmi', '-f', image])
+    await rm(root, { recursive: true, force: true })
+  }
   try {
-    await run('bash', ['-o', 'pipefail', '-ec', SOURCES, root], ROOT)
+    const extract = `git archive ${commit} | tar -x -C "$0"`
+    await run('bash', ['-o', 'pipefail', '-ec', extract, root], ROOT)
     await symlink(join(ROOT, 'node_modules'), join(root, 'node_modules'))
     await run(process.execPath, ['--import', 'tsx', '-e', BUNDLE], root)
-    // That version has no page.
-    await mkdir(join(root, 'dist/page'))
-    const signal = AbortSignal.timeout(STEP_MS)
-    const control = { note: () => {}, signal }
+    // The first release has no dashboard.
+    await mkdir(join(root, 'dist/page'), { recursive: true })
+    const control = { note: () => {}, signal: AbortSignal.timeout(STEP_MS) }
     const arch = LOCAL_ARCH
     const node = await fetchNodeRuntime({ root, folder: CACHE, arch }, control)
     const docker = connectDocker({ socketPath: '/var/run/docker.sock' })
-    await buildBaseImage(docker, { name, root, base: BASE, arch, node }, control)
-  } finally {
-    await rm(root, { recursive: true, force: true })
+    await buildBaseImage(docker, { name: image, root, base: BASE, arch, node }, control)
+    return { cli: join(root, 'dist/cli.cjs'), remove }
+  } catch (error) {
+    await remove()
+    throw error
   }
 }

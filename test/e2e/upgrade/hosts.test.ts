@@ -1,0 +1,167 @@
+// @test tier=slow needs=docker long
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { DIST } from '../../../scripts/setup/paths.ts'
+import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { BASE, IMAGE } from '../../support/images.ts'
+import type { LabHost } from '../../support/lab/host.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import { fetchShop, replicasOn, SHOP_FILE, serving, untilSettled } from '../../support/lab/shop.ts'
+import { openSsh } from '../../support/lab/ssh.ts'
+import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
+
+const OLD_IMAGE = 'sntest-upgrade-old'
+const NEW_IMAGE = 'sntest-upgrade-new'
+const NEW_CLI = join(DIST, 'cli.cjs')
+
+const composeFile = (text: string): string =>
+  JSON.stringify({
+    services: {
+      web: { ...serving(text), image: BASE, ports: ['8080:80'], depends_on: ['db'], scale: 2 },
+      db: {
+        ...serving('data'),
+        image: BASE,
+        volumes: ['rows:/rows'],
+        deploy: { placement: { constraints: ['node.hostname == h2'] } },
+      },
+    },
+    volumes: { rows: {} },
+  })
+
+const command =
+  (cli: string, host: LabHost) =>
+  (...argv: string[]): Promise<string> =>
+    host.exec([
+      'env',
+      '-u',
+      'DOCKER_HOST',
+      'HOME=/srv/home/root',
+      'TMPDIR=/srv',
+      'node',
+      cli,
+      ...argv,
+    ])
+
+const nodeImage = (host: LabHost): Promise<string> =>
+  host.docker('inspect', '-f', '{{.Image}}', 'serfnode-host')
+
+describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() }, () => {
+  let release: Release
+  let lab: Lab
+  let h1: LabHost
+  let h2: LabHost
+  let newImageId: string
+
+  const up = async (cli: string, text: string): Promise<void> => {
+    await h1.write(SHOP_FILE, composeFile(text))
+    await command(cli, h1)('up', '-f', SHOP_FILE)
+  }
+
+  /** Both hosts serve this version of web from both replicas, and reach db by its name. */
+  const untilServing = async (text: string): Promise<void> => {
+    for (const host of lab.hosts) await untilSettled(host, 2)
+    const versions = `docker ps -q -f name=shop-web | xargs -r -I@ docker exec @ printenv TEXT`
+    await untilEqual(
+      () => Promise.all(lab.hosts.map((host) => host.exec(['sh', '-c', versions]))),
+      [text, text],
+    )
+    for (const host of lab.hosts) {
+      await untilMatch(() => fetchShop(host), new RegExp(`^${text} `))
+      await untilMatch(() => fetchShop(host, '/db'), /^data /)
+    }
+  }
+
+  before(async () => {
+    release = await buildRelease(RELEASES.hosts, OLD_IMAGE)
+    lab = await openLab({ hosts: 2, images: [IMAGE, OLD_IMAGE, BASE] })
+    ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
+    newImageId = await h1.docker('inspect', '-f', '{{.Id}}', IMAGE)
+    for (const host of lab.hosts) {
+      await host.docker('tag', IMAGE, NEW_IMAGE)
+      await host.docker('tag', OLD_IMAGE, 'serfnode')
+    }
+    const { key, knownHosts } = await openSsh(lab)
+    const ssh = '/srv/home/root/.ssh'
+    const install = `mkdir -m 700 ${ssh}; cp ${key} ${ssh}/id_ed25519; cp ${knownHosts} ${ssh}`
+    await h1.exec(['sh', '-ec', install])
+
+    const old = command(release.cli, h1)
+    await h1.write(SHOP_FILE, JSON.stringify({ services: { web: { image: BASE, scale: 0 } } }))
+    await old('up', '-f', SHOP_FILE)
+    await old('deploy', '--ip', h2.address)
+    await up(release.cli, 'one')
+    await untilServing('one')
+    await up(release.cli, 'two')
+    await untilServing('two')
+    await old('kv', 'put', 'shop/banner', 'Sale')
+    await old('label', 'h2', 'disk=ssd')
+    await h2.docker('exec', 'shop-db-1', 'sh', '-c', 'echo row >/rows/table')
+    for (const host of lab.hosts) assert.notEqual(await nodeImage(host), newImageId)
+  })
+  after(async () => {
+    await lab?.close()
+    await release?.remove()
+  })
+
+  test('keeps its containers running when the first host is upgraded', async () => {
+    const replicas = await replicasOn(lab.hosts)
+    await h1.docker('tag', NEW_IMAGE, 'serfnode')
+    await up(NEW_CLI, 'two')
+    assert.equal(await nodeImage(h1), newImageId)
+    assert.notEqual(await nodeImage(h2), newImageId)
+    await untilServing('two')
+    assert.deepEqual(await replicasOn(lab.hosts), replicas)
+  })
+
+  test('shares values between the old host and the new one', async () => {
+    const [onNew, onOld] = [command(NEW_CLI, h1), command(release.cli, h2)]
+    assert.equal(await onNew('kv', 'get', 'shop/banner'), 'Sale')
+    await onNew('kv', 'put', 'from/new', '1')
+    await onOld('kv', 'put', 'from/old', '2')
+    await untilEqual(() => onOld('kv', 'get', 'from/new'), '1')
+    await untilEqual(() => onNew('kv', 'get', 'from/old'), '2')
+  })
+
+  test('is reported alike by the old host and the new one, to either command', async () => {
+    const placement = async (cli: string, host: LabHost) => {
+      const { hosts, replicas } = JSON.parse(await command(cli, host)('ps', '--services', '--json'))
+      return { hosts, replicas }
+    }
+    for (const cli of [release.cli, NEW_CLI]) {
+      await untilEqual(async () => {
+        assert.deepEqual(await placement(cli, h1), await placement(cli, h2))
+        return (await placement(cli, h1)).hosts.map(({ labels }: { labels: object }) => labels)
+      }, [{}, { disk: 'ssd' }])
+    }
+  })
+
+  test('is rolled back from the new host, and forward again from the old one', async () => {
+    await command(NEW_CLI, h1)('rollback', 'shop/web')
+    await untilServing('one')
+    await command(release.cli, h2)('rollback', 'shop/web')
+    await untilServing('two')
+  })
+
+  test('keeps its containers and values when the second host is upgraded', async () => {
+    const replicas = await replicasOn(lab.hosts)
+    await command(NEW_CLI, h1)('deploy', '--ip', h2.address)
+    assert.equal(await nodeImage(h2), newImageId)
+    await untilServing('two')
+    // A host whose node is away for long gets temporary stand-ins, which go again.
+    await untilEqual(() => replicasOn(lab.hosts), replicas)
+    assert.equal(await command(NEW_CLI, h2)('kv', 'get', 'shop/banner'), 'Sale')
+  })
+
+  test('can still be rolled back to the version that the old release deployed', async () => {
+    await command(NEW_CLI, h2)('rollback', 'shop/web')
+    await untilServing('one')
+  })
+
+  test('gives a recreated container the volume that the old release created', async () => {
+    await h2.docker('rm', '-f', 'shop-db-1')
+    await untilEqual(() => h2.docker('exec', 'shop-db-1', 'cat', '/rows/table'), 'row')
+  })
+})
