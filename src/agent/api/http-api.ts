@@ -3,12 +3,12 @@ import { configureListeners } from '../../api/server/listener/configure-listener
 import type { ChannelView, LogLineView, NodeApi } from '../../api/server/node-api.ts'
 import { serveHttp } from '../../api/server/serve-http.ts'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
-import type { CatalogSource } from '../../cluster/outputs/output.ts'
 import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import type { CountedEvents } from '../../events/bus/event-counts.ts'
 import type { EventHistory } from '../../events/bus/types.ts'
 import type { HandlerReport } from '../../events/handlers/types.ts'
 import type { Logger } from '../../lib/log.ts'
+import type { EndpointSource } from '../../network/endpoints/endpoint-view.ts'
 import type { ChildControl } from '../../runtime/children/child-control.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
@@ -22,7 +22,7 @@ export type NodeHttpOptions = {
   events: CountedEvents & { history: EventHistory; body(digest: string): Buffer | undefined }
   status: StatusFile
   handlers(): readonly HandlerReport[]
-  names: CatalogSource
+  names: EndpointSource
   role: { lead: { take: NodeApi['lead'] }; drain: NodeApi['drain'] }
   /** The other nodes: how they are asked, and which of them answer. */
   channel: PeerChannel

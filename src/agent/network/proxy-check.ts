@@ -1,14 +1,14 @@
-import type { CatalogView } from '../../cluster/outputs/output.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
 import { alignedDelayMs, pause } from '../../lib/time.ts'
 import type { ProxyRoute } from '../../network/endpoints/endpoint.ts'
+import type { EndpointView } from '../../network/endpoints/endpoint-view.ts'
 import { closeDeadSessions } from './proxy-service.ts'
 
 const CHECK_MS = 10_000
 const ANSWER_MS = 3_000
 
 export type ProxyCheckOptions = {
-  names: { snapshot(): CatalogView }
+  names: { snapshot(): EndpointView }
   /** Of Compose files. */
   services(): readonly ProxyRoute[]
   /** Forwarders that do not answer; called when they are others. */
@@ -51,7 +51,7 @@ const problemOf = (place: string, names: readonly string[] = []): string => {
 
 /** Where forwarders of other nodes are, with the names that lead there. */
 const placesOf = (
-  { endpoints }: CatalogView,
+  { endpoints }: EndpointView,
   services: readonly ProxyRoute[],
 ): ReadonlyMap<string, readonly string[]> => {
   const places = new Map<string, string[]>()

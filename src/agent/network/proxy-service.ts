@@ -119,7 +119,7 @@ export const closeDeadSessions = async (
     const servers = parseServerState(await tell('show servers state'))
     const open = async () =>
       parseSessions(await tell('show sess')).flatMap(({ id, backend, server }) => {
-        const place = servers.get(backend)?.get(server)?.place
+        const place = servers.get(backend)?.get(server)?.address
         // With port 0 it is a container of this engine, whose end the kernel reports.
         return place === undefined || place.endsWith(':0') || isAlive(place) ? [] : { id, place }
       })

@@ -4,7 +4,6 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import { wildcardAddress } from '../../cluster/membership/serf-config.ts'
-import type { CatalogSource } from '../../cluster/outputs/output.ts'
 import { createProxyCertificate } from '../../cluster/secret/certificate.ts'
 import { createWaker, deferred } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -13,12 +12,13 @@ import { writeAtomic } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { Endpoint, ProxyRoute } from '../../network/endpoints/endpoint.ts'
 import { nodeAddresses } from '../../network/endpoints/endpoint.ts'
-import { createMemberLocator } from '../../network/endpoints/member-locations.ts'
+import type { EndpointSource } from '../../network/endpoints/endpoint-view.ts'
 import {
-  createEndpointResolver,
   endpointsUntilProxyUpdate,
   endpointsWithoutProxy,
-} from '../../network/endpoints/resolve-endpoints.ts'
+} from '../../network/endpoints/fallback-endpoints.ts'
+import { createMemberLocator } from '../../network/endpoints/member-locations.ts'
+import { createEndpointResolver } from '../../network/endpoints/resolve-endpoints.ts'
 import { findUnreachablePorts } from '../../network/endpoints/unreachable-ports.ts'
 import { VIRTUAL_SUBNET } from '../../network/endpoints/virtual-addresses.ts'
 import type { ProxySpec } from '../../network/proxy/haproxy-backends.ts'
@@ -190,7 +190,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     }
   }
 
-  const names: CatalogSource = { snapshot: () => shown, changes: feed.read }
+  const names: EndpointSource = { snapshot: () => shown, changes: feed.read }
   return {
     names,
     /** Where each port of a node, by member name, has its own number; for nodes that are called by name. */

@@ -1,8 +1,8 @@
-import { type CatalogSource, isRoleResolvable } from '../../cluster/outputs/output.ts'
 import type { PortMap } from '../../drivers/docker/container-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import { readFileIfExists, writeAtomic } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
+import { type EndpointSource, isRoleResolvable } from '../../network/endpoints/endpoint-view.ts'
 import type { ChildrenView } from '../../runtime/children/children-view.ts'
 import { STOP_TIMEOUT_FILE } from '../../runtime/children/stop-node-container.ts'
 import {
@@ -28,7 +28,7 @@ export type ChildSupervisionOptions = {
   privatePaths: readonly string[]
   boot: BootRecord
   /** What children find by name. */
-  names: CatalogSource
+  names: EndpointSource
   /** Files that a child gets before each start. */
   filesOf: NodeTemplates['filesOf']
   /** What must be there before any child starts, besides what it asks for itself. */

@@ -25,7 +25,7 @@ export const filesOutput: CatalogOutput<FilesOutputOptions> = {
     const untouched = createFileChangeGuard(
       folders.flatMap((folder) => NAMES.map((name) => join(folder, name))),
     )
-    const show = (): Promise<void> =>
+    const update = (): Promise<void> =>
       untouched.unless(look, { isNew: context.catalog.snapshot().services !== shown })
 
     /** Whether all files were right. */
@@ -58,6 +58,6 @@ export const filesOutput: CatalogOutput<FilesOutputOptions> = {
       return isRight
     }
 
-    await runOutputLoop(context, { name: 'files', checkMs, show })
+    await runOutputLoop(context, { name: 'files', checkMs, update })
   },
 }

@@ -45,7 +45,7 @@ export const createTemplates = <T extends ChildTemplate>(options: TemplatesOptio
   }
 
   const keep = (template: T): Promise<void> => {
-    const show = async (): Promise<void> => {
+    const update = async (): Promise<void> => {
       const text = await fill(template)
       // An agent that was restarted finds children that run with what its predecessor gave them.
       const before = given.get(template) ?? (await read(template))
@@ -64,11 +64,7 @@ export const createTemplates = <T extends ChildTemplate>(options: TemplatesOptio
       await pause(template.every, signal)
     }
     const name = `${template.path} of ${template.child}`
-    const shown = {
-      ...context,
-      catalog: { snapshot: () => ({ services: [] }), changes: catalog.changes },
-    }
-    return runOutputLoop(shown, { name, checkMs, show })
+    return runOutputLoop(context, { name, checkMs, update })
   }
 
   return {

@@ -2,13 +2,11 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   type CatalogOutput,
-  type CatalogView,
   createOmittedNamesWarning,
-  isSameView,
-  type OutputContext,
   runOutputLoop,
 } from '../../cluster/outputs/output.ts'
 import { pause } from '../../lib/time.ts'
+import { type EndpointView, isSameView } from '../endpoints/endpoint-view.ts'
 import type { LocalDnsNode } from './local-names.ts'
 import { nameServices } from './names.ts'
 import { renderDnsmasqHosts } from './render-dnsmasq-hosts.ts'
@@ -28,15 +26,15 @@ export type DnsOutputOptions = {
 }
 
 /** Names of the zone, in the hosts folder from which dnsmasq answers whether we live or not. */
-export const dnsOutput: CatalogOutput<DnsOutputOptions> = {
+export const dnsOutput: CatalogOutput<DnsOutputOptions, EndpointView> = {
   name: 'dns',
-  run: async ({ folder, own, checkMs = 10_000, ...context }: OutputContext & DnsOutputOptions) => {
+  run: async ({ folder, own, checkMs = 10_000, ...context }) => {
     const hosts = join(folder, 'hosts')
     const warn = createOmittedNamesWarning('dns', context.log)
-    let shown: CatalogView | undefined
+    let shown: EndpointView | undefined
     let written: Map<string, string> | undefined
 
-    const show = async (): Promise<void> => {
+    const update = async (): Promise<void> => {
       const now = context.catalog.snapshot()
       if (shown && isSameView(now, shown)) return
       const names = nameServices(now.services)
@@ -56,7 +54,7 @@ export const dnsOutput: CatalogOutput<DnsOutputOptions> = {
       if (lines > 0) await pause(lines * REST_MS, context.signal)
     }
 
-    await runOutputLoop(context, { name: 'dns', checkMs, show })
+    await runOutputLoop(context, { name: 'dns', checkMs, update })
   },
 }
 

@@ -1,7 +1,6 @@
 import { isNodeDnsName, nodeDnsName, ZONE } from '../../cluster/catalog/node-names.ts'
-import { hasEndpoint } from '../../cluster/outputs/output.ts'
-import type { Endpoint } from '../endpoints/endpoint.ts'
-import { allMembersName, leaderName } from '../endpoints/resolve-endpoints.ts'
+import { allMembersName, type Endpoint, leaderName } from '../endpoints/endpoint.ts'
+import { hasEndpoint } from '../endpoints/endpoint-view.ts'
 import type { LocalDnsNode } from './local-names.ts'
 import type { NamedService } from './names.ts'
 
@@ -39,9 +38,8 @@ export const renderDnsmasqHosts = (
         : namesOfWay(way).filter(([name]) => !ofNodes.has(name)),
     ),
   )
-  const led = { services: [], ...(endpoints && { endpoints }) }
   for (const { service, node, names } of services) {
-    const shown = hasEndpoint(led, service.role) ? names : node
+    const shown = hasEndpoint(endpoints, service.role) ? names : node
     const ownName = own && service.id === own.id ? nodeDnsName(own.name) : undefined
     add(
       service.service_ip,
@@ -52,23 +50,23 @@ export const renderDnsmasqHosts = (
   return files
 }
 
-const nodeOfWay = ({ name, ip, isWhole }: Endpoint): [string, string][] =>
-  isWhole ? [] : [[name, ip]]
+const nodeOfWay = ({ name, ip, isAtServiceIp }: Endpoint): [string, string][] =>
+  isAtServiceIp ? [] : [[name, ip]]
 
 /**
  * `all.web.serf` is where the hosts file has `all.web`, and `leader.web.serf` is at the member that leads. Some port
  * of a role may not be at the address of its service, where perhaps another service is: then `web.serf` and
  * `oldest.web.serf` lead as the hosts file does.
  */
-const namesOfWay = ({ name, ip, isWhole }: Endpoint): [string, string][] => {
+const namesOfWay = ({ name, ip, isAtServiceIp }: Endpoint): [string, string][] => {
   const full = `${name.toLowerCase()}.${ZONE}`
   if (name.startsWith(LEADER)) return [[full, ip]]
   const ofOldest: [string, string][] = [
     [`oldest.${full}`, ip],
     [`${LEADER}${full}`, ip],
   ]
-  if (!name.startsWith(ALL)) return isWhole ? [] : ofOldest
-  return [[full, ip], ...(isWhole ? [] : [[full.slice(ALL.length), ip] as [string, string]])]
+  if (!name.startsWith(ALL)) return isAtServiceIp ? [] : ofOldest
+  return [[full, ip], ...(isAtServiceIp ? [] : [[full.slice(ALL.length), ip] as [string, string]])]
 }
 
 const fileOf = (address: string): string => {

@@ -1,60 +1,51 @@
 import { isNodeDnsName } from '../../cluster/catalog/node-names.ts'
 
-/** Where a connection goes on to; `port` absent: to the port that was asked for. */
-export type Backend = {
-  /** The member name. */
-  id: string
-  ip: string
-  port?: number
-  /** To the forwarder of that node, which knows its own ports. */
-  isRemoteProxy: boolean
-  /** For how many replicas it gets connections; absent: one. */
-  weight?: number
-}
-
-/** A name of the cluster, and where it leads from this node. */
+/** A name of the cluster, such as `db` or `all.web`, and how this node reaches it. */
 export type Endpoint = {
   name: string
-  /** The members that it leads to. */
+  /** Ids of the members behind the name. */
   members: readonly string[]
-  /** What the name stands for in the hosts file: the address of the service, or `own`. */
+  /** The address that the name resolves to: a member's own, or `virtualAddress`. */
   ip: string
-  /** `ip` is `own`: the forwarder takes the connections. */
+  /** Whether `ip` is `virtualAddress`, so that connections go through the proxy. */
   isProxied: boolean
-  /** Each of the members has all of its ports at the address of its service. */
-  isWhole: boolean
-  /** An address of this node's own loopback, for this name alone. The forwarder has it whenever it runs. */
+  /** Whether the direct address of every member is its `service_ip`. */
+  isAtServiceIp: boolean
+  /** A loopback address reserved for this name. A running proxy serves it even if it is unused. */
   virtualAddress: string
   backends: readonly Backend[]
-  /** Ports for which the targets are others. */
+  /** Ports whose backends differ from `backends`. */
   ports: ReadonlyMap<number, readonly Backend[]>
 }
 
-/** What the forwarder needs to know of a name. */
-export type ProxyRoute = Pick<Endpoint, 'virtualAddress' | 'backends' | 'ports'> & {
-  /** Of a Compose file: by what hosts ask each other for it, and where that leads on this one. */
-  service?: { id: string; here: readonly Backend[] }
+/** Where the proxy sends a connection. */
+export type Backend = {
+  /** The member id. */
+  id: string
+  ip: string
+  /** Defaults to the port that the client connected to. */
+  port?: number
+  /** The backend is the proxy of another node, which passes the connection on locally. */
+  isRemoteProxy: boolean
+  /** The number of replicas behind it; 1 by default. */
+  weight?: number
 }
 
-/** What this node knows of a member besides its service. */
-export type MemberLocation = {
-  /** Its address on a network that this node is on, too; there each port is itself. */
-  near?: string
-  /** The port at which the forwarder of that node answers. */
-  forwarder?: number
-  /** Programs on other nodes call it by the name of its node. */
-  isNamed?: boolean
-  /** TCP ports on which the service answers nobody now, since their child is ill. */
-  out?: ReadonlySet<number>
-  /** The epoch with which it claims to lead its role. */
-  lead?: number
-  /** Ports of the node itself, as its host has them; they are none of its service. */
-  nodePorts: ReadonlySet<string>
+/** The part of an endpoint that the proxy needs. */
+export type ProxyRoute = Pick<Endpoint, 'virtualAddress' | 'backends' | 'ports'> & {
+  /** For a Compose service: the id by which other hosts request it, and its backends on this host. */
+  service?: { id: string; localBackends: readonly Backend[] }
 }
+
+/** The name that balances connections over all members of a role. */
+export const allMembersName = (role: string): string => `all.${role}`
+
+/** The name of a role's leader. Without a claim it has no endpoint, and means the oldest member. */
+export const leaderName = (role: string): string => `leader.${role}`
 
 /**
- * Where this node reaches each port of another one under its own number, by member name; only of those that
- * are known by the names of their nodes.
+ * By member id, the address at which every port of a node has its own number. Only nodes that have
+ * an endpoint under their node name are included.
  */
 export const nodeAddresses = (endpoints: ReadonlyMap<string, Endpoint>): Map<string, string> =>
   new Map(

@@ -2,76 +2,101 @@ import { getLeaderEpoch } from '../../cluster/catalog/leader.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import { FOUNDED_TAG, PEER_PORT } from '../../cluster/catalog/tags.ts'
-import type { MemberLocation } from './endpoint.ts'
 
-type Told = Pick<Member, 'id' | 'port' | 'tags' | 'refused'>
+/** What this node knows about reaching a member, beyond the member's catalog entry. */
+export type MemberLocation = {
+  /** Its address on a Docker network shared with this node, where no port is remapped. */
+  sharedAddress?: string
+  /** The port at which its proxy accepts connections from other proxies. */
+  proxyPort?: number
+  /** Whether programs on this node address it by its node name. */
+  isNamed?: boolean
+  /** TCP ports that must get no connections, because their child is unhealthy. */
+  unhealthyPorts?: ReadonlySet<number>
+  /** The epoch of its claim to lead its role. */
+  leaderEpoch?: number
+  /** The published ports of the node itself (gossip, peer, proxy), as opposed to its service. */
+  nodePorts: ReadonlySet<string>
+}
 
-type PlacesOptions = {
+/** By member id. */
+export type MemberLocations = ReadonlyMap<string, MemberLocation>
+
+type LocatedMember = Pick<Member, 'id' | 'port' | 'tags' | 'refused'>
+
+type LocatorOptions = {
   self?: string
-  /** Programs here call all nodes by their names. */
+  /** Whether programs on this node address all nodes by name. */
   usesNodeNames?: boolean
+  /** Other proxies refuse a node that lacks the cluster's certificate. */
   hasCertificate: boolean
 }
 
-/**
- * Reads what the tags of each member say of its node. `near` has addresses by member name; without a
- * certificate of the cluster no other forwarder answers. A place that has not changed is the same object.
- */
-export const createMemberLocator = () => {
-  const kept = new WeakMap<
-    Told,
-    { near: string | undefined; isKnown: boolean; place: MemberLocation }
-  >()
-  return (
-    members: readonly Told[],
-    near: ReadonlyMap<string, string>,
-    { self, usesNodeNames = false, hasCertificate }: PlacesOptions,
-  ): ReadonlyMap<string, MemberLocation> =>
-    new Map(
-      members.map((member) => {
-        const ip = near.get(member.id)
-        const before = kept.get(member)
-        if (before?.near === ip && before?.isKnown === hasCertificate)
-          return [member.id, before.place]
-        const isNamed =
-          member.id !== self && (usesNodeNames || member.tags[FOUNDED_TAG] !== undefined)
-        const place = { ...placeOf(member, ip, hasCertificate), ...(isNamed && { isNamed }) }
-        kept.set(member, { near: ip, isKnown: hasCertificate, place })
-        return [member.id, place]
-      }),
-    )
+type CachedLocation = {
+  sharedAddress: string | undefined
+  hasCertificate: boolean
+  location: MemberLocation
 }
 
-const placeOf = (
-  { port, tags, refused }: Told,
-  near: string | undefined,
+/** Derives locations from the members' tags. An unchanged location keeps its identity. */
+export const createMemberLocator = () => {
+  const cache = new WeakMap<LocatedMember, CachedLocation>()
+  return (
+    members: readonly LocatedMember[],
+    sharedAddresses: ReadonlyMap<string, string>,
+    { self, usesNodeNames = false, hasCertificate }: LocatorOptions,
+  ): MemberLocations => {
+    const locate = (member: LocatedMember): MemberLocation => {
+      const sharedAddress = sharedAddresses.get(member.id)
+      const cached = cache.get(member)
+      if (cached?.sharedAddress === sharedAddress && cached?.hasCertificate === hasCertificate) {
+        return cached.location
+      }
+      const isNamed =
+        member.id !== self && (usesNodeNames || member.tags[FOUNDED_TAG] !== undefined)
+      const location = {
+        ...(sharedAddress !== undefined && { sharedAddress }),
+        ...parseLocationTags(member, hasCertificate),
+        ...(isNamed && { isNamed }),
+      }
+      cache.set(member, { sharedAddress, hasCertificate, location })
+      return location
+    }
+    return new Map(members.map((member) => [member.id, locate(member)]))
+  }
+}
+
+const parseLocationTags = (
+  { port, tags, refused }: LocatedMember,
   hasCertificate: boolean,
 ): MemberLocation => {
-  const forwarder = Number(tags['fwd'])
-  const isPort = Number.isInteger(forwarder) && forwarder > 0 && forwarder < 65_536
-  const out = (tags['out'] ?? '')
+  const proxyPort = Number(tags['fwd'])
+  const hasProxy = Number.isInteger(proxyPort) && proxyPort > 0 && proxyPort < 65_536
+  const unhealthyPorts = (tags['out'] ?? '')
     .split('|')
     .map(Number)
-    .filter((one) => one > 0)
-  const lead = getLeaderEpoch({ tags })
+    .filter((number) => number > 0)
+  const leaderEpoch = getLeaderEpoch({ tags })
   const nodePorts = [port, tags['peer_port'] ?? PEER_PORT, tags['fwd'] ?? ''].map(String)
   return {
-    ...(near !== undefined && { near }),
-    ...(isPort && refused === undefined && hasCertificate && { forwarder }),
-    ...(lead !== undefined && { lead }),
-    ...(out.length > 0 && { out: new Set(out) }),
+    ...(hasProxy && refused === undefined && hasCertificate && { proxyPort }),
+    ...(leaderEpoch !== undefined && { leaderEpoch }),
+    ...(unhealthyPorts.length > 0 && { unhealthyPorts: new Set(unhealthyPorts) }),
     nodePorts: new Set(nodePorts),
   }
 }
 
-/** A port on which a service listens, and the numbers that its address has for it. */
-export type ServicePort = { inside: number; protocol: string; outside: readonly number[] }
+/** A port that a service listens on, and the numbers under which `service_ip` publishes it. */
+export type ServicePort = { container: number; protocol: string; published: readonly number[] }
 
 /** The ports of a service, without those of its node. */
 export const servicePorts = ({ ports }: NodeInfo, { nodePorts }: MemberLocation): ServicePort[] =>
   Object.entries(ports).flatMap(([key, numbers]) => {
-    const [inside = '', protocol = ''] = key.split('/')
-    const outside = numbers.filter((one) => !nodePorts.has(one))
-    if (outside.length === 0) return []
-    return [{ inside: Number(inside), protocol, outside: outside.map(Number) }]
+    const [container = '', protocol = ''] = key.split('/')
+    const published = numbers.filter((number) => !nodePorts.has(number))
+    if (published.length === 0) return []
+    return [{ container: Number(container), protocol, published: published.map(Number) }]
   })
+
+export const isRemapped = ({ container, published }: ServicePort): boolean =>
+  !published.includes(container)

@@ -1,45 +1,49 @@
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
-import type { Endpoint, MemberLocation } from './endpoint.ts'
-import { servicePorts } from './member-locations.ts'
+import type { Endpoint } from './endpoint.ts'
+import {
+  isRemapped,
+  type MemberLocation,
+  type MemberLocations,
+  servicePorts,
+} from './member-locations.ts'
 
-/**
- * Names of roles that do not lead to each port of their service from here, with the reason and what to do.
- */
+/** A warning for each role whose name does not reach all ports of its service from this node. */
 export const findUnreachablePorts = (
   services: readonly NodeInfo[],
   endpoints: readonly Endpoint[],
-  places: ReadonlyMap<string, MemberLocation>,
+  locations: MemberLocations,
 ): ReadonlyMap<string, string> => {
   const byId = new Map(services.map((service) => [service.id, service]))
   return new Map(
-    endpoints.flatMap((way) => {
-      const service = byId.get(way.members[0] ?? '')
-      const place = places.get(service?.id ?? '')
-      if (!service || !place || way.name !== service.role) return []
-      const problem = problemOf(way, service, place)
-      return problem === undefined ? [] : [[way.name, problem]]
+    endpoints.flatMap((endpoint) => {
+      const service = byId.get(endpoint.members[0] ?? '')
+      const location = locations.get(service?.id ?? '')
+      if (!service || !location || endpoint.name !== service.role) return []
+      const problem = describeProblem(endpoint, service, location)
+      return problem === undefined ? [] : [[endpoint.name, problem]]
     }),
   )
 }
 
-const problemOf = (
+const describeProblem = (
   { name, isProxied }: Endpoint,
   service: NodeInfo,
-  place: MemberLocation,
+  location: MemberLocation,
 ): string | undefined => {
-  if (place.near !== undefined) return undefined
-  const at = `${service.name} (${service.service_ip})`
-  const lost = servicePorts(service, place).filter(
-    ({ inside, outside, protocol }) =>
-      !outside.includes(inside) && !(isProxied && protocol === 'tcp'),
+  if (location.sharedAddress !== undefined) return undefined
+  const node = `${service.name} (${service.service_ip})`
+  const remapped = servicePorts(service, location).filter(
+    (port) => isRemapped(port) && !(isProxied && port.protocol === 'tcp'),
   )
-  const hidden =
-    isProxied || place.forwarder === undefined
+  const unpublished =
+    isProxied || location.proxyPort === undefined
       ? []
-      : [`${name} leads only to the published ports of ${at}: publish the others, too`]
-  if (lost.length === 0) return hidden[0]
-  const ports = lost.map(({ inside, protocol }) => `${inside}/${protocol}`).join(', ')
-  const publish = lost.map(({ inside, protocol }) => `-p ${inside}:${inside}/${protocol}`).join(' ')
-  const moved = `${name} does not lead to port ${ports} of ${at}, which is published under another port number`
-  return [`${moved}: publish it with ${publish}`, ...hidden].join('; ')
+      : [`${name} reaches only the published ports of ${node}: publish the others, too`]
+  if (remapped.length === 0) return unpublished[0]
+  const ports = remapped.map(({ container, protocol }) => `${container}/${protocol}`).join(', ')
+  const flags = remapped
+    .map(({ container, protocol }) => `-p ${container}:${container}/${protocol}`)
+    .join(' ')
+  const problem = `${name} does not reach port ${ports} of ${node}, which is published under another port number`
+  return [`${problem}: publish it with ${flags}`, ...unpublished].join('; ')
 }

@@ -1,33 +1,29 @@
-/** All of 127.0.0.0/8 is a machine's own; nobody else is known to use this part of it. */
+/** All of 127.0.0.0/8 is loopback, and no other software is known to use this part of it. */
 export const VIRTUAL_PREFIX = '127.77.'
 export const VIRTUAL_SUBNET = `${VIRTUAL_PREFIX}0.0/16`
 
-const PLACES = 0x10000
-
-/** FNV-1a, mixed so that the lower half depends on each letter. */
-const placeOf = (name: string): number => {
-  let hash = 0x811c9dc5
-  for (let at = 0; at < name.length; at++) {
-    hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
-  }
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
-  return (hash ^ (hash >>> 13)) & 0xffff
-}
-
-const ipOf = (place: number): string => `${VIRTUAL_PREFIX}${place >> 8}.${place & 0xff}`
+const SUBNET_SIZE = 0x10000
 
 /**
- * An address for each name, the same on every node and at every time: programs may keep it. Where two
- * names meet, which is rare, the one that comes later in the alphabet gets the next address.
+ * Gives each name an address that is the same on every node and over time, since programs may cache
+ * it. On a rare hash collision, the name that sorts later gets the next free address.
  */
 export const assignVirtualAddresses = (names: Iterable<string>): ReadonlyMap<string, string> => {
   const taken = new Set<number>()
-  const found = new Map<string, string>()
+  const addresses = new Map<string, string>()
   for (const name of [...new Set(names)].sort()) {
-    let place = placeOf(name)
-    while (taken.has(place)) place = (place + 1) % PLACES
-    taken.add(place)
-    found.set(name, ipOf(place))
+    let offset = hashName(name)
+    while (taken.has(offset)) offset = (offset + 1) % SUBNET_SIZE
+    taken.add(offset)
+    addresses.set(name, `${VIRTUAL_PREFIX}${offset >> 8}.${offset & 0xff}`)
   }
-  return found
+  return addresses
+}
+
+/** FNV-1a with a final mix, so that the low 16 bits depend on every character. */
+const hashName = (name: string): number => {
+  let hash = 0x811c9dc5
+  for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193)
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
+  return (hash ^ (hash >>> 13)) & 0xffff
 }

@@ -1,12 +1,11 @@
 import {
   type CatalogOutput,
-  type CatalogView,
   createOmittedNamesWarning,
-  isSameView,
   runOutputLoop,
 } from '../../cluster/outputs/output.ts'
 import { writeInPlace } from '../../cluster/outputs/write-in-place.ts'
 import { createFileChangeGuard } from '../../lib/files.ts'
+import { type EndpointView, isSameView } from '../endpoints/endpoint-view.ts'
 import { type HostsEntry, type OmittedHostName, renderHosts } from './render-hosts.ts'
 
 export type HostsOutputOptions = {
@@ -24,13 +23,13 @@ export type HostsOutputOptions = {
 }
 
 /** Roles as host names: the hosts file of the node, which its children share. */
-export const hostsOutput: CatalogOutput<HostsOutputOptions> = {
+export const hostsOutput: CatalogOutput<HostsOutputOptions, EndpointView> = {
   name: 'hosts',
   run: async ({ path = '/etc/hosts', checkMs = 1_000, ...context }) => {
     const { aliases = [], extra = [], own, onFirst = () => {} } = context
     const { catalog, log } = context
     let wasEmpty = false
-    let right: { text: string; shown: CatalogView } | undefined
+    let right: { text: string; shown: EndpointView } | undefined
 
     const warn = createOmittedNamesWarning('hosts', log)
     const untouched = createFileChangeGuard([path])
@@ -73,6 +72,6 @@ export const hostsOutput: CatalogOutput<HostsOutputOptions> = {
         onShown()
         onShown = () => {}
       })
-    await runOutputLoop(context, { name: 'hosts', checkMs, show: showAndTell })
+    await runOutputLoop(context, { name: 'hosts', checkMs, update: showAndTell })
   },
 }

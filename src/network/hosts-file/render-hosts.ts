@@ -2,9 +2,8 @@ import { isHostName } from '../../cluster/catalog/host-name.ts'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import { nodeDnsName, nodeDnsNames } from '../../cluster/catalog/node-names.ts'
 import { groupByRole } from '../../cluster/catalog/oldest.ts'
-import { hasEndpoint } from '../../cluster/outputs/output.ts'
-import type { Endpoint } from '../endpoints/endpoint.ts'
-import { allMembersName } from '../endpoints/resolve-endpoints.ts'
+import { allMembersName, type Endpoint } from '../endpoints/endpoint.ts'
+import { hasEndpoint } from '../endpoints/endpoint-view.ts'
 import { foreignNames, layOut, parseHosts } from './managed-block.ts'
 
 /** Why a name is not in the file. */
@@ -72,7 +71,7 @@ export const renderHosts = (
   const nodes = nodeDnsNames(wish.services)
   for (const [role, service] of rolesByAge(wish.services)) {
     // Where the name would lead now may be another service.
-    if (!hasEndpoint(wish, role)) continue
+    if (!hasEndpoint(wish.endpoints, role)) continue
     const [node] = nodes.get(service) ?? []
     const before = (way: Endpoint | undefined): string => {
       const ip = way?.ip ?? service.service_ip

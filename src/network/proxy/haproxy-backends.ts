@@ -71,7 +71,7 @@ export const toHaproxyBackends = ({
           {
             name: `here-${service.id}`,
             waits: 'near' as const,
-            servers: serversOf(service.here, certificate),
+            servers: serversOf(service.localBackends, certificate),
           },
         ]
       : []),

@@ -1,8 +1,8 @@
 import { joinHostPort } from '../../lib/net.ts'
 import type { HaproxyBackend } from './haproxy-backends.ts'
 
-/** `isOn`: it gets connections; `place`: its `address:port`, with port 0 where each port is itself. */
-export type RunningServer = { isOn: boolean; place: string }
+/** `isEnabled`: it gets connections; `address`: its `address:port`, with port 0 where each port is itself. */
+export type RunningServer = { isEnabled: boolean; address: string }
 
 /** Servers of the running forwarder by backend. */
 export type RunningBackends = ReadonlyMap<string, ReadonlyMap<string, RunningServer>>
@@ -15,11 +15,11 @@ export const parseServerState = (answer: string): RunningBackends => {
   const running = new Map<string, Map<string, RunningServer>>()
   for (const line of answer.split('\n')) {
     const fields = line.split(' ')
-    const [, backend, , server, address = '', , admin] = fields
+    const [, backend, , server, ip = '', , admin] = fields
     if (line.startsWith('#') || !backend || !server) continue
     const servers = running.get(backend) ?? new Map<string, RunningServer>()
-    const place = joinHostPort(address, Number(fields[PORT]))
-    running.set(backend, servers.set(server, { isOn: admin === '0', place }))
+    const address = joinHostPort(ip, Number(fields[PORT]))
+    running.set(backend, servers.set(server, { isEnabled: admin === '0', address }))
   }
   return running
 }
@@ -87,12 +87,12 @@ export const planRuntimeCommands = (
     const gone = [...known].filter(([id]) => !servers.has(id))
     return [
       ...[...servers].flatMap(([id, server]) => {
-        if (known.get(id)?.isOn) return []
+        if (known.get(id)?.isEnabled) return []
         const add = known.has(id) ? [] : [`add server ${name}/${id} ${server}`]
         return [...add, `enable server ${name}/${id}`]
       }),
       // One with open connections cannot be removed, and gets no new ones.
-      ...gone.flatMap(([id, { isOn }]) => (isOn ? [`disable server ${name}/${id}`] : [])),
+      ...gone.flatMap(([id, { isEnabled }]) => (isEnabled ? [`disable server ${name}/${id}`] : [])),
       ...gone.map(([id]) => `del server ${name}/${id}`),
     ]
   })

@@ -47,7 +47,10 @@ export const serviceEndpoints = (
         target: { ...place, isRemoteProxy: true, weight: Math.max(1, ready) },
         isReady: ready > 0,
       }))
-      const served = { id: stableHash(serviceAddressKey(project, service)), here: best(found) }
+      const served = {
+        id: stableHash(serviceAddressKey(project, service)),
+        localBackends: best(found),
+      }
       return [
         { virtualAddress, backends: best([...found, ...far]), ports: new Map(), service: served },
       ]
@@ -66,7 +69,7 @@ export const pendingEndpoints = (addresses: Readonly<Record<string, string>>): P
       virtualAddress,
       backends: [NOBODY],
       ports: new Map(),
-      service: { id: stableHash(key), here: [NOBODY] },
+      service: { id: stableHash(key), localBackends: [NOBODY] },
     }
   })
 

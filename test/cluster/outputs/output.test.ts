@@ -9,7 +9,7 @@ import { fakeCatalog, recordingLog } from './fake-catalog.ts'
 const start = () => {
   const fake = fakeCatalog()
   const stop = new AbortController()
-  const shows: Deferred<void>[] = []
+  const updates: Deferred<void>[] = []
   const { log, lines } = recordingLog()
   let returned = false
   const done = runOutputLoop(
@@ -17,52 +17,53 @@ const start = () => {
     {
       name: 'slow',
       checkMs: 60_000,
-      show: () => {
-        const show = deferred<void>()
-        shows.push(show)
-        return show.promise
+      update: () => {
+        const update = deferred<void>()
+        updates.push(update)
+        return update.promise
       },
     },
   ).finally(() => {
     returned = true
   })
-  const begun = (count: number) => eventually(() => assert.equal(shows.length, count), { every: 1 })
-  return { ...fake, stop, shows, lines, done, begun, returned: () => returned }
+  const begun = (count: number) =>
+    eventually(() => assert.equal(updates.length, count), { every: 1 })
+  return { ...fake, stop, updates, lines, done, begun, returned: () => returned }
 }
 const turn = () => new Promise((resolve) => setTimeout(resolve, 5))
 
 describe('keeping a surface shown', () => {
   test('shows again after a change that came while it was showing, one at a time', async () => {
-    const { shows, become, begun, stop, done } = start()
+    const { updates, become, begun, stop, done } = start()
     await begun(1)
     become([])
     become([])
     await turn()
-    assert.equal(shows.length, 1)
-    shows[0]?.resolve()
+    assert.equal(updates.length, 1)
+    updates[0]?.resolve()
     await begun(2)
-    shows[1]?.resolve()
+    updates[1]?.resolve()
     stop.abort()
     await done
-    assert.equal(shows.length, 2)
+    assert.equal(updates.length, 2)
   })
 
   test('returns only after a write that had begun is over', async () => {
-    const { shows, begun, stop, done, returned } = start()
+    const { updates, begun, stop, done, returned } = start()
     await begun(1)
     stop.abort()
     await turn()
     assert.equal(returned(), false)
-    shows[0]?.resolve()
+    updates[0]?.resolve()
     await done
   })
 
   test('says an error once, another error once more, and the end of it', async () => {
-    const { shows, lines, become, begun, stop, done } = start()
+    const { updates, lines, become, begun, stop, done } = start()
     const fail = async (at: number, message: string | undefined) => {
       await begun(at + 1)
-      if (message) shows[at]?.reject(new Error(message))
-      else shows[at]?.resolve()
+      if (message) updates[at]?.reject(new Error(message))
+      else updates[at]?.resolve()
       await turn()
       become([])
     }
@@ -71,15 +72,15 @@ describe('keeping a surface shown', () => {
       await fail(at, message)
     }
     await begun(7)
-    shows[6]?.resolve()
+    updates[6]?.resolve()
     stop.abort()
     await done
     assert.deepEqual(
       lines.map(({ line, facts }) => [line, (facts as { error?: string }).error]),
       [
-        ['warn show slow: could not write it, trying again', full],
-        ['warn show slow: could not write it, trying again', 'EROFS'],
-        ['info show slow: written again', undefined],
+        ['warn update slow: failed, trying again', full],
+        ['warn update slow: failed, trying again', 'EROFS'],
+        ['info update slow: written again', undefined],
       ],
     )
   })
@@ -87,11 +88,11 @@ describe('keeping a surface shown', () => {
   test('returns at once when it was told to stop before it began', async () => {
     const stop = new AbortController()
     stop.abort()
-    const show = async () => assert.fail('shown')
+    const update = async () => assert.fail('shown')
     const { log } = recordingLog()
     await runOutputLoop(
       { catalog: fakeCatalog().catalog, signal: stop.signal, log },
-      { name: 'slow', checkMs: 60_000, show },
+      { name: 'slow', checkMs: 60_000, update },
     )
   })
 })

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { NodeInfo } from '../../../src/cluster/catalog/node-info.ts'
-import type { Endpoint, MemberLocation } from '../../../src/network/endpoints/endpoint.ts'
+import type { Endpoint } from '../../../src/network/endpoints/endpoint.ts'
 import {
-  createEndpointResolver,
   endpointsUntilProxyUpdate,
   endpointsWithoutProxy,
-} from '../../../src/network/endpoints/resolve-endpoints.ts'
+} from '../../../src/network/endpoints/fallback-endpoints.ts'
+import type { MemberLocation } from '../../../src/network/endpoints/member-locations.ts'
+import { createEndpointResolver } from '../../../src/network/endpoints/resolve-endpoints.ts'
 import { findUnreachablePorts } from '../../../src/network/endpoints/unreachable-ports.ts'
 import { assignVirtualAddresses } from '../../../src/network/endpoints/virtual-addresses.ts'
 import { service } from '../../cluster/outputs/fake-catalog.ts'
@@ -40,8 +41,8 @@ describe('the way to a role', () => {
 
   test('is also there by the name of a node whose programs are called by that, and leads to it alone', () => {
     const three = [db(1), db(2), db(3)]
-    const places = placesOf(three, { forwarder: 7840, isNamed: true })
-    places.set(three[2]!.id, { nodePorts: new Set(), forwarder: 7840 })
+    const places = placesOf(three, { proxyPort: 7840, isNamed: true })
+    places.set(three[2]!.id, { nodePorts: new Set(), proxyPort: 7840 })
     const endpoints = findWays(three, places).filter(({ name }) => name.endsWith('.node.serf'))
     assert.deepEqual(
       endpoints.map((way) => [way.name, ...targetsOf(way, 6379)]),
@@ -50,8 +51,11 @@ describe('the way to a role', () => {
   })
 
   test('is direct to the address on a network that both are on, where the host does not have all ports', () => {
-    assert.equal(wayOf('db', [db(1)], { near: '172.17.0.5' }).ip, '10.0.0.1')
-    assert.equal(wayOf('db', [db(1)], { near: '172.17.0.5', forwarder: 7840 }).ip, '172.17.0.5')
+    assert.equal(wayOf('db', [db(1)], { sharedAddress: '172.17.0.5' }).ip, '10.0.0.1')
+    assert.equal(
+      wayOf('db', [db(1)], { sharedAddress: '172.17.0.5', proxyPort: 7840 }).ip,
+      '172.17.0.5',
+    )
   })
 
   test('goes by the own forwarder to a port that is published under another number', () => {
@@ -61,14 +65,14 @@ describe('the way to a role', () => {
   })
 
   test('is also right for those who use the number that the host has', () => {
-    for (const place of [{}, { near: '172.17.0.5' }, { forwarder: 7840 }]) {
+    for (const place of [{}, { sharedAddress: '172.17.0.5' }, { proxyPort: 7840 }]) {
       const way = wayOf('db', [db(1, '5432t15432')], place)
       assert.deepEqual([way.isProxied, ...targetsOf(way, 15432)], [true, '10.0.0.1:15432'])
     }
   })
 
   test('goes to the forwarder of a node that has one', () => {
-    const way = wayOf('db', [db(1, '80t80')], { forwarder: 7840 })
+    const way = wayOf('db', [db(1, '80t80')], { proxyPort: 7840 })
     // A published port is reached as it is.
     assert.deepEqual(
       [...targetsOf(way, 5432), ...targetsOf(way, 80)],
@@ -77,12 +81,15 @@ describe('the way to a role', () => {
   })
 
   test('stays direct where a UDP port is reached that way, which no forwarder has', () => {
-    assert.equal(wayOf('db', [db(1, '53u53')], { forwarder: 7840 }).ip, '10.0.0.1')
+    assert.equal(wayOf('db', [db(1, '53u53')], { proxyPort: 7840 }).ip, '10.0.0.1')
   })
 
   test('is direct to an address that the user chose, whatever else is known of the node', () => {
     const chosen = { ...db(1), service_ip: '192.0.2.1' }
-    assert.equal(wayOf('db', [chosen], { near: '172.17.0.5', forwarder: 7840 }).ip, '192.0.2.1')
+    assert.equal(
+      wayOf('db', [chosen], { sharedAddress: '172.17.0.5', proxyPort: 7840 }).ip,
+      '192.0.2.1',
+    )
   })
 
   test('leads to the oldest member, and that to all of a role to each of them', () => {
@@ -99,7 +106,10 @@ describe('the way to a role', () => {
   test('leads to the one that claims to lead, under a name that is there only then', () => {
     const all = [db(1), db(2), db(3)]
     const places = new Map(
-      all.map(({ id }, at) => [id, { nodePorts: new Set<string>(), ...(at > 0 && { lead: at }) }]),
+      all.map(({ id }, at) => [
+        id,
+        { nodePorts: new Set<string>(), ...(at > 0 && { leaderEpoch: at }) },
+      ]),
     )
     const leader = findWays(all, places).find(({ name }) => name === 'leader.db')
     assert.equal(leader?.ip, '10.0.0.3')
@@ -154,12 +164,12 @@ describe('the way to a role', () => {
   })
 
   test('says whether the address of the service has all ports', () => {
-    assert.equal(wayOf('db', [db(1, '80t80')]).isWhole, true)
-    assert.equal(wayOf('db', [db(1, '80t8080')]).isWhole, false)
-    assert.equal(wayOf('db', [db(1, '80t80')], { forwarder: 7840 }).isWhole, false)
+    assert.equal(wayOf('db', [db(1, '80t80')]).isAtServiceIp, true)
+    assert.equal(wayOf('db', [db(1, '80t8080')]).isAtServiceIp, false)
+    assert.equal(wayOf('db', [db(1, '80t80')], { proxyPort: 7840 }).isAtServiceIp, false)
     assert.deepEqual(
       [wayOf('all.db', [db(1), db(2)]), wayOf('all.db', [db(1), db(2, '80t8080')])].map(
-        ({ isWhole }) => isWhole,
+        ({ isAtServiceIp }) => isAtServiceIp,
       ),
       [true, false],
     )
@@ -194,12 +204,12 @@ describe('ports to which a name does not lead', () => {
   test('are named with what to do', () => {
     assert.match(problemOf('514u32771') ?? '', /port 514\/udp of .*-p 514:514\/udp$/)
     assert.match(problemOf('5432t32770', {}, false) ?? '', /port 5432\/tcp of .*5432:5432\/tcp$/)
-    assert.match(problemOf('53u53', { forwarder: 7840 }) ?? '', /only to the published ports/)
+    assert.match(problemOf('53u53', { proxyPort: 7840 }) ?? '', /only the published ports/)
   })
 
   test('are none where the forwarder or the network leads to them', () => {
     assert.equal(problemOf('5432t32770'), undefined)
-    assert.equal(problemOf('514u32771', { near: '172.17.0.5' }), undefined)
+    assert.equal(problemOf('514u32771', { sharedAddress: '172.17.0.5' }), undefined)
     assert.equal(problemOf('53u53'), undefined)
   })
 })

@@ -111,7 +111,7 @@ describe('the hosts surface', () => {
     const warned = lines.filter(({ line }) => line.includes('left out'))
     assert.deepEqual(warned, [
       {
-        line: 'warn show hosts: a name is left out',
+        line: 'warn update hosts: a name is left out',
         facts: {
           surface: 'hosts',
           left_out: [{ name: 'my role', reason: 'not a host name' }],
@@ -129,12 +129,12 @@ describe('the hosts surface', () => {
       become([mysql])
       await new Promise(setImmediate)
     }
-    assert.match(JSON.stringify(lines[0]), /warn show hosts: could not write it.*ENOENT/)
+    assert.match(JSON.stringify(lines[0]), /warn update hosts: failed.*ENOENT/)
     assert.equal(existsSync(path), false, 'it makes no file of its own')
     writeFileSync(path, BASE)
     await shows(/mysql/)
     await eventually(() => assert.equal(lines.length, 2))
-    assert.equal(lines[1]?.line, 'info show hosts: written again')
+    assert.equal(lines[1]?.line, 'info update hosts: written again')
   })
 
   test('follows no link and survives a folder or a FIFO in its place', async (t) => {

@@ -6,7 +6,7 @@ export const fakeEndpoint = (change: Partial<Endpoint> = {}): Endpoint => ({
   members: ['a'],
   ip: '127.77.0.5',
   isProxied: true,
-  isWhole: false,
+  isAtServiceIp: false,
   virtualAddress: '127.77.0.5',
   backends: [{ id: 'a', ip: '10.0.0.1', isRemoteProxy: false }],
   ports: new Map(),

@@ -28,7 +28,10 @@ const idOf = (one: typeof a) =>
 describe('a running forwarder', () => {
   test('is read with the place of each server', () => {
     const [servers] = runningWith(fakeEndpoint()).values()
-    assert.deepEqual([...(servers?.values() ?? [])], [{ isOn: true, place: '10.0.0.1:7840' }])
+    assert.deepEqual(
+      [...(servers?.values() ?? [])],
+      [{ isEnabled: true, address: '10.0.0.1:7840' }],
+    )
   })
 
   test('is found among the processes, before those that still have old connections', () => {
