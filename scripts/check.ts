@@ -1,8 +1,8 @@
 import { stopSignal } from './setup/stop-signal.ts'
 import { compileTests } from './test/compile.ts'
 import { findTests } from './test/find-tests.ts'
-import { quickOf, runQuick } from './test/quick.ts'
 import { longestOf, seconds, summaryOf } from './test/report.ts'
+import { quickOf, runQuick } from './test/unit-tests.ts'
 
 // npm run check: all that needs no engine
 const signal = stopSignal()

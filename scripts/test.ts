@@ -2,12 +2,12 @@ import { parseArgs } from 'node:util'
 import { describeError } from '../src/lib/errors.ts'
 import { stopSignal } from './setup/stop-signal.ts'
 import { type Compiled, compileTests } from './test/compile.ts'
+import { runStories } from './test/engine-tests.ts'
 import { findTests } from './test/find-tests.ts'
 import { lockTests } from './test/lock.ts'
-import { quickOf, runQuick } from './test/quick.ts'
 import { longestOf, seconds, summaryOf } from './test/report.ts'
 import type { FileResult } from './test/results.ts'
-import { runStories } from './test/stories.ts'
+import { quickOf, runQuick } from './test/unit-tests.ts'
 
 const USAGE = `npm test [-- [--repeat N] [PART-OF-A-PATH...]]`
 

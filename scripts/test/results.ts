@@ -1,4 +1,4 @@
-import { inSources } from './in-sources.ts'
+import { inSources } from './source-maps.ts'
 
 export type Failure = { title: string; detail: string }
 export type FileResult = {

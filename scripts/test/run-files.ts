@@ -6,7 +6,7 @@ import { ROOT } from '../setup/paths.ts'
 import { END_OF_FILE, type FileResult, gatherResults } from './results.ts'
 
 const REPORTER = join(ROOT, 'scripts/test/reporter.mjs')
-const IN_TURN = join(ROOT, 'scripts/test/in-turn.mjs')
+const IN_TURN = join(ROOT, 'scripts/test/run-in-sequence.mjs')
 /**
  * Other test files keep all cores busy, so garbage is collected without helper threads. Most other flags of
  * V8 make Node compile its own modules again at each start.

@@ -4,8 +4,8 @@ import type { DockerCli } from '../setup/docker.ts'
 import { ensureEngine, stopEngineIfOurs } from '../setup/engine.ts'
 import { ensureImage } from '../setup/image.ts'
 import type { Steps } from '../setup/steps.ts'
-import type { Images } from './late-images.ts'
-import { otherTestRuns } from './others.ts'
+import { otherTestRuns } from './other-runs.ts'
+import type { Images } from './provision.ts'
 import { sweepTests } from './sweep.ts'
 
 /** The engine that the tests run on. */

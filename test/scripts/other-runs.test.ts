@@ -3,7 +3,7 @@ import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { otherTestRuns } from '../../scripts/test/others.ts'
+import { otherTestRuns } from '../../scripts/test/other-runs.ts'
 import { untilEqual } from '../support/eventually.ts'
 
 const WAITING = ['-e', 'setTimeout(() => {}, 60_000)', 'some.test.js']

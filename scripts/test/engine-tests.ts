@@ -2,11 +2,11 @@ import { describeError } from '../../src/lib/errors.ts'
 import { ensureChromium } from '../setup/chromium.ts'
 import { createSteps } from '../setup/steps.ts'
 import type { Compiled } from './compile.ts'
-import { kindOf, makeImages } from './late-images.ts'
 import { inOrder, runsAlone, sharedBy } from './order.ts'
+import { kindOf, makeImages } from './provision.ts'
 import type { FileResult } from './results.ts'
-import { type Job, runAll } from './run-all.ts'
 import { runTestFiles } from './run-files.ts'
+import { type Job, runAll } from './run-jobs.ts'
 import { type Engine, setUp, tearDown } from './set-up.ts'
 
 const TIMEOUT_MS = 20 * 60_000

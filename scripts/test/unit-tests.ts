@@ -4,11 +4,11 @@ import { resolve } from 'node:path'
 import { ROOT } from '../setup/paths.ts'
 import { CHECKS, runCheck } from './checks.ts'
 import type { Compiled } from './compile.ts'
+import { needOf } from './declaration.ts'
 import { inGroups } from './groups.ts'
-import { needOf } from './needs.ts'
 import type { FileResult } from './results.ts'
-import { type Job, runAll } from './run-all.ts'
 import { runTestFiles } from './run-files.ts'
+import { type Job, runAll } from './run-jobs.ts'
 
 /** Only ends a file that would never end: on a busy machine one may wait long for its turn. */
 const TIMEOUT_MS = 600_000
