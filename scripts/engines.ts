@@ -8,7 +8,7 @@ import { tryRun } from './setup/run.ts'
 import { createSteps } from './setup/steps.ts'
 import { stopSignal } from './setup/stop-signal.ts'
 import { lockTests } from './test/lock.ts'
-import { type Engine, setUp, tearDown } from './test/set-up.ts'
+import { setUp, type TestEngine, tearDown } from './test/set-up.ts'
 
 const STORY = 'test/e2e/children/other-engines.test.ts'
 const STORY_MS = 900_000
@@ -44,7 +44,7 @@ const tryEngine = async (name: EngineName, socket: string): Promise<boolean> => 
 const main = async (): Promise<number> => {
   const names = readNames()
   const unlock = await lockTests()
-  let engine: Engine | undefined
+  let engine: TestEngine | undefined
   try {
     const { docker } = await setUp(steps, signal, (found) => {
       engine = found

@@ -1,71 +1,58 @@
-import { parseArgs } from 'node:util'
+// The test runner: `npm test` and `npm run test:slow`. Unit tests run while the engine and the images are
+// being set up; then the files that need Serf or Docker run. test/declaration.ts defines how a file says
+// which of them it is.
 import { describeError } from '../src/lib/errors.ts'
 import { stopSignal } from './setup/stop-signal.ts'
-import { type Compiled, compileTests } from './test/compile.ts'
-import { runStories } from './test/engine-tests.ts'
-import { findTests } from './test/find-tests.ts'
+import type { CompiledTests } from './test/compile.ts'
+import { isUnitTest, type TestFile } from './test/declaration.ts'
+import { runEngineTests } from './test/engine-tests.ts'
+import { findTests, loadTests } from './test/find-tests.ts'
 import { lockTests } from './test/lock.ts'
-import { longestOf, seconds, summaryOf } from './test/report.ts'
+import { parseTestOptions, type TestRunOptions } from './test/options.ts'
+import { formatSeconds, formatSlowest, formatSummary } from './test/report.ts'
 import type { FileResult } from './test/results.ts'
-import { quickOf, runQuick } from './test/unit-tests.ts'
-
-const USAGE = `npm test [-- [--repeat N] [PART-OF-A-PATH...]]`
-
-type Wish = { parts: string[]; repeat: number }
-
-const readWish = (): Wish => {
-  const options = { repeat: { type: 'string', default: '1' } } as const
-  const { values, positionals: parts } = parseArgs({ allowPositionals: true, options })
-  const repeat = Number(values.repeat)
-  if (!Number.isInteger(repeat) || repeat < 1) {
-    throw new RangeError(`--repeat ${values.repeat}: it takes a number from 1 up; ${USAGE}`)
-  }
-  return { parts, repeat }
-}
+import { runUnitTests } from './test/unit-tests.ts'
 
 const signal = stopSignal()
 
-const runBoth = async (
-  { quick, stories }: { quick: string[]; stories: string[] },
-  compiled: Compiled,
-  wish: Wish,
+const runTests = async (
+  files: readonly TestFile[],
+  compiled: CompiledTests,
+  { checks, repeat }: TestRunOptions,
 ): Promise<FileResult[]> => {
-  const { repeat } = wish
-  const times = (some: string[]) => Array.from({ length: repeat }, () => some).flat()
-  const results: FileResult[] = []
-  // Quick ones run while engine and images are made, and tell early of what is simply wrong.
-  const checks = wish.parts.length === 0
-  const quickDone = runQuick(quick, { compiled, checks, repeat, signal }).then((found) => {
-    results.push(...found)
-  })
-  if (stories.length > 0) {
-    results.push(...(await runStories(times(stories), { compiled, after: quickDone, signal })))
+  const runUnit = () => runUnitTests(files.filter(isUnitTest), { compiled, checks, repeat, signal })
+  const engineFiles = files.filter((file) => !isUnitTest(file))
+  if (engineFiles.length === 0) return runUnit()
+  const unlock = await lockTests()
+  try {
+    const unitResults = runUnit()
+    const repeated = Array.from({ length: repeat }, () => engineFiles).flat()
+    const engineResults = await runEngineTests(repeated, { compiled, after: unitResults, signal })
+    return [...(await unitResults), ...engineResults]
+  } finally {
+    await unlock()
   }
-  await quickDone
-  return results
 }
 
 const main = async (): Promise<number> => {
   const started = performance.now()
-  const wish = readWish()
-  const files = await findTests(wish.parts)
-  if (files.length === 0) throw new Error(`no test file has ${wish.parts.join(' or ')} in its path`)
-  const compiled = await compileTests(files)
-  const quick = quickOf(files, compiled)
-  const stories = files.filter((file) => !quick.includes(file))
-  let unlock = async () => {}
+  const options = parseTestOptions(process.argv.slice(2))
+  const { parts, tiers } = options
+  const paths = await findTests(parts)
+  if (paths.length === 0) throw new Error(`no test file has ${parts.join(' or ')} in its path`)
+  const { files, compiled } = await loadTests(paths)
   try {
-    if (stories.length > 0) unlock = await lockTests()
-    const results = await runBoth({ quick, stories }, compiled, wish)
-    console.log(longestOf(results))
-    console.log(`all of it: ${seconds(performance.now() - started)}`)
-    if (signal.aborted) console.log('interrupted: the rest was not run')
-    console.log(summaryOf(results))
-    const isGreen = results.every(({ failures }) => failures.length === 0)
-    return isGreen && results.length > 0 && !signal.aborted ? 0 : 1
+    const selected = files.filter(({ tier }) => tiers.includes(tier))
+    if (selected.length === 0) throw new Error(`no matching test file is in the tier ${tiers[0]}`)
+    const results = await runTests(selected, compiled, options)
+    console.log(formatSlowest(results))
+    console.log(`total: ${formatSeconds(performance.now() - started)}`)
+    if (signal.aborted) console.log('interrupted: the remaining files were not run')
+    console.log(formatSummary(results))
+    const passed = results.every(({ failures }) => failures.length === 0)
+    return passed && results.length > 0 && !signal.aborted ? 0 : 1
   } finally {
     compiled.remove()
-    await unlock()
   }
 }
 

@@ -4,26 +4,26 @@ import { type DockerCli, imageId } from './docker.ts'
 import { ROOT } from './paths.ts'
 import type { Steps } from './steps.ts'
 
-/** What the tests of `deploy/` need besides; each is made of a folder of its name. */
+/** The images that the tests of `deploy/` need. Each is built from test/support/ansible/KEY. */
 const IMAGES = {
-  /** Debian's Ansible, so that nobody has to install it: a minute, and 50 MB of packages. */
-  desk: 'serfnode-ansible-desk',
-  /** A Debian that has nothing yet. */
+  /** Has Debian's Ansible, so that nobody has to install it. Takes a minute and 50 MB of packages. */
+  'control-machine': 'serfnode-ansible-control',
+  /** Debian with only sshd. */
   bare: 'serfnode-ansible-bare',
 }
 
-/** Builds an image when it is not there, and gives its name. */
+/** Builds the image unless it is up to date, and returns its name. */
 export const ensureAnsibleImage = async (
   which: keyof typeof IMAGES,
   { docker, steps, base }: { docker: DockerCli; steps: Steps; base: string },
   signal: AbortSignal,
 ): Promise<string> => {
-  const wish = {
+  const build = {
     name: IMAGES[which],
     context: join(ROOT, 'test/support/ansible', which),
     facts: [(await imageId(docker, base)) ?? base],
     args: { BASE: base },
   }
-  await ensureBuilt(wish, { docker, steps }, signal)
-  return wish.name
+  await ensureBuilt(build, { docker, steps }, signal)
+  return build.name
 }

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { pause } from '../../src/lib/time.ts'
-import { otherRun } from '../test/lock.ts'
+import { findLockHolder } from '../test/lock.ts'
 import { aptInstall, hasApt } from './apt.ts'
 import { createDockerCli, type DockerCli, dockerLines, hasClient } from './docker.ts'
 import {
@@ -136,7 +136,7 @@ export const stopEngineIfOurs = async (
 ): Promise<void> => {
   const own = dockerdConfig(purpose)
   if ((await findDockerdPid(own)) === undefined) return
-  if ((await otherRun()) !== undefined) {
+  if ((await findLockHolder()) !== undefined) {
     say('     the Docker engine runs on: npm test or npm run bench needs it')
     return
   }

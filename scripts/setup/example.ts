@@ -4,16 +4,16 @@ import { type DockerCli, imageId } from './docker.ts'
 import { ROOT } from './paths.ts'
 import type { Steps } from './steps.ts'
 
-/** A folder below examples/, and the images that are made of it, each from a folder in there. */
+/** A folder of examples/ and its images. Each image is built from a subfolder. */
 export type Example = {
   folder: string
-  /** Ordinary images: what the nodes wrap. */
+  /** Ordinary images that the nodes wrap: the subfolder by image name. */
   wrapped: Record<string, string>
-  /** Nodes, and the images that they wrap. */
+  /** Node images, with the images that they wrap. */
   nodes: Record<string, { folder: string; wraps: string[] }>
-  /** Labels of all its images, and so of their containers. */
+  /** Set on all its images, and thus on their containers. */
   labels?: Record<string, string>
-  /** Examples of which it needs images too. */
+  /** Other examples whose images it needs too. */
   uses?: Example[]
 }
 
@@ -33,14 +33,14 @@ export const MYSQL_NGINX: Example = {
   },
 }
 
-/** The half of the notebooks that others use too. */
+/** The part of the notebooks example that Adama uses too. */
 const RABBITMQ: Example = {
   folder: 'notebooks',
   wrapped: { 'serfnode-example-rabbitmq': 'rabbitmq-image' },
   nodes: {
     'serfnode-rabbitmq': { folder: 'rabbitmq', wraps: ['serfnode-example-rabbitmq'] },
   },
-  // The lines of its page have no label, and the demo has to know its containers.
+  // The commands in its README set no label, and the demo must recognize its containers.
   labels: { 'io.serfnode.demo': 'notebooks' },
 }
 
@@ -80,33 +80,34 @@ export const JOBS: Example = {
 
 export const EXAMPLES = [MYSQL_NGINX, NOTEBOOKS, ADAMA, JOBS]
 
-/** All images of an example, those of its nodes last. */
+/** All images of an example, node images last. */
 export const exampleImages = ({ wrapped, nodes }: Example): string[] => [
   ...Object.keys(wrapped),
   ...Object.keys(nodes),
 ]
 
-type Given = { docker: DockerCli; steps: Steps; base: string; name: string }
+/** `name` is the image `serfnode`, and `base` the Debian image below it. */
+export type BuildContext = { docker: DockerCli; steps: Steps; base: string; name: string }
 
-/** Builds what an example needs, from the base and the image `serfnode`. */
+/** Builds the images of an example that are not up to date. */
 export const ensureExample = async (
   { folder, wrapped, nodes, labels = {} }: Example,
-  { docker, steps, base, name }: Given,
+  { docker, steps, base, name }: BuildContext,
   signal: AbortSignal,
 ): Promise<void> => {
-  const idOf = async (image: string) => (await imageId(docker, image)) ?? image
+  const resolveId = async (image: string) => (await imageId(docker, image)) ?? image
   const build = (image: string, from: string, rest: { facts: string[]; args?: { BASE: string } }) =>
     ensureBuilt(
       { name: image, context: join(ROOT, 'examples', folder, from), labels, ...rest },
       { docker, steps },
       signal,
     )
-  const facts = [await idOf(base)]
+  const facts = [await resolveId(base)]
   for (const [image, from] of Object.entries(wrapped)) {
     await build(image, from, { facts, args: { BASE: base } })
   }
   for (const [image, { folder: from, wraps }] of Object.entries(nodes)) {
-    // A node is made anew when what it wraps has changed, so that its children are.
-    await build(image, from, { facts: await Promise.all([name, ...wraps].map(idOf)) })
+    // Rebuild a node image when a wrapped image has changed, so that its children are recreated.
+    await build(image, from, { facts: await Promise.all([name, ...wraps].map(resolveId)) })
   }
 }

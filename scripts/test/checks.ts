@@ -3,35 +3,35 @@ import { ROOT } from '../setup/paths.ts'
 import { tryRun } from '../setup/run.ts'
 import type { FileResult } from './results.ts'
 
-type Check = { name: string; program: string; args: string[] }
+type StaticCheck = { name: string; program: string; args: string[] }
 
-/** One thread needs 40 % less processor time than several, and a later run checks only what has changed. */
-const THRIFTY = ['--singleThreaded', '--incremental', '--tsBuildInfoFile', '.cache/types.json']
+/** One thread needs 40% less processor time than several, and a later run checks only what has changed. */
+const TSC_FLAGS = ['--singleThreaded', '--incremental', '--tsBuildInfoFile', '.cache/types.json']
 
-/** What is checked without running anything of ours; each counts as one test. */
-export const CHECKS: Check[] = [
+/** The static checks. Each counts as one test. */
+export const CHECKS: StaticCheck[] = [
   { name: 'format and lint', program: 'biome', args: ['ci', '--colors=off', '.'] },
-  { name: 'types', program: 'tsc', args: ['--noEmit', ...THRIFTY] },
+  { name: 'types', program: 'tsc', args: ['--noEmit', ...TSC_FLAGS] },
   {
-    name: 'types of the page',
+    name: 'types of the dashboard',
     program: 'tsc',
     args: ['-p', 'src/dashboard/browser', '--singleThreaded'],
   },
 ]
 
 export const runCheck = async (
-  { name, program, args }: Check,
+  { name, program, args }: StaticCheck,
   signal: AbortSignal,
 ): Promise<FileResult> => {
   const started = performance.now()
   const options = { cwd: ROOT, timeoutMs: 300_000, signal }
-  const ran = await tryRun(join(ROOT, 'node_modules/.bin', program), args, options)
-  const title = `${[program, ...args].join(' ')}: exit ${ran.code}`
+  const result = await tryRun(join(ROOT, 'node_modules/.bin', program), args, options)
+  const title = `${[program, ...args].join(' ')}: exit ${result.code}`
   return {
     file: name,
-    passed: ran.code === 0 ? 1 : 0,
+    passed: result.code === 0 ? 1 : 0,
     skipped: [],
-    failures: ran.code === 0 ? [] : [{ title, detail: `${ran.stdout}${ran.stderr}` }],
+    failures: result.code === 0 ? [] : [{ title, detail: `${result.stdout}${result.stderr}` }],
     output: '',
     ms: performance.now() - started,
     waitedMs: 0,

@@ -5,31 +5,32 @@ import { pathToFileURL } from 'node:url'
 import { build, type Metafile, type Plugin } from 'esbuild'
 import { DIST, ROOT } from '../setup/paths.ts'
 
-/** Sources go on to find their files: what they know of their own place is that of the source. */
-const ownPlaces: Plugin = {
-  name: 'own places',
+/** Keeps `import.meta.url` and `import.meta.dirname` pointing at the source, so that it finds its files. */
+const sourceLocations: Plugin = {
+  name: 'source locations',
   setup: ({ onLoad }) => {
     onLoad({ filter: /\.ts$/ }, async ({ path }) => {
       const text = await readFile(path, 'utf8')
-      const places = { $url: pathToFileURL(path).href, $dirname: dirname(path) }
-      const own = Object.entries(places).map(([name, place]) => `${name}=${JSON.stringify(place)}`)
-      // In front of the first line, so that lines keep their numbers.
-      return { loader: 'ts', contents: `const ${own.join()};${text}` }
+      const values = { $url: pathToFileURL(path).href, $dirname: dirname(path) }
+      const constants = Object.entries(values).map(
+        ([name, value]) => `${name}=${JSON.stringify(value)}`,
+      )
+      // On the first line, so that line numbers stay the same.
+      return { loader: 'ts', contents: `const ${constants.join()};${text}` }
     })
   },
 }
 
-/** Test files as JavaScript. */
-export type Compiled = {
-  /** The program to run for a test file. */
-  programOf(file: string): string
-  /** All files of this project that a test file imports, and those that they import. */
-  importsOf(file: string): Set<string>
+export type CompiledTests = {
+  /** The path of the JavaScript program for a test file. */
+  program(file: string): string
+  /** All project files that a test file imports, directly or not. */
+  imports(file: string): Set<string>
   remove(): void
 }
 
-/** Compiles all test files at once: a compiler in each of their processes would take half its time. */
-export const compileTests = async (files: readonly string[]): Promise<Compiled> => {
+/** Compiles all test files at once: a compiler in each test process would double its run time. */
+export const compileTests = async (files: readonly string[]): Promise<CompiledTests> => {
   const outdir = join(DIST, `test-${process.pid}`)
   const { metafile } = await build({
     entryPoints: [...files],
@@ -45,21 +46,22 @@ export const compileTests = async (files: readonly string[]): Promise<Compiled> 
     sourcemap: 'linked',
     sourcesContent: false,
     define: { 'import.meta.url': '$url', 'import.meta.dirname': '$dirname' },
-    plugins: [ownPlaces],
+    plugins: [sourceLocations],
     metafile: true,
     logLevel: 'silent',
   })
   return {
-    programOf: (file) => join(outdir, file.replace(/\.ts$/, '.js')),
-    importsOf: (file) => importsOf(metafile, file),
+    program: (file) => join(outdir, file.replace(/\.ts$/, '.js')),
+    imports: (file) => transitiveImports(metafile, file),
     remove: () => rmSync(outdir, { recursive: true, force: true }),
   }
 }
 
-const importsOf = ({ inputs }: Metafile, file: string): Set<string> => {
-  const found = new Set([file])
-  for (const each of found) {
-    for (const { path, external } of inputs[each]?.imports ?? []) if (!external) found.add(path)
+const transitiveImports = ({ inputs }: Metafile, file: string): Set<string> => {
+  const reached = new Set([file])
+  for (const importer of reached) {
+    for (const { path, external } of inputs[importer]?.imports ?? [])
+      if (!external) reached.add(path)
   }
-  return found
+  return reached
 }

@@ -1,64 +1,64 @@
 import { describeError } from '../../src/lib/errors.ts'
-import { ensureChromium } from '../setup/chromium.ts'
 import { createSteps } from '../setup/steps.ts'
-import type { Compiled } from './compile.ts'
-import { inOrder, runsAlone, sharedBy } from './order.ts'
-import { kindOf, makeImages } from './provision.ts'
+import type { CompiledTests } from './compile.ts'
+import type { TestFile } from './declaration.ts'
+import { provide, startProvisioning } from './provision.ts'
 import type { FileResult } from './results.ts'
 import { runTestFiles } from './run-files.ts'
-import { type Job, runAll } from './run-jobs.ts'
-import { type Engine, setUp, tearDown } from './set-up.ts'
+import { runJobs, type TestJob } from './run-jobs.ts'
+import { setUp, type TestEngine, tearDown } from './set-up.ts'
 
 const TIMEOUT_MS = 20 * 60_000
 
 /**
- * Files at a time, each with containers of its own labels and names. With more of them than this the
- * processor is always busy, and all of it takes as long, with every wait in it longer.
+ * Files that run at once, each with its own container names and labels. More would only keep the processor
+ * saturated: the run takes as long, and every wait in it longer.
  */
-const PLACES = 3
+const CONCURRENCY = 3
 
-/**
- * Runs the files that need a real serf or a real engine, with the set-up that they need. They begin
- * when `after` has ended.
- */
-export const runStories = async (
-  files: readonly string[],
-  { compiled, after, signal }: { compiled: Compiled; after: Promise<void>; signal: AbortSignal },
+/** Long files first, and those that need only Serf last, because they are short and fill the gaps. */
+export const inStartOrder = (files: readonly TestFile[]): TestFile[] => {
+  const rank = ({ long, needs }: TestFile) => (long ? 0 : needs.includes('docker') ? 1 : 2)
+  return files.toSorted((a, b) => rank(a) - rank(b))
+}
+
+type EngineRunOptions = { compiled: CompiledTests; after: Promise<unknown>; signal: AbortSignal }
+
+/** Sets up the engine and what the files declare. The files start once `after` has resolved. */
+export const runEngineTests = async (
+  files: readonly TestFile[],
+  { compiled, after, signal }: EngineRunOptions,
 ): Promise<FileResult[]> => {
   const steps = createSteps()
-  let engine: Engine | undefined
+  let engine: TestEngine | undefined
   try {
-    const images = await setUp(steps, signal, (made) => {
-      engine = made
+    const context = await setUp(steps, signal, (started) => {
+      engine = started
     })
-    if (files.some((file) => compiled.importsOf(file).has('test/support/browser.ts')))
-      await ensureChromium(steps, signal)
-    const kinds = new Map(files.map((file) => [file, kindOf(file, compiled.importsOf(file))]))
-    const made = makeImages(new Set(kinds.values()), images, signal)
-    // A story without its image says itself what it lacks; why it is not there comes at the end.
-    const settled = new Map([...made].map(([kind, image]) => [kind, image.catch(() => {})]))
+    const ordered = inStartOrder(files)
+    const needs = ordered.flatMap((file) => file.needs)
+    const provisioning = startProvisioning(needs, (need) => provide(need, context, signal))
     await after
-    const jobOf = (file: string): Job => {
-      const kind = kinds.get(file)
-      return {
-        // Not beside itself either, when it is run more than once: its names are the same.
-        shares: sharedBy(file) ?? file,
-        needs: kind && settled.get(kind),
-        run: () => {
-          const program = compiled.programOf(file)
-          return runTestFiles([{ file, program }], { timeoutMs: TIMEOUT_MS, signal })
-        },
-      }
-    }
-    const others = inOrder(files.filter((file) => !runsAlone(file))).map(jobOf)
-    const results = await runAll(others, { places: PLACES, signal })
-    const alone = files.filter(runsAlone).map(jobOf)
-    results.push(...(await runAll(alone, { places: 1, signal })))
-    await Promise.all(made.values())
+    const toJob = ({ path, shares, needs }: TestFile): TestJob => ({
+      // With --repeat a file must not run beside itself: its container names are the same.
+      shares: shares ?? path,
+      ready: provisioning.ready(needs),
+      run: () => {
+        const program = compiled.program(path)
+        return runTestFiles([{ file: path, program }], { timeoutMs: TIMEOUT_MS, signal })
+      },
+    })
+    const parallel = ordered.filter(({ alone }) => !alone).map(toJob)
+    const results = await runJobs(parallel, { concurrency: CONCURRENCY, signal })
+    // A build has containers too, which a file that runs alone must not see.
+    await provisioning.ready(needs)
+    const alone = ordered.filter((file) => file.alone).map(toJob)
+    results.push(...(await runJobs(alone, { concurrency: 1, signal })))
+    await provisioning.finished()
     return results
   } finally {
-    // A machine that cannot be tidied does not hide what the tests said.
-    const complain = (error: unknown) => console.error(`tidying up: ${describeError(error)}`)
-    if (engine) await tearDown(engine, steps).catch(complain)
+    // A failed cleanup must not hide the results.
+    const report = (error: unknown) => console.error(`cleanup failed: ${describeError(error)}`)
+    if (engine) await tearDown(engine, steps).catch(report)
   }
 }

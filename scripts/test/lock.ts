@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { readFileIfExists } from '../../src/lib/files.ts'
 import { SetupError } from '../setup/errors.ts'
 
-/** One for the whole machine: checkouts share its engine, with the image `serfnode` on it. */
-const FILE = join(tmpdir(), 'serfnode-test.pid')
+/** One lock for the machine, because all checkouts share its engine and the image `serfnode`. */
+const LOCK_FILE = join(tmpdir(), 'serfnode-test.pid')
 
-/** What takes the place: the tests, here or on other engines, and the bench, which would measure them. */
+/** Programs that take the lock. The bench does, because running tests would distort its figures. */
 const PROGRAMS = /(?:scripts\/(?:test|engines)|bench\/main)\.ts/
 
 const isTestRun = async (pid: number): Promise<boolean> => {
@@ -16,22 +16,25 @@ const isTestRun = async (pid: number): Promise<boolean> => {
   return PROGRAMS.test(commandLine)
 }
 
-/** The process of another run that uses the engine. */
-export const otherRun = async (): Promise<number | undefined> => {
-  const pid = Number(await readFileIfExists(FILE))
+/** The pid of another run that uses the engine. */
+export const findLockHolder = async (): Promise<number | undefined> => {
+  const pid = Number(await readFileIfExists(LOCK_FILE))
   return (await isTestRun(pid)) ? pid : undefined
 }
 
 /**
- * For runs that use the engine: two would sweep each other's containers away, and build each other's image.
- * Returns what gives the place free.
+ * Reserves the engine: two runs would remove each other's containers and overwrite each other's image.
+ * Returns a function that releases the lock.
  */
 export const lockTests = async (): Promise<() => Promise<void>> => {
-  const other = await otherRun()
+  const other = await findLockHolder()
   if (other !== undefined) {
-    const text = `npm test or npm run bench has the engine already, as process ${other}`
-    throw new SetupError('not_ready', `${text}; npm run check needs none`)
+    const problem = `npm test or npm run bench is already using the engine (process ${other})`
+    throw new SetupError(
+      'not_ready',
+      `${problem}; wait for it, or use npm run check, which needs no engine`,
+    )
   }
-  await writeFile(FILE, `${process.pid}\n`)
-  return () => rm(FILE, { force: true })
+  await writeFile(LOCK_FILE, `${process.pid}\n`)
+  return () => rm(LOCK_FILE, { force: true })
 }

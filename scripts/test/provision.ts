@@ -1,42 +1,55 @@
 import { ensureAnsibleImage } from '../setup/ansible.ts'
-import type { DockerCli } from '../setup/docker.ts'
-import { EXAMPLES, ensureExample } from '../setup/example.ts'
-import type { Steps } from '../setup/steps.ts'
+import { ensureChromium } from '../setup/chromium.ts'
+import { type BuildContext, EXAMPLES, ensureExample } from '../setup/example.ts'
+import type { Need } from './declaration.ts'
 
-/** Images that only some stories need, so that the others begin before these are there. */
-const KINDS = ['ansible', 'examples'] as const
-
-export type Kind = (typeof KINDS)[number]
-
-export type Images = { docker: DockerCli; steps: Steps; base: string; name: string }
-
-/** The last of them that a test file needs, by what it is called and what it imports. */
-export const kindOf = (file: string, imports: ReadonlySet<string>): Kind | undefined => {
-  if (/^test\/e2e\/.*(the-(?!package)|job)/.test(file)) return 'examples'
-  return imports.has('test/support/ansible/images.ts') ? 'ansible' : undefined
-}
-
-const MAKE: Record<Kind, (images: Images, signal: AbortSignal) => Promise<void>> = {
-  ansible: async (images, signal) => {
-    await ensureAnsibleImage('desk', images, signal)
-    await ensureAnsibleImage('bare', images, signal)
-  },
-  examples: async (images, signal) => {
-    for (const example of EXAMPLES) await ensureExample(example, images, signal)
-  },
-}
-
-/** Makes those that are wanted, one after another; the stories have the rest of the machine. */
-export const makeImages = (
-  wanted: ReadonlySet<Kind | undefined>,
-  images: Images,
+/** Builds or installs what a need stands for. */
+export const provide = async (
+  need: Need,
+  context: BuildContext,
   signal: AbortSignal,
-): Map<Kind, Promise<void>> => {
-  const made = new Map<Kind, Promise<void>>()
-  let last = Promise.resolve()
-  for (const kind of KINDS.filter((each) => wanted.has(each))) {
-    last = last.then(() => MAKE[kind](images, signal))
-    made.set(kind, last)
+): Promise<void> => {
+  if (need === 'chromium') await ensureChromium(context.steps, signal)
+  if (need === 'ansible') {
+    await ensureAnsibleImage('control-machine', context, signal)
+    await ensureAnsibleImage('bare', context, signal)
   }
-  return made
+  const example = EXAMPLES.find(({ folder }) => need === `example:${folder}`)
+  if (example === undefined) return
+  for (const part of [...(example.uses ?? []), example]) await ensureExample(part, context, signal)
+}
+
+export type Provisioning = {
+  /**
+   * Resolves when all of `needs` are provided or have failed; undefined if there is nothing to wait for.
+   * A test whose image is missing fails with its own message.
+   */
+  ready(needs: readonly Need[]): Promise<unknown> | undefined
+  /** Rejects with the reason of the first failure. */
+  finished(): Promise<unknown>
+}
+
+/** Provides each need once, one at a time and in the given order, so that tests get the rest of the machine. */
+export const startProvisioning = (
+  needs: readonly Need[],
+  provideOne: (need: Need) => Promise<void>,
+): Provisioning => {
+  const results: Promise<void>[] = []
+  const settled = new Map<Need, Promise<void>>()
+  let previous = Promise.resolve()
+  for (const need of new Set(needs)) {
+    // These two come with the engine and the main image.
+    if (need === 'serf' || need === 'docker') continue
+    const result = previous.then(() => provideOne(need))
+    results.push(result)
+    previous = result.catch(() => {}) // reported by `finished`
+    settled.set(need, previous)
+  }
+  return {
+    ready: (wanted) => {
+      const pending = wanted.flatMap((need) => settled.get(need) ?? [])
+      return pending.length > 0 ? Promise.all(pending) : undefined
+    },
+    finished: () => Promise.all(results),
+  }
 }

@@ -1,46 +1,43 @@
-import { lineOf } from './report.ts'
+import { formatResult } from './report.ts'
 import type { FileResult } from './results.ts'
 
-/** A file to run, or several that share a process. */
-export type Job = {
+/** One process: a test file, several that share the process, or a check. */
+export type TestJob = {
   run: () => Promise<FileResult[]>
-  /** Jobs that share something only one of them can have, such as a port, run one after another. */
+  /** Jobs with the same value never run at once. */
   shares?: string | undefined
-  /** It begins when this has resolved, and leaves its place to others until then. */
-  needs?: Promise<void> | undefined
+  /** The job starts only after this has resolved. Later jobs may overtake it until then. */
+  ready?: Promise<unknown> | undefined
 }
 
-/** Runs jobs in their order, `places` at a time, and prints a line for each that has ended. */
-export const runAll = async (
-  jobs: readonly Job[],
-  { places, signal }: { places: number; signal: AbortSignal },
+/** Runs jobs in order, `concurrency` at a time, and prints each result as it arrives. */
+export const runJobs = async (
+  jobs: readonly TestJob[],
+  { concurrency, signal }: { concurrency: number; signal: AbortSignal },
 ): Promise<FileResult[]> => {
   const results: FileResult[] = []
-  const waiting = [...jobs]
-  const running = new Map<Job, Promise<void>>()
-  const pending = new Map<Job, Promise<unknown>>()
+  const queue = [...jobs]
+  const running = new Map<TestJob, Promise<void>>()
+  const notReady = new Map<TestJob, Promise<unknown>>()
   for (const job of jobs) {
-    if (job.needs)
-      pending.set(
-        job,
-        job.needs.then(() => pending.delete(job)),
-      )
+    const ready = job.ready?.then(() => notReady.delete(job))
+    if (ready) notReady.set(job, ready)
   }
-  const taken = (job: Job) =>
+  const conflicts = (job: TestJob) =>
     job.shares !== undefined && [...running.keys()].some(({ shares }) => shares === job.shares)
-  const run = async (job: Job) => {
+  const run = async (job: TestJob) => {
     for (const result of await job.run()) {
       results.push(result)
-      console.log(lineOf(result))
+      console.log(formatResult(result))
     }
     running.delete(job)
   }
-  while (!signal.aborted && waiting.length > 0) {
-    const next = waiting.findIndex((job) => !pending.has(job) && !taken(job))
-    if (next !== -1 && running.size < places) {
-      const [job] = waiting.splice(next, 1)
+  while (!signal.aborted && queue.length > 0) {
+    const next = queue.findIndex((job) => !notReady.has(job) && !conflicts(job))
+    if (next !== -1 && running.size < concurrency) {
+      const [job] = queue.splice(next, 1)
       if (job) running.set(job, run(job))
-    } else await Promise.race([...running.values(), ...pending.values()])
+    } else await Promise.race([...running.values(), ...notReady.values()])
   }
   await Promise.all(running.values())
   return results

@@ -8,7 +8,7 @@ const LABEL = 'io.serfnode.test'
 const PREFIX = 'sntest-'
 const FOLDERS = /^(sntest|serfnode-test)-/
 
-export type Container = {
+export type ListedContainer = {
   id: string
   isTest: boolean
   node: string
@@ -16,8 +16,8 @@ export type Container = {
   cluster: string
 }
 
-/** Containers that tests started, the children of their nodes, and children that lost their node. */
-export const ofTests = (containers: readonly Container[]): Container[] => {
+/** Containers that tests started, the children of their nodes, and children whose node is gone. */
+export const selectTestContainers = (containers: readonly ListedContainer[]): ListedContainer[] => {
   const nodes = new Set(containers.filter(({ isTest }) => isTest).map(({ id }) => id))
   return containers.filter(
     ({ isTest, node, owner, cluster }) =>
@@ -25,7 +25,7 @@ export const ofTests = (containers: readonly Container[]): Container[] => {
   )
 }
 
-const listContainers = async (docker: DockerCli): Promise<Container[]> => {
+const listContainers = async (docker: DockerCli): Promise<ListedContainer[]> => {
   const labels = [LABEL, 'io.serfnode.node-container', 'io.serfnode.owner', 'io.serfnode.cluster']
   const format = ['{{.ID}}', ...labels.map((label) => `{{.Label "${label}"}}`)].join('\t')
   const lines = await dockerLines(docker, ['ps', '-a', '--no-trunc', '--format', format])
@@ -35,23 +35,26 @@ const listContainers = async (docker: DockerCli): Promise<Container[]> => {
   })
 }
 
-const named = async (docker: DockerCli, kind: 'volume' | 'network'): Promise<string[]> => {
+const listByNameOrLabel = async (
+  docker: DockerCli,
+  kind: 'volume' | 'network',
+): Promise<string[]> => {
   const list = (filter: string) =>
     dockerLines(docker, [kind, 'ls', '--format', '{{.Name}}', '--filter', filter])
   const both = await Promise.all([list(`name=${PREFIX}`), list(`label=${LABEL}`)])
   return [...new Set(both.flat())]
 }
 
-const images = (docker: DockerCli): Promise<string[]> =>
+const listTestImages = (docker: DockerCli): Promise<string[]> =>
   dockerLines(docker, ['images', '--format', '{{.Repository}}:{{.Tag}}', `${PREFIX}*`])
 
-/** Temporary folders of tests that nothing was put into since `until`, in Unix ms. */
-export const foldersBefore = async (until: number, at = tmpdir()): Promise<string[]> => {
-  const paths = (await readdir(at))
+/** Temporary folders of tests that were last modified before `until`, in Unix ms. */
+export const findStaleFolders = async (until: number, parent = tmpdir()): Promise<string[]> => {
+  const paths = (await readdir(parent))
     .filter((name) => FOLDERS.test(name))
-    .map((name) => join(at, name))
-  const changed = await Promise.all(
-    // It may go meanwhile.
+    .map((name) => join(parent, name))
+  const modifiedMs = await Promise.all(
+    // The folder may be removed meanwhile.
     paths.map((path) =>
       stat(path).then(
         ({ mtimeMs }) => mtimeMs,
@@ -59,38 +62,39 @@ export const foldersBefore = async (until: number, at = tmpdir()): Promise<strin
       ),
     ),
   )
-  return paths.filter((_, index) => (changed[index] ?? Infinity) < until)
+  return paths.filter((_, index) => (modifiedMs[index] ?? Infinity) < until)
 }
 
 /**
- * Removes what tests made and did not remove, since they were killed: by label and name, and the
- * children of test nodes. Temporary folders only when they are from before `until`: quick tests of this run
- * may be using the others. Returns what it removed, in words.
+ * Removes the leftovers of killed tests, found by label and name, and the children of test nodes. Temporary
+ * folders are removed only if older than `until`, because unit tests of this run may be using the others.
+ * Returns a description of what was removed.
  */
 export const sweepTests = async (docker: DockerCli, until: number): Promise<string[]> => {
-  // Nodes first: a living one would start its children again.
-  const found = ofTests(await listContainers(docker))
-  const ids = [...found.filter((each) => each.isTest), ...found.filter((each) => !each.isTest)].map(
-    ({ id }) => id,
-  )
+  // Nodes first: a running node would recreate its children.
+  const containers = selectTestContainers(await listContainers(docker))
+  const ids = [
+    ...containers.filter((container) => container.isTest),
+    ...containers.filter((container) => !container.isTest),
+  ].map(({ id }) => id)
   const swept: string[] = []
   const remove = async (kind: string, names: string[], command: string[]) => {
     if (names.length === 0) return
-    // One that is in use, or gone meanwhile, does not keep the others.
+    // Go on if one is in use or already gone.
     for (const name of names) await docker([...command, name]).catch(() => undefined)
     swept.push(`${names.length} ${kind}`)
   }
   await remove('containers', ids, ['rm', '--force', '--volumes'])
-  await remove('volumes', await named(docker, 'volume'), ['volume', 'rm', '--force'])
-  await remove('networks', await named(docker, 'network'), ['network', 'rm'])
-  await remove('images', await images(docker), ['rmi', '--force'])
+  await remove('volumes', await listByNameOrLabel(docker, 'volume'), ['volume', 'rm', '--force'])
+  await remove('networks', await listByNameOrLabel(docker, 'network'), ['network', 'rm'])
+  await remove('images', await listTestImages(docker), ['rmi', '--force'])
 
   const labs = await sweepLabs()
-  if (labs.length > 0) swept.push(`${labs.length} labs of hosts`)
+  if (labs.length > 0) swept.push(`${labs.length} labs`)
 
-  const folders = await foldersBefore(until)
+  const folders = await findStaleFolders(until)
   for (const path of folders) {
-    // One with a mount in it stays; the next run tries again.
+    // A folder with a mount in it stays; the next run tries again.
     await rm(path, { recursive: true, force: true }).catch(() => undefined)
   }
   if (folders.length > 0) swept.push(`${folders.length} temporary files`)

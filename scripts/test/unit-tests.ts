@@ -1,44 +1,66 @@
-import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
-import { resolve } from 'node:path'
-import { ROOT } from '../setup/paths.ts'
 import { CHECKS, runCheck } from './checks.ts'
-import type { Compiled } from './compile.ts'
-import { needOf } from './declaration.ts'
-import { inGroups } from './groups.ts'
+import type { CompiledTests } from './compile.ts'
+import type { TestFile } from './declaration.ts'
+import { readSource } from './find-tests.ts'
 import type { FileResult } from './results.ts'
 import { runTestFiles } from './run-files.ts'
-import { type Job, runAll } from './run-jobs.ts'
+import { runJobs, type TestJob } from './run-jobs.ts'
 
-/** Only ends a file that would never end: on a busy machine one may wait long for its turn. */
+/** Only meant to end a file that hangs: on a busy machine a process can wait long for the processor. */
 const TIMEOUT_MS = 600_000
 
-/** Processes at a time: many of them wait for something. */
-const PLACES = 3 * availableParallelism()
+/** More processes than cores, because many tests wait for timers or sockets. */
+const CONCURRENCY = 3 * availableParallelism()
 
-/** Files that need nothing but Node.js, so that they run anywhere and at any time. */
-export const quickOf = (files: readonly string[], compiled: Compiled): string[] =>
-  files.filter((file) => needOf(compiled.importsOf(file)) === 'nothing')
+/** A hook outside any `describe` would apply to every file in the process. */
+const TOP_LEVEL_HOOK = /^(before|after)(Each)?\(/m
 
-type QuickRun = { compiled: Compiled; checks: boolean; repeat?: number; signal: AbortSignal }
+const topFolder = (path: string): string => path.split('/').slice(0, 2).join('/')
 
-/** Checks the sources and runs quick files, each of them `repeat` times. */
-export const runQuick = async (
-  files: readonly string[],
-  { compiled, checks, repeat = 1, signal }: QuickRun,
+/**
+ * Decides which files share a process: those of one folder of `test/`, because starting a process and loading
+ * the sources takes longer than most files do. Long files and large groups come first.
+ */
+export const groupIntoProcesses = (
+  files: readonly TestFile[],
+  read: (path: string) => string = readSource,
+): string[][] => {
+  const groups = new Map<string, string[]>()
+  for (const { path } of files.filter(({ long }) => !long)) {
+    const key = TOP_LEVEL_HOOK.test(read(path)) ? path : topFolder(path)
+    groups.set(key, [...(groups.get(key) ?? []), path])
+  }
+  const longFiles = files.filter(({ long }) => long).map(({ path }) => [path])
+  return [...longFiles, ...[...groups.values()].sort((a, b) => b.length - a.length)]
+}
+
+type UnitRunOptions = {
+  compiled: CompiledTests
+  /** Whether to check format, lint and types too. */
+  checks: boolean
+  repeat?: number
+  signal: AbortSignal
+}
+
+/** Runs files that need nothing but Node.js, each `repeat` times. */
+export const runUnitTests = (
+  files: readonly TestFile[],
+  { compiled, checks, repeat = 1, signal }: UnitRunOptions,
 ): Promise<FileResult[]> => {
-  const checked: Job[] = CHECKS.map((check) => ({
-    run: async () => [await runCheck(check, signal)],
-  }))
-  const groups = inGroups(files, (file) => readFileSync(resolve(ROOT, file), 'utf8'))
-  const tests: Job[] = groups
+  const checkJobs = (checks ? CHECKS : []).map(
+    (check): TestJob => ({ run: async () => [await runCheck(check, signal)] }),
+  )
+  const testJobs = groupIntoProcesses(files)
     .flatMap((group) => Array.from({ length: repeat }, () => group))
-    .map((group) => ({
-      run: () =>
-        runTestFiles(
-          group.map((file) => ({ file, program: compiled.programOf(file) })),
-          { timeoutMs: TIMEOUT_MS, signal, isOffline: true },
-        ),
-    }))
-  return runAll([...(checks ? checked : []), ...tests], { places: PLACES, signal })
+    .map(
+      (group): TestJob => ({
+        run: () =>
+          runTestFiles(
+            group.map((file) => ({ file, program: compiled.program(file) })),
+            { timeoutMs: TIMEOUT_MS, signal, isOffline: true },
+          ),
+      }),
+    )
+  return runJobs([...checkJobs, ...testJobs], { concurrency: CONCURRENCY, signal })
 }

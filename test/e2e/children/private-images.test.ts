@@ -64,7 +64,7 @@ describe('a private image', () => {
       ...label,
       '-p',
       '127.0.0.1::5000',
-      await ansibleImage('desk'),
+      await ansibleImage('control-machine'),
     ]
     await docker('run', ...args, 'sh', '-c', SERVE, HTPASSWD, CONFIG)
     registry = await docker('port', name, '5000')

@@ -31,7 +31,7 @@ export const startControlMachine = async (
   network: string,
   { key, knownHosts }: Pick<SshAccess, 'key' | 'knownHosts'>,
 ): Promise<ControlMachine> => {
-  const image = await ansibleImage('desk')
+  const image = await ansibleImage('control-machine')
   const container = `sntest-desk-${randomBytes(3).toString('hex')}`
   const args = ['--name', container, '--label', `${TEST_LABEL}=desk`, '--init', '-w', PROJECT]
   const mounts = [...SOCKET, '-v', `${ROOT}/deploy:/deploy:ro`]

@@ -7,7 +7,7 @@ import { BASE } from '../images.ts'
 const BUILD_MS = 900_000
 
 /** Built by the first test that needs it. */
-export const ansibleImage = async (which: 'desk' | 'bare'): Promise<string> => {
+export const ansibleImage = async (which: 'control-machine' | 'bare'): Promise<string> => {
   const socket = (await findEngineHost(process.env)).replace(/^unix:\/\//, '')
   const given = { docker: createDockerCli(socket), steps: createSteps(), base: BASE }
   return ensureAnsibleImage(which, given, AbortSignal.timeout(BUILD_MS))
