@@ -1,4 +1,7 @@
-const NS: Record<string, number> = {
+// The one parser of durations and the one parser of sizes. serfnode.yml, Compose files and
+// command-line options accept different units, so each caller passes its own syntax.
+
+const NANOSECONDS = {
   ns: 1,
   us: 1e3,
   µs: 1e3,
@@ -10,35 +13,65 @@ const NS: Record<string, number> = {
   w: 604_800e9,
 }
 
-/** `1m30s` in nanoseconds; undefined: it is no time. */
-export const parseDurationNs = (text: string): number | undefined => {
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h|d|w)/g)]
-  if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) {
-    return text === '0' ? 0 : undefined
-  }
-  return parts.reduce((sum, [, count, unit = 's']) => sum + Number(count) * (NS[unit] ?? 0), 0)
+type DurationUnit = keyof typeof NANOSECONDS
+
+export type DurationSyntax = {
+  /** The accepted units; all by default. */
+  units?: readonly DurationUnit[]
+  /** The unit of a bare number. By default a bare number is invalid. */
+  defaultUnit?: DurationUnit
+  /** Whether terms can be chained, as in `1m30s`; true by default. */
+  compound?: boolean
 }
 
-/** As Compose writes a time: `1m30s`, `500ms`, `1h0m0s`. */
-export const formatDurationNs = (ns: number): string => {
+const NUMBER = '\\d+(?:\\.\\d+)?'
+// `ms` precedes `m` in NANOSECONDS, so the longer unit matches first.
+const TERM = `(${NUMBER})(${Object.keys(NANOSECONDS).join('|')})`
+const BARE_NUMBER = new RegExp(`^${NUMBER}$`)
+const DURATION = new RegExp(`^(?:${TERM})+$`)
+const TERMS = new RegExp(TERM, 'g')
+
+/** Converts a duration such as `1m30s` to `resultUnit`, without rounding. Undefined if it is invalid. */
+export const parseDuration = (
+  text: string,
+  resultUnit: DurationUnit,
+  { units, defaultUnit, compound = true }: DurationSyntax = {},
+): number | undefined => {
+  const input = defaultUnit && BARE_NUMBER.test(text) ? `${text}${defaultUnit}` : text
+  if (!DURATION.test(input)) return undefined
+  const terms = [...input.matchAll(TERMS)].map(([, amount, unit]) => ({
+    amount: Number(amount),
+    unit: unit as DurationUnit,
+  }))
+  if (terms.length > 1 && !compound) return undefined
+  if (units && terms.some(({ unit }) => !units.includes(unit))) return undefined
+  const scale = NANOSECONDS[resultUnit]
+  return terms.reduce((sum, { amount, unit }) => sum + amount * (NANOSECONDS[unit] / scale), 0)
+}
+
+/** Formats nanoseconds as Go, and so Compose, does: `1m30s`, `500ms`, `1h0m0s`. */
+export const formatGoDuration = (ns: number): string => {
   if (ns === 0) return '0s'
   for (const unit of ['ns', 'µs', 'ms'] as const) {
-    const next = { ns: 1e3, µs: 1e6, ms: 1e9 }[unit]
-    if (ns < next) return `${ns / (NS[unit] ?? 1)}${unit}`
+    if (ns < NANOSECONDS[unit] * 1000) return `${ns / NANOSECONDS[unit]}${unit}`
   }
-  const [hours, minutes] = [Math.floor(ns / 3_600e9), Math.floor((ns % 3_600e9) / 60e9)]
-  const seconds = `${(ns % 60e9) / 1e9}s`
+  const hours = Math.floor(ns / NANOSECONDS.h)
+  const minutes = Math.floor((ns % NANOSECONDS.h) / NANOSECONDS.m)
+  const seconds = `${(ns % NANOSECONDS.m) / NANOSECONDS.s}s`
   if (hours > 0) return `${hours}h${minutes}m${seconds}`
   return minutes > 0 ? `${minutes}m${seconds}` : seconds
 }
 
-const POWERS = 'bkmgtp'
+/** The index of a prefix is its power of 1024. */
+const SIZE_PREFIXES = ['', 'k', 'm', 'g', 't', 'p']
 
-/** `64M` in bytes; undefined: it is no size. */
-export const parseBytes = (text: string): number | undefined => {
-  // No limit.
-  if (text === '-1') return -1
-  const [, count, unit] = /^(\d+(?:\.\d+)?) ?(?:([kmgtp])i?b?|b)?$/i.exec(text.trim()) ?? []
-  if (count === undefined) return undefined
-  return Math.floor(Number(count) * 1024 ** POWERS.indexOf(unit?.toLowerCase() ?? 'b'))
+/**
+ * Converts a size such as `64m`, `64MB` or `1.5 GiB` to bytes, without rounding. All prefixes are
+ * binary, as in Docker. Undefined if the size is invalid or its prefix is above `maxPrefix`.
+ */
+export const parseSize = (text: string, maxPrefix: 'g' | 'p' = 'p'): number | undefined => {
+  const [, amount, prefix = ''] = /^(\d+(?:\.\d+)?) ?([kmgtp]?)i?b?$/i.exec(text) ?? []
+  const power = SIZE_PREFIXES.indexOf(prefix.toLowerCase())
+  if (amount === undefined || power > SIZE_PREFIXES.indexOf(maxPrefix)) return undefined
+  return Number(amount) * 1024 ** power
 }

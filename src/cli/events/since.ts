@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from 'commander'
+import { parseDuration } from '../../spec/units.ts'
 import { parseDurationOption } from '../input/duration.ts'
 
 /** From where events are shown. */
@@ -9,8 +10,9 @@ export const parseSince = (text: string): SinceFilter => {
   if (/^\d{1,15}$/.test(text)) return { index: Number(text) }
   const timeMs = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN
   if (!Number.isNaN(timeMs)) return { timeMs }
-  const hours = /^(\d{1,4})h$/.exec(text)?.[1]
-  if (hours !== undefined) return { agoMs: Number(hours) * 3_600_000 }
+  // Unlike other options, this one reaches back further than an hour, in whole hours.
+  const agoMs = /^\d{1,4}h$/.test(text) ? parseDuration(text, 'ms') : undefined
+  if (agoMs !== undefined) return { agoMs }
   try {
     return { agoMs: parseDurationOption(text) }
   } catch {

@@ -1,12 +1,12 @@
 import { InvalidArgumentError } from 'commander'
+import { type DurationSyntax, parseDuration } from '../../spec/units.ts'
 
-const UNITS: Record<string, number> = { ms: 1, s: 1000, m: 60_000 }
+const OPTION_SYNTAX: DurationSyntax = { units: ['ms', 's', 'm'], defaultUnit: 's', compound: false }
 
 /** Milliseconds of an option's value: `5` and `5s` are seconds, also `500ms` and `2m`. */
 export const parseDurationOption = (text: string): number => {
-  const [, number, unit = 's'] = /^(\d+(?:\.\d+)?)(ms|s|m)?$/.exec(text) ?? []
-  const ms = Math.round(Number(number) * UNITS[unit]!)
-  if (number !== undefined && ms > 0 && ms <= 3_600_000) return ms
+  const ms = Math.round(parseDuration(text, 'ms', OPTION_SYNTAX) ?? 0)
+  if (ms > 0 && ms <= 3_600_000) return ms
   throw new InvalidArgumentError('expected a time such as 5, 500ms or 2m, and at most an hour.')
 }
 

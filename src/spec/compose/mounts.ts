@@ -1,4 +1,3 @@
-import { parseBytes } from '../units.ts'
 import {
   asEntries,
   asString,
@@ -6,6 +5,7 @@ import {
   type ComposeValue,
   isMapping,
 } from './compose-value.ts'
+import { parseBytes } from './units.ts'
 
 const PROPAGATION = /^r?(?:private|shared|slave)$/
 const CONSISTENCY = new Set(['consistent', 'cached', 'delegated'])

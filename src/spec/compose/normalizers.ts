@@ -1,5 +1,5 @@
 import { splitCommand } from '../container/command.ts'
-import { formatDurationNs, parseBytes, parseDurationNs } from '../units.ts'
+import { formatGoDuration } from '../units.ts'
 import { suggest } from '../yaml/suggest.ts'
 import {
   asEntries,
@@ -13,6 +13,7 @@ import {
 } from './compose-value.ts'
 import type { VariableLookup } from './interpolate.ts'
 import { toSequence } from './merge.ts'
+import { parseBytes, parseDurationNs } from './units.ts'
 
 /** What else a form needs to know. */
 export type NormalizeContext = {
@@ -66,7 +67,7 @@ export const duration: Normalizer = (tree, path, { report }) => {
   const found = parseDurationNs(asString(tree))
   if (found === undefined)
     return report(path, `found "${asString(tree)}", expected a time such as 30s`)
-  return formatDurationNs(found)
+  return formatGoDuration(found)
 }
 
 /** A list of texts, of which none is there twice; one alone will do. */

@@ -1,5 +1,4 @@
 import type { ContainerConfig, HostConfig } from '../../drivers/docker/container-types.ts'
-import { parseDurationNs } from '../units.ts'
 import {
   asEntries,
   asList,
@@ -8,6 +7,7 @@ import {
   type ComposeValue,
   isMapping,
 } from './compose-value.ts'
+import { parseDurationNs } from './units.ts'
 
 /** A part of what the engine is asked for. */
 type Part = { config?: Partial<ContainerConfig>; host?: HostConfig }

@@ -2,6 +2,7 @@ import { Scalar } from 'yaml'
 import { quoteValue } from '../yaml/sanitize.ts'
 import { imageName } from '../yaml/scalars.ts'
 import { suggest } from '../yaml/suggest.ts'
+import { NOT_REPLACED } from '../yaml/typos.ts'
 import type { ValueParser } from '../yaml/value-parser.ts'
 import {
   report,
@@ -15,7 +16,7 @@ import type { RawChild } from './child-keys.ts'
 import { type CommandToken, tokenizeCommand } from './command.ts'
 import { type DockerRunOption, findRunOption, runOptionNames } from './docker-run-options.ts'
 import { UNSUPPORTED_RUN_OPTIONS } from './unsupported-keys.ts'
-import { interpolationWarning, NOT_REPLACED } from './variables.ts'
+import { interpolationWarning } from './variables.ts'
 
 type Written = Partial<RawChild>
 

@@ -1,4 +1,5 @@
 import { replaceVariables } from '../../lib/strings.ts'
+import { NOT_REPLACED } from '../yaml/typos.ts'
 
 /** What a child knows of its node by variables, also in `command`, `entrypoint` and `environment`. */
 export const IDENTITY_VARIABLES = [
@@ -10,7 +11,6 @@ export const IDENTITY_VARIABLES = [
 
 export type IdentityVariables = Readonly<Record<(typeof IDENTITY_VARIABLES)[number], string>>
 
-export const NOT_REPLACED = 'variables are not replaced here: write the value itself'
 const TWO_DOLLARS = '"$$" stays two dollars here'
 
 /**

@@ -1,6 +1,7 @@
 import { posix } from 'node:path'
 import type { ChildMount } from '../types.ts'
 import { boolean, byteSize, oneOf } from '../yaml/scalars.ts'
+import { NOT_REPLACED } from '../yaml/typos.ts'
 import {
   type FieldSpecs,
   fieldsSchema,
@@ -11,7 +12,6 @@ import {
   type ValueParser,
 } from '../yaml/value-parser.ts'
 import { report } from '../yaml/yaml-value.ts'
-import { NOT_REPLACED } from './variables.ts'
 
 const EXPECTED = 'a volume such as "data:/var/lib/data", "/host/path:/path:ro" or "/path"'
 const VOLUME_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/

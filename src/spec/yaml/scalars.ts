@@ -1,9 +1,9 @@
 import { isIP } from 'node:net'
-import { NOT_REPLACED } from '../container/variables.ts'
+import { parseDuration, parseSize } from '../units.ts'
 import { isPrintable } from './sanitize.ts'
 import { suggest } from './suggest.ts'
-import type { ValueParser } from './value-parser.ts'
-import { Hint, scalar } from './value-parser.ts'
+import { NOT_REPLACED } from './typos.ts'
+import { Hint, scalar, type ValueParser } from './value-parser.ts'
 
 const TEXT_OR_NUMBER = { type: ['string', 'number'] }
 
@@ -104,14 +104,13 @@ export const duration: ValueParser<number> = scalar({
   schema: { type: 'string', pattern: '^(\\d+(\\.\\d+)?(ms|s|m|h))+$' },
   parse: (found) => {
     if (/^\d+$/.test(found)) return new Hint(`add the unit: ${found}s`)
-    if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(found)) return undefined
-    const parts = found.matchAll(/([\d.]+)(ms|s|m|h)/g)
-    const total = [...parts].reduce((sum, [, many, unit]) => sum + Number(many) * MS[unit!]!, 0)
-    return total <= 24 * MS.h! ? Math.round(total) : new Hint('24h at most')
+    const ms = parseDuration(found, 'ms', { units: ['ms', 's', 'm', 'h'] })
+    if (ms === undefined) return undefined
+    return ms <= MAX_DURATION_MS ? Math.round(ms) : new Hint('24h at most')
   },
 })
 
-const MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
+const MAX_DURATION_MS = 24 * 3_600_000
 
 /** Bytes from `256m`. */
 const bytesFrom = (least: number, expected: string): ValueParser<number> =>
@@ -119,8 +118,7 @@ const bytesFrom = (least: number, expected: string): ValueParser<number> =>
     expected,
     schema: { type: ['string', 'integer'], pattern: '^\\d+(\\.\\d+)? ?([kKmMgG]?i?[bB]?)?$' },
     parse: (found) => {
-      const [, many, unit] = /^(\d{1,16}(?:\.\d+)?) ?([kmg]?)i?b?$/i.exec(found) ?? []
-      const total = Math.round(Number(many) * (BYTES[(unit || 'b').toLowerCase()] ?? 1))
+      const total = Math.round(parseSize(found, 'g') ?? Number.NaN)
       return total >= least && Number.isSafeInteger(total) ? total : undefined
     },
   })
@@ -128,8 +126,6 @@ const bytesFrom = (least: number, expected: string): ValueParser<number> =>
 /** Docker takes no less than 6 MiB as the limit of a container. */
 export const memoryLimit = bytesFrom(6 * 1024 ** 2, 'an amount of memory such as 256m, 6m at least')
 export const byteSize = bytesFrom(1, 'an amount of memory such as 64m')
-
-const BYTES: Record<string, number> = { b: 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3 }
 
 export const cpuCount: ValueParser<number> = scalar({
   expected: 'a number of CPUs such as 0.5',

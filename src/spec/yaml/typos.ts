@@ -1,5 +1,4 @@
-import { NOT_REPLACED } from '../container/variables.ts'
-
+export const NOT_REPLACED = 'variables are not replaced here: write the value itself'
 export const COLON_INSIDE = 'a value that has a colon and a space in it must be in quotes'
 
 /**
