@@ -64,6 +64,12 @@ export const isTier = (name: string): name is Tier => TIERS.some((tier) => tier 
 
 export const isUnitTest = ({ needs }: TestFile): boolean => needs.length === 0
 
+/** Long files first, and those that need only Serf last, because they are short and fill the gaps. */
+export const inStartOrder = (files: readonly TestFile[]): TestFile[] => {
+  const rank = ({ long, needs }: TestFile) => (long ? 0 : needs.includes('docker') ? 1 : 2)
+  return files.toSorted((a, b) => rank(a) - rank(b))
+}
+
 /** Reads the declaration from the text of a test file. Throws SetupError `bad_usage` if it is invalid. */
 export const parseDeclaration = (path: string, source: string): TestFile => {
   const match = DECLARATION.exec(source)

@@ -1,7 +1,7 @@
 import { describeError } from '../../src/lib/errors.ts'
 import { createSteps } from '../setup/steps.ts'
 import type { CompiledTests } from './compile.ts'
-import type { TestFile } from './declaration.ts'
+import { inStartOrder, type TestFile } from './declaration.ts'
 import { provide, startProvisioning } from './provision.ts'
 import type { FileResult } from './results.ts'
 import { runTestFiles } from './run-files.ts'
@@ -15,12 +15,6 @@ const TIMEOUT_MS = 20 * 60_000
  * saturated: the run takes as long, and every wait in it longer.
  */
 const CONCURRENCY = 3
-
-/** Long files first, and those that need only Serf last, because they are short and fill the gaps. */
-export const inStartOrder = (files: readonly TestFile[]): TestFile[] => {
-  const rank = ({ long, needs }: TestFile) => (long ? 0 : needs.includes('docker') ? 1 : 2)
-  return files.toSorted((a, b) => rank(a) - rank(b))
-}
 
 type EngineRunOptions = { compiled: CompiledTests; after: Promise<unknown>; signal: AbortSignal }
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type Need, parseDeclaration } from '../../scripts/test/declaration.ts'
-import { inStartOrder } from '../../scripts/test/engine-tests.ts'
+import { inStartOrder, type Need, parseDeclaration } from '../../scripts/test/declaration.ts'
 import { parseTestOptions } from '../../scripts/test/options.ts'
 import { startProvisioning } from '../../scripts/test/provision.ts'
 import { runJobs, type TestJob } from '../../scripts/test/run-jobs.ts'
