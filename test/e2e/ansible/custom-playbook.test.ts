@@ -15,33 +15,36 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { openSsh } from '../../support/lab/ssh.ts'
 
 const IMAGE = 'sntest-own'
-const page = readFileSync(new URL('../../../docs/operate/ansible.md', import.meta.url), 'utf8')
-const [, PLAY = ''] = /```yaml\n([\s\S]*?)```/.exec(page) ?? []
+const guide = readFileSync(new URL('../../../docs/operate/ansible.md', import.meta.url), 'utf8')
+const [, PLAYBOOK = ''] = /```yaml\n([\s\S]*?)```/.exec(guide) ?? []
 
-describe('the play of the page on deploying', { skip: noLab() }, () => {
+describe('the custom playbook in the Ansible guide', { skip: noLab() }, () => {
   let lab: Lab
-  let desk: ControlMachine
-  const play = async () => {
-    const ran = await desk.run('cd deploy && ansible-playbook own.yml')
-    assert.equal(ran.code, 0, ran.stdout.slice(-3000))
-    return ran.stdout
+  let controlMachine: ControlMachine
+  const runPlaybook = async () => {
+    const result = await controlMachine.run('cd deploy && ansible-playbook own.yml')
+    assert.equal(result.code, 0, result.stdout.slice(-3000))
+    return result.stdout
   }
 
   before(async () => {
     await buildNodeImage(IMAGE, { children: { app: { image: BASE, command: 'sleep 1d' } } })
     lab = await openLab({ hosts: 1, images: [IMAGE, BASE] })
-    desk = await openControlMachine(lab, await openSsh(lab))
-    await desk.write('deploy/hosts', inventory(inventoryHosts(lab), { image_name: IMAGE }))
-    await desk.write('deploy/own.yml', PLAY)
+    controlMachine = await openControlMachine(lab, await openSsh(lab))
+    await controlMachine.write(
+      'deploy/hosts',
+      inventory(inventoryHosts(lab), { image_name: IMAGE }),
+    )
+    await controlMachine.write('deploy/own.yml', PLAYBOOK)
   })
   after(async () => {
-    await desk?.close()
+    await controlMachine?.close()
     await lab?.close()
     await docker('rmi', IMAGE)
   })
 
-  test('makes two nodes of one cluster on a host, of which one has the shared volume', async () => {
-    await play()
+  test('starts two nodes of one cluster on a host, only one with the shared volume', async () => {
+    await runPlaybook()
     const host = lab.host('h1')
     await untilEqual(() => labNode(host, 'web').resolved('db'), host.address)
     assert.match(await host.docker('port', 'web', '80'), /:80$/m)
@@ -50,7 +53,7 @@ describe('the play of the page on deploying', { skip: noLab() }, () => {
     await untilMatch(() => host.docker(...mounts, 'app_app_web'), /^(?!.*\/store\b)/)
   })
 
-  test('changes nothing the second time', async () => {
-    assert.deepEqual(parseChangeCounts(await play()), { h1: 0 })
+  test('changes nothing on a second run', async () => {
+    assert.deepEqual(parseChangeCounts(await runPlaybook()), { h1: 0 })
   })
 })

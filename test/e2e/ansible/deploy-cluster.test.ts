@@ -25,96 +25,99 @@ const YML = { children: { app: { image: CHILD, command: 'sleep 1d', volumes: ['d
 const VARIABLES = {
   serfnode_secrets: JSON.stringify({ password: '/root/password' }),
   image_name: IMAGE,
-  // Fewer parts than by default: each takes Ansible a second for each host.
+  // Larger parts than the default: each part costs Ansible a second per host.
   serfnode_part_mb: '40',
 }
 const PASSWORD = 'a pass word of nobody'
-/** Megabytes of the image and its child, compressed, at most. */
-const IMAGES_MB = 100
+/** Upper bound for the compressed size of the image and its child. */
+const MAX_IMAGES_MB = 100
 
 const buildChild = (version: number) =>
   runLocally('docker', ['build', '-q', '-t', CHILD, '-'], {
     input: `FROM ${BASE}\nLABEL version=${version}\n`,
   })
 
-/** What a host keeps for its nodes. */
-const KEPT = '/srv/serfnode'
+/** Where a host stores the files of its nodes. */
+const STATE_FOLDER = '/srv/serfnode'
 
-/** The commands of the page, in its order. */
-const page = readFileSync(new URL('../../../docs/operate/ansible.md', import.meta.url), 'utf8')
-const [UP = '', DOWN = ''] = [...page.matchAll(/```sh\n(.*)\n```/g)].map(([, line]) => line)
+/** The commands are taken from the guide, in its order. */
+const guide = readFileSync(new URL('../../../docs/operate/ansible.md', import.meta.url), 'utf8')
+const [UP = '', DOWN = ''] = [...guide.matchAll(/```sh\n(.*)\n```/g)].map(([, line]) => line)
 
-describe('a cluster on bare hosts', { skip: noLab() }, () => {
+describe('a cluster deployed with Ansible', { skip: noLab() }, () => {
   let lab: Lab
-  let desk: ControlMachine
+  let controlMachine: ControlMachine
 
   const addresses = () => lab.hosts.map(({ address }) => `${address}:7946\n`).join('')
   const nodes = () => lab.hosts.map((host) => labNode(host, 'serfnode'))
-  const alive = async () => {
+  const aliveCounts = async () => {
     const lists = await Promise.all(nodes().map((node) => node.members()))
     return lists.map((list) => list.filter(({ status }) => status === 'alive').length)
   }
 
   before(async () => {
     lab = await openLab({ hosts: 2, images: [] })
-    desk = await openControlMachine(lab, await openSsh(lab))
+    controlMachine = await openControlMachine(lab, await openSsh(lab))
     await buildNodeImage(IMAGE, YML)
     await buildChild(1)
-    await desk.write('/root/password', PASSWORD)
-    await desk.write('deploy/hosts', inventory(inventoryHosts(lab), VARIABLES))
+    await controlMachine.write('/root/password', PASSWORD)
+    await controlMachine.write('deploy/hosts', inventory(inventoryHosts(lab), VARIABLES))
   })
   after(async () => {
-    await desk?.close()
+    await controlMachine?.close()
     await lab?.close()
     await docker('rmi', IMAGE, CHILD)
   })
 
   const up = async (options = ''): Promise<ExecResult> => {
-    const ran = await desk.run(`${UP} ${options}`)
-    assert.equal(ran.code, 0, ran.stderr.slice(-3000))
-    return ran
+    const result = await controlMachine.run(`${UP} ${options}`)
+    assert.equal(result.code, 0, result.stderr.slice(-3000))
+    return result
   }
 
-  test('comes up by one command, which prints where, and nobody reads its token', async () => {
+  test('starts with one command that prints its addresses and never logs the token', async () => {
     const { stdout, stderr } = await up('-vvv')
     assert.equal(stdout, addresses())
-    await untilEqual(alive, [2, 2])
+    await untilEqual(aliveCounts, [2, 2])
     assert.match(stderr, /part 2 of \d, \d+ of \d+ MB/)
 
     const token = (await nodes()[0]?.inside('serfnode', 'token')) ?? ''
     const secret = token.slice(21, 64)
     assert.match(secret, /^[\w-]{43}$/)
     assert.ok(!stderr.includes(secret) && !stderr.includes(PASSWORD))
-    assert.equal(await lab.host('h2').exec(['stat', '-c', '%a', `${KEPT}/serfnode/token`]), '600')
+    assert.equal(
+      await lab.host('h2').exec(['stat', '-c', '%a', `${STATE_FOLDER}/serfnode/token`]),
+      '600',
+    )
   })
 
-  test('gives secrets to the children, and to nobody else', async () => {
+  test('gives secrets only to the children', async () => {
     const password = ['cat', '/run/secrets/password']
     const host = lab.host('h2')
     await untilEqual(() => host.docker('exec', 'app_app_serfnode', ...password), PASSWORD)
-    assert.equal(await host.exec(['stat', '-c', '%a', `${KEPT}/serfnode/secrets`]), '700')
+    assert.equal(await host.exec(['stat', '-c', '%a', `${STATE_FOLDER}/serfnode/secrets`]), '700')
   })
 
-  test('got its images once, and nothing is left of the way there', async () => {
-    const sent = await bytesSent(desk)
-    assert.ok(sent < 2 * IMAGES_MB * 1e6, `${sent} bytes`)
-    assert.equal((await desk.run('ls /root/.cache')).stdout, '')
+  test('receives its images once, and no temporary files remain', async () => {
+    const sent = await bytesSent(controlMachine)
+    assert.ok(sent < 2 * MAX_IMAGES_MB * 1e6, `${sent} bytes`)
+    assert.equal((await controlMachine.run('ls /root/.cache')).stdout, '')
     for (const host of lab.hosts) {
-      assert.equal(await host.exec(['find', KEPT, '-name', 'part.*']), '')
+      assert.equal(await host.exec(['find', STATE_FOLDER, '-name', 'part.*']), '')
     }
   })
 
-  test('is not touched by the same command again, which sends next to nothing', async () => {
-    const before = await bytesSent(desk)
+  test('is unchanged by a second run, which sends almost nothing', async () => {
+    const before = await bytesSent(controlMachine)
     const { stdout, stderr } = await up()
     assert.equal(stdout, addresses())
     assert.deepEqual(parseChangeCounts(stderr), { h1: 0, h2: 0 })
-    const sent = (await bytesSent(desk)) - before
+    const sent = (await bytesSent(controlMachine)) - before
     // Ansible's own modules, about a megabyte for each host.
     assert.ok(sent < 5e6, `${sent} bytes`)
   })
 
-  test('is the same one after all of its nodes were stopped', async () => {
+  test('keeps its containers after all its nodes were stopped', async () => {
     const ids = () => Promise.all(lab.hosts.map((host) => host.docker('ps', '-q', '--no-trunc')))
     for (const host of lab.hosts) {
       await untilMatch(() => host.docker('ps', '--format', '{{.Names}}'), /^app_app_serfnode$/m)
@@ -122,54 +125,54 @@ describe('a cluster on bare hosts', { skip: noLab() }, () => {
     const before = await ids()
     await Promise.all(lab.hosts.map((host) => host.docker('stop', '-t', '30', 'serfnode')))
     assert.equal((await up()).stdout, addresses())
-    await untilEqual(alive, [2, 2])
+    await untilEqual(aliveCounts, [2, 2])
     await untilEqual(ids, before)
   })
 
   test('keeps its nodes when none of the new ones can start', async () => {
-    // The port of ssh.
-    const { code, stderr } = await desk.run(`${UP} mapped_ports='["22:80"]'`)
+    // Port 22 is taken by sshd.
+    const { code, stderr } = await controlMachine.run(`${UP} mapped_ports='["22:80"]'`)
     assert.notEqual(code, 0)
     assert.match(stderr, /address already in use/)
-    await untilEqual(alive, [2, 2])
+    await untilEqual(aliveCounts, [2, 2])
   })
 
-  test('takes a second node of a host in, and replaces only the one whose settings have changed', async () => {
+  test('accepts a second node on a host, and replaces only the node whose settings changed', async () => {
     const hosts = inventoryHosts(lab)
     const { stdout } = await up('--limit h2 serfnode_name=web my_role=web')
-    // The port of gossip is taken there.
+    // The default gossip port is taken on that host.
     assert.match(stdout, /:7948$/m)
-    await desk.write(
+    await controlMachine.write(
       'deploy/hosts',
       inventory({ ...hosts, h2: { ...hosts['h2'], my_role: 'db' } }, VARIABLES),
     )
     const { h1, h2 = 0 } = parseChangeCounts((await up()).stderr)
     assert.equal(h1, 0)
     assert.ok(h2 > 0)
-    await untilEqual(alive, [3, 3])
+    await untilEqual(aliveCounts, [3, 3])
     await untilEqual(async () => nodes()[0]?.resolved('db'), lab.host('h2').address)
   })
 
-  test('takes a node back that was removed, and has a child replaced whose image has changed', async () => {
-    const { code, stderr } = await desk.run(`${DOWN} --limit h2`)
+  test('restores a removed node, and replaces a child whose image changed', async () => {
+    const { code, stderr } = await controlMachine.run(`${DOWN} --limit h2`)
     assert.equal(code, 0, stderr.slice(-3000))
     const volumes = ['volume', 'ls', '-q', '--filter', 'name=data']
     assert.equal(await lab.host('h2').docker(...volumes), 'data')
     await buildChild(2)
     await up()
-    await untilEqual(alive, [3, 3])
+    await untilEqual(aliveCounts, [3, 3])
     const version = ['inspect', '-f', '{{.Config.Labels.version}}', 'app_app_serfnode']
     await untilEqual(() => lab.host('h1').docker(...version), '2')
   })
 
-  test('goes by one command, with volumes when that is asked', async () => {
-    await desk.run(`${DOWN} --limit h2 serfnode_name=web`)
-    const { code, stderr } = await desk.run(`${DOWN} serfnode_remove_volumes=true`)
+  test('is removed with one command, with its volumes on request', async () => {
+    await controlMachine.run(`${DOWN} --limit h2 serfnode_name=web`)
+    const { code, stderr } = await controlMachine.run(`${DOWN} serfnode_remove_volumes=true`)
     assert.equal(code, 0, stderr.slice(-3000))
     for (const host of lab.hosts) {
       await untilEqual(() => host.docker('ps', '-aq'), '')
       await untilEqual(() => host.docker('volume', 'ls', '-q'), '')
-      assert.equal(await host.exec(['ls', KEPT]), '')
+      assert.equal(await host.exec(['ls', STATE_FOLDER]), '')
     }
   })
 })

@@ -23,19 +23,27 @@ storage: { filesystem: { rootdirectory: /tmp/registry } }
 http: { addr: 0.0.0.0:5000 }
 `
 
-describe('images by way of a registry', { skip: noLab() }, () => {
+describe('images distributed through a registry', { skip: noLab() }, () => {
   let lab: Lab
-  let desk: ControlMachine
-  /** The desk works with the engine of the first host, which reaches the registry. */
-  const deploy = () => desk.run(`DOCKER_HOST=ssh://root@${lab.host('h1').address} deploy/deploy.sh`)
+  let controlMachine: ControlMachine
+  /** The control machine uses the engine of the first host, which can reach the registry. */
+  const deploy = () =>
+    controlMachine.run(`DOCKER_HOST=ssh://root@${lab.host('h1').address} deploy/deploy.sh`)
 
   before(async () => {
     lab = await openLab({ hosts: 2 })
-    desk = await openControlMachine(lab, await openSsh(lab))
-    await desk.write('/root/registry.yml', CONFIG)
-    await docker('exec', '-d', desk.container, 'docker-registry', 'serve', '/root/registry.yml')
+    controlMachine = await openControlMachine(lab, await openSsh(lab))
+    await controlMachine.write('/root/registry.yml', CONFIG)
+    await docker(
+      'exec',
+      '-d',
+      controlMachine.container,
+      'docker-registry',
+      'serve',
+      '/root/registry.yml',
+    )
     for (const host of lab.hosts) {
-      // Without a certificate, as on a desk.
+      // The registry has no certificate.
       await host.write('/etc/docker/daemon.json', `{"insecure-registries":["${REGISTRY}"]}`)
       await host.exec(['sh', '-c', 'kill -HUP "$(cat /run/docker.pid)"'])
       await untilMatch(() => host.docker('info'), new RegExp(REGISTRY))
@@ -44,10 +52,13 @@ describe('images by way of a registry', { skip: noLab() }, () => {
       )
     }
     await lab.host('h2').docker('rmi', IMAGE)
-    await desk.write('deploy/hosts', inventory(inventoryHosts(lab), { remote_registry: REGISTRY }))
+    await controlMachine.write(
+      'deploy/hosts',
+      inventory(inventoryHosts(lab), { remote_registry: REGISTRY }),
+    )
   })
   after(async () => {
-    await desk?.close()
+    await controlMachine?.close()
     await lab?.close()
   })
 
@@ -60,13 +71,13 @@ describe('images by way of a registry', { skip: noLab() }, () => {
     assert.equal(names, IMAGE)
   })
 
-  test('are left alone when they are there', async () => {
+  test('are not pulled again when they are present', async () => {
     const { code, stderr } = await deploy()
     assert.equal(code, 0, stderr.slice(-3000))
     assert.deepEqual(parseChangeCounts(stderr), { h1: 0, h2: 0 })
   })
 
-  test('are pulled for a service by their digest, though the name has moved on', async () => {
+  test('are pulled for a service by digest, even after the tag has moved', async () => {
     const [h1, h2, image] = [lab.host('h1'), lab.host('h2'), `${REGISTRY}/web`]
     const push = (mark: string) =>
       h1.exec(['sh', '-ec', `docker build -q -t ${image} -; docker push ${image}`], {
@@ -76,7 +87,7 @@ describe('images by way of a registry', { skip: noLab() }, () => {
     await up(h1, { services: { web: { ...serving('one'), image } } })
     await push('second')
     await joinHosts(h1, [h2])
-    // An image that comes from another host has no digest.
+    // An image that was copied from another host would have no digest.
     await untilMatch(
       () => h2.docker('inspect', '-f', '{{.Config.Labels.mark}} {{.RepoDigests}}', image),
       /^first .*@sha256:/,

@@ -35,7 +35,7 @@ const snippet = (language: string): string => {
   return new RegExp(`\`\`\`${language}\n([\\s\\S]*?)\`\`\``).exec(text)?.[1] ?? ''
 }
 
-describe('the API from a child that has nothing but curl', () => {
+describe('the HTTP API, used from a child with only curl', () => {
   const cluster = testCluster('api')
   const child = (node: string): string => cluster.child(node, 'tools')
   const post = (node: string, path: string, body?: object) =>
@@ -62,7 +62,7 @@ describe('the API from a child that has nothing but curl', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('reads the cluster, its node and the own output', async () => {
+  test('returns the cluster, the node and the logs of the child', async () => {
     await eventually(async () => {
       const { text } = await curl(child('web'), `${API}/v1/services`)
       const roles = JSON.parse(text).services.map(({ role }: { role: string }) => role)
@@ -76,43 +76,43 @@ describe('the API from a child that has nothing but curl', () => {
     assert.match((await curl(child('web'), `${API}/metrics`)).text, /serfnode_members.* 4\n/)
   })
 
-  test('waits for a change, and gets it when it comes', async () => {
+  test('answers a watch when the change happens', async () => {
     let { index } = JSON.parse((await curl(child('web'), `${API}/v1/members`)).text)
-    // Another change may come before it.
+    // An unrelated change may end the watch first.
     const untilFive = eventually(async () => {
       const { text } = await curl(child('web'), `${API}/v1/members?watch=${index}&wait=60s`)
-      const found = JSON.parse(text)
-      index = found.index
-      assert.equal(found.members.length, 5)
+      const body = JSON.parse(text)
+      index = body.index
+      assert.equal(body.members.length, 5)
     })
     const late = await cluster.start('late', { role: 'late', yml: yml() })
     await untilFive
     await docker('rm', '-f', late)
   })
 
-  test('raises an event that every node hears, and asks', async () => {
+  test('emits an event that other nodes receive, and runs a query', async () => {
     assert.equal(
       (await post('web', '/v1/events', { name: 'deploy', payload: { v: 3 } })).status,
       202,
     )
     await eventually(async () => {
       const { events } = JSON.parse((await control(ctl, '/v1/events')).text)
-      const heard = events.find(({ name }: { name?: string }) => name === 'deploy')
-      assert.equal(heard?.payload, '{"v":3}')
+      const event = events.find(({ name }: { name?: string }) => name === 'deploy')
+      assert.equal(event?.payload, '{"v":3}')
     })
-    const question = { name: 'where', filter: { role: 'ctl' }, timeout_ms: 60_000 }
-    const { answers, silent } = JSON.parse((await post('web', '/v1/queries', question)).text)
+    const query = { name: 'where', filter: { role: 'ctl' }, timeout_ms: 60_000 }
+    const { answers, silent } = JSON.parse((await post('web', '/v1/queries', query)).text)
     assert.deepEqual([answers.length, silent], [1, []])
     assert.equal(JSON.parse(answers[0].payload).role, 'ctl')
   })
 
-  test('has the rights that are given: reading, events, control, nothing', async () => {
+  test('enforces the access levels read, events, control and off', async () => {
     const rights: Record<string, number[]> = {}
     for (const node of ['ro', 'web', 'ctl', 'off']) {
       const read = await curl(child(node), `${API}/v1/node`)
-      const raised = await post(node, '/v1/events', { name: 'x' })
+      const emitted = await post(node, '/v1/events', { name: 'x' })
       const refused = await post(node, '/v1/children/nobody/start')
-      rights[node] = [read.status, raised.status, refused.status]
+      rights[node] = [read.status, emitted.status, refused.status]
     }
     assert.deepEqual(rights, {
       ro: [200, 403, 403],
@@ -123,19 +123,19 @@ describe('the API from a child that has nothing but curl', () => {
     assert.equal((await control(cluster.container('off'), '/v1/node')).status, 200)
   })
 
-  test('a page in a browser beside it gets nothing', async () => {
-    const asked = (...headers: string[]) =>
-      curl(child('web'), ...headers.flatMap((one) => ['-H', one]), `${API}/v1/node`)
-    assert.equal((await asked('Host: evil.example')).status, 421)
-    assert.equal((await asked('Origin: http://evil.example')).status, 403)
+  test('refuses requests from a web page in a browser', async () => {
+    const getWithHeaders = (...headers: string[]) =>
+      curl(child('web'), ...headers.flatMap((header) => ['-H', header]), `${API}/v1/node`)
+    assert.equal((await getWithHeaders('Host: evil.example')).status, 421)
+    assert.equal((await getWithHeaders('Origin: http://evil.example')).status, 403)
   })
 
-  test('the control socket is not to be seen by a child', async () => {
-    const seen = await tryDocker(['exec', child('web'), 'ls', '/run/serfnode'])
-    assert.notEqual(seen.code, 0)
+  test('hides the control socket from children', async () => {
+    const listing = await tryDocker(['exec', child('web'), 'ls', '/run/serfnode'])
+    assert.notEqual(listing.code, 0)
   })
 
-  test('a child stopped by the API stays stopped until it is started', async () => {
+  test('keeps a stopped child stopped until it is started', async () => {
     const tools = child('ctl')
     const act = async (verb: string): Promise<void> => {
       const { status, text } = await control(ctl, `/v1/children/tools/${verb}`, { method: 'POST' })
@@ -151,13 +151,13 @@ describe('the API from a child that has nothing but curl', () => {
     await act('restart')
     await untilChild(ctl, 'tools', { state: 'running' })
     assert.notEqual(await containerFingerprint(tools), before)
-    const others = await control(ctl, '/v1/children/nobody/stop', { method: 'POST' })
-    assert.equal(others.status, 404)
+    const unknownChild = await control(ctl, '/v1/children/nobody/stop', { method: 'POST' })
+    assert.equal(unknownChild.status, 404)
   })
 
-  test('the lines of docs/reference/http-api.md do what they say, in sh, Python and Node', async () => {
+  test('works as the sh, Python and Node examples in its reference say', async () => {
     const address = await containerAddress(web)
-    // They follow the changes for ever, or for two seconds, which may be over before the first.
+    // The examples follow changes forever, or for two seconds, which may end before the first change.
     const following = [
       ['sh', '-c', snippet('sh').replace('--max-time 2', '--max-time 600')],
       ['python3', '-c', snippet('python')],

@@ -15,10 +15,10 @@ import { killServices, readLog, untilChild, untilLogged } from '../../support/no
 const TOKEN = 'a-token-for-tests-only'
 const API = 'http://127.0.0.1:7380'
 
-const tools = (more: object = {}): string =>
-  JSON.stringify({ children: { tools: { image: API_TOOLS, init: true, ...more } } })
+const tools = (overrides: object = {}): string =>
+  JSON.stringify({ children: { tools: { image: API_TOOLS, init: true, ...overrides } } })
 
-describe('where the API is', () => {
+describe('the listeners of the HTTP API', () => {
   const cluster = testCluster('places')
   const tokenFile = join(cluster.folder, 'token')
   const published = {
@@ -28,16 +28,20 @@ describe('where the API is', () => {
   const child = (node: string): string => cluster.child(node, 'tools')
   let web: string
   let client: Serfnode
-  /** A busy machine may answer late. */
-  const connected = async (more: { token?: string } = {}): Promise<Serfnode> =>
-    connect({ baseUrl: `http://${await containerAddress(web)}:7381`, timeoutMs: 60_000, ...more })
+  /** With a long timeout, because a busy machine may answer late. */
+  const connectClient = async (overrides: { token?: string } = {}): Promise<Serfnode> =>
+    connect({
+      baseUrl: `http://${await containerAddress(web)}:7381`,
+      timeoutMs: 60_000,
+      ...overrides,
+    })
 
   before(async () => {
     await buildApiTools()
     writeFileSync(tokenFile, `${TOKEN}\n`)
     web = await cluster.start('web', { role: 'web', yml: tools(), ...published })
     await untilState(child('web'), 'running')
-    client = await connected({ token: TOKEN })
+    client = await connectClient({ token: TOKEN })
     await eventually(() => client.node())
   })
   after(() => {
@@ -45,24 +49,24 @@ describe('where the API is', () => {
     cluster[Symbol.dispose]()
   })
 
-  test('a published port wants its token, which stands nowhere but in its file', async () => {
+  test('a published port requires its token, which appears only in its file', async () => {
     assert.equal((await client.node()).role, 'web')
-    const stranger = await connected()
-    await assert.rejects(stranger.node(), { status: 401 })
-    stranger.close()
+    const anonymous = await connectClient()
+    await assert.rejects(anonymous.node(), { status: 401 })
+    anonymous.close()
     await assert.rejects(client.stopChild('tools'), { status: 403, code: 'forbidden' })
-    const seen = await inside(
+    const visibleText = await inside(
       web,
       'sh',
       '-c',
       'cat /run/serfnode/* /proc/*/cmdline 2>/dev/null || true',
     )
-    assert.ok(!`${await readLog(web)}${seen}`.includes(TOKEN))
+    assert.ok(!`${await readLog(web)}${visibleText}`.includes(TOKEN))
     const files = await inside(child('web'), 'sh', '-c', 'ls /run/api-token 2>&1 || true')
     assert.match(files, /No such file/)
   })
 
-  test('without a token nothing is published: the node says what is missing and ends', async () => {
+  test('publishing without a token exits and names what is missing', async () => {
     const { code, stderr } = await cluster.runToEnd('bare', {
       env: { SERFNODE_API_PUBLISH: '7381' },
       args: ['--stop-timeout', '1'],
@@ -71,7 +75,7 @@ describe('where the API is', () => {
     assert.equal(code, 2)
   })
 
-  test('a restart of the agent loses no event of a stream, and ends no watch', async () => {
+  test('a restart of the agent loses no event of a stream and ends no watch', async () => {
     const names: string[] = []
     const kinds: string[] = []
     const following = (async () => {
@@ -90,15 +94,15 @@ describe('where the API is', () => {
       await client.raise('ready')
       assert.equal(names.includes('ready'), true)
     })
-    const own = () => names.filter((name) => /^(before|while|after)$/.test(name))
+    const testEvents = () => names.filter((name) => /^(before|while|after)$/.test(name))
     await client.raise('before')
-    await eventually(() => assert.deepEqual(own(), ['before']))
+    await eventually(() => assert.deepEqual(testEvents(), ['before']))
     await killServices(web, 'agent')
     await inside(web, 'serf', 'event', '-coalesce=false', 'while', 'x')
     await eventually(() => client.raise('after'))
-    await eventually(() => assert.equal(own().includes('after'), true))
+    await eventually(() => assert.equal(testEvents().includes('after'), true))
     assert.deepEqual(
-      own().filter((name) => name !== 'while'),
+      testEvents().filter((name) => name !== 'while'),
       ['before', 'after'],
     )
     assert.ok(kinds.includes('reset'))
@@ -108,10 +112,10 @@ describe('where the API is', () => {
     assert.equal((await curl(child('web'), `${API}/healthz`)).status, 200)
     client.close()
     await Promise.all([following, watching])
-    client = await connected({ token: TOKEN })
+    client = await connectClient({ token: TOKEN })
   })
 
-  test('a child that names the port of the API has it; the node says so and goes on', async () => {
+  test('a child that exposes the API port gets it, and the node warns and keeps running', async () => {
     const yml = tools({ expose: [7380], command: 'python3 -m http.server 7380' })
     const node = await cluster.start('named', { role: 'named', yml })
     await untilLogged(node, /child \\?"tools\\?" has port 7380, the port of the HTTP API/)
@@ -123,7 +127,7 @@ describe('where the API is', () => {
     await docker('rm', '-f', node)
   })
 
-  test('a port that is taken is said; when it is free the API is there', async () => {
+  test('a port in use is reported, and the API listens once it is free', async () => {
     const script =
       'touch /hold; python3 -m http.server 7380 & while [ -e /hold ]; do sleep 0.1; done; kill $!; sleep 1d'
     const node = await cluster.start('taken', {
@@ -131,7 +135,7 @@ describe('where the API is', () => {
       yml: tools({ command: ['sh', '-c', script] }),
     })
     await untilChild(node, 'tools', { state: 'running' })
-    // Whoever comes first has it: the agent is ended, the child takes the port, the agent comes back.
+    // The first to bind gets the port: stop the agent, let the child bind, then start the agent.
     await inside(node, 's6-svc', '-wD', '-d', '/run/service/agent')
     await docker('restart', '-t', '1', child('taken'))
     await eventually(async () => {

@@ -28,8 +28,7 @@ const yml = JSON.stringify({
   },
 })
 
-/** What a child sees when it asks the cluster by every way there is. */
-describe('all ways into the cluster, from stock children', () => {
+describe('names, the pipe, HTTP and queries, used from stock children', () => {
   const cluster = testCluster('surfaces')
   const stock = cluster.child('one', 'stock')
   const tools = cluster.child('one', 'curl')
@@ -54,35 +53,37 @@ describe('all ways into the cluster, from stock children', () => {
       address[name] = await inside(cluster.container(name), 'sh', '-c', '/me | cut -d: -f1')
       await untilResolved(stock, name, address[name])
     }
-    await eventually(nameIsThere)
+    await eventually(assertNamesResolve)
   })
   after(() => cluster[Symbol.dispose]())
 
-  const heardBy = async (node: string): Promise<string[]> => {
+  const receivedPayloads = async (node: string): Promise<string[]> => {
     const text = await inside(cluster.container(node), 'serfnode', 'events', '--json')
     return text.split('\n').flatMap((line) => (line ? (JSON.parse(line).payload ?? []) : []))
   }
 
-  /** Names at every moment; the rest as soon as the agent is back. */
-  const nameIsThere = async (): Promise<void> => {
+  /** Names must resolve at every moment; the other interfaces as soon as the agent is back. */
+  const assertNamesResolve = async (): Promise<void> => {
     for (const name of ['two', 'two.serf', 'oldest.two.serf', 'two.node.serf']) {
       const { stdout } = await tryDocker(['exec', stock, 'getent', 'ahostsv4', name])
       assert.equal(stdout.split(/\s/)[0], address['two'], name)
     }
   }
-  const pipeIsHeard = async (mark: string): Promise<void> => {
+  const assertPipeDelivers = async (mark: string): Promise<void> => {
     await inside(stock, 'sh', '-c', `echo '["mark", {"at": "${mark}"}]' > /serfnode/parent`)
     const expected = JSON.stringify({ at: mark })
-    await eventually(async () => assert.ok((await heardBy('two')).includes(expected), expected))
+    await eventually(async () =>
+      assert.ok((await receivedPayloads('two')).includes(expected), expected),
+    )
   }
-  const httpAnswers = async (): Promise<void> => {
+  const assertHttpAnswers = async (): Promise<void> => {
     const { status, text } = await curl(tools, '-m', '30', `${API}/v1/services?role=two`)
     assert.equal(status, 200)
     assert.equal(JSON.parse(text).services[0].service_ip, address['two'])
   }
-  const queryIsAnswered = async (word: string): Promise<void> => {
-    const question = { name: 'ping', payload: word, filter: { role: 'one' }, timeout_ms: 20_000 }
-    const json = ['-H', 'Content-Type: application/json', '-d', JSON.stringify(question)]
+  const assertQueryAnswered = async (word: string): Promise<void> => {
+    const query = { name: 'ping', payload: word, filter: { role: 'one' }, timeout_ms: 20_000 }
+    const json = ['-H', 'Content-Type: application/json', '-d', JSON.stringify(query)]
     const args = ['-m', '30', ...json]
     const { status, text } = await curl(tools, ...args, `${API}/v1/queries`)
     assert.equal(status, 200, text)
@@ -93,21 +94,21 @@ describe('all ways into the cluster, from stock children', () => {
     )
   }
 
-  test('work while a handler loops, another floods, and the agent is killed again and again', async () => {
-    const lives = await Promise.all([stock, tools].map(containerFingerprint))
+  test('work while one handler loops, another floods, and the agent is killed repeatedly', async () => {
+    const fingerprints = await Promise.all([stock, tools].map(containerFingerprint))
     for (let kill = 0; kill < KILLS; kill += 1) {
       await killServices(one, 'agent')
       for (let round = 0; round < ROUNDS; round += 1) {
-        await nameIsThere()
-        await eventually(httpAnswers)
-        await pipeIsHeard(`${kill}-${round}`)
-        await eventually(() => queryIsAnswered(`${kill}-${round}`))
+        await assertNamesResolve()
+        await eventually(assertHttpAnswers)
+        await assertPipeDelivers(`${kill}-${round}`)
+        await eventually(() => assertQueryAnswered(`${kill}-${round}`))
       }
     }
-    assert.deepEqual(await Promise.all([stock, tools].map(containerFingerprint)), lives)
+    assert.deepEqual(await Promise.all([stock, tools].map(containerFingerprint)), fingerprints)
   })
 
-  test('leave the node small: what the handlers do is not kept', async () => {
+  test('keep the node small, because the output of handlers is not retained', async () => {
     const memory = await docker('exec', one, 'sh', '-c', 'cat /proc/[0-9]*/status | grep VmRSS')
     const largest = Math.max(...[...memory.matchAll(/(\d+) kB/g)].map(([, kb]) => Number(kb)))
     assert.ok(largest < 150_000, `a process has ${largest} kB`)

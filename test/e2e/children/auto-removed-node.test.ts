@@ -17,7 +17,7 @@ describe('a node that runs with `docker run --rm`', () => {
   let user: string
 
   const child = { image: BASE, command: 'sleep 1d', init: true }
-  /** False when the node is gone. */
+  /** Resolves to false if the node was removed. */
   const untilUp = (): Promise<boolean> =>
     eventually(async () => {
       if ((await containerState(node)) === 'absent') return false
@@ -26,7 +26,7 @@ describe('a node that runs with `docker run --rm`', () => {
       }
       return true
     })
-  const isVolume = async (name: string): Promise<boolean> =>
+  const volumeExists = async (name: string): Promise<boolean> =>
     (await tryDocker(['volume', 'inspect', name])).code === 0
 
   const start = async (): Promise<void> => {
@@ -43,8 +43,8 @@ describe('a node that runs with `docker run --rm`', () => {
     assert.ok(await untilUp())
   }
   /**
-   * Restarts the node until it is up, and gives the ids of its children before. Docker 20.10 now and then
-   * removes a container with --rm instead, and keeps its name for good: then another node is restarted.
+   * Restarts the node and returns the ids that its children had before. Docker 20.10 sometimes removes a
+   * container with --rm instead of restarting it, and never frees its name. Then this tries a new node.
    */
   const restart = async (): Promise<string[]> => {
     const ids = await Promise.all([store, user].map(containerId))
@@ -58,12 +58,12 @@ describe('a node that runs with `docker run --rm`', () => {
   before(start)
   after(() => cluster[Symbol.dispose]())
 
-  test('keeps its children over `docker restart`', async () => {
+  test('keeps its children across `docker restart`', async () => {
     const ids = await restart()
     assert.deepEqual(await Promise.all([store, user].map(containerId)), ids)
   })
 
-  test('takes them and their anonymous volumes along when it is stopped; named ones stay', async () => {
+  test('removes its children and their anonymous volumes when stopped, but keeps named volumes', async () => {
     const { Id, Mounts } = await inspect(node)
     const mounts = [...Mounts, ...(await inspect(store)).Mounts]
     const volumes = [...new Set(mounts.flatMap(({ Name }) => Name ?? []))].filter(
@@ -76,9 +76,12 @@ describe('a node that runs with `docker run --rm`', () => {
     await untilState(user, 'absent')
     await untilEqual(() => docker('ps', '-aq', '--filter', `label=io.serfnode.owner=${Id}`), '')
     await eventually(async () => {
-      const left = await Promise.all(volumes.map(isVolume))
-      assert.ok(!left.includes(true), `volumes left: ${volumes.filter((_, at) => left[at])}`)
+      const remaining = await Promise.all(volumes.map(volumeExists))
+      assert.ok(
+        !remaining.includes(true),
+        `volumes left: ${volumes.filter((_, index) => remaining[index])}`,
+      )
     })
-    assert.equal(await isVolume(named), true)
+    assert.equal(await volumeExists(named), true)
   })
 })

@@ -26,11 +26,11 @@ const yml = JSON.stringify({ children: [{ one: sleeper }, { two: sleeper }] })
 
 describe('a node whose Docker socket is faulty', () => {
   const cluster = testCluster('outage')
-  // The folder and not the socket is mounted, so that a new socket in it is seen.
+  // Mount the folder instead of the socket, so that the node sees a recreated socket.
   const folder = join(cluster.folder, 'engine')
   const socketPath = join(folder, 'docker.sock')
   let proxy: DockerProxy
-  let nodes = 0
+  let nodeCount = 0
 
   before(async () => {
     mkdirSync(folder)
@@ -45,15 +45,15 @@ describe('a node whose Docker socket is faulty', () => {
   const start = async (): Promise<string> => {
     const env = { DOCKER_SOCKET: '/engine/docker.sock' }
     const args = ['-v', `${folder}:/engine`]
-    const name = `node-${nodes++}`
+    const name = `node-${nodeCount++}`
     await cluster.start(name, { yml, socket: false, env, args })
     return name
   }
   const untilRunning = async (name: string): Promise<void> => {
     for (const child of ['one', 'two']) await untilState(cluster.child(name, child), 'running')
   }
-  /** One container for each child, and the first agent still alive. */
-  const assertWhole = async (name: string, agent?: string): Promise<void> => {
+  /** Asserts one container per child, and that the agent was never restarted. */
+  const assertIntact = async (name: string, agent?: string): Promise<void> => {
     const node = cluster.container(name)
     for (const child of ['one', 'two']) await untilChild(node, child, { state: 'running' })
     const id = await docker('inspect', '-f', '{{.Id}}', node)
@@ -63,30 +63,30 @@ describe('a node whose Docker socket is faulty', () => {
         (await docker('ps', '-a', ...filters, '--format', '{{.Names}}')).split('\n').sort(),
       ['one', 'two'].map((child) => cluster.child(name, child)),
     )
-    assert.equal(await servicePid(node, 'agent'), agent ?? (await firstAgent(name)))
+    assert.equal(await servicePid(node, 'agent'), agent ?? (await originalAgentPid(name)))
   }
-  /** Waits until two nodes see the same members, and so each other. */
+  /** Waits until two nodes list the same members, and thus each other. */
   const untilTogether = (one: string, other: string): Promise<void> =>
     eventually(async () => assert.deepEqual(await aliveMembers(one), await aliveMembers(other)), {
       every: 100,
     })
-  // A supervised agent that was never started again has the count 0.
-  const firstAgent = async (name: string): Promise<string> => {
+  // s6-svdt prints nothing for a service that has never exited.
+  const originalAgentPid = async (name: string): Promise<string> => {
     const node = cluster.container(name)
     const deaths = await inside(node, 's6-svdt', '/run/service/agent')
     assert.equal(deaths, '')
     return servicePid(node, 'agent')
   }
 
-  test('comes up when every answer is slow', async () => {
+  test('starts when every response is slow', async () => {
     proxy.fault({ path: /./, fault: { type: 'delay', ms: 200 } })
     const name = await start()
     await untilRunning(name)
     proxy.heal()
-    await assertWhole(name)
+    await assertIntact(name)
   })
 
-  test('makes each child once when the engine answers 500 and loses answers', async () => {
+  test('creates each child once when the engine returns 500 and loses responses', async () => {
     const times = 3
     const lost = { type: 'lose-answer' } as const
     const failure = { type: 'status', status: 500 } as const
@@ -98,66 +98,66 @@ describe('a node whose Docker socket is faulty', () => {
     proxy.fault({ method: 'GET', path: /^\/images\//, fault: { type: 'drop' }, times })
     const name = await start()
     await untilRunning(name)
-    await assertWhole(name)
+    await assertIntact(name)
   })
 
-  test('goes on when answers hang, end in the middle, and events break off', async () => {
+  test('recovers when responses hang or are truncated and the event stream breaks', async () => {
     const name = await start()
     await untilRunning(name)
-    await assertWhole(name)
+    await assertIntact(name)
     proxy.fault({ path: /^\/events/, fault: { type: 'drop' }, times: 3 })
     proxy.fault({ path: /^\/containers\/json/, fault: { type: 'truncate', bytes: 20 }, times: 5 })
     proxy.fault({ path: /^\/containers\/\w+\/json/, fault: { type: 'hang' }, times: 2 })
     proxy.cut()
     await docker('kill', cluster.child(name, 'one'))
     await untilRunning(name)
-    await assertWhole(name)
+    await assertIntact(name)
   })
 
-  test('founds no second cluster because the engine hides the one that is there', async () => {
-    const there = await cluster.start('there')
-    await inside(there, '/me')
-    const isReading = /^\/containers\/\w+\/(archive|exec)/
-    proxy.fault({ path: isReading, fault: { type: 'status', status: 500 } })
+  test('does not found a second cluster while the engine hides the existing one', async () => {
+    const existing = await cluster.start('there')
+    await inside(existing, '/me')
+    const readPaths = /^\/containers\/\w+\/(archive|exec)/
+    proxy.fault({ path: readPaths, fault: { type: 'status', status: 500 } })
     const before = proxy.seen.length
     const name = await start()
     await eventually(() => {
-      const paths = proxy.seen.slice(before).map((one) => one.split(' ')[1] ?? '')
-      const tries = paths.filter((path) => isReading.test(path)).length
+      const paths = proxy.seen.slice(before).map((request) => request.split(' ')[1] ?? '')
+      const tries = paths.filter((path) => readPaths.test(path)).length
       assert.ok(tries > 10, `${tries} tries to read`)
     })
     const node = cluster.container(name)
     assert.equal(await hasPath(node, '/var/lib/serfnode/secret.json'), false)
     proxy.heal()
-    await untilTogether(node, there)
+    await untilTogether(node, existing)
     assert.equal(
       await inside(node, 'cat', '/var/lib/serfnode/secret.json'),
-      await inside(there, 'cat', '/var/lib/serfnode/secret.json'),
+      await inside(existing, 'cat', '/var/lib/serfnode/secret.json'),
     )
   })
 
-  test('leaves the children alone while the engine is away, says so once, and sees after it again', async () => {
+  test('leaves children running during an engine outage, logs it once, and resumes afterwards', async () => {
     const name = await start()
     const node = cluster.container(name)
     const [one, two] = ['one', 'two'].map((child) => cluster.child(name, child)) as [string, string]
     await untilRunning(name)
     await untilChild(node, 'two', { state: 'running' })
     const agent = await servicePid(node, 'agent')
-    const life = await containerFingerprint(one)
+    const fingerprint = await containerFingerprint(one)
 
     await proxy.close()
     const other = await cluster.start(`other-${name}`)
     await docker('kill', two)
     await untilLogged(node, /could not ask the Docker engine about the children/)
-    // Time for many tries; nothing marks the end of being away but its end.
+    // Allow many retries. There is no condition to wait for.
     await pause(5_000)
     // Membership does not need the engine.
     await untilTogether(node, other)
 
     proxy = await startDockerProxy({ socketPath })
     await untilState(two, 'running')
-    await assertWhole(name, agent)
-    assert.equal(await containerFingerprint(one), life)
+    await assertIntact(name, agent)
+    assert.equal(await containerFingerprint(one), fingerprint)
     const log = await readLog(node)
     await eventually(async () => {
       assert.equal(countLines(await readLog(node), /the Docker engine answers again/), 1)
@@ -170,7 +170,7 @@ describe('a node without a Docker socket', () => {
   const cluster = testCluster('blind')
   after(() => cluster[Symbol.dispose]())
 
-  test('says once what to add, is a member, and tells why its children do not start', async () => {
+  test('logs once what to add, joins the cluster, and reports why its children do not start', async () => {
     const a = await cluster.start('a')
     await inside(a, '/me')
     const token = await inside(a, 'serfnode', 'token')
@@ -181,8 +181,8 @@ describe('a node without a Docker socket', () => {
     })
     await untilMembers(a, 2)
     await untilMembers(blind, 2)
-    const what = /no Docker socket.*add -v \/var\/run\/docker\.sock/
-    assert.equal(countLines(await untilLogged(blind, what), what), 1)
+    const hint = /no Docker socket.*add -v \/var\/run\/docker\.sock/
+    assert.equal(countLines(await untilLogged(blind, hint), hint), 1)
     const { last_reason } = await untilChild(blind, 'one', { state: 'waiting' })
     assert.match(last_reason ?? '', /no Docker socket/)
   })

@@ -19,7 +19,7 @@ import { containerId, readChildStatus, untilChild } from '../../support/node.ts'
 const CHECK = { test: 'test ! -e /tmp/ill', interval: '1s', timeout: '20s', retries: 1 }
 const sleeper = { image: BASE, command: 'sleep 1d', init: true }
 
-describe('a child that is unhealthy', () => {
+describe('a child with a health check', () => {
   const cluster = testCluster('ill')
   const app = cluster.child('web', 'app')
   const yml = JSON.stringify({
@@ -28,7 +28,7 @@ describe('a child that is unhealthy', () => {
       log: { ...sleeper, depends_on: { app: { condition: 'service_healthy' } } },
     },
   })
-  const partly = JSON.stringify({
+  const twoServices = JSON.stringify({
     children: {
       app: { ...sleeper, expose: ['80'], healthcheck: CHECK, restart_unhealthy: 'never' },
       stats: { ...sleeper, expose: ['9100'] },
@@ -36,29 +36,29 @@ describe('a child that is unhealthy', () => {
   })
   let other = ''
 
-  const servicesOf = async (role: string): Promise<{ ports: object }[]> =>
+  const listServices = async (role: string): Promise<{ ports: object }[]> =>
     JSON.parse((await control(other, `/v1/services?role=${role}`)).text).services
-  const portsOf = async (role: string) => (await servicesOf(role)).map(({ ports }) => ports)
+  const listPorts = async (role: string) => (await listServices(role)).map(({ ports }) => ports)
 
   before(async () => {
     other = await cluster.start('other', { role: 'other' })
     await cluster.start('web', { role: 'web', yml })
-    await cluster.start('both', { role: 'both', yml: partly })
+    await cluster.start('both', { role: 'both', yml: twoServices })
     await untilMembers(other, 3)
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('is waited for by another one, which starts once it is healthy', async () => {
+  test('delays a dependent child until it is healthy', async () => {
     await untilResolved(other, 'web', await containerAddress(cluster.container('web')))
     const [first, second] = await Promise.all([inspect(app), inspect(cluster.child('web', 'log'))])
     assert.ok(Date.parse(first.State.StartedAt) < Date.parse(second.State.StartedAt))
   })
 
-  test('leaves hosts file, DNS, files and API, and comes back when it is well', async () => {
+  test('is removed from the hosts file, DNS, the JSON files and the API while unhealthy', async () => {
     const web = cluster.container('web')
     await inside(app, 'touch', '/tmp/ill')
     await untilResolved(other, 'web', undefined)
-    await untilEqual(() => portsOf('web'), [])
+    await untilEqual(() => listPorts('web'), [])
     await untilEqual(async () => (await tryInside(other, 'getent', 'ahosts', 'web.serf')).code, 2)
     const files = () => inside(other, 'cat', '/serfnodes_by_role.json')
     await untilEqual(async () => Object.keys(JSON.parse(await files())).sort(), ['both', 'other'])
@@ -68,13 +68,16 @@ describe('a child that is unhealthy', () => {
     await untilResolved(other, 'web', await containerAddress(web))
   })
 
-  test('takes only its own ports with it where another one is well', async () => {
-    const [all, left] = [{ '80/tcp': ['80'], '9100/tcp': ['9100'] }, { '9100/tcp': ['9100'] }]
-    await untilEqual(() => portsOf('both'), [all])
+  test('withdraws only its own ports when a sibling is healthy', async () => {
+    const [allPorts, remainingPorts] = [
+      { '80/tcp': ['80'], '9100/tcp': ['9100'] },
+      { '9100/tcp': ['9100'] },
+    ]
+    await untilEqual(() => listPorts('both'), [allPorts])
     await inside(cluster.child('both', 'app'), 'touch', '/tmp/ill')
-    await untilEqual(() => portsOf('both'), [left])
+    await untilEqual(() => listPorts('both'), [remainingPorts])
     await inside(cluster.child('both', 'app'), 'rm', '/tmp/ill')
-    await untilEqual(() => portsOf('both'), [all])
+    await untilEqual(() => listPorts('both'), [allPorts])
   })
 })
 
@@ -82,7 +85,7 @@ describe('a child that stays unhealthy', () => {
   const cluster = testCluster('stays-ill')
   after(() => cluster[Symbol.dispose]())
 
-  test('is restarted, as often as the setting says', async () => {
+  test('is restarted as often as configured', async () => {
     const restart_unhealthy = { after: '1s', times: 1 }
     const healthcheck = { ...CHECK, test: 'echo no answer; false' }
     const yml = JSON.stringify({
@@ -120,14 +123,14 @@ describe('a job', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('is done after it has ended with 0, and what waits for that starts then', async () => {
+  test('is done after exit code 0, and then its dependents start', async () => {
     await untilChild(node, 'app', { state: 'running' })
     assert.equal((await readChildStatus(node, 'migrate')).state, 'done')
     const [ended, started] = await Promise.all([inspect(job), inspect(cluster.child('app', 'app'))])
     assert.ok(Date.parse(ended.State.FinishedAt) <= Date.parse(started.State.StartedAt))
   })
 
-  test('that fails is tried again as often as it says, and its last words are kept', async () => {
+  test('that fails is retried as configured, and its last output is kept', async () => {
     const { restarts, last_reason, last_lines } = await untilChild(node, 'broken', {
       state: 'failed',
     })
@@ -135,7 +138,7 @@ describe('a job', () => {
     assert.deepEqual(last_lines?.at(-1), 'no such table')
   })
 
-  test('does not run again when its node is restarted, and what waits for it starts at once', async () => {
+  test('does not run again after a node restart, and its dependents start at once', async () => {
     const [id, { State }] = [await containerId(job), await inspect(job)]
     await docker('restart', node)
     await untilState(cluster.child('app', 'app'), 'running')

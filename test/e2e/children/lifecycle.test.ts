@@ -24,16 +24,16 @@ import {
   untilChild,
 } from '../../support/node.ts'
 
-const hasNetwork = (child: string) =>
+const untilNetworked = (child: string) =>
   eventually(
     async () => {
-      const found = await listInterfaces(child)
-      if (!found.includes('eth0')) throw new Error(`${child} has ${found.join(', ')}`)
+      const interfaces = await listInterfaces(child)
+      if (!interfaces.includes('eth0')) throw new Error(`${child} has ${interfaces.join(', ')}`)
     },
     { every: 100 },
   )
 
-const volumeThere = async (name: string): Promise<boolean> =>
+const volumeExists = async (name: string): Promise<boolean> =>
   (await tryDocker(['volume', 'inspect', name])).code === 0
 
 describe('the children of a node', () => {
@@ -43,24 +43,24 @@ describe('the children of a node', () => {
   const first = cluster.child('own', 'first')
   const second = cluster.child('own', 'second')
   const children = [first, second]
-  let own: string
+  let parent: string
   let other: string
 
   const child = { image: BASE, command: 'sleep 1d', init: true }
-  const firstOne = { first: { ...child, volumes: [`${data}:/data`] } }
+  const firstChild = { first: { ...child, volumes: [`${data}:/data`] } }
   const write = (...list: object[]): void => writeFileSync(file, JSON.stringify({ children: list }))
-  const startOwn = (): Promise<string> =>
+  const startParent = (): Promise<string> =>
     cluster.start('own', { role: 'own', args: ['-v', `${file}:/serfnode.yml:ro`] })
   const ids = (): Promise<string[]> => Promise.all(children.map(containerId))
-  const lives = (): Promise<string[]> => Promise.all(children.map(containerFingerprint))
+  const fingerprints = (): Promise<string[]> => Promise.all(children.map(containerFingerprint))
   const untilUp = async (): Promise<void> => {
-    for (const one of children) await untilState(one, 'running')
-    await untilResolved(other, 'own', await containerAddress(own))
+    for (const container of children) await untilState(container, 'running')
+    await untilResolved(other, 'own', await containerAddress(parent))
   }
 
   before(async () => {
-    write(firstOne, { second: child })
-    own = await startOwn()
+    write(firstChild, { second: child })
+    parent = await startParent()
     other = await cluster.start('other', { role: 'other' })
     await untilMembers(other, 2)
     await untilUp()
@@ -68,132 +68,136 @@ describe('the children of a node', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  /** Each has a network soon, and the name of another node's role in it. */
+  /** Waits until each child has a network and resolves the role of another node. */
   const untilConnected = async (): Promise<void> => {
-    await Promise.all(children.map((one) => hasNetwork(one)))
-    for (const one of children) await untilResolved(one, 'other', await containerAddress(other))
+    await Promise.all(children.map((container) => untilNetworked(container)))
+    for (const container of children)
+      await untilResolved(container, 'other', await containerAddress(other))
     assert.equal(await inside(first, 'cat', '/layer', '/data/volume'), 'kept\nkept')
   }
 
-  test('are stopped in reverse order with it and kept, and come back with it as they were', async () => {
+  test('stop with it in reverse order, are kept, and start again with their data', async () => {
     const before = await ids()
-    await docker('stop', own)
+    await docker('stop', parent)
     const ends = await Promise.all(
-      children.map(async (one) => Date.parse((await inspect(one)).State.FinishedAt)),
+      children.map(async (container) => Date.parse((await inspect(container)).State.FinishedAt)),
     )
     const [firstEnd = 0, secondEnd = 0] = ends
     assert.ok(secondEnd < firstEnd, `first ended at ${firstEnd}, second at ${secondEnd}`)
-    for (const one of children) assert.equal(await containerState(one), 'exited')
+    for (const container of children) assert.equal(await containerState(container), 'exited')
 
-    await docker('start', own)
-    for (const one of children) await untilState(one, 'running')
+    await docker('start', parent)
+    for (const container of children) await untilState(container, 'running')
     await untilConnected()
     assert.deepEqual(await ids(), before)
   })
 
-  test('are the same after a restart of it', async () => {
+  test('are the same containers after it restarts', async () => {
     const before = await ids()
-    await docker('restart', own)
+    await docker('restart', parent)
     await untilConnected()
     assert.deepEqual(await ids(), before)
   })
 
-  test('do not notice that its agent is killed, again and again, nor does anybody else', async () => {
+  test('are unaffected when its agent is killed repeatedly, and so are other nodes', async () => {
     await untilUp()
-    const before = await lives()
+    const before = await fingerprints()
     const members = await untilMembers(other, 2)
-    const lost = await whileWatching([[other, 'own']], async () => {
-      for (let times = 0; times < 4; times++) await killServices(own, 'agent')
-      await untilChild(own, 'second', { state: 'running' })
+    const lost = await watchNames([[other, 'own']], async () => {
+      for (let times = 0; times < 4; times++) await killServices(parent, 'agent')
+      await untilChild(parent, 'second', { state: 'running' })
     })
     assert.deepEqual(lost, [''])
-    assert.deepEqual(await lives(), before)
-    for (const node of [own, other]) assert.deepEqual(await untilMembers(node, 2), members)
+    assert.deepEqual(await fingerprints(), before)
+    for (const node of [parent, other]) assert.deepEqual(await untilMembers(node, 2), members)
   })
 
   for (const [what, services] of [
     ['its serf is', ['serf']],
     ['its serf and its agent are', ['serf', 'agent']],
   ] as const) {
-    test(`do not notice that ${what} killed, and no name is lost meanwhile`, async () => {
+    test(`are unaffected when ${what} killed, and names keep resolving`, async () => {
       await untilUp()
-      const before = await lives()
-      const members = await untilMembers(own, 2)
+      const before = await fingerprints()
+      const members = await untilMembers(parent, 2)
       const names: [string, string][] = [
         [first, 'other'],
         [other, 'own'],
       ]
-      const lost = await whileWatching(names, async () => {
-        await killServices(own, ...services)
-        assert.deepEqual(await untilMembers(own, 2), members)
+      const lost = await watchNames(names, async () => {
+        await killServices(parent, ...services)
+        assert.deepEqual(await untilMembers(parent, 2), members)
         assert.deepEqual(await untilMembers(other, 2), members)
-        // Time for the agent to make something of it.
-        await untilResolved(own, 'other', await containerAddress(other))
+        // Gives the agent time to react.
+        await untilResolved(parent, 'other', await containerAddress(other))
       })
       assert.deepEqual(lost, ['', ''])
-      assert.deepEqual(await lives(), before)
+      assert.deepEqual(await fingerprints(), before)
     })
   }
 
-  test('get a network again when it was killed and is started', async () => {
+  test('get a network again after it was killed and started', async () => {
     const before = await ids()
-    await docker('kill', own)
-    for (const one of children) assert.equal(await containerState(one), 'running')
-    await docker('start', own)
+    await docker('kill', parent)
+    for (const container of children) assert.equal(await containerState(container), 'running')
+    await docker('start', parent)
     await untilConnected()
     assert.deepEqual(await ids(), before)
     await untilUp()
   })
 
-  test('are replaced one by one: only the one whose text changed', async () => {
+  test('are recreated only if their own configuration changed', async () => {
     await untilUp()
-    const [firstLife] = await lives()
+    const [firstFingerprint] = await fingerprints()
     const [, secondId] = await ids()
-    write(firstOne, { second: { ...child, environment: { CHANGED: 'yes' } } })
-    await inside(own, 's6-svc', '-r', '/run/service/agent')
+    write(firstChild, { second: { ...child, environment: { CHANGED: 'yes' } } })
+    await inside(parent, 's6-svc', '-r', '/run/service/agent')
     await eventually(async () => assert.equal(await inside(second, 'printenv', 'CHANGED'), 'yes'), {
       every: 100,
     })
     assert.notEqual(await containerId(second), secondId)
-    assert.equal(await containerFingerprint(first), firstLife)
+    assert.equal(await containerFingerprint(first), firstFingerprint)
   })
 
-  test('run on when it is renamed, beside those of the next node of its name', async () => {
+  test('keep running when it is renamed, beside the children of a new node with its old name', async () => {
     await untilUp()
     const before = await ids()
-    const renamed = `${own}-renamed`
-    const itsOwn = ['first', 'second'].map((name) => cluster.child('own-renamed', name))
-    await docker('rename', own, renamed)
-    await startOwn()
-    for (const one of [...itsOwn, ...children]) await untilState(one, 'running')
-    assert.deepEqual(await Promise.all(itsOwn.map(containerId)), before)
-    // What the renamed node makes anew leaves the others their names, too.
-    const lives = await Promise.all(children.map(containerFingerprint))
-    await docker('rm', '-f', itsOwn[1] ?? '')
-    await eventually(async () => assert.equal(await containerState(itsOwn[1] ?? ''), 'running'))
-    assert.deepEqual(await Promise.all(children.map(containerFingerprint)), lives)
-    await docker('rm', '-fv', renamed, ...itsOwn)
+    const renamed = `${parent}-renamed`
+    const renamedChildren = ['first', 'second'].map((name) => cluster.child('own-renamed', name))
+    await docker('rename', parent, renamed)
+    await startParent()
+    for (const container of [...renamedChildren, ...children])
+      await untilState(container, 'running')
+    assert.deepEqual(await Promise.all(renamedChildren.map(containerId)), before)
+    // Recreating a child of the renamed node must not take the names of the other children.
+    const newFingerprints = await Promise.all(children.map(containerFingerprint))
+    await docker('rm', '-f', renamedChildren[1] ?? '')
+    await eventually(async () =>
+      assert.equal(await containerState(renamedChildren[1] ?? ''), 'running'),
+    )
+    assert.deepEqual(await Promise.all(children.map(containerFingerprint)), newFingerprints)
+    await docker('rm', '-fv', renamed, ...renamedChildren)
   })
 
-  test('are removed by the next node of its name when it is gone, with its anonymous volume', async () => {
+  test('are removed, with its anonymous volume, by the next node of the same name', async () => {
     await untilUp()
     const before = await ids()
-    const { Mounts } = await inspect(own)
+    const { Mounts } = await inspect(parent)
     const shared = Mounts.find(
       ({ Destination }: { Destination: string }) => Destination === '/serfnode',
     )
-    await docker('rm', '-f', own)
-    // The second is not wanted any more: nothing but its node's name tells whose it was.
-    write(firstOne)
-    own = await startOwn()
+    await docker('rm', '-f', parent)
+    // The second child is no longer configured, so only its node's name identifies its owner.
+    write(firstChild)
+    parent = await startParent()
     for (const id of before) await untilState(id, 'absent')
-    await eventually(async () => assert.equal(await volumeThere(shared.Name), false))
+    await eventually(async () => assert.equal(await volumeExists(shared.Name), false))
     await untilState(first, 'running')
     assert.equal(await inside(first, 'cat', '/data/volume'), 'kept')
     assert.equal((await tryDocker(['exec', first, 'test', '-e', '/layer'])).code, 1)
   })
 
-  test('go with `serfnode rm`, and with `serfnode gc` once it is gone; the named volume stays', async () => {
+  test('are removed by `serfnode rm`, or by `serfnode gc` once it is gone, but named volumes stay', async () => {
     const serfnode = (...command: string[]): Promise<string> =>
       docker(
         'run',
@@ -204,20 +208,20 @@ describe('the children of a node', () => {
         IMAGE,
         ...command,
       )
-    const removed = await serfnode('rm', own)
-    assert.deepEqual(removed.split('\n').sort(), [first, own].sort())
-    for (const one of [first, own]) assert.equal(await containerState(one), 'absent')
+    const removed = await serfnode('rm', parent)
+    assert.deepEqual(removed.split('\n').sort(), [first, parent].sort())
+    for (const container of [first, parent]) assert.equal(await containerState(container), 'absent')
 
-    write(firstOne, { second: child })
-    own = await startOwn()
+    write(firstChild, { second: child })
+    parent = await startParent()
     await untilUp()
-    await docker('rm', '-f', own)
+    await docker('rm', '-f', parent)
     await serfnode('gc', '--cluster', cluster.cluster)
-    for (const one of children) assert.equal(await containerState(one), 'absent')
-    assert.equal(await volumeThere(data), true)
+    for (const container of children) assert.equal(await containerState(container), 'absent')
+    assert.equal(await volumeExists(data), true)
   })
 
-  test('come back with a node that is on the network of another container', async () => {
+  test('come back with a node that uses the network of another container', async () => {
     const lender = `${cluster.cluster}-lender`
     const label = `${TEST_LABEL}=${cluster.cluster}`
     await docker('run', '-d', '--init', '--name', lender, '--label', label, BASE, 'sleep', '1d')
@@ -234,22 +238,22 @@ describe('the children of a node', () => {
   })
 })
 
-/** Asks for the names in the containers without a pause during `act`; then what was wrong. */
-const whileWatching = async (
+/** Resolves the names in the containers continuously during `act`, and returns the failures of each. */
+const watchNames = async (
   names: readonly [container: string, name: string][],
   act: () => Promise<void>,
 ): Promise<string[]> => {
   const stop = '/tmp/stop-watching'
-  const looking = names.map(([container, name]) => {
-    const look = `getent -s files hosts ${name} >/dev/null || echo lost; sleep 0.05`
-    return docker('exec', container, 'sh', '-c', `until [ -e ${stop} ]; do ${look}; done`)
+  const watchers = names.map(([container, name]) => {
+    const lookup = `getent -s files hosts ${name} >/dev/null || echo lost; sleep 0.05`
+    return docker('exec', container, 'sh', '-c', `until [ -e ${stop} ]; do ${lookup}; done`)
   })
   try {
     await act()
   } finally {
     for (const [container] of names) await inside(container, 'touch', stop)
-    await Promise.allSettled(looking)
+    await Promise.allSettled(watchers)
     for (const [container] of names) await inside(container, 'rm', stop)
   }
-  return Promise.all(looking)
+  return Promise.all(watchers)
 }

@@ -21,9 +21,9 @@ import { inside } from '../../support/inside.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { untilChild } from '../../support/node.ts'
 
-/** `npm run engines` names one; otherwise the engine at hand, and that of Debian 13. */
-const named = process.env['SERFNODE_TEST_ENGINE']
-const wanted = named === undefined ? [undefined, 'debian-13'] : [named]
+/** `npm run engines` names one engine. The default is the local engine and that of Debian 13. */
+const selectedEngine = process.env['SERFNODE_TEST_ENGINE']
+const engineNames = selectedEngine === undefined ? [undefined, 'debian-13'] : [selectedEngine]
 
 const isEngine = (name: string): name is EngineName => Object.hasOwn(ENGINES, name)
 
@@ -35,16 +35,16 @@ const yml = JSON.stringify({
   },
 })
 
-for (const name of wanted) {
+for (const name of engineNames) {
   const skip = name !== undefined && noLab()
-  describe(`a cluster on ${name ?? 'the engine at hand'}`, { skip }, () => {
+  describe(`a cluster on ${name ?? 'the local engine'}`, { skip }, () => {
     const env = { DOCKER_HOST: process.env['DOCKER_HOST'], TMPDIR: process.env['TMPDIR'] }
     let engine: OtherEngine | undefined
     let cluster: TestCluster
     let db = ''
     let api = ''
 
-    const rows = async (): Promise<number> =>
+    const countRows = async (): Promise<number> =>
       (await inside(cluster.child('db', 'db'), 'cat', '/data/rows')).split('\n').length
     const serfnode = (...command: string[]): Promise<string> => {
       const label = ['--label', `${TEST_LABEL}=${cluster.cluster}`]
@@ -68,7 +68,7 @@ for (const name of wanted) {
       db = await cluster.start('db', { role: 'db', yml })
     })
     after(async () => {
-      // What is on an engine of our own goes with it.
+      // An engine that this test started is removed with all its containers.
       if (!engine) cluster?.[Symbol.dispose]()
       for (const [key, value] of Object.entries(env)) {
         if (value === undefined) delete process.env[key]
@@ -77,7 +77,7 @@ for (const name of wanted) {
       await engine?.close()
     })
 
-    test('has nodes that find each other by name, with their children', async () => {
+    test('has nodes and children that resolve each other by name', async () => {
       await untilUp()
       await untilResolved(cluster.child('db', 'web'), 'api', await containerAddress(api))
       const lines = (await serfnode('ps')).split('\n')
@@ -87,7 +87,7 @@ for (const name of wanted) {
       }
     })
 
-    test('loses the name of a node that is killed, and gets it back', async () => {
+    test('drops the name of a killed node, and restores it after a start', async () => {
       await docker('kill', api)
       await untilResolved(db, 'api', undefined)
       await docker('start', api)
@@ -95,14 +95,14 @@ for (const name of wanted) {
       await untilMembers(api, 2)
     })
 
-    test('has children with their data again after a restart of their node', async () => {
-      const before = await rows()
+    test('keeps the data of children across a node restart', async () => {
+      const before = await countRows()
       await docker('restart', '-t', '10', db)
       await untilUp()
-      await eventually(async () => assert.ok((await rows()) > before))
+      await eventually(async () => assert.ok((await countRows()) > before))
     })
 
-    test('hears of a node that is stopped that it has left, and its children have stopped', async () => {
+    test('lists a stopped node as left, and stops its children', async () => {
       await docker('stop', '-t', '10', db)
       await eventually(async () =>
         assert.match(await inside(api, 'serf', 'members'), /^db-\S+\s+\S+\s+left/m),
@@ -111,18 +111,18 @@ for (const name of wanted) {
       assert.equal(await resolveFromHostsFile(api, 'db'), undefined)
     })
 
-    test('gives the data of a removed node to the next one of its name', async () => {
+    test('passes the data of a removed node to the next node of the same name', async () => {
       await docker('start', db)
       await untilUp()
-      const before = await rows()
+      const before = await countRows()
       await serfnode('rm', db)
       assert.equal(await containerState(cluster.child('db', 'db')), 'absent')
       db = await cluster.start('db', { role: 'db', yml })
       await untilUp()
-      await eventually(async () => assert.ok((await rows()) > before))
+      await eventually(async () => assert.ok((await countRows()) > before))
     })
 
-    test('is reached from other hosts by relays, which go with their nodes', async () => {
+    test('is reachable from other hosts through relays, which are removed with their nodes', async () => {
       const reach = { env: { SERFNODE_REACH: 'hosts', SERFNODE_CLUSTER: `${cluster.cluster}-far` } }
       const one = await cluster.start('one', { role: 'one', ...reach })
       const two = await cluster.start('two', { role: 'two', ...reach })

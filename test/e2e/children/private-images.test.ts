@@ -15,7 +15,7 @@ import { BASE, IMAGE } from '../../support/images.ts'
 import { readChildStatus, readLog, untilChild, untilLogged } from '../../support/node.ts'
 
 const PASSWORD = 'open sesame'
-/** That password, as `htpasswd -B` writes it. */
+/** PASSWORD as hashed by `htpasswd -B`. */
 const HTPASSWD = 'ann:$2b$04$Jvjx/VdtLicTOZiDHRjO7eGaqKnoc7x5mWOS1wtrf8/pykihjPWIS'
 const CONFIG = `
 version: 0.1
@@ -27,27 +27,27 @@ const SERVE =
   'echo "$0" >/htpasswd; echo "$1" >/registry.yml; exec docker-registry serve /registry.yml'
 
 const WRONG = 'hunter2'
-const loginOf = (password: string): string => Buffer.from(`ann:${password}`).toString('base64')
-const SECRET = new RegExp(`${WRONG}|${loginOf(WRONG)}`)
+const encodeLogin = (password: string): string => Buffer.from(`ann:${password}`).toString('base64')
+const SECRET = new RegExp(`${WRONG}|${encodeLogin(WRONG)}`)
 
 describe('a private image', () => {
   const cluster = testCluster('private')
-  const ours = ['--cluster', cluster.cluster, '--label', `${TEST_LABEL}=${cluster.cluster}`]
+  const clusterFlags = ['--cluster', cluster.cluster, '--label', `${TEST_LABEL}=${cluster.cluster}`]
   const built = `${cluster.cluster}-built`
   let registry = ''
   let node = ''
   let app = ''
 
-  /** A folder with a config.json, as `docker login` or `docker --config` use one. */
+  /** Creates a folder with a config.json, for `docker --config`. */
   const configFolder = async (name: string, config: object): Promise<string> => {
     await mkdir(join(cluster.folder, name), { recursive: true })
     await writeFile(join(cluster.folder, name, 'config.json'), JSON.stringify(config))
     return join(cluster.folder, name)
   }
   const withPassword = (name: string, password: string) =>
-    configFolder(name, { auths: { [registry]: { auth: loginOf(password) } } })
+    configFolder(name, { auths: { [registry]: { auth: encodeLogin(password) } } })
 
-  /** The command, with the logins in a folder. */
+  /** Runs the CLI with the logins stored in `folder`. */
   const serfnode = (folder: string, ...argv: string[]) => {
     const logins = localRegistryLogins({ DOCKER_CONFIG: folder })
     const engine = connectDocker({ socketPath: '/var/run/docker.sock', logins })
@@ -86,7 +86,7 @@ describe('a private image', () => {
     await tryDocker(['rmi', '-f', built, node, app])
   })
 
-  test('is not to be had without its login, which no message shows', async () => {
+  test('cannot be pulled without its login, and no message reveals the password', async () => {
     const logins = [
       [await configFolder('none', {}), /no basic auth credentials/],
       [await withPassword('wrong', WRONG), /unauthorized: authentication required/],
@@ -95,29 +95,29 @@ describe('a private image', () => {
         /-sntest-none: .* not installed/,
       ],
     ] as const
-    for (const [folder, words] of logins) {
-      const { code, stderr } = await serfnode(folder, 'run', node, ...ours)
+    for (const [folder, message] of logins) {
+      const { code, stderr } = await serfnode(folder, 'run', node, ...clusterFlags)
       assert.equal(code, 1)
-      assert.match(stderr, words)
+      assert.match(stderr, message)
       assert.match(stderr, /\nlog in to its registry: docker login/)
       assert.doesNotMatch(stderr, SECRET)
     }
   })
 
-  test('starts a node by the login of docker login, and the node its child by the same file', async () => {
+  test('is pulled with the credentials of docker login, for a node and for its child', async () => {
     const login = join(cluster.folder, 'login')
     const yml = join(cluster.folder, 'serfnode.yml')
     const child = { image: app, command: 'sleep 1d', init: true }
     await writeFile(yml, JSON.stringify({ children: { app: child } }))
     const mount = ['-v', `${login}/config.json:/root/.docker/config.json:ro`]
     const name = cluster.container('node')
-    const argv = ['run', node, yml, '--name', name, ...ours, ...mount]
+    const argv = ['run', node, yml, '--name', name, ...clusterFlags, ...mount]
     const { code, stderr } = await serfnode(login, ...argv)
     assert.equal(code, 0, stderr)
     await untilState(cluster.child('node', 'app'), 'running')
   })
 
-  test('is asked for anew at each start of the node if the child wants that, and then used', async () => {
+  test('is pulled again at each node start with `pull: always`, and then used', async () => {
     const login = join(cluster.folder, 'login')
     const children = { app: { image: app, command: 'sleep 1d', init: true, pull: 'always' } }
     const name = await cluster.start('fresh', {
@@ -129,7 +129,7 @@ describe('a private image', () => {
     const changed = await docker('commit', '-c', 'LABEL version=2', cluster.child('fresh', 'app'))
     await docker('tag', changed, app)
     await docker('--config', login, 'push', '-q', app)
-    // Here is only the old one; the new one is in the registry.
+    // The engine has only the old image; the new one is in the registry.
     await docker('tag', before, app)
     await docker('rmi', '-f', changed)
     await docker('restart', name)
@@ -139,7 +139,7 @@ describe('a private image', () => {
     assert.equal(await docker(...label), '2')
   })
 
-  test('is the base of a build, by a credential helper', async () => {
+  test('can be the base of a build, through a credential helper', async () => {
     const helper = join(cluster.folder, 'docker-credential-sntest')
     const answer = JSON.stringify({ ServerURL: registry, Username: 'ann', Secret: PASSWORD })
     await writeFile(helper, `#!/bin/sh\necho '${answer}'\n`)
@@ -158,7 +158,7 @@ describe('a private image', () => {
     }
   })
 
-  test('is not to be had for a node whose secret docker_config is wrong, which says why', async () => {
+  test('cannot be pulled with a wrong docker_config secret, and the node reports why', async () => {
     const folder = await withPassword('secret', WRONG)
     const child = { image: `${registry}/team/other`, command: 'sleep 1d', init: true }
     const name = await cluster.start('secret', {

@@ -20,7 +20,7 @@ describe('a node whose children take long to stop', () => {
 
   const startWith = async (name: string, children: Record<string, object>): Promise<string> => {
     const yml = JSON.stringify({ children })
-    // The time that Docker gives.
+    // Docker's default stop timeout.
     const node = await cluster.start(name, { role: name, yml, args: ['--stop-timeout', '10'] })
     for (const child of Object.keys(children)) await untilChild(node, child, { state: 'running' })
     await untilMembers(watcher, 2)
@@ -32,16 +32,20 @@ describe('a node whose children take long to stop', () => {
       assert.match(members, / left /)
     })
 
-  test('has left the cluster before it is killed, even if it is given less time than usual', async () => {
-    // The first process of a container ignores SIGTERM unless it asks for it.
-    const deaf = { image: BASE, command: 'sleep 1d' }
-    const node = await startWith('deaf', { one: deaf, two: deaf, three: deaf })
+  test('leaves the cluster before it is killed, even with a shorter timeout than usual', async () => {
+    // PID 1 of a container ignores SIGTERM unless it installs a handler.
+    const ignoresSigterm = { image: BASE, command: 'sleep 1d' }
+    const node = await startWith('deaf', {
+      one: ignoresSigterm,
+      two: ignoresSigterm,
+      three: ignoresSigterm,
+    })
     await docker('stop', '-t', '9', node)
     await untilLeft('deaf')
     assert.match(await inside(watcher, 'serf', 'members', '-tag', 'stopping=1'), /^deaf-/)
   })
 
-  test('gives them all the time that `serfnode stop` gives it', async () => {
+  test('gives its children all the time that `serfnode stop` allows', async () => {
     const finish = 'trap "sleep 9; exit 7" TERM; sleep 1d & wait'
     const slow = { image: BASE, command: ['sh', '-c', finish], stop_grace_period: '60s' }
     const node = await startWith('slow', { job: slow })

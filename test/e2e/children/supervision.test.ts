@@ -27,11 +27,11 @@ import {
 } from '../../support/node.ts'
 
 const sleeper = { image: BASE, command: 'sleep 1d', init: true }
-const ymlOf = (children: object): string => JSON.stringify({ children })
+const toYml = (children: object): string => JSON.stringify({ children })
 
 /**
- * When the engine sees a container start and die from now on, in ms. It is followed, since the engine keeps
- * only its last few events.
+ * Records when the engine reports a container's starts and exits, in ms. It follows the stream because the
+ * engine keeps only its last few events.
  */
 const followTimes = async (container: string, signal: AbortSignal) => {
   const times: Record<string, number[]> = { start: [], die: [] }
@@ -45,49 +45,49 @@ const followTimes = async (container: string, signal: AbortSignal) => {
   return { times, ended }
 }
 
-describe('a child that ends', () => {
+describe('a child that exits', () => {
   const cluster = testCluster('restarts')
   after(() => cluster[Symbol.dispose]())
 
-  test('is started again at once, then after 100 ms doubling, and ps says why', async () => {
+  test('is restarted with a backoff that doubles from 100 ms, and ps shows why', async () => {
     const stop = new AbortController()
     const { times, ended } = await followTimes(cluster.child('node', 'loop'), stop.signal)
     const node = await cluster.start('node', {
-      yml: ymlOf({ loop: { image: BASE, command: "sh -c 'exit 3'" }, good: sleeper }),
+      yml: toYml({ loop: { image: BASE, command: "sh -c 'exit 3'" }, good: sleeper }),
     })
     const { start: starts = [], die: ends = [] } = times
     await eventually(() => assert.equal(starts.length >= 6, true, `${starts.length} starts`))
     stop.abort()
     await ended
-    const waits = starts.slice(1).map((start, at) => start - (ends[at] ?? 0))
-    for (const [at, wait] of waits.entries()) {
-      const least = 0.8 * 100 * 2 ** at
-      assert.ok(wait >= least, `waits were ${waits.map(Math.round)}`)
+    const waits = starts.slice(1).map((start, index) => start - (ends[index] ?? 0))
+    for (const [index, wait] of waits.entries()) {
+      const minimum = 0.8 * 100 * 2 ** index
+      assert.ok(wait >= minimum, `waits were ${waits.map(Math.round)}`)
     }
-    const held = await eventually(async () => {
-      const found = await readChildStatus(node, 'loop')
-      if (found.state !== 'backoff') throw new Error(`it is ${found.state}`)
-      if (found.restarts < 5) throw new Error(`it was started again ${found.restarts} times`)
-      return found
+    const backingOff = await eventually(async () => {
+      const status = await readChildStatus(node, 'loop')
+      if (status.state !== 'backoff') throw new Error(`it is ${status.state}`)
+      if (status.restarts < 5) throw new Error(`it was started again ${status.restarts} times`)
+      return status
     })
-    assert.match(held.last_reason ?? '', /exited with code 3/)
-    assert.ok(Date.parse(held.next_try ?? '') > Date.parse(held.since))
-    const [shown] = JSON.parse(await inside(node, 'serfnode', 'ps', '--json'))
-    const inPs = shown.children.find(({ name }: { name: string }) => name === 'loop')
+    assert.match(backingOff.last_reason ?? '', /exited with code 3/)
+    assert.ok(Date.parse(backingOff.next_try ?? '') > Date.parse(backingOff.since))
+    const [listed] = JSON.parse(await inside(node, 'serfnode', 'ps', '--json'))
+    const inPs = listed.children.find(({ name }: { name: string }) => name === 'loop')
     assert.match(inPs.last_reason, /exited with code 3/)
-    // One line for the loop, not one for each of its ends.
+    // One log line for the crash loop, not one per exit.
     assert.equal(countLines(await readLog(node), /child loop: exited with code 3/), 1)
     await untilChild(node, 'good', { state: 'running', restarts: 0 })
   })
 
-  test('is back when it was killed', async () => {
+  test('is restarted after it was killed', async () => {
     const good = cluster.child('node', 'good')
     const before = await inspect(good)
     await docker('kill', good)
     await eventually(async () => {
-      const found = await inspect(good)
-      if (found.State.StartedAt === before.State.StartedAt) throw new Error(found.State.Status)
-      if (found.State.Status !== 'running') throw new Error(found.State.Status)
+      const current = await inspect(good)
+      if (current.State.StartedAt === before.State.StartedAt) throw new Error(current.State.Status)
+      if (current.State.Status !== 'running') throw new Error(current.State.Status)
     })
   })
 })
@@ -98,7 +98,7 @@ describe('a child that has to wait', () => {
   let node: string
   before(async () => {
     node = await cluster.start('node', {
-      yml: ymlOf([
+      yml: toYml([
         { missing: { image: late, command: 'sleep 1d', init: true } },
         { sibling: sleeper },
         { needy: { ...sleeper, needs: ['late'] } },
@@ -110,21 +110,21 @@ describe('a child that has to wait', () => {
     await tryDocker(['rmi', late])
   })
 
-  test('for its image is said once, holds up no sibling, and starts when the image is there', async () => {
+  test('for its image is logged once, blocks no sibling, and starts when the image appears', async () => {
     await untilChild(node, 'sibling', { state: 'running' })
-    const held = await eventually(async () => {
-      const found = await readChildStatus(node, 'missing')
-      if (found.state !== 'backoff') throw new Error(`it is ${found.state}`)
-      return found
+    const backingOff = await eventually(async () => {
+      const status = await readChildStatus(node, 'missing')
+      if (status.state !== 'backoff') throw new Error(`it is ${status.state}`)
+      return status
     })
-    assert.match(held.last_reason ?? '', new RegExp(`image ${late} is not here`))
-    assert.ok(held.next_try)
+    assert.match(backingOff.last_reason ?? '', new RegExp(`image ${late} is not here`))
+    assert.ok(backingOff.next_try)
     await docker('tag', BASE, late)
     await untilState(cluster.child('node', 'missing'), 'running')
     assert.equal(countLines(await readLog(node), /is not here/), 1)
   })
 
-  test('for a role starts when the role is there', async () => {
+  test('for a role starts when the role appears', async () => {
     const needy = cluster.child('node', 'needy')
     await untilChild(node, 'needy', { state: 'waiting', waiting_for: ['role late'] })
     assert.equal(await containerState(needy), 'absent')
@@ -149,9 +149,9 @@ describe('a child', () => {
     )
     await docker('build', '-q', '-t', bare, folder)
     node = await cluster.start('node', {
-      // As in 2015, and the socket besides.
+      // The mount of 2015, in addition to the socket.
       args: ['-v', '/:/host'],
-      yml: ymlOf([
+      yml: toYml([
         { store: { ...sleeper, volumes: ['/store'] } },
         { app: { ...sleeper, links: ['store:warehouse'], volumes_from: ['store'] } },
         { bare: { image: bare, command: 'sleep 1d', init: true } },
@@ -164,41 +164,41 @@ describe('a child', () => {
     await tryDocker(['rmi', '-f', bare])
   })
 
-  test('finds its sibling by the name of the link', async () => {
+  test('resolves its sibling by the link alias', async () => {
     await untilResolved(app, 'warehouse', '127.0.0.1')
   })
 
-  test('has the volumes of the sibling it names', async () => {
+  test('gets the volumes of the sibling in volumes_from', async () => {
     await inside(cluster.child('node', 'store'), 'sh', '-c', 'echo here > /store/note')
     assert.equal(await inside(app, 'cat', '/store/note'), 'here')
   })
 
-  test('is told who it is even when its image has no shell', async () => {
+  test('gets /me.json even if its image has no shell', async () => {
     const child = cluster.child('node', 'bare')
     assert.equal((await tryDocker(['exec', child, 'sh', '-c', ':'])).code, 126)
     const me = JSON.parse(await inside(child, 'cat', '/me.json'))
     const { Id, Image } = await inspect(child)
-    // Of the member that it belongs to, as in 2015; which container it is stands below.
+    // As in 2015, `id` is that of the member. The child's container is under `inspect`.
     assert.equal(me.id, JSON.parse(await inside(node, 'cat', '/me.json')).id)
     assert.deepEqual([me.inspect.Id, me.inspect.Image], [Id, Image])
     assert.equal(me.inspect.Config.Env, undefined)
     assert.equal(me.inspect.NetworkSettings.Networks.bridge.IPAddress, await containerAddress(node))
   })
 
-  test('has neither the Docker socket nor the host, though its node has both', async () => {
+  test("has neither the Docker socket nor the host's files, although its node has both", async () => {
     assert.equal(await hasPath(node, '/var/run/docker.sock'), true)
     assert.equal(await hasPath(node, '/host/etc'), true)
-    const found = ['find', '/', '-name', 'docker.sock', '-not', '-path', '/proc/*']
-    assert.equal((await tryDocker(['exec', app, ...found])).stdout, '')
+    const findSocket = ['find', '/', '-name', 'docker.sock', '-not', '-path', '/proc/*']
+    assert.equal((await tryDocker(['exec', app, ...findSocket])).stdout, '')
     assert.equal(await hasPath(app, '/host'), false)
     assert.equal(await hasPath(app, '/var/lib/serfnode'), false)
-    const places = (await inspect(app)).Mounts.map(
+    const destinations = (await inspect(app)).Mounts.map(
       ({ Destination }: { Destination: string }) => Destination,
     )
-    assert.deepEqual(places.sort(), ['/serfnode', '/store'])
+    assert.deepEqual(destinations.sort(), ['/serfnode', '/store'])
   })
 
-  test('cannot listen to the loopback that it shares', async () => {
+  test('cannot sniff the loopback interface that it shares', async () => {
     const status = await inside(app, 'cat', '/proc/1/status')
     const NET_RAW = 1n << 13n
     const capabilities = BigInt(`0x${/CapBnd:\s*(\w+)/.exec(status)?.[1]}`)
@@ -211,11 +211,14 @@ describe('a role', () => {
   const cluster = testCluster('role')
   after(() => cluster[Symbol.dispose]())
 
-  test('has a name only while all children of its node run', async () => {
-    const unsure = "sh -c 'test -e /serfnode/go || exit 1; exec sleep 1d'"
+  test('resolves only while all children of its node run', async () => {
+    const flakyCommand = "sh -c 'test -e /serfnode/go || exit 1; exec sleep 1d'"
     const node = await cluster.start('node', {
       role: 'shop',
-      yml: ymlOf([{ good: sleeper }, { unsure: { image: BASE, command: unsure, init: true } }]),
+      yml: toYml([
+        { good: sleeper },
+        { unsure: { image: BASE, command: flakyCommand, init: true } },
+      ]),
     })
     const other = await cluster.start('other', { role: 'guest' })
     await untilMembers(other, 2)
@@ -223,7 +226,7 @@ describe('a role', () => {
     await eventually(async () =>
       assert.equal((await readChildStatus(node, 'unsure')).restarts > 2, true),
     )
-    // The node has told its own hosts file as much as everybody's.
+    // The name is missing from the node's own hosts file too.
     await untilResolved(other, 'shop', undefined)
     await untilResolved(node, 'shop', undefined)
 
@@ -234,16 +237,16 @@ describe('a role', () => {
     await untilResolved(other, 'shop', undefined)
   })
 
-  test('with spaces stands in the files and in no hosts file, with one warning', async () => {
+  test('with spaces appears in the JSON files but in no hosts file, with one warning', async () => {
     const spaced = await cluster.start('spaced', {
       role: 'two words',
       env: { NODE_NAME: 'spaced' },
     })
     const guest = cluster.container('other')
     const byRole = await eventually(async () => {
-      const found = JSON.parse(await inside(guest, 'cat', '/serfnodes_by_role.json'))
-      assert.equal(Boolean(found['two words']), true)
-      return found
+      const roles = JSON.parse(await inside(guest, 'cat', '/serfnodes_by_role.json'))
+      assert.equal(Boolean(roles['two words']), true)
+      return roles
     })
     assert.equal(byRole['two words'][0].name, 'spaced')
     await untilLogged(guest, /"two words".*not a host name/)
@@ -252,7 +255,7 @@ describe('a role', () => {
       assert.doesNotMatch(hosts, /two|words/)
       await untilResolved(node, 'guest', await containerAddress(guest))
     }
-    // Whoever writes over the file makes the node write it again, and not say it again.
+    // After the file is overwritten the node rewrites it, but does not warn again.
     await inside(guest, 'sh', '-c', 'echo 127.0.0.1 localhost > /etc/hosts')
     await untilResolved(guest, 'guest', await containerAddress(guest))
     assert.equal(countLines(await readLog(guest), /left_out.*two words/), 1)

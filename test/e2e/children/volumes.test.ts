@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { serfnode as runHere } from '../../cli/harness.ts'
+import { serfnode as runCli } from '../../cli/harness.ts'
 import { testCluster, untilState } from '../../support/cluster.ts'
 import { docker, inspect, TEST_LABEL, tryDocker } from '../../support/docker.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
@@ -24,19 +24,19 @@ describe('the data of a child whose image has a volume', () => {
 
   const start = (name = 'node', args: string[] = []): Promise<string> =>
     cluster.start(name, { role: name, args: ['-v', `${file}:/serfnode.yml:ro`, ...args] })
-  const write = (more: object = {}): void => {
+  const write = (overrides: object = {}): void => {
     const environment = { LEVEL: `${++level}` }
     writeFileSync(
       file,
-      JSON.stringify({ children: { db: { image, init: true, environment, ...more } } }),
+      JSON.stringify({ children: { db: { image, init: true, environment, ...overrides } } }),
     )
   }
-  /** Waits until the container of the last `write` has written its row, and there are so many. */
-  const untilRows = (wanted: number): Promise<void> =>
+  /** Waits until the container of the last `write` runs and the file has this many rows. */
+  const untilRows = (expected: number): Promise<void> =>
     untilEqual(async () => {
       const rows = async () => (await inside(db, 'cat', '/data/rows')).split('\n').length
       return [await inside(db, 'printenv', 'LEVEL'), await rows()]
-    }, [`${level}`, wanted])
+    }, [`${level}`, expected])
   const volume = async (): Promise<string> =>
     (await inspect(db)).Mounts.find(
       ({ Destination }: { Destination: string }) => Destination === '/data',
@@ -45,7 +45,7 @@ describe('the data of a child whose image has a volume', () => {
     const label = ['--label', `${TEST_LABEL}=${cluster.cluster}`]
     return docker('run', '--rm', ...label, ...SOCKET, IMAGE, ...command)
   }
-  const isThere = async (name: string): Promise<boolean> =>
+  const volumeExists = async (name: string): Promise<boolean> =>
     (await tryDocker(['volume', 'inspect', name])).code === 0
 
   before(async () => {
@@ -62,7 +62,7 @@ describe('the data of a child whose image has a volume', () => {
     await tryDocker(['rmi', '-f', image])
   })
 
-  test('is there after a changed variable and a restart of the node', async () => {
+  test('survives a changed variable and a node restart', async () => {
     const [id, data] = [await containerId(db), await volume()]
     write()
     await docker('restart', node)
@@ -71,7 +71,7 @@ describe('the data of a child whose image has a volume', () => {
     assert.equal(await volume(), data)
   })
 
-  test('goes on with the next node of the name, after `docker rm -f` and `serfnode gc`', async () => {
+  test('passes to the next node of the same name after `docker rm -f` and `serfnode gc`', async () => {
     const data = await volume()
     await docker('rm', '-f', node)
     write()
@@ -79,27 +79,42 @@ describe('the data of a child whose image has a volume', () => {
     await untilRows(3)
 
     await docker('rm', '-f', node)
-    const said = await serfnode('gc', '--cluster', cluster.cluster)
-    assert.match(said, new RegExp(`left: volume ${data} \\(data of child db of node ${node}`))
+    const output = await serfnode('gc', '--cluster', cluster.cluster)
+    assert.match(output, new RegExp(`left: volume ${data} \\(data of child db of node ${node}`))
     write()
     await start()
     await untilRows(4)
     assert.equal(await volume(), data)
   })
 
-  test('goes on with a node that `serfnode run --replace` puts in the place of another', async () => {
+  test('passes to the new node of `serfnode run --replace`', async () => {
     const data = await volume()
     write()
-    const ours = ['--cluster', cluster.cluster, '--label', `${TEST_LABEL}=${cluster.cluster}`]
-    const argv = ['run', IMAGE, file, '--name', node, '--replace', '--restart', 'no', ...ours]
-    const { code, stderr } = await runHere(argv)
+    const clusterFlags = [
+      '--cluster',
+      cluster.cluster,
+      '--label',
+      `${TEST_LABEL}=${cluster.cluster}`,
+    ]
+    const argv = [
+      'run',
+      IMAGE,
+      file,
+      '--name',
+      node,
+      '--replace',
+      '--restart',
+      'no',
+      ...clusterFlags,
+    ]
+    const { code, stderr } = await runCli(argv)
     assert.equal(code, 0, stderr)
     await untilRows(5)
     assert.equal(await volume(), data)
     await untilState(`${node}_before`, 'absent')
   })
 
-  test('goes on with a rebuilt image of the same name, which the child gets when its node restarts', async () => {
+  test('survives a rebuilt image, which the child gets at the next node restart', async () => {
     const [id, data] = [await containerId(db), await volume()]
     const rebuilt = (await docker('commit', '-c', 'LABEL again=1', db, image)).trim()
     await eventually(async () => {
@@ -116,20 +131,23 @@ describe('the data of a child whose image has a volume', () => {
     })
   })
 
-  test('is shared with a warning on both sides when it has a name', async () => {
+  test('in a named volume is shared, with a warning on both nodes', async () => {
     const name = `${cluster.cluster}-named`
     write({ volumes: [`${name}:/data`] })
     const data = await volume()
     await docker('restart', node)
     await untilRows(1)
     const other = await start('other')
-    for (const [one, theirs] of [
+    for (const [owner, otherChild] of [
       [node, cluster.child('other', 'db')],
       [other, db],
     ] as const) {
       await eventually(async () => {
-        const { warnings } = await untilChild(one, 'db', { state: 'running' })
-        assert.match(warnings.join(), new RegExp(`shares volume ${name} at /data with ${theirs} `))
+        const { warnings } = await untilChild(owner, 'db', { state: 'running' })
+        assert.match(
+          warnings.join(),
+          new RegExp(`shares volume ${name} at /data with ${otherChild} `),
+        )
       })
     }
     await serfnode('rm', other)
@@ -138,18 +156,18 @@ describe('the data of a child whose image has a volume', () => {
       await serfnode('gc', '--cluster', cluster.cluster),
       new RegExp(`left: volume ${data}`),
     )
-    assert.equal(await isThere(data), true)
+    assert.equal(await volumeExists(data), true)
     await serfnode('gc', '--cluster', cluster.cluster, '--volumes')
-    assert.equal(await isThere(data), false)
+    assert.equal(await volumeExists(data), false)
   })
 
-  test('goes when `serfnode rm -v` says so', async () => {
+  test('is removed by `serfnode rm -v`', async () => {
     write()
     await docker('restart', node)
     await untilRows(1)
     const data = await volume()
     await serfnode('rm', '-v', node)
     await untilState(db, 'absent')
-    await untilEqual(() => isThere(data), false)
+    await untilEqual(() => volumeExists(data), false)
   })
 })

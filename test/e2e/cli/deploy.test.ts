@@ -16,10 +16,10 @@ serfnode: {role: web}
 children: {app: {image: own-app, command: sleep 1d, init: true}}
 `
 
-/** Two images cross a network, and a node comes up. */
+/** Long enough to transfer two images and start a node. */
 const DEPLOY_MS = 900_000
 
-describe('an image deploys itself', { skip: noLab() }, () => {
+describe('an image that deploys itself', { skip: noLab() }, () => {
   let lab: Lab
   let [h1, h2]: LabHost[] = []
   let access: SshAccess
@@ -44,9 +44,9 @@ describe('an image deploys itself', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  const KNOWN = () => ['-v', `${access.knownHosts}:/root/.ssh/known_hosts:ro`]
-  const KEY = () => ['-v', `${access.key}:/key:ro`]
-  const line = (flags: readonly string[], words: readonly string[]): string[] => [
+  const mountKnownHosts = () => ['-v', `${access.knownHosts}:/root/.ssh/known_hosts:ro`]
+  const mountKey = () => ['-v', `${access.key}:/key:ro`]
+  const commandLine = (flags: readonly string[], args: readonly string[]): string[] => [
     'docker',
     'run',
     '--rm',
@@ -55,14 +55,14 @@ describe('an image deploys itself', { skip: noLab() }, () => {
     'my_web',
     '--ip',
     h2!.address,
-    ...words,
+    ...args,
   ]
-  const run = (words: string[], flags = [...KNOWN(), ...KEY()]) =>
-    h1!.tryExec(line(flags, words), { timeoutMs: DEPLOY_MS })
-  const deploy = (...words: string[]) => run(['--key', '/key', '--deploy', ...words])
-  const idThere = () => h2!.docker('inspect', '--format', '{{.Id}}', 'my_web')
+  const run = (args: string[], flags = [...mountKnownHosts(), ...mountKey()]) =>
+    h1!.tryExec(commandLine(flags, args), { timeoutMs: DEPLOY_MS })
+  const deploy = (...args: string[]) => run(['--key', '/key', '--deploy', ...args])
+  const remoteNodeId = () => h2!.docker('inspect', '--format', '{{.Id}}', 'my_web')
 
-  test('on a host without it, with the images of its children, into the cluster here', async () => {
+  test('brings the images of its children to a new host and joins the local cluster', async () => {
     const { code, stdout, stderr } = await deploy()
     assert.equal(code, 0, stderr)
     assert.equal(stdout, `${h2!.address}:7946\n`)
@@ -72,9 +72,9 @@ describe('an image deploys itself', { skip: noLab() }, () => {
     assert.match(await h2!.docker('ps'), /app_app_my_web/)
   })
 
-  test('with the token in a file for root alone', async () => {
-    const all = await h2!.docker('inspect', 'my_web')
-    assert.doesNotMatch(all, /SN1-/)
+  test('stores the token in a file that only root can read', async () => {
+    const inspected = await h2!.docker('inspect', 'my_web')
+    assert.doesNotMatch(inspected, /SN1-/)
     const mode = await h2!.docker(
       'exec',
       'my_web',
@@ -86,22 +86,22 @@ describe('an image deploys itself', { skip: noLab() }, () => {
     assert.equal(mode, '400 0')
   })
 
-  test('a second time without changing anything', async () => {
-    const before = await idThere()
+  test('changes nothing on a second run', async () => {
+    const before = await remoteNodeId()
     const { code, stdout, stderr } = await deploy()
     assert.deepEqual([code, stdout, stderr], [0, `${h2!.address}:7946\n`, ''])
-    assert.equal(await idThere(), before)
+    assert.equal(await remoteNodeId(), before)
   })
 
-  test('or else leaves the host as it was', async () => {
-    const before = await idThere()
+  test('leaves the host unchanged when it fails', async () => {
+    const before = await remoteNodeId()
     const images = await h2!.docker('images', '--quiet', '--no-trunc')
     const broken = await deploy('--env', 'SERFNODE_TOKEN_FILE=/nowhere')
     assert.deepEqual([broken.code, broken.stdout], [2, ''], broken.stderr)
     assert.match(broken.stderr, /^undoing the changes/m)
-    assert.equal(await idThere(), before)
+    assert.equal(await remoteNodeId(), before)
 
-    // An image of its own to be sent, to a disk without room.
+    // Send a new image to a full disk.
     await h1!.exec(['sh', '-ec', 'docker build -q -t own-app --label new=1 - <<E\nFROM own-app\nE'])
     await h2!.exec(['mount', '-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', '/var/lib/docker/tmp'])
     const full = await deploy()
@@ -113,36 +113,39 @@ describe('an image deploys itself', { skip: noLab() }, () => {
     assert.equal(await node.inside('/me'), `${h2!.address}:7946`)
   })
 
-  test('only where it is let in, and says what to do', async () => {
+  test('fails with a hint when it is denied access', async () => {
     const cases: [Promise<{ code: number; stderr: string }>, RegExp][] = [
-      [run(['--deploy'], KNOWN()), /it refused the login.*\n.*is it the right user and key/],
       [
-        run(['--deploy', '--key', '/key'], KEY()),
+        run(['--deploy'], mountKnownHosts()),
+        /it refused the login.*\n.*is it the right user and key/,
+      ],
+      [
+        run(['--deploy', '--key', '/key'], mountKey()),
         /host key is not known.*SHA256:.*\n(.*\n)?.*--accept-new/,
       ],
       [deploy('--user', 'ops'), /may not use Docker there.*\n.*usermod -aG docker ops/],
       [deploy('--peer', 'SN1-nonsense'), /join token/],
     ]
-    for (const [ran, message] of cases) {
-      const { code, stderr } = await ran
+    for (const [pending, message] of cases) {
+      const { code, stderr } = await pending
       assert.equal(code, 1, stderr)
       assert.match(stderr, message)
     }
   })
 
-  test('and has an engine installed only where none is, by who may', async () => {
-    const there = await run(['--key', '/key', '--docker'])
-    assert.deepEqual([there.code, there.stdout], [0, ''])
-    assert.match(there.stderr, /Docker is installed already/)
+  test('installs Docker only if it is missing and the user may', async () => {
+    const installed = await run(['--key', '/key', '--docker'])
+    assert.deepEqual([installed.code, installed.stdout], [0, ''])
+    assert.match(installed.stderr, /Docker is installed already/)
     const ops = await run(['--key', '/key', '--docker', '--user', 'ops'])
     assert.equal(ops.code, 1)
     assert.match(ops.stderr, /needs a password to become root\n.*NOPASSWD/)
   })
 
-  test('by a password that is typed, and away again', async () => {
+  test('accepts a typed password and removes the node with --stop', async () => {
     await h2!.exec(['sh', '-c', 'chown root:ops /run/docker.sock; chmod 660 /run/docker.sock'])
-    const words = ['--stop', '--user', 'ops']
-    using terminal = await terminalOnHost(h1!, line(['-it', ...KNOWN()], words))
+    const args = ['--stop', '--user', 'ops']
+    using terminal = await terminalOnHost(h1!, commandLine(['-it', ...mountKnownHosts()], args))
     await eventually(() => assert.match(terminal.output(), /password: $/))
     terminal.type('a pass word\n')
     assert.equal(await terminal.ended, 0, terminal.output())

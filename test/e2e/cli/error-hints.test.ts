@@ -13,11 +13,11 @@ import { eventually } from '../../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
 import { containerId, readLog, untilChild } from '../../support/node.ts'
 
-/** What engine 20.10 said on a full disk of its own; no test can fill the disk of this machine. */
-const FULL =
+/** The message of Docker 20.10 on a full disk. A test cannot fill the disk of this machine. */
+const DISK_FULL =
   'write /var/lib/docker/overlay2/b8e6d135346d0afda2c4626ef7cafc7d91cd913533b9ea4b372986bdf3966331-init/link: no space left on device'
 
-describe('an engine that refuses is explained', () => {
+describe('an engine error comes with a hint', () => {
   const cluster = testCluster('advice')
   const folder = join(cluster.folder, 'engine')
   const socketPath = join(folder, 'docker.sock')
@@ -30,9 +30,9 @@ describe('an engine that refuses is explained', () => {
     cluster[Symbol.dispose]()
     await proxy.close()
   })
-  const ours = ['--cluster', cluster.cluster, '--label', `${TEST_LABEL}=${cluster.cluster}`]
+  const clusterFlags = ['--cluster', cluster.cluster, '--label', `${TEST_LABEL}=${cluster.cluster}`]
 
-  test('when there is no such image', async () => {
+  test('when the image does not exist', async () => {
     const { code, stdout, stderr } = await serfnode(['run', 'sntest-advice-no-such-image'])
     assert.deepEqual([code, stdout], [1, ''])
     assert.match(
@@ -41,7 +41,7 @@ describe('an engine that refuses is explained', () => {
     )
   })
 
-  test('when the socket may not be used', async () => {
+  test('when access to the socket is denied', async () => {
     const nobody = ['--user', '65534:65534', ...SOCKET, '--label', 'io.serfnode.helper=cli']
     const { code, stdout, stderr } = await tryDocker(['run', '--rm', ...nobody, IMAGE, 'ps'])
     assert.deepEqual([code, stdout], [1, ''])
@@ -51,13 +51,13 @@ describe('an engine that refuses is explained', () => {
     )
   })
 
-  test('when a port is taken, with the port to change', async () => {
+  test('when a port is in use, naming the port to change', async () => {
     const holder = cluster.container('holder')
     const label = ['--label', `${TEST_LABEL}=${cluster.cluster}`]
     await docker('run', '-d', '--init', '--name', holder, ...label, '-p', '80', BASE, 'sleep', '1d')
     const port = (await docker('port', holder, '80')).split('\n')[0]?.split(':').at(-1)
     const name = cluster.container('late')
-    const argv = ['run', IMAGE, '--name', name, ...ours, '-p', `${port}:8080`]
+    const argv = ['run', IMAGE, '--name', name, ...clusterFlags, '-p', `${port}:8080`]
     const { code, stderr } = await serfnode(argv)
     assert.equal(code, 1)
     assert.match(
@@ -67,11 +67,11 @@ describe('an engine that refuses is explained', () => {
     await untilState(name, 'absent')
   })
 
-  test('when its disk is full', async () => {
-    const fault = { type: 'status', status: 500, message: FULL } as const
+  test('when the disk is full', async () => {
+    const fault = { type: 'status', status: 500, message: DISK_FULL } as const
     const heal = proxy.fault({ method: 'POST', path: /^\/containers\/create/, fault })
-    const world = { docker: async () => connectDocker({ socketPath }) }
-    const { code, stderr } = await serfnode(['run', IMAGE, ...ours], world)
+    const overrides = { docker: async () => connectDocker({ socketPath }) }
+    const { code, stderr } = await serfnode(['run', IMAGE, ...clusterFlags], overrides)
     heal()
     assert.equal(code, 1)
     assert.match(
@@ -80,7 +80,7 @@ describe('an engine that refuses is explained', () => {
     )
   })
 
-  test('when a child ends at once, and such a node replaces none that works', async () => {
+  test('when a child exits at once, and such a node does not replace a working one', async () => {
     const yaml = (name: string, command: string): string => {
       const file = join(cluster.folder, name)
       const child = { image: BASE, init: true, command: ['sh', '-c', command] }
@@ -89,26 +89,26 @@ describe('an engine that refuses is explained', () => {
     }
     const bad = yaml('bad.yml', 'echo no DATABASE_URL; exit 1')
     const good = yaml('good.yml', 'exec sleep 1d')
-    const run = (file: string, ...more: string[]) =>
-      serfnode(['run', IMAGE, file, '--name', cluster.container('shop'), ...ours, ...more])
+    const run = (file: string, ...flags: string[]) =>
+      serfnode(['run', IMAGE, file, '--name', cluster.container('shop'), ...clusterFlags, ...flags])
 
     const plain = await run(bad)
     assert.equal(plain.code, 0, plain.stderr)
     assert.match(plain.stderr, /^warning: child app: exited with code 1.*\n {2}no DATABASE_URL$/m)
-    const whole = await run(good, '--replace', '--wait')
-    assert.equal(whole.code, 0, whole.stderr)
+    const working = await run(good, '--replace', '--wait')
+    assert.equal(working.code, 0, working.stderr)
     const id = await containerId(cluster.container('shop'))
-    const worse = await run(bad, '--replace', '--timeout', '30')
-    assert.deepEqual([worse.code, worse.stdout], [1, ''])
-    assert.match(worse.stderr, /^error: start node \S+: child app: exited with code 1/m)
+    const failed = await run(bad, '--replace', '--timeout', '30')
+    assert.deepEqual([failed.code, failed.stdout], [1, ''])
+    assert.match(failed.stderr, /^error: start node \S+: child app: exited with code 1/m)
     assert.equal(await containerId(cluster.container('shop')), id)
     await untilChild(cluster.container('shop'), 'app', { state: 'running' })
   })
 
-  test('to whoever looks why a child does not start, in its status and in the log', async () => {
+  test('when a child does not start, in its status and in the log', async () => {
     const full = cluster.child('node', 'full')
     const path = new RegExp(`^/containers/create\\?name=${full}`)
-    proxy.fault({ path, fault: { type: 'status', status: 500, message: FULL } })
+    proxy.fault({ path, fault: { type: 'status', status: 500, message: DISK_FULL } })
     const children = {
       missing: { image: 'sntest-advice-no-such-image' },
       never: { image: 'sntest-advice-no-such-image', pull: 'never' },

@@ -14,10 +14,10 @@ import { eventually } from '../../support/eventually.ts'
 const CLUSTER = 'sntest-package'
 const LABEL = `--label ${TEST_LABEL}=${CLUSTER}`
 const STEP_MS = 600_000
-/** Where the image of the other tests waits meanwhile. */
-const KEPT = 'sntest-package-kept'
+/** Holds the image of the other tests while this one removes the tag `serfnode`. */
+const BACKUP_TAG = 'sntest-package-kept'
 
-/** A checkout of all that is in this one, committed or not, as npm gets it from a git server. */
+/** Creates a git repository of this checkout, including uncommitted files, for npm to install from. */
 const REPOSITORY = `
 git ls-files -coz --exclude-standard | while IFS= read -r -d '' file; do
   if [ -f "$file" ]; then printf '%s\\0' "$file"; fi
@@ -30,12 +30,12 @@ git -c user.name=test -c user.email=test@localhost commit -qm all`
 const HANDLER = `import type { Handlers } from 'serfnode'
 export default { 'query:last'(event) { return event.text } } satisfies Handlers`
 
-describe('the package', () => {
+describe('the npm package', () => {
   let folder = ''
 
-  const shell = (line: string, at = folder, path = process.env['PATH']) =>
+  const shell = (line: string, cwd = folder, path = process.env['PATH']) =>
     promisify(execFile)('bash', ['-ec', line, folder], {
-      cwd: at,
+      cwd,
       env: { ...process.env, PATH: path },
       timeout: STEP_MS,
       maxBuffer: 64 * 1024 * 1024,
@@ -44,49 +44,49 @@ describe('the package', () => {
     await mkdir(join(folder, name))
     return join(folder, name)
   }
-  const importsFrom = async (at: string) => {
+  const assertImportable = async (cwd: string) => {
     const program = "import('serfnode').then(({ connect }) => console.log(typeof connect))"
-    assert.equal((await shell(`node -e "${program}"`, at)).stdout, 'function\n')
+    assert.equal((await shell(`node -e "${program}"`, cwd)).stdout, 'function\n')
   }
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sntest-package-'))
-    await docker('tag', 'serfnode', KEPT)
+    await docker('tag', 'serfnode', BACKUP_TAG)
   })
   after(async () => {
     sweep(CLUSTER)
-    await docker('tag', KEPT, 'serfnode')
-    await docker('rmi', KEPT)
+    await docker('tag', BACKUP_TAG, 'serfnode')
+    await docker('rmi', BACKUP_TAG)
     await tryDocker(['rmi', 'sntest-package-node'])
     await rm(folder, { recursive: true, force: true })
   })
 
-  test('from npm pack makes the image that the engine lacks, and starts a node', async () => {
+  test('installed from a tarball builds the missing image and starts a node', async () => {
     await docker('rmi', 'serfnode')
     await shell(`npm pack --silent --pack-destination "$0"`, ROOT)
-    const at = await emptyFolder('packed')
-    await shell('npm install --silent ../serfnode-*.tgz', at)
-    const { stderr } = await shell(`npx serfnode run serfnode ${LABEL} --cluster ${CLUSTER}`, at)
+    const cwd = await emptyFolder('packed')
+    await shell('npm install --silent ../serfnode-*.tgz', cwd)
+    const { stderr } = await shell(`npx serfnode run serfnode ${LABEL} --cluster ${CLUSTER}`, cwd)
     assert.match(stderr, /has no image serfnode yet/)
     assert.match(stderr, /Step \d+\/\d+/)
-    await importsFrom(at)
+    await assertImportable(cwd)
   })
 
-  test('from git builds a project, whose node joins', async () => {
+  test('installed from git builds a project whose node joins', async () => {
     await emptyFolder('repository')
     await shell(REPOSITORY.replaceAll('"$0"', '"$0/repository"'), ROOT)
-    const at = await emptyFolder('from-git')
-    await shell(`npm install --silent "git+file://$0/repository"`, at)
-    await shell('npx serfnode init project', at)
-    await shell('npm install --silent -D esbuild typescript @types/node', at)
-    await writeFile(join(at, 'project/handlers/typed.ts'), HANDLER)
-    const { stderr } = await shell('npx serfnode build project -t sntest-package-node', at)
+    const cwd = await emptyFolder('from-git')
+    await shell(`npm install --silent "git+file://$0/repository"`, cwd)
+    await shell('npx serfnode init project', cwd)
+    await shell('npm install --silent -D esbuild typescript @types/node', cwd)
+    await writeFile(join(cwd, 'project/handlers/typed.ts'), HANDLER)
+    const { stderr } = await shell('npx serfnode build project -t sntest-package-node', cwd)
     assert.doesNotMatch(stderr, /warning/)
-    await shell(`npx serfnode run sntest-package-node ${LABEL} --cluster ${CLUSTER}`, at)
-    await importsFrom(at)
+    await shell(`npx serfnode run sntest-package-node ${LABEL} --cluster ${CLUSTER}`, cwd)
+    await assertImportable(cwd)
   })
 
-  test('installed for the whole machine sees both nodes', async () => {
+  test('installed globally lists both nodes', async () => {
     await shell(`npm install --silent -g --prefix "$0/machine" "$0"/serfnode-*.tgz`)
     const path = [join(folder, 'machine/bin'), process.env['PATH']].join(delimiter)
     const [node = ''] = (

@@ -10,81 +10,92 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { openSsh, type SshAccess } from '../../support/lab/ssh.ts'
 
 const HOME = '/srv/home/root'
-/** The line of the node there. */
-const FAR = /^far-\w+ +up +far /m
-/** Of that host alone, and gone with it. */
+/** The row of the remote node in `ps`. */
+const REMOTE_NODE_ROW = /^far-\w+ +up +far /m
+/** Private to each lab host, and removed with it. */
 const TMPDIR = '/srv'
 
-describe('commands about an engine behind ssh', { skip: noLab() }, () => {
+describe('commands on a remote engine over ssh', { skip: noLab() }, () => {
   let lab: Lab
   let access: SshAccess
-  let at: string
+  let remote: string
 
   before(async () => {
     lab = await openLab({ hosts: 2 })
     access = await openSsh(lab, [{ name: 'ops', password: 'a pass word' }])
-    at = `ssh://root@${lab.host('h2').address}`
+    remote = `ssh://root@${lab.host('h2').address}`
     const ssh = `${HOME}/.ssh`
     const script = `mkdir -m 700 ${ssh}; cp ${access.key} ${ssh}/id_ed25519; cp ${access.knownHosts} ${ssh}`
     await Promise.all([
       lab.host('h1').exec(['sh', '-ec', script]),
       startNode(lab.host('h2'), { role: 'far' }).then((node) => node.inside('/me')),
     ])
-    await untilMatch(() => lab.host('h2').serfnode('ps'), FAR)
+    await untilMatch(() => lab.host('h2').serfnode('ps'), REMOTE_NODE_ROW)
   })
   after(() => lab?.close())
 
   const command = (argv: readonly string[], env: Record<string, string> = {}) =>
     commandOn(lab.host('h1'), argv, { HOME, TMPDIR, ...env })
-  const ok = async (argv: readonly string[], env: Record<string, string> = {}): Promise<string> => {
+  const succeed = async (
+    argv: readonly string[],
+    env: Record<string, string> = {},
+  ): Promise<string> => {
     const { code, stdout, stderr } = await command(argv, env)
     assert.equal(code, 0, stderr)
     return stdout
   }
-  const left = () =>
+  const leftoverSessions = () =>
     lab
       .host('h1')
       .exec(['sh', '-c', 'pgrep -fa "[C]ontrolMaster"; ls -d /srv/serfnode-ssh-*; true'])
 
-  test('are the same as there, by --host, DOCKER_HOST or a context, and leave no login', async () => {
-    const create = ['docker', 'context', 'create', 'two', '--docker', `host=${at}`]
+  test('work through --host, DOCKER_HOST or a context, and leave no ssh session behind', async () => {
+    const create = ['docker', 'context', 'create', 'two', '--docker', `host=${remote}`]
     await lab.host('h1').exec(['env', `HOME=${HOME}`, ...create])
-    const ways: [string[], Record<string, string>?][] = [
-      [['--host', at]],
-      [[], { DOCKER_HOST: at }],
+    const variants: [string[], Record<string, string>?][] = [
+      [['--host', remote]],
+      [[], { DOCKER_HOST: remote }],
       [['--context', 'two']],
       [[], { DOCKER_CONTEXT: 'two' }],
     ]
-    for (const [flags, env] of ways) {
-      assert.match(await ok([...flags, 'ps'], env), FAR)
+    for (const [flags, env] of variants) {
+      assert.match(await succeed([...flags, 'ps'], env), REMOTE_NODE_ROW)
     }
-    assert.match(await ok(['--context', 'two', 'hosts']), /^two \* +ssh:\/\/root@/m)
-    await untilEqual(left, '')
+    assert.match(await succeed(['--context', 'two', 'hosts']), /^two \* +ssh:\/\/root@/m)
+    await untilEqual(leftoverSessions, '')
   })
 
-  test('run inside a node there, with their input and exit code', async () => {
-    assert.match(await ok(['--host', at, 'status', 'far']), /^node +far-/)
-    await ok(['--host', at, 'event', 'deploy', '{"v": 3}'])
-    await untilMatch(() => ok(['--host', at, 'events', '--node', 'far']), /deploy.*"v": 3/)
-    assert.equal((await command(['--host', at, 'query', '_serf_ping'])).code, 2)
+  test('run inside a remote node, with their input and exit code', async () => {
+    assert.match(await succeed(['--host', remote, 'status', 'far']), /^node +far-/)
+    await succeed(['--host', remote, 'event', 'deploy', '{"v": 3}'])
+    await untilMatch(() => succeed(['--host', remote, 'events', '--node', 'far']), /deploy.*"v": 3/)
+    assert.equal((await command(['--host', remote, 'query', '_serf_ping'])).code, 2)
   })
 
-  test('start a node with the YAML of this machine, and the socket of that one', async () => {
+  test('start a node with a local YAML file and the remote Docker socket', async () => {
     await lab.host('h1').write('/srv/my.yml', 'serfnode: {role: from-here}\n')
-    const started = await ok(['--host', at, 'run', 'serfnode', '/srv/my.yml', '--name', 'mine'])
+    const started = await succeed([
+      '--host',
+      remote,
+      'run',
+      'serfnode',
+      '/srv/my.yml',
+      '--name',
+      'mine',
+    ])
     assert.match(started, new RegExp(`^${lab.host('h2').address}:\\d+\n$`))
-    await untilMatch(() => ok(['--host', at, 'members']), /from-here +alive/)
-    const own = await command(['--host', at, 'run', 'serfnode', '-v', './data:/data'])
-    assert.equal(own.code, 2)
-    assert.match(own.stderr, /this path is on this machine/)
-    assert.equal(await ok(['--host', at, 'rm', 'mine']), 'mine\n')
+    await untilMatch(() => succeed(['--host', remote, 'members']), /from-here +alive/)
+    const localPath = await command(['--host', remote, 'run', 'serfnode', '-v', './data:/data'])
+    assert.equal(localPath.code, 2)
+    assert.match(localPath.stderr, /this path is on this machine/)
+    assert.equal(await succeed(['--host', remote, 'rm', 'mine']), 'mine\n')
   })
 
-  test('build there with BuildKit, with the files of this machine', async () => {
+  test('build local files remotely with BuildKit', async () => {
     await lab.host('h1').write('/srv/built/Dockerfile', 'FROM scratch\nCOPY --chmod=700 . /\n')
     const { code, stdout, stderr } = await command([
       '--host',
-      at,
+      remote,
       'build',
       '/srv/built',
       '-t',
@@ -96,7 +107,7 @@ describe('commands about an engine behind ssh', { skip: noLab() }, () => {
     assert.equal(await lab.host('h2').docker(...layers), '1')
   })
 
-  test('work by the image alone, with the keys of a user who is not root', async () => {
+  test('work from the image alone, with the keys of a non-root user', async () => {
     const h1 = lab.host('h1')
     const ssh = '/srv/home/ops/.ssh'
     const config = `Host two\n  HostName ${lab.host('h2').address}\n  User root\n`
@@ -108,22 +119,22 @@ describe('commands about an engine behind ssh', { skip: noLab() }, () => {
     ])
     const script = 'eval "$(docker run --rm serfnode /alias)"; serfnode --host ssh://two ps'
     const line = ['env', 'HOME=/srv/home/ops', 'sh', '-ec', script]
-    assert.match(await h1.exec(line), FAR)
+    assert.match(await h1.exec(line), REMOTE_NODE_ROW)
   })
 
-  test('end with Ctrl-C while they follow, and leave nothing there', async () => {
-    const argv = ['--host', at, 'logs', '--follow', 'far']
+  test('stop following on Ctrl-C and leave no remote process', async () => {
+    const argv = ['--host', remote, 'logs', '--follow', 'far']
     using terminal = await commandOnTerminal(lab.host('h1'), argv, { HOME, TMPDIR, NO_COLOR: '1' })
     await eventually(() => assert.match(terminal.output(), /^far-/m))
     terminal.type('\x03')
     await terminal.ended
     await eventually(async () => {
-      assert.equal(await left(), '')
+      assert.equal(await leftoverSessions(), '')
       assert.equal(await lab.host('h2').exec(['sh', '-c', 'pgrep -fa "[d]ial-stdio"; true']), '')
     })
   })
 
-  test('say what to do when the host does not let them in, or is not there', async () => {
+  test('give a hint when the host denies access or is unreachable', async () => {
     const { address } = lab.host('h2')
     const cases: [string, RegExp, RegExp][] = [
       [`ssh://ops@${address}`, /that user may not use Docker there/, /usermod -aG docker ops/],
@@ -131,30 +142,30 @@ describe('commands about an engine behind ssh', { skip: noLab() }, () => {
       ['ssh://no-such-host.invalid', /no host of that name/, /correct the name/],
     ]
     await Promise.all(
-      cases.map(async ([host, what, hint]) => {
+      cases.map(async ([host, problem, hint]) => {
         const { code, stdout, stderr } = await command(['--host', host, 'ps'])
         assert.deepEqual([code, stdout], [1, ''], stderr)
-        assert.match(stderr, what)
+        assert.match(stderr, problem)
         assert.match(stderr, hint)
       }),
     )
   })
 
-  test('show the key of a host that is not known, and do not trust it', async () => {
+  test('show an unknown host key and do not trust it', async () => {
     const h1 = lab.host('h1')
     const known = `${HOME}/.ssh/known_hosts`
     await h1.exec(['mv', known, `${known}.away`])
-    const { code, stderr } = await command(['--host', at, 'ps'])
+    const { code, stderr } = await command(['--host', remote, 'ps'])
     await h1.exec(['mv', `${known}.away`, known])
     assert.equal(code, 1)
     const key = await lab.host('h2').exec(['ssh-keygen', '-lf', `${access.folder}/h2.key.pub`])
-    const [, print = 'none'] = key.split(' ')
-    assert.ok(stderr.includes(`ED25519 ${print}`), `${stderr}; wanted ${print}`)
+    const [, fingerprint = 'none'] = key.split(' ')
+    assert.ok(stderr.includes(`ED25519 ${fingerprint}`), `${stderr}; wanted ${fingerprint}`)
   })
-  test('ask for a password on the terminal, once for all calls', async () => {
+  test('ask for a password on the terminal only once', async () => {
     const h2 = lab.host('h2')
     await h2.exec(['sh', '-c', 'chown root:ops /run/docker.sock; chmod 660 /run/docker.sock'])
-    // No key is offered to a host of that name, as its user's configuration has it.
+    // The ssh config disables keys for this host alias.
     const config = `Host by-password\n  HostName ${h2.address}\n  PubkeyAuthentication no\n`
     await lab.host('h1').write(`${HOME}/.ssh/config`, config)
     const argv = ['--host', 'ssh://ops@by-password', 'ps']

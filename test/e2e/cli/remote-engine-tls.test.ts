@@ -10,14 +10,14 @@ import { startTlsEngine } from '../../support/lab/tls-engine.ts'
 const HOME = '/srv/home'
 const MACHINE = `${HOME}/.docker/machine/machines/old`
 
-describe('an engine that asks for a certificate', { skip: noLab() }, () => {
+describe('a remote engine that requires a client certificate', { skip: noLab() }, () => {
   let lab: Lab
-  let at: string
+  let remote: string
 
   before(async () => {
     lab = await openLab({ hosts: 2, images: [] })
     const [h1, h2] = [lab.host('h1'), lab.host('h2')]
-    at = await startTlsEngine(h2, h1, MACHINE)
+    remote = await startTlsEngine(h2, h1, MACHINE)
     const config = { Driver: { IPAddress: h2.address }, DriverName: 'generic' }
     await h1.write(`${MACHINE}/config.json`, JSON.stringify(config))
   })
@@ -28,7 +28,7 @@ describe('an engine that asks for a certificate', { skip: noLab() }, () => {
     return `${code} ${stderr}`
   }
 
-  test('is reached by the certificates of the environment, a context or an old machine', async () => {
+  test('is reached with certificates from the environment, a context or docker-machine', async () => {
     const tls = { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: MACHINE }
     const files = ['ca', 'cert', 'key'].map((name) => `${name}=${MACHINE}/${name}.pem`)
     const create = [
@@ -37,16 +37,16 @@ describe('an engine that asks for a certificate', { skip: noLab() }, () => {
       'create',
       'new',
       '--docker',
-      `host=${at},${files.join(',')}`,
+      `host=${remote},${files.join(',')}`,
     ]
     await lab.host('h1').exec(['env', `HOME=${HOME}`, ...create])
-    const ways = [
-      ps(['--host', at], tls),
-      ps([], { ...tls, DOCKER_HOST: at }),
+    const attempts = [
+      ps(['--host', remote], tls),
+      ps([], { ...tls, DOCKER_HOST: remote }),
       ps(['--context', 'new']),
       ps(['--context', 'old']),
     ]
-    for (const way of ways) assert.match(await way, /^0 no node/i)
+    for (const attempt of attempts) assert.match(await attempt, /^0 no node/i)
     const { stdout } = await commandOn(lab.host('h1'), ['hosts', '--json'], { HOME })
     assert.deepEqual(
       JSON.parse(stdout).map(({ name, address, tls }: Record<string, unknown>) => [
@@ -56,32 +56,32 @@ describe('an engine that asks for a certificate', { skip: noLab() }, () => {
       ]),
       [
         ['default', 'unix:///var/run/docker.sock', false],
-        ['new', at, true],
-        ['old', at, true],
+        ['new', remote, true],
+        ['old', remote, true],
       ],
     )
   })
 
-  test('builds with BuildKit too', async () => {
+  test('builds with BuildKit', async () => {
     const h1 = lab.host('h1')
     await h1.write('/srv/built/Dockerfile', 'FROM scratch\nCOPY --chmod=700 . /\n')
     const env = { HOME, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: MACHINE }
-    const argv = ['--host', at, 'build', '/srv/built', '-t', 'built']
+    const argv = ['--host', remote, 'build', '/srv/built', '-t', 'built']
     const { code, stdout, stderr } = await commandOn(h1, argv, env)
     assert.deepEqual([code, stdout], [0, 'built\n'], stderr)
   })
 
-  test('is not reached without them, nor believed when another CA has signed', async () => {
-    assert.match(await ps(['--host', at]), /^1 .*HTTP request to an HTTPS server/)
+  test('is not reached without certificates, and not trusted under another CA', async () => {
+    assert.match(await ps(['--host', remote]), /^1 .*HTTP request to an HTTPS server/)
     const h1 = lab.host('h1')
-    const other =
+    const createOtherCa =
       'mkdir -p /srv/other; openssl req -x509 -newkey rsa:2048 -nodes -keyout /dev/null -out /srv/other/ca.pem -subj /CN=x'
-    await h1.exec(['sh', '-ec', other])
+    await h1.exec(['sh', '-ec', createOtherCa])
     const env = { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: '/srv/other' }
-    assert.match(await ps(['--host', at], env), /^1 .*no TLS with tcp:.*\n.*DOCKER_CERT_PATH/)
+    assert.match(await ps(['--host', remote], env), /^1 .*no TLS with tcp:.*\n.*DOCKER_CERT_PATH/)
     await h1.exec(['cp', `${MACHINE}/ca.pem`, '/srv/other/ca.pem'])
     assert.match(
-      await ps(['--host', at], env),
+      await ps(['--host', remote], env),
       /^1 .*no TLS with tcp:\S+ .*certificate.*\n.*DOCKER_CERT_PATH/,
     )
   })

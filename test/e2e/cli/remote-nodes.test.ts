@@ -26,8 +26,8 @@ const YML = JSON.stringify({
   },
 })
 
-/** Connects with a key that is not the cluster's, and prints the error. */
-const STRANGER = `
+/** Connects with a wrong key and prints the error code. */
+const WRONG_KEY_CLIENT = `
 const { connect } = require('node:tls')
 const psk = Buffer.alloc(32, 1)
 const socket = connect({
@@ -37,7 +37,7 @@ const socket = connect({
 }, () => { console.log('it is let in'); process.exit() })
 socket.on('error', ({ code }) => console.log(code))`
 
-describe('any node from any node, on two hosts', { skip: noLab() }, () => {
+describe('inspecting a node on another host', { skip: noLab() }, () => {
   let lab: Lab
   let one: LabNode
   let two: LabNode
@@ -55,20 +55,20 @@ describe('any node from any node, on two hosts', { skip: noLab() }, () => {
       '/srv/serfnode.yml:/serfnode.yml:ro',
       ...(env['PEER'] === undefined ? [] : ['-v', `${TOKEN_FILE}:/token:ro`]),
     ]
-    const all = [...args, '-p', '7947:7947', ...mounts]
-    return startNode(host, { role, args: all, env: { NODE_NAME: role, ...reach, ...env } })
+    const runArgs = [...args, '-p', '7947:7947', ...mounts]
+    return startNode(host, { role, args: runArgs, env: { NODE_NAME: role, ...reach, ...env } })
   }
-  const on = (name: string, ...line: string[]) => lab.host(name).serfnode(...line)
-  type Listed = { name: string; status: string; channel?: string }
-  const listed = async (name: string): Promise<Listed[]> =>
-    JSON.parse(await on(name, 'members', '--json'))
-  const untilListed = (name: string, wanted: Listed) =>
+  const serfnodeOn = (name: string, ...line: string[]) => lab.host(name).serfnode(...line)
+  type MemberRow = { name: string; status: string; channel?: string }
+  const listMembers = async (name: string): Promise<MemberRow[]> =>
+    JSON.parse(await serfnodeOn(name, 'members', '--json'))
+  const untilListed = (name: string, expected: MemberRow) =>
     eventually(
       async () => {
-        const all = await listed(name)
-        const found = all.find((one) => one.name === wanted.name)
-        const { status, channel } = found ?? {}
-        assert.deepEqual({ name: wanted.name, status, channel }, wanted)
+        const members = await listMembers(name)
+        const row = members.find((member) => member.name === expected.name)
+        const { status, channel } = row ?? {}
+        assert.deepEqual({ name: expected.name, status, channel }, expected)
       },
       { every: 300 },
     )
@@ -85,34 +85,34 @@ describe('any node from any node, on two hosts', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  test('each says that it reaches the other', async () => {
+  test('each node reports that its channel to the other works', async () => {
     await untilListed('h1', { name: 'two', status: 'alive', channel: 'ok' })
     await untilListed('h2', { name: 'one', status: 'alive', channel: 'ok' })
-    assert.match(await on('h1', 'members'), /CHANNEL/)
+    assert.match(await serfnodeOn('h1', 'members'), /CHANNEL/)
   })
 
-  test('the status, children, handlers, events and logs of one are shown on the other', async () => {
+  test('status, children, handlers, events and logs of one node are shown on the other', async () => {
     await eventually(
       async () => {
-        const [node] = JSON.parse(await on('h1', 'ps', '--node', 'two', '--json'))
+        const [node] = JSON.parse(await serfnodeOn('h1', 'ps', '--node', 'two', '--json'))
         assert.deepEqual([node.node, node.children[0]?.state], ['two', 'running'])
       },
       { every: 300 },
     )
-    const report = JSON.parse(await on('h1', 'status', '--node', 'two', '--json'))
+    const report = JSON.parse(await serfnodeOn('h1', 'status', '--node', 'two', '--json'))
     assert.deepEqual([report.name, report.phase, report.members.alive], ['two', 'up', 2])
-    assert.match(await on('h1', 'status', '--node', 'two'), /^node +two$/m)
-    const [handler] = JSON.parse(await on('h1', 'handlers', '--node', 'two', '--json'))
+    assert.match(await serfnodeOn('h1', 'status', '--node', 'two'), /^node +two$/m)
+    const [handler] = JSON.parse(await serfnodeOn('h1', 'handlers', '--node', 'two', '--json'))
     assert.deepEqual(handler.events, ['user:deploy'])
-    await untilMatch(() => on('h1', 'events', '--node', 'two'), /member-join {2}one/)
-    await untilMatch(() => on('h1', 'logs', '--node', 'two', 'app'), /the app says hello/)
-    const all = await on('h1', 'logs', '--node', 'two', '--tail', '50')
-    assert.match(all, /^two\/app +\| the app says hello/m)
-    assert.match(all, /^two +\| .*serf is up/m)
+    await untilMatch(() => serfnodeOn('h1', 'events', '--node', 'two'), /member-join {2}one/)
+    await untilMatch(() => serfnodeOn('h1', 'logs', '--node', 'two', 'app'), /the app says hello/)
+    const logs = await serfnodeOn('h1', 'logs', '--node', 'two', '--tail', '50')
+    assert.match(logs, /^two\/app +\| the app says hello/m)
+    assert.match(logs, /^two +\| .*serf is up/m)
   })
 
-  test('all nodes are listed on one, with their hosts', async () => {
-    const nodes = JSON.parse(await on('h1', 'ps', '--cluster', '--json'))
+  test('one node lists all nodes with their hosts', async () => {
+    const nodes = JSON.parse(await serfnodeOn('h1', 'ps', '--cluster', '--json'))
     assert.deepEqual(
       nodes.map(({ host, node, container }: Record<string, string>) => [host, node, container]),
       [
@@ -122,11 +122,11 @@ describe('any node from any node, on two hosts', { skip: noLab() }, () => {
     )
   })
 
-  test('a large event is heard by all as it was raised, by its digest in the history', async () => {
+  test('a large event reaches all nodes intact, and the history shows its size', async () => {
     const host = lab.host('h1')
     await host.write(BIG_FILE, BIG)
-    const raise = `docker exec -i ${one.container} serfnode event deploy - <${BIG_FILE}`
-    await host.exec(['sh', '-c', raise])
+    const emit = `docker exec -i ${one.container} serfnode event deploy - <${BIG_FILE}`
+    await host.exec(['sh', '-c', emit])
     const digest = createHash('sha256').update(BIG).digest('hex')
     for (const node of [one, two]) {
       await eventually(
@@ -134,14 +134,14 @@ describe('any node from any node, on two hosts', { skip: noLab() }, () => {
         { every: 200 },
       )
     }
-    assert.match(await on('h1', 'events', '--node', 'two'), /deploy {2}1000000 bytes/)
+    assert.match(await serfnodeOn('h1', 'events', '--node', 'two'), /deploy {2}1000000 bytes/)
   })
 
-  test('somebody without the secret is refused, and one line says so', async () => {
+  test('a client without the secret is refused, with one log line', async () => {
     const address = lab.host('h2').address
-    for (let at = 0; at < 5; at++) {
-      const said = await one.inside('node', '-e', STRANGER, address, '0123456789abcdef')
-      assert.match(said, /^ERR_SSL_/)
+    for (let attempt = 0; attempt < 5; attempt++) {
+      const output = await one.inside('node', '-e', WRONG_KEY_CLIENT, address, '0123456789abcdef')
+      assert.match(output, /^ERR_SSL_/)
     }
     const refusals = async () =>
       (await two.log())
@@ -150,10 +150,10 @@ describe('any node from any node, on two hosts', { skip: noLab() }, () => {
     await untilEqual(refusals, 1)
   })
 
-  test('where only the channel is closed, that is said, and gossip goes on', async () => {
+  test('a blocked peer channel is reported while gossip keeps working', async () => {
     const drop = ['-p', 'tcp', '--dport', '7947', '-j', 'DROP']
-    const firewall = (deed: string) =>
-      lab.host('h2').exec(['iptables', '-t', 'mangle', deed, 'PREROUTING', ...drop])
+    const firewall = (operation: string) =>
+      lab.host('h2').exec(['iptables', '-t', 'mangle', operation, 'PREROUTING', ...drop])
     await firewall('-I')
     try {
       await untilListed('h1', { name: 'two', status: 'alive', channel: 'unreachable' })
@@ -175,7 +175,7 @@ describe('any node from any node, on two hosts', { skip: noLab() }, () => {
     await untilListed('h1', { name: 'two', status: 'alive', channel: 'ok' })
   })
 
-  test('a name that nobody has is told at once', async () => {
+  test('an unknown node name fails at once', async () => {
     const failed = await lab
       .host('h1')
       .tryExec(['docker', 'exec', one.container, 'serfnode', 'ps', '--node', 'nobody'])

@@ -27,7 +27,7 @@ describe('the status of a node', () => {
     for (const node of [web, other]) await inside(node, '/me')
   })
 
-  /** What `serfnode status --json` says of the node, from the host. */
+  /** The result of `serfnode status --json`, run on the host. */
   const status = async (node = web) => {
     const { code, stdout, stderr } = await serfnode(['status', node, '--json'])
     assert.equal(code, 0, stderr)
@@ -36,26 +36,26 @@ describe('the status of a node', () => {
   const until = (check: (status: Record<string, never>) => void) =>
     eventually(async () => check(await status()), { every: 200 })
 
-  test('has its cluster, its children, and what it tells others, under the names of NodeInfo', async () => {
+  test('has its cluster, its children and its published fields, named as in NodeInfo', async () => {
     await untilChild(web, 'app', { state: 'running' })
     await until(({ members }) => assert.deepEqual(members, { alive: 2, failed: 0, left: 0 }))
     await until(({ hidden }) => assert.equal(hidden, 'not running: missing'))
-    const seen = await eventually(async () => {
-      const found = await status()
-      // Now and then it is tried again.
-      assert.equal(found.children[1].state, 'backoff')
-      return found
+    const report = await eventually(async () => {
+      const current = await status()
+      // The state changes briefly at each retry.
+      assert.equal(current.children[1].state, 'backoff')
+      return current
     })
     const [listed] = JSON.parse(
       (await serfnode(['members', '--node', web, '--role', 'web', '--json'])).stdout,
     )
     for (const key of ['id', 'name', 'role', 'serf_ip', 'serf_port', 'timestamp']) {
-      assert.equal(seen[key], listed[key], key)
+      assert.equal(report[key], listed[key], key)
     }
-    assert.deepEqual(seen.ports, { '5000/tcp': ['5000'] })
-    assert.deepEqual([seen.container, seen.phase], [web, 'up'])
-    assert.deepEqual([seen.agent.state, seen.serf.state], ['up', 'up'])
-    const [app, missing] = seen.children
+    assert.deepEqual(report.ports, { '5000/tcp': ['5000'] })
+    assert.deepEqual([report.container, report.phase], [web, 'up'])
+    assert.deepEqual([report.agent.state, report.serf.state], ['up', 'up'])
+    const [app, missing] = report.children
     assert.deepEqual([app.name, app.state, app.restarts], ['app', 'running', 0])
     assert.ok(Date.parse(app.since) <= Date.now() && Date.parse(missing.next_try) > 0)
     assert.match(missing.last_reason, new RegExp(`${MISSING} is not here \\(.*docker pull`))
@@ -66,37 +66,37 @@ describe('the status of a node', () => {
     })
   })
 
-  test('is the same from inside, and for people fits on their screen', async () => {
-    const within = JSON.parse(await inside(web, 'serfnode', 'status', '--json'))
-    assert.equal(within.id, (await status()).id)
-    const shown = async () => (await serfnode(['status', '--node', web], { columns: 80 })).stdout
-    const text = await untilMatch(shown, /^missing +backoff /m)
+  test('is the same inside the node, and its text fits the terminal', async () => {
+    const fromInside = JSON.parse(await inside(web, 'serfnode', 'status', '--json'))
+    assert.equal(fromInside.id, (await status()).id)
+    const render = async () => (await serfnode(['status', '--node', web], { columns: 80 })).stdout
+    const text = await untilMatch(render, /^missing +backoff /m)
     for (const line of text.split('\n')) assert.ok(line.length <= 80, line)
     assert.match(text, /^service {4}hidden, not running: missing$/m)
   })
 
-  test('says that and since when its agent and serf are down, and goes on telling the rest', async () => {
+  test('shows since when the agent and Serf are down, and still reports the rest', async () => {
     const before = Date.now()
     await inside(web, 's6-svc', '-wD', '-T', '60000', '-d', '/run/service/agent')
-    const alone = await status()
-    assert.equal(alone.agent.state, 'down')
-    // It may be told in whole seconds.
-    assert.ok(Date.parse(alone.agent.since) > before - 1_000, alone.agent.since)
-    assert.equal(alone.members.alive, 2)
+    const agentDown = await status()
+    assert.equal(agentDown.agent.state, 'down')
+    // The time may be rounded to whole seconds.
+    assert.ok(Date.parse(agentDown.agent.since) > before - 1_000, agentDown.agent.since)
+    assert.equal(agentDown.members.alive, 2)
     await inside(web, 's6-svc', '-wD', '-T', '60000', '-d', '/run/service/serf')
-    const both = await status()
-    assert.equal(both.serf.state, 'down')
-    assert.match(both.serf.reason, /^ask serf: /)
-    assert.equal(both.members, undefined)
-    assert.equal(both.children.length, 2)
+    const bothDown = await status()
+    assert.equal(bothDown.serf.state, 'down')
+    assert.match(bothDown.serf.reason, /^ask serf: /)
+    assert.equal(bothDown.members, undefined)
+    assert.equal(bothDown.children.length, 2)
     await inside(web, 's6-svc', '-u', '/run/service/agent')
     await until(({ agent, serf }: Record<string, { state?: string }>) =>
       assert.deepEqual([agent?.state, serf?.state], ['up', 'up']),
     )
   })
 
-  test('says since when an agent that hangs has said nothing, and that it is back', async () => {
-    // A node in which nothing happens, so that nothing else touches its file.
+  test('shows since when a hung agent has been silent, and that it has recovered', async () => {
+    // Use an idle node, so that nothing else touches its status file.
     const signal = (name: string) =>
       inside(other, 'sh', '-c', `kill -${name} $(s6-svstat -o pid /run/service/agent)`)
     await signal('STOP')
@@ -106,11 +106,11 @@ describe('the status of a node', () => {
     const silentS = (Date.now() - Date.parse(agent.since)) / 1000
     assert.ok(silentS >= 3_600 && silentS < 7_200, `silent for ${silentS} s`)
     await signal('CONT')
-    const back = async () => assert.equal((await status(other)).agent.state, 'up')
-    await eventually(back, { every: 500 })
+    const assertAgentUp = async () => assert.equal((await status(other)).agent.state, 'up')
+    await eventually(assertAgentUp, { every: 500 })
   })
 
-  test('counts those that failed, and names them', async () => {
+  test('counts and names failed members', async () => {
     const { name } = await status(other)
     await docker('kill', other)
     await until(({ members, failed }) => {
@@ -119,7 +119,7 @@ describe('the status of a node', () => {
     })
   })
 
-  test('of a node that is stopped says how to start it', async () => {
+  test('says how to start a stopped node', async () => {
     const { code, stderr } = await serfnode(['status', other])
     assert.equal(code, 1)
     assert.match(stderr, new RegExp(`not running \\(exited\\)\nstart it: docker start ${other}`))

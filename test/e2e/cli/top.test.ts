@@ -12,7 +12,7 @@ import { inside } from '../../support/inside.ts'
 import { untilChild } from '../../support/node.ts'
 import { onTerminal } from '../../support/terminal.ts'
 
-const LEFT = '\u001b[?7h\u001b[?25h\u001b[?1049l'
+const RESTORE_TERMINAL = '\u001b[?7h\u001b[?25h\u001b[?1049l'
 const yml = JSON.stringify({
   serfnode: { role: 'web' },
   children: { app: { image: BASE, command: 'sleep 1d', init: true } },
@@ -30,67 +30,67 @@ describe('serfnode top on a terminal', () => {
     await untilMembers(web, 2)
   })
 
-  /** Waits until all that stands there is as it should be, and gives it. */
-  const shows = (top: ReturnType<typeof onTerminal>, ...what: RegExp[]) =>
+  /** Waits until the screen matches all patterns, and returns its text. */
+  const untilScreen = (top: ReturnType<typeof onTerminal>, ...patterns: RegExp[]) =>
     eventually(() => {
       const text = top.lines().join('\n')
-      for (const each of what) assert.match(text, each)
+      for (const pattern of patterns) assert.match(text, pattern)
       return text
     })
 
-  test('shows a node until q, fits when the size changes, and gives the terminal back', async () => {
-    // It looks again at once when the size changes, and not only a minute later.
+  test('shows a node until q, adapts to a resize, and restores the terminal', async () => {
+    // A resize refreshes at once instead of after the interval of a minute.
     using top = onTerminal(['top', web, '-i', '1m'], { columns: 80, rows: 24 })
-    await shows(top, /^state +up, /m, /^app +running /m, /^cluster .*: 2 alive$/m)
+    await untilScreen(top, /^state +up, /m, /^app +running /m, /^cluster .*: 2 alive$/m)
     top.resize({ columns: 40, rows: 6 })
     // Six lines, none too long.
-    await shows(top, /… \d+ more lines/, /^.*(\n.{0,40}){5}$/)
+    await untilScreen(top, /… \d+ more lines/, /^.*(\n.{0,40}){5}$/)
     top.resize({ columns: 120, rows: 40 })
-    await shows(top, /^CHILD +STATE +SINCE +RESTARTS +CONTAINER +IMAGE$/m)
+    await untilScreen(top, /^CHILD +STATE +SINCE +RESTARTS +CONTAINER +IMAGE$/m)
     top.type('x')
     top.type('q')
     assert.equal(await top.ended, 0)
-    assert.ok(top.output().endsWith(LEFT), JSON.stringify(top.output().slice(-40)))
+    assert.ok(top.output().endsWith(RESTORE_TERMINAL), JSON.stringify(top.output().slice(-40)))
   })
 
-  test('goes on when its node is stopped and started, and ends by a signal in good order', async () => {
+  test('survives a restart of its node, and exits cleanly on a signal', async () => {
     using top = onTerminal(['top', '--node', web, '-i', '500ms'], { columns: 100, rows: 30 })
-    const before = await shows(top, /^state +up, /m, /^id +\S+,/m)
+    const before = await untilScreen(top, /^state +up, /m, /^id +\S+,/m)
     const id = /^id +(\S+),/m.exec(before)?.[1]
     await docker('stop', web)
-    await shows(top, new RegExp(`^node ${web} is not running \\(exited\\)`, 'm'), /^CHILD/m)
+    await untilScreen(top, new RegExp(`^node ${web} is not running \\(exited\\)`, 'm'), /^CHILD/m)
     await docker('start', web)
-    // Nothing is left of the life before.
+    // Nothing of the previous run remains on the screen.
     const gone = new RegExp(`^(?![\\s\\S]*(is not running|${id}))`)
-    await shows(top, /^state +up, /m, /^app +running /m, gone)
+    await untilScreen(top, /^state +up, /m, /^app +running /m, gone)
     top.kill('SIGTERM')
     assert.equal(await top.ended, 130)
-    assert.ok(top.output().endsWith(LEFT))
+    assert.ok(top.output().endsWith(RESTORE_TERMINAL))
   })
 
-  test('shows all nodes of the engine when there are several and none is named', async () => {
+  test('shows all nodes of the engine when none is named', async () => {
     using top = onTerminal(['top'], { columns: 100, rows: 200 })
-    await shows(top, /^NODE +STATE/m, /^proxy-[0-9a-f]{6} +up/m, /^ {2}app +running/m)
+    await untilScreen(top, /^NODE +STATE/m, /^proxy-[0-9a-f]{6} +up/m, /^ {2}app +running/m)
     top.type('\u0003')
     assert.equal(await top.ended, 0)
-    assert.ok(top.output().endsWith(LEFT))
+    assert.ok(top.output().endsWith(RESTORE_TERMINAL))
   })
 
-  test('ends at q although the engine has stopped answering', async () => {
+  test('exits on q although the engine has stopped responding', async () => {
     const socketPath = join(cluster.folder, 'docker.sock')
     const proxy = await startDockerProxy({ socketPath })
     const env = { DOCKER_HOST: `unix://${socketPath}` }
     using top = onTerminal(['top', web, '-i', '200ms'], { columns: 80, rows: 24 }, env)
-    await shows(top, /^state +up, /m)
+    await untilScreen(top, /^state +up, /m)
     proxy.fault({ path: /./, fault: { type: 'hang' } })
-    const asked = proxy.seen.length
-    await eventually(() => assert.equal(proxy.seen.length > asked, true))
+    const requestCount = proxy.seen.length
+    await eventually(() => assert.equal(proxy.seen.length > requestCount, true))
     top.type('q')
     assert.equal(await top.ended, 0)
     await proxy.close()
   })
 
-  test('says at once that there is no such node, and leaves the terminal alone', async () => {
+  test('fails at once for an unknown node, without touching the terminal', async () => {
     using top = onTerminal(['top', 'nobody'], { columns: 80, rows: 24 })
     assert.equal(await top.ended, 1)
     assert.match(top.output(), /no node nobody on this engine/)

@@ -12,7 +12,7 @@ import { docker, tryDocker } from '../../support/docker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { inside } from '../../support/inside.ts'
 
-describe('a node that gets the address of one that was killed', () => {
+describe('a node that reuses the address of a killed node', () => {
   const cluster = testCluster('address')
   const network = cluster.cluster
   const args = ['--network', network, '--ip', '10.213.77.9']
@@ -25,27 +25,27 @@ describe('a node that gets the address of one that was killed', () => {
     await docker('network', 'rm', network)
   })
 
-  test('has its own name at once, and the name of the dead leads to nobody', async () => {
+  test('resolves at once, and the name of the killed node no longer does', async () => {
     const witness = await cluster.start('witness', { args: ['--network', network] })
     const dead = await cluster.start('dead', { role: 'dead', args })
     const address = await containerAddress(dead)
     await untilResolved(witness, 'dead', address)
 
     await docker('rm', '-fv', dead)
-    const heir = await cluster.start('heir', { role: 'heir', args })
-    assert.equal(await containerAddress(heir), address)
-    // In one look: a moment later Serf, too, has noticed that the old one is dead.
+    const successor = await cluster.start('heir', { role: 'heir', args })
+    assert.equal(await containerAddress(successor), address)
+    // Check both in one read: a moment later Serf has noticed the failure too.
     const hosts = await eventually(
       async () => {
-        const found = await inside(witness, 'cat', '/etc/hosts')
-        if (!/ heir\s/.test(found)) throw new Error(`heir is not in ${found}`)
-        return found
+        const text = await inside(witness, 'cat', '/etc/hosts')
+        if (!/ heir\s/.test(text)) throw new Error(`heir is not in ${text}`)
+        return text
       },
       { every: 50 },
     )
     assert.doesNotMatch(hosts, / dead\s/)
     await untilResolved(witness, 'heir', address)
-    await untilResolved(heir, 'heir', address)
-    assert.equal(await resolveFromHostsFile(heir, 'dead'), undefined)
+    await untilResolved(successor, 'heir', address)
+    assert.equal(await resolveFromHostsFile(successor, 'dead'), undefined)
   })
 })

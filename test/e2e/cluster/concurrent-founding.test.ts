@@ -8,9 +8,9 @@ import { docker, tryDocker } from '../../support/docker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { inside } from '../../support/inside.ts'
 
-// Three of each gap. To find what happens seldom: npm test -- --repeat 10 founding
+// Three rounds per gap. To find rare races: npm test -- --repeat 10 founding
 const ROUNDS = 9
-// The gap decides who meets whom: together, while the first founds, or just after.
+// The gap decides when the nodes start: together, while the first founds, or just after.
 const GAPS_MS = [0, 40, 150]
 
 describe('nodes started at the same moment on one engine', () => {
@@ -31,9 +31,9 @@ describe('nodes started at the same moment on one engine', () => {
     const name = `${cluster.cluster}-${number}`
     const gap = GAPS_MS[number % GAPS_MS.length] ?? 0
     const nodes = await Promise.all(
-      [0, 1, 2].map(async (at) => {
-        await pause(at * gap)
-        return cluster.start(`${number}-${at}`, { env: { SERFNODE_CLUSTER: name } })
+      [0, 1, 2].map(async (index) => {
+        await pause(index * gap)
+        return cluster.start(`${number}-${index}`, { env: { SERFNODE_CLUSTER: name } })
       }),
     )
     for (const node of nodes) await untilMembers(node, 3)
@@ -45,12 +45,12 @@ describe('nodes started at the same moment on one engine', () => {
     return nodes
   }
 
-  test(`end in one cluster, ${ROUNDS} times, and leave no lock behind`, async () => {
+  test(`form one cluster in each of ${ROUNDS} rounds, and leave no lock behind`, async () => {
     let removed: Promise<unknown> = Promise.resolve()
     for (let number = 0; number < ROUNDS; number++) {
       const nodes = await round(number)
       await removed
-      // Beside the next round, which is a cluster of its own.
+      // Remove them during the next round, which uses its own cluster.
       removed = tryDocker(['rm', '-fv', ...nodes])
     }
     await removed

@@ -32,7 +32,7 @@ export type BareHost = {
   /** Runs a shell line there, as root. */
   exec(line: string): Promise<string>
   /** Cuts it off from all but its own network, and gives it its way out back. */
-  setWayOut(isThere: boolean): Promise<void>
+  setInternetAccess(isThere: boolean): Promise<void>
   close(): Promise<void>
 }
 
@@ -116,7 +116,7 @@ export const openBareHost = async (): Promise<BareHost> => {
         const options = ['-F', 'none', '-i', key, '-o', `UserKnownHostsFile=${knownHosts}`]
         return runLocally(join(SSH, 'usr/bin/ssh'), [...options, `root@${address}`, line])
       },
-      setWayOut: async (isThere) => {
+      setInternetAccess: async (isThere) => {
         const line = ['ip', 'route', isThere ? 'add' : 'del', 'default', 'via', gateway]
         await runLocally('nsenter', [net, ...line])
       },
