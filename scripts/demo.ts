@@ -47,7 +47,7 @@ const start = async (demo: Demo): Promise<void> => {
 
 const takeBack = async (demo: Demo): Promise<void> => {
   if (mine.docker === undefined) return
-  console.log('Interrupted; taking back what this run started.')
+  console.log('Interrupted; removing what this run started.')
   if (mine.nodes.length > 0 || demo.remove) await removeDemo(mine.docker, demo, steps, mine.nodes)
   if (mine.engine) await stopEngineIfOurs(mine.docker, 'demo', steps)
 }

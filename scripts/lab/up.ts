@@ -28,7 +28,7 @@ export const up: LabCommand = {
     const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
     if (positionals.length > 1) throw new TypeError(`one argument too many: ${positionals[1]}`)
     const hosts = Number(positionals[0] ?? 3)
-    if (!Number.isInteger(hosts)) throw new TypeError(`${positionals[0]} is no number of hosts`)
+    if (!Number.isInteger(hosts)) throw new TypeError(`${positionals[0]} is not a number of hosts`)
     // Before an image is built for nothing.
     hostNames(hosts)
     checkMachine()

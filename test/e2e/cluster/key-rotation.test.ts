@@ -11,16 +11,16 @@ import { countLines, killServices, readLog, untilLogged } from '../../support/no
 
 type KeyList = { keys: { epoch: number; members: number; in_use: number }[] }
 
-const keysOf = async (node: string): Promise<KeyList> =>
+const listKeys = async (node: string): Promise<KeyList> =>
   JSON.parse(await inside(node, 'serfnode', 'keys', '--json'))
 
-/** Waits until the node lists just these epochs, each with how many members hold it. */
-const untilKeys = (node: string, wanted: Record<number, number>) =>
+/** Waits until the node lists exactly these epochs, each with the number of members that hold it. */
+const untilKeys = (node: string, expected: Record<number, number>) =>
   eventually(
     async () => {
-      const { keys } = await keysOf(node)
-      const found = Object.fromEntries(keys.map(({ epoch, members }) => [epoch, members]))
-      assert.deepEqual(found, wanted, node)
+      const { keys } = await listKeys(node)
+      const holders = Object.fromEntries(keys.map(({ epoch, members }) => [epoch, members]))
+      assert.deepEqual(holders, expected, node)
     },
     { every: 200 },
   )
@@ -42,15 +42,15 @@ describe('the gossip key of three nodes', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('is rotated while events are raised, and none is lost, nor any member', async () => {
+  test('is rotated during a stream of events without losing an event or a member', async () => {
     const [a = '', b = '', c = ''] = nodes
-    await untilEqual(async () => (await keysOf(a)).keys, [{ epoch: 0, members: 3, in_use: 3 }])
+    await untilEqual(async () => (await listKeys(a)).keys, [{ epoch: 0, members: 3, in_use: 3 }])
     const script = 'for i in $(seq 40); do serfnode event load "$i"; sleep 0.1; done'
-    const raising = inside(c, 'sh', '-c', script)
-    const said = await inside(b, 'serfnode', 'keys', 'rotate')
-    assert.equal(said.trim(), 'epoch 1: in use by all 3 members')
+    const emitting = inside(c, 'sh', '-c', script)
+    const output = await inside(b, 'serfnode', 'keys', 'rotate')
+    assert.equal(output.trim(), 'epoch 1: in use by all 3 members')
     for (const node of nodes) await untilKeys(node, { 1: 3 })
-    await raising
+    await emitting
     for (const node of nodes) {
       await eventually(
         async () => {
@@ -68,7 +68,7 @@ describe('the gossip key of three nodes', () => {
     }
   })
 
-  test('is known to a serf and to a node that are started again', async () => {
+  test('survives a restart of Serf and of a node', async () => {
     const [a = '', b = '', c = ''] = nodes
     await killServices(b, 'serf', 'agent')
     await untilMembers(b, 3)
@@ -78,7 +78,7 @@ describe('the gossip key of three nodes', () => {
     await untilKeys(c, { 1: 3 })
   })
 
-  test('of now is learned by who has an old token and nothing else', async () => {
+  test('is fetched by a node that has only an old token', async () => {
     const [a = ''] = nodes
     const old = await cluster.start('old', { role: 'old', socket: false, peer: oldToken })
     await untilMembers(old, 4)
@@ -87,7 +87,7 @@ describe('the gossip key of three nodes', () => {
     await untilLogged(old, /received a newer gossip key over the peer channel/)
     const fresh = await inside(a, 'serfnode', 'token')
     assert.notEqual(fresh, oldToken)
-    // The old key goes from the one that had it, too.
+    // The new node drops its old key too.
     await untilKeys(a, { 1: 4 })
   })
 })
@@ -109,22 +109,22 @@ describe('a node with the secret of another cluster, or none', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('says why it is not let in, and what to do', async () => {
+  test('reports why it is refused, and what to do', async () => {
     const wrong = cluster.container('wrong')
     await untilLogged(wrong, /belongs to another cluster than this node.*serfnode token/)
     await untilLogged(cluster.container('none'), /encrypted cluster.*no secret.*serfnode token/)
     await untilMatch(() => inside(wrong, 'serfnode', 'status'), /another cluster/)
   })
 
-  test('is told once on the cluster, however often it tries', async () => {
+  test('is logged once by the cluster, however often it tries', async () => {
     await untilLogged(home, /tried to join with the secret of another cluster/)
     await untilLogged(home, /tried to join without a secret/)
-    const tries = (node: string) => inside(cluster.container(node), 'serfnode', 'status')
-    const until = Date.now() + 12_000
+    const readStatus = (node: string) => inside(cluster.container(node), 'serfnode', 'status')
+    const deadline = Date.now() + 12_000
     await eventually(
       async () => {
-        await tries('wrong')
-        assert.ok(Date.now() > until)
+        await readStatus('wrong')
+        assert.ok(Date.now() > deadline)
       },
       { every: 1_000 },
     )
@@ -138,7 +138,7 @@ describe('a node with the secret of another cluster, or none', () => {
     assert.equal((await aliveMembers(home)).length, 1)
   })
 
-  test('fills no log with fifty thousand packets, and the node goes on', async () => {
+  test('cannot flood the log with 50,000 packets, and the cluster keeps working', async () => {
     const before = (await readLog(home)).split('\n').length
     const flood = `
       const socket = require('dgram').createSocket('udp4')

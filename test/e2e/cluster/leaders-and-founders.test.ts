@@ -10,7 +10,7 @@ import { BASE } from '../../support/images.ts'
 import { inside, tryInside } from '../../support/inside.ts'
 import { untilChild } from '../../support/node.ts'
 
-const leaderAt = async (node: string, name: string): Promise<string> =>
+const resolveLeader = async (node: string, name: string): Promise<string> =>
   (await tryInside(node, 'getent', 'ahostsv4', name)).stdout.split(' ')[0] ?? ''
 
 describe('the leader of a role', () => {
@@ -30,38 +30,40 @@ describe('the leader of a role', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  const untilLeads = async (node: string): Promise<void> => {
+  const untilLeader = async (node: string): Promise<void> => {
     const address = await containerAddress(node)
-    for (const asked of [one, two, other]) {
-      await untilEqual(() => leaderAt(asked, 'leader.redis.serf'), address)
+    for (const observer of [one, two, other]) {
+      await untilEqual(() => resolveLeader(observer, 'leader.redis.serf'), address)
     }
   }
 
-  test('is the oldest, then whoever claims it last, and all are told', async () => {
-    await untilLeads(one)
+  test('is the oldest member, then the last to claim it, and all get an event', async () => {
+    await untilLeader(one)
     await inside(two, 'serfnode', 'lead')
-    await untilLeads(two)
+    await untilLeader(two)
     await inside(one, 'serfnode', 'lead', 'redis')
-    await untilLeads(one)
+    await untilLeader(one)
     for (const node of [one, two]) {
       await eventually(async () => {
         const { events } = JSON.parse((await control(node, '/v1/events')).text)
-        const told = events.filter(({ name }: { name?: string }) => name === 'leader')
-        const epochs = told.map(({ payload }: { payload: string }) => JSON.parse(payload).epoch)
+        const leaderEvents = events.filter(({ name }: { name?: string }) => name === 'leader')
+        const epochs = leaderEvents.map(
+          ({ payload }: { payload: string }) => JSON.parse(payload).epoch,
+        )
         assert.equal(epochs.length, 2)
         assert.ok(epochs[0] < epochs[1])
       })
     }
   })
 
-  test('is still the same after its agent was restarted, and the oldest after it has left', async () => {
+  test('stays after its agent restarts, and is the oldest member again after it leaves', async () => {
     await inside(two, 'serfnode', 'lead')
-    await untilLeads(two)
+    await untilLeader(two)
     await inside(two, 's6-svc', '-r', '/run/service/agent')
-    await untilLeads(two)
+    await untilLeader(two)
     await docker('stop', two)
     const address = await containerAddress(one)
-    await untilEqual(() => leaderAt(other, 'leader.redis.serf'), address)
+    await untilEqual(() => resolveLeader(other, 'leader.redis.serf'), address)
   })
 })
 
@@ -83,29 +85,29 @@ describe('three nodes that found a database together', () => {
     },
   })
   const start = (name: string) => cluster.start(name, { role: 'db', yml })
-  const toldTo = async (name: string): Promise<string[]> =>
+  const readFoundingLog = async (name: string): Promise<string[]> =>
     (await inside(cluster.child(name, 'db'), 'cat', '/log')).split('\n')
 
   after(() => cluster[Symbol.dispose]())
 
-  test('wait for each other, and exactly one may found; the others are told whom to join', async () => {
+  test('wait for each other; exactly one founds, and the others learn whom to join', async () => {
     await start('a')
     await start('b')
     await untilChild(cluster.container('a'), 'db', { waiting_for: ['1 more founder'] })
     await start('c')
     for (const name of names) await untilState(cluster.child(name, 'db'), 'running')
-    const told = await Promise.all(names.map(toldTo))
-    const founder = told.findIndex(([first]) => first === '1/')
+    const logs = await Promise.all(names.map(readFoundingLog))
+    const founder = logs.findIndex(([first]) => first === '1/')
     const name = await inside(
       cluster.child(names[founder] ?? '', 'db'),
       'printenv',
       'SERFNODE_NAME',
     )
-    const expected = names.map((_, at) => [at === founder ? '1/' : `/${name}.node.serf`])
-    assert.deepEqual(told, expected)
+    const expected = names.map((_, index) => [index === founder ? '1/' : `/${name}.node.serf`])
+    assert.deepEqual(logs, expected)
   })
 
-  test('found nothing anew after all of them were off', async () => {
+  test('do not found again after all were stopped', async () => {
     const nodes = names.map(cluster.container)
     for (const node of nodes) await untilMembers(node, 3)
     await docker('stop', ...nodes)
@@ -113,9 +115,9 @@ describe('three nodes that found a database together', () => {
     for (const name of names) {
       await untilState(cluster.child(name, 'db'), 'running')
       const [, last = ''] = await eventually(async () => {
-        const told = await toldTo(name)
-        assert.equal(told.length, 2)
-        return told
+        const lines = await readFoundingLog(name)
+        assert.equal(lines.length, 2)
+        return lines
       })
       assert.match(last, /^\/db-\w+\.node\.serf/)
     }

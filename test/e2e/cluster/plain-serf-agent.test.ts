@@ -20,7 +20,7 @@ export default {
   'query.load.sh': '#!/bin/sh\nprintf 0.25\n',
 }
 
-describe('a plain serf agent that was given the keyring of a cluster', () => {
+describe('a plain Serf agent with the keyring of a cluster', () => {
   const cluster = testCluster('plain-serf')
   let web: string
   let plain: string
@@ -32,7 +32,7 @@ describe('a plain serf agent that was given the keyring of a cluster', () => {
     await inside(web, '/me')
     const folder = join(cluster.folder, 'plain')
     mkdirSync(folder)
-    // As docs/operate/security.md says it.
+    // As described in docs/operate/security.md.
     writeFileSync(join(folder, 'keyring.json'), await inside(web, 'serfnode', 'keys', 'export'))
     const script = '#!/bin/sh\n[ "$SERF_EVENT" = query ] && echo from-plain\n'
     writeFileSync(join(folder, 'answer.sh'), script, { mode: 0o755 })
@@ -64,31 +64,31 @@ describe('a plain serf agent that was given the keyring of a cluster', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('sees the members and their tags, and is seen', async () => {
+  test('lists the members with their tags, and is listed by them', async () => {
     await untilMatch(() => serf('members', '-tag', 'role=web'), /^web-\S+ .* alive /)
     await untilMatch(() => inside(web, 'serfnode', 'members', '--json'), /"name": "plain"/)
   })
 
-  test('raises events that handlers hear', async () => {
+  test('sends events that handlers receive', async () => {
     await serf('event', 'deploy', 'v42')
     await eventually(
       async () => {
-        const heard = await inside(web, 'serfnode', 'query', 'heard', '--json')
-        assert.match(heard, /v42/)
+        const answer = await inside(web, 'serfnode', 'query', 'heard', '--json')
+        assert.match(answer, /v42/)
       },
       { every: 200 },
     )
   })
 
-  test('asks queries that handlers answer, and answers those of nodes', async () => {
+  test('sends queries that handlers answer, and answers the queries of nodes', async () => {
     assert.match(await serf('query', '-timeout=15s', 'load'), /Response from 'web-[^']*': 0\.25/)
-    const asked = ['query', 'who', '--node-filter', 'plain', '--timeout', '60']
-    assert.match(await inside(web, 'serfnode', ...asked), /plain: from-plain/)
+    const query = ['query', 'who', '--node-filter', 'plain', '--timeout', '60']
+    assert.match(await inside(web, 'serfnode', ...query), /plain: from-plain/)
   })
 
-  test('goes along when the key is rotated', async () => {
-    const said = await inside(web, 'serfnode', 'keys', 'rotate')
-    assert.match(said, /epoch 1: in use by all 2 members/)
+  test('follows a key rotation', async () => {
+    const output = await inside(web, 'serfnode', 'keys', 'rotate')
+    assert.match(output, /epoch 1: in use by all 2 members/)
     await eventually(
       async () => {
         const { keys } = JSON.parse(await inside(web, 'serfnode', 'keys', '--json'))
@@ -99,17 +99,17 @@ describe('a plain serf agent that was given the keyring of a cluster', () => {
       },
       { every: 200 },
     )
-    const ring = await inside(plain, 'cat', '/serf/keyring.json')
+    const keyring = await inside(plain, 'cat', '/serf/keyring.json')
     const [key] = JSON.parse(await inside(web, 'serfnode', 'keys', 'export'))
-    assert.deepEqual(JSON.parse(ring), [key])
+    assert.deepEqual(JSON.parse(keyring), [key])
     await untilMembers(web, 2)
   })
 
-  test("is asked with Serf's own commands inside a node, too", async () => {
+  test("is visible to Serf's own commands inside a node", async () => {
     assert.match(await inside(web, 'serf', 'members'), /plain .*zone=attic/)
     assert.match(await inside(web, 'serf', 'keys', '-list'), /\[2\/2\]/)
     assert.match(await inside(web, 'serf', 'info'), /members = 2/)
-    const reached = () => inside(web, 'serf', 'reachability')
-    await untilMatch(reached, /Successfully contacted all live nodes/)
+    const reachability = () => inside(web, 'serf', 'reachability')
+    await untilMatch(reachability, /Successfully contacted all live nodes/)
   })
 })

@@ -10,7 +10,7 @@ import { BASE } from '../../support/images.ts'
 import { inside } from '../../support/inside.ts'
 import { untilLogged } from '../../support/node.ts'
 
-/** Listens where serf does, and prints all that comes in. */
+/** Listens on Serf's RPC port and prints everything it receives. */
 const SQUATTER = `
   use IO::Socket::INET; use IO::Select; $| = 1;
   my $server = IO::Socket::INET->new(LocalAddr => '127.0.0.1:7373', Listen => 5, ReuseAddr => 1) or die $!;
@@ -22,7 +22,7 @@ const SQUATTER = `
     }
   }`
 
-describe("a child that takes the port of serf's RPC while serf is down", () => {
+describe("a child that takes Serf's RPC port while Serf is down", () => {
   const cluster = testCluster('squatted')
   let node: string
   before(async () => {
@@ -31,15 +31,15 @@ describe("a child that takes the port of serf's RPC while serf is down", () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('is not spoken to, and is told of; serf is back when the port is free', async () => {
+  test('gets no connection and is reported, and Serf returns when the port is free', async () => {
     await inside(node, 's6-svc', '-wD', '-d', '/run/service/serf')
     const label = `${TEST_LABEL}=${cluster.cluster}`
     const squatter = cluster.container('squatter')
     const options = ['--name', squatter, '--label', label, '--user', '1234', '--cap-drop', 'ALL']
-    const where = ['--network', `container:${node}`, BASE]
-    await docker('run', '-d', ...options, ...where, 'perl', '-e', SQUATTER)
+    const networkAndImage = ['--network', `container:${node}`, BASE]
+    await docker('run', '-d', ...options, ...networkAndImage, 'perl', '-e', SQUATTER)
     await untilLogged(node, /port 7373 on loopback is used by another program/)
-    // It looks ten times a second.
+    // The agent checks the port ten times a second.
     await pause(2_000)
     assert.equal(await docker('logs', squatter), 'listening')
     await docker('rm', '-f', squatter)

@@ -12,11 +12,11 @@ import { countLines, hasPath, readLog, untilLogged } from '../../support/node.ts
 
 const SECRET_FILE = '/var/lib/serfnode/secret.json'
 
-const secretOf = async (node: string): Promise<string> =>
+const readSecret = async (node: string): Promise<string> =>
   JSON.parse(await inside(node, 'cat', SECRET_FILE)).secret
 
-/** Waits until the node is up, then its token. */
-const tokenOf = async (node: string): Promise<string> => {
+/** Waits until the node is up, and returns its join token. */
+const readToken = async (node: string): Promise<string> => {
   await inside(node, '/me')
   return inside(node, 'serfnode', 'token')
 }
@@ -25,13 +25,16 @@ describe('a node that was given a PEER and no secret', () => {
   const cluster = testCluster('waiting')
   after(() => cluster[Symbol.dispose]())
 
-  test('waits and says how to get the token, founds nothing, and joins when the peer appears', async () => {
+  test('waits, explains how to get the token, founds no cluster, and joins when the peer appears', async () => {
     const peer = cluster.container('late')
     const waiting = await cluster.start('waiting', { peer })
-    const blind = await cluster.start('blind', { peer, socket: false })
+    const socketless = await cluster.start('blind', { peer, socket: false })
     await untilLogged(waiting, /waiting; start the peer here.*serfnode token/)
-    await untilLogged(blind, /neither a token nor a Docker socket.*docker\.sock.*serfnode token/)
-    for (const node of [waiting, blind]) {
+    await untilLogged(
+      socketless,
+      /neither a token nor a Docker socket.*docker\.sock.*serfnode token/,
+    )
+    for (const node of [waiting, socketless]) {
       assert.equal(await hasPath(node, SECRET_FILE), false)
       assert.equal(await hasPath(node, '/agent_up'), false)
     }
@@ -39,9 +42,9 @@ describe('a node that was given a PEER and no secret', () => {
     const late = await cluster.start('late')
     await untilMembers(waiting, 2)
     await untilMembers(late, 2)
-    assert.equal(await secretOf(waiting), await secretOf(late))
-    // Nothing gave this one the secret.
-    assert.equal(await hasPath(blind, SECRET_FILE), false)
+    assert.equal(await readSecret(waiting), await readSecret(late))
+    // The node without a socket had no way to get the secret.
+    assert.equal(await hasPath(socketless, SECRET_FILE), false)
     assert.equal(countLines(await readLog(waiting), /waiting; start the peer here/), 1)
   })
 })
@@ -53,7 +56,7 @@ describe('a token', () => {
   let tokenFile: string
   before(async () => {
     a = await cluster.start('a')
-    token = await tokenOf(a)
+    token = await readToken(a)
     tokenFile = join(cluster.folder, 'cluster.token')
     writeFileSync(tokenFile, `${token}\n`, { mode: 0o600 })
   })
@@ -73,14 +76,14 @@ describe('a token', () => {
       await untilMembers(node, 4)
       const log = await readLog(node)
       assert.equal(countLines(log, /no Docker socket: .*add -v \/var\/run\/docker\.sock/), 1)
-      assert.equal(log.includes(await secretOf(a)), false)
+      assert.equal(log.includes(await readSecret(a)), false)
     }
   })
 
-  test('with a wrong letter, or that is none, ends the node with 2 and says so', async () => {
-    const at = token.length - 15
-    const wrong = `${token.slice(0, at)}${token[at] === '1' ? '2' : '1'}${token.slice(at + 1)}`
-    const wrongs: [Record<string, string>, RegExp][] = [
+  test('that is mistyped, truncated or missing makes the node exit with 2 and say why', async () => {
+    const index = token.length - 15
+    const wrong = `${token.slice(0, index)}${token[index] === '1' ? '2' : '1'}${token.slice(index + 1)}`
+    const cases: [Record<string, string>, RegExp][] = [
       [{ SERFNODE_TOKEN: wrong }, /join token: its seeds are mistyped/],
       [{ PEER: wrong }, /join token: its seeds are mistyped/],
       [{ PEER: token.slice(0, -3) }, /join token: it is cut short in its checksum \(5 of 8/],
@@ -90,17 +93,17 @@ describe('a token', () => {
       ],
       [{ SERFNODE_TOKEN_FILE: '/no/such/file' }, /no such file/],
     ]
-    for (const [env, expected] of wrongs) {
+    for (const [env, expected] of cases) {
       const { code, stdout, stderr } = await cluster.runToEnd('wrong', { env })
-      const said = stdout + stderr
-      assert.equal(code, 2, said)
-      assert.match(said, expected)
-      assert.equal(said.includes(token.slice(21, 64)), false, said)
-      assert.equal(countLines(said, /./), 1, said)
+      const output = stdout + stderr
+      assert.equal(code, 2, output)
+      assert.match(output, expected)
+      assert.equal(output.includes(token.slice(21, 64)), false, output)
+      assert.equal(countLines(output, /./), 1, output)
     }
   })
 
-  test('file of a node is not there for its children, nor is an env_file of one for another', async () => {
+  test('file is hidden from children, as is the env_file of another child', async () => {
     const passwords = join(cluster.folder, 'passwords.env')
     writeFileSync(passwords, 'PASSWORD=hunter2\n')
     const child = { image: BASE, command: 'sleep 1d' }
@@ -135,19 +138,21 @@ describe('on one engine', () => {
 
   test('nodes of two clusters stay apart', async () => {
     const other = { SERFNODE_CLUSTER: `${cluster.cluster}-other` }
-    const here = [await cluster.start('a'), await cluster.start('b')]
-    const there = [
+    const firstCluster = [await cluster.start('a'), await cluster.start('b')]
+    const secondCluster = [
       await cluster.start('x', { env: other }),
-      await cluster.start('y', { env: other, peer: here[0] ?? '' }),
+      await cluster.start('y', { env: other, peer: firstCluster[0] ?? '' }),
     ]
-    for (const node of [...here, ...there]) await untilMembers(node, 2)
-    const [one, two, three, four] = await Promise.all([...here, ...there].map(secretOf))
+    for (const node of [...firstCluster, ...secondCluster]) await untilMembers(node, 2)
+    const [one, two, three, four] = await Promise.all(
+      [...firstCluster, ...secondCluster].map(readSecret),
+    )
     assert.equal(one, two)
     assert.equal(three, four)
     assert.notEqual(one, three)
   })
 
-  test('SERFNODE_INSECURE=1 says so and joins without a secret', async () => {
+  test('SERFNODE_INSECURE=1 warns and joins without a secret', async () => {
     const env = { SERFNODE_CLUSTER: `${cluster.cluster}-open`, SERFNODE_INSECURE: '1' }
     const a = await cluster.start('open-a', { env })
     const peer = await inside(a, '/me')
@@ -163,21 +168,21 @@ describe('the secret', () => {
   const cluster = testCluster('secret')
   after(() => cluster[Symbol.dispose]())
 
-  test('stands in no log, label, argument, shared folder, nor in what a child can read', async () => {
+  test('appears in no log, label, argument or shared folder, and no child can read it', async () => {
     const yml = JSON.stringify({ children: { app: { image: BASE, command: 'sleep 1d' } } })
     const a = await cluster.start('a', { yml, args: ['-e', 'SERFNODE_LOG_LEVEL=debug'] })
     const b = await cluster.start('b', { peer: a })
-    const token = await tokenOf(a)
+    const token = await readToken(a)
     await untilMembers(b, 2)
     const child = cluster.child('a', 'app')
     await untilState(child, 'running')
     const { rpc_auth } = JSON.parse(await inside(a, 'cat', '/run/serfnode/serf/config.json'))
     const [gossip] = JSON.parse(await inside(a, 'serfnode', 'keys', 'export'))
     const base64url = /^SN1-[0-9a-f]+-([\w-]{43})-/.exec(token)?.[1] ?? ''
-    const secrets = [await secretOf(a), base64url, gossip, rpc_auth]
+    const secrets = [await readSecret(a), base64url, gossip, rpc_auth]
     for (const secret of secrets) assert.ok(secret.length >= 32, 'a secret is known')
 
-    const shown = {
+    const outputs = {
       'inspect of a': await docker('inspect', a),
       'inspect of b': await docker('inspect', b),
       'inspect of the child': await docker('inspect', child),
@@ -191,8 +196,8 @@ describe('the secret', () => {
         'cat /proc/[0-9]*/environ | tr "\\0" "\\n"',
       ),
     }
-    for (const [where, text] of Object.entries(shown)) {
-      for (const secret of secrets) assert.equal(text.includes(secret), false, where)
+    for (const [source, text] of Object.entries(outputs)) {
+      for (const secret of secrets) assert.equal(text.includes(secret), false, source)
     }
 
     const patterns = secrets.flatMap((secret) => ['-e', secret])
@@ -202,7 +207,7 @@ describe('the secret', () => {
     assert.ok(files.includes(SECRET_FILE))
     for (const file of files) {
       assert.match(file, /^\/(var\/lib|run)\/serfnode\//)
-      // Root's alone, for the reading of serf, whose group nobody else has, or serf's own keyring.
+      // Readable only by root, by Serf through its private group, or Serf's own keyring.
       const mode = await inside(a, 'stat', '-c', '%a %u %g', file)
       assert.match(mode, /^(600 0 0|640 0 60000|600 60000 60000)$/, file)
     }

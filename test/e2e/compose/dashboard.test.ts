@@ -12,39 +12,39 @@ import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { startNode } from '../../support/lab/nodes.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { fetchShop as answerOf, replicasOn, run, up } from '../../support/lab/shop.ts'
+import { fetchShop, replicasOn, run, up } from '../../support/lab/shop.ts'
 import { openWorkstation, threeTiers } from '../../support/lab/workstation.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
 const AXE = createRequire(import.meta.url).resolve('axe-core/axe.min.js')
 
-/** The rules of accessibility that the page breaks, in light and dark. */
-const barriersOf = async (page: Page): Promise<string[]> => {
+/** The accessibility rules that the page violates, in dark and light mode. */
+const findViolations = async (page: Page): Promise<string[]> => {
   await page.evaluate(await readFile(AXE, 'utf8'))
-  const found: string[] = []
+  const violations: string[] = []
   for (const colorScheme of ['dark', 'light'] as const) {
     await page.emulateMedia({ colorScheme })
-    found.push(
+    violations.push(
       ...(await page.evaluate<string[]>(
         `axe.run({ preload: false }).then((all) => all.violations.map((one) => one.id + ' ' + one.nodes[0].html))`,
       )),
     )
   }
-  return found
+  return violations
 }
 
-describe('two hosts, seen in a browser from a third machine', { skip: noLab() }, () => {
+describe('the dashboard of two hosts, in a browser on a third machine', { skip: noLab() }, () => {
   let lab: Lab
   let h1: LabHost
   let h2: LabHost
-  let at: Awaited<ReturnType<typeof openWorkstation>>
+  let workstation: Awaited<ReturnType<typeof openWorkstation>>
   let page: Page
   let address: string
-  const answers: Response[] = []
+  const responses: Response[] = []
   const errors: Error[] = []
 
-  const sees = (region: string, text: RegExp) => untilMatch(regionText(page, region), text)
-  /** One click from the overview. */
+  const untilRegion = (region: string, text: RegExp) => untilMatch(regionText(page, region), text)
+  /** Opens a detail view, which must be one click from the overview. */
   const visit = async (region: string, name: string | RegExp): Promise<void> => {
     await page.getByRole('banner').getByRole('link').click()
     await findRegion(page, region).getByRole('link', { name, exact: true }).click()
@@ -52,14 +52,18 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
   }
   const overview = async (text: RegExp) => {
     await page.getByRole('banner').getByRole('link').click()
-    return sees('Summary', text)
+    return untilRegion('Summary', text)
   }
-  const order = async (verb: string, preview: RegExp, replicas?: string): Promise<string> => {
+  const performAction = async (
+    verb: string,
+    preview: RegExp,
+    replicas?: string,
+  ): Promise<string> => {
     await page.getByRole('button', { name: `${verb}…`, exact: true }).click()
     if (replicas) await page.getByRole('spinbutton').fill(replicas)
     const text = await untilMatch(() => page.getByRole('dialog').innerText(), preview)
     await page.getByRole('button', { name: verb, exact: true }).click()
-    await sees('Summary', new RegExp(`${verb}: the cluster has accepted the request`))
+    await untilRegion('Summary', new RegExp(`${verb}: the cluster has accepted the request`))
     return text
   }
   const inDb = (script: string, ...flags: string[]) =>
@@ -68,36 +72,36 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
   before(async () => {
     lab = await openLab({ hosts: 3 })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
-    at = await openWorkstation(lab)
-    page = await at.browser.window()
+    workstation = await openWorkstation(lab)
+    page = await workstation.browser.window()
     page
-      .on('response', (answer) => answers.push(answer))
+      .on('response', (response) => responses.push(response))
       .on('pageerror', (error) => errors.push(error))
-    address = await (await at.open('--control'))()
+    address = await (await workstation.open('--control'))()
     await page.goto(address)
   })
   after(async () => {
-    await at?.browser.close()
+    await workstation?.browser.close()
     await lab?.close()
   })
 
-  test('are well at first sight, in at most 150 KB from one place', async () => {
-    await sees('Summary', /^All is well 2 hosts · 3 services · 4 replicas/)
-    await sees('Services', /shop\/db has 1 of 1 ready db\.1 on h2/)
-    const files = answers.filter((one) => one.request().method() === 'GET')
-    const { length } = Buffer.concat(await Promise.all(files.map((one) => one.body())))
+  test('shows a healthy cluster at once, loading at most 150 KB from one origin', async () => {
+    await untilRegion('Summary', /^All is well 2 hosts · 3 services · 4 replicas/)
+    await untilRegion('Services', /shop\/db has 1 of 1 ready db\.1 on h2/)
+    const files = responses.filter((response) => response.request().method() === 'GET')
+    const { length } = Buffer.concat(await Promise.all(files.map((response) => response.body())))
     assert.ok(length > 10_000 && length < 150_000, `${length} bytes`)
     assert.deepEqual(
-      new Set(answers.map((one) => new URL(one.url()).origin)),
+      new Set(responses.map((response) => new URL(response.url()).origin)),
       new Set([new URL(address).origin]),
     )
-    assert.deepEqual(await barriersOf(page), [])
+    assert.deepEqual(await findViolations(page), [])
   })
 
-  test('are shown again after a reload, but not to a second browser or another machine', async () => {
+  test('survives a reload, but is closed to a second browser and to other machines', async () => {
     await page.reload()
-    await sees('Summary', /^All is well/)
-    const other = await at.browser.window()
+    await untilRegion('Summary', /^All is well/)
+    const other = await workstation.browser.window()
     await other.goto(address)
     await untilMatch(regionText(other, 'Summary'), /^This address has expired/)
     assert.doesNotMatch(await other.content(), /shop/)
@@ -107,15 +111,18 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
       '-s',
       '--noproxy',
       '*',
-      address.replace('127.0.0.1', at.desk.address),
+      address.replace('127.0.0.1', workstation.host.address),
     ])
     assert.equal(code, 7)
   })
 
-  test('show why a replica is there, its port, its figures and its relations', async () => {
+  test('shows why a replica runs on its host, its port, its metrics and its relations', async () => {
     await visit('Hosts', /^shop\/web\.1 /)
-    await sees('Facts', /Why there .*(fewest|tie-break)/)
-    await sees('Relations', /web\.shop\.serf leads to web\.1 on h\d web\.2 on h\d needs shop\/api/)
+    await untilRegion('Facts', /Why there .*(fewest|tie-break)/)
+    await untilRegion(
+      'Relations',
+      /web\.shop\.serf leads to web\.1 on h\d web\.2 on h\d needs shop\/api/,
+    )
     const [opened] = await Promise.all([
       page.context().waitForEvent('page'),
       page.getByRole('link', { name: /^port 80 at/ }).click(),
@@ -124,7 +131,7 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
     await opened.close()
     await eventually(
       async () => {
-        await answerOf(h1)
+        await fetchShop(h1)
         assert.match(
           await regionText(page, 'Last hour')(),
           /Memory [\d.]+ MB .* highest: [1-9]\d* a minute/,
@@ -132,70 +139,72 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
       },
       { every: 500 },
     )
-    assert.deepEqual(await barriersOf(page), [])
+    assert.deepEqual(await findViolations(page), [])
   })
 
-  test('show logs, labels and events as text, and search a log by keyboard', async () => {
+  test('escapes logs, labels and events, and searches a log by keyboard', async () => {
     await run(h1, 'label', 'h2', `note=${MARKUP}`)
     await run(h1, 'event', 'note', MARKUP)
     await inDb(`echo '${MARKUP}'; seq 400`)
     await visit('Hosts', 'h2')
-    await sees('Facts', /note=<img src=x/)
+    await untilRegion('Facts', /note=<img src=x/)
     await page.keyboard.press('Escape')
-    await sees('Lately', /event note: <img src=x/)
+    await untilRegion('Lately', /event note: <img src=x/)
     await visit('Services', 'shop/db')
-    assert.doesNotMatch(await sees('Log of shop/db.1', / 400$/), /img/)
+    assert.doesNotMatch(await untilRegion('Log of shop/db.1', / 400$/), /img/)
     await page.keyboard.type('/IMG')
-    await sees('Log of', /Pause [^<]*<img src=x onerror=alert\(1\)>$/)
+    await untilRegion('Log of', /Pause [^<]*<img src=x onerror=alert\(1\)>$/)
     assert.equal(await page.locator('img').count(), 0)
     await page.getByRole('searchbox').fill('')
   })
 
-  test('stay usable while a log floods, and show its last line', async () => {
+  test('stays usable while a log floods, and shows its last line', async () => {
     await inDb('until [ -e /enough ]; do seq 2000; sleep 0.1; done; echo calm again', '-d')
     try {
-      await sees('Log of', /some are left out/)
+      await untilRegion('Log of', /some are left out/)
       assert.ok((await page.getByRole('log').locator('div').count()) <= 500)
       await run(h1, 'stop', 'api')
       await untilMatch(() => page.title(), /^shop\/api is stopped/)
     } finally {
       await inDb('touch /enough')
     }
-    await sees('Log of', /calm again$/)
+    await untilRegion('Log of', /calm again$/)
     await visit('Services', 'shop/api')
-    await order('Restart', /shop\/api does not answer meanwhile\.\s+This affects shop\/web/)
+    await performAction('Restart', /shop\/api does not answer meanwhile\.\s+This affects shop\/web/)
     await overview(/^All is well/)
   })
 
-  test('scale, restart, roll back and drain as they said they would', async () => {
-    const web = async () => (await replicasOn([h1, h2])).filter((one) => one.includes('web'))
+  test('scales, restarts, rolls back and drains as previewed', async () => {
+    const web = async () =>
+      (await replicasOn([h1, h2])).filter((replica) => replica.includes('web'))
     await visit('Services', 'shop/web')
-    const [, host] = /starts on (h\d)/.exec(await order('Scale', /web\.3 starts on h/, '3')) ?? []
-    await sees('Replicas', new RegExp(`web\\.3 runs · ${host}`))
-    await order('Scale', /web\.3 is removed/, '2')
+    const [, host] =
+      /starts on (h\d)/.exec(await performAction('Scale', /web\.3 starts on h/, '3')) ?? []
+    await untilRegion('Replicas', new RegExp(`web\\.3 runs · ${host}`))
+    await performAction('Scale', /web\.3 is removed/, '2')
     await untilEqual(async () => (await web()).length, 2)
     const old = await web()
-    await order('Restart', /Each waits until/)
+    await performAction('Restart', /Each waits until/)
     assert.deepEqual(
-      (await web()).filter((one) => old.includes(one)),
+      (await web()).filter((replica) => old.includes(replica)),
       [],
     )
     await up(h1, threeTiers('two'))
-    await sees('History', /uses .*being updated/)
-    await order('Roll back', /It differs in: \$TEXT\./)
-    await sees('History', /uses .*being rolled back/)
-    await sees('Summary', /has 2 of 2 ready/)
-    await untilMatch(() => answerOf(h1), /^one /)
+    await untilRegion('History', /uses .*being updated/)
+    await performAction('Roll back', /It differs in: \$TEXT\./)
+    await untilRegion('History', /uses .*being rolled back/)
+    await untilRegion('Summary', /has 2 of 2 ready/)
+    await untilMatch(() => fetchShop(h1), /^one /)
     await run(h2, 'rollback', 'web')
-    await untilMatch(() => answerOf(h1), /^two /)
+    await untilMatch(() => fetchShop(h1), /^two /)
     await visit('Hosts', 'h2')
-    await order('Drain', /db\.1 remains on h2[\s\S]*web\.\d moves from h2 to h1/)
-    await sees('Runs here', /^Runs here shop\/db\.1 runs$/)
-    await order('Undrain', /takes new replicas/)
+    await performAction('Drain', /db\.1 remains on h2[\s\S]*web\.\d moves from h2 to h1/)
+    await untilRegion('Runs here', /^Runs here shop\/db\.1 runs$/)
+    await performAction('Undrain', /takes new replicas/)
     await overview(/^All is well/)
   })
 
-  test('show a node whose child keeps failing, with the reason, and how to get rid of it', async () => {
+  test('shows a node with a failing child, the reason, and how to remove the node', async () => {
     const children = {
       mailer: { image: IMAGE, entrypoint: ['sh', '-c', 'echo no password; exit 3'] },
     }
@@ -205,73 +214,76 @@ describe('two hosts, seen in a browser from a third machine', { skip: noLab() },
       env: { NODE_NAME: 'post' },
       args: ['-v', '/srv/mail.yml:/serfnode.yml:ro'],
     })
-    await sees('Summary', /^post does not serve .*mailer keeps failing: .*code 3.*no password/)
+    await untilRegion(
+      'Summary',
+      /^post does not serve .*mailer keeps failing: .*code 3.*no password/,
+    )
     await visit('Nodes', /^mailer /)
-    await sees('Log of mailer', /no password/)
+    await untilRegion('Log of mailer', /no password/)
     await run(h2, 'rm', '-f', 'mail')
-    const [advised = ''] =
+    const [suggestedCommand = ''] =
       /serf force-leave \S+/.exec(await overview(/^post is missing.*force-leave/)) ?? []
-    await h1.docker('exec', 'serfnode-host', ...advised.split(' '))
+    await h1.docker('exec', 'serfnode-host', ...suggestedCommand.split(' '))
     await overview(/^All is well/)
   })
 
-  test('fit a phone, which gets them encrypted and may only look', async () => {
-    const phone = await at.browser.window({
+  test('fits a phone, which gets it over HTTPS and read-only', async () => {
+    const phone = await workstation.browser.window({
       viewport: { width: 360, height: 700 },
       ignoreHTTPSErrors: true,
     })
-    await phone.goto(await (await at.open('--listen', at.desk.address))())
+    await phone.goto(await (await workstation.open('--listen', workstation.host.address))())
     assert.match(phone.url(), /^https:/)
     await findRegion(phone, 'Services').getByRole('link', { name: 'shop/api' }).click()
     await phone.getByRole('button', { name: 'Restart…' }).click()
     await untilMatch(() => phone.getByRole('dialog').innerText(), /may only look/)
     assert.equal(await phone.evaluate('document.documentElement.scrollWidth'), 360)
     await phone.close()
-    // One is left for the other window.
+    // One process remains for the other window.
     await untilEqual(
       async () => (await h1.docker('top', 'serfnode-host')).split('serfnode open').length <= 2,
       true,
     )
   })
 
-  test('say without scrolling what a cut has hit, since when and what to do, and that it is over', async () => {
+  test('shows without scrolling what a partition affects, since when and what to do, and when it ends', async () => {
     await lab.split(['h1'], ['h2'])
-    await sees(
+    await untilRegion(
       'Summary',
       /^shop\/db is down.* waits for h2, which has its data Since .*ago\) Affects shop\/api shop\/web To do Bring h2 back.* h2 is missing/,
     )
     const { y = 0, height = Infinity } = (await findRegion(page, 'Summary').boundingBox()) ?? {}
     assert.ok(y + height <= 768, `it ends at ${y + height}`)
-    assert.deepEqual(await barriersOf(page), [])
+    assert.deepEqual(await findViolations(page), [])
     await lab.heal()
-    await sees('Summary', /^All is well.* Last trouble/)
-    await sees('Lately', /h2 is up.* h2 is gone/)
+    await untilRegion('Summary', /^All is well.* Last trouble/)
+    await untilRegion('Lately', /h2 is up.* h2 is gone/)
   })
 
-  test('go on through the other host while the one that is asked is cut off, and come back', async () => {
+  test('fails over to the other host during a partition, and back', async () => {
     const banner = () => page.getByRole('banner').innerText()
     await lab.cut({ host: 'h1', how: 'input' })
     await untilMatch(banner, /as h2 sees it/)
-    await sees('Summary', /h1 is missing/)
+    await untilRegion('Summary', /h1 is missing/)
     await lab.heal()
     await untilMatch(banner, /All is well\s+cluster default, as h1 sees it/)
   })
 
-  test('go on through the other host when the one that is asked dies, and still take orders', async () => {
+  test('fails over when its host dies, and still accepts actions', async () => {
     await lab.kill('h1')
-    await sees('Summary', /^h1 is missing .*h1 is missing Why it is dead or cut off/)
+    await untilRegion('Summary', /^h1 is missing .*h1 is missing Why it is dead or cut off/)
     assert.match(await page.getByRole('banner').innerText(), /as h2 sees it/)
     await visit('Services', 'shop/web')
-    await sees('History', /web\.\d goes to h2: h1 was gone/)
-    await order('Scale', /web\.3 starts on h2/, '3')
-    await sees('Summary', /has 3 of 3 ready/)
+    await untilRegion('History', /web\.\d goes to h2: h1 was gone/)
+    await performAction('Scale', /web\.3 starts on h2/, '3')
+    await untilRegion('Summary', /has 3 of 3 ready/)
   })
 
-  test('never look well when no node answers, and are back with the first one', async () => {
+  test('never looks healthy while no node answers, and recovers with the first one', async () => {
     await lab.kill('h2')
     await overview(/^Looking for a node that answers/)
     await lab.boot('h2')
-    await sees('Summary', /h1 is missing/)
+    await untilRegion('Summary', /h1 is missing/)
     assert.deepEqual(errors, [])
   })
 })

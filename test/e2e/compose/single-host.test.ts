@@ -16,14 +16,14 @@ import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE } from '../../support/images.ts'
 import { leftoverNetwork } from '../../support/leftover-network.ts'
 
-/** A web server that says its text, or what `db` says. */
+/** A web server that answers with $TEXT, or for /db with the answer of `db`. */
 const SERVER = `
 use IO::Socket;
 $SIG{TERM} = sub { exit 0 };
 my ($port) = @ARGV;
 die "no text\\n" unless $ENV{TEXT};
 my $server = IO::Socket::INET->new(LocalPort => $port, Listen => 128, ReuseAddr => 1) or die $!;
-# One client at a time: one that says nothing must not keep the others waiting.
+# One client at a time, so a silent client must not block the others.
 $SIG{ALRM} = sub { die "silence\n" };
 while (my $client = $server->accept) {
   alarm 30;
@@ -68,23 +68,23 @@ const composeFile = (text: string): string =>
       },
     },
     volumes: { data: {} },
-    // A dollar is written twice.
+    // Compose needs dollars escaped.
     configs: { 'server.pl': { content: SERVER.replaceAll('$', '$$$$') } },
   })
 
-const ask = (path = '/'): Promise<string> =>
+const request = (path = '/'): Promise<string> =>
   new Promise((resolve, reject) => {
     const url = `http://127.0.0.1:${PORT}${path}`
-    get(url, { agent: false, timeout: 30_000 }, (answer) => {
+    get(url, { agent: false, timeout: 30_000 }, (response) => {
       let text = ''
-      answer.setEncoding('utf8').on('data', (part) => {
+      response.setEncoding('utf8').on('data', (part) => {
         text += part
       })
-      answer.on('end', () => resolve(text)).on('error', reject)
+      response.on('end', () => resolve(text)).on('error', reject)
     }).on('error', reject)
   })
 
-/** Containers of the project by name, each with its id. */
+/** The running containers of the project, as `NAME ID`. */
 const containers = async (): Promise<string[]> => {
   const label = `label=com.docker.compose.project=${PROJECT}`
   const lines = await docker('ps', '--filter', label, '--format', '{{.Names}} {{.ID}}')
@@ -96,8 +96,8 @@ describe('serfnode up', () => {
   const env = { SERFNODE_CLUSTER: cluster.cluster }
   let cwd = ''
   const run = (...argv: string[]) => serfnode(argv, { cwd, env })
-  const up = async (says: string, ...options: string[]) => {
-    await writeFile(join(cwd, 'compose.yaml'), composeFile(says))
+  const up = async (webText: string, ...options: string[]) => {
+    await writeFile(join(cwd, 'compose.yaml'), composeFile(webText))
     return run('up', ...options)
   }
 
@@ -110,12 +110,12 @@ describe('serfnode up', () => {
     await rm(cwd, { recursive: true })
   })
 
-  test('starts what the file says, with its port and its names, and says where to open it', async () => {
+  test('starts the services with their ports and names, and prints the URL', async () => {
     const { code, stdout, stderr } = await up('one')
     assert.equal(code, 0, stderr)
     assert.equal(stdout, `web  http://localhost:${PORT}\n`)
-    assert.equal(await ask(), 'one')
-    assert.equal(await ask('/db'), 'data')
+    assert.equal(await request(), 'one')
+    assert.equal(await request('/db'), 'data')
   })
 
   test('changes nothing when nothing has changed', async () => {
@@ -124,15 +124,15 @@ describe('serfnode up', () => {
     assert.deepEqual(await containers(), before)
   })
 
-  test('loses none of 10,000 requests through three updates', async () => {
-    const found = { asked: 0, lost: [] as string[], texts: new Set<string>() }
-    let isOver = false
+  test('loses none of 10,000 requests during three updates', async () => {
+    const stats = { sent: 0, lost: [] as string[], texts: new Set<string>() }
+    let done = false
     const loop = async (): Promise<void> => {
-      while (!isOver || (found.asked < 10_000 && found.lost.length === 0)) {
-        found.asked++
-        await ask().then(
-          (text) => found.texts.add(text),
-          (error) => found.lost.push(String(error)),
+      while (!done || (stats.sent < 10_000 && stats.lost.length === 0)) {
+        stats.sent++
+        await request().then(
+          (text) => stats.texts.add(text),
+          (error) => stats.lost.push(String(error)),
         )
       }
     }
@@ -140,77 +140,80 @@ describe('serfnode up', () => {
     try {
       for (const text of ['two', 'one', 'three']) assert.equal((await up(text)).code, 0)
     } finally {
-      isOver = true
+      done = true
     }
     await Promise.all(loops)
-    assert.deepEqual(found.lost, [])
-    assert.deepEqual([...found.texts], ['one', 'two', 'three'])
+    assert.deepEqual(stats.lost, [])
+    assert.deepEqual([...stats.texts], ['one', 'two', 'three'])
   })
 
-  test('takes back what does not run, and says why', async () => {
-    // Without a text the server ends.
+  test('rolls back a version that does not run, and says why', async () => {
+    // The server exits without a text.
     const { code, stderr } = await up('')
     assert.equal(code, 1)
     assert.match(
       stderr,
       /web was not updated and runs as before: exited with code \d+\n {2}no text/,
     )
-    assert.equal(await ask(), 'three')
+    assert.equal(await request(), 'three')
     assert.equal((await up('three')).code, 0)
   })
 
-  test('has the services go on without their node, and look after them when it is back', async () => {
-    // Those of the last update are gone: two for web, one for db, and one that opens the port.
+  test('keeps services running while their node restarts, and supervises them again afterwards', async () => {
+    // Wait for the last update to finish: two for web, one for db, and one that publishes the port.
     await untilEqual(async () => (await containers()).length, 4)
     const before = await containers()
     await docker('restart', 'serfnode-host')
     assert.deepEqual(await containers(), before)
-    await untilMatch(() => ask().catch(String), /^three$/)
-    const [one = ''] = before
-    await docker('kill', one.split(' ')[0] ?? '')
+    await untilMatch(() => request().catch(String), /^three$/)
+    const [first = ''] = before
+    await docker('kill', first.split(' ')[0] ?? '')
     await untilEqual(async () => (await containers()).length, before.length)
   })
 
-  test('keeps open connections while the agent of the node is started again', async () => {
+  test('keeps connections open while the agent restarts', async () => {
     const socket = connect(PORT, '127.0.0.1')
     await once(socket, 'connect')
     const agent = () => docker('exec', 'serfnode-host', 's6-svstat', '-o', 'pid', AGENT)
     const before = await agent()
     await docker('exec', 'serfnode-host', 's6-svc', '-r', AGENT)
     await eventually(async () => assert.notEqual(await agent(), before))
-    // It has looked at the services when it answers.
+    // Once `up` succeeds, the agent has reconciled the services.
     assert.equal((await up('three')).code, 0)
     socket.write('GET / HTTP/1.0\r\n\r\n')
     assert.match(await text(socket), /three$/)
   })
 
-  test('has a connection wait for a service that is started again', async () => {
+  test('holds a connection until a stopped service is started again', async () => {
     const [db = ''] = await containers()
     await docker('stop', db.split(' ')[0] ?? '')
-    const answer = ask('/db')
+    const answer = request('/db')
     await run('start', 'db')
     assert.equal(await answer, 'data')
   })
 
-  test('has services and nodes of the cluster reach each other by their names', async () => {
+  test('lets services and nodes of the cluster reach each other by name', async () => {
     const command = ['perl', '-e', SERVER, '7000']
     const children = { app: { image: BASE, command, environment: { TEXT: 'from a node' } } }
     await cluster.start('other', { role: 'other', yml: JSON.stringify({ children }) })
-    const page = (host: string, port: number): string[] => [
+    const httpGetCommand = (host: string, port: number): string[] => [
       'perl',
       '-MIO::Socket',
       '-e',
       `$s = IO::Socket::INET->new(PeerAddr => '${host}', PeerPort => ${port}) or die "$@\n"; print $s "GET / HTTP/1.0\\r\\n\\r\\n"; print <$s>`,
     ]
-    const asked = (container: string, host: string, port: number) => () =>
-      tryDocker(['exec', container, 'timeout', '10', ...page(host, port)]).then(
+    const requestFrom = (container: string, host: string, port: number) => () =>
+      tryDocker(['exec', container, 'timeout', '10', ...httpGetCommand(host, port)]).then(
         ({ stdout, stderr }) => stdout + stderr,
       )
-    await untilMatch(asked(`${PROJECT}-web-1`, 'other', 7000), /from a node$/)
-    await untilMatch(asked(cluster.child('other', 'app'), `db.${PROJECT}.serf`, 5432), /data$/)
+    await untilMatch(requestFrom(`${PROJECT}-web-1`, 'other', 7000), /from a node$/)
+    await untilMatch(
+      requestFrom(cluster.child('other', 'app'), `db.${PROJECT}.serf`, 5432),
+      /data$/,
+    )
   })
 
-  test('is followed by other commands for its services', async () => {
+  test('works with scale, exec, restart, stop, start and ps', async () => {
     assert.equal((await run('scale', `${PROJECT}/web=0`)).code, 0)
     const scaled = await run('scale', 'web=1')
     assert.equal(scaled.stdout, 'web  ready\n', scaled.stderr)
@@ -218,19 +221,22 @@ describe('serfnode up', () => {
     assert.equal((await run('exec', 'web', 'sh', '-c', 'exit 7')).code, 7)
     assert.equal((await run('restart', 'web')).stdout, `${PROJECT}-web-1\n`)
     await run('stop', 'web')
-    await untilEqual(async () => (await containers()).some((one) => one.includes('-web-')), false)
+    await untilEqual(
+      async () => (await containers()).some((container) => container.includes('-web-')),
+      false,
+    )
     await run('start', 'web')
-    await untilMatch(() => ask().catch(String), /^three$/)
+    await untilMatch(() => request().catch(String), /^three$/)
     assert.match((await run('ps')).stdout, new RegExp(`${PROJECT}-web-1 +running`))
   })
 
-  test('does not take the services that were not named for orphans', async () => {
+  test('does not treat services that were not named as orphans', async () => {
     const before = await containers()
     assert.equal((await up('three', 'db', '--remove-orphans')).code, 0)
     assert.deepEqual(await containers(), before)
   })
 
-  test('removes a service that is gone from the file, when it is told to', async () => {
+  test('removes a service that left the file only with --remove-orphans', async () => {
     const file = JSON.parse(composeFile('three'))
     await writeFile(
       join(cwd, 'compose.yaml'),
@@ -241,17 +247,17 @@ describe('serfnode up', () => {
     await untilEqual(async () => (await containers()).length, 1)
   })
 
-  test('leaves nothing behind when it is taken down with its data', async () => {
+  test('leaves nothing behind after down -v', async () => {
     const { code, stderr } = await run('down', '-v')
     assert.equal(code, 0, stderr)
-    const left = [
+    const leftovers = [
       await docker('ps', '-aq', '--filter', `label=com.docker.compose.project=${PROJECT}`),
       await docker('ps', '-aq', '--filter', 'name=serfnode-host'),
       await docker('volume', 'ls', '-q', '--filter', `label=com.docker.compose.project=${PROJECT}`),
       await docker('volume', 'ls', '-q', '--filter', 'name=serfnode-host'),
       await leftoverNetwork(docker),
     ]
-    assert.deepEqual(left, ['', '', '', '', ''])
+    assert.deepEqual(leftovers, ['', '', '', '', ''])
     assert.equal((await tryDocker(['inspect', 'serfnode-host'])).code, 1)
   })
 })

@@ -45,7 +45,7 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  test('spread its replicas, and each host leads to all of them and to the database', async () => {
+  test('spread the replicas, and each host proxies to all of them and to the database', async () => {
     assert.equal(await run(h3, 'scale', 'web=3'), 'web  ready (3)')
     assert.equal(await webHosts(), 'h1,h2,h3')
     for (const host of lab.hosts) {
@@ -57,12 +57,12 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
       /(?<=0\.0\.0\.0:)[\d-]+(?=->)/g,
     )
     assert.deepEqual(
-      new Set(ports?.flatMap((one) => one.split('-'))),
+      new Set(ports?.flatMap((range) => range.split('-'))),
       new Set(['7840', '7946', '7947', '8080']),
     )
   })
 
-  test('say where a replica runs and why, and what a death would do', async () => {
+  test('explain where a replica runs and why, and what a host failure would do', async () => {
     assert.match(
       await run(h2, 'ps'),
       /shop\/db\.1 +h1 +running +its data stays where serfnode up was called/,
@@ -74,8 +74,8 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     )
   })
 
-  test('lose no request in an update, in one that is taken back, and while a host is drained', async () => {
-    const asked = await recordRequests(h3, async () => {
+  test('lose no request during an update, a rollback and a drain', async () => {
+    const requests = await recordRequests(h3, async () => {
       await up(h2, shop('two'))
       await assert.rejects(
         up(h1, shop('')),
@@ -86,28 +86,28 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
       await run(h1, 'undrain', 'h2')
       assert.match(await run(h1, 'rebalance'), /h3 -> h2/)
     })
-    assert.deepEqual(lostRequests(asked), [])
-    assert.match(asked.at(-1)?.text ?? '', /^two /)
+    assert.deepEqual(lostRequests(requests), [])
+    assert.match(requests.at(-1)?.text ?? '', /^two /)
     await untilEqual(webHosts, 'h1,h2,h3')
   })
 
   for (const how of ['link', 'input', 'output'] as const) {
-    test(`serve on both sides of a cut (${how}), and are as before when it is healed`, async () => {
+    test(`serve on both sides of a partition (${how}), and return to the same replicas when it heals`, async () => {
       const before = await replicasOn(lab.hosts)
-      let cutAt = 0
-      const asked = await recordRequests(h1, async () => {
+      let partitionedAt = 0
+      const requests = await recordRequests(h1, async () => {
         await lab.cut({ host: 'h3', how })
-        cutAt = Date.now()
+        partitionedAt = Date.now()
         await untilMatch(webHosts, /^h1,h[12],h2,h3,h3,h3$/)
         assert.match(await fetchShop(h3), /^two /)
         await lab.heal()
         await untilEqual(() => replicasOn(lab.hosts), before)
       })
-      assert.deepEqual(lostRequests(asked, cutAt), [])
+      assert.deepEqual(lostRequests(requests, partitionedAt), [])
     })
   }
 
-  test('have all back after a power cut of all, each replica once and the data too', async () => {
+  test('recover from a power loss of all hosts with each replica once and the data intact', async () => {
     await run(h1, 'exec', 'db', 'sh', '-c', 'echo kept >/data/note')
     await Promise.all(lab.hosts.map(({ name }) => lab.kill(name)))
     await Promise.all(lab.hosts.map(({ name }) => lab.boot(name)))
@@ -120,29 +120,29 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     assert.equal(await run(h2, 'exec', 'db', 'cat', '/data/note'), 'kept')
   })
 
-  test('take over from a dead host, but for the database, which waits for it', async () => {
+  test('take over the replicas of a dead host, except the database, which waits for it', async () => {
     await run(h2, 'rebalance')
     let diedAt = 0
-    const asked = await recordRequests(h2, async () => {
+    const requests = await recordRequests(h2, async () => {
       await lab.kill('h1')
       diedAt = Date.now()
       await untilSettled(h2, 2, 'web')
     })
-    assert.deepEqual(lostRequests(asked, diedAt), [])
+    assert.deepEqual(lostRequests(requests, diedAt), [])
     assert.match(await run(h2, 'ps'), /shop\/db\.1 +h1 +waiting .*waits for h1, which has its data/)
     await untilEqual(async () => (await replicasOn([h2, h3])).length, 3)
   })
 
-  test('say for whom a service waits when somebody asks for its log or restarts it', async () => {
+  test('name the host that a service waits for in logs and restart', async () => {
     for (const command of ['logs', 'restart']) {
       await assert.rejects(run(h2, command, 'db'), /shop\/db\.1 has no container .*: waits for h1/)
     }
   })
 
-  test('let a host leave without ssh, which keeps nothing, but not the last one', async () => {
+  test('let a host leave without ssh and without leftovers, unless it is the last one', async () => {
     assert.match(await run(h3, 'leave'), /shop\/web\.\d +h3 -> h2/)
-    const left = 'docker ps -a --format {{.Names}}; docker volume ls -q'
-    await untilEqual(() => h3.exec(['sh', '-ec', left]), '')
+    const listLeftovers = 'docker ps -a --format {{.Names}}; docker volume ls -q'
+    await untilEqual(() => h3.exec(['sh', '-ec', listLeftovers]), '')
     assert.equal(await leftoverNetwork(h3.docker), '')
     await untilSettled(h2, 1, 'web')
     await eventually(() => assert.rejects(run(h2, 'forget', 'h3'), /no service waits for its data/))

@@ -33,7 +33,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
   let access: SshAccess
   let h1: LabHost
   let h2: LabHost
-  const deploy = (...more: string[]) => run(h1, 'deploy', '--ip', h2.address, ...more)
+  const deploy = (...flags: string[]) => run(h1, 'deploy', '--ip', h2.address, ...flags)
 
   before(async () => {
     lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
@@ -50,7 +50,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  test('are made by deploy without a lost request, and the built image follows', async () => {
+  test('are joined by deploy without losing a request, and the built image is copied', async () => {
     assert.deepEqual(lostRequests(await recordRequests(h1, deploy)), [])
     await untilEqual(
       () => h2.docker('images', '-q', 'my-web'),
@@ -59,7 +59,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     await untilEqual(() => fetchShop(h2), await fetchShop(h1))
   })
 
-  test('run commands about a replica on the other host', async () => {
+  test('run commands on a replica of the other host', async () => {
     assert.match(await run(h2, 'logs', 'web'), /serving one/)
     const copy = `head -c 3000000 /dev/urandom >/srv/in; node ${join(DIST, 'cli.cjs')} exec web cat </srv/in | cmp - /srv/in`
     await h2.exec(['sh', '-ec', copy])
@@ -73,7 +73,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     )
   })
 
-  test('share values, also with the template of another node', async () => {
+  test('share key-value entries, also with the template of another node', async () => {
     const templates = [{ target: '/banner', content: '<{{ kv["shop/banner"] }}>' }]
     const app = { image: BASE, command: 'sleep 1d', stop_signal: 'SIGKILL', templates }
     await h2.write('/srv/node.yml', JSON.stringify({ children: { app } }))
@@ -87,7 +87,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     await run(h2, 'rm', '-v', 'reader')
   })
 
-  test('keep the later of two changes during a cut, and both say so', async () => {
+  test('keep the later of two changes made during a partition, and both report it', async () => {
     await lab.cut({ host: 'h2', how: 'input' })
     await Promise.all(lab.hosts.map((host) => untilSettled(host, 1)))
     await up(h1, shop('earlier'))
@@ -103,7 +103,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     await untilMatch(() => fetchShop(h2), /^later /)
   })
 
-  test('go on when the first one dies, and nothing moves back by itself', async () => {
+  test('keep serving when the first host dies, and move nothing back when it returns', async () => {
     await lab.kill('h1')
     await untilSettled(h2, 1)
     assert.match(await fetchShop(h2), /^later /)
@@ -114,12 +114,12 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     await untilEqual(() => replicasOn(lab.hosts), before)
   })
 
-  test('are left clean by deploy --stop and down', async () => {
+  test('have no leftovers after deploy --stop and down', async () => {
     assert.match(await deploy('--stop'), /shop\/web\.1 +h2 -> h1/)
     await run(h1, 'down', '-v', '-p', 'shop')
-    const left = 'docker ps -a --format {{.Names}}; docker volume ls -q'
+    const listLeftovers = 'docker ps -a --format {{.Names}}; docker volume ls -q'
     for (const host of lab.hosts) {
-      await untilEqual(() => host.exec(['sh', '-ec', left]), '')
+      await untilEqual(() => host.exec(['sh', '-ec', listLeftovers]), '')
       assert.equal(await leftoverNetwork(host.docker), '')
     }
   })

@@ -22,7 +22,7 @@ export default {
 } satisfies Handlers
 `
 
-describe('a project that is built', () => {
+describe('handlers in a project built by serfnode build', () => {
   const cluster = testCluster('built')
   const image = cluster.cluster
   let a: string
@@ -48,20 +48,20 @@ describe('a project that is built', () => {
     await tryDocker(['rmi', image])
   })
 
-  const ask = async (name: string, payload: string): Promise<string> => {
+  const query = async (name: string, payload: string): Promise<string> => {
     const out = await inside(a, 'serfnode', 'query', name, payload, '--timeout', '60', '--json')
     return JSON.parse(out.split('\n')[0] ?? '').payload ?? ''
   }
 
-  test('runs its modules as one file each, with what they import', async () => {
-    assert.equal(await ask('shout', 'hello'), 'HELLO')
+  test('run as one bundle per module, including their imports', async () => {
+    assert.equal(await query('shout', 'hello'), 'HELLO')
     const files = await docker('exec', a, 'sh', '-c', 'ls /handlers /*.mjs')
     assert.match(files, /\/more\.ts\.bundle\.mjs/)
     assert.match(files, /^words\.ts\.bundle\.mjs$/m)
   })
 
-  test('shows where in the source a module failed', async () => {
-    assert.equal(await ask('fail', ''), '')
+  test('report the source location of an error', async () => {
+    assert.equal(await query('fail', ''), '')
     await eventually(async () => {
       const reports = JSON.parse(await inside(a, 'serfnode', 'handlers', '--json'))
       const words = reports.find(({ name }: { name: string }) => name === 'words.ts')

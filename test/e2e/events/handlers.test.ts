@@ -13,22 +13,22 @@ import { BASE } from '../../support/images.ts'
 import { inside } from '../../support/inside.ts'
 import { killServices, untilLogged } from '../../support/node.ts'
 
-const page = readFileSync(new URL('../../../docs/nodes/handlers.md', import.meta.url), 'utf8')
+const guide = readFileSync(new URL('../../../docs/nodes/handlers.md', import.meta.url), 'utf8')
 
-/** The text of a handler as the page of handlers shows it. */
-const onPage = (file: string): string => {
+/** The source of a handler as the handlers guide shows it. */
+const fromGuide = (file: string): string => {
   const [, text] =
     new RegExp(`^\`handlers/${file}\`[\\s\\S]*?\\n\`\`\`\\w+\\n([\\s\\S]*?)\`\`\``, 'm').exec(
-      page,
+      guide,
     ) ?? []
   assert.ok(text, file)
   return text
 }
 
 const FILES = {
-  'user.deploy.sh': onPage('user.deploy.sh'),
-  'deploys.ts': onPage('deploys.ts'),
-  // As people write them for plain Serf.
+  'user.deploy.sh': fromGuide('user.deploy.sh'),
+  'deploys.ts': fromGuide('deploys.ts'),
+  // Written as for plain Serf.
   'query.who.sh': `#!/bin/sh
 read payload
 echo "$SERF_SELF_NAME $SERF_SELF_ROLE $SERF_TAG_ROLE $SERF_QUERY_NAME $payload"`,
@@ -79,7 +79,7 @@ describe('handlers of a node', () => {
       role: 'db',
       args,
       env: { NODE_NAME: 'a', TOP: 'secret' },
-      // The child does not hear its stop signal, and so gives the handlers of the event `stop` time.
+      // The child ignores its stop signal, which gives the handlers of the `stop` event time to run.
       yml: `handlers: {"query:socket": {file: /handlers/socket.sh, docker_socket: true}}
 children: {deaf: {image: '${BASE}', command: sleep 1d}}`,
     })
@@ -89,22 +89,22 @@ children: {deaf: {image: '${BASE}', command: sleep 1d}}`,
   })
   after(() => cluster[Symbol.dispose]())
 
-  const ask = async (name: string, payload = ''): Promise<string> => {
+  const query = async (name: string, payload = ''): Promise<string> => {
     const args = ['query', name, payload, '--node-filter', 'a', '--timeout', '60', '--json']
     const [answer = ''] = (await inside(a, 'serfnode', ...args)).split('\n')
     return JSON.parse(answer).payload ?? ''
   }
-  const folderOf = (handler: string): string => `/run/serfnode/handlers/${handler}`
+  const handlerFolder = (handler: string): string => `/run/serfnode/handlers/${handler}`
   const reports = async (): Promise<HandlerReport[]> =>
     JSON.parse(await inside(a, 'serfnode', 'handlers', '--json'))
 
   test('a script for plain Serf answers a query', async () => {
-    assert.match(await ask('who', 'hello'), /^a\.[0-9a-f]{6} db db who hello\n$/)
+    assert.match(await query('who', 'hello'), /^a\.[0-9a-f]{6} db db who hello\n$/)
   })
 
-  test('a script for plain Serf hears who joined', async () => {
+  test('a script for plain Serf receives member-join', async () => {
     await eventually(async () => {
-      const joins = await inside(a, 'cat', `${folderOf('member-join.sh')}/joins`)
+      const joins = await inside(a, 'cat', `${handlerFolder('member-join.sh')}/joins`)
       assert.match(joins, /^member-join web-\S+ [\d.]+ web \S*role=web/m)
       assert.match(joins, /^member-join a\.\S+ [\d.]+ db \S*name=a/m)
     })
@@ -112,69 +112,69 @@ children: {deaf: {image: '${BASE}', command: sleep 1d}}`,
 
   test('a module keeps its state between events', async () => {
     for (const amount of ['1', '2', '39']) await inside(a, 'serfnode', 'event', 'add', amount)
-    await eventually(async () => assert.equal(await ask('sum'), '42'))
+    await eventually(async () => assert.equal(await query('sum'), '42'))
   })
 
-  test('a module reads the catalog, raises events and asks the members', async () => {
-    await untilEqual(() => ask('roles'), '["db","web"]')
-    assert.equal(await ask('raise'), 'raised')
-    await eventually(async () => assert.equal(await ask('sum'), '142'))
-    assert.equal(await ask('others'), '[1]')
+  test('a module reads the catalog, emits events and sends queries', async () => {
+    await untilEqual(() => query('roles'), '["db","web"]')
+    assert.equal(await query('raise'), 'raised')
+    await eventually(async () => assert.equal(await query('sum'), '142'))
+    assert.equal(await query('others'), '[1]')
   })
 
-  test('those of their page do what it says', async () => {
-    assert.equal(await ask('last-deploy'), 'none')
+  test('the examples in the guide work as described', async () => {
+    assert.equal(await query('last-deploy'), 'none')
     await inside(a, 'serfnode', 'event', 'deploy', 'v42')
-    await eventually(async () => assert.equal(await ask('last-deploy'), 'v42'))
+    await eventually(async () => assert.equal(await query('last-deploy'), 'v42'))
     await untilLogged(a, /a\.[0-9a-f]{6} deploys v42/)
   })
 
-  test('each has a uid and a folder of its own, and nothing of the node', async () => {
+  test("each has its own uid and folder, and no access to the node's secrets", async () => {
     const handler = 'query.me.sh'
-    const [uid, groups, dir, ...rest] = (await ask('me')).trim().split('\n')
+    const [uid, groups, dir, ...rest] = (await query('me')).trim().split('\n')
     assert.ok(Number(uid) >= 60_100)
-    assert.deepEqual([groups, dir, rest], [uid, folderOf(handler), ['0']])
+    assert.deepEqual([groups, dir, rest], [uid, handlerFolder(handler), ['0']])
   })
 
-  test('one that asks for it gets the engine', async () => {
-    assert.equal(await ask('socket'), 'at-home\nmay use the engine\n')
+  test('a handler with docker_socket can use the engine', async () => {
+    assert.equal(await query('socket'), 'at-home\nmay use the engine\n')
   })
 
-  test('what a script leaves behind ends with it', async () => {
-    assert.equal(await ask('leave'), 'left\n')
-    const left = async () =>
+  test('processes that a script leaves behind are killed', async () => {
+    assert.equal(await query('leave'), 'left\n')
+    const leftovers = async () =>
       (await handlerProcesses(a)).filter(({ command }) => /12345/.test(command))
-    await untilEqual(left, [])
+    await untilEqual(leftovers, [])
   })
 
-  test('events are heard once, also when the agent is killed; what it ran then ends', async () => {
-    const heard = () => inside(a, 'cat', `${folderOf('all.sh')}/heard`)
+  test('events are delivered once across an agent kill, which also ends running handlers', async () => {
+    const received = () => inside(a, 'cat', `${handlerFolder('all.sh')}/heard`)
     await inside(a, 'serfnode', 'event', 'greet')
-    await eventually(() => inside(a, 'test', '-e', `${folderOf('user.greet')}/greeted`))
-    // What waits for a handler when the agent is killed is lost.
-    for (const what of [/^start\b/m, /^user greet$/m]) await untilMatch(heard, what)
+    await eventually(() => inside(a, 'test', '-e', `${handlerFolder('user.greet')}/greeted`))
+    // Events still queued for a handler are lost when the agent is killed.
+    for (const pattern of [/^start\b/m, /^user greet$/m]) await untilMatch(received, pattern)
     await killServices(a, 'agent')
     await eventually(async () => {
       const processes = await handlerProcesses(a)
       const names = processes.map(({ command }) => command.trim().split('/').at(-1))
       assert.deepEqual(names.sort(), ['deploys.ts', 'state.ts'])
     })
-    // A new life of the module: its state was in memory.
-    await eventually(async () => assert.equal(await ask('sum'), '0'))
-    const lines = (await heard()).split('\n').map((line) => line.trim())
-    const times = ['start', 'user greet', 'user add'].map(
-      (wanted) => lines.filter((line) => line === wanted).length,
+    // The module was restarted, and its state was in memory.
+    await eventually(async () => assert.equal(await query('sum'), '0'))
+    const lines = (await received()).split('\n').map((line) => line.trim())
+    const counts = ['start', 'user greet', 'user add'].map(
+      (event) => lines.filter((line) => line === event).length,
     )
-    assert.deepEqual(times, [1, 1, 4])
+    assert.deepEqual(counts, [1, 1, 4])
   })
 
-  test('serfnode handlers shows how they fare', async () => {
-    await ask('who')
+  test('serfnode handlers shows their state and statistics', async () => {
+    await query('who')
     await eventually(async () => {
-      const found = await reports()
-      const files = found.map(({ file }) => file.replace('/handlers/', ''))
+      const handlers = await reports()
+      const files = handlers.map(({ file }) => file.replace('/handlers/', ''))
       assert.deepEqual(files.sort(), Object.keys(FILES).sort())
-      const who = found.find(({ name }) => name === 'query.who.sh')
+      const who = handlers.find(({ name }) => name === 'query.who.sh')
       assert.deepEqual([who?.state, who?.runs, who?.failures], ['idle', 1, 0])
       assert.equal((who?.p50_ms ?? 0) > 0, true)
     })
@@ -182,10 +182,10 @@ children: {deaf: {image: '${BASE}', command: sleep 1d}}`,
     assert.match(await table(), /^NAME +HEARS +STATE +RUNS +FAILED +QUEUE +/)
     await untilMatch(table, /^state\.ts +user:add, query:sum, .* idle /m)
   })
-  test('hear that the node stops', async () => {
+  test('receive the stop event of the node', async () => {
     await docker('stop', a)
     const file = join(cluster.folder, 'heard')
-    await docker('cp', `${a}:${folderOf('all.sh')}/heard`, file)
+    await docker('cp', `${a}:${handlerFolder('all.sh')}/heard`, file)
     assert.match(readFileSync(file, 'utf8'), /^stop $/m)
   })
 })

@@ -13,8 +13,8 @@ import { BASE } from '../../support/images.ts'
 import { inside } from '../../support/inside.ts'
 import { countLines, killServices, untilLogged, untilReconnected } from '../../support/node.ts'
 
-/** How late an event may be, and time for several tries. */
-const [LATE_MS, AGAIN_MS] = [60_000, 240_000]
+/** How late an event may arrive, and time for several attempts. */
+const [MAX_DELAY_MS, RETRY_FOR_MS] = [60_000, 240_000]
 
 const cluster = testCluster('events')
 let shop: string
@@ -35,7 +35,7 @@ before(async () => {
   await untilMembers(shop, 2)
   await untilMembers(other, 2)
   await untilEvent(other, ({ type }) => type === 'start')
-  await untilEvent(shop, (one) => names([one], 'member-join').includes('other'))
+  await untilEvent(shop, (record) => memberRoles([record], 'member-join').includes('other'))
   await eventually(async () => {
     assert.equal(await docker('inspect', '-f', '{{.State.Running}}', app), 'true')
   })
@@ -43,74 +43,76 @@ before(async () => {
 })
 after(() => cluster[Symbol.dispose]())
 
-const isCalled = (name: string) => (record: EventRecord) => record.name === name
+const isNamed = (name: string) => (record: EventRecord) => record.name === name
 const count = (records: EventRecord[], test: (record: EventRecord) => boolean): number =>
   records.filter(test).length
-const names = (records: EventRecord[], type: EventRecord['type']): string[] =>
+const memberRoles = (records: EventRecord[], type: EventRecord['type']): string[] =>
   records
-    .filter((one) => one.type === type)
+    .filter((record) => record.type === type)
     .flatMap(({ members }) => members?.map(({ role }) => role) ?? [])
     .sort()
 
-describe('the history of a node', () => {
-  test('has its start once, its members, and what was raised, by whom and how', async () => {
+describe('the event history of a node', () => {
+  test('has one start, the member events, and emitted events with their origin', async () => {
     await docker('exec', app, 'sh', '-c', `echo '["deploy", {"v": 7}]' > /serfnode/parent`)
-    const there = await untilEvent(other, isCalled('deploy'))
-    const here = await untilEvent(shop, isCalled('deploy'))
-    const [mine, theirs] = [here, there].map((records) => records.find(isCalled('deploy')))
-    assert.match(mine?.origin ?? '', /^shop-/)
-    assert.deepEqual([mine?.via, mine?.payload, theirs?.origin], ['pipe', '{"v":7}', undefined])
-    assert.equal(mine?.id, theirs?.id)
-    assert.deepEqual(names(here, 'member-join'), ['other', 'shop'])
+    const remoteHistory = await untilEvent(other, isNamed('deploy'))
+    const localHistory = await untilEvent(shop, isNamed('deploy'))
+    const [local, remote] = [localHistory, remoteHistory].map((records) =>
+      records.find(isNamed('deploy')),
+    )
+    assert.match(local?.origin ?? '', /^shop-/)
+    assert.deepEqual([local?.via, local?.payload, remote?.origin], ['pipe', '{"v":7}', undefined])
+    assert.equal(local?.id, remote?.id)
+    assert.deepEqual(memberRoles(localHistory, 'member-join'), ['other', 'shop'])
     assert.equal(
-      count(there, ({ type }) => type === 'start'),
+      count(remoteHistory, ({ type }) => type === 'start'),
       1,
     )
     assert.deepEqual(
-      here.map(({ index }) => index),
-      here.map((_, at) => at + 1),
+      localHistory.map(({ index }) => index),
+      localHistory.map((_, position) => position + 1),
     )
   })
 
-  test('goes on over a kill of the agent, and nothing is told twice', async () => {
+  test('continues after the agent is killed, without duplicates', async () => {
     const before = await eventHistory(other)
     await untilReconnected(other, () => killServices(other, 'agent'))
     await inside(shop, 'serfnode', 'event', 'after', 'the kill')
-    const records = await untilEvent(other, isCalled('after'))
+    const records = await untilEvent(other, isNamed('after'))
     assert.deepEqual(records.slice(0, before.length), before)
     const isOnce = ({ type }: EventRecord) => type === 'member-join' || type === 'start'
-    const told = records.slice(before.length).filter(isOnce)
-    assert.deepEqual(told, [], 'no member joined anew, no second start')
+    const duplicates = records.slice(before.length).filter(isOnce)
+    assert.deepEqual(duplicates, [], 'no member joined anew, no second start')
   })
 
-  test('has what changed among the members while the agent was away, and no more', async () => {
+  test('records exactly the membership changes that happened while the agent was down', async () => {
     const third = await cluster.start('third', { role: 'third' })
     await untilMembers(other, 3)
-    await untilEvent(other, (one) => names([one], 'member-join').includes('third'))
+    await untilEvent(other, (record) => memberRoles([record], 'member-join').includes('third'))
     const before = (await eventHistory(other)).length
-    // The service is down while the third node goes.
+    // The agent is down while the third node leaves.
     await inside(other, 's6-svc', '-wD', '-d', '/run/service/agent')
     await docker('stop', third)
     await untilMembers(other, 2)
     await inside(other, 's6-svc', '-u', '/run/service/agent')
     const records = await untilEvent(other, ({ type }) => type === 'member-leave')
     const since = records.slice(before).filter(({ type }) => type !== 'user')
-    assert.deepEqual(names(since, 'member-leave'), ['third'])
-    assert.deepEqual(names(since, 'member-join'), [])
+    assert.deepEqual(memberRoles(since, 'member-leave'), ['third'])
+    assert.deepEqual(memberRoles(since, 'member-join'), [])
   })
 
-  test('goes on over a kill of serf, and nothing is told twice', async () => {
+  test('continues after Serf is killed, without duplicates', async () => {
     await inside(shop, 'serfnode', 'event', 'once', 'only')
-    await untilEvent(other, isCalled('once'))
+    await untilEvent(other, isNamed('once'))
     await untilReconnected(other, () => killServices(other, 'serf'))
     await untilMembers(other, 2)
     await inside(shop, 'serfnode', 'event', 'afterwards')
-    const records = await untilEvent(other, isCalled('afterwards'))
+    const records = await untilEvent(other, isNamed('afterwards'))
     const ids = records.filter(({ type }) => type === 'user').map(({ id }) => id)
     assert.deepEqual(ids, [...new Set(ids)])
   })
 
-  test('of a new node has nothing of what was before it, whoever is joined by whom', async () => {
+  test('of a new node has no event from before it joined, whichever node initiates the join', async () => {
     await inside(shop, 'serfnode', 'event', 'long-ago')
     const names = ['new-1', 'new-2', 'new-3']
     const nodes = await Promise.all(names.map((name) => cluster.start(name, { role: 'new' })))
@@ -118,18 +120,18 @@ describe('the history of a node', () => {
     await untilReceivingEvents(docker, nodes)
     await inside(shop, 'serfnode', 'event', 'now')
     for (const node of nodes) {
-      const heard = await untilEvent(node, isCalled('now'))
-      assert.equal(count(heard, isCalled('long-ago')), 0, node)
+      const history = await untilEvent(node, isNamed('now'))
+      assert.equal(count(history, isNamed('long-ago')), 0, node)
     }
     await docker('stop', ...nodes)
   })
 
-  test('can be followed, and begun anywhere', async () => {
+  test('can be followed, and started at an index or a time', async () => {
     const last = (await eventHistory(shop)).at(-1)?.index ?? 0
     const line = 'serfnode events --follow --json --since "$0" >/tmp/followed 2>&1 & echo $!'
     const follower = await inside(shop, 'sh', '-c', line, String(last))
     await inside(other, 'serfnode', 'event', 'live')
-    await untilEvent(shop, isCalled('live'))
+    await untilEvent(shop, isNamed('live'))
     const first = await eventually(async () =>
       JSON.parse(await inside(shop, 'head', '-n', '1', '/tmp/followed')),
     )
@@ -143,35 +145,37 @@ describe('the history of a node', () => {
 })
 
 describe('the event `supervisor`', () => {
-  const told = (records: EventRecord[], child: string): SupervisorPayload[] =>
+  const supervisorEvents = (records: EventRecord[], child: string): SupervisorPayload[] =>
     records
-      .filter(isCalled('supervisor'))
-      // Serf promises no order; its clock tells it.
+      .filter(isNamed('supervisor'))
+      // Serf guarantees no order, but its Lamport clock gives one.
       .sort((a, b) => (a.ltime ?? 0) - (b.ltime ?? 0))
       .map(({ payload }) => JSON.parse(payload ?? ''))
       .filter(({ processname }) => processname === child)
 
   const states = (records: EventRecord[], child: string): string[] =>
-    told(records, child).map(({ from_state, eventname }) => `${from_state} ${eventname.slice(14)}`)
+    supervisorEvents(records, child).map(
+      ({ from_state, eventname }) => `${from_state} ${eventname.slice(14)}`,
+    )
 
-  test('tells every node of a child that ends and comes up again, in the fields of 2015', async () => {
+  test('tells every node when a child exits and restarts, with the fields of 2015', async () => {
     await untilMatch(async () => states(await eventHistory(shop), 'app').join(), /RUNNING$/)
-    // A state that is over before it could be told is left out, as on a busy machine; then it is killed again.
+    // On a busy machine a short-lived state may be skipped. Then kill the child again.
     const records = await eventually(
       async () => {
         const before = new Set((await eventHistory(shop)).map(({ id }) => id))
         const since = async () => (await eventHistory(other)).filter(({ id }) => !before.has(id))
         await docker('kill', app)
         await untilMatch(async () => states(await since(), 'app').join(), /RUNNING$/)
-        const heard = await since()
-        const wanted = ['RUNNING EXITED', 'EXITED STARTING', 'STARTING RUNNING']
-        assert.deepEqual(states(heard, 'app'), wanted)
-        return heard
+        const received = await since()
+        const expectedStates = ['RUNNING EXITED', 'EXITED STARTING', 'STARTING RUNNING']
+        assert.deepEqual(states(received, 'app'), expectedStates)
+        return received
       },
-      { within: AGAIN_MS },
+      { within: RETRY_FOR_MS },
     )
     const { id } = JSON.parse(await inside(shop, 'cat', '/me.json'))
-    const [exited, starting, running] = told(records, 'app').slice(-3)
+    const [exited, starting, running] = supervisorEvents(records, 'app').slice(-3)
     assert.deepEqual(
       [exited?.node, exited?.groupname, exited?.expected, starting?.tries],
       [id, 'app', 0, 1],
@@ -179,54 +183,58 @@ describe('the event `supervisor`', () => {
     assert.ok((running?.pid ?? 0) > 1)
   })
 
-  test('tells the others that a child was stopped with its node', async () => {
-    let turns = 0
-    // A node that stops does not wait for long until its last events are sent: on a busy machine another has to.
+  test('tells other nodes that a child was stopped with its node', async () => {
+    let attempts = 0
+    // A stopping node waits only briefly for its last events to be sent. On a busy machine, try with another.
     await eventually(
       async () => {
-        const last = `last-${turns++}`
+        const last = `last-${attempts++}`
         const child = { image: BASE, command: 'sleep 1d', init: true }
         const yml = JSON.stringify({ children: { [last]: child } })
         const leaving = await cluster.start(last, { role: 'leaving', yml })
-        const heard = async () => states(await eventHistory(other), last)
-        await untilMatch(async () => (await heard()).join(), /RUNNING$/)
+        const receivedStates = async () => states(await eventHistory(other), last)
+        await untilMatch(async () => (await receivedStates()).join(), /RUNNING$/)
         await docker('stop', leaving)
-        const wanted = ['RUNNING STOPPING', 'STOPPING STOPPED']
-        const told = async () => assert.deepEqual((await heard()).slice(-2), wanted)
-        await eventually(told, { within: LATE_MS, every: 100 })
+        const expectedStates = ['RUNNING STOPPING', 'STOPPING STOPPED']
+        const assertStopped = async () =>
+          assert.deepEqual((await receivedStates()).slice(-2), expectedStates)
+        await eventually(assertStopped, { within: MAX_DELAY_MS, every: 100 })
       },
-      { within: AGAIN_MS },
+      { within: RETRY_FOR_MS },
     )
   })
 
-  test('of a crash loop comes a few times, not at every crash', async () => {
+  test('is rate-limited in a crash loop', async () => {
     const restarts = async (): Promise<number> =>
       JSON.parse(await inside(shop, 'cat', '/run/serfnode/status.json')).children[1].restarts
     await eventually(async () => assert.equal((await restarts()) >= 5, true))
-    const looped = told(await eventHistory(shop), 'loop')
+    const looped = supervisorEvents(await eventHistory(shop), 'loop')
     assert.ok(looped.length >= 1 && looped.length <= 6, JSON.stringify(looped))
     assert.equal(looped.find(({ expected }) => expected !== undefined)?.expected ?? 0, 0)
   })
 })
 
-describe('the rate of a node', () => {
-  test('is exact: 50 events at once go, each one more is refused and said', async () => {
+describe('the event rate limit', () => {
+  test('lets a burst of 50 through, and refuses and logs each further event', async () => {
     const alone = await cluster.start('alone', {
       role: 'alone',
       env: { SERFNODE_CLUSTER: `${cluster.cluster}-alone` },
     })
     await untilLogged(alone, /other nodes now see the service/)
-    // In one piece: each second in between would have room for ten more.
-    const lines = Array.from({ length: 80 }, (_, at) => `["burst", ${at}]\n`).join('')
+    // In one write: every second in between would allow ten more.
+    const lines = Array.from({ length: 80 }, (_, position) => `["burst", ${position}]\n`).join('')
     await inside(alone, 'sh', '-c', 'printf %s "$0" > /serfnode/parent', lines)
     const log = await untilLogged(alone, /ignored more invalid lines/)
-    const each = countLines(log, /a node can send 10 events a second, 50 at once/)
-    const more = Number(
+    const loggedSingly = countLines(log, /a node can send 10 events a second, 50 at once/)
+    const loggedInSummary = Number(
       /"lines":(\d+),"msg":"event pipe: ignored more invalid lines/.exec(log)?.[1],
     )
-    assert.ok(each + more > 0 && each + more <= 30, `${each + more} were refused`)
-    // None is lost without a word.
-    const went = async () => count(await eventHistory(alone), isCalled('burst'))
-    await untilEqual(went, 80 - each - more)
+    assert.ok(
+      loggedSingly + loggedInSummary > 0 && loggedSingly + loggedInSummary <= 30,
+      `${loggedSingly + loggedInSummary} were refused`,
+    )
+    // No event is dropped silently.
+    const countDelivered = async () => count(await eventHistory(alone), isNamed('burst'))
+    await untilEqual(countDelivered, 80 - loggedSingly - loggedInSummary)
   })
 })

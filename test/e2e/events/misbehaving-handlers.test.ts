@@ -11,7 +11,7 @@ import { inside } from '../../support/inside.ts'
 import { readLog, servicePid } from '../../support/node.ts'
 
 const GIGABYTE = 1_000_000_000
-/** The time-out of the handler that forks, and more. */
+/** Longer than the timeout of the forking handler. */
 const FORK_MS = 360_000
 
 const FILES = {
@@ -44,7 +44,7 @@ describe('handlers that loop, fork, flood, exit and throw', () => {
       role: 'db',
       env: { NODE_NAME: 'a' },
       args: handlerFiles(cluster.folder, FILES),
-      // Forking may take a busy machine long.
+      // Forking can take long on a busy machine.
       yml: `handlers:
   "*": { file: /handlers/all.sh, timeout: 4s, concurrency: 2 }
   "user:fork": { file: /handlers/fork.sh, timeout: 5m }`,
@@ -54,25 +54,27 @@ describe('handlers that loop, fork, flood, exit and throw', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  const ask = async (name: string): Promise<string> => {
+  const query = async (name: string): Promise<string> => {
     const [answer = ''] = (
       await inside(a, 'serfnode', 'query', name, '--timeout', '60', '--json')
     ).split('\n')
     return JSON.parse(answer).payload ?? ''
   }
   const report = async (name: string): Promise<HandlerReport> => {
-    const all = JSON.parse(await inside(a, 'serfnode', 'handlers', '--json')) as HandlerReport[]
-    const found = all.find((one) => one.name === name || one.file === `/handlers/${name}`)
-    if (!found) throw new Error(`no handler ${name}`)
-    return found
+    const reports = JSON.parse(await inside(a, 'serfnode', 'handlers', '--json')) as HandlerReport[]
+    const match = reports.find(
+      (handler) => handler.name === name || handler.file === `/handlers/${name}`,
+    )
+    if (!match) throw new Error(`no handler ${name}`)
+    return match
   }
 
-  const left = async (what: RegExp): Promise<number> =>
-    (await handlerProcesses(a)).filter(({ command }) => what.test(command)).length
+  const countProcesses = async (pattern: RegExp): Promise<number> =>
+    (await handlerProcesses(a)).filter(({ command }) => pattern.test(command)).length
 
-  test('delay no other handler, and no surface', async () => {
-    await eventually(async () => assert.equal(await ask('count'), '3'))
-    assert.equal(await ask('good'), 'good\n')
+  test('delay neither other handlers nor the hosts file', async () => {
+    await eventually(async () => assert.equal(await query('count'), '3'))
+    assert.equal(await query('good'), 'good\n')
     const b = await cluster.start('b', { role: 'web', peer: a })
     await untilMembers(a, 2)
     const address = await docker(
@@ -85,7 +87,7 @@ describe('handlers that loop, fork, flood, exit and throw', () => {
     assert.equal((await report('good.mjs')).failures, 0)
   })
 
-  test('are killed, with all that they forked', async () => {
+  test('are killed at their timeout, with all their subprocesses', async () => {
     await eventually(async () => {
       const { last_error, timeouts } = await report('all.sh')
       assert.ok(timeouts >= 2, JSON.stringify(last_error))
@@ -94,18 +96,18 @@ describe('handlers that loop, fork, flood, exit and throw', () => {
     // Another event may come at any time.
     await untilEqual(async () => {
       const { queue, running } = await report('all.sh')
-      return [queue, running, await left(/sleep|all\.sh/)]
+      return [queue, running, await countProcesses(/sleep|all\.sh/)]
     }, [0, 0, 0])
   })
 
-  test('what forks on and on comes to an end', async () => {
+  test('a script that keeps forking hits the process limit', async () => {
     await inside(a, 'serfnode', 'event', 'fork')
     const error = async () => (await report('fork.sh')).last_error?.message ?? ''
     await eventually(async () => assert.match(await error(), /Cannot fork/), { within: FORK_MS })
-    await eventually(async () => assert.equal((await left(/sleep|fork/)) < 10, true))
+    await eventually(async () => assert.equal((await countProcesses(/sleep|fork/)) < 10, true))
   })
 
-  test('a module that never gives back the processor is killed', async () => {
+  test('a module that blocks its event loop is killed', async () => {
     await eventually(async () =>
       assert.match(
         (await report('loops.mjs')).last_error?.message ?? '',
@@ -114,7 +116,7 @@ describe('handlers that loop, fork, flood, exit and throw', () => {
     )
   })
 
-  test('a module that throws or exits at once is tried ever more seldom', async () => {
+  test('a module that throws or exits at once is restarted with a backoff', async () => {
     await eventually(async () => {
       const [throws, exits] = [await report('throws.mjs'), await report('exits.mjs')]
       assert.match(throws.last_error?.message ?? '', /^Error: at import \(throws\.mjs:1:7\)/)
@@ -124,7 +126,7 @@ describe('handlers that loop, fork, flood, exit and throw', () => {
     })
   })
 
-  test('a gigabyte of output is not kept, and ends what prints it', async () => {
+  test('a gigabyte of output is not retained, and ends the handler', async () => {
     await eventually(async () => {
       const script = await report('user.go.sh')
       assert.match(script.last_error?.message ?? '', /printed more than 16777216 bytes/)
@@ -138,7 +140,7 @@ describe('handlers that loop, fork, flood, exit and throw', () => {
     assert.ok(megabytes < 120, `the agent has ${megabytes} MB`)
   })
 
-  test('nothing of them is left when the node has stopped its agent', async () => {
+  test('leave no process after the agent is stopped', async () => {
     await inside(a, 's6-svc', '-wD', '-T', '60000', '-d', '/run/service/agent')
     assert.deepEqual(await handlerProcesses(a), [])
   })

@@ -37,47 +37,47 @@ before(async () => {
 })
 after(() => cluster[Symbol.dispose]())
 
-/** But for what nodes tell of their children, which may come at any time. */
-const heard = async (): Promise<string[]> => {
+/** The events that the listener received, except `supervisor`, which may arrive at any time. */
+const receivedEvents = async (): Promise<string[]> => {
   const { stdout } = await tryDocker(['exec', listener, 'cat', '/tmp/events'])
   return stdout.split('\n').filter((line) => line !== '' && !line.startsWith('supervisor '))
 }
-const untilHeard = (event: string) =>
+const untilReceived = (event: string) =>
   eventually(
     async () => {
-      const events = await heard()
+      const events = await receivedEvents()
       if (!events.includes(event)) throw new Error(`heard ${events.join('; ') || 'nothing'}`)
     },
     { every: 100 },
   )
-const tell = (text: string, ...options: string[]): Promise<string> =>
+const writeToPipe = (text: string, ...options: string[]): Promise<string> =>
   docker('exec', ...options, app, 'sh', '-c', `printf '%b' '${text}' > /serfnode/parent`)
 
 describe('the pipe of a node', () => {
-  test('takes an event from a child, whatever its user, to every member of the cluster', async () => {
-    await tell('["deploy", {"version": 7, "by": "ann"}]\\n', '--user', '1234:1234')
-    await untilHeard('deploy {"version":7,"by":"ann"}')
+  test('delivers an event from a child, of any user, to every member', async () => {
+    await writeToPipe('["deploy", {"version": 7, "by": "ann"}]\\n', '--user', '1234:1234')
+    await untilReceived('deploy {"version":7,"by":"ann"}')
   })
 
-  test('says what was wrong with a line, and takes the next one', async () => {
-    const before = await heard()
+  test('logs an invalid line and accepts the next one', async () => {
+    const before = await receivedEvents()
     const long = 'x'.repeat(70_000)
-    const wrong = ['nonsense', '{"deploy": 1}', '["two words", {}]', `["big", "${long}"]`, '[7]']
-    await tell([...wrong, '["good", []]', ''].join('\\n'))
-    await untilHeard('good []')
+    const invalid = ['nonsense', '{"deploy": 1}', '["two words", {}]', `["big", "${long}"]`, '[7]']
+    await writeToPipe([...invalid, '["good", []]', ''].join('\\n'))
+    await untilReceived('good []')
     const refused = async () =>
       countLines(await readLog(shop), /event pipe: ignored an invalid line/)
-    await untilEqual(refused, wrong.length)
+    await untilEqual(refused, invalid.length)
     await untilLogged(shop, /longer than 65536 characters/)
     await untilLogged(shop, /expected \[\\"event name\\", {payload}\], found \\"nonsense\\"/)
-    assert.deepEqual((await heard()).slice(before.length), ['good []'])
+    assert.deepEqual((await receivedEvents()).slice(before.length), ['good []'])
   })
 
-  test('is made anew when a child removes it, also when another thing stands in its place', async () => {
+  test('is recreated when a child removes it, even if something else is in its place', async () => {
     await inside(app, 'sh', '-c', 'rm /serfnode/parent; mkdir -p /serfnode/parent/in/the/way')
     await eventually(() => inside(app, 'test', '-p', '/serfnode/parent'), { every: 200 })
-    await tell('["again", {}]\\n')
-    await untilHeard('again {}')
+    await writeToPipe('["again", {}]\\n')
+    await untilReceived('again {}')
   })
 })
 
@@ -88,12 +88,12 @@ describe('a query', () => {
     const { Responses } = JSON.parse(await inside(other, ...command))
     return Responses ?? {}
   }
-  const idOfShop = async (): Promise<string> => JSON.parse(await inside(shop, 'cat', '/me.json')).id
+  const shopId = async (): Promise<string> => JSON.parse(await inside(shop, 'cat', '/me.json')).id
 
-  test('`where` is answered by the role that is asked, in the words of 2015 and ours', async () => {
+  test('`where` is answered by the requested role, with the fields of 2015 and the new ones', async () => {
     const address = await containerAddress(shop)
     const answers = await serfQuery('where', '{"role": "shop"}')
-    const id = await idOfShop()
+    const id = await shopId()
     assert.deepEqual(Object.keys(answers), [id])
     const { timestamp, name, ...answer } = JSON.parse(answers[id] ?? '')
     assert.match(timestamp, /^\d+\.\d+$/)
@@ -113,8 +113,8 @@ describe('a query', () => {
     })
   })
 
-  test('`ports` is answered with the ports and the address they are at', async () => {
-    const said = await inside(
+  test('`ports` is answered with the ports and their address', async () => {
+    const output = await inside(
       other,
       'serfnode',
       'query',
@@ -124,18 +124,18 @@ describe('a query', () => {
       '60',
       '--json',
     )
-    const [answer, end, ...more] = said.split('\n').map((line) => JSON.parse(line))
-    assert.deepEqual([answer.id, end.answered, more], [await idOfShop(), 1, []])
+    const [answer, end, ...rest] = output.split('\n').map((line) => JSON.parse(line))
+    assert.deepEqual([answer.id, end.answered, rest], [await shopId(), 1, []])
     const { ip, ports } = JSON.parse(answer.payload)
     assert.equal(ip, await containerAddress(shop))
     assert.deepEqual(ports, { '53/udp': ['53'], '5672/tcp': ['5672'] })
   })
 
-  test('for a role that nobody has is answered by nobody, for no role by every node', async () => {
+  test('for an unknown role gets no answer, and without a role is answered by every node', async () => {
     assert.deepEqual(await serfQuery('where', '{"role": "none"}'), {})
     assert.deepEqual(Object.values(await serfQuery('where', 'nonsense')), ['', ''])
-    const all = Object.values(await serfQuery('where')).map((answer) => JSON.parse(answer).role)
-    assert.deepEqual(all.sort(), ['other', 'shop'])
+    const roles = Object.values(await serfQuery('where')).map((answer) => JSON.parse(answer).role)
+    assert.deepEqual(roles.sort(), ['other', 'shop'])
     assert.doesNotMatch(await readLog(shop), /could not answer a query/)
   })
 })

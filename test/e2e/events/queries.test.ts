@@ -24,56 +24,70 @@ before(async () => {
     { member: 'plain-two', handlers: { 'query:load': 'echo 0.5' } },
   ]
   await startPlainSerfs(cluster, 'plain', { of: web, members: plain })
-  // The agents ask.
+  // Queries are sent by the agents, so their view counts.
   for (const node of [web, other]) await untilAgentSees(node, 5)
 })
 after(() => cluster[Symbol.dispose]())
 
-/** The most that there is. A query that used it up would be ended as an error before. */
-const LONG_S = '60'
+/** The maximum timeout. runQuery fails before a query could use it up. */
+const MAX_TIMEOUT_S = '60'
 
 const names = (answers: { name: string }[]) => answers.map(({ name }) => name).sort()
 
-describe('a query in a cluster of nodes and plain serf agents', () => {
-  test('ends when all nodes have answered, long before the time that serf gives it', async () => {
-    const { answers, end } = await runQuery(web, 'where', '--timeout', LONG_S)
+describe('a query in a cluster of nodes and plain Serf agents', () => {
+  test('ends when all nodes have answered, long before its timeout', async () => {
+    const { answers, end } = await runQuery(web, 'where', '--timeout', MAX_TIMEOUT_S)
     assert.deepEqual(names(answers), ['db-1', 'other-1', 'web-1'])
     assert.deepEqual(end, { answered: 3, none: 0, silent: [] })
   })
 
-  test('for which nobody has a handler ends as soon, without any answer', async () => {
-    const { answers, end } = await runQuery(web, 'uptime', '--timeout', LONG_S)
+  test('without any handler ends as quickly, with no answer', async () => {
+    const { answers, end } = await runQuery(web, 'uptime', '--timeout', MAX_TIMEOUT_S)
     assert.deepEqual([answers, end.none, end.silent], [[], 3, []])
-    const argv = ['exec', web, 'serfnode', 'query', 'uptime', '--timeout', LONG_S]
+    const argv = ['exec', web, 'serfnode', 'query', 'uptime', '--timeout', MAX_TIMEOUT_S]
     const { code, stderr } = await tryDocker(argv)
     assert.deepEqual([code, stderr], [0, 'no answer\n'])
   })
 
-  test('of a role goes to that role alone, taken word for word', async () => {
-    const { answers, end } = await runQuery(other, 'where', '--role', 'd.b', '--timeout', LONG_S)
+  test('for a role goes only to that role, matched literally', async () => {
+    const { answers, end } = await runQuery(
+      other,
+      'where',
+      '--role',
+      'd.b',
+      '--timeout',
+      MAX_TIMEOUT_S,
+    )
     assert.deepEqual([names(answers), end.silent], [['db-1'], []])
-    const heard = await eventHistory(other)
-    assert.equal(heard.at(-1)?.payload === 'dxb', false)
-    const nobody = await runQuery(other, 'where', '--role', 'none', '--timeout', LONG_S)
+    const history = await eventHistory(other)
+    assert.equal(history.at(-1)?.payload === 'dxb', false)
+    const nobody = await runQuery(other, 'where', '--role', 'none', '--timeout', MAX_TIMEOUT_S)
     assert.deepEqual(nobody.end, { answered: 0, none: 0, silent: [] })
   })
 
-  test('of a tag and of names goes to whom they fit', async () => {
-    const tagged = await runQuery(web, 'where', '--tag', 'name=other-1', '--timeout', LONG_S)
+  test('for a tag or for names goes only to matching members', async () => {
+    const tagged = await runQuery(web, 'where', '--tag', 'name=other-1', '--timeout', MAX_TIMEOUT_S)
     assert.deepEqual(names(tagged.answers), ['other-1'])
     const both = ['--node-filter', 'db-1', '--node-filter', 'web-1']
-    const named = await runQuery(web, 'where', ...both, '--timeout', LONG_S)
+    const named = await runQuery(web, 'where', ...both, '--timeout', MAX_TIMEOUT_S)
     assert.deepEqual(names(named.answers), ['db-1', 'web-1'])
     const none = ['--node-filter', 'db-1', '--tag', 'role=web']
     assert.deepEqual((await runQuery(web, 'where', ...none)).end.answered, 0)
   })
 
-  test('waits for a plain agent when it is named, or nobody else is asked', async () => {
-    const named = await runQuery(web, 'load', '--node-filter', 'plain-two', '--timeout', LONG_S)
+  test('waits for a plain agent if it is named, or if no node matches', async () => {
+    const named = await runQuery(
+      web,
+      'load',
+      '--node-filter',
+      'plain-two',
+      '--timeout',
+      MAX_TIMEOUT_S,
+    )
     assert.deepEqual(names(named.answers), ['plain-two'])
     assert.equal(named.answers[0]?.payload, '0.5\n')
-    const deaf = await runQuery(web, 'load', '--node-filter', 'plain-one', '--timeout', '1')
-    assert.deepEqual(deaf.end, {
+    const unanswered = await runQuery(web, 'load', '--node-filter', 'plain-one', '--timeout', '1')
+    assert.deepEqual(unanswered.end, {
       answered: 0,
       none: 0,
       silent: [{ id: 'plain-one', name: 'plain-one' }],
@@ -85,16 +99,16 @@ describe('a query in a cluster of nodes and plain serf agents', () => {
     )
   })
 
-  test('with an empty filter anywhere is refused, and every serf lives on', async () => {
-    for (const wrong of [
+  test('with an empty filter is refused, and no Serf crashes', async () => {
+    for (const filter of [
       ['--role', ''],
       ['--node-filter', ''],
       ['--tag', 'x='],
       ['--tag', '=x'],
     ]) {
-      const argv = ['exec', web, 'serfnode', 'query', 'where', ...wrong]
+      const argv = ['exec', web, 'serfnode', 'query', 'where', ...filter]
       const { code, stderr } = await tryDocker(argv)
-      assert.equal(code, 2, `${wrong.join(' ')}: ${stderr}`)
+      assert.equal(code, 2, `${filter.join(' ')}: ${stderr}`)
     }
     const { code, stderr } = await tryDocker([
       'exec',
@@ -112,7 +126,7 @@ describe('a query in a cluster of nodes and plain serf agents', () => {
     await untilMembers(web, 5)
   })
 
-  /** Its serf goes on: a node that is paused as a whole soon counts as failed, and is not asked any more. */
+  /** Pauses only the agent: a node whose Serf is paused soon counts as failed and is no longer queried. */
   const whilePaused = async <T>(container: string, act: () => Promise<T>): Promise<T> => {
     await inside(container, 's6-svc', '-p', '/run/service/agent')
     try {
@@ -122,7 +136,7 @@ describe('a query in a cluster of nodes and plain serf agents', () => {
     }
   }
 
-  test('names a node that stays silent, when the time is over', async () => {
+  test('names a node that has not answered at the timeout', async () => {
     const { answers, end } = await whilePaused(db, () => runQuery(web, 'where', '--timeout', '10'))
     assert.deepEqual(names(answers), ['other-1', 'web-1'])
     assert.deepEqual(

@@ -46,13 +46,13 @@ describe('nginx with a template', () => {
   })
   const start = (name: string) =>
     cluster.start(name, { role: 'web', yml: web, env: { NODE_NAME: name } })
-  /** Who answers to some requests in a row. */
+  /** The backends that answer several consecutive requests. */
   const answering = async (): Promise<string[]> => {
-    const found = new Set<string>()
-    for (let times = 0; times < 8; times++) {
-      found.add((await tryInside(proxy, 'curl', '-s', 'http://localhost:8080')).stdout)
+    const backends = new Set<string>()
+    for (let attempt = 0; attempt < 8; attempt++) {
+      backends.add((await tryInside(proxy, 'curl', '-s', 'http://localhost:8080')).stdout)
     }
-    return [...found].sort()
+    return [...backends].sort()
   }
 
   before(async () => {
@@ -64,7 +64,7 @@ describe('nginx with a template', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('has the members from its first moment, and follows them without a restart', async () => {
+  test('knows the members from its start, and follows changes without a restart', async () => {
     await untilEqual(answering, ['one'])
     const { State } = await inspect(proxy)
     await start('two')
@@ -74,7 +74,7 @@ describe('nginx with a template', () => {
     assert.equal((await inspect(proxy)).State.StartedAt, State.StartedAt)
   })
 
-  test('keeps the old file when the new one is refused, and says why', async () => {
+  test('keeps the old file when the check rejects the new one, and reports why', async () => {
     const text = `events {}\nhttp { server { listen 8081; } }\n{% if roles.extra %}nonsense{% endif %}`
     const node = await cluster.start('strict', { role: 'strict', yml: nginx(text) })
     const child = cluster.child('strict', 'nginx')

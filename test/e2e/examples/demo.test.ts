@@ -14,29 +14,32 @@ const NAMES = ['mysql', 'web1', 'web2']
 /** `npm run demo -- ARGS`. */
 const demo = async (...args: string[]): Promise<string> => {
   const program = [join(ROOT, 'scripts/with-deps.mjs'), 'scripts/demo.ts', ...args]
-  const ran = await promisify(execFile)(process.execPath, program, { cwd: ROOT, timeout: 600_000 })
-  return ran.stdout
+  const result = await promisify(execFile)(process.execPath, program, {
+    cwd: ROOT,
+    timeout: 600_000,
+  })
+  return result.stdout
 }
 
 const FILTERS = NAMES.flatMap((name) => ['--filter', `name=^/${name}$`])
 
-const taken = async (): Promise<string[]> => {
+const existingContainers = async (): Promise<string[]> => {
   const names = await docker('ps', '-a', '--format', '{{.Names}}', ...FILTERS)
   return names.split('\n').filter(Boolean)
 }
 
-// A demo that somebody looks at is left alone.
-const inUse = await taken()
+// Do not disturb a demo that somebody is running.
+const inUse = await existingContainers()
 const skip = inUse.length > 0 ? `there are containers named ${inUse.join(', ')}` : false
 
 describe('npm run demo', { skip }, () => {
-  let untouched: string[] = []
+  let inventoryBefore: string[] = []
   before(async () => {
-    untouched = await inventory()
+    inventoryBefore = await inventory()
   })
   after(() => demo('--stop'))
 
-  test('ends with the running cluster and a report of it', async () => {
+  test('starts the cluster and prints a report', async () => {
     const report = await demo()
     assert.match(report, /mysql-\w{6}\s+mysql\s+alive/)
     assert.equal(report.match(/web-\w{6}\s+web\s+alive/g)?.length, 2)
@@ -46,7 +49,7 @@ describe('npm run demo', { skip }, () => {
     assert.match(report, /npm run demo -- --stop/)
   })
 
-  test('leaves what runs alone when it is called again', async () => {
+  test('leaves running containers alone on a second run', async () => {
     const ids = () => docker('ps', '-q', ...FILTERS, '--filter', 'name=_app_(mysql|web[12])$')
     const running = await ids()
     assert.equal(running.split('\n').length, 8)
@@ -55,18 +58,18 @@ describe('npm run demo', { skip }, () => {
     assert.equal(await ids(), running)
   })
 
-  test('leaves nothing behind when it is stopped, not even of a node that was removed', async () => {
+  test('leaves nothing behind when stopped, even after a node was removed', async () => {
     await docker('rm', '-f', 'web2')
     assert.match(await demo('--stop'), /images are kept/)
-    assert.deepEqual(await inventory(), untouched)
+    assert.deepEqual(await inventory(), inventoryBefore)
   })
 
-  test('does not touch a container of somebody else that has one of its names', async () => {
+  test('does not touch a foreign container with one of its names', async () => {
     await docker('create', '--name', 'web1', '--label', 'io.serfnode.test=demo', 'serfnode')
     try {
       await assert.rejects(demo(), /a container named web1 is not the demo's/)
       await demo('--stop')
-      assert.deepEqual(await taken(), ['web1'])
+      assert.deepEqual(await existingContainers(), ['web1'])
     } finally {
       await tryDocker(['rm', '-fv', 'web1'])
     }

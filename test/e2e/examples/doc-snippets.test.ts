@@ -10,8 +10,8 @@ import { inside } from '../../support/inside.ts'
 import { untilLogged } from '../../support/node.ts'
 import { snippet } from '../../support/readme.ts'
 
-/** Python runs in a child; Node in the node, which has the same network and folder. */
-describe('the lines of the pages on names and events do what they say', () => {
+// Python runs in a child. Node.js runs in the node, which has the same network and shared folder.
+describe('the code in the guides on discovery and events', () => {
   const cluster = testCluster('pages')
   const child = cluster.child('db', 'tools')
   let db: string
@@ -22,7 +22,7 @@ describe('the lines of the pages on names and events do what they say', () => {
     db = await cluster.start('db', { role: 'db', yml: JSON.stringify({ children: { tools } }) })
     await untilState(child, 'running')
     await untilLookup(child, 'getent', 'db.serf', [await containerAddress(db)])
-    // Its name is there before its serf is.
+    // The name resolves before Serf is up.
     await untilLogged(db, /other nodes now see the service/)
   })
   after(() => cluster[Symbol.dispose]())
@@ -30,28 +30,28 @@ describe('the lines of the pages on names and events do what they say', () => {
   const runNode = (text: string) => inside(db, 'node', '--input-type=module', '-e', text)
   const runPython = (text: string) => inside(child, 'python3', '-c', text)
 
-  test('names: Python finds the address, Node the port', async () => {
-    const found = await runPython(snippet('nodes/discovery.md', 'From programs', 'python'))
-    assert.match(found, new RegExp(`'${await containerAddress(db)}', 5432`))
+  test('finds an address from Python and a port from Node.js', async () => {
+    const output = await runPython(snippet('nodes/discovery.md', 'From programs', 'python'))
+    assert.match(output, new RegExp(`'${await containerAddress(db)}', 5432`))
     await untilMatch(
       () => runNode(snippet('nodes/discovery.md', 'From programs', 'js')),
       /port: 5432/,
     )
   })
 
-  test('the pipe: an event from sh, Python and Node', async () => {
-    const ways = {
+  test('writes an event to the pipe from sh, Python and Node.js', async () => {
+    const runners = {
       sh: (text: string) => inside(child, 'sh', '-c', text),
       python: runPython,
       js: runNode,
     }
-    for (const [at, [language, run]] of Object.entries(ways).entries()) {
+    for (const [index, [language, run]] of Object.entries(runners).entries()) {
       await run(snippet('nodes/events.md', 'The pipe', language))
       await eventually(async () => {
         const lines = (await inside(db, 'serfnode', 'events', '--json')).split('\n')
-        const heard = lines.filter((line) => line.includes('"via":"pipe"'))
-        assert.equal(heard.length, at + 1, language)
-        assert.deepEqual(JSON.parse(JSON.parse(heard.at(-1) ?? '').payload), { version: 3 })
+        const received = lines.filter((line) => line.includes('"via":"pipe"'))
+        assert.equal(received.length, index + 1, language)
+        assert.deepEqual(JSON.parse(JSON.parse(received.at(-1) ?? '').payload), { version: 3 })
       })
     }
   })

@@ -8,8 +8,8 @@ import { IMAGE, SOCKET, TIME_TO_STOP } from '../../support/images.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 
-/** A worker does one in a second. */
-const NUMBERS = Array.from({ length: 40 }, (_, at) => 1000 + at)
+/** A worker finishes one job per second. */
+const NUMBERS = Array.from({ length: 40 }, (_, index) => 1000 + index)
 const DONE_MS = 600_000
 
 type Job = { state: string; factors?: number[] }
@@ -24,13 +24,13 @@ describe('an API, a queue and workers on three hosts', { skip: noLab() }, () => 
   const startWorker = (host: string, name: string) =>
     run(host, name, '-e', `PEER=${token}`, 'serfnode-jobs-worker')
 
-  const ask = async (path: string, ...data: string[]) => {
+  const request = async (path: string, ...data: string[]) => {
     const line = ['curl', '-sS', '-m', '30', `http://localhost:8080${path}`, ...data]
     return JSON.parse(await lab.host('h1').exec(line))
   }
   const untilWorkers = (live: number) =>
-    eventually(async () => assert.equal((await ask('/workers')).live, live), { every: 200 })
-  const jobs = (): Promise<Job[]> => Promise.all(ids.map((id) => ask(`/jobs/${id}`)))
+    eventually(async () => assert.equal((await request('/workers')).live, live), { every: 200 })
+  const jobs = (): Promise<Job[]> => Promise.all(ids.map((id) => request(`/jobs/${id}`)))
   const untilDone = (count: number) =>
     eventually(
       async () => {
@@ -52,11 +52,11 @@ describe('an API, a queue and workers on three hosts', { skip: noLab() }, () => 
   })
   after(() => lab?.close())
 
-  test('know how many workers there are', () => untilWorkers(3))
+  test('count the live workers', () => untilWorkers(3))
 
-  test('do every job, though workers come and go and a host with two of them loses power', async () => {
+  test('finish every job while workers come and go and a host with two of them loses power', async () => {
     for (const number of NUMBERS) {
-      const { id } = await ask('/jobs', '-d', JSON.stringify({ number }))
+      const { id } = await request('/jobs', '-d', JSON.stringify({ number }))
       ids.push(id)
     }
     await untilDone(5)
@@ -67,9 +67,9 @@ describe('an API, a queue and workers on three hosts', { skip: noLab() }, () => 
     await untilWorkers(1)
     await startWorker('h1', 'five')
     await untilDone(NUMBERS.length)
-    for (const [at, { factors = [] }] of (await jobs()).entries()) {
+    for (const [index, { factors = [] }] of (await jobs()).entries()) {
       const product = factors.reduce((product, factor) => product * factor, 1)
-      assert.equal(product, NUMBERS[at])
+      assert.equal(product, NUMBERS[index])
     }
   })
 })

@@ -14,24 +14,24 @@ import { mountedVolumes, remainingVolumes } from '../../support/volumes.ts'
 
 const EXAMPLE = resolve(import.meta.dirname, '../../../examples/mysql-nginx')
 const NODES = ['mysql', 'web1', 'web2'] as const
-type Node = (typeof NODES)[number]
-const PAGES: Partial<Record<Node, string>> = {
+type NodeName = (typeof NODES)[number]
+const PAGES: Partial<Record<NodeName, string>> = {
   web1: 'http://127.0.0.1:18081',
   web2: 'http://127.0.0.1:18082',
 }
-const CHILDREN: Record<Node, string[]> = {
+const CHILDREN: Record<NodeName, string[]> = {
   mysql: ['mariadb'],
   web1: ['app', 'nginx'],
   web2: ['app', 'nginx'],
 }
 
-describe('the example mysql-nginx, with nothing but docker and curl', () => {
+describe('the mysql-nginx example, with only docker and curl', () => {
   const cluster = testCluster('proof')
   const volume = `${cluster.cluster}-data`
   const image = (role: string): string => `${cluster.cluster}-${role}`
   let hits = 0
 
-  const start = (node: Node) => {
+  const start = (node: NodeName) => {
     const port = PAGES[node]?.split(':')[2]
     return cluster.start(node, {
       image: image(node === 'mysql' ? 'mysql' : 'web'),
@@ -39,12 +39,12 @@ describe('the example mysql-nginx, with nothing but docker and curl', () => {
       args: port ? ['-p', `127.0.0.1:${port}:80`] : [],
     })
   }
-  const children = (node: Node): string[] =>
+  const children = (node: NodeName): string[] =>
     CHILDREN[node].map((child) => cluster.child(node, child))
   const everyContainer = (): string[] =>
     NODES.flatMap((node) => [cluster.container(node), ...children(node)])
 
-  /** Writes through a page; every answer is more than the last, or the row was lost. */
+  /** Counts a hit. Each count must exceed the last, or the row was lost. */
   const hit = async (page: string): Promise<void> => {
     const args = ['-sS', '--max-time', '30', '-X', 'POST', `${page}/hit`]
     const { stdout } = await promisify(execFile)('curl', args)
@@ -70,8 +70,8 @@ describe('the example mysql-nginx, with nothing but docker and curl', () => {
       )
     }
   }
-  /** When the containers of a node were started, to see that nobody touched them. */
-  const startTimes = async (node: Node): Promise<string[]> =>
+  /** The start times of a node's containers, to detect restarts. */
+  const startTimes = async (node: NodeName): Promise<string[]> =>
     Promise.all(
       [cluster.container(node), ...children(node)].map(
         async (container) => (await inspect(container)).State.StartedAt,
@@ -79,8 +79,8 @@ describe('the example mysql-nginx, with nothing but docker and curl', () => {
     )
   const removeAll = async (): Promise<void> => {
     await docker('rm', '-f', '-v', ...NODES.map(cluster.container))
-    const throwAway = ['--label', `${TEST_LABEL}=${cluster.cluster}`]
-    await docker('run', '--rm', ...throwAway, ...SOCKET, IMAGE, 'gc', '--cluster', cluster.cluster)
+    const label = ['--label', `${TEST_LABEL}=${cluster.cluster}`]
+    await docker('run', '--rm', ...label, ...SOCKET, IMAGE, 'gc', '--cluster', cluster.cluster)
   }
 
   before(async () => {
@@ -104,19 +104,19 @@ describe('the example mysql-nginx, with nothing but docker and curl', () => {
 
   const orders = NODES.flatMap((first) =>
     NODES.filter((node) => node !== first).map((second) => {
-      const third = NODES.find((node) => node !== first && node !== second) as Node
+      const third = NODES.find((node) => node !== first && node !== second) as NodeName
       return [first, second, third] as const
     }),
   )
   for (const order of orders) {
-    test(`comes up when it is started in the order ${order.join(', ')}`, async () => {
+    test(`starts in the order ${order.join(', ')}`, async () => {
       for (const node of order) await start(node)
       await untilHealed()
       if (order !== orders.at(-1)) await removeAll()
     })
   }
 
-  const faults: Record<string, (node: Node) => Promise<void>> = {
+  const faults: Record<string, (node: NodeName) => Promise<void>> = {
     'docker restart': async (node) => void (await docker('restart', cluster.container(node))),
     'docker stop and docker start': async (node) => {
       await docker('stop', cluster.container(node))
@@ -131,19 +131,19 @@ describe('the example mysql-nginx, with nothing but docker and curl', () => {
       await start(node)
     },
   }
-  for (const [fault, strike] of Object.entries(faults)) {
+  for (const [fault, inject] of Object.entries(faults)) {
     for (const node of NODES) {
-      test(`heals after ${fault} of ${node}, and the others are not touched`, async () => {
+      test(`recovers after ${fault} of ${node} without restarting the others`, async () => {
         const others = NODES.filter((other) => other !== node)
         const started = await Promise.all(others.map(startTimes))
-        await strike(node)
+        await inject(node)
         await untilHealed()
         assert.deepEqual(await Promise.all(others.map(startTimes)), started)
       })
     }
   }
 
-  test('leaves no container, volume or network but the volume with the rows', async () => {
+  test('leaves no container, network or volume except the database volume', async () => {
     const named = ['--filter', `name=${cluster.cluster}`]
     const containers = () => docker('ps', '-a', '--format', '{{.Names}}', ...named)
     const volumes = await mountedVolumes((await containers()).split('\n'))

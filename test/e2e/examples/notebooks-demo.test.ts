@@ -27,15 +27,15 @@ describe(DEMO, () => {
   let isOurs = false
   let volumes: string[] = []
   before(async () => {
-    const found = (await existingDemoContainers()).join(', ')
-    assert.equal(found, '', `may be in use: ${found}; ${DEMO} --stop`)
+    const existing = (await existingDemoContainers()).join(', ')
+    assert.equal(existing, '', `may be in use: ${existing}; ${DEMO} --stop`)
     isOurs = true
   })
   after(async () => {
     if (isOurs) await runShown(`${DEMO} --stop`)
   })
 
-  test('ends with the numbers that came through and links to the notebooks', async () => {
+  test('prints the transferred numbers and links to the notebooks', async () => {
     const report = await demo()
     for (const role of ['ipython1', 'ipython2', 'rabbit']) {
       assert.match(report, new RegExp(`${role}-\\w{6} +${role} +alive`))
@@ -50,14 +50,14 @@ describe(DEMO, () => {
     volumes = await mountedVolumes(await existingDemoContainers())
   })
 
-  test('leaves what runs alone when it is called again', async () => {
+  test('leaves running containers alone on a second run', async () => {
     const ids = () => docker('inspect', '--format', '{{.Id}}', 'ipython1', 'ipython2', 'rabbit')
     const before = await ids()
     assert.doesNotMatch(await demo(), /\$ docker run/)
     assert.equal(await ids(), before)
   })
 
-  test('leaves nothing behind when all demos are stopped, not even of a removed node', async () => {
+  test('leaves nothing behind when all demos are stopped, even after a node was removed', async () => {
     await docker('rm', '-f', 'ipython2')
     const { output } = await runShown('npm run demo -- --stop')
     assert.match(output, /images are kept/)
@@ -66,16 +66,16 @@ describe(DEMO, () => {
     assert.deepEqual(await remainingVolumes(volumes), [])
   })
 
-  test('takes back what it has started when it is interrupted', async () => {
-    const typed = atTerminal(DEMO)
-    await untilPrinted(typed, /\$ docker run -d --rm -it/)
-    typed.type('\u0003')
-    await typed.ended
-    assert.match(typed.said(), /taking back what this run started/)
+  test('removes what it has started when it is interrupted', async () => {
+    const terminal = atTerminal(DEMO)
+    await untilPrinted(terminal, /\$ docker run -d --rm -it/)
+    terminal.type('\u0003')
+    await terminal.ended
+    assert.match(terminal.said(), /removing what this run started/)
     assert.deepEqual(await existingDemoContainers(), [])
   })
 
-  test('starts nothing while somebody else has one of its ports', async () => {
+  test('starts nothing while one of its ports is in use', async () => {
     const server = createServer().listen(1235)
     try {
       assert.match(await refused(), /port 1235, which ipython2 needs, is in use by another program/)
@@ -85,7 +85,7 @@ describe(DEMO, () => {
     }
   })
 
-  test('does not touch a container of somebody else that has one of its names', async () => {
+  test('does not touch a foreign container with one of its names', async () => {
     await docker('create', '--name', 'rabbit', '--label', 'io.serfnode.test=notebooks', 'serfnode')
     try {
       assert.match(await refused(), /a container named rabbit is not the demo's/)

@@ -17,14 +17,14 @@ import {
 } from '../../support/running-program.ts'
 import { mountedVolumes, remainingVolumes } from '../../support/volumes.ts'
 
-/** As in 2015, word for word. */
+/** The commands of the 2015 talk, verbatim. */
 const SERVERS = `docker run -d -v /:/host -p 1234:8888 -e ROLE=ipython1 --name ipython1 serfnode-ipython
 PEER=$(docker exec ipython1 /me)
 docker run -d -v /:/host -p 1235:8888 -e ROLE=ipython2 --name ipython2 -e PEER=$PEER serfnode-ipython`
 const RABBIT =
   'docker run --rm -it -v /:/host -e ROLE=rabbit --name rabbit -e PEER=$PEER serfnode-rabbitmq'
 
-/** Numbers that go from one notebook to the other. */
+/** How many numbers one notebook sends to the other. */
 const COUNT = 100
 
 const PRODUCER = 'ipython_app_ipython1'
@@ -34,7 +34,7 @@ const notebook = (server: string, file: string, ...options: string[]): RunningPr
   startProgram('docker', ['exec', ...options, server, 'run-notebook', file])
 
 /** The link that a server logs at its start. */
-const linkOf = (server: string): Promise<URL> =>
+const loggedLink = (server: string): Promise<URL> =>
   eventually(async () => {
     const { output } = await runShown(`docker logs ${server} 2>&1`)
     const [link] = /http:\/\/localhost:\d+\/\?token=\w+/.exec(output) ?? []
@@ -42,7 +42,7 @@ const linkOf = (server: string): Promise<URL> =>
     return new URL(link)
   })
 
-describe("the talk's demo", () => {
+describe('the demo of the 2015 talk', () => {
   let isOurs = false
   let peer = ''
   let rabbit: RunningProgram | undefined
@@ -57,15 +57,15 @@ describe("the talk's demo", () => {
   }
 
   before(async () => {
-    const found = (await existingDemoContainers()).join(', ')
-    assert.equal(found, '', `may be in use: ${found}; npm run demo -- notebooks --stop`)
+    const existing = (await existingDemoContainers()).join(', ')
+    assert.equal(existing, '', `may be in use: ${existing}; npm run demo -- notebooks --stop`)
     isOurs = true
   })
   after(async () => {
     if (isOurs) await runShown('npm run demo -- notebooks --stop')
   })
 
-  test('starts with its own four commands, and `rabbit` is a host name in both servers', async () => {
+  test('starts with the four original commands, and `rabbit` resolves in both servers', async () => {
     const { code, output } = await runShown(`set -e\n${SERVERS}\necho "PEER is $PEER"`)
     assert.equal(code, 0, output)
     peer = /PEER is (.*)/.exec(output)?.[1] ?? ''
@@ -74,33 +74,34 @@ describe("the talk's demo", () => {
     volumes = await mountedVolumes(await existingDemoContainers())
   })
 
-  test('has notebooks on the ports 1234 and 1235, for those who have the link', async () => {
+  test('serves notebooks on ports 1234 and 1235, only with the token', async () => {
     for (const [server, port] of [
       [PRODUCER, '1234'],
       [CONSUMER, '1235'],
     ] as const) {
-      const link = await linkOf(server)
+      const link = await loggedLink(server)
       assert.equal(link.port, port)
       const page = await fetch(link, { redirect: 'manual' })
       assert.equal(page.status, 302, `${link} leads to the list of notebooks`)
       assert.equal(page.headers.get('location')?.split('?')[0], '/tree')
-      const stranger = await fetch(new URL('/api/contents', link))
-      assert.equal(stranger.status, 403)
+      const withoutToken = await fetch(new URL('/api/contents', link))
+      assert.equal(withoutToken.status, 403)
     }
   })
 
-  test('brings numbers from one notebook to the other while `rabbit` goes and comes back', async () => {
+  test('transfers numbers between the notebooks while `rabbit` stops and returns', async () => {
     const consumer = notebook(CONSUMER, 'consumer.ipynb')
-    // They last for longer than a rabbit takes to stop.
-    const wishes = ['-e', `NUMBERS=${COUNT}`, '-e', 'PAUSE=0.2']
-    const producer = notebook(PRODUCER, 'producer.ipynb', ...wishes)
+    // Sending takes longer than RabbitMQ needs to stop.
+    const env = ['-e', `NUMBERS=${COUNT}`, '-e', 'PAUSE=0.2']
+    const producer = notebook(PRODUCER, 'producer.ipynb', ...env)
     await untilPrinted(consumer, /received 5\n/)
 
     await docker('stop', '-t', '60', 'rabbit')
     assert.equal(await rabbit?.ended, 0, rabbit?.said())
     for (const server of [PRODUCER, CONSUMER]) await untilResolved(server, 'rabbit', undefined)
-    for (const each of [producer, consumer]) await untilPrinted(each, /no host is called rabbit/)
-    // `--rm` takes its child too.
+    for (const program of [producer, consumer])
+      await untilPrinted(program, /no host is called rabbit/)
+    // `--rm` removes the child too.
     await untilEqual(
       async () => (await existingDemoContainers()).includes('rabbitmq_app_rabbit'),
       false,
@@ -110,20 +111,20 @@ describe("the talk's demo", () => {
     await startRabbit()
     assert.deepEqual([await producer.ended, await consumer.ended], [0, 0], consumer.said())
     const received = [...consumer.said().matchAll(/^received (\d+)$/gm)].map(([, n]) => Number(n))
-    const wanted = Array.from({ length: COUNT }, (_, at) => at + 1)
-    const missing = wanted.filter((number) => !received.includes(number))
-    // One may have been on its way through the rabbit that went.
+    const expected = Array.from({ length: COUNT }, (_, index) => index + 1)
+    const missing = expected.filter((number) => !received.includes(number))
+    // One number may have been in the broker when it stopped.
     assert.ok(missing.length <= 1 && received.at(-1) === COUNT, consumer.said())
     assert.equal(producer.said().match(/connected to rabbit/g)?.length, 2)
     assert.match(consumer.said(), new RegExp(`rabbit +${address} +5672/tcp`))
   })
 
   test('shows the numbers in the notebook that was run', async () => {
-    const link = await linkOf(CONSUMER)
+    const link = await loggedLink(CONSUMER)
     const page = await fetch(new URL(`/api/contents/consumer.ipynb${link.search}`, link))
-    const shown = JSON.stringify(await page.json())
+    const contents = JSON.stringify(await page.json())
     for (const line of ['received 1\\\\n', `received ${COUNT}\\\\n`, 'their sum is']) {
-      assert.match(shown, new RegExp(line))
+      assert.match(contents, new RegExp(line))
     }
   })
 
@@ -135,7 +136,7 @@ describe("the talk's demo", () => {
     assert.deepEqual(await remainingVolumes(volumes), [])
   })
 
-  test('is told with these commands', () => {
+  test('is documented with these commands', () => {
     const text = readFileSync(join(ROOT, 'examples/notebooks/README.md'), 'utf8')
     assert.ok(text.includes(`${SERVERS}\n${RABBIT}`))
   })

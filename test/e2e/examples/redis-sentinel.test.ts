@@ -12,7 +12,7 @@ import { buildTools } from '../../support/tools-image.ts'
 
 const TOOLS = 'serfnode-test-redis'
 
-describe('Redis with Sentinel, as the page has it', () => {
+describe('Redis with Sentinel, as in the guide on leaders', () => {
   const cluster = testCluster('redis')
   const names = ['a', 'b', 'c']
   const nodes = names.map(cluster.container)
@@ -20,8 +20,8 @@ describe('Redis with Sentinel, as the page has it', () => {
     'redis:7-alpine',
     TOOLS,
   )
-  const redis = (name: string, ...words: string[]): Promise<string> =>
-    inside(cluster.child(name, 'redis'), 'redis-cli', ...words)
+  const redis = (name: string, ...args: string[]): Promise<string> =>
+    inside(cluster.child(name, 'redis'), 'redis-cli', ...args)
 
   before(async () => {
     await buildTools(TOOLS, resolve(import.meta.dirname, '../../support/redis-tools'))
@@ -30,16 +30,16 @@ describe('Redis with Sentinel, as the page has it', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  /** The node whose Redis is the master, to which the name leads on all `asked`. */
-  const untilLed = (asked: readonly string[]): Promise<string> =>
+  /** Waits until the leader name resolves to the Redis master on all `members`, and returns the master. */
+  const untilMaster = (members: readonly string[]): Promise<string> =>
     eventually(
       async () => {
-        const roles = await Promise.all(asked.map((name) => redis(name, 'role')))
-        const masters = asked.filter((_, at) => roles[at]?.startsWith('master'))
+        const roles = await Promise.all(members.map((name) => redis(name, 'role')))
+        const masters = members.filter((_, index) => roles[index]?.startsWith('master'))
         const [master = ''] = masters
         assert.equal(masters.length, 1)
         const address = await containerAddress(cluster.container(master))
-        for (const name of asked) {
+        for (const name of members) {
           const child = cluster.child(name, 'redis')
           const { stdout } = await tryInside(child, 'getent', 'ahostsv4', 'leader.redis.serf')
           assert.equal(stdout.split(' ')[0], address)
@@ -49,8 +49,8 @@ describe('Redis with Sentinel, as the page has it', () => {
       { every: 200 },
     )
 
-  test('has one master, and two replicas that get what is written to the leader', async () => {
-    const master = await untilLed(names)
+  test('has one master, and two replicas that receive writes to the leader', async () => {
+    const master = await untilMaster(names)
     await redis(master, '-h', 'leader.redis.serf', 'set', 'x', '1')
     for (const name of names) {
       await eventually(async () => assert.equal(await redis(name, 'get', 'x'), '1'))
@@ -58,17 +58,17 @@ describe('Redis with Sentinel, as the page has it', () => {
     await eventually(async () => assert.match(await redis(master, 'info'), /connected_slaves:2/))
   })
 
-  test('leads to the new master when the old one dies, with its data', async () => {
-    const old = await untilLed(names)
+  test('resolves to the new master, with the data, when the old one dies', async () => {
+    const old = await untilMaster(names)
     const rest = names.filter((name) => name !== old)
     await eventually(async () => {
       const [name = ''] = rest
-      const found = await redis(name, '-p', '26379', 'sentinel', 'sentinels', 'main')
-      assert.equal(found.match(/^runid$/gm)?.length, 2)
+      const sentinels = await redis(name, '-p', '26379', 'sentinel', 'sentinels', 'main')
+      assert.equal(sentinels.match(/^runid$/gm)?.length, 2)
     })
     await docker('kill', cluster.container(old))
     await docker('kill', cluster.child(old, 'redis'), cluster.child(old, 'sentinel'))
-    const master = await untilLed(rest)
+    const master = await untilMaster(rest)
     assert.equal(await redis(master, '-h', 'leader.redis.serf', 'get', 'x'), '1')
     await redis(master, '-h', 'leader.redis.serf', 'set', 'x', '2')
   })

@@ -10,14 +10,14 @@ import { type LabNode, type LabNodeOptions, startNode } from '../../support/lab/
 import { noLab } from '../../support/lab/requirements.ts'
 
 const HOSTS = { SERFNODE_REACH: 'hosts' }
-/** Comes back with its host. */
-const LASTING = ['--restart', 'unless-stopped']
+/** The node restarts with its host. */
+const RESTART_POLICY = ['--restart', 'unless-stopped']
 
 const untilReach = (node: LabNode, reach: 'engine' | 'hosts') =>
   untilMatch(() => node.inside('serfnode', 'status'), new RegExp(`^reach +${reach} `, 'm'))
 
-/** Waits until a node reaches the channel of the one of that role at the address that it tells. */
-const untilLeads = (from: LabNode, role: string) =>
+/** Waits until `from` reaches the peer channel of the member with this role at its advertised address. */
+const untilChannelOk = (from: LabNode, role: string) =>
   untilMatch(
     () => from.inside('serfnode', 'members'),
     new RegExp(`^${role}-\\S+ .* alive .* ok `, 'm'),
@@ -28,13 +28,13 @@ const addressOn = (host: LabHost, container: string, network = 'bridge') => {
   return host.docker('inspect', '-f', format, container)
 }
 
-/** What a node has said since its container was started last. */
-const logOfLife = async ({ host, container }: LabNode) => {
+/** The log of a node since its container was last started. */
+const logSinceStart = async ({ host, container }: LabNode) => {
   const started = await host.docker('inspect', '-f', '{{.State.StartedAt}}', container)
   return host.docker('logs', '--since', started, container)
 }
 
-describe('the address that a node tells leads others to it', { skip: noLab() }, () => {
+describe('the advertised address of a node is reachable', { skip: noLab() }, () => {
   let lab: Lab
   let host: LabHost
   const start = (role: string, options: Omit<LabNodeOptions, 'role'> = {}) =>
@@ -45,21 +45,21 @@ describe('the address that a node tells leads others to it', { skip: noLab() }, 
     host = lab.host('h1')
   })
   afterEach(async () => {
-    for (const each of lab.hosts) {
-      // A node may be making or removing a container just then.
+    for (const labHost of lab.hosts) {
+      // A node may be creating or removing a container at this moment.
       await untilEqual(async () => {
-        const all = (await each.docker('ps', '-aq')).split('\n').filter(Boolean)
-        if (all.length > 0) await each.tryExec(['docker', 'rm', '-fv', ...all])
-        return all
+        const ids = (await labHost.docker('ps', '-aq')).split('\n').filter(Boolean)
+        if (ids.length > 0) await labHost.tryExec(['docker', 'rm', '-fv', ...ids])
+        return ids
       }, [])
     }
   })
   after(() => lab?.close())
 
-  test('when one beside it is to be reached from other hosts, and after the host was off', async () => {
-    const shop = await start('shop', { args: LASTING })
+  test('when a neighbour becomes reachable from other hosts, and after a power loss', async () => {
+    const shop = await start('shop', { args: RESTART_POLICY })
     await untilReach(shop, 'engine')
-    const db = await start('db', { args: LASTING, env: HOSTS })
+    const db = await start('db', { args: RESTART_POLICY, env: HOSTS })
     await untilReach(shop, 'hosts')
     const env = { PEER: await db.inside('serfnode', 'token') }
     const web = await startNode(lab.host('h2'), { role: 'web', env })
@@ -68,8 +68,8 @@ describe('the address that a node tells leads others to it', { skip: noLab() }, 
     await lab.kill('h1')
     await lab.boot('h1')
     await untilReach(shop, 'hosts')
-    // At once, and not after it has told an address that leads web to a container of its own host.
-    assert.doesNotMatch(await logOfLife(shop), /reach: engine/)
+    // From the start: an engine-local address would lead web to a container on its own host.
+    assert.doesNotMatch(await logSinceStart(shop), /reach: engine/)
     await untilEqual(() => web.resolved('shop'), host.address)
   })
 
@@ -81,11 +81,11 @@ describe('the address that a node tells leads others to it', { skip: noLab() }, 
     ])
     await untilEqual(() => blog.resolved('db'), host.address)
     await untilEqual(() => db.resolved('blog'), host.address)
-    await untilLeads(blog, 'db')
-    await untilLeads(db, 'blog')
+    await untilChannelOk(blog, 'db')
+    await untilChannelOk(db, 'blog')
   })
 
-  test('on the network that both share, whichever has the default route', async () => {
+  test('on the shared network, whichever network has the default route', async () => {
     for (const network of ['a-back', 'front']) await host.docker('network', 'create', network)
     const args = ['--network', 'front']
     const proxy = await start('proxy', { args })
@@ -94,13 +94,13 @@ describe('the address that a node tells leads others to it', { skip: noLab() }, 
     const address = await addressOn(host, 'shop', 'front')
     await untilEqual(() => proxy.resolved('shop'), address)
     await host.docker('restart', 'shop')
-    const again = await addressOn(host, 'shop', 'front')
-    await untilEqual(() => shop.inside('/me'), `${again}:7946`)
-    await untilEqual(() => proxy.resolved('shop'), again)
-    await untilLeads(proxy, 'shop')
+    const newAddress = await addressOn(host, 'shop', 'front')
+    await untilEqual(() => shop.inside('/me'), `${newAddress}:7946`)
+    await untilEqual(() => proxy.resolved('shop'), newAddress)
+    await untilChannelOk(proxy, 'shop')
   })
 
-  test('when SERF_IP is all that it was given', async () => {
+  test('when only SERF_IP is set', async () => {
     const one = await start('one', { env: { SERF_IP: host.address } })
     await untilReach(one, 'hosts')
     const env = { PEER: await one.inside('serfnode', 'token') }
@@ -108,12 +108,12 @@ describe('the address that a node tells leads others to it', { skip: noLab() }, 
     await untilEqual(() => web.resolved('one'), host.address)
   })
 
-  test('by UDP too when it has another inner address after a restart', async () => {
+  test('over UDP too after a restart with another container address', async () => {
     const db = await start('db', { env: HOSTS })
     const env = { PEER: await db.inside('serfnode', 'token') }
     const web = await startNode(lab.host('h2'), { role: 'web', env })
-    await untilLeads(web, 'db')
-    // If its own gossip left from 7946, the host would take what comes in there for answers to that.
+    await untilChannelOk(web, 'db')
+    // If outgoing gossip used source port 7946, conntrack would treat incoming gossip as its replies.
     const before = await addressOn(host, 'db')
     const flow = `src=${before} dst=10.77.0.12 sport=(?!7946 )\\d+ dport=7946`
     await untilMatch(() => host.exec(['cat', '/proc/net/nf_conntrack']), new RegExp(flow))
@@ -123,7 +123,7 @@ describe('the address that a node tells leads others to it', { skip: noLab() }, 
     }
     await host.docker('start', 'db')
     assert.notEqual(await addressOn(host, 'db'), before)
-    await untilMatch(() => logOfLife(db), /10\.77\.0\.11:7946 is reachable from web-/)
-    await untilLeads(web, 'db')
+    await untilMatch(() => logSinceStart(db), /10\.77\.0\.11:7946 is reachable from web-/)
+    await untilChannelOk(web, 'db')
   })
 })

@@ -13,8 +13,8 @@ import { manyRequests } from '../../support/many-requests.ts'
 const PORT = 5432
 const SERVER = `require('http').createServer((_, to) => to.end('NAME')).listen(${PORT})`
 
-/** A child that answers at a port which no host publishes. */
-const project = (name: string, more: object): string =>
+/** A child that listens on a port that no host publishes. */
+const project = (name: string, overrides: object): string =>
   JSON.stringify({
     children: {
       app: {
@@ -22,12 +22,12 @@ const project = (name: string, more: object): string =>
         entrypoint: ['node', '-e', SERVER.replace('NAME', name)],
         stop_signal: 'SIGKILL',
         expose: [PORT],
-        ...more,
+        ...overrides,
       },
     },
   })
 
-describe('a name and its port', { skip: noLab() }, () => {
+describe('the endpoint of a role, by name and port', { skip: noLab() }, () => {
   let lab: Lab
   let PEER = ''
   let client: LabNode
@@ -36,19 +36,19 @@ describe('a name and its port', { skip: noLab() }, () => {
   const start = async (
     host: LabHost,
     name: string,
-    { role = name, ...more }: { role?: string; ports?: string[] } = {},
+    { role = name, ...overrides }: { role?: string; ports?: string[] } = {},
   ) => {
-    await host.write(`/srv/${name}.yml`, project(name, more))
+    await host.write(`/srv/${name}.yml`, project(name, overrides))
     const args = ['-v', `/srv/${name}.yml:/serfnode.yml:ro`, '--hostname', name]
     const env = { ROLE: role, ...(PEER ? { PEER } : { SERFNODE_REACH: 'hosts' }) }
     const node = await startNode(host, { role: name, env, args })
     await node.inside('/me')
     return node
   }
-  const ask = (name: string, count: number, port = PORT) =>
+  const request = (name: string, count: number, port = PORT) =>
     manyRequests(client.inside, `http://${name}:${port}`, { count })
-  const untilHeard = (name: string, from: string) =>
-    eventually(async () => assert.deepEqual((await ask(name, 1)).answers, { [from]: 1 }))
+  const untilAnsweredBy = (name: string, from: string) =>
+    eventually(async () => assert.deepEqual((await request(name, 1)).answers, { [from]: 1 }))
 
   before(async () => {
     lab = await openLab({ hosts: 2 })
@@ -60,48 +60,48 @@ describe('a name and its port', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  test('lead to that service alone, whoever else has the port there and here', async () => {
-    await untilHeard('orders', 'orders')
-    await untilHeard('users', 'users')
-    await untilHeard('client', 'client')
+  test('leads only to that service, although others use the same port on both hosts', async () => {
+    await untilAnsweredBy('orders', 'orders')
+    await untilAnsweredBy('users', 'users')
+    await untilAnsweredBy('client', 'client')
   })
 
-  test('are open to the cluster alone', async () => {
+  test('is closed to clients outside the cluster', async () => {
     const { address } = lab.host('h1')
-    const { errors } = await ask(address, 1)
+    const { errors } = await request(address, 1)
     assert.deepEqual(errors, { ECONNREFUSED: 1 })
   })
 
-  test('lead there through a thousand connections, while others restart and publish ports', async () => {
-    const asked = Promise.all([ask('orders', 1_000), ask('users', 1_000)])
+  test('serves a thousand connections while other nodes restart and publish ports', async () => {
+    const pending = Promise.all([request('orders', 1_000), request('users', 1_000)])
     const web = await start(lab.host('h1'), 'web-a', { role: 'web', ports: [`${PORT}`] })
     await start(lab.host('h2'), 'web-b', { role: 'web' })
     await client.inside('s6-svc', '-r', '/run/service/agent')
     await web.host.docker('restart', 'web-a')
-    const [ofOrders, ofUsers] = await asked
-    assert.deepEqual([ofOrders.answers, ofOrders.errors], [{ orders: 1_000 }, {}])
-    assert.deepEqual([ofUsers.answers, ofUsers.errors], [{ users: 1_000 }, {}])
+    const [ordersResult, usersResult] = await pending
+    assert.deepEqual([ordersResult.answers, ordersResult.errors], [{ orders: 1_000 }, {}])
+    assert.deepEqual([usersResult.answers, usersResult.errors], [{ users: 1_000 }, {}])
   })
 
-  test('lead there with a new gossip key', async () => {
+  test('keeps working after a key rotation', async () => {
     await client.inside('serfnode', 'keys', 'rotate')
-    assert.deepEqual((await ask('orders', 20)).answers, { orders: 20 })
+    assert.deepEqual((await request('orders', 20)).answers, { orders: 20 })
   })
 
-  test('never lead to another service while their own one restarts', async () => {
-    const asked = ask('users', 500)
+  test('never leads to another service while its own restarts', async () => {
+    const pending = request('users', 500)
     await lab.host('h1').docker('restart', 'users')
-    const { answers } = await asked
+    const { answers } = await pending
     assert.deepEqual(Object.keys(answers), ['users'])
-    await untilHeard('users', 'users')
+    await untilAnsweredBy('users', 'users')
   })
 
-  test('all members of a role answer, and nobody waits for a host that dies', async () => {
+  test('balances over all members of a role, and does not wait for a dead host', async () => {
     await eventually(async () => {
-      const { answers } = await ask('all.web', 20)
+      const { answers } = await request('all.web', 20)
       assert.deepEqual(Object.keys(answers).sort(), ['web-a', 'web-b'])
     })
-    // Its second request is under way when the host dies.
+    // The second request of this connection is in flight when the host dies.
     const script = `
       const socket = require('net').connect(${PORT}, 'orders')
       setInterval(() => socket.write('x'), 500)
@@ -113,9 +113,9 @@ describe('a name and its port', { skip: noLab() }, () => {
     const held = client.inside('node', '-e', script)
     await eventually(() => client.inside('test', '-e', '/tmp/held'))
     await lab.kill('h1')
-    const { answers, errors } = await ask('all.web', 100)
+    const { answers, errors } = await request('all.web', 100)
     assert.deepEqual([answers, errors], [{ 'web-b': 100 }, {}])
-    await untilHeard('web', 'web-b')
+    await untilAnsweredBy('web', 'web-b')
     assert.equal(await held, 'closed')
   })
 })

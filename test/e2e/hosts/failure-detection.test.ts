@@ -15,25 +15,30 @@ import { noLab } from '../../support/lab/requirements.ts'
 
 const TOKEN_FILE = '/srv/cluster.token'
 
-describe('nodes on three hosts, with gossip published by hand', { skip: noLab() }, () => {
+describe('nodes on three hosts, with gossip ports published manually', { skip: noLab() }, () => {
   let lab: Lab
   let nodes: LabNode[] = []
 
-  /** Waits until each node sees the hosts in the state that stands in its row. */
-  const untilSeen = (rows: readonly string[][]) =>
+  /** Waits until each node lists the hosts with the statuses in its row. */
+  const untilStatusMatrix = (rows: readonly string[][]) =>
     Promise.all(
-      nodes.flatMap((node, at) => {
-        const row = rows[at]
+      nodes.flatMap((node, index) => {
+        const row = rows[index]
         if (row === undefined) return []
-        const wanted = lab.hosts.map(({ address }, column) => [address, row[column] ?? ''])
-        return [untilStatuses(node, Object.fromEntries(wanted))]
+        const expected = lab.hosts.map(({ address }, column) => [address, row[column] ?? ''])
+        return [untilStatuses(node, Object.fromEntries(expected))]
       }),
     )
 
-  const untilResolved = (name: string, address: string | undefined, on: readonly LabNode[]) =>
+  const untilResolved = (
+    name: string,
+    address: string | undefined,
+    observers: readonly LabNode[],
+  ) =>
     eventually(
       async () => {
-        for (const node of on) assert.equal(await node.resolved(name), address, node.host.name)
+        for (const node of observers)
+          assert.equal(await node.resolved(name), address, node.host.name)
       },
       { every: 200 },
     )
@@ -59,39 +64,39 @@ describe('nodes on three hosts, with gossip published by hand', { skip: noLab() 
   })
   after(() => lab?.close())
 
-  test('see each other, and know the names by the addresses of the hosts', async () => {
-    await untilSeen([ALIVE, ALIVE, ALIVE])
-    for (const [at, name] of ['one', 'two', 'three'].entries()) {
-      await untilResolved(name, lab.hosts[at]?.address, nodes)
+  test('see each other, and resolve roles to the addresses of the hosts', async () => {
+    await untilStatusMatrix([ALIVE, ALIVE, ALIVE])
+    for (const [index, name] of ['one', 'two', 'three'].entries()) {
+      await untilResolved(name, lab.hosts[index]?.address, nodes)
     }
     assert.match(await lab.host('h2').serfnode('members'), /three/)
   })
 
-  test('notice on both sides that one does not hear the others, and drop its name', async () => {
+  test('detect on both sides that one host drops incoming packets, and remove its name', async () => {
     await lab.cut({ host: 'h3', how: 'input' })
-    const without = ['alive', 'alive', 'failed']
-    await untilSeen([without, without, ['failed', 'failed', 'alive']])
+    const thirdFailed = ['alive', 'alive', 'failed']
+    await untilStatusMatrix([thirdFailed, thirdFailed, ['failed', 'failed', 'alive']])
     await untilResolved('three', undefined, nodes.slice(0, 2))
     await untilResolved('one', undefined, nodes.slice(2))
     await untilResolved('two', '10.77.0.12', nodes.slice(0, 2))
   })
 
-  test('are one cluster again after it is healed', async () => {
+  test('are one cluster again after the partition heals', async () => {
     await lab.heal()
-    await untilSeen([ALIVE, ALIVE, ALIVE])
+    await untilStatusMatrix([ALIVE, ALIVE, ALIVE])
     await untilResolved('three', lab.host('h3').address, nodes)
     await untilResolved('one', lab.host('h1').address, nodes)
   })
 
-  test('lose a host to a power cut, and have it back after it was switched on', async () => {
+  test('detect a power loss, and take the host back after it boots', async () => {
     await lab.kill('h3')
-    const without = ['alive', 'alive', 'failed']
-    await untilSeen([without, without])
+    const thirdFailed = ['alive', 'alive', 'failed']
+    await untilStatusMatrix([thirdFailed, thirdFailed])
     await untilResolved('three', undefined, nodes.slice(0, 2))
     await lab.boot('h3')
     await lab.host('h3').docker('start', 'three')
     nodes[2] = labNode(lab.host('h3'), 'three')
-    await untilSeen([ALIVE, ALIVE, ALIVE])
+    await untilStatusMatrix([ALIVE, ALIVE, ALIVE])
     await untilResolved('three', lab.host('h3').address, nodes)
   })
 })

@@ -12,10 +12,10 @@ import { untilNames, untilSameCatalogs } from '../../support/lab/name-resolution
 import type { LabNode } from '../../support/lab/nodes.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 
-/** Serf is sure only after 38 s that several of five are gone. */
-const SPLIT_MS = 180_000
-/** Five engines start at once, on one machine. */
-const BOOTED_MS = 180_000
+/** Serf needs 38 s to confirm that several of five members have failed. */
+const PARTITION_MS = 180_000
+/** Five engines start at once on one machine. */
+const BOOT_MS = 180_000
 
 const HANDLER = '#!/bin/sh\necho "deployed $(cat)"\n'
 const YML = JSON.stringify({
@@ -30,11 +30,11 @@ const ARGS = [
   '/srv/serfnode.yml:/serfnode.yml:ro',
 ]
 
-const raise = (node: LabNode, payload: string) =>
+const emitDeploy = (node: LabNode, payload: string) =>
   node.inside('serfnode', 'event', 'deploy', payload)
 
-/** Waits until the handler of each has heard it. */
-const untilHeard = (nodes: readonly LabNode[], payload: string) =>
+/** Waits until the handler of each node has received the payload. */
+const untilHandled = (nodes: readonly LabNode[], payload: string) =>
   eventually(
     async () => {
       for (const node of nodes) {
@@ -47,27 +47,28 @@ const untilHeard = (nodes: readonly LabNode[], payload: string) =>
 describe('five hosts', { skip: noLab() }, () => {
   let lab: Lab
   let nodes: LabNode[] = []
-  let lives: string[] = []
+  let fingerprints: string[] = []
 
   const runningChildren = async (): Promise<string[]> => {
     const line = ['ps', '--filter', 'name=app_app_', '--format', '{{.Names}}']
     return Promise.all(lab.hosts.map((host) => host.docker(...line)))
   }
-  /** The roles at their hosts, for a part that reaches those of `hosts` only. */
-  const namesOf = (hosts: readonly LabNode[]) =>
+  /** The expected address of each role on a side of a partition that reaches only `hosts`. */
+  const expectedNames = (hosts: readonly LabNode[]) =>
     Object.fromEntries(
       nodes.map((node) => {
-        const isThere = hosts.includes(node)
-        return [node.container, isThere ? node.host.address : undefined]
+        const isReachable = hosts.includes(node)
+        return [node.container, isReachable ? node.host.address : undefined]
       }),
     )
-  const untouched = async () => assert.deepEqual(await nodeFingerprints(nodes, ['app']), lives)
-  const untilOneAgain = async () => {
+  const assertNotRestarted = async () =>
+    assert.deepEqual(await nodeFingerprints(nodes, ['app']), fingerprints)
+  const healAndConverge = async () => {
     await lab.heal()
     await untilConnected(nodes)
-    await untilNames(nodes, namesOf(nodes))
+    await untilNames(nodes, expectedNames(nodes))
     await untilSameCatalogs(nodes, nodes.length)
-    await untouched()
+    await assertNotRestarted()
   }
 
   before(async () => {
@@ -80,64 +81,64 @@ describe('five hosts', { skip: noLab() }, () => {
       }),
     )
     nodes = await startCluster(lab, { args: ARGS })
-    await untilNames(nodes, namesOf(nodes))
+    await untilNames(nodes, expectedNames(nodes))
     await eventually(async () => {
       assert.deepEqual(
         await runningChildren(),
         nodes.map(({ container }) => `app_app_${container}`),
       )
     })
-    lives = await nodeFingerprints(nodes, ['app'])
+    fingerprints = await nodeFingerprints(nodes, ['app'])
   })
   after(() => lab?.close())
 
-  for (const [one, other] of [
+  for (const [minority, majority] of [
     [2, 3],
     [1, 4],
   ] as const) {
-    test(`cut in ${one} and ${other} go on on both sides, and are one again`, async () => {
-      const sides = [nodes.slice(0, one), nodes.slice(one)]
+    test(`partitioned into ${minority} and ${majority} keep working on both sides, and merge again`, async () => {
+      const sides = [nodes.slice(0, minority), nodes.slice(minority)]
       const [left, right] = sides.map((side) => side.map(({ host }) => host.name))
       await lab.split(left ?? [], right ?? [])
       await Promise.all(
-        sides.map(async (side, at) => {
-          // Who is with less than half of the others knows that it is he who is cut off.
-          const isolated = at === 0
-          const wanted = { split: true, isolated, seen: side.length, known: nodes.length }
-          await Promise.all(side.map((node) => untilPartition(node, wanted, SPLIT_MS)))
-          await untilNames(side, namesOf(side))
+        sides.map(async (side, index) => {
+          // The side with fewer than half of the members knows that it is isolated.
+          const isolated = index === 0
+          const expected = { split: true, isolated, seen: side.length, known: nodes.length }
+          await Promise.all(side.map((node) => untilPartition(node, expected, PARTITION_MS)))
+          await untilNames(side, expectedNames(side))
           const [first] = side
-          if (first) await raise(first, `${one}-${other}-${at}`)
-          await untilHeard(side, `${one}-${other}-${at}`)
+          if (first) await emitDeploy(first, `${minority}-${majority}-${index}`)
+          await untilHandled(side, `${minority}-${majority}-${index}`)
         }),
       )
-      await untouched()
-      await untilOneAgain()
+      await assertNotRestarted()
+      await healAndConverge()
     })
   }
 
   for (const percent of [20, 40]) {
-    test(`that lose ${percent} % of all packets touch no child, and are whole again`, async () => {
+    test(`with ${percent}% packet loss restart no child, and recover`, async () => {
       await lab.loss(percent)
-      const [one, last] = [nodes[0], nodes.at(-1)]
-      assert.ok(one && last)
-      const payloads = Array.from({ length: 8 }, (_, at) => `loss-${percent}-${at}`)
+      const [first, last] = [nodes[0], nodes.at(-1)]
+      assert.ok(first && last)
+      const payloads = Array.from({ length: 8 }, (_, index) => `loss-${percent}-${index}`)
       const events = payloads.map((payload) => `serfnode event deploy ${payload}; sleep 1`)
       await Promise.all([
-        one.inside('sh', '-ec', events.join('\n')),
+        first.inside('sh', '-ec', events.join('\n')),
         last.inside('sh', '-ec', 'for i in 1 2 3 4; do serfnode event noise; sleep 2; done'),
       ])
-      await untouched()
-      await untilOneAgain()
-      for (const payload of payloads) await untilHeard(nodes, payload)
+      await assertNotRestarted()
+      await healAndConverge()
+      for (const payload of payloads) await untilHandled(nodes, payload)
     })
   }
 
-  test('that lose power all at once are whole again, with children and handlers', async () => {
+  test('recover from a power loss of all, with children and handlers', async () => {
     await Promise.all(lab.hosts.map(({ name }) => lab.kill(name)))
     await Promise.all(lab.hosts.map(({ name }) => lab.boot(name)))
-    await untilConnected(nodes, BOOTED_MS)
-    await untilNames(nodes, namesOf(nodes))
+    await untilConnected(nodes, BOOT_MS)
+    await untilNames(nodes, expectedNames(nodes))
     await untilSameCatalogs(nodes, nodes.length)
     await eventually(async () => {
       assert.deepEqual(
@@ -148,7 +149,7 @@ describe('five hosts', { skip: noLab() }, () => {
     const [, two] = nodes
     assert.ok(two)
     for (const { host, container } of nodes) await untilReceivingEvents(host.docker, [container])
-    await raise(two, 'booted')
-    await untilHeard(nodes, 'booted')
+    await emitDeploy(two, 'booted')
+    await untilHandled(nodes, 'booted')
   })
 })

@@ -11,7 +11,7 @@ import { noLab } from '../../support/lab/requirements.ts'
 
 const HELLO = "require('http').createServer((_, to) => to.end('hello from NAME')).listen(80)"
 
-/** A project whose child answers at port 80, which is published at `port` of the host. */
+/** A node file whose child listens on port 80, published as `port`. */
 const project = (name: string, port: string): string =>
   JSON.stringify({
     children: {
@@ -24,14 +24,14 @@ const project = (name: string, port: string): string =>
     },
   })
 
-/** Names of the containers of a host, stopped ones too. */
+/** The names of all containers of a host, including stopped ones. */
 const containers = async (host: LabHost): Promise<string[]> =>
   (await host.docker('ps', '-a', '--format', '{{.Names}}')).split('\n').filter(Boolean).sort()
 
-/** Member names alive at an address, as a node sees them. */
+/** The names of the live members at an address, as a node sees them. */
 const aliveAt = async (node: LabNode, address: string): Promise<string[]> =>
   (await node.members())
-    .filter((one) => one.address === address && one.status === 'alive')
+    .filter((member) => member.address === address && member.status === 'alive')
     .map(({ name }) => name)
 
 const untilAlive = (node: LabNode, address: string, count = 1) =>
@@ -39,13 +39,13 @@ const untilAlive = (node: LabNode, address: string, count = 1) =>
     every: 200,
   })
 
-const untilSaid = (node: LabNode, what: RegExp) =>
-  eventually(async () => assert.match(await node.log(), what), {
+const untilLogged = (node: LabNode, pattern: RegExp) =>
+  eventually(async () => assert.match(await node.log(), pattern), {
     every: 300,
   })
 
-/** What the service of a role says, asked for by its name and its port as the files of 2015 tell. */
-const heard = (node: LabNode, role: string): Promise<string> => {
+/** Requests the service of a role by name, at the port given in the JSON file of 2015. */
+const requestService = (node: LabNode, role: string): Promise<string> => {
   const script = `
     const { ${role}: [one] } = require('/serfnode/serfnodes_by_role.json')
     fetch('http://${role}:' + one.ports['80/tcp'][0], { signal: AbortSignal.timeout(20000) })
@@ -53,18 +53,18 @@ const heard = (node: LabNode, role: string): Promise<string> => {
   return node.inside('node', '-e', script)
 }
 
-const untilHeard = (node: LabNode, role: string) =>
-  eventually(async () => assert.equal(await heard(node, role), `hello from ${role}`), {
+const untilServiceAnswers = (node: LabNode, role: string) =>
+  eventually(async () => assert.equal(await requestService(node, role), `hello from ${role}`), {
     every: 300,
   })
 
-/** The same at the port on which the service itself listens. */
-const untilForwarded = (node: LabNode, role: string) => {
-  const ask = `fetch('http://${role}').then((answer) => answer.text()).then(console.log)`
-  return untilEqual(() => node.inside('node', '-e', ask), `hello from ${role}`)
+/** Waits until the service answers through the proxy, at the port that it listens on. */
+const untilProxied = (node: LabNode, role: string) => {
+  const script = `fetch('http://${role}').then((answer) => answer.text()).then(console.log)`
+  return untilEqual(() => node.inside('node', '-e', script), `hello from ${role}`)
 }
 
-describe('hosts that have only Docker, and one token', { skip: noLab() }, () => {
+describe('hosts that have only Docker and a token', { skip: noLab() }, () => {
   let lab: Lab
   let one: LabNode
   let foo: LabNode
@@ -79,7 +79,7 @@ describe('hosts that have only Docker, and one token', { skip: noLab() }, () => 
     one = await startNode(first, { role: 'one', env: { SERFNODE_REACH: 'hosts' }, args })
     await one.inside('/me')
     token = await one.inside('serfnode', 'token')
-    // The line of the talk; what stands in an image of one's own is mounted here.
+    // The command of the 2015 talk. What a custom image would contain is mounted here.
     const image = ['--name', 'foo', '-v', '/srv/foo.yml:/serfnode.yml:ro']
     const variables = ['-e', `PEER=${token}`, '-e', 'ROLE=foo']
     await second.docker('run', '-d', ...SOCKET, ...variables, ...image, IMAGE)
@@ -93,76 +93,79 @@ describe('hosts that have only Docker, and one token', { skip: noLab() }, () => 
     await untilAlive(foo, lab.host('h1').address)
   })
 
-  test('have the command of a host that has only Docker, in its root folder too', async () => {
+  test('can run the CLI from the image, even in the root folder', async () => {
     const script = `cd /; eval "$(docker run --rm ${IMAGE} /alias)"; SERFNODE_IMAGE=${IMAGE}; serfnode members`
     await untilMatch(() => lab.host('h1').exec(['sh', '-ec', script]), /foo-/)
   })
 
-  test('reach the services of each other, by name, and no port was given to docker run', async () => {
-    await untilHeard(one, 'foo')
-    await untilHeard(foo, 'one')
-    await untilForwarded(foo, 'one')
+  test("reach each other's services by name, without -p in docker run", async () => {
+    await untilServiceAnswers(one, 'foo')
+    await untilServiceAnswers(foo, 'one')
+    await untilProxied(foo, 'one')
   })
 
-  test('say on both sides that they reach each other', async () => {
-    await untilSaid(foo, /10\.77\.0\.12:7946 is reachable from one-/)
-    await untilSaid(one, /10\.77\.0\.12:7946 of foo-\w+ is reachable from here/)
+  test('log on both sides that they are reachable', async () => {
+    await untilLogged(foo, /10\.77\.0\.12:7946 is reachable from one-/)
+    await untilLogged(one, /10\.77\.0\.12:7946 of foo-\w+ is reachable from here/)
   })
 
-  test('find a node again that another one has replaced, though no other node is on its host', async () => {
+  test('find a replaced node again, although it is the only one on its host', async () => {
     const run = `serfnode run ${IMAGE} --name one --replace --role one`
     const settings = '-e SERFNODE_REACH=hosts -v /srv/one.yml:/serfnode.yml:ro'
     const command = `eval "$(docker run --rm ${IMAGE} /alias)"; SERFNODE_IMAGE=${IMAGE}; ${run} ${settings}`
     await lab.host('h1').exec(['sh', '-ec', command])
-    await untilHeard(foo, 'one')
-    await untilHeard(one, 'foo')
+    await untilServiceAnswers(foo, 'one')
+    await untilServiceAnswers(one, 'foo')
     assert.equal(await one.inside('/me'), `${lab.host('h1').address}:7946`)
   })
 
-  test('give a second node on a host ports of its own', async () => {
+  test('give a second node on a host its own ports', async () => {
     const two = await startNode(lab.host('h1'), { role: 'two' })
     assert.equal(await two.inside('/me'), `${lab.host('h1').address}:7948`)
     await untilAlive(foo, lab.host('h1').address, 2)
     await lab.host('h1').docker('rm', '-f', 'two')
   })
 
-  test('have the relay back when it is removed, and with a node that is restarted', async () => {
+  test('recreate a removed relay, and the relay of a restarted node', async () => {
     const host = lab.host('h2')
     await host.docker('rm', '-f', 'foo_relay')
-    await untilHeard(one, 'foo')
+    await untilServiceAnswers(one, 'foo')
     await host.docker('restart', 'foo')
     await foo.inside('/me')
-    await untilHeard(one, 'foo')
+    await untilServiceAnswers(one, 'foo')
     await untilEqual(() => containers(host), ['foo', 'foo_relay', 'hello_app_foo'])
   })
 
   test('follow a host to its new address', async () => {
     const address = await lab.readdress('h2')
     await untilAlive(one, address)
-    await untilHeard(one, 'foo')
-    await untilSaid(foo, /the address of this node has changed/)
+    await untilServiceAnswers(one, 'foo')
+    await untilLogged(foo, /the address of this node has changed/)
   })
 
-  test('say so when UDP is blocked and TCP is not', async () => {
+  test('report that UDP is blocked while TCP is not', async () => {
     const rule = ['PREROUTING', '-i', 'eth0', '-p', 'udp', '-j', 'DROP']
     const host = lab.host('h2')
     await host.exec(['iptables', '-w', '-t', 'mangle', '-I', ...rule])
-    await untilSaid(one, /UDP is blocked between this node and foo-/)
+    await untilLogged(one, /UDP is blocked between this node and foo-/)
     await host.exec(['iptables', '-w', '-t', 'mangle', '-D', ...rule])
   })
 
-  test('say who cannot be reached, and what to do', async () => {
+  test('report an unreachable node, with a hint', async () => {
     const env = { PEER: token, SERFNODE_REACH: 'engine' }
-    const deaf = await startNode(lab.host('h2'), { role: 'deaf', env })
-    await untilSaid(deaf, /172\.17\.\d+\.\d+:7946 is not reachable from one-.*SERFNODE_REACH=hosts/)
+    const unreachable = await startNode(lab.host('h2'), { role: 'deaf', env })
+    await untilLogged(
+      unreachable,
+      /172\.17\.\d+\.\d+:7946 is not reachable from one-.*SERFNODE_REACH=hosts/,
+    )
     await lab.host('h2').docker('rm', '-f', 'deaf')
   })
 
-  test('are reached later when they could not be as they started', async () => {
+  test('become reachable later if the relay could not start at first', async () => {
     const host = lab.host('h2')
     await host.docker('create', '--name', 'late_relay', IMAGE)
     const late = await startNode(host, { role: 'late', env: { PEER: token } })
-    await untilSaid(late, /other hosts cannot reach this node: .*has the name late_relay/)
+    await untilLogged(late, /other hosts cannot reach this node: .*has the name late_relay/)
     await host.docker('rm', 'late_relay')
     await untilAlive(one, host.address, 2)
     await eventually(async () => {
@@ -172,35 +175,36 @@ describe('hosts that have only Docker, and one token', { skip: noLab() }, () => 
     await host.docker('rm', '-f', 'late')
   })
 
-  test('keep no relay of a node that is killed or removed', async () => {
+  test('remove the relay of a killed or removed node', async () => {
     const host = lab.host('h2')
     await host.docker('kill', 'foo')
     await untilEqual(() => containers(host), ['foo', 'hello_app_foo'])
     await host.docker('start', 'foo')
     await foo.inside('/me')
-    await untilHeard(one, 'foo')
-    // Until then a short-lived container sets up its forwarder; a kill leaves that one to `serfnode gc`.
-    await untilForwarded(foo, 'one')
+    await untilServiceAnswers(one, 'foo')
+    // Wait for the short-lived container that sets up the proxy: after a kill only `serfnode gc` removes it.
+    await untilProxied(foo, 'one')
     await host.docker('rm', '-f', 'foo')
     await untilEqual(() => containers(host), ['hello_app_foo'])
   })
 })
 
-describe('nodes on other networks than the usual one', { skip: noLab() }, () => {
+describe('nodes on other networks than the default bridge', { skip: noLab() }, () => {
   let lab: Lab
   before(async () => {
     lab = await openLab({ hosts: 2 })
   })
   after(() => lab?.close())
 
-  test('of the host take free ports beside each other, and are reached without a relay', async () => {
+  test('on the host network pick free ports, and need no relay', async () => {
     const [first, second] = [lab.host('h1'), lab.host('h2')]
     const args = ['--network', 'host']
     const start = (role: string) => startNode(first, { role, args })
     const [one, two] = await Promise.all([start('one'), start('two')])
-    const places = await Promise.all([one.inside('/me'), two.inside('/me')])
-    for (const place of places) assert.match(place, new RegExp(`^${first.address}:79[45]\\d$`))
-    assert.notEqual(places[0], places[1])
+    const addresses = await Promise.all([one.inside('/me'), two.inside('/me')])
+    for (const address of addresses)
+      assert.match(address, new RegExp(`^${first.address}:79[45]\\d$`))
+    assert.notEqual(addresses[0], addresses[1])
     const token = await one.inside('serfnode', 'token')
     const three = await startNode(second, { role: 'three', args, env: { PEER: token } })
     await untilAlive(three, first.address, 2)
@@ -208,18 +212,18 @@ describe('nodes on other networks than the usual one', { skip: noLab() }, () => 
     await untilEqual(() => containers(first), ['one', 'two'])
   })
 
-  test('of macvlan are reached at their own address', async () => {
+  test('on macvlan are reached at their own address', async () => {
     const token = await labNode(lab.host('h1'), 'one').inside('serfnode', 'token')
     const host = lab.host('h2')
-    const how = ['-d', 'macvlan', '-o', 'parent=eth0', '--subnet', '10.77.0.0/24']
-    await host.docker('network', 'create', ...how, 'lan')
+    const options = ['-d', 'macvlan', '-o', 'parent=eth0', '--subnet', '10.77.0.0/24']
+    await host.docker('network', 'create', ...options, 'lan')
     const args = ['--network', 'lan', '--ip', '10.77.0.200']
-    const own = await startNode(host, { role: 'own', args, env: { PEER: token } })
-    assert.equal(await own.inside('/me'), '10.77.0.200:7946')
+    const node = await startNode(host, { role: 'own', args, env: { PEER: token } })
+    assert.equal(await node.inside('/me'), '10.77.0.200:7946')
     await untilAlive(labNode(lab.host('h1'), 'one'), '10.77.0.200')
   })
 
-  test('that are given another address come back with it, and their children are untouched', async () => {
+  test('that get a new address rejoin with it, without restarting their children', async () => {
     const host = lab.host('h1')
     await host.docker('network', 'create', '--subnet', '10.88.0.0/24', 'net')
     const env = { SERFNODE_CLUSTER: 'moving' }
@@ -229,15 +233,15 @@ describe('nodes on other networks than the usual one', { skip: noLab() }, () => 
     const stays = await startNode(host, { role: 'stays', env, args: ['--network', 'net'] })
     const mover = await startNode(host, { role: 'mover', env, args: [...args, ...yml] })
     await untilAlive(stays, '10.88.0.10')
-    await untilHeard(stays, 'mover')
-    const life = () => host.docker('inspect', '-f', '{{.State.StartedAt}}', 'hello_app_mover')
-    const before = await life()
+    await untilServiceAnswers(stays, 'mover')
+    const startedAt = () => host.docker('inspect', '-f', '{{.State.StartedAt}}', 'hello_app_mover')
+    const before = await startedAt()
     await host.docker('network', 'disconnect', 'net', 'mover')
     await host.docker('network', 'connect', '--ip', '10.88.0.20', 'net', 'mover')
     await untilAlive(stays, '10.88.0.20')
-    await untilHeard(stays, 'mover')
+    await untilServiceAnswers(stays, 'mover')
     await untilEqual(() => stays.resolved('mover'), '10.88.0.20')
-    assert.equal(await life(), before)
+    assert.equal(await startedAt(), before)
     await untilEqual(() => mover.inside('/me'), '10.88.0.20:7946')
   })
 })

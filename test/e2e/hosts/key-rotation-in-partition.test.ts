@@ -9,19 +9,19 @@ import { noLab } from '../../support/lab/requirements.ts'
 
 const TOKEN_FILE = '/srv/cluster.token'
 
-const heldOn = async (node: LabNode): Promise<Record<string, number>> => {
+const holdersByEpoch = async (node: LabNode): Promise<Record<string, number>> => {
   const { keys } = JSON.parse(await node.inside('serfnode', 'keys', '--json'))
   return Object.fromEntries(
     keys.map(({ epoch, members }: { epoch: number; members: number }) => [epoch, members]),
   )
 }
 
-const untilHeld = (node: LabNode, wanted: Record<string, number>) =>
-  eventually(async () => assert.deepEqual(await heldOn(node), wanted, node.host.name), {
+const untilHolders = (node: LabNode, expected: Record<string, number>) =>
+  eventually(async () => assert.deepEqual(await holdersByEpoch(node), expected, node.host.name), {
     every: 500,
   })
 
-describe('a gossip key that is rotated while one of three hosts is cut off', {
+describe('rotating the gossip key while one of three hosts is partitioned', {
   skip: noLab(),
 }, () => {
   let lab: Lab
@@ -52,21 +52,21 @@ describe('a gossip key that is rotated while one of three hosts is cut off', {
   })
   after(() => lab?.close())
 
-  test('is the new one on both others, which keep the old one and say for whom', async () => {
+  test('switches the other two, which keep the old key and name the missing member', async () => {
     const [one, two] = nodes as [LabNode, LabNode]
     await lab.cut({ host: 'h3', how: 'input' })
     const { address } = lab.host('h3')
     await eventually(
       async () => {
-        const found = (await one.members()).find((member) => member.address === address)
-        assert.equal(found?.status, 'failed')
+        const third = (await one.members()).find((member) => member.address === address)
+        assert.equal(third?.status, 'failed')
       },
       { every: 500 },
     )
-    const said = await one.inside('serfnode', 'keys', 'rotate')
-    assert.match(said, /epoch 1: in use by all 2 members/)
-    assert.match(said, /the older key is kept until these members are back or have left: .*h3/)
-    await untilHeld(two, { 0: 2, 1: 2 })
+    const output = await one.inside('serfnode', 'keys', 'rotate')
+    assert.match(output, /epoch 1: in use by all 2 members/)
+    assert.match(output, /the older key is kept until these members are back or have left: .*h3/)
+    await untilHolders(two, { 0: 2, 1: 2 })
     await eventually(
       async () => {
         const status = await one.inside('serfnode', 'status')
@@ -76,12 +76,12 @@ describe('a gossip key that is rotated while one of three hosts is cut off', {
     )
   })
 
-  test('is learned by the third when it is healed, and the old one goes', async () => {
+  test('gives the third the new key when the partition heals, and removes the old one', async () => {
     await lab.heal()
     const alive = Object.fromEntries(lab.hosts.map(({ address }) => [address, 'alive']))
     for (const node of nodes) await untilStatuses(node, alive)
-    for (const node of nodes) await untilHeld(node, { 1: 3 })
-    // Another node may have taken the key away: this one sees it at its next look.
+    for (const node of nodes) await untilHolders(node, { 1: 3 })
+    // Another node may have removed the key. This one notices at its next check.
     await eventually(
       async () =>
         assert.doesNotMatch((await nodes[0]?.inside('serfnode', 'status')) ?? '', /is kept/),

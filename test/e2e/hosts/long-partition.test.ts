@@ -8,44 +8,46 @@ import { type Lab, openLab } from '../../support/lab/lab.ts'
 import type { LabNode } from '../../support/lab/nodes.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 
-/** Serf looks every 15 s for members that have been away for too long. */
-const FORGOTTEN_MS = 240_000
+/** Serf checks every 15 s for members that have been failed for too long. */
+const REAP_MS = 240_000
 
-const listedBy = async (node: LabNode): Promise<number> => (await node.members()).length
+const countMembers = async (node: LabNode): Promise<number> => (await node.members()).length
 
-describe('four hosts of which Serf forgets after 5 s who has failed', { skip: noLab() }, () => {
+describe('four hosts whose Serf forgets failed members after 5 s', { skip: noLab() }, () => {
   let lab: Lab
   let nodes: LabNode[] = []
 
   before(async () => {
     lab = await openLab({ hosts: 4 })
-    // Without PEER: once they are joined, nothing but memory says where the others are.
+    // Without PEER: after the join, only the remembered addresses lead to the others.
     const env = { SERFNODE_RECONNECT_TIMEOUT: '5s' }
     nodes = await startCluster(lab, { env, hasPeer: false })
   })
   after(() => lab?.close())
 
-  test('cut in two halves that forget each other are one again when it is healed', async () => {
+  test('merge again after a partition in which the halves forgot each other', async () => {
     await lab.split(['h1', 'h2'], ['h3', 'h4'])
     await eventually(
       async () => {
-        const listed = await Promise.all(nodes.map(listedBy))
+        const listed = await Promise.all(nodes.map(countMembers))
         assert.deepEqual(listed, [2, 2, 2, 2])
       },
-      { within: FORGOTTEN_MS, every: 500 },
+      { within: REAP_MS, every: 500 },
     )
-    // Each half still knows whom it misses.
+    // Each half still knows which members are missing.
     await Promise.all(nodes.map((node) => untilPartition(node, { seen: 2, known: 4 })))
     await lab.heal()
     await untilConnected(nodes)
-    await untilEqual(() => Promise.all(nodes.map(listedBy)), [4, 4, 4, 4])
+    await untilEqual(() => Promise.all(nodes.map(countMembers)), [4, 4, 4, 4])
   })
 
-  test('all switched off and on again find each other without their first one', async () => {
+  test('find each other after a power loss of all, without the first host', async () => {
     await Promise.all(lab.hosts.map(({ name }) => lab.kill(name)))
-    const back = ['h2', 'h3', 'h4']
-    await Promise.all(back.map((name) => lab.boot(name)))
-    await Promise.all(back.map((name) => lab.host(name).docker('start', name.replace('h', 'n'))))
+    const survivors = ['h2', 'h3', 'h4']
+    await Promise.all(survivors.map((name) => lab.boot(name)))
+    await Promise.all(
+      survivors.map((name) => lab.host(name).docker('start', name.replace('h', 'n'))),
+    )
     await eventually(
       async () => {
         for (const node of nodes.slice(1)) {
@@ -68,7 +70,7 @@ describe('two hosts', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  test('cannot tell a cut from a death, and say so', async () => {
+  test('cannot tell a partition from a dead host, and say so', async () => {
     await lab.cut({ host: 'h2', how: 'link' })
     for (const node of nodes) {
       const partition = await untilPartition(node, { split: true, seen: 1, known: 2 })

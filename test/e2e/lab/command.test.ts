@@ -15,17 +15,17 @@ import { noLab } from '../../support/lab/requirements.ts'
 const id = `hand${process.pid}`
 const SCRIPT = await compileProgram('scripts/lab.ts')
 
-/** What `npm run lab --` runs, each time as a process of its own. */
+/** Runs what `npm run lab --` runs, each time in a new process. */
 const lab = (...args: string[]) => tryRun(process.execPath, [SCRIPT, '--lab', id, ...args])
 
-const ok = async (...args: string[]): Promise<string> => {
+const succeed = async (...args: string[]): Promise<string> => {
   const { code, stdout, stderr } = await lab(...args)
   assert.equal(code, 0, `${args.join(' ')}: ${stderr}`)
   return stdout
 }
 
-const faultsOf = async (host: string): Promise<string[]> => {
-  const { hosts } = JSON.parse(await ok('status', '--json'))
+const listFaults = async (host: string): Promise<string[]> => {
+  const { hosts } = JSON.parse(await succeed('status', '--json'))
   return hosts.find(({ name }: { name: string }) => name === host).faults
 }
 
@@ -33,59 +33,65 @@ describe('npm run lab', { skip: noLab() }, () => {
   let folder = ''
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sntest-lab-hand-'))
-    const said = await ok('up', '2', '--no-image')
-    assert.match(said, /h1 10\.77\.0\.11\n.*h2 10\.77\.0\.12/s)
+    const output = await succeed('up', '2', '--no-image')
+    assert.match(output, /h1 10\.77\.0\.11\n.*h2 10\.77\.0\.12/s)
   })
   after(async () => {
     if (existsSync(labNames(id).folder)) await (await attachLab(id)).close()
     await rm(folder, { recursive: true, force: true })
   })
 
-  test('runs what it is told on a host, and ends as that does', async () => {
-    assert.equal(await ok('exec', 'h2', 'hostname'), 'h2\n')
+  test('runs a program on a host and returns its exit code', async () => {
+    assert.equal(await succeed('exec', 'h2', 'hostname'), 'h2\n')
     const { code } = await lab('exec', 'h1', 'sh', '-c', 'exit 7')
     assert.equal(code, 7)
-    assert.match(await ok('exec', 'h1', 'docker', 'info', '--format', '{{.Name}}'), /^h1$/m)
+    assert.match(await succeed('exec', 'h1', 'docker', 'info', '--format', '{{.Name}}'), /^h1$/m)
   })
 
-  test('cuts, loses and heals, and tells what is wrong with which link', async () => {
-    await ok('cut', 'h2')
-    assert.deepEqual(await faultsOf('h2'), ['card down'])
-    await ok('heal')
-    await ok('cut', 'h2', '--from', 'h1')
-    await ok('loss', '15', 'h2')
-    assert.deepEqual(await faultsOf('h2'), ['does not hear h1', 'loses 15 %'])
-    await ok('heal', 'h2')
-    await ok('split', 'h1', 'h2')
-    await ok('cut', 'h1', '--how', 'output')
-    assert.deepEqual(await faultsOf('h1'), ['does not hear h2', 'cannot send to anybody'])
-    await ok('heal')
-    assert.match(await ok('status'), /^h1 +10\.77\.0\.11 +on +- +-$/m)
+  test('injects and heals faults, and lists them per host', async () => {
+    await succeed('cut', 'h2')
+    assert.deepEqual(await listFaults('h2'), ['link down'])
+    await succeed('heal')
+    await succeed('cut', 'h2', '--from', 'h1')
+    await succeed('loss', '15', 'h2')
+    assert.deepEqual(await listFaults('h2'), ['drops packets from h1', 'loses 15 %'])
+    await succeed('heal', 'h2')
+    await succeed('split', 'h1', 'h2')
+    await succeed('cut', 'h1', '--how', 'output')
+    assert.deepEqual(await listFaults('h1'), [
+      'drops packets from h2',
+      'drops packets to all hosts',
+    ])
+    await succeed('heal')
+    assert.match(await succeed('status'), /^h1 +10\.77\.0\.11 +on +- +-$/m)
   })
 
-  test('switches hosts off and on, and moves them', async () => {
-    await ok('kill', 'h1')
-    assert.match(await ok('status'), /^h1 +10\.77\.0\.11 +off/m)
+  test('switches hosts off and on, and changes their address', async () => {
+    await succeed('kill', 'h1')
+    assert.match(await succeed('status'), /^h1 +10\.77\.0\.11 +off/m)
     const { code, stderr } = await lab('exec', 'h1', 'true')
     assert.deepEqual([code, stderr], [1, 'host h1 is off\n'])
-    await ok('boot', 'h1')
-    const address = (await ok('readdress', 'h1')).trim()
-    assert.match(await ok('exec', 'h1', 'ip', '-4', '-brief', 'addr'), new RegExp(`${address}/24`))
-    await ok('stop', 'h1')
-    await ok('boot', 'h1')
+    await succeed('boot', 'h1')
+    const address = (await succeed('readdress', 'h1')).trim()
+    assert.match(
+      await succeed('exec', 'h1', 'ip', '-4', '-brief', 'addr'),
+      new RegExp(`${address}/24`),
+    )
+    await succeed('stop', 'h1')
+    await succeed('boot', 'h1')
   })
 
-  test('saves logs, and lists the labs there are', async () => {
-    await ok('logs', folder)
+  test('saves logs and lists labs', async () => {
+    await succeed('logs', folder)
     assert.ok(existsSync(join(folder, 'h2/dockerd.log')))
-    const labs = JSON.parse(await ok('ls', '--json'))
+    const labs = JSON.parse(await succeed('ls', '--json'))
     assert.deepEqual(
-      labs.filter((each: { lab: string }) => each.lab === id).map(({ by }: { by: string }) => by),
+      labs.filter((entry: { lab: string }) => entry.lab === id).map(({ by }: { by: string }) => by),
       ['hand'],
     )
   })
 
-  const slips: [string[], RegExp][] = [
+  const invalidCalls: [string[], RegExp][] = [
     [['exec', 'h9', 'true'], /no host h9 in lab \w+, only h1, h2/],
     [['exec'], /which host/],
     [['cut'], /argument is missing/],
@@ -95,27 +101,27 @@ describe('npm run lab', { skip: noLab() }, () => {
     [['split', 'h1', 'h1,h2'], /both sides/],
     [['loss', 'much'], /0 to 100/],
     [['readdress', 'h1', '8.8.8.8'], /addresses of 10\.77\.0/],
-    [['up', 'three'], /no number of hosts/],
+    [['up', 'three'], /not a number of hosts/],
     [['up', '0', '--no-image'], /1 to 99 hosts/],
     [['fly'], /no command fly/],
     [['heal', '--now'], /no host --now|Unknown option/],
   ]
-  test('refuses slips with exit 2 and a word about each', async () => {
-    for (const [args, words] of slips) {
+  test('refuses invalid arguments with exit code 2 and a message', async () => {
+    for (const [args, message] of invalidCalls) {
       const { code, stderr } = await lab(...args)
       assert.equal(code, 2, args.join(' '))
-      assert.match(stderr, words)
+      assert.match(stderr, message)
       assert.doesNotMatch(stderr, /\n\s+at /, 'no stack')
     }
   })
 
-  test('is up once, has help, and is gone after down', async () => {
+  test('refuses a second up, has help, and removes the lab with down', async () => {
     const again = await lab('up', '2', '--no-image')
     assert.equal(again.code, 1)
-    assert.match(again.stderr, /there already.*down/)
-    assert.match((await ok('help')).replace(/\s+/g, ' '), /cut HOST.*heal.*down/)
-    assert.match(await ok('cut', '--help'), /^usage: .*cut HOST/)
-    await ok('down')
+    assert.match(again.stderr, /already exists.*down/)
+    assert.match((await succeed('help')).replace(/\s+/g, ' '), /cut HOST.*heal.*down/)
+    assert.match(await succeed('cut', '--help'), /^usage: .*cut HOST/)
+    await succeed('down')
     assert.equal(existsSync(labNames(id).folder), false)
     const { code, stderr } = await lab('status')
     assert.deepEqual([code, /there is no lab/.test(stderr)], [1, true])

@@ -21,14 +21,14 @@ import {
   untilStream,
 } from '../../support/lab/traffic.ts'
 
-const WHAT_A_SENDER_IS_TOLD = {
+const SEND_ERRORS = {
   input: /^$/,
   output: /Operation not permitted/,
   link: /Network is unreachable/,
 }
 
-/** What the machine's own network has. */
-const machine = (): string =>
+/** The links, routes and firewall rules of this machine. */
+const machineNetwork = (): string =>
   ['ip -br link', 'ip route', 'iptables-save']
     .map((line) => execFileSync('sh', ['-c', line], { encoding: 'utf8' }))
     .join('')
@@ -39,18 +39,18 @@ const bridgeSetting = '/proc/sys/net/bridge/bridge-nf-call-iptables'
 describe('a lab of three hosts', { skip: noLab() }, () => {
   let lab: Lab
   let setting = ''
-  /** Waits until `from`, or a container on it, reaches these hosts, or does not, as is wanted. */
+  /** Waits until `from`, or a container on it, reaches exactly the hosts marked true. */
   const untilReached = (
     from: string,
-    wanted: Readonly<Record<string, boolean>>,
+    expected: Readonly<Record<string, boolean>>,
     container?: string,
   ): Promise<void> =>
     eventually(async () => {
-      const found = Object.keys(wanted).map(async (to) => [
+      const results = Object.keys(expected).map(async (to) => [
         to,
         await reaches(lab.host(from), lab.host(to).address, container),
       ])
-      assert.deepEqual(Object.fromEntries(await Promise.all(found)), wanted, `from ${from}`)
+      assert.deepEqual(Object.fromEntries(await Promise.all(results)), expected, `from ${from}`)
     })
 
   before(async () => {
@@ -61,8 +61,8 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  test('is three machines: each its name, its engine, its processes, its own 172.17.0.1', async () => {
-    const facts = await Promise.all(
+  test('gives each host its own name, engine, processes and 172.17.0.1', async () => {
+    const details = await Promise.all(
       lab.hosts.map(async (host) => ({
         hostname: await host.exec(['hostname']),
         engine: await host.docker('info', '--format', '{{.ID}} {{.Name}}'),
@@ -72,19 +72,19 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
       })),
     )
     assert.deepEqual(
-      facts.map(({ hostname }) => hostname),
+      details.map(({ hostname }) => hostname),
       ['h1', 'h2', 'h3'],
     )
-    assert.equal(new Set(facts.map(({ engine }) => engine)).size, 3)
-    assert.equal(new Set(facts.map(({ network }) => network)).size, 3)
-    assert.ok(facts.every(({ bridge }) => bridge.includes('172.17.0.1/16')))
+    assert.equal(new Set(details.map(({ engine }) => engine)).size, 3)
+    assert.equal(new Set(details.map(({ network }) => network)).size, 3)
+    assert.ok(details.every(({ bridge }) => bridge.includes('172.17.0.1/16')))
     assert.deepEqual(
-      facts.map(({ processes }) => processes),
+      details.map(({ processes }) => processes),
       ['1', '1', '1'],
     )
   })
 
-  test('has files of its own on each host', async () => {
+  test('gives each host its own files', async () => {
     for (const file of ['/srv/site/serfnode.yml', '/run/site/serfnode.yml']) {
       await lab.host('h1').write(file, 'of h1\n')
       assert.equal(await lab.host('h1').exec(['cat', file]), 'of h1')
@@ -93,39 +93,39 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
     }
   })
 
-  test('does not touch the network of this machine, and has no way out', async () => {
+  test('does not touch the network of this machine, and has no route out', async () => {
     assert.equal(readFileSync(bridgeSetting, 'utf8'), setting)
-    assert.doesNotMatch(machine(), /10\.77\.0|LAB-|br0/)
+    assert.doesNotMatch(machineNetwork(), /10\.77\.0|LAB-|br0/)
     const out = ['bash', '-c', 'exec 3<>/dev/tcp/192.0.2.1/80']
-    const asked = await lab.host('h1').tryExec(out)
-    assert.match(asked.stderr, /unreachable|No route/, 'it is told at once')
+    const connection = await lab.host('h1').tryExec(out)
+    assert.match(connection.stderr, /unreachable|No route/, 'the connection fails at once')
     const name = await lab.host('h1').tryExec(['getent', 'hosts', 'nobody.test'])
-    assert.equal(name.code, 2, 'and that nobody knows the name')
+    assert.equal(name.code, 2, 'the name is unknown')
   })
 
   for (const how of ['input', 'output', 'link'] as const) {
-    test(`cuts a host off by ${how}: itself and its containers, old connections too; and heals`, async () => {
+    test(`cuts a host and its containers off by ${how}, including open connections, and heals`, async () => {
       const h1 = lab.host('h1')
       await startStream(h1, lab.host('h3').address)
       await eventually(() => streamStatus(h1))
-      await untilStream(h1, 'heard')
+      await untilStream(h1, 'flowing')
       await lab.cut({ host: 'h3', how })
-      await untilStream(h1, 'silent')
+      await untilStream(h1, 'stalled')
       await untilReached('h3', { h1: false, h2: false })
       await untilReached('h3', { h1: false, h2: false }, 'echo')
       const sent = await lab.host('h3').tryExec(['bash', '-c', `echo >/dev/udp/${h1.address}/9`])
-      assert.match(sent.stderr, WHAT_A_SENDER_IS_TOLD[how])
+      assert.match(sent.stderr, SEND_ERRORS[how])
       await untilReached('h1', { h2: true, h3: false })
       await untilReached('h1', { h2: true, h3: false }, 'echo')
       await lab.heal()
       await untilReached('h3', { h1: true, h2: true }, 'echo')
-      await untilStream(h1, 'heard')
-      assert.equal((await streamStatus(h1)).end, '', 'it is the connection of before')
+      await untilStream(h1, 'flowing')
+      assert.equal((await streamStatus(h1)).end, '', 'it is still the same connection')
       await stopStream(h1)
     })
   }
 
-  test('cuts one pair in one direction: h3 does not hear h1, all else goes on', async () => {
+  test('cuts one pair of hosts in one direction only', async () => {
     await lab.cut({ host: 'h3', how: 'input', from: ['h1'] })
     assert.equal(await countEchoes(lab.host('h1'), lab.host('h3').address, 20), 0)
     await untilReached('h1', { h3: false, h2: true })
@@ -137,50 +137,50 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
     await untilReached('h1', { h3: true }, 'echo')
   })
 
-  test('splits hosts into sides', async () => {
+  test('partitions the hosts into two sides', async () => {
     await lab.split(['h1'], ['h2', 'h3'])
     await untilReached('h1', { h2: false, h3: false })
     await untilReached('h2', { h1: false, h3: true })
     await lab.heal()
   })
 
-  test('loses the share of packets that it is told to', async () => {
+  test('loses the given percentage of packets', async () => {
     const [h1, h2] = [lab.host('h1'), lab.host('h2')]
-    // A busy machine may lose some, too.
+    // A busy machine may lose some too.
     const allComeBack = async () => assert.equal(await countEchoes(h1, h2.address, 1_000), 1_000)
     await eventually(allComeBack)
     await lab.loss(20)
     await eventually(async () => {
-      const back = await countEchoes(h1, h2.address, 1_000)
-      // 20 % on the way there and 20 % on the way back: 64 % in the mean, and six times its spread.
-      assert.equal(Boolean(back > 550 && back < 730), true, `${back} of 1000`)
+      const returned = await countEchoes(h1, h2.address, 1_000)
+      // 20% are lost in each direction: 64% return on average, give or take six standard deviations.
+      assert.equal(Boolean(returned > 550 && returned < 730), true, `${returned} of 1000`)
     })
     await lab.loss(0)
     await eventually(allComeBack)
   })
 
-  test('switches a host off without a last word, and on again with what it kept', async () => {
+  test('switches a host off without closing connections, and on again with its files', async () => {
     const [h1, h2] = [lab.host('h1'), lab.host('h2')]
     await startStream(h1, h2.address)
     await eventually(() => streamStatus(h1))
-    await untilStream(h1, 'heard')
+    await untilStream(h1, 'flowing')
     await lab.cut({ host: 'h2', how: 'input', from: ['h3'] })
     await h2.write('/srv/kept', 'kept')
     await lab.kill('h2')
     assert.equal(await h2.isOn(), false)
     await assert.rejects(h2.docker('ps'), { code: 'host_down' })
-    await untilStream(h1, 'silent')
+    await untilStream(h1, 'stalled')
     assert.equal((await streamStatus(h1)).end, '', 'nobody closed the connection')
     await lab.boot('h2')
     assert.equal(await h2.exec(['cat', '/srv/kept']), 'kept')
-    // The container was told to restart always.
+    // The container has the restart policy `always`.
     await untilReached('h1', { h2: true })
-    // The cut was not on the host.
+    // Faults belong to the network, so they survive a reboot.
     await untilReached('h3', { h2: false })
     await lab.heal()
   })
 
-  test('starts an engine again that was killed alone, or shuts the host down', async () => {
+  test('restarts a killed engine, and shuts a host down cleanly', async () => {
     const h2 = lab.host('h2')
     const state = () => h2.docker('inspect', 'echo', '--format', '{{.State.StartedAt}}')
     const killed = await h2.docker('inspect', 'echo', '--format', '{{.State.Pid}}')
@@ -194,7 +194,7 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
     assert.ok(Number(killed) > 1)
   })
 
-  test('gives a host another address, and its cuts go with it', async () => {
+  test('gives a host another address, to which its faults still apply', async () => {
     await lab.cut({ host: 'h1', how: 'input', from: ['h3'] })
     const old = lab.host('h3').address
     const address = await lab.readdress('h3')
@@ -205,7 +205,7 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
     await lab.heal()
     await untilReached('h1', { h3: true })
     assert.equal(await reaches(lab.host('h1'), old), false)
-    // A second address is for ever: it outlives a power cut.
+    // The new address survives a power loss.
     await lab.kill('h3')
     await lab.boot('h3')
     await untilReached('h1', { h3: true })
@@ -224,18 +224,18 @@ describe('a lab of three hosts', { skip: noLab() }, () => {
     }
   })
 
-  test('refuses hosts that it does not have', async () => {
-    for (const wrong of [
+  test('refuses unknown hosts', async () => {
+    for (const call of [
       () => lab.cut({ host: 'h9', how: 'link' }),
       () => lab.cut({ host: 'h1', how: 'input', from: ['h9'] }),
       () => lab.kill('h9'),
       () => lab.heal('h9'),
     ]) {
-      await assert.rejects(async () => wrong(), { code: 'unknown_host', message: /h9.*h1, h2, h3/ })
+      await assert.rejects(async () => call(), { code: 'unknown_host', message: /h9.*h1, h2, h3/ })
     }
   })
 
-  test('can be beside another one, which opens and closes', async () => {
+  test('is unaffected by another lab that opens and closes', async () => {
     const other = await openLab({ hosts: 3 })
     await other.close()
     await untilReached('h2', { h3: true })

@@ -16,10 +16,10 @@ import { findUnmetRequirement, noLab } from '../../support/lab/requirements.ts'
 import { sweepLabs } from '../../support/lab/sweep.ts'
 
 const LAB = join(import.meta.dirname, '../../support/lab/lab.ts')
-/** The first lab with an image carries it into a store. */
+/** The first lab with an image has to copy it into the image store. */
 const OPEN_MS = 600_000
 
-/** All that has the lab's id in its name. */
+/** The paths and processes that belong to a lab. */
 const traces = async (id: string): Promise<string[]> => {
   const { folder, data, netns, cgroup } = labNames(id)
   const paths = [folder, data, `/run/netns/${netns}`, `/sys/fs/cgroup/${cgroup}`]
@@ -48,11 +48,11 @@ describe('a lab whose test was killed', { skip: noLab() }, () => {
     await writeFile(program, script)
     const args = ['--import', import.meta.resolve('tsx'), program]
     child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
-    let said = ''
+    let output = ''
     child.stdout?.on('data', (text) => {
-      said += text
+      output += text
     })
-    await eventually(() => assert.match(said, /open/), { within: OPEN_MS })
+    await eventually(() => assert.match(output, /open/), { within: OPEN_MS })
   }
 
   before(async () => {
@@ -65,19 +65,19 @@ describe('a lab whose test was killed', { skip: noLab() }, () => {
     await rm(folder, { recursive: true, force: true })
   })
 
-  test('is left alone while it runs, and can be looked at from outside', async () => {
+  test('is left alone while the test runs, and can be attached to', async () => {
     assert.ok(!(await sweepLabs()).includes(id))
     const lab = await attachLab(id)
     assert.match(await lab.host('h1').docker('ps'), /sleep/)
     await assert.rejects(openLab({ hosts: 1, id }), { code: 'lab_exists' })
   })
 
-  test('is removed by the next that opens one, to the last trace', async () => {
-    // Before it is killed: then other tests that open a lab sweep it, too.
+  test('is removed completely when the next lab opens', async () => {
+    // Check before the kill: afterwards any test that opens a lab may sweep it.
     assert.ok((await traces(id)).length > 4)
-    const gone = new Promise((resolve) => child.once('exit', resolve))
+    const exited = new Promise((resolve) => child.once('exit', resolve))
     child.kill('SIGKILL')
-    await gone
+    await exited
     const next = await openLab({ hosts: 1, images: [] })
     try {
       assert.deepEqual(await traces(id), [])
@@ -88,11 +88,11 @@ describe('a lab whose test was killed', { skip: noLab() }, () => {
     assert.deepEqual(await traces(next.id), [])
   })
 
-  test('of which a folder alone is left does not stay either', async () => {
+  test('is removed even if only its folder is left', async () => {
     const other = labNames(`x${process.pid}`)
     const lab = await openLab({ hosts: 1, images: [], id: `x${process.pid}` })
     await lab.kill('h1')
-    // As after the machine itself was restarted.
+    // As after a reboot of this machine.
     await tryRun('ip', ['netns', 'del', other.netns])
     await rm(other.data, { recursive: true })
     await lab.close()
@@ -100,7 +100,7 @@ describe('a lab whose test was killed', { skip: noLab() }, () => {
   })
 })
 
-test('a folder that only begins like a lab of ours stops no sweep', { skip: noLab() }, async () => {
+test('the sweep skips a foreign folder with the prefix of a lab', { skip: noLab() }, async () => {
   const stray = join(tmpdir(), `${LAB_FOLDERS}not_ours-${process.pid}`)
   await mkdir(stray)
   try {
@@ -113,15 +113,24 @@ test('a folder that only begins like a lab of ours stops no sweep', { skip: noLa
   }
 })
 
-describe('a machine that can have no lab', () => {
-  test('is told that it takes root', () => {
-    const why = findUnmetRequirement({ uid: 1000, has: () => true })
-    assert.deepEqual([why?.code, why?.message.includes('needs Linux and root')], ['not_root', true])
+describe('the requirements of a lab', () => {
+  test('include root', () => {
+    const problem = findUnmetRequirement({ uid: 1000, has: () => true })
+    assert.deepEqual(
+      [problem?.code, problem?.message.includes('needs Linux and root')],
+      ['not_root', true],
+    )
     assert.equal(findUnmetRequirement({ uid: 0, has: () => true }), undefined)
   })
 
-  test('is told which programs are missing, and the packages that have them', () => {
-    const why = findUnmetRequirement({ uid: 0, has: (program) => !/^(iptables|ip)/.test(program) })
-    assert.match(why?.message ?? '', /needs ip, iptables, .*apt-get install iproute2 iptables\)/)
+  test('name the missing programs and their packages', () => {
+    const problem = findUnmetRequirement({
+      uid: 0,
+      has: (program) => !/^(iptables|ip)/.test(program),
+    })
+    assert.match(
+      problem?.message ?? '',
+      /needs ip, iptables, .*apt-get install iproute2 iptables\)/,
+    )
   })
 })

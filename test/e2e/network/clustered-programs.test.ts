@@ -20,7 +20,7 @@ import { IMAGE } from '../../support/images.ts'
 import { inside } from '../../support/inside.ts'
 import { killServices, readLog, untilLogged } from '../../support/node.ts'
 
-/** The time zone of a mounted /etc/localtime, five hours behind UTC, as tzfile(5) describes it. */
+/** An /etc/localtime five hours behind UTC, in the format of tzfile(5). */
 const FAR_WEST = Buffer.concat([
   Buffer.from('TZif'),
   Buffer.alloc(32),
@@ -32,16 +32,16 @@ const FAR_WEST = Buffer.concat([
 const SILENT = `require('dgram').createSocket('udp4')
   .on('message', (packet) => console.log(packet.toString('latin1'))).bind(53)`
 
-const statusOf = async (node: string) =>
+const readStatus = async (node: string) =>
   JSON.parse(await inside(node, 'cat', '/run/serfnode/status.json'))
 
-describe('what programs that form clusters of their own ask for', () => {
+describe('programs that form their own clusters get', () => {
   const cluster = testCluster('programs')
   const label = ['--label', `${TEST_LABEL}=${cluster.cluster}`]
   const [silent, answering] = [`${cluster.cluster}-silent`, `${cluster.cluster}-answering`]
   const image = `${cluster.cluster}-image`
   const child = cluster.child('own', 'tools')
-  let own = ''
+  let parent = ''
 
   before(async () => {
     await buildDnsTools()
@@ -54,7 +54,7 @@ describe('what programs that form clusters of their own ask for', () => {
     await untilMatch(() => inside(answering, 'cat', '/proc/net/udp'), /:0035 /)
     const command = ['sh', '-c', 'getent hosts own-1.node.serf; exec sleep infinity']
     const tools = { image: DNS_TOOLS, init: true, expose: ['8080'], command }
-    own = await cluster.start('own', {
+    parent = await cluster.start('own', {
       role: 'own',
       env: { NODE_NAME: 'own-1' },
       yml: JSON.stringify({ children: [{ tools }] }),
@@ -74,33 +74,33 @@ describe('what programs that form clusters of their own ask for', () => {
     await tryDocker(['rmi', image])
   })
 
-  test('its own name, at the first moment of the program', async () => {
-    const address = await containerAddress(own)
+  test("their node's name from their first moment", async () => {
+    const address = await containerAddress(parent)
     await eventually(async () => {
       assert.match(await readLog(child), new RegExp(`^${address}\\s+own-1\\.node\\.serf\\b`, 'm'))
     })
-    assert.equal((await statusOf(own)).address, address)
+    assert.equal((await readStatus(parent)).address, address)
   })
 
-  test('names of the world, without a wait for a name server that is silent', async () => {
-    await untilLogged(own, /does not answer: others are asked first/)
-    // dnsmasq reads the list of servers anew after two seconds at most.
+  test('external names without waiting for a silent name server', async () => {
+    await untilLogged(parent, /does not answer: others are asked first/)
+    // dnsmasq rereads its list of servers within two seconds.
     await pause(2_500)
     for (const libc of ['musl', 'glibc'] as const) {
       await untilLookup(child, libc, 'any.up.example', ['192.0.2.7'])
     }
-    // It is only asked whether it is there.
+    // The silent server gets only liveness probes.
     assert.doesNotMatch(await readLog(silent), /example/)
   })
 
-  test('no address for a role without a live member, whatever a search domain has', async () => {
+  test('no address for a role without live members, despite a wildcard search domain', async () => {
     await untilLookup(child, 'glibc', 'any', ['192.0.2.66'])
     for (const libc of ['glibc', 'musl'] as const) {
       assert.deepEqual(await lookUp(child, libc, 'nobody.serf'), [])
     }
   })
 
-  test('the name of an address, which is that of the node and not its role', async () => {
+  test("the node's name, not its role, from a reverse lookup", async () => {
     const args = ['--hostname', 'rabbit-1.node.serf']
     const rabbit = await cluster.start('rabbit', {
       role: 'rabbit',
@@ -118,7 +118,7 @@ describe('what programs that form clusters of their own ask for', () => {
     await untilEqual(() => digAnswers(child, '-x', address), ['rabbit-1.node.serf.'])
   })
 
-  test('all addresses of a role, when one of two nodes at one address ends', async () => {
+  test('the address of a role after one of two nodes at that address stops', async () => {
     const env = { SERVICE_IP: '192.0.2.9' }
     const [first] = [
       await cluster.start('pair-1', { role: 'pair', env: { ...env, NODE_NAME: 'pair-1' } }),
@@ -133,25 +133,25 @@ describe('what programs that form clusters of their own ask for', () => {
     await untilEqual(() => digAnswers(child, '-x', '192.0.2.9'), ['pair-2.node.serf.'])
   })
 
-  test('ports, of which a restarted agent never says that there are none', async () => {
-    const ask = () => dig(child, '+time=1', '_8080._tcp.own.serf', 'SRV')
-    await eventually(async () => assert.equal((await ask()).status, 'NOERROR'))
-    const asked = new Set<string>()
+  test('SRV records that never turn into NXDOMAIN while the agent restarts', async () => {
+    const querySrv = () => dig(child, '+time=1', '_8080._tcp.own.serf', 'SRV')
+    await eventually(async () => assert.equal((await querySrv()).status, 'NOERROR'))
+    const statuses = new Set<string>()
     for (let kills = 0; kills < 3; kills++) {
-      await killServices(own, 'agent')
+      await killServices(parent, 'agent')
       await eventually(
         async () => {
-          const { status } = await ask()
-          asked.add(status)
+          const { status } = await querySrv()
+          statuses.add(status)
           assert.equal(status, 'NOERROR')
         },
         { every: 5 },
       )
     }
-    assert.ok(!asked.has('NXDOMAIN'), [...asked].join())
+    assert.ok(!statuses.has('NXDOMAIN'), [...statuses].join())
   })
 
-  test('who knocks without the secret, whatever the time zone of the node', async () => {
+  test('a log line for a join without the secret, in any time zone', async () => {
     const zone = join(cluster.folder, 'localtime')
     writeFileSync(zone, FAR_WEST)
     const args = ['-v', `${zone}:/etc/localtime:ro`]
@@ -165,7 +165,7 @@ describe('what programs that form clusters of their own ask for', () => {
     await untilLogged(node, /tried to join without a secret: refused/)
   })
 
-  test('a port that the node publishes, though its image exposes it and a relay has the rest', async () => {
+  test("the node's own published port, although its image exposes it and a relay has the rest", async () => {
     writeFileSync(join(cluster.folder, 'Dockerfile'), `FROM ${IMAGE}\nEXPOSE 80\n`)
     await docker('build', '-q', '-t', image, ...label, cluster.folder)
     const web = await cluster.start('web', {
@@ -177,7 +177,7 @@ describe('what programs that form clusters of their own ask for', () => {
     })
     const port = (await docker('port', web, '80/tcp')).split('\n')[0]?.split(':').at(-1)
     await eventually(async () => {
-      const { relay, ports, children } = await statusOf(web)
+      const { relay, ports, children } = await readStatus(web)
       assert.equal(relay, `${web}_relay`)
       assert.equal(children[0].state, 'running')
       assert.deepEqual([ports, children[0].warnings], [{ '80/tcp': [port] }, []])

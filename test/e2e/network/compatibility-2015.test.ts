@@ -17,7 +17,7 @@ import { hasPath, readLog, untilChild, untilLogged } from '../../support/node.ts
 const CLIENT = `$s = IO::Socket::INET->new(PeerAddr => "$ARGV[0]:$ARGV[1]", Timeout => 5) or die $@;
   print <$s>`
 
-/** As a user of 2015 wrote it: a list, texts, no list where one item stands alone. */
+/** In the style of 2015: children as a list, and strings where a list has one item. */
 const YML = `
 serfnode:
   role: beaten by ROLE
@@ -40,7 +40,7 @@ children:
       environment: { WHO: child, OWN: 'yes' }
 `
 
-describe('what was built on the Serfnode of 2015', () => {
+describe('software built on the Serfnode of 2015', () => {
   const cluster = testCluster('2015')
   const shared = `${cluster.cluster}-shared`
   /** A container that only holds volumes. */
@@ -52,13 +52,13 @@ describe('what was built on the Serfnode of 2015', () => {
   let b: string
   let c: string
 
-  const read = async (container: string, path: string) =>
+  const readJson = async (container: string, path: string) =>
     JSON.parse(await inside(container, 'cat', path))
   const hostPort = async (port: string): Promise<string> =>
     (await inspect(a)).NetworkSettings.Ports[port][0].HostPort
-  /** What an application of 2015 does to find a service. */
+  /** How an application of 2015 finds a service. */
   const oldest = async (role: string) => {
-    const byRole = await read(app, '/serfnode/serfnodes_by_role.json')
+    const byRole = await readJson(app, '/serfnode/serfnodes_by_role.json')
     const nodes = [...(byRole[role] ?? [])]
     nodes.sort((x, y) => Number.parseFloat(x.timestamp) - Number.parseFloat(y.timestamp))
     assert.ok(nodes[0], `nobody is ${role} in ${JSON.stringify(byRole)}`)
@@ -71,7 +71,7 @@ describe('what was built on the Serfnode of 2015', () => {
         children: { web: { image: BASE, command: 'sleep 1d', init: true, ports: ['18080:80'] } },
       }),
     })
-    // An address of the host that containers reach.
+    // An address of the host that containers can reach.
     serviceIp = (await inspect(c)).NetworkSettings.Networks.bridge.Gateway
     const label = `${TEST_LABEL}=${cluster.cluster}`
     await docker('create', '--name', records, '--label', label, '-v', '/records', BASE, 'true')
@@ -108,51 +108,51 @@ describe('what was built on the Serfnode of 2015', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('finds a service by its role, its ports as strings, and the service answers there', async () => {
-    const found = await oldest('rabbit')
-    const { ports, ...texts } = found
+  test('finds a service by role, with its ports as strings, and connects to it', async () => {
+    const service = await oldest('rabbit')
+    const { ports, ...texts } = service
     assert.deepEqual(Object.keys(ports).sort(), ['53/udp', '5672/tcp'])
     assert.equal(ports['5672/tcp'][0], await hostPort('5672/tcp'))
     assert.equal(ports['53/udp'][0], await hostPort('53/udp'))
     for (const text of Object.values(texts)) assert.equal(typeof text, 'string')
-    assert.match(found.timestamp, /^\d{10}\.\d+$/)
-    assert.match(found.id, /^hare\.[0-9a-f]{6}$/)
-    assert.equal(found.serf_ip, await containerAddress(a))
-    assert.equal(found.serf_port, '7950')
-    assert.equal(found.service_ip, serviceIp)
-    assert.equal(found.service_port, '15672')
+    assert.match(service.timestamp, /^\d{10}\.\d+$/)
+    assert.match(service.id, /^hare\.[0-9a-f]{6}$/)
+    assert.equal(service.serf_ip, await containerAddress(a))
+    assert.equal(service.serf_port, '7950')
+    assert.equal(service.service_ip, serviceIp)
+    assert.equal(service.service_port, '15672')
     const code = ['perl', '-MIO::Socket::INET', '-e', CLIENT]
-    const place = [found.service_ip, found.ports['5672/tcp'][0]]
-    await untilEqual(() => inside(app, ...code, ...place), 'rabbit says hello')
+    const target = [service.service_ip, service.ports['5672/tcp'][0]]
+    await untilEqual(() => inside(app, ...code, ...target), 'rabbit says hello')
   })
 
-  test('shows one truth in the files by id and by role, in node and child', async () => {
-    const found = await oldest('rabbit')
+  test('sees the same entry in the files by id and by role, in nodes and children', async () => {
+    const service = await oldest('rabbit')
     for (const container of [a, b, app, broker]) {
       const folder = container === a || container === b ? '' : '/serfnode'
       await untilEqual(async () => {
-        const byId = await read(container, `${folder}/serfnodes_by_id.json`)
-        const { rabbit } = await read(container, `${folder}/serfnodes_by_role.json`)
-        return [byId[found.id], rabbit]
-      }, [found, [found]])
+        const byId = await readJson(container, `${folder}/serfnodes_by_id.json`)
+        const { rabbit } = await readJson(container, `${folder}/serfnodes_by_role.json`)
+        return [byId[service.id], rabbit]
+      }, [service, [service]])
     }
     for (const container of [a, b, app, broker]) await untilResolved(container, 'rabbit', serviceIp)
   })
 
-  test('knows itself: /me.json, /serfnode/parent.json and /children_by_name.json', async () => {
+  test('finds /me.json, /serfnode/parent.json and /children_by_name.json', async () => {
     const [node, child] = [await inspect(a), await inspect(broker)]
     const { id } = await oldest('rabbit')
-    const me = await read(broker, '/me.json')
+    const me = await readJson(broker, '/me.json')
     assert.deepEqual([me.id, me.inspect.Id, me.inspect.Image], [id, child.Id, child.Image])
-    const parent = await read(broker, '/serfnode/parent.json')
+    const parent = await readJson(broker, '/serfnode/parent.json')
     assert.deepEqual([parent.id, parent.inspect.Id], [id, node.Id])
-    await untilEqual(() => read(a, '/me.json'), parent)
+    await untilEqual(() => readJson(a, '/me.json'), parent)
     const children = await eventually(async () => {
-      const found = await read(a, '/children_by_name.json')
-      assert.deepEqual(Object.keys(found), [broker, cluster.child('a', 'store')])
-      return found
+      const byName = await readJson(a, '/children_by_name.json')
+      assert.deepEqual(Object.keys(byName), [broker, cluster.child('a', 'store')])
+      return byName
     })
-    // The network is the node's, so its published ports stand in all of them.
+    // Children share the node's network, so all entries list its published ports.
     for (const { inspect } of [me, parent, children[broker]]) {
       assert.equal(inspect.NetworkSettings.IPAddress, await containerAddress(a))
       const [{ HostPort }] = inspect.NetworkSettings.Ports['5672/tcp']
@@ -160,7 +160,7 @@ describe('what was built on the Serfnode of 2015', () => {
     }
   })
 
-  test('is told to Serf in the tags of 2015, the ports in their code', async () => {
+  test('finds the Serf tags of 2015, with the ports in their old encoding', async () => {
     const { members } = JSON.parse(await inside(b, 'serf', 'members', '-format=json'))
     const { tags } = members.find(({ name }: { name: string }) => name.startsWith('hare.'))
     const { timestamp, ports, ...rest } = tags
@@ -178,9 +178,9 @@ describe('what was built on the Serfnode of 2015', () => {
     assert.equal(await inside(a, '/me'), `${await containerAddress(a)}:7950`)
   })
 
-  test('gives children what the YAML, serfnode: and APP_ variables say, and not the engine', async () => {
+  test('configures children by the YAML, `serfnode:` and APP_ variables, without the Docker socket', async () => {
     const { Config, Mounts } = await inspect(broker)
-    assert.deepEqual(Config.Env.filter((one: string) => /^(WHO|OWN)=/.test(one)).sort(), [
+    assert.deepEqual(Config.Env.filter((variable: string) => /^(WHO|OWN)=/.test(variable)).sort(), [
       'OWN=yes',
       'WHO=node',
     ])
@@ -191,7 +191,7 @@ describe('what was built on the Serfnode of 2015', () => {
     assert.equal(await hasPath(broker, '/elsewhere/run/docker.sock'), false)
   })
 
-  test('runs the child of DOCKER_RUN like any other, and says what it leaves out', async () => {
+  test('runs the child of DOCKER_RUN like any other, and logs the ignored flags', async () => {
     const { Config, HostConfig, Mounts } = await inspect(app)
     assert.equal(HostConfig.NetworkMode, `container:${(await inspect(b)).Id}`)
     assert.ok(Config.Env.includes('GREETING=hello there'))
@@ -207,25 +207,25 @@ describe('what was built on the Serfnode of 2015', () => {
     await untilChild(b, 'app_docker_run', { state: 'running', restarts: 1 })
   })
 
-  test('is told of a port of the YAML that the node does not publish', async () => {
+  test('is warned of a port in the YAML that the node does not publish', async () => {
     const warning = '18080:80 is not published on the node: docker run -p 18080:80'
     await untilChild(c, 'web', { state: 'running', warnings: [warning] })
     await untilLogged(c, /18080:80 is not published/)
     assert.doesNotMatch(await readLog(a), /not published/)
   })
 
-  test('runs a node alone, at the address that IP gives, and says that it runs no /handler', async () => {
+  test('runs a single node at the address in IP, and is warned that /handler is ignored', async () => {
     const args = ['-v', `${cluster.folder}:/handler:ro`]
     const alone = await cluster.start('d', { socket: false, env: { IP: '203.0.113.7' }, args })
     assert.equal(await inside(alone, '/me'), '203.0.113.7:7946')
     await untilEqual(async () => {
-      const { no_role } = await read(alone, '/serfnodes_by_role.json')
+      const { no_role } = await readJson(alone, '/serfnodes_by_role.json')
       return [no_role[0].serf_ip, no_role[0].service_ip]
     }, ['203.0.113.7', '203.0.113.7'])
     await untilLogged(alone, /\/handler is ignored/)
   })
 
-  test('is built on an image with the ports and the folder of 2015, but without a door to the RPC', async () => {
+  test('gets an image with the ports and the volume of 2015, but without the RPC port', async () => {
     const { Config } = await inspect(IMAGE)
     assert.deepEqual(Object.keys(Config.ExposedPorts).sort(), [
       '7840/tcp',

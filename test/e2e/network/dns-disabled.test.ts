@@ -13,9 +13,9 @@ import { BASE } from '../../support/images.ts'
 import { inside } from '../../support/inside.ts'
 import { readLog } from '../../support/node.ts'
 
-const OURS = /^# kept by serfnode.*\nnameserver 127\.0\.0\.1$/m
+const MANAGED_RESOLV_CONF = /^# kept by serfnode.*\nnameserver 127\.0\.0\.1$/m
 
-describe('DNS of a node', () => {
+describe('the DNS server of a node', () => {
   const cluster = testCluster('no-dns')
   const network = `${cluster.cluster}-net`
   const own = cluster.container('own')
@@ -24,8 +24,8 @@ describe('DNS of a node', () => {
   const resolvConf = (container: string) => inside(container, 'cat', '/etc/resolv.conf')
   const warnings = async (): Promise<string[]> =>
     JSON.parse(await inside(own, 'cat', '/run/serfnode/status.json')).warnings
-  const untilWarned = (what: RegExp) =>
-    eventually(async () => assert.match((await warnings()).join('\n'), what))
+  const untilWarned = (pattern: RegExp) =>
+    eventually(async () => assert.match((await warnings()).join('\n'), pattern))
 
   before(async () => {
     await buildDnsTools()
@@ -35,7 +35,7 @@ describe('DNS of a node', () => {
   afterEach(() => removeContainers(cluster.cluster))
   after(() => cluster[Symbol.dispose]())
 
-  test('is off when the settings say so, and resolv.conf is as Docker made it', async () => {
+  test('can be turned off, which leaves resolv.conf unchanged', async () => {
     await cluster.start('own', { role: 'own', env: { SERFNODE_DNS: 'off' } })
     await inside(own, '/me')
     assert.equal(await resolvConf(own), original)
@@ -43,7 +43,7 @@ describe('DNS of a node', () => {
     await untilEqual(warnings, [])
   })
 
-  test('is off by itself when a child has port 53, with a warning', async () => {
+  test('turns off with a warning when a child exposes port 53', async () => {
     const child = { image: BASE, command: 'sleep 1d', init: true, expose: ['53/udp'] }
     await cluster.start('own', { yml: JSON.stringify({ children: [{ named: child }] }) })
     await untilState(cluster.child('own', 'named'), 'running')
@@ -51,7 +51,7 @@ describe('DNS of a node', () => {
     await untilWarned(/DNS is off: child "named" has port 53; names .* hosts file only/)
   })
 
-  test('is off with a warning while somebody else listens there, and on when he is gone', async () => {
+  test('is off with a warning while another program uses port 53, and starts afterwards', async () => {
     const holder = `${cluster.cluster}-holder`
     await docker('run', '-d', '--init', '--name', holder, '--label', label, BASE, 'sleep', '1d')
     const listen =
@@ -69,7 +69,7 @@ describe('DNS of a node', () => {
     await untilWarned(/DNS is off: somebody else listens on port 53/)
     assert.equal(await resolvConf(own), original)
     await docker('rm', '-f', other)
-    await eventually(async () => assert.match(await resolvConf(own), OURS))
+    await eventually(async () => assert.match(await resolvConf(own), MANAGED_RESOLV_CONF))
     await untilEqual(warnings, [])
   })
 
@@ -83,58 +83,58 @@ describe('DNS of a node', () => {
     assert.doesNotMatch(await readLog(own), /dns watch/)
   })
 
-  test('puts back, for a container whose network it shares, what a killed node led to it', async () => {
+  test('restores the resolv.conf of a container whose network it shares, even after a killed node', async () => {
     const holder = `${cluster.cluster}-holder`
     await docker('run', '-d', '--init', '--name', holder, '--label', label, BASE, 'sleep', '1d')
     const servers = async (text: Promise<string>) => (await text).match(/^nameserver .*$/gm)
     const before = await servers(resolvConf(holder))
     const options = { role: 'own', args: ['--network', `container:${holder}`] }
-    for (const deed of ['kill', 'stop']) {
+    for (const command of ['kill', 'stop']) {
       await cluster.start('own', options)
       await eventually(async () => {
-        assert.match(await resolvConf(holder), OURS)
+        assert.match(await resolvConf(holder), MANAGED_RESOLV_CONF)
         const upstream = inside(own, 'cat', '/run/serfnode/dns/upstream')
         assert.deepEqual(await servers(upstream), before)
       })
-      await docker(deed, own)
+      await docker(command, own)
       await docker('rm', '-v', own)
     }
     await untilEqual(() => servers(resolvConf(holder)), before)
   })
 
-  test('leaves no resolv.conf behind that leads nowhere: stopped, started, restarted', async () => {
+  test('leaves no dangling resolv.conf after a stop, start or restart', async () => {
     await cluster.start('own', { role: 'own' })
-    await eventually(async () => assert.match(await resolvConf(own), OURS))
-    for (const deed of ['stop', 'restart', 'kill']) {
-      await docker(deed, own)
-      if (deed !== 'restart') {
+    await eventually(async () => assert.match(await resolvConf(own), MANAGED_RESOLV_CONF))
+    for (const command of ['stop', 'restart', 'kill']) {
+      await docker(command, own)
+      if (command !== 'restart') {
         const path = await docker('inspect', '-f', '{{.ResolvConfPath}}', own)
         const copy = ['--rm', '--label', label, '-v', `${path}:/left:ro`, BASE, 'cat', '/left']
-        const left = await docker('run', ...copy)
-        // Nothing can be done at a kill; Docker makes the file anew at the next start.
-        if (deed === 'stop') assert.equal(left, original)
+        const leftover = await docker('run', ...copy)
+        // A killed node cannot clean up, but Docker recreates the file at the next start.
+        if (command === 'stop') assert.equal(leftover, original)
         await docker('start', own)
       }
       await inside(own, '/me')
-      await eventually(async () => assert.match(await resolvConf(own), OURS))
+      await eventually(async () => assert.match(await resolvConf(own), MANAGED_RESOLV_CONF))
       assert.equal(await inside(own, 'cat', '/run/serfnode/dns/resolv.conf'), original)
       await untilLookup(own, 'getent', 'oldest.own.serf', [await containerAddress(own)])
     }
   })
 
-  test('is not led to by an agent that outlives the stop of its node', async () => {
+  test('is not put back into resolv.conf by an agent that is still running during shutdown', async () => {
     await cluster.start('own', { role: 'own' })
-    await eventually(async () => assert.match(await resolvConf(own), OURS))
-    // Between the two a node stops its serf, which takes longer than a look of the agent.
-    const back = 'touch /run/serfnode/stopping; sleep 2; /usr/lib/serfnode/resolv-conf-back'
-    await inside(own, 'sh', '-c', back)
+    await eventually(async () => assert.match(await resolvConf(own), MANAGED_RESOLV_CONF))
+    // Between these two steps a real node stops Serf, which takes longer than the agent's check interval.
+    const restore = 'touch /run/serfnode/stopping; sleep 2; /usr/lib/serfnode/resolv-conf-back'
+    await inside(own, 'sh', '-c', restore)
     assert.equal(await resolvConf(own), original)
-    // Longer than the second after which it looks.
+    // Longer than the agent's check interval of one second.
     await pause(2_000)
     assert.equal(await resolvConf(own), original)
   })
 
-  test('hands the names of containers on to the DNS of their network', async () => {
+  test('forwards container names to the DNS server of their Docker network', async () => {
     await docker('network', 'create', '--label', label, network)
     const neighbour = `${cluster.cluster}-neighbour`
     const args = ['--network', network]
@@ -160,7 +160,7 @@ describe('DNS of a node', () => {
       await untilLookup(child, libc, 'own.serf', [await containerAddress(own)])
     }
     assert.match(await resolvConf(child), /nameserver 127\.0\.0\.1\n(.*\n)*options ndots:0/)
-    // Nothing is kept of what Docker says: a container may be elsewhere the next moment.
+    // Docker's answers are not cached, because a container's address can change at any time.
     await docker('rm', '-f', neighbour)
     await untilEqual(() => digAnswers(child, neighbour), [])
   })

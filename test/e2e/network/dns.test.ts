@@ -21,13 +21,13 @@ import { killServices, readLog, servicePid } from '../../support/node.ts'
 
 const LIBCS = ['glibc', 'musl'] as const
 
-describe('names of the cluster in DNS, in a child of an ordinary image', () => {
+describe('cluster DNS in a child of an ordinary image', () => {
   const cluster = testCluster('dns')
   const upstream = `${cluster.cluster}-upstream`
   let child = ''
   let node = ''
   let webs: string[] = []
-  let nodeOfChild = ''
+  let nodeAddress = ''
 
   before(async () => {
     await buildDnsTools()
@@ -62,15 +62,15 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     webs = []
     for (const name of ['web-1', 'web-2', 'web-3']) {
       const web = await cluster.start(name, { role: 'web', env: { NODE_NAME: name } })
-      // The next one is younger only when this one has begun.
+      // Wait until this one is up, so that the next one is younger.
       await inside(web, '/me')
       webs.push(web)
     }
     await untilMembers(node, 4)
-    nodeOfChild = await containerAddress(node)
+    nodeAddress = await containerAddress(node)
     const addresses = await Promise.all(webs.map(containerAddress))
     await untilLookup(child, 'glibc', 'web.serf', addresses)
-    // Each is known by other means, or from a later look.
+    // Each of these records has its own source or is updated later.
     await untilEqual(() => digAnswers(child, 'oldest.web.serf'), addresses.slice(0, 1))
     for (const query of ['_8080._tcp.own.serf SRV', 'web-3.node.serf TXT']) {
       await untilEqual(async () => (await dig(child, ...query.split(' '))).status, 'NOERROR')
@@ -78,7 +78,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('a role is at all its live members, in turns, and at its oldest', async () => {
+  test('a role resolves to all live members in rotation, and `oldest` to the oldest', async () => {
     const addresses = await Promise.all(webs.map(containerAddress))
     assert.deepEqual(await digAnswers(child, 'web.serf'), [...addresses].sort())
     assert.deepEqual(await digAnswers(child, 'oldest.web.serf'), addresses.slice(0, 1))
@@ -88,7 +88,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     assert.equal(firsts.size, 3)
   })
 
-  test('an address is called as its node', async () => {
+  test('an address resolves back to the name of its node', async () => {
     const address = await containerAddress(webs[2] ?? '')
     assert.deepEqual(await digAnswers(child, '-x', address), ['web-3.node.serf.'])
     const [, name] = (await inside(child, 'getent', 'hosts', address)).split(/\s+/)
@@ -107,15 +107,15 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     }
   })
 
-  test('what is too long for a datagram is asked for over TCP, by all in between too', async () => {
-    const cut = await dig(child, '+noedns', '+ignore', 'own-1.node.serf', 'TXT')
-    assert.match(cut.text, /flags:[^;]* tc /)
-    assert.deepEqual(cut.answers, [])
+  test('an answer too long for UDP is truncated, and complete over TCP through every hop', async () => {
+    const truncated = await dig(child, '+noedns', '+ignore', 'own-1.node.serf', 'TXT')
+    assert.match(truncated.text, /flags:[^;]* tc /)
+    assert.deepEqual(truncated.answers, [])
     const { answers } = await dig(child, '+noedns', 'own-1.node.serf', 'TXT')
     assert.ok(answers.join().length > 512, answers.join())
   })
 
-  test('a name without such a record is told from one that is not there', async () => {
+  test('a missing record type gives NOERROR, and a missing name NXDOMAIN', async () => {
     for (const query of [
       ['web.serf', 'AAAA'],
       ['web.serf', 'TXT'],
@@ -135,7 +135,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     }
   })
 
-  test('nothing may be kept for more than five seconds', async () => {
+  test('no TTL exceeds five seconds', async () => {
     for (const query of ['web.serf', 'nobody.serf', 'web-1.node.serf TXT']) {
       const { text } = await dig(child, ...query.split(' '))
       const ttls = text.match(/(?<=^\S+\s+)\d+(?=\s+IN\s)/gm) ?? []
@@ -144,7 +144,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     }
   })
 
-  test('the resolvers of glibc and musl find them, and are told what is not there', async () => {
+  test('the resolvers of glibc and musl find existing names, and no others', async () => {
     const addresses = (await Promise.all(webs.map(containerAddress))).sort()
     for (const libc of LIBCS) {
       assert.deepEqual(await lookUp(child, libc, 'web.serf'), addresses)
@@ -156,7 +156,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     assert.equal((await dig(child, 'nobody.serf')).status, 'NXDOMAIN')
   })
 
-  test('all else comes from the servers that the container had, with its search domains', async () => {
+  test('other names go to the original servers of the container, with its search domains', async () => {
     assert.deepEqual(await digAnswers(child, 'any.up.example'), ['192.0.2.7'])
     for (const libc of LIBCS) {
       assert.deepEqual(await lookUp(child, libc, 'any.up.example'), ['192.0.2.7'])
@@ -164,14 +164,14 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     }
   })
 
-  test('nothing of the zone is ever asked of others', async () => {
+  test('names in the zone are never forwarded', async () => {
     const log = await readLog(upstream)
     assert.match(log, /any\.up\.example/)
     assert.doesNotMatch(log, /query\[\w+\] \S+\.serf from/)
   })
 
-  test('only the loopback is listened at', async () => {
-    const outside = await dig(child, `@${nodeOfChild}`, 'web.serf')
+  test('the server listens only on loopback', async () => {
+    const outside = await dig(child, `@${nodeAddress}`, 'web.serf')
     assert.match(outside.status, /refused/)
   })
 
@@ -185,8 +185,8 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     }
   })
 
-  test('they are answered while the agent is killed every second', async () => {
-    const looking = LIBCS.flatMap((libc) =>
+  test('names resolve while the agent is killed every second', async () => {
+    const lookups = LIBCS.flatMap((libc) =>
       ['web.serf', 'oldest.web.serf', 'web-1.node.serf'].map((name) =>
         lookUpFor(child, libc, name, { ms: 8_000, pauseMs: 5 }),
       ),
@@ -201,7 +201,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
       }
       return kills
     })()
-    const results = await Promise.all(looking)
+    const results = await Promise.all(lookups)
     stop.abort()
     assert.ok((await killing) >= 1)
     for (const result of results) {
@@ -213,7 +213,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     })
   })
 
-  test('they are answered while the agent hangs', async () => {
+  test('names resolve while the agent hangs', async () => {
     await inside(node, 's6-svc', '-p', '/run/service/agent')
     try {
       for (const libc of LIBCS) {
@@ -225,8 +225,8 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     }
   })
 
-  test('they are back in a moment when dnsmasq is killed, a client of its TCP connected', async () => {
-    // What serves this client outlives the dnsmasq that forked it, and has its port.
+  test('names resolve again soon after dnsmasq is killed with a TCP client connected', async () => {
+    // The process that serves this client outlives the dnsmasq that forked it, and holds its port.
     const client =
       "require('net').connect(53, '127.0.0.1').on('error', () => {}).on('close', () => process.exit())"
     const connected = /0100007F:0035 [0-9A-F]{8}:[0-9A-F]{4} 01 /
@@ -238,7 +238,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     await untilLookup(child, 'glibc', 'oldest.web.serf', [await containerAddress(webs[0] ?? '')])
   })
 
-  test('a resolv.conf that somebody rewrote leads to us again, with his servers', async () => {
+  test('a rewritten resolv.conf points to the node again, with the new servers upstream', async () => {
     const [, server = ''] =
       /servers before: (\S+)/.exec(await inside(child, 'cat', '/etc/resolv.conf')) ?? []
     await inside(
@@ -254,7 +254,7 @@ describe('names of the cluster in DNS, in a child of an ordinary image', () => {
     await untilEqual(() => digAnswers(child, 'any.up.example'), ['192.0.2.7'])
   })
 
-  test('a killed node is gone from all of them', async () => {
+  test('a killed node disappears from all names', async () => {
     const [first = '', ...others] = webs
     await docker('kill', first)
     const rest = await Promise.all(others.map(containerAddress))

@@ -11,13 +11,13 @@ import { inside } from '../../support/inside.ts'
 import { countLines, killServices, readLog, untilLogged } from '../../support/node.ts'
 import { startPlainSerfs } from '../../support/plain-serf.ts'
 
-/** Two hundred ports of which no two are neighbours: three parts of an answer. */
+/** Two hundred ports, no two adjacent. They need an answer in three parts. */
 const scattered = Array.from(
   { length: 200 },
-  (_, at) => `${20_000 + 7 * at}/${at % 2 ? 'udp' : 'tcp'}`,
+  (_, index) => `${20_000 + 7 * index}/${index % 2 ? 'udp' : 'tcp'}`,
 )
-const range = Array.from({ length: 100 }, (_, at) => `${40_000 + at}/udp`)
-const ALL: Ports = Object.fromEntries(
+const range = Array.from({ length: 100 }, (_, index) => `${40_000 + index}/udp`)
+const ALL_PORTS: Ports = Object.fromEntries(
   [...scattered, ...range].map((key) => [key, [key.split('/')[0] ?? '']]),
 )
 
@@ -26,7 +26,7 @@ const child = (settings: object = {}) =>
     children: { app: { image: BASE, command: 'sleep 1d', init: true, ...settings } },
   })
 
-describe('a node whose ports have no room in the tags', () => {
+describe('a node whose ports do not fit into its tags', () => {
   const cluster = testCluster('ports')
   let media: string
   let app: string
@@ -41,15 +41,15 @@ describe('a node whose ports have no room in the tags', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  const infoIn = async (container: string, folder = '/serfnode'): Promise<NodeInfo> => {
+  const readMediaInfo = async (container: string, folder = '/serfnode'): Promise<NodeInfo> => {
     const byRole = JSON.parse(await inside(container, 'cat', `${folder}/serfnodes_by_role.json`))
     if (!byRole.media) throw new Error(`no media in ${container}`)
     return byRole.media[0]
   }
-  const untilAll = (container: string, folder?: string): Promise<NodeInfo> =>
+  const untilAllPorts = (container: string, folder?: string): Promise<NodeInfo> =>
     eventually(
       async () => {
-        const info = await infoIn(container, folder)
+        const info = await readMediaInfo(container, folder)
         const count = Object.keys(info.ports).length
         if (count !== 300) throw new Error(`${count} ports in ${container}`)
         return info
@@ -57,26 +57,26 @@ describe('a node whose ports have no room in the tags', () => {
       { every: 50 },
     )
 
-  test('has all of them in the files of every node and every child, udp as udp', async () => {
+  test('has all ports, with their protocol, in the files of every node and child', async () => {
     const children = [cluster.child('app', 'app'), cluster.child('media', 'app')]
     for (const container of [...children, app, other, media]) {
-      assert.deepEqual((await untilAll(container)).ports, ALL, container)
+      assert.deepEqual((await untilAllPorts(container)).ports, ALL_PORTS, container)
     }
-    assert.deepEqual((await untilAll(other, '/')).ports, ALL)
+    assert.deepEqual((await untilAllPorts(other, '/')).ports, ALL_PORTS)
   })
 
-  test('says so in its log, and who fetched them says that', async () => {
+  test('logs that once, and so do the nodes that fetch them', async () => {
     const received = /"ports":300,"ms":\d+,"msg":"received the ports of a member"/
-    for (const [node, said] of [
+    for (const [node, pattern] of [
       [media, /"count":27\d,.*more ports than fit into its tags/],
       [app, received],
       [other, received],
     ] as const) {
-      assert.equal(countLines(await untilLogged(node, said), said), 1)
+      assert.equal(countLines(await untilLogged(node, pattern), pattern), 1)
     }
   })
 
-  test('answers the query `ports` of 2015 with as many as fit, and how many more there are', async () => {
+  test('answers the `ports` query of 2015 with as many as fit, and the number of the rest', async () => {
     const query = ['serf', 'query', '-format=json', '-timeout=15s', 'ports', '{"role": "media"}']
     const { Responses } = JSON.parse(await inside(other, ...query))
     const [text, ...none] = Object.values(Responses)
@@ -89,31 +89,31 @@ describe('a node whose ports have no room in the tags', () => {
     assert.equal(count + more_ports, 300)
   })
 
-  test('is not asked again when its child comes back', async () => {
-    const played = cluster.child('media', 'app')
-    await docker('stop', played)
+  test('is not queried again when its child restarts', async () => {
+    const mediaChild = cluster.child('media', 'app')
+    await docker('stop', mediaChild)
     await untilResolved(other, 'media', undefined)
-    await docker('start', played)
+    await docker('start', mediaChild)
     await untilResolved(other, 'media', await containerAddress(media))
-    assert.deepEqual((await untilAll(other)).ports, ALL)
+    assert.deepEqual((await untilAllPorts(other)).ports, ALL_PORTS)
     assert.equal(countLines(await readLog(other), /received the ports of a member/), 1)
   })
 
-  test('is asked again by an agent that was restarted, while the files stay as they are', async () => {
+  test('is queried again by a restarted agent, whose files keep all ports meanwhile', async () => {
     const count = ['grep', '-c', '/udp', '/serfnode/serfnodes_by_id.json']
     await eventually(async () => assert.equal(await inside(app, ...count), '200'))
-    const look =
+    const poll =
       'for at in $(seq 150); do grep -c /udp /serfnode/serfnodes_by_id.json; sleep 0.02; done'
-    const looks = inside(cluster.child('app', 'app'), 'sh', '-c', look)
+    const samples = inside(cluster.child('app', 'app'), 'sh', '-c', poll)
     await killServices(app, 'agent')
-    const fetched = async () =>
+    const assertFetchedAgain = async () =>
       assert.equal(countLines(await readLog(app), /received the ports of a member/), 2)
-    await eventually(fetched)
-    assert.deepEqual([...new Set((await looks).split('\n'))], ['200'])
-    assert.deepEqual((await untilAll(cluster.child('app', 'app'))).ports, ALL)
+    await eventually(assertFetchedAgain)
+    assert.deepEqual([...new Set((await samples).split('\n'))], ['200'])
+    assert.deepEqual((await untilAllPorts(cluster.child('app', 'app'))).ports, ALL_PORTS)
   })
 
-  test('may be a liar or silent: the others have their ports, and it those in its tags', async () => {
+  test('that answers wrongly or not at all keeps only the ports in its tags, without affecting others', async () => {
     const ip = '10.66.66.66'
     const tags = (role: string) => ({
       name: role,
@@ -135,17 +135,17 @@ describe('a node whose ports have no room in the tags', () => {
       ],
     })
     await untilResolved(other, 'mute', ip)
-    for (const said of [
+    for (const pattern of [
       /some ports of liar\.000000 are not known: its answer does not match its tags/,
       /some ports of mute\.000000 are not known: it does not answer the query \\?"ports\\?"/,
     ]) {
-      assert.equal(countLines(await untilLogged(other, said), said), 1)
+      assert.equal(countLines(await untilLogged(other, pattern), pattern), 1)
     }
     await untilMatch(() => inside(other, 'cat', '/run/serfnode/status.json'), /some ports of/)
-    const own = { '80/tcp': ['80'] }
+    const taggedPorts = { '80/tcp': ['80'] }
     await untilEqual(async () => {
       const byRole = JSON.parse(await inside(other, 'cat', '/serfnodes_by_role.json'))
       return ['liar', 'mute', 'media'].map((role) => byRole[role][0].ports)
-    }, [own, own, ALL])
+    }, [taggedPorts, taggedPorts, ALL_PORTS])
   })
 })

@@ -11,19 +11,19 @@ import { eventually } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { inside } from '../../support/inside.ts'
 
-/** A web server that says its name a moment later, and finishes what it has begun when it is stopped. */
+/** A web server that answers with its name after a delay, and finishes open requests when stopped. */
 const SERVE = `
 const answer = (_, to) => setTimeout(() => to.end(process.env.SERFNODE_NAME), 20)
 const server = require('http').createServer(answer).listen(80)
 process.on('SIGTERM', () => server.close(() => process.exit()))`
 
-const LISTENS = `require('net').connect(80, '127.0.0.1', () => process.exit()).on('error', () => process.exit(1))`
+const PORT_CHECK = `require('net').connect(80, '127.0.0.1', () => process.exit()).on('error', () => process.exit(1))`
 
-/** Asks for each name in turn until /stop is there, each time by a new connection; counts at the end. */
-const ASK = `
+/** Requests each name in turn over new connections until /stop exists, then writes the counts to /found. */
+const REQUEST_LOOP = `
 const { get } = require('http'), { existsSync, writeFileSync } = require('fs')
 const names = ['all.web', 'web', 'web.serf', 'oldest.web.serf']
-const found = { asked: 0, lost: [] }
+const found = { sent: 0, lost: [] }
 const ask = (host) => new Promise((end) => {
   const fail = (error) => { found.lost.push(new Date().toISOString() + ' ' + host + ' ' + error); end() }
   get({ host, agent: false, timeout: 10000 }, (answer) => {
@@ -31,20 +31,20 @@ const ask = (host) => new Promise((end) => {
   }).on('error', fail).on('timeout', () => fail('timeout'))
 })
 const loop = async (at) => {
-  while (!existsSync('/stop') || found.asked < 10000) { found.asked++; await ask(names[at++ % names.length]) }
+  while (!existsSync('/stop') || found.sent < 10000) { found.sent++; await ask(names[at++ % names.length]) }
 }
 Promise.all([...Array(16).keys()].map(loop)).then(() => {
   writeFileSync('/found', JSON.stringify(found)); setInterval(() => {}, 1e6)
 })`
 
-describe('two web servers that are replaced in turn', () => {
+describe('two web servers that are replaced one after the other', () => {
   const cluster = testCluster('replaced')
   const client = cluster.child('client', 'loop')
   const nodes = ['one', 'two'].map(cluster.container)
   const yml = join(cluster.folder, 'web.yml')
   const image = { image: IMAGE, command: [], init: true }
 
-  const run = async (name: string, ...more: string[]): Promise<string> => {
+  const run = async (name: string, ...flags: string[]): Promise<string> => {
     const { code, stderr } = await serfnode([
       'run',
       IMAGE,
@@ -55,26 +55,26 @@ describe('two web servers that are replaced in turn', () => {
       '--cluster',
       cluster.cluster,
       '--wait',
-      // On a busy machine a second is not enough for all to hear that the names are gone.
+      // On a busy machine one second is too short for all nodes to drop the names.
       '-e',
       'SERFNODE_DRAIN=3s',
       '--label',
       `${TEST_LABEL}=${cluster.cluster}`,
       '-v',
       `${yml}:/serfnode.yml:ro`,
-      ...more,
+      ...flags,
     ])
     assert.equal(code, 0, stderr)
     return stderr
   }
 
   before(async () => {
-    // Nobody is sent to a server that does not listen yet.
-    const healthcheck = { test: ['CMD', 'node', '-e', LISTENS], interval: '2s' }
+    // The health check keeps requests from a server that does not listen yet.
+    const healthcheck = { test: ['CMD', 'node', '-e', PORT_CHECK], interval: '2s' }
     const web = { ...image, entrypoint: ['node', '-e', SERVE], expose: ['80'], healthcheck }
     writeFileSync(yml, JSON.stringify({ children: { web } }))
     for (const node of nodes) await run(node)
-    const loop = { ...image, entrypoint: ['node', '-e', ASK], needs: ['web'] }
+    const loop = { ...image, entrypoint: ['node', '-e', REQUEST_LOOP], needs: ['web'] }
     const children = JSON.stringify({ children: { loop } })
     await cluster.start('client', { role: 'client', yml: children })
     await untilMembers(cluster.container('client'), 3)
@@ -82,26 +82,26 @@ describe('two web servers that are replaced in turn', () => {
   })
   after(() => cluster[Symbol.dispose]())
 
-  test('lose no request of 10,000, whatever name it goes to', async () => {
+  test('lose none of 10,000 requests, under any of their names', async () => {
     for (const node of nodes) await run(node, '--replace')
-    // A drained node is out of use in the same way.
-    const [one = ''] = nodes
-    await inside(one, 'serfnode', 'drain')
-    await untilState(`web_app_${one}`, 'exited')
-    await inside(one, 'serfnode', 'undrain')
-    await untilState(`web_app_${one}`, 'running')
+    // Draining takes a node out of service in the same way.
+    const [first = ''] = nodes
+    await inside(first, 'serfnode', 'drain')
+    await untilState(`web_app_${first}`, 'exited')
+    await inside(first, 'serfnode', 'undrain')
+    await untilState(`web_app_${first}`, 'running')
     await inside(client, 'touch', '/stop')
-    const found = await eventually(async () => JSON.parse(await inside(client, 'cat', '/found')))
-    assert.deepEqual(found.lost, [])
-    assert.ok(found.asked >= 10_000, `${found.asked} requests`)
+    const counts = await eventually(async () => JSON.parse(await inside(client, 'cat', '/found')))
+    assert.deepEqual(counts.lost, [])
+    assert.ok(counts.sent >= 10_000, `${counts.sent} requests`)
   })
 
-  test('are replaced with a warning if an option is left out, or if the old one was drained', async () => {
-    const [one = ''] = nodes
-    assert.doesNotMatch(await run(one, '--replace', '-e', 'MODE=live'), /warning: .*old node/)
-    await inside(one, 'serfnode', 'drain')
-    const said = await run(one, '--replace')
-    assert.match(said, /warning: only the old node had the options -e MODE; /)
-    assert.match(said, /warning: the old node was drained, and the new one is not/)
+  test('warn if an option of the old node is missing, or if it was drained', async () => {
+    const [first = ''] = nodes
+    assert.doesNotMatch(await run(first, '--replace', '-e', 'MODE=live'), /warning: .*old node/)
+    await inside(first, 'serfnode', 'drain')
+    const stderr = await run(first, '--replace')
+    assert.match(stderr, /warning: only the old node had the options -e MODE; /)
+    assert.match(stderr, /warning: the old node was drained, and the new one is not/)
   })
 })

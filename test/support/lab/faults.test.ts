@@ -42,8 +42,8 @@ describe('faults of links', () => {
       '-A LAB-IN -m statistic --mode random --probability 0.1250 -j DROP',
     ])
     assert.deepEqual(describeFaults(both, 'h1'), [
-      'does not hear anybody',
-      'cannot send to anybody',
+      'drops packets from all hosts',
+      'drops packets to all hosts',
       'loses 12.5 %',
     ])
     assert.deepEqual(rules(withLoss(both, 0, ['h2']), 'h2'), [])
@@ -68,7 +68,7 @@ describe('faults of links', () => {
     const cut = withCut(NO_FAULTS, { host: 'h1', how: 'input', from: ['h2'] })
     const faults = withLoss(withCut(cut, { host: 'h2', how: 'link' }), 10, ['h1', 'h2'])
     assert.deepEqual(describeFaults(withoutFaults(faults, 'h2'), 'h1'), [
-      'does not hear h2',
+      'drops packets from h2',
       'loses 10 %',
     ])
     assert.deepEqual(describeFaults(withoutFaults(faults, 'h2'), 'h2'), [])

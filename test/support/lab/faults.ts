@@ -102,13 +102,13 @@ export const iptablesRules = (
 
 /** In words, for people. */
 export const describeFaults = (faults: LinkFaults, host: string): string[] => {
-  const of = (peers: readonly string[] | undefined) => peers?.join(', ') ?? 'anybody'
+  const of = (peers: readonly string[] | undefined) => peers?.join(', ') ?? 'all hosts'
   const words = faults.cuts
     .filter((cut) => cut.host === host)
     .map((cut) => {
-      if (cut.how === 'link') return 'card down'
-      if (cut.how === 'input') return `does not hear ${of(cut.from)}`
-      return `cannot send to ${of(cut.to)}`
+      if (cut.how === 'link') return 'link down'
+      if (cut.how === 'input') return `drops packets from ${of(cut.from)}`
+      return `drops packets to ${of(cut.to)}`
     })
   const percent = faults.loss[host]
   return percent === undefined ? words : [...words, `loses ${percent} %`]

@@ -29,7 +29,7 @@ export const createState = async (record: LabRecord): Promise<string> => {
   await mkdir(folder, { mode: 0o700 }).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code !== 'EEXIST') throw cause
     const hint = `npm run lab -- --lab ${record.id} down removes it`
-    throw new LabError('lab_exists', `lab ${record.id} is there already (${hint})`)
+    throw new LabError('lab_exists', `lab ${record.id} already exists (${hint})`)
   })
   await writeAtomic(recordFile(folder), JSON.stringify(record))
   return folder

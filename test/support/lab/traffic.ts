@@ -88,14 +88,14 @@ export const streamStatus = async (from: LabHost): Promise<{ heard: number; end:
 const WINDOW_MS = 300
 
 /** Waits until the talk is heard, or until it is not any more. */
-export const untilStream = async (from: LabHost, wanted: 'heard' | 'silent'): Promise<void> => {
+export const untilStream = async (from: LabHost, wanted: 'flowing' | 'stalled'): Promise<void> => {
   let before = { heard: -1, at: 0 }
   await eventually(async () => {
     const { heard } = await streamStatus(from)
     const at = performance.now()
-    if (before.heard >= 0 && wanted === 'heard' && heard > before.heard) return
+    if (before.heard >= 0 && wanted === 'flowing' && heard > before.heard) return
     if (heard !== before.heard) before = { heard, at }
-    if (wanted === 'silent' && at - before.at > WINDOW_MS) return
+    if (wanted === 'stalled' && at - before.at > WINDOW_MS) return
     throw new Error(`the talk of ${from.name}: ${heard} bytes came back, wanted ${wanted}`)
   })
 }

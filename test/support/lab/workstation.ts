@@ -58,5 +58,5 @@ export const openWorkstation = async (lab: Lab) => {
       return next()
     }
   }
-  return { desk, browser, open }
+  return { host: desk, browser, open }
 }
