@@ -1,30 +1,33 @@
-/** One mount of a child. `source` absent: an anonymous volume, or a folder in memory. */
+// The configuration of a node after parsing and validation, as the rest of the program sees it.
+// Field names are the keys of serfnode.yml.
+
+/** A mount of a child. Anonymous volumes and tmpfs mounts have no `source`. */
 export type ChildMount = {
   type: 'bind' | 'volume' | 'tmpfs'
   source?: string
   target: string
   read_only: boolean
-  /** In Docker's words: `z`, `Z`, `nocopy`, `rshared`, ... */
+  /** Docker's mount options: `z`, `Z`, `nocopy`, `rshared`, ... */
   options?: string[]
-  /** Of a tmpfs: the most bytes, and its rights. */
+  /** For tmpfs: the size limit in bytes, and the permission bits. */
   size?: number
   mode?: number
 }
 
-/** One port a child serves, as the node should publish it. */
+/** A port that a child listens on, and how the node should publish it. */
 export type ChildPort = {
   container: number
   protocol: 'tcp' | 'udp'
-  /** The host's port; absent: any free one. */
+  /** The host port; any free port if absent. */
   host?: number
-  /** The host's address to bind; absent: all. */
+  /** The host address to bind; all addresses if absent. */
   address?: string
 }
 
-/** `sibling:alias`: `alias` resolves to the own node in its children. */
+/** `sibling:alias`: inside the children, `alias` resolves to the local node. */
 export type ChildLink = { child: string; alias: string }
 
-/** How the engine finds out whether a child is well; what is absent is as the image has it. Durations in ms. */
+/** A Docker health check. Absent fields keep the image's values. Durations are in milliseconds. */
 export type HealthCheck = {
   /** `['CMD', 'curl', ...]`, `['CMD-SHELL', 'curl ...']`, or `['NONE']`. */
   test?: string[]
@@ -35,51 +38,50 @@ export type HealthCheck = {
   start_interval?: number
 }
 
-/** What happens when a child ends; `times`: so many restarts after failures in a row. */
+/** What happens when a child exits. `times` limits the restarts after consecutive failures. */
 export type RestartPolicy = {
   policy: 'always' | 'unless-stopped' | 'on-failure' | 'no'
   times?: number
 }
 
-/** A child is restarted when it has been unhealthy for `after` ms, so often in a row. */
+/** Restart a child that has been unhealthy for `after` ms, at most `times` times in a row. */
 export type UnhealthyRestarts = { after: number; times: number }
 
-/** What must be true of another child before this one starts. */
+/** A condition that another child must meet before this one starts. */
 export type ChildDependency = {
   child: string
   condition: 'service_started' | 'service_healthy' | 'service_completed_successfully'
 }
 
-/** A config or secret, as the child gets it before each start. */
+/** A config or secret, copied into the child before each start. */
 export type InjectedFile = { path: string; content: Buffer; uid: number; gid: number; mode: number }
 
-/** A file in a child that is made from the members of the cluster, and made anew when they change. */
+/** A file in a child that is rendered from the cluster's members, and again when they change. */
 export type TemplateSettings = {
-  /** In Liquid. */
+  /** The Liquid source. */
   text: string
   path: string
   check?: string[]
   signal?: string
   command?: string[]
-  /** Ms: at most one change in this time. */
+  /** The minimum interval between two updates, in milliseconds. */
   every: number
   uid: number
   gid: number
   mode: number
 }
 
-/** One child as `serfnode.yml` asks for it, checked and filled up. Field names are the YAML keys. */
+/** A child as declared in serfnode.yml, validated and with defaults applied. */
 export type ChildSettings = HostConfigSettings & {
   name: string
   image: string
-  /** When to pull: always, when the engine lacks the image, or never. */
   pull: 'always' | 'missing' | 'never'
   command?: string[]
   entrypoint?: string[]
-  /** env_file and environment merged, with `serfnode.environment` winning. */
+  /** `env_file`, `environment` and `serfnode.environment` merged; later ones win. */
   environment: Record<string, string>
   volumes: ChildMount[]
-  /** Names of sibling children; `container:NAME` is any other container of the engine. */
+  /** Names of sibling children, or `container:NAME` for any other container on the engine. */
   volumes_from: string[]
   working_dir?: string
   user?: string
@@ -89,12 +91,12 @@ export type ChildSettings = HostConfigSettings & {
   links: ChildLink[]
   depends_on: ChildDependency[]
   restart: RestartPolicy
-  /** Absent: as the image has it. */
+  /** The image's health check applies if absent. */
   healthcheck?: HealthCheck
   restart_unhealthy: UnhealthyRestarts
   /** Roles that must have a live member before this child starts. */
   needs: string[]
-  /** Roles this child uses when they are there; declared only. */
+  /** Roles that this child uses if they exist. Informational only. */
   wants: string[]
   ports: ChildPort[]
   expose: ChildPort[]
@@ -104,7 +106,7 @@ export type ChildSettings = HostConfigSettings & {
   /** Mount point to options, e.g. `/run` -> `size=64m`. */
   tmpfs: Record<string, string>
   labels: Record<string, string>
-  /** Of `configs` and `secrets`. */
+  /** From `configs` and `secrets`. */
   files: InjectedFile[]
   templates: TemplateSettings[]
   read_only: boolean
@@ -114,13 +116,13 @@ export type ChildSettings = HostConfigSettings & {
   cpus?: number
 }
 
-/** One handler as `serfnode.yml` asks for it. */
+/** A handler as declared in serfnode.yml. */
 export type HandlerSettings = {
-  /** The path as it is written. */
+  /** The path as written in the file. */
   name: string
-  /** Absolute. */
+  /** The absolute path. */
   file: string
-  /** What it hears: `user:deploy`, `query:load`, `member-join`, `*`, ... */
+  /** The events that it receives: `user:deploy`, `query:load`, `member-join`, `*`, ... */
   events: string[]
   /** Milliseconds. */
   timeout?: number
@@ -128,7 +130,7 @@ export type HandlerSettings = {
   docker_socket?: boolean
 }
 
-/** Variables by their names. */
+/** Environment variables by name. */
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /** Where to look for the cluster: an address, a name to resolve, or a token. */
@@ -136,67 +138,67 @@ export type PeerSetting =
   | { type: 'address'; host: string; port: number }
   | { type: 'token'; token: string }
 
-/** Where the HTTP API listens besides its control socket. */
+/** Where the HTTP API listens in addition to its control socket. */
 export type ApiSettings = {
-  /** What callers may do there; absent: it listens at the control socket only. */
+  /** What callers may do. If absent, the API listens on the control socket only. */
   right?: 'read' | 'events' | 'control'
-  /** On loopback; absent: a child has the port. */
+  /** The loopback port; absent if a child uses it. */
   port?: number
   publish?: { host: string; port: number; token: string }
-  /** Names by which it is called besides addresses and localhost. */
+  /** Accepted host names, in addition to IP addresses and localhost. */
   hosts: string[]
 }
 
-/** All settings of a node after environment, `serfnode.yml` and defaults were merged and checked. */
+/** All settings of a node: the environment, serfnode.yml and the defaults, merged and validated. */
 export type Settings = {
   role: string
-  /** The human name (NODE_NAME); absent: made from role and container id. */
+  /** The display name (NODE_NAME); derived from the role and the container id if absent. */
   node_name?: string
   cluster: string
   peers: PeerSetting[]
   /** The token's text, from SERFNODE_TOKEN or the file that SERFNODE_TOKEN_FILE names. */
   token?: string
   insecure: boolean
-  /** The address to advertise; absent: found out. */
+  /** The address to advertise; detected if absent. */
   serf_ip?: string
   serf_port: number
   rpc_port: number
-  /** Of the channel between agents. */
+  /** The port of the channel between agents. */
   peer_port: number
-  /** At which the forwarder answers those of other nodes. */
+  /** The port on which the proxy accepts connections from other nodes' proxies. */
   forwarder_port: number
-  /** At which the forwarder gets, on loopback, what the children send to names. */
+  /** The loopback port on which the proxy receives the children's connections to service names. */
   names_port: number
-  /** Those of the ports above that the user gave. */
+  /** Which of the ports above the user set explicitly. */
   given_ports: ('serf_port' | 'rpc_port' | 'peer_port')[]
-  /** From where the node is to be reached; absent: found out. */
+  /** From where the node must be reachable; detected if absent. */
   reach?: 'engine' | 'hosts'
-  /** Ms between the end of the names and that of the children. */
+  /** Milliseconds between withdrawing the node's names and stopping its children. */
   drain: number
-  /** The node runs services of Compose files for its host. */
+  /** Whether the node runs Compose services for its host. */
   host: boolean
-  /** How many nodes of the role found together; absent: the children do not wait. */
+  /** How many nodes of this role bootstrap together. If absent, the children do not wait. */
   founders?: number
-  /** The address services are told to be at; absent: serf_ip. */
+  /** The address advertised for services; `serf_ip` if absent. */
   service_ip?: string
   service_port: number
   api: ApiSettings
-  /** Path of the Docker socket candidates in order, as seen in the node. */
+  /** Paths inside the node at which to look for the Docker socket, in order. */
   docker_sockets: string[]
-  /** Where the host's root is mounted (2015), `/host`. */
+  /** Where the host's root directory is mounted, `/host` by default (from Serfnode 2015). */
   host_prefix: string
-  /** Whether the cluster's names are in DNS too. */
+  /** Whether the cluster's names are also served by DNS. */
   dns: boolean
-  /** How long Serf keeps a member that has failed, in ms. */
+  /** How long Serf keeps a failed member, in milliseconds. */
   reconnect_timeout: number
   log_level: 'debug' | 'info' | 'warn' | 'error'
   /** In start order. */
   children: ChildSettings[]
-  /** Besides those in the folder of handlers. */
+  /** In addition to those found in the `handlers` folder. */
   handlers: HandlerSettings[]
 }
 
-/** What a child may have of its host, under the YAML keys; what is absent is as the engine has it. */
+/** A child's options that map to Docker's HostConfig. Absent fields keep the engine's defaults. */
 export type HostConfigSettings = {
   /** Bytes. */
   shm_size?: number
@@ -205,24 +207,24 @@ export type HostConfigSettings = {
   devices?: Device[]
   gpus?: Gpu[]
   group_add?: string[]
-  /** In Docker's words: `label=disable`, `seccomp=` with the whole profile. */
+  /** In Docker's syntax: `label=disable`, or `seccomp=` followed by the whole profile. */
   security_opt?: string[]
   logging?: Logging
-  /** Names for all children of the node, since they share its hosts file. */
+  /** These apply to all children of the node, because they share its hosts file. */
   extra_hosts?: ExtraHost[]
-  /** Whom the node's DNS asks for names outside of the cluster. */
+  /** Upstream servers of the node's DNS, for names outside the cluster. */
   dns?: string[]
 }
 
-/** -1 is no limit. */
+/** -1 means unlimited. */
 export type Ulimit = { name: string; soft: number; hard: number }
 
-/** `source` may also be a device in the words of CDI, `vendor.com/class=name`; it has no `target`. */
+/** `source` may also be a CDI device, `vendor.com/class=name`, which has no `target`. */
 export type Device = { source: string; target?: string; permissions?: string }
 
 export type Gpu = {
   driver?: string
-  /** -1: all. */
+  /** -1 means all. */
   count?: number
   device_ids?: string[]
   capabilities?: string[]
@@ -231,5 +233,5 @@ export type Gpu = {
 
 export type Logging = { driver?: string; options?: Record<string, string> }
 
-/** `ip` is an address, or `host-gateway`, the address of the host. */
+/** `ip` is an IP address, or `host-gateway` for the address of the host. */
 export type ExtraHost = { name: string; ip: string }

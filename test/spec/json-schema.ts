@@ -1,13 +1,13 @@
 type Schema = { readonly [key: string]: unknown }
 
 /**
- * Whether `schema` (draft 7, only the words that we use) accepts `value`; an unknown word throws,
- * so that the check cannot pass for want of understanding.
+ * Whether `schema` accepts `value`. Implements only the draft 7 keywords that we use, and throws on
+ * any other, so that a check never passes because a keyword was skipped.
  */
 export const accepts = (schema: Schema, value: unknown, root: Schema = schema): boolean =>
-  Object.entries(schema).every(([word, rule]) => {
-    const check = words[word]
-    if (check === undefined) throw new Error(`the schema uses "${word}", unknown here`)
+  Object.entries(schema).every(([keyword, rule]) => {
+    const check = keywords[keyword]
+    if (check === undefined) throw new Error(`unsupported schema keyword "${keyword}"`)
     return check(rule as never, value, root, schema)
   })
 
@@ -24,7 +24,7 @@ const typeOf = (value: unknown): string => {
 const isType = (type: string, value: unknown): boolean =>
   type === 'integer' ? Number.isInteger(value) : type === typeOf(value)
 
-const words: Record<string, Check> = {
+const keywords: Record<string, Check> = {
   $schema: () => true,
   title: () => true,
   description: () => true,
@@ -37,25 +37,25 @@ const words: Record<string, Check> = {
   enum: (values: unknown[], value) => values.includes(value),
   pattern: (source: string, value) =>
     typeof value !== 'string' || new RegExp(source, 'u').test(value),
-  minimum: (least: number, value) => typeof value !== 'number' || value >= least,
-  maximum: (most: number, value) => typeof value !== 'number' || value <= most,
-  minProperties: (least: number, value) => !isObject(value) || Object.keys(value).length >= least,
-  maxProperties: (most: number, value) => !isObject(value) || Object.keys(value).length <= most,
-  anyOf: (schemas: Schema[], value, root) => schemas.some((each) => accepts(each, value, root)),
+  minimum: (min: number, value) => typeof value !== 'number' || value >= min,
+  maximum: (max: number, value) => typeof value !== 'number' || value <= max,
+  minProperties: (min: number, value) => !isObject(value) || Object.keys(value).length >= min,
+  maxProperties: (max: number, value) => !isObject(value) || Object.keys(value).length <= max,
+  anyOf: (schemas: Schema[], value, root) => schemas.some((entry) => accepts(entry, value, root)),
   items: (item: Schema, value, root) =>
-    !Array.isArray(value) || value.every((each) => accepts(item, each, root)),
+    !Array.isArray(value) || value.every((entry) => accepts(item, entry, root)),
   required: (names: string[], value) =>
     !isObject(value) || names.every((name) => Object.hasOwn(value, name)),
   properties: (properties: Record<string, Schema>, value, root) =>
     !isObject(value) ||
     Object.entries(properties).every(
-      ([name, each]) => !Object.hasOwn(value, name) || accepts(each, value[name], root),
+      ([name, entry]) => !Object.hasOwn(value, name) || accepts(entry, value[name], root),
     ),
   patternProperties: (patterns: Record<string, Schema>, value, root) =>
     !isObject(value) ||
-    Object.entries(patterns).every(([source, each]) =>
+    Object.entries(patterns).every(([source, entry]) =>
       Object.entries(value).every(
-        ([name, below]) => !new RegExp(source, 'u').test(name) || accepts(each, below, root),
+        ([name, property]) => !new RegExp(source, 'u').test(name) || accepts(entry, property, root),
       ),
     ),
   additionalProperties: (rule: boolean | Schema, value, root, schema) => {

@@ -42,7 +42,7 @@ const treeOf = (root: YamlValue, file: string): ComposeDocument => {
   const read = (value: YamlValue, path: KeyPath): ComposeValue | undefined => {
     const { node, near, source } = value
     const { range } = (node ?? near ?? {}) as { range?: readonly [number, number, number] }
-    places.set(locationKey(path), { file, ...(range && source.place(range[0])) })
+    places.set(locationKey(path), { file, ...(range && source.positionAt(range[0])) })
     const { tag } = (node ?? {}) as { tag?: string }
     if (tag === RESET || tag === OVERRIDE) dropped.push(path)
     if (tag === RESET) return undefined

@@ -14,61 +14,61 @@ export type ResolveContext = FileResolveContext & {
   readFile: (path: string) => Promise<string>
 }
 
-/** `called`: what messages say for the name, which in an env_file may be a piece of a value. */
-type Found = KeyValueEntry & { called?: string }
+/** `label` replaces the name in messages, because a name in an env_file may be part of a secret value. */
+type ChildVariable = KeyValueEntry & { label?: string }
 
-/** env_file, then environment, then `serfnode.environment`: the later wins. */
+/** Merges `env_file`, `environment` and `serfnode.environment`; later ones win. */
 export const resolveChildEnvironment = async (
   { environment = [], env_file = [] }: Partial<RawChild>,
-  ofNode: readonly KeyValueEntry[],
-  around: ResolveContext,
+  nodeWide: readonly KeyValueEntry[],
+  context: ResolveContext,
 ): Promise<Record<string, string>> => {
-  const files: Found[] = []
-  for (const file of env_file) files.push(...(await readEnvFile(file, around)))
-  const pairs: Found[] = [...files, ...environment, ...ofNode]
+  const fromFiles: ChildVariable[] = []
+  for (const file of env_file) fromFiles.push(...(await readEnvFile(file, context)))
+  const pairs: ChildVariable[] = [...fromFiles, ...environment, ...nodeWide]
   const resolved = pairs.flatMap((pair): [string, string][] => {
-    const value = pair.value ?? takeFromNode(pair, around)
+    const value = pair.value ?? inheritFromNode(pair, context)
     return value === undefined ? [] : [[pair.name, value]]
   })
   return Object.fromEntries(resolved)
 }
 
 const readEnvFile = async (
-  { is, at }: Located<EnvFileEntry>,
+  { parsed, at }: Located<EnvFileEntry>,
   { folder, env, readFile }: ResolveContext,
-): Promise<Found[]> => {
-  // What is absolute exists only in the node.
-  if (env === undefined && posix.isAbsolute(is.path)) return []
-  const path = posix.isAbsolute(is.path) ? is.path : posix.join(folder, is.path)
+): Promise<ChildVariable[]> => {
+  // An absolute path can only be read inside a running node.
+  if (env === undefined && posix.isAbsolute(parsed.path)) return []
+  const path = posix.isAbsolute(parsed.path) ? parsed.path : posix.join(folder, parsed.path)
   const { text, problem, isAbsent } = await tryReadText(path, readFile)
-  if (isAbsent && !is.required) return []
+  if (isAbsent && !parsed.required) return []
   if (text === undefined) return report(at, `cannot read ${path}: ${problem}`) ?? []
   const lines = parseEnvFile(path, text, at.source)
-  const called = 'the variable of this line'
-  return lines.map(({ line, ...pair }) => ({ ...pair, called, at: placeInFile(at, path, line) }))
+  const label = 'the variable on this line'
+  return lines.map(({ line, ...pair }) => ({ ...pair, label, at: atLine(at, path, line) }))
 }
 
-const takeFromNode = (
-  { name, called = name, at }: Found,
+const inheritFromNode = (
+  { name, label = name, at }: ChildVariable,
   { env }: ResolveContext,
 ): string | undefined => {
   if ((IDENTITY_VARIABLES as readonly string[]).includes(name)) return `\${${name}}`
   if (env === undefined) return undefined
   const value = Object.hasOwn(env, name) ? env[name] : undefined
   if (value === undefined)
-    return warn(at, `${called} is not set in the node; left out`) as undefined
+    return warn(at, `${label} is not set in the node and is ignored`) as undefined
   if (name.startsWith('SERFNODE_TOKEN') || /SN1-/i.test(value)) {
-    return report(at, `${called} holds the cluster's token, which no child may have`)
+    return report(at, `${label} contains the cluster token, which must not be passed to a child`)
   }
-  if (stripQuotes(value) !== value) warn(at, `${called} ${IN_QUOTES}`)
+  if (stripQuotes(value) !== value) warn(at, `${label} ${QUOTED_VALUE_WARNING}`)
   return value
 }
 
-const IN_QUOTES =
-  'has quotes around its value in the node, which the child gets too; "docker run --env-file" keeps them, so leave them out there'
+const QUOTED_VALUE_WARNING =
+  'has quotes around its value in the node, and the child receives them too; "docker run --env-file" keeps quotes, so remove them from that file'
 
-const placeInFile = ({ source }: YamlValue, file: string, line: number): YamlValue => ({
+const atLine = ({ source }: YamlValue, file: string, line: number): YamlValue => ({
   node: { range: [0, 0, 0] },
   path: '',
-  source: { ...source, file, place: () => ({ line }) },
+  source: { ...source, file, positionAt: () => ({ line }) },
 })

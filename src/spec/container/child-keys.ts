@@ -33,7 +33,7 @@ import { type RawTemplate, templates } from './templates.ts'
 import { UNSUPPORTED_COMPOSE_KEYS } from './unsupported-keys.ts'
 import { volume } from './volumes.ts'
 
-/** A child as it is written; relations and files are looked at once all children are known. */
+/** A child as parsed. References to siblings and files are resolved once all children are known. */
 export type RawChild = RawHostConfig & {
   configs: Located<Partial<FileReference>>[]
   secrets: Located<Partial<FileReference>>[]
@@ -72,21 +72,22 @@ export type RawChild = RawHostConfig & {
 
 export const CHILD_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/
 
-/** Where to take mounts from: a child beside it, or `container:NAME`, another container here. */
+/** An entry of `volumes_from`: a sibling, or `container:NAME` for another container on the engine. */
 export const volumesFrom = matching(
-  'the name of a child beside it, or container:NAME',
+  'the name of another child, or container:NAME',
   /^(?:container:)?[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/,
 )
 
 const ROLE = /^(?!\.{1,2}$)[!-.0-[\]-~](?:[ -.0-[\]-~]{0,62}[!-.0-[\]-~])?$/
-// Names of the machine itself, and what is no key of an object in JavaScript.
-const NO_ROLE = /^(?:localhost\d?|.*\.localhost|localhost\..*|broadcasthost|ip6-.*|__proto__)$/i
+// Names of the local machine, and `__proto__`, which is unsafe as an object key.
+const RESERVED_ROLE =
+  /^(?:localhost\d?|.*\.localhost|localhost\..*|broadcasthost|ip6-.*|__proto__)$/i
 
-/** A role as members carry it in their tags; other nodes refuse any that this does not take. */
+/** A role name. Other nodes apply the same rule to the role in a member's tags. */
 export const roleName = scalar({
   expected: 'the name of a role: 64 ASCII characters at most, without / and \\, not localhost',
-  parse: (found) =>
-    ROLE.test(found.trim()) && !NO_ROLE.test(found.trim()) ? found.trim() : undefined,
+  parse: (text) =>
+    ROLE.test(text.trim()) && !RESERVED_ROLE.test(text.trim()) ? text.trim() : undefined,
 })
 
 export const environmentPairs = keyValues(
@@ -96,8 +97,8 @@ export const environmentPairs = keyValues(
 
 const link = scalar<ChildLink>({
   expected: 'a link such as "db" or "db:database"',
-  parse: (found) => {
-    const [child = '', alias = child, ...more] = found.split(':')
+  parse: (text) => {
+    const [child = '', alias = child, ...more] = text.split(':')
     if (!CHILD_NAME.test(child) || more.length > 0) return undefined
     return isHostName(alias) ? { child, alias } : new Hint(`"${alias}" is not a valid host name`)
   },
@@ -105,164 +106,169 @@ const link = scalar<ChildLink>({
 
 const tmpfs = scalar<[string, string]>({
   expected: 'a path such as /run or /run:size=64m',
-  parse: (found) => {
-    const [, path, options = ''] = /^(\/[^:]*)(?::([\w=,.%-]+))?$/.exec(found) ?? []
+  parse: (text) => {
+    const [, path, options = ''] = /^(\/[^:]*)(?::([\w=,.%-]+))?$/.exec(text) ?? []
     return path === undefined ? undefined : [path, options]
   },
 })
 
-/** The keys of a child, once: from here come reading, the JSON Schema and docs/reference/serfnode-yml.md. */
+/** The keys of a child. Parsing, the JSON Schema and docs/reference/serfnode-yml.md derive from this table. */
 export const childKeys: FieldSpecs<RawChild> = {
-  image: { shape: imageName, meaning: 'The image to run, or an image id.', required: true },
+  image: { parser: imageName, description: 'The image to run, by name or id.', required: true },
   pull: {
-    shape: oneOf(['always', 'missing', 'never']),
-    meaning:
-      'When to pull the image: `always`, `missing` (the default: if the engine does not have it) or `never`.',
+    parser: oneOf(['always', 'missing', 'never']),
+    description:
+      'When to pull the image: `always`, `missing` (the default: only if the engine does not have it) or `never`.',
   },
   command: {
-    shape: commandParser,
-    meaning:
-      "Replaces the image's command. A text is split at spaces, except inside quotes; a backslash at the end of a line joins it with the next. No shell is used.",
+    parser: commandParser,
+    description:
+      "Overrides the image's command. A string is split at spaces, except inside quotes; a backslash at the end of a line continues it. No shell is involved.",
   },
   entrypoint: {
-    shape: commandParser,
-    meaning: "Replaces the image's entrypoint; `[]` removes it. Written as `command` is.",
+    parser: commandParser,
+    description: "Overrides the image's entrypoint; `[]` clears it. Same syntax as `command`.",
   },
   environment: {
-    shape: environmentPairs,
-    meaning:
-      "Variables, as a map or a list of `NAME=value`. `NAME` alone takes the node's own value. They win over `env_file`; `serfnode.environment` wins over them.",
+    parser: environmentPairs,
+    description:
+      "Environment variables, as a map or a list of `NAME=value`. `NAME` alone passes on the node's value. They override `env_file`, and `serfnode.environment` overrides them.",
   },
   env_file: {
-    shape: listOf(located(envFile), { orOne: true }),
-    meaning:
-      'Files with lines `NAME=value`. Later files win. Paths are relative to serfnode.yml. `{path: local.env, required: false}` is a file that may be absent.',
+    parser: listOf(located(envFile), { allowSingle: true }),
+    description:
+      'Files with `NAME=value` lines, relative to serfnode.yml. Later files override earlier ones. `{path: local.env, required: false}` marks a file as optional.',
   },
   volumes: {
-    shape: listOf(located(volume)),
-    meaning:
-      "Mounts: `name:/path`, `/host/path:/path`, `/path` (anonymous), with `:ro` for read-only and `:z` or `:Z` for SELinux; or maps of type (also `tmpfs`), source, target, read_only. Docker's socket is mounted only if it is written here, with a warning.",
+    parser: listOf(located(volume)),
+    description:
+      'Mounts: `name:/path`, `/host/path:/path` or `/path` (anonymous), with `:ro` for read-only and `:z` or `:Z` for SELinux; or maps with `type` (which may be `tmpfs`), `source`, `target` and `read_only`. The Docker socket is mounted only if it is listed here, and causes a warning.',
   },
   volumes_from: {
-    shape: listOf(located(volumesFrom), { orOne: true }),
-    meaning:
-      'Children whose mounts this one gets too, or `container:NAME` for another container of this engine. A name that no child has is taken for such a container, with a warning.',
+    parser: listOf(located(volumesFrom), { allowSingle: true }),
+    description:
+      'Mounts all volumes of these siblings, or of `container:NAME`, another container on the same engine. A name that matches no child is treated as a container, with a warning.',
   },
   ports: {
-    shape: listOf(located(ports), { orOne: true }),
-    meaning:
-      'Ports to publish: `"8080:80"`, `"80"`, `"127.0.0.1:8080:80/udp"`, ranges of 100 at most; or maps of target, published, protocol, host_ip.',
+    parser: listOf(located(ports), { allowSingle: true }),
+    description:
+      'Ports to publish: `"8080:80"`, `"80"`, `"127.0.0.1:8080:80/udp"` or ranges of up to 100 ports; or maps with `target`, `published`, `protocol` and `host_ip`.',
   },
   expose: {
-    shape: listOf(located(exposed), { orOne: true }),
-    meaning: 'Ports of this child that are not published on the host: `"80"`, `"53/udp"`.',
+    parser: listOf(located(exposed), { allowSingle: true }),
+    description:
+      'Ports that the child listens on but that are not published on the host: `"80"`, `"53/udp"`.',
   },
   links: {
-    shape: listOf(located(link), { orOne: true }),
-    meaning:
-      '`sibling` or `sibling:alias`: a host name for another child of this node. It wins over a role of the same name.',
+    parser: listOf(located(link), { allowSingle: true }),
+    description:
+      '`sibling` or `sibling:alias`: a host name for another child of this node. It takes precedence over a role of the same name.',
   },
   depends_on: {
-    shape: dependsOn,
-    meaning:
-      'Children of this node that must be there before this one starts: `[db]`, or `{db: {condition: service_healthy}}`. The conditions are those of Compose: `service_started`, `service_healthy`, `service_completed_successfully`.',
+    parser: dependsOn,
+    description:
+      'Siblings to wait for before this child starts: `[db]` or `{db: {condition: service_healthy}}`. The conditions are the same as in Compose: `service_started`, `service_healthy` and `service_completed_successfully`.',
   },
   restart: {
-    shape: restart,
-    meaning:
-      'What happens when the child exits: `always` (the default), `unless-stopped`, `on-failure`, `on-failure:3` or `no`. With the last three, a child that exits with code 0 is done.',
+    parser: restart,
+    description:
+      'The restart policy: `always` (the default), `unless-stopped`, `on-failure`, `on-failure:3` or `no`. With the last three, a child that exits with code 0 counts as completed.',
   },
   healthcheck: {
-    shape: healthcheck,
-    meaning:
-      "How Docker finds out whether the child is well: `{test: curl -f localhost, interval: 10s, timeout: 3s, retries: 3, start_period: 30s}`. The default is the image's. An unhealthy child gets no connections.",
+    parser: healthcheck,
+    description:
+      "The Docker health check: `{test: curl -f localhost, interval: 10s, timeout: 3s, retries: 3, start_period: 30s}`. Defaults to the image's. An unhealthy child receives no connections.",
   },
   restart_unhealthy: {
-    shape: restartUnhealthy,
-    meaning:
-      'How long the child may be unhealthy before it is restarted, or `never`. `{after: 1m, times: 3}` is the default: it is restarted three times in a row at most.',
+    parser: restartUnhealthy,
+    description:
+      'How long the child may stay unhealthy before it is restarted, or `never`. The default is `{after: 1m, times: 3}`: at most three restarts in a row.',
   },
   needs: {
-    shape: listOf(located(roleName), { orOne: true }),
-    meaning: 'Roles of other nodes that must have a live member before this child starts.',
+    parser: listOf(located(roleName), { allowSingle: true }),
+    description: 'Roles of other nodes that must have a live member before this child starts.',
   },
   wants: {
-    shape: listOf(roleName, { orOne: true }),
-    meaning:
-      'Roles that this child uses if they are there. This has no effect; it is for people who read the file.',
+    parser: listOf(roleName, { allowSingle: true }),
+    description: 'Roles that this child uses if they exist. Informational only: it has no effect.',
   },
-  working_dir: { shape: absolutePath, meaning: 'The folder in which the command runs.' },
+  working_dir: { parser: absolutePath, description: 'The working directory of the command.' },
   user: {
-    shape: matching('a user such as 1000, www-data or 1000:1000', /^[\w.-]{1,64}(:[\w.-]{1,64})?$/),
-    meaning: 'The user, and group, that the command runs as.',
+    parser: matching(
+      'a user such as 1000, www-data or 1000:1000',
+      /^[\w.-]{1,64}(:[\w.-]{1,64})?$/,
+    ),
+    description: 'The user, and optionally the group, that runs the command.',
   },
   privileged: {
-    shape: boolean,
-    meaning: 'true: the child has all rights of root on the host.',
+    parser: boolean,
+    description: 'Runs the child in privileged mode, with full root access to the host.',
   },
-  read_only: { shape: boolean, meaning: "true: the image's files cannot be changed." },
-  init: { shape: boolean, meaning: "true: Docker's small init runs as PID 1 of the child." },
-  cap_add: { shape: listOf(capability), meaning: 'Capabilities to add, such as `NET_ADMIN`.' },
-  cap_drop: { shape: listOf(capability), meaning: 'Capabilities to remove, or `ALL`.' },
+  read_only: { parser: boolean, description: "Mounts the child's root file system read-only." },
+  init: { parser: boolean, description: "Runs Docker's init process as PID 1 of the child." },
+  cap_add: { parser: listOf(capability), description: 'Capabilities to add, such as `NET_ADMIN`.' },
+  cap_drop: { parser: listOf(capability), description: 'Capabilities to drop, or `ALL`.' },
   tmpfs: {
-    shape: listOf(tmpfs, { orOne: true }),
-    meaning: 'Folders in memory: `/run` or `/run:size=64m`.',
+    parser: listOf(tmpfs, { allowSingle: true }),
+    description: 'In-memory file systems to mount: `/run` or `/run:size=64m`.',
   },
   labels: {
-    shape: keyValues('labels as a map, or as a list of name=value', checkLabelName),
-    meaning: 'Labels of the container; `io.serfnode.` is reserved.',
+    parser: keyValues('labels as a map, or as a list of name=value', checkLabelName),
+    description: 'Container labels. The prefix `io.serfnode.` is reserved.',
   },
   stop_signal: {
-    shape: signal,
-    meaning: "The signal that stops the child. The default is the image's.",
+    parser: signal,
+    description: "The signal that stops the child. Defaults to the image's.",
   },
   stop_grace_period: {
-    shape: duration,
-    meaning: 'Time between that signal and SIGKILL, such as `10s` or `1m30s`.',
+    parser: duration,
+    description:
+      'How long to wait after the stop signal before sending SIGKILL, such as `10s` or `1m30s`.',
   },
   configs: {
-    shape: fileReferences,
-    meaning:
-      'Files from `configs:` beside `children:`, by their names. A child has them at `/NAME`; `{source, target, uid, gid, mode}` changes that.',
+    parser: fileReferences,
+    description:
+      'Names of files from the top-level `configs:`. Each is copied to `/NAME` in the child; use `{source, target, uid, gid, mode}` to change that.',
   },
   secrets: {
-    shape: fileReferences,
-    meaning: 'The same from `secrets:`, at `/run/secrets/NAME`.',
+    parser: fileReferences,
+    description:
+      'Like `configs`, for the top-level `secrets:`. Each is copied to `/run/secrets/NAME`.',
   },
   templates: {
-    shape: templates,
-    meaning:
-      'Files in the child that are generated from the members of the cluster, and regenerated when the members change: `[{source: nginx.conf.liquid, target: /etc/nginx/nginx.conf, signal: HUP}]`. See docs/nodes/templates.md.',
+    parser: templates,
+    description:
+      "Files in the child that are rendered from the cluster's members, and again whenever the members change: `[{source: nginx.conf.liquid, target: /etc/nginx/nginx.conf, signal: HUP}]`. See docs/nodes/templates.md.",
   },
   mem_limit: {
-    shape: memoryLimit,
-    meaning: 'The most memory it may use, such as `256m`; at least `6m`.',
+    parser: memoryLimit,
+    description: 'The memory limit, such as `256m`; at least `6m`.',
   },
-  cpus: { shape: cpuCount, meaning: 'The most CPUs it may use, such as `0.5`.' },
+  cpus: { parser: cpuCount, description: 'The CPU limit, such as `0.5`.' },
   ...hostConfigKeys,
 }
 
-const NETWORK = "children share their node's network"
+const NETWORK_HINT = "children share their node's network"
 
-const HOSTNAME = `${NETWORK}, and with it the hostname: give --hostname to the docker run of the node`
+const HOSTNAME_HINT = `${NETWORK_HINT}, including its hostname: pass --hostname to the docker run of the node`
 
-/** What to do instead of keys that people know from Compose. */
+/** What to write instead of Compose keys that children do not support. */
 export const childKeyHints: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
-    UNSUPPORTED_COMPOSE_KEYS.map((key) => [key, 'Compose has it, a child does not']),
+    UNSUPPORTED_COMPOSE_KEYS.map((key) => [key, 'this Compose key is not supported for a child']),
   ),
   build: 'build the image first and name it with "image"',
-  container_name: 'the name is made of the names of child and node',
+  container_name: 'the container name is derived from the names of the child and the node',
   deploy: 'use "mem_limit" and "cpus" for limits, and more nodes for replicas',
-  dns_opt: NETWORK,
-  dns_search: NETWORK,
-  domainname: NETWORK,
+  dns_opt: NETWORK_HINT,
+  dns_search: NETWORK_HINT,
+  domainname: NETWORK_HINT,
   extends: 'use YAML anchors and "<<"',
-  hostname: HOSTNAME,
-  mac_address: NETWORK,
-  net: NETWORK,
-  network_mode: NETWORK,
-  networks: NETWORK,
+  hostname: HOSTNAME_HINT,
+  mac_address: NETWORK_HINT,
+  net: NETWORK_HINT,
+  network_mode: NETWORK_HINT,
+  networks: NETWORK_HINT,
   pull_policy: 'use "pull"',
   scale: 'start more nodes',
   stdin_open: 'a child has no standard input',

@@ -4,29 +4,30 @@ import { Hint, listOf, scalar, type ValueParser } from '../yaml/value-parser.ts'
 import { scalarText, type YamlValue } from '../yaml/yaml-value.ts'
 
 /**
- * Splits a command as a shell would read its words: quotes and backslashes, also those that join
- * lines, and nothing else. No shell runs it, so an operator between words is a mistake.
+ * Splits a command into words as a shell does, handling only quotes, backslashes and line
+ * continuations. No shell runs the command, so an operator such as `&&` is an error.
  */
 export const splitCommand = (command: string): string[] | Hint => {
   const words = tokenizeCommand(command)
   return Array.isArray(words) ? words.map(({ text }) => text) : new Hint(words.problem)
 }
 
-/** A word and where it begins. */
+/** A word of a command and its offset. */
 export type CommandToken = { text: string; at: number }
 
-/** As splitWords, with places: of every word, or of what is wrong. */
+/** Like `splitCommand`, with the offset of every word or of the problem. */
 export const tokenizeCommand = (
   command: string,
 ): CommandToken[] | { problem: string; at: number } => {
   const words: CommandToken[] = []
   for (let at = 0; ; ) {
     while (SPACE.test(command[at] ?? '')) at++
-    // The last line may end in a backslash too, without a next one.
-    const joined =
-      joinAt(command, at) || (command.endsWith('\\') && at === command.length - 1 ? 1 : 0)
-    if (joined > 0) {
-      at += joined
+    // The last line may end in a backslash even though no line follows.
+    const skip =
+      continuationLength(command, at) ||
+      (command.endsWith('\\') && at === command.length - 1 ? 1 : 0)
+    if (skip > 0) {
+      at += skip
       continue
     }
     if (at >= command.length) return words
@@ -34,54 +35,56 @@ export const tokenizeCommand = (
     const word = readWord(command, at)
     if ('problem' in word) return word
     at = word.end
-    const written = command.slice(start, at)
-    if (OPERATOR.test(written)) {
-      const problem = `no shell runs it; use ["sh", "-c", "..."] for ${written}`
+    const raw = command.slice(start, at)
+    if (OPERATOR.test(raw)) {
+      const problem = `no shell runs it; use ["sh", "-c", "..."] for ${raw}`
       return { problem, at: start }
     }
     words.push({ text: word.text, at: start })
   }
 }
 
-/** A command as a text or as a list of its words. */
+/** A command as a string or as a list of words. */
 export const commandParser: ValueParser<string[]> = {
   expected: 'a command, or a list of its words',
   schema: { type: ['string', 'array'], items: { type: ['string', 'number', 'boolean'] } },
   read: (value) =>
-    scalarText(value) === undefined ? wordList.read(value) : wordText.read(withLinesJoined(value)),
+    scalarText(value) === undefined
+      ? wordList.read(value)
+      : commandString.read(withLinesJoined(value)),
 }
 
 const wordList = listOf(string('a word of the command'))
-const wordText = scalar({ expected: 'a command, or a list of its words', parse: splitCommand })
+const commandString = scalar({ expected: 'a command, or a list of its words', parse: splitCommand })
 
-/** YAML makes a space of a line's end in some texts, so that a backslash before it joins nothing. */
+/** YAML folds line breaks into spaces in some scalar styles, which strands a continuation backslash. */
 const withLinesJoined = (value: YamlValue): YamlValue => {
   const { node, source } = value
-  if (!isScalar(node) || !node.range || !FOLDED.has(node.type ?? '')) return value
-  if (!JOIN.test(source.text.slice(node.range[0], node.range[1]))) return value
+  if (!isScalar(node) || !node.range || !FOLDING_STYLES.has(node.type ?? '')) return value
+  if (!CONTINUATION.test(source.text.slice(node.range[0], node.range[1]))) return value
   const joined = new Scalar(scalarText(value)!.replace(/\\(?= |$)/gm, ''))
   return { ...value, node: Object.assign(joined, { range: node.range }) }
 }
 
-const FOLDED = new Set<string>([Scalar.PLAIN, Scalar.QUOTE_SINGLE, Scalar.BLOCK_FOLDED])
+const FOLDING_STYLES = new Set<string>([Scalar.PLAIN, Scalar.QUOTE_SINGLE, Scalar.BLOCK_FOLDED])
 
 const SPACE = /[ \t\r\n]/
-// Spaces behind the backslash are not seen, and never meant.
-const JOIN = /\\[ \t]*\r?\n/
-const JOIN_HERE = new RegExp(JOIN, 'y')
+// Trailing spaces after the backslash are invisible and never intended.
+const CONTINUATION = /\\[ \t]*\r?\n/
+const STICKY_CONTINUATION = new RegExp(CONTINUATION, 'y')
 
-/** How many characters at this place only join two lines. */
-const joinAt = (command: string, at: number): number => {
+/** The length of the line continuation at this offset, or 0. */
+const continuationLength = (command: string, at: number): number => {
   if (command[at] !== '\\') return 0
-  JOIN_HERE.lastIndex = at
-  return JOIN_HERE.exec(command)?.[0].length ?? 0
+  STICKY_CONTINUATION.lastIndex = at
+  return STICKY_CONTINUATION.exec(command)?.[0].length ?? 0
 }
 
 const OPERATOR = /^(&&|\|\|?|&|;|>>?|<<?|[12]?>(&[12])?)$/
 
-type Read = { text: string; end: number } | { problem: string; at: number }
+type WordResult = { text: string; end: number } | { problem: string; at: number }
 
-const readWord = (command: string, start: number): Read => {
+const readWord = (command: string, start: number): WordResult => {
   let word = ''
   let quote = ''
   let opened = start
@@ -90,14 +93,14 @@ const readWord = (command: string, start: number): Read => {
     const character = command[at]!
     const next = command[at + 1]
     if (quote === '' && SPACE.test(character)) break
-    const joined = quote === "'" ? 0 : joinAt(command, at)
-    if (joined > 0) {
-      at += joined - 1
+    const skip = quote === "'" ? 0 : continuationLength(command, at)
+    if (skip > 0) {
+      at += skip - 1
       continue
     }
     if (character === '\\' && quote !== "'") {
       if (next === undefined) return { problem: 'nothing follows the last backslash', at }
-      // Between double quotes a backslash means itself unless it protects something.
+      // Inside double quotes a backslash is literal unless it escapes a quote or a backslash.
       if (quote === '"' && next !== '"' && next !== '\\') word += character
       word += next
       at++

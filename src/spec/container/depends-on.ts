@@ -11,52 +11,54 @@ import {
 } from '../yaml/value-parser.ts'
 import { isNull, mapEntries, reportInvalid } from '../yaml/yaml-value.ts'
 
-/** As written; one that is not `required` may be missing. */
+/** A parsed dependency. If it is not `required`, the child does not have to exist. */
 export type RawDependency = ChildDependency & { required: boolean }
 
-type Long = { condition: ChildDependency['condition']; required: boolean }
+type DependencyOptions = { condition: ChildDependency['condition']; required: boolean }
 
-const EXPECTED = 'children beside it as a list, or as a map with a condition for each'
+const EXPECTED = 'a list of other children, or a map with a condition for each'
 const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const
 
-const name = matching('the name of a child beside it', /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/)
+const childName = matching('the name of another child', /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/)
 
-const fields: FieldSpecs<Long> = {
-  condition: { shape: oneOf(CONDITIONS), meaning: 'What must be true of it first.' },
-  required: { shape: boolean, meaning: 'false: the child does not have to exist.' },
+const fields: FieldSpecs<DependencyOptions> = {
+  condition: { parser: oneOf(CONDITIONS), description: 'The state to wait for.' },
+  required: { parser: boolean, description: 'If false, the dependency does not have to exist.' },
 }
 
-const advice = { restart: 'leave it out, a child is not restarted when its dependency is' }
+const hints = { restart: 'remove it: a child is not restarted when its dependency is' }
 
-/** Compose's `depends_on`, short and long. */
+/** Compose's `depends_on`, in short and long syntax. */
 export const dependsOn: ValueParser<Located<RawDependency>[]> = {
   expected: EXPECTED,
   schema: {
     anyOf: [
       { type: 'string' },
-      { type: 'array', items: name.schema },
+      { type: 'array', items: childName.schema },
       { type: 'object', additionalProperties: { anyOf: [fieldsSchema(fields), { type: 'null' }] } },
     ],
   },
   read: (value) => {
-    const usual = { condition: 'service_started' as const, required: true }
+    const defaults = { condition: 'service_started' as const, required: true }
     if (!isMap(value.node)) {
-      return listOf(atName, { orOne: true })
+      return listOf(locatedChildName, { allowSingle: true })
         .read(value)
-        ?.map(({ is, at }) => ({ is: { child: is, ...usual }, at }))
+        ?.map(({ parsed, at }) => ({ parsed: { child: parsed, ...defaults }, at }))
     }
-    return (mapEntries(value) ?? []).flatMap(({ key, at, value: below }) => {
-      const long = isNull(below) ? {} : readFields<Long>(below, fields, { advice })
-      if (name.read(at) === undefined || long === undefined) return []
-      return [{ is: { child: key, ...usual, ...long }, at }]
+    return (mapEntries(value) ?? []).flatMap(({ key, at, value: entryValue }) => {
+      const long = isNull(entryValue)
+        ? {}
+        : readFields<DependencyOptions>(entryValue, fields, { hints })
+      if (childName.read(at) === undefined || long === undefined) return []
+      return [{ parsed: { child: key, ...defaults, ...long }, at }]
     })
   },
 }
 
-const atName: ValueParser<Located<string>> = {
-  ...name,
+const locatedChildName: ValueParser<Located<string>> = {
+  ...childName,
   read: (value) => {
-    const is = name.read(value)
-    return is === undefined ? reportInvalid(value, EXPECTED) : { is, at: value }
+    const parsed = childName.read(value)
+    return parsed === undefined ? reportInvalid(value, EXPECTED) : { parsed, at: value }
   },
 }

@@ -7,76 +7,82 @@ import { healthFields } from './healthcheck.ts'
 import { checkLabelName, checkVariableName, keyValue } from './key-values.ts'
 import { volume } from './volumes.ts'
 
-type Written = Partial<RawChild>
+type ChildFragment = Partial<RawChild>
 
-/** What an option of `docker run` means for a child; lists of several options are put together. */
+/** How a `docker run` option maps to the keys of a child. Repeated list options accumulate. */
 export type DockerRunOption =
-  | { type: 'value' | 'flag'; read: (value: YamlValue) => Written }
-  | { type: 'refused'; advice: string }
+  | { type: 'value' | 'flag'; read: (value: YamlValue) => ChildFragment }
+  | { type: 'refused'; hint: string }
 
-/** The option by its name with dashes, `-e` or `--env`; undefined: none that a child could have. */
-export const findRunOption = (name: string): DockerRunOption | undefined => byName.get(name)
+/** Looks up an option by its flag, such as `-e` or `--env`. Undefined if children do not support it. */
+export const findRunOption = (name: string): DockerRunOption | undefined => optionsByFlag.get(name)
 
-export const runOptionNames = (): string[] => [...byName.keys()]
+export const runOptionNames = (): string[] => [...optionsByFlag.keys()]
 
-type Read = (value: YamlValue) => Written
+type OptionReader = (value: YamlValue) => ChildFragment
 
 const readKey =
-  <K extends keyof RawChild>(name: K, shape: ValueParser<RawChild[K]>): Read =>
+  <K extends keyof RawChild>(name: K, parser: ValueParser<RawChild[K]>): OptionReader =>
   (value) => {
-    const is = shape.read(value)
-    return is === undefined ? {} : { [name]: is }
+    const parsed = parser.read(value)
+    return parsed === undefined ? {} : { [name]: parsed }
   }
 
-const shapeOf = <K extends keyof RawChild>(name: K): ValueParser<RawChild[K]> =>
-  childKeys[name].shape as ValueParser<RawChild[K]>
+const parserForKey = <K extends keyof RawChild>(name: K): ValueParser<RawChild[K]> =>
+  childKeys[name].parser as ValueParser<RawChild[K]>
 
-const key = <K extends keyof RawChild>(name: K, shape = shapeOf(name)): DockerRunOption => ({
+const keyOption = <K extends keyof RawChild>(
+  name: K,
+  parser = parserForKey(name),
+): DockerRunOption => ({
   type: 'value',
-  read: readKey(name, shape),
+  read: readKey(name, parser),
 })
 
-const flag = (name: 'privileged' | 'read_only' | 'init'): DockerRunOption => ({
+const flagOption = (name: 'privileged' | 'read_only' | 'init'): DockerRunOption => ({
   type: 'flag',
-  read: readKey(name, shapeOf(name)),
+  read: readKey(name, parserForKey(name)),
 })
 
-const idle = (why?: string): DockerRunOption => ({
+const ignoredFlag = (warning?: string): DockerRunOption => ({
   type: 'flag',
   read: (value) => {
-    if (why !== undefined && scalarText(value) === 'true') warn(value, why)
+    if (warning !== undefined && scalarText(value) === 'true') warn(value, warning)
     return {}
   },
 })
 
-const refused = (advice: string): DockerRunOption => ({ type: 'refused', advice })
+const rejected = (hint: string): DockerRunOption => ({ type: 'refused', hint })
 
-const several = <T>(shape: ValueParser<T>): ValueParser<T[]> => listOf(shape, { orOne: true })
+const repeatable = <T>(parser: ValueParser<T>): ValueParser<T[]> =>
+  listOf(parser, { allowSingle: true })
 
-/** Docker takes one word as the entrypoint, and an empty one for none. */
-const entrypoint = (value: YamlValue): Written => {
+/** Docker takes the entrypoint as a single word; an empty one clears it. */
+const entrypoint = (value: YamlValue): ChildFragment => {
   const word = scalarText(value) ?? ''
   return { entrypoint: word === '' ? [] : [word] }
 }
 
 /** Docker takes whole seconds. */
-const stopTimeout = (value: YamlValue): Written => {
+const stopTimeout = (value: YamlValue): ChildFragment => {
   const text = scalarText(value) ?? ''
   const node = new Scalar(/^\d+$/.test(text) ? `${text}s` : text)
-  return readKey('stop_grace_period', shapeOf('stop_grace_period'))({ ...value, node })
+  return readKey('stop_grace_period', parserForKey('stop_grace_period'))({ ...value, node })
 }
 
-/** One part of `healthcheck`. */
-const health = (part: keyof typeof healthFields): DockerRunOption => ({
+/** An option that sets one field of `healthcheck`. */
+const healthOption = (field: keyof typeof healthFields): DockerRunOption => ({
   type: 'value',
   read: (value) => {
-    const is = healthFields[part].shape.read(value)
-    return is === undefined ? {} : { healthcheck: { [part]: is } }
+    const parsed = healthFields[field].parser.read(value)
+    return parsed === undefined ? {} : { healthcheck: { [field]: parsed } }
   },
 })
 
-/** `name=value`, of which there may be several. */
-const named = (wrap: (values: Record<string, string>) => Written): DockerRunOption => ({
+/** A repeatable `name=value` option. */
+const keyValueOption = (
+  wrap: (values: Record<string, string>) => ChildFragment,
+): DockerRunOption => ({
   type: 'value',
   read: (value) => {
     const pair = keyValue('name=value', checkLabelName).read(value)
@@ -84,15 +90,15 @@ const named = (wrap: (values: Record<string, string>) => Written): DockerRunOpti
   },
 })
 
-/** `nofile=1024:65535`; with one number it is both. */
-const ulimit = (value: YamlValue): Written => {
+/** Parses `nofile=1024:65535`. A single number sets both the soft and the hard limit. */
+const ulimit = (value: YamlValue): ChildFragment => {
   const [, name, soft, hard = soft] =
     /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(scalarText(value) ?? '') ?? []
   if (name === undefined) return reportInvalid(value, 'a limit such as nofile=1024:65535') ?? {}
   return { ulimits: [{ name, soft: Number(soft), hard: Number(hard) }] }
 }
 
-const MOUNT_KEYS: Record<string, string> = {
+const MOUNT_KEY_ALIASES: Record<string, string> = {
   src: 'source',
   dst: 'target',
   destination: 'target',
@@ -100,83 +106,87 @@ const MOUNT_KEYS: Record<string, string> = {
   readonly: 'read_only',
 }
 
-/** `type=volume,source=data,target=/data,readonly` as the long form of `volumes`. */
-const mount = (value: YamlValue): Written => {
+/** Parses `type=volume,source=data,target=/data,readonly` as the long syntax of `volumes`. */
+const mount = (value: YamlValue): ChildFragment => {
   const fields = (scalarText(value) ?? '').split(',').map((field): [string, string] => {
     const [name = '', ...rest] = field.split('=')
-    return [MOUNT_KEYS[name] ?? name, rest.length === 0 ? 'true' : rest.join('=')]
+    return [MOUNT_KEY_ALIASES[name] ?? name, rest.length === 0 ? 'true' : rest.join('=')]
   })
   const long = { type: 'volume', ...Object.fromEntries(fields) }
-  if (long.type === 'tmpfs') return report(value, 'for a folder in memory give --tmpfs') ?? {}
+  if (long.type === 'tmpfs') return report(value, 'for a tmpfs mount use --tmpfs') ?? {}
   const node = new Document(long).contents
-  const is = located(volume).read({ ...value, node })
-  return is === undefined ? {} : { volumes: [is] }
+  const parsed = located(volume).read({ ...value, node })
+  return parsed === undefined ? {} : { volumes: [parsed] }
 }
 
-const NETWORK = "a child shares its node's network: give it to the docker run of the node"
-const ATTACHED = 'it has no effect for a child: see its output with "serfnode logs"'
+const NETWORK_HINT =
+  "a child shares its node's network: pass the option to the docker run of the node"
+const ATTACH_HINT = 'it has no effect for a child: see its output with "serfnode logs"'
 
 const OPTIONS: Record<string, DockerRunOption> = {
-  '-e --env': key('environment', several(keyValue('NAME=value or NAME', checkVariableName))),
-  '--env-file': key('env_file'),
-  '-v --volume': key('volumes', several(located(volume))),
+  '-e --env': keyOption(
+    'environment',
+    repeatable(keyValue('NAME=value or NAME', checkVariableName)),
+  ),
+  '--env-file': keyOption('env_file'),
+  '-v --volume': keyOption('volumes', repeatable(located(volume))),
   '--mount': { type: 'value', read: mount },
-  '--volumes-from': key('volumes_from'),
-  '--tmpfs': key('tmpfs'),
-  '-p --publish': key('ports'),
-  '--expose': key('expose'),
-  '--link': key('links'),
+  '--volumes-from': keyOption('volumes_from'),
+  '--tmpfs': keyOption('tmpfs'),
+  '-p --publish': keyOption('ports'),
+  '--expose': keyOption('expose'),
+  '--link': keyOption('links'),
   '--entrypoint': { type: 'value', read: entrypoint },
-  '-w --workdir': key('working_dir'),
-  '-u --user': key('user'),
-  '-l --label': key('labels', several(keyValue('name=value', checkLabelName))),
-  '--privileged': flag('privileged'),
-  '--read-only': flag('read_only'),
-  '--init': flag('init'),
-  '--cap-add': key('cap_add', several(capability)),
-  '--cap-drop': key('cap_drop', several(capability)),
-  '-m --memory': key('mem_limit'),
-  '--cpus': key('cpus'),
-  '--stop-signal': key('stop_signal'),
+  '-w --workdir': keyOption('working_dir'),
+  '-u --user': keyOption('user'),
+  '-l --label': keyOption('labels', repeatable(keyValue('name=value', checkLabelName))),
+  '--privileged': flagOption('privileged'),
+  '--read-only': flagOption('read_only'),
+  '--init': flagOption('init'),
+  '--cap-add': keyOption('cap_add', repeatable(capability)),
+  '--cap-drop': keyOption('cap_drop', repeatable(capability)),
+  '-m --memory': keyOption('mem_limit'),
+  '--cpus': keyOption('cpus'),
+  '--stop-signal': keyOption('stop_signal'),
   '--stop-timeout': { type: 'value', read: stopTimeout },
-  '--pull': key('pull'),
-  '--restart': key('restart'),
-  '--shm-size': key('shm_size'),
-  '--group-add': key('group_add'),
-  '--security-opt': key('security_opt'),
-  '--device': key('devices'),
-  '--gpus': key('gpus'),
-  '--add-host': key('extra_hosts'),
-  '--dns': key('dns'),
+  '--pull': keyOption('pull'),
+  '--restart': keyOption('restart'),
+  '--shm-size': keyOption('shm_size'),
+  '--group-add': keyOption('group_add'),
+  '--security-opt': keyOption('security_opt'),
+  '--device': keyOption('devices'),
+  '--gpus': keyOption('gpus'),
+  '--add-host': keyOption('extra_hosts'),
+  '--dns': keyOption('dns'),
   '--ulimit': { type: 'value', read: ulimit },
-  '--sysctl': named((sysctls) => ({ sysctls })),
-  '--log-opt': named((options) => ({ logging: { options } })),
+  '--sysctl': keyValueOption((sysctls) => ({ sysctls })),
+  '--log-opt': keyValueOption((options) => ({ logging: { options } })),
   '--log-driver': {
     type: 'value',
     read: (value) => ({ logging: { driver: scalarText(value) ?? '' } }),
   },
-  '--health-cmd': health('test'),
-  '--health-interval': health('interval'),
-  '--health-timeout': health('timeout'),
-  '--health-retries': health('retries'),
-  '--health-start-period': health('start_period'),
-  '--health-start-interval': health('start_interval'),
+  '--health-cmd': healthOption('test'),
+  '--health-interval': healthOption('interval'),
+  '--health-timeout': healthOption('timeout'),
+  '--health-retries': healthOption('retries'),
+  '--health-start-period': healthOption('start_period'),
+  '--health-start-interval': healthOption('start_interval'),
   '--no-healthcheck': { type: 'flag', read: () => ({ healthcheck: { test: ['NONE'] } }) },
-  '-d --detach': idle(),
-  '-i --interactive': idle('left out: a child has no standard input'),
-  '-t --tty': idle('left out: a child has no terminal'),
-  '--name': refused('give DOCKER_NAME'),
-  '--rm': refused('a child is removed with its node: give --rm to the docker run of the node'),
-  '-P --publish-all': refused('give -P to the docker run of the node'),
-  '--cidfile': refused('"serfnode ps" shows the container'),
-  '--label-file': refused('give --label'),
-  '--net --network --net-alias --network-alias --ip --ip6 --link-local-ip': refused(NETWORK),
-  '--mac-address --dns-opt --dns-option --dns-search': refused(NETWORK),
-  '-h --hostname --domainname': refused(NETWORK),
-  '-a --attach --detach-keys --sig-proxy': refused(ATTACHED),
+  '-d --detach': ignoredFlag(),
+  '-i --interactive': ignoredFlag('ignored: a child has no standard input'),
+  '-t --tty': ignoredFlag('ignored: a child has no terminal'),
+  '--name': rejected('set DOCKER_NAME instead'),
+  '--rm': rejected('a child is removed with its node: pass --rm to the docker run of the node'),
+  '-P --publish-all': rejected('pass -P to the docker run of the node'),
+  '--cidfile': rejected('"serfnode ps" shows the container'),
+  '--label-file': rejected('use --label instead'),
+  '--net --network --net-alias --network-alias --ip --ip6 --link-local-ip': rejected(NETWORK_HINT),
+  '--mac-address --dns-opt --dns-option --dns-search': rejected(NETWORK_HINT),
+  '-h --hostname --domainname': rejected(NETWORK_HINT),
+  '-a --attach --detach-keys --sig-proxy': rejected(ATTACH_HINT),
 }
 
-const byName = new Map(
+const optionsByFlag = new Map(
   Object.entries(OPTIONS).flatMap(([names, option]) =>
     names.split(' ').map((name) => [name, option] as const),
   ),

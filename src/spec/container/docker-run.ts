@@ -18,130 +18,135 @@ import { type DockerRunOption, findRunOption, runOptionNames } from './docker-ru
 import { UNSUPPORTED_RUN_OPTIONS } from './unsupported-keys.ts'
 import { interpolationWarning } from './variables.ts'
 
-type Written = Partial<RawChild>
+type ChildFragment = Partial<RawChild>
 
-const EXPECTED = 'options of docker run, an image, its command'
+const EXPECTED = 'docker run options, an image and its command'
 
 /**
- * A child as `docker run` takes it: `-e A=b -p 8080:80 nginx:1.27 nginx-debug`. An option that a
- * child cannot have is refused by name; the values of options may be passwords and are not shown.
+ * Parses a child in `docker run` syntax: `-e A=b -p 8080:80 nginx:1.27 nginx-debug`. An unsupported
+ * option is reported by name only, because option values may be passwords.
  */
-export const dockerRun: ValueParser<Written> = {
+export const dockerRun: ValueParser<ChildFragment> = {
   expected: EXPECTED,
   schema: { type: 'string' },
   read: (value) => {
     const words = tokenizeCommand(scalarText(value) ?? '')
-    if (!Array.isArray(words)) return report(placed(value, words.at), words.problem)
+    if (!Array.isArray(words)) return report(atOffset(value, words.at), words.problem)
     const [first, second] = words
     if (first?.text === 'docker' && second?.text === 'run') {
       return report(value, `leave out "docker run", expected ${EXPECTED}`)
     }
-    const read = readOptions(value, words)
-    if (read === undefined) return undefined
-    const [image, ...command] = words.slice(read.next)
+    const options = readOptions(value, words)
+    if (options === undefined) return undefined
+    const [image, ...command] = words.slice(options.next)
     if (image === undefined) return report(value, `no image, expected ${EXPECTED}`)
-    const whole = words.map(({ text }) => text).join(' ')
+    const commandLine = words.map(({ text }) => text).join(' ')
     for (const { text, at } of words) {
-      if (interpolationWarning(text, whole) === NOT_REPLACED) warn(placed(value, at), NOT_REPLACED)
+      if (interpolationWarning(text, commandLine) === NOT_REPLACED)
+        warn(atOffset(value, at), NOT_REPLACED)
     }
-    const name = readImage(placed(value, image.at, 'image'), image.text, read.next > 0)
+    const name = readImage(atOffset(value, image.at, 'image'), image.text, options.next > 0)
     return {
-      ...read.written,
+      ...options.raw,
       ...(name === undefined ? {} : { image: name }),
       ...(command.length > 0 && { command: command.map(({ text }) => text) }),
     }
   },
 }
 
-/** All up to the image; what follows a refused option cannot be told apart, so that ends it. */
+/** Parses the options before the image. Stops at a rejected one, since it is unknown whether a value follows. */
 const readOptions = (
   value: YamlValue,
   words: readonly CommandToken[],
-): { written: Written; next: number } | undefined => {
-  const found: Written[] = []
+): { raw: ChildFragment; next: number } | undefined => {
+  const fragments: ChildFragment[] = []
   let next = 0
   for (let word = words[0]; word?.text.startsWith('-') && word.text !== '-'; word = words[next]) {
     next++
     if (word.text === '--') break
-    for (const { name, inline } of optionsOf(word.text)) {
-      const option = usable(placed(value, word.at), name)
+    for (const { name, inline } of splitOptions(word.text)) {
+      const option = findSupportedOption(atOffset(value, word.at), name)
       if (option === undefined) return undefined
       const text = inline ?? (option.type === 'flag' ? 'true' : words[next++]?.text)
-      const at = placed(value, word.at, name, text)
-      if (text === undefined) return report(at, 'a value must follow')
-      found.push(option.read(at))
+      const at = atOffset(value, word.at, name, text)
+      if (text === undefined) return report(at, 'the option needs a value')
+      fragments.push(option.read(at))
     }
   }
-  return { written: found.reduce(merge, {}), next }
+  return { raw: fragments.reduce(merge, {}), next }
 }
 
-type Usable = Exclude<DockerRunOption, { type: 'refused' }>
+type SupportedOption = Exclude<DockerRunOption, { type: 'refused' }>
 
-const usable = (at: YamlValue, name: string): Usable | undefined => {
+const findSupportedOption = (at: YamlValue, name: string): SupportedOption | undefined => {
   const option = findRunOption(name)
   if (option === undefined) {
-    const near = UNSUPPORTED_RUN_OPTIONS.includes(name) ? '' : suggest(name, runOptionNames())
-    return report(at, `option ${quoteValue(name)} is not supported for a child${near}`)
+    const suggestion = UNSUPPORTED_RUN_OPTIONS.includes(name) ? '' : suggest(name, runOptionNames())
+    return report(at, `option ${quoteValue(name)} is not supported for a child${suggestion}`)
   }
   if (option.type !== 'refused') return option
-  return report(at, `option ${name} is not for a child; ${option.advice}`)
+  return report(at, `option ${name} does not apply to a child; ${option.hint}`)
 }
 
-type Option = { name: string; inline: string | undefined }
+type OptionToken = { name: string; inline: string | undefined }
 
-/** `--env=A=b` is one option with its value, `-itp80:80` are three. */
-const optionsOf = (word: string): Option[] => {
+/** Splits a word into options: `--env=A=b` is one option with a value, `-itp80:80` is three. */
+const splitOptions = (word: string): OptionToken[] => {
   if (word.startsWith('--')) {
     const [name = '', ...rest] = word.split('=')
     return [{ name, inline: rest.length === 0 ? undefined : rest.join('=') }]
   }
-  const options: Option[] = []
-  for (let at = 1; at < word.length; at++) {
-    const name = `-${word[at]}`
-    const isLast = findRunOption(name)?.type !== 'flag' || word[at + 1] === '='
-    const rest = isLast ? word.slice(at + 1).replace(/^=/, '') : ''
+  const options: OptionToken[] = []
+  for (let index = 1; index < word.length; index++) {
+    const name = `-${word[index]}`
+    const isLast = findRunOption(name)?.type !== 'flag' || word[index + 1] === '='
+    const rest = isLast ? word.slice(index + 1).replace(/^=/, '') : ''
     options.push({ name, inline: rest === '' ? undefined : rest })
     if (isLast) break
   }
   return options
 }
 
-/** Each of their parts is an option of its own. */
-const IN_PARTS = ['healthcheck', 'logging', 'sysctls']
+/** Keys whose fields are set by separate options. */
+const NESTED_KEYS = ['healthcheck', 'logging', 'sysctls']
 
-const together = (before: unknown, next: unknown): unknown => {
+const mergeDeep = (before: unknown, next: unknown): unknown => {
   if (!isRecord(before) || !isRecord(next)) return next
-  const both = Object.entries(next).map(([key, is]) => [key, together(before[key], is)])
-  return { ...before, ...Object.fromEntries(both) }
+  const merged = Object.entries(next).map(([key, parsed]) => [key, mergeDeep(before[key], parsed)])
+  return { ...before, ...Object.fromEntries(merged) }
 }
 
-const isRecord = (found: unknown): found is Record<string, unknown> =>
-  typeof found === 'object' && found !== null && !Array.isArray(found)
+const isRecord = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Lists grow; of anything else the last one counts, as in Docker. */
-const merge = (written: Written, next: Written): Written => {
-  const merged: Record<string, unknown> = { ...written }
-  for (const [key, is] of Object.entries(next)) {
+/** Lists accumulate; for anything else the last option wins, as in Docker. */
+const merge = (raw: ChildFragment, next: ChildFragment): ChildFragment => {
+  const merged: Record<string, unknown> = { ...raw }
+  for (const [key, parsed] of Object.entries(next)) {
     const before = merged[key]
-    const grows = Array.isArray(is) && Array.isArray(before) && key !== 'entrypoint'
-    if (grows) merged[key] = [...before, ...is]
-    else merged[key] = IN_PARTS.includes(key) ? together(before, is) : is
+    const accumulates = Array.isArray(parsed) && Array.isArray(before) && key !== 'entrypoint'
+    if (accumulates) merged[key] = [...before, ...parsed]
+    else merged[key] = NESTED_KEYS.includes(key) ? mergeDeep(before, parsed) : parsed
   }
   return merged
 }
 
-/** After options it may be the rest of a variable's value that was to be quoted, so it is not shown. */
+/** After options, an invalid image name may be the tail of an unquoted secret, so it is masked. */
 const readImage = (at: YamlValue, text: string, afterOptions: boolean): string | undefined => {
   const image = { ...at, node: new Scalar(text) }
-  const isName = imageName.read({ ...image, source: silent(at.source) }) !== undefined
+  const isName = imageName.read({ ...image, source: withoutReporting(at.source) }) !== undefined
   if (isName || !(afterOptions || text.includes('='))) return imageName.read(image)
-  return reportInvalid(image, `an image's name; quote a value that has spaces`, { secret: true })
+  return reportInvalid(image, `an image name; quote a value that has spaces`, { secret: true })
 }
 
-const placed = (value: YamlValue, at: number, name = '', text = ''): YamlValue => ({
+const atOffset = (value: YamlValue, offset: number, name = '', text = ''): YamlValue => ({
   ...value,
   node: new Scalar(text),
-  path: `${value.path}, character ${at + 1}${name === '' ? '' : `: ${name}`}`,
+  path: `${value.path}, character ${offset + 1}${name === '' ? '' : `: ${name}`}`,
 })
 
-const silent = (source: YamlSource): YamlSource => ({ ...source, report: () => {}, warn: () => {} })
+const withoutReporting = (source: YamlSource): YamlSource => ({
+  ...source,
+  report: () => {},
+  warn: () => {},
+})

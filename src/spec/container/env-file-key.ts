@@ -11,13 +11,13 @@ import {
 export type EnvFileEntry = { path: string; required: boolean }
 
 const fields: FieldSpecs<EnvFileEntry> = {
-  path: { shape: filePath, meaning: 'The file.', required: true },
-  required: { shape: boolean, meaning: 'false: the file may be absent.' },
+  path: { parser: filePath, description: 'The path of the file.', required: true },
+  required: { parser: boolean, description: 'If false, the file does not have to exist.' },
 }
 
-const advice = { format: 'a value in single quotes stays as it is written' }
+const hints = { format: 'a value in single quotes stays as it is written' }
 
-/** A path, or Compose's long form. */
+/** A path, or Compose's long syntax. */
 export const envFile: ValueParser<EnvFileEntry> = shortOrLong(
   {
     ...filePath,
@@ -30,7 +30,7 @@ export const envFile: ValueParser<EnvFileEntry> = shortOrLong(
     expected: filePath.expected,
     schema: fieldsSchema(fields),
     read: (value) => {
-      const { path, required = true } = readFields<EnvFileEntry>(value, fields, { advice }) ?? {}
+      const { path, required = true } = readFields<EnvFileEntry>(value, fields, { hints }) ?? {}
       return path === undefined ? undefined : { path, required }
     },
   },

@@ -1,47 +1,48 @@
 import type { ConfigProblem } from '../yaml/config-error.ts'
 import { interpolationWarning } from './variables.ts'
 
-/** A variable of an env_file; `value` undefined: taken from the node's environment. */
+/** A variable of an env_file. Without a `value`, it is taken from the node's environment. */
 export type EnvLine = { name: string; value: string | undefined; line: number }
 
-type Tell = Record<'report' | 'warn', (problem: ConfigProblem) => void> & {
-  /** Puts in the variables of values that are not in single quotes; absent: they stay as written. */
+type EnvFileOptions = Record<'report' | 'warn', (problem: ConfigProblem) => void> & {
+  /** Interpolates values that are not in single quotes. If absent, values stay as written. */
   replace?(value: string, before: readonly EnvLine[]): string
 }
 
 /**
- * Reads an env_file as Compose does. No message shows a word of the file: what looks like a name may be
- * a piece of a password.
+ * Parses an env_file as Compose does. Messages never quote the file, because what looks like a name
+ * may be part of a password.
  */
 export const parseEnvFile = (
   file: string,
   text: string,
-  { report, warn, replace }: Tell,
+  { report, warn, replace }: EnvFileOptions,
 ): EnvLine[] => {
-  const whole = text.replace(/^\ufeff/, '').replaceAll('\r\n', '\n')
-  const found: EnvLine[] = []
-  let open: Continuation
-  for (let at = 0, line = 1; at < whole.length; ) {
-    const read = readStatement(whole, at, open)
-    if (read.problem !== undefined) report({ file, line, message: read.problem })
-    if (read.warning !== undefined && !replace) warn({ file, line, message: read.warning })
-    if (read.variable !== undefined) {
-      const { value, isLiteral, ...rest } = read.variable
+  const content = text.replace(/^\ufeff/, '').replaceAll('\r\n', '\n')
+  const variables: EnvLine[] = []
+  let continuation: Continuation
+  for (let offset = 0, line = 1; offset < content.length; ) {
+    const statement = readStatement(content, offset, continuation)
+    if (statement.problem !== undefined) report({ file, line, message: statement.problem })
+    if (statement.warning !== undefined && !replace)
+      warn({ file, line, message: statement.warning })
+    if (statement.variable !== undefined) {
+      const { value, isLiteral, ...rest } = statement.variable
       const isReplaced = replace && value !== undefined && !isLiteral
-      found.push({ ...rest, value: isReplaced ? replace(value, found) : value, line })
+      variables.push({ ...rest, value: isReplaced ? replace(value, variables) : value, line })
     }
-    open = read.open
-    line += whole.slice(at, read.end).split('\n').length
-    at = read.end + 1
+    continuation = statement.continuation
+    line += content.slice(offset, statement.end).split('\n').length
+    offset = statement.end + 1
   }
-  return found
+  return variables
 }
 
-/** What begins at a line's start; `end` is where its last line ends. */
+/** One statement, which may span several lines. `end` is the end of its last line. */
 type Statement = {
   end: number
-  open?: Continuation
-  /** `isLiteral`: in single quotes. */
+  continuation?: Continuation
+  /** `isLiteral` means that the value is in single quotes. */
   variable?: Omit<EnvLine, 'line'> & { isLiteral?: boolean }
   problem?: string
   warning?: string | undefined
@@ -49,104 +50,111 @@ type Statement = {
 
 const EXPORT = /^\s*(?:export\s+(?!=))?/
 const EQUALS = /^([^\s=\p{Cc}"':][^\s=\p{Cc}"']{0,254})\s*=\s*/u
-// `NAME: value` is one too, but `Some:Name=value` has a colon in its name and `http://` is an address.
+// `NAME: value` is an assignment too, but `Some:Name=value` has a colon in its name and `http://` is a URL.
 const COLON = /^([\p{L}\p{N}_.[\]-]{1,255})\s*:(?!\/\/|[\p{L}\p{N}_.[\]:-]+=)\s*/u
 const BARE = /^(\S{1,255})\s*$/
 
-const NO_NAME =
-  'found no name of a variable, expected NAME=value; a value of several lines belongs in quotes'
+const NO_NAME = 'found no variable name, expected NAME=value; a multi-line value must be quoted'
 const NOT_CLOSED = 'found a quote that is not closed, expected another at the end of the value'
-const COMMENT = 'the comment is the value here, as in Compose; move it to a line of its own'
+const COMMENT = 'this comment becomes the value, as in Compose; move it to a line of its own'
 
-const readStatement = (text: string, start: number, open: Continuation): Statement => {
+const readStatement = (text: string, start: number, continuation: Continuation): Statement => {
   const end = endOfLine(text, start)
-  const written = text.slice(start, end).replace(EXPORT, '')
-  if (/^(#|$)/.test(written)) return { end, open: open === 'refused' ? open : undefined }
-  // The other lines of a value that was refused need no message of their own.
+  const line = text.slice(start, end).replace(EXPORT, '')
+  if (/^(#|$)/.test(line))
+    return { end, continuation: continuation === 'refused' ? continuation : undefined }
+  // Only the first line of a rejected multi-line value is reported.
   const refused: Statement = {
     end,
-    open: 'refused',
-    ...(open !== 'refused' && { problem: NO_NAME }),
+    continuation: 'refused',
+    ...(continuation !== 'refused' && { problem: NO_NAME }),
   }
-  const isInside = open === 'pem' || open === 'refused'
-  const [before, name] = (isInside ? null : COLON.exec(written)) ?? EQUALS.exec(written) ?? []
-  if (before === undefined || name === undefined) {
-    const [, bare = ''] = BARE.exec(written) ?? []
-    if (isValueFragment(bare, open)) return refused
+  const isInside = continuation === 'pem' || continuation === 'refused'
+  const [prefix, name] = (isInside ? null : COLON.exec(line)) ?? EQUALS.exec(line) ?? []
+  if (prefix === undefined || name === undefined) {
+    const [, bare = ''] = BARE.exec(line) ?? []
+    if (isValueFragment(bare, continuation)) return refused
     return { end, variable: { name: bare, value: undefined } }
   }
-  const rest = written.slice(before.length).trimEnd()
-  if (name.includes('://') || isBase64Padding(name, rest, open)) return refused
-  if (/^['"]/.test(rest)) return readQuoted(text, end - written.length + before.length, name)
+  const rest = line.slice(prefix.length).trimEnd()
+  if (name.includes('://') || isBase64Padding(name, rest, continuation)) return refused
+  if (/^['"]/.test(rest)) return readQuoted(text, end - line.length + prefix.length, name)
   const value = rest.replace(/\s#.*$/s, '').trimEnd()
-  const isComment = /\s$/.test(before) && value.startsWith('#')
+  const isComment = /\s$/.test(prefix) && value.startsWith('#')
   return {
     end,
-    open: continuationAfter(value),
+    continuation: continuationAfter(value),
     variable: { name, value },
-    warning: isComment ? COMMENT : literally(interpolationWarning(value)),
+    warning: isComment ? COMMENT : suggestSingleQuotes(interpolationWarning(value)),
   }
 }
 
 const readQuoted = (text: string, start: number, name: string): Statement => {
-  const read = parseQuotedValue(text, start)
-  const ownEnd = endOfLine(text, start)
-  if (read !== undefined && isLast(text, read)) {
-    const raw = text.slice(start + 1, read.end)
+  const quoted = parseQuotedValue(text, start)
+  const firstLineEnd = endOfLine(text, start)
+  if (quoted !== undefined && endsLine(text, quoted)) {
+    const raw = text.slice(start + 1, quoted.end)
     const isLiteral = text[start] === "'"
     const warning = isLiteral
       ? undefined
-      : literally(interpolationWarning(raw.replace(/\\./gs, '')))
+      : suggestSingleQuotes(interpolationWarning(raw.replace(/\\./gs, '')))
     return {
-      end: endOfLine(text, read.end),
-      variable: { name, value: read.value, isLiteral },
+      end: endOfLine(text, quoted.end),
+      variable: { name, value: quoted.value, isLiteral },
       warning,
     }
   }
-  // A path of Windows may end in a backslash, which is not meant for the quote then.
-  const [, literal] = /^'([^']*)'\s*(?:#|$)/.exec(text.slice(start, ownEnd)) ?? []
+  // A Windows path may end in a backslash that is not meant to escape the closing quote.
+  const [, literal] = /^'([^']*)'\s*(?:#|$)/.exec(text.slice(start, firstLineEnd)) ?? []
   if (literal !== undefined)
-    return { end: ownEnd, variable: { name, value: literal, isLiteral: true } }
-  if (read === undefined) return { end: ownEnd, open: 'refused', problem: NOT_CLOSED }
-  const lines = text.slice(start, read.end).split('\n').length - 1
+    return { end: firstLineEnd, variable: { name, value: literal, isLiteral: true } }
+  if (quoted === undefined)
+    return { end: firstLineEnd, continuation: 'refused', problem: NOT_CLOSED }
+  const lines = text.slice(start, quoted.end).split('\n').length - 1
   const where = lines === 0 ? '' : ` ${lines} line${lines === 1 ? '' : 's'} below`
   const problem = `found text after the closing quote${where}, expected the end of the line`
-  return { end: endOfLine(text, read.end), open: 'refused', problem }
+  return { end: endOfLine(text, quoted.end), continuation: 'refused', problem }
 }
 
-const literally = (dollars: string | undefined): string | undefined =>
-  dollars && `${dollars}; if it is meant literally, put it in single quotes`
+const suggestSingleQuotes = (warning: string | undefined): string | undefined =>
+  warning && `${warning}; if it is meant literally, put it in single quotes`
 
 /** Whether nothing but a comment follows the closing quote. */
-const isLast = (text: string, { end }: QuotedValue): boolean =>
+const endsLine = (text: string, { end }: QuotedValue): boolean =>
   /^\s*(?:#|$)/.test(text.slice(end + 1, endOfLine(text, end)))
 
-const endOfLine = (text: string, at: number): number => {
-  const end = text.indexOf('\n', at)
+const endOfLine = (text: string, offset: number): number => {
+  const end = text.indexOf('\n', offset)
   return end < 0 ? text.length : end
 }
 
-/** A value of an env_file and where it ends: at its closing quote, or at the end of its line. */
-export type QuotedValue = { value: string; end: number }
+/** An unescaped value and the offset of its closing quote. */
+type QuotedValue = { value: string; end: number }
 
-/** The value that begins with the quote at `start`, over as many lines as it takes. */
-export const parseQuotedValue = (text: string, start: number): QuotedValue | undefined => {
+/** Parses the value whose opening quote is at `start`. It may span several lines. */
+const parseQuotedValue = (text: string, start: number): QuotedValue | undefined => {
   const quote = text[start]
-  let at = start + 1
-  while (at < text.length && text[at] !== quote) at += text[at] === '\\' ? 2 : 1
-  if (at >= text.length) return undefined
-  const inner = text.slice(start + 1, at)
-  return { value: quote === "'" ? inner.replace(PAIR, escapedQuote) : unescaped(inner), end: at }
+  let offset = start + 1
+  while (offset < text.length && text[offset] !== quote) offset += text[offset] === '\\' ? 2 : 1
+  if (offset >= text.length) return undefined
+  const inner = text.slice(start + 1, offset)
+  return {
+    value:
+      quote === "'"
+        ? inner.replace(ESCAPE_SEQUENCE, unescapeSingleQuote)
+        : unescapeDoubleQuoted(inner),
+    end: offset,
+  }
 }
 
-const PAIR = /\\./gs
+const ESCAPE_SEQUENCE = /\\./gs
 
-const escapedQuote = (pair: string): string => (pair === "\\'" ? "'" : pair)
+const unescapeSingleQuote = (sequence: string): string => (sequence === "\\'" ? "'" : sequence)
 
-const unescaped = (inner: string): string =>
-  inner.replace(/\\(?:0([0-3][0-7]{2})|.)/gs, (pair: string, octal?: string) =>
+const unescapeDoubleQuoted = (inner: string): string =>
+  inner.replace(/\\(?:0([0-3][0-7]{2})|.)/gs, (sequence: string, octal?: string) =>
     octal === undefined || octal === '000'
-      ? (ESCAPES[pair[1]!] ?? pair)
+      ? (ESCAPES[sequence[1]!] ?? sequence)
       : String.fromCharCode(Number.parseInt(octal, 8)),
   )
 
@@ -164,37 +172,40 @@ const ESCAPES: Record<string, string> = {
 }
 
 /**
- * Whether the lines after a value may still belong to it, though it has no quotes. `refused`: one
- * of them was found already.
+ * Why the next lines may still belong to an unquoted value. `refused` means that such a line has
+ * already been reported.
  */
-export type Continuation = 'long' | 'words' | 'joined' | 'pem' | 'refused' | undefined
+type Continuation = 'long' | 'words' | 'joined' | 'pem' | 'refused' | undefined
 
-/** What an unquoted value leaves open: it was wrapped, or goes on after a backslash. */
-export const continuationAfter = (value: string): Continuation => {
+/** Guesses whether an unquoted value was wrapped, or continues after a backslash. */
+const continuationAfter = (value: string): Continuation => {
   if (value.endsWith('\\')) return 'joined'
   if (/^-----BEGIN (?!.*-----END )/.test(value)) return 'pem'
   if (/[\w+/-]{32}$/.test(value)) return 'long'
   return /\s/.test(value) ? 'words' : undefined
 }
 
-/** Whether a `NAME` without a value is a part of some value, and not to be taken for a name. */
-export const isValueFragment = (name: string, open: Continuation): boolean => {
+/** Whether a bare `NAME` line is more likely a fragment of the previous value. */
+const isValueFragment = (name: string, continuation: Continuation): boolean => {
   if (!/^[\p{L}_][\p{L}\p{N}_.[\]-]*$/u.test(name)) return true
-  if (name.split(/[_.-]/).some((word) => word.length > LONGEST_WORD)) return true
-  if (open === 'words') return /^\p{L}\p{Ll}+$/u.test(name)
-  if (open === 'joined') return !/^[A-Z][A-Z0-9_]*$/.test(name)
-  return open === 'long' ? !USUAL.test(name) : open !== undefined
+  if (name.split(/[_.-]/).some((word) => word.length > MAX_WORD_LENGTH)) return true
+  if (continuation === 'words') return /^\p{L}\p{Ll}+$/u.test(name)
+  if (continuation === 'joined') return !/^[A-Z][A-Z0-9_]*$/.test(name)
+  return continuation === 'long' ? !CONVENTIONAL_NAME.test(name) : continuation !== undefined
 }
 
-/** As isNoBareName, for `NAME=` with nothing, or only another `=`, behind it: the end of base64. */
-export const isBase64Padding = (name: string, rest: string, open: Continuation): boolean => {
+/** Whether `NAME=` or `NAME==` is more likely the padded last line of a base64 value. */
+const isBase64Padding = (name: string, rest: string, continuation: Continuation): boolean => {
   if (rest !== '' && rest !== '=') return false
   if (/^[A-Za-z0-9+/]*[+/][A-Za-z0-9+/]*$/.test(name) && rest === '=') return true
-  const isWhole = (name.length + 1 + rest.length) % 4 === 0 && /^[A-Za-z0-9+/]+$/.test(name)
-  return open !== undefined && isWhole && (rest === '=' || !USUAL.test(name))
+  const isBase64Block = (name.length + 1 + rest.length) % 4 === 0 && /^[A-Za-z0-9+/]+$/.test(name)
+  return (
+    continuation !== undefined && isBase64Block && (rest === '=' || !CONVENTIONAL_NAME.test(name))
+  )
 }
 
-const LONGEST_WORD = 32
+const MAX_WORD_LENGTH = 32
 
-// NAME_2, name, some_name or someName; a piece of base64 is hardly ever one of these.
-const USUAL = /^(?:[A-Z][A-Z0-9_]*|[a-z][a-z0-9]*(?:_[a-z0-9]+)+|[a-z]{2,}(?:[A-Z][a-z]+)*)$/
+// NAME_2, name, some_name or someName; base64 hardly ever looks like these.
+const CONVENTIONAL_NAME =
+  /^(?:[A-Z][A-Z0-9_]*|[a-z][a-z0-9]*(?:_[a-z0-9]+)+|[a-z]{2,}(?:[A-Z][a-z]+)*)$/

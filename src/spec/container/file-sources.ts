@@ -11,12 +11,12 @@ import { mapEntries, report, reportInvalid, type YamlValue } from '../yaml/yaml-
 /** Where the content of a config or secret comes from: one of `file`, `environment`, `content` and `external`. */
 export type FileSource = {
   file: string
-  /** A variable of the node. */
+  /** The name of an environment variable of the node. */
   environment: string
   content: string
-  /** The node has it already: a config or secret of Docker Swarm, or a file mounted in its place. */
+  /** The file already exists in the node: a Docker Swarm config or secret, or a mount at the same path. */
   external: boolean
-  /** Under which the node has it, if not under its own. */
+  /** The name of an external file in the node, if it differs from the key. */
   name: string
 }
 
@@ -29,22 +29,29 @@ export const sourceName = matching('a name of letters, digits, _, . and -', NAME
 
 const fields: FieldSpecs<FileSource> = {
   file: {
-    shape: filePath,
-    meaning: 'A file beside serfnode.yml, or an absolute path in the node.',
+    parser: filePath,
+    description: 'A path relative to serfnode.yml, or an absolute path in the node.',
   },
-  environment: { shape: singleLine("a variable's name", 255), meaning: 'A variable of the node.' },
-  content: { shape: string('a text', 500_000), meaning: 'The content itself.' },
+  environment: {
+    parser: singleLine('a variable name', 255),
+    description: "The node's environment variable that holds the content.",
+  },
+  content: { parser: string('a string', 500_000), description: 'The content, inline.' },
   external: {
-    shape: boolean,
-    meaning: 'true: the node has it, from Docker Swarm or by a mount at the same place.',
+    parser: boolean,
+    description:
+      'If true, the file already exists in the node, provided by Docker Swarm or mounted at the same path.',
   },
-  name: { shape: sourceName, meaning: 'Its name there, if it is another one.' },
+  name: {
+    parser: sourceName,
+    description: 'The name of the external file, if it differs from the key.',
+  },
 }
 
 const EXPECTED = 'a map with one of file, environment, content and external'
 const KINDS = ['file', 'environment', 'content', 'external'] as const
 
-/** `configs:` or `secrets:` beside `children:`. */
+/** The top-level `configs:` or `secrets:`. */
 export const fileSources: ValueParser<ReadonlyMap<string, RawFileSource>> = {
   expected: 'a map of names',
   schema: sourcesSchema(),
@@ -52,14 +59,14 @@ export const fileSources: ValueParser<ReadonlyMap<string, RawFileSource>> = {
     const entries = mapEntries(value)
     if (entries === undefined) return reportInvalid(value, 'a map of names')
     return new Map(
-      entries.flatMap(({ key, at, value: below }) => {
+      entries.flatMap(({ key, at, value: entryValue }) => {
         if (sourceName.read(at) === undefined) return []
-        const source = readFields<FileSource>(below, fields)
+        const source = readFields<FileSource>(entryValue, fields)
         if (source === undefined) return []
-        const given = KINDS.filter((kind) => source[kind] !== undefined && source[kind] !== false)
-        if (given.length !== 1)
-          return report(below, `found ${given.length}, expected ${EXPECTED}`) ?? []
-        return [[key, { source, at: below }] as const]
+        const kinds = KINDS.filter((kind) => source[kind] !== undefined && source[kind] !== false)
+        if (kinds.length !== 1)
+          return report(entryValue, `found ${kinds.length}, expected ${EXPECTED}`) ?? []
+        return [[key, { source, at: entryValue }] as const]
       }),
     )
   },

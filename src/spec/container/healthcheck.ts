@@ -10,14 +10,14 @@ import {
 } from '../yaml/value-parser.ts'
 import { report, reportInvalid, scalarText } from '../yaml/yaml-value.ts'
 
-type Written = HealthCheck & { disable: boolean }
+type RawHealthCheck = HealthCheck & { disable: boolean }
 
 const KINDS = ['NONE', 'CMD', 'CMD-SHELL']
 const EXPECTED = 'a command, or a list that begins with CMD, CMD-SHELL or NONE'
 
 const words = listOf(string('a word of the command'))
 
-/** A text is run by the shell of the image, as in Compose. */
+/** A string is run by the image's shell, as in Compose. */
 const test: ValueParser<string[]> = {
   expected: EXPECTED,
   schema: { type: ['string', 'array'], items: { type: ['string', 'number', 'boolean'] } },
@@ -25,34 +25,45 @@ const test: ValueParser<string[]> = {
     const line = scalarText(value)
     if (line) return ['CMD-SHELL', line]
     if (!isSeq(value.node)) return reportInvalid(value, EXPECTED)
-    const found = words.read(value) ?? []
-    const [kind = '', ...rest] = found
+    const command = words.read(value) ?? []
+    const [kind = '', ...rest] = command
     if (!KINDS.includes(kind)) {
       return report(value, `found a list that begins with "${kind}", expected ${EXPECTED}`)
     }
-    const isWhole = kind === 'NONE' ? rest.length === 0 : rest.length > 0
-    return isWhole ? found : report(value, `expected a command after ${kind}, and none after NONE`)
+    const isComplete = kind === 'NONE' ? rest.length === 0 : rest.length > 0
+    return isComplete
+      ? command
+      : report(value, `expected a command after ${kind}, and none after NONE`)
   },
 }
 
-export const healthFields: FieldSpecs<Written> = {
-  test: { shape: test, meaning: 'The command; it exits with code 0 if the child is healthy.' },
-  interval: { shape: duration, meaning: 'Time between two checks.' },
-  timeout: { shape: duration, meaning: 'A check that takes longer has failed.' },
-  retries: { shape: count(100), meaning: 'So many failures in a row make the child unhealthy.' },
-  start_period: { shape: duration, meaning: 'Failures in this time after a start do not count.' },
-  start_interval: { shape: duration, meaning: 'Time between two checks in the start period.' },
-  disable: { shape: boolean, meaning: "true: the image's own check is not run either." },
+export const healthFields: FieldSpecs<RawHealthCheck> = {
+  test: { parser: test, description: 'The command to run. Exit code 0 means healthy.' },
+  interval: { parser: duration, description: 'The time between checks.' },
+  timeout: { parser: duration, description: 'A check that takes longer than this fails.' },
+  retries: {
+    parser: count(100),
+    description: 'The number of consecutive failures that make the child unhealthy.',
+  },
+  start_period: {
+    parser: duration,
+    description: 'How long after a start failures are not counted.',
+  },
+  start_interval: {
+    parser: duration,
+    description: 'The time between checks during the start period.',
+  },
+  disable: { parser: boolean, description: "Disables the health check, including the image's." },
 }
 
-/** Compose's `healthcheck`. What is not written is as the image has it. */
+/** Compose's `healthcheck`. Omitted fields keep the image's values. */
 export const healthcheck: ValueParser<HealthCheck> = {
   expected: 'a map with test, interval, timeout and retries',
   schema: fieldsSchema(healthFields),
   read: (value) => {
-    const found = readFields<Written>(value, healthFields)
-    if (found === undefined) return undefined
-    const { disable, ...check } = found
+    const fields = readFields<RawHealthCheck>(value, healthFields)
+    if (fields === undefined) return undefined
+    const { disable, ...check } = fields
     return disable ? { test: ['NONE'] } : check
   },
 }

@@ -19,15 +19,23 @@ import { checkLabelName, keyValues } from './key-values.ts'
 const limit = scalar<number>({
   expected: 'a number, or -1 for no limit',
   schema: { type: ['integer', 'string'], pattern: '^(-1|\\d+|unlimited)$' },
-  parse: (found) => {
-    if (found === '-1' || found === 'unlimited') return -1
-    return /^\d{1,15}$/.test(found) ? Number(found) : undefined
+  parse: (text) => {
+    if (text === '-1' || text === 'unlimited') return -1
+    return /^\d{1,15}$/.test(text) ? Number(text) : undefined
   },
 })
 
-const limits: FieldSpecs<{ soft: number; hard: number }> = {
-  soft: { shape: limit, meaning: 'What applies at first.', required: true },
-  hard: { shape: limit, meaning: 'How far the child may raise it.', required: true },
+const limitFields: FieldSpecs<{ soft: number; hard: number }> = {
+  soft: {
+    parser: limit,
+    description: 'The soft limit, which applies at the start.',
+    required: true,
+  },
+  hard: {
+    parser: limit,
+    description: 'The hard limit, up to which the child may raise the soft one.',
+    required: true,
+  },
 }
 
 const ULIMITS = [
@@ -54,37 +62,40 @@ export const ulimits: ValueParser<Ulimit[]> = {
   schema: {
     type: 'object',
     propertyNames: { enum: ULIMITS },
-    additionalProperties: { anyOf: [limit.schema, fieldsSchema(limits)] },
+    additionalProperties: { anyOf: [limit.schema, fieldsSchema(limitFields)] },
   },
   read: (value) => {
     const entries = mapEntries(value)
     if (entries === undefined) return reportInvalid(value, 'a map such as nofile: 65535')
-    return entries.flatMap(({ key, at, value: below }) => {
+    return entries.flatMap(({ key, at, value: entryValue }) => {
       if (!ULIMITS.includes(key)) {
-        const advice = suggest(key, ULIMITS).replace(/^; /, '')
-        return reportInvalid(at, 'a limit such as nofile or memlock', { advice }) ?? []
+        const hint = suggest(key, ULIMITS).replace(/^; /, '')
+        return reportInvalid(at, 'a limit such as nofile or memlock', { hint }) ?? []
       }
-      const both = isMap(below.node) ? readFields(below, limits) : bothOf(limit.read(below))
-      const { soft, hard } = both ?? {}
+      const pair = isMap(entryValue.node)
+        ? readFields(entryValue, limitFields)
+        : asSoftAndHard(limit.read(entryValue))
+      const { soft, hard } = pair ?? {}
       if (soft === undefined || hard === undefined) return []
-      const isAbove = hard !== -1 && (soft === -1 || soft > hard)
-      if (isAbove) return reportInvalid(below, 'a soft limit that is not above the hard one') ?? []
+      const softExceedsHard = hard !== -1 && (soft === -1 || soft > hard)
+      if (softExceedsHard)
+        return reportInvalid(entryValue, 'a soft limit that is not above the hard one') ?? []
       return [{ name: key, soft, hard }]
     })
   },
 }
 
-const bothOf = (found: number | undefined) =>
-  found === undefined ? undefined : { soft: found, hard: found }
+const asSoftAndHard = (value: number | undefined) =>
+  value === undefined ? undefined : { soft: value, hard: value }
 
-/** `name=value` as texts; what has no value is refused. */
+/** A map of strings, or a list of `name=value`. A name without a value gets an empty string. */
 export const stringMap = (expected: string): ValueParser<Record<string, string>> => {
-  const shape = keyValues(expected, checkLabelName)
+  const parser = keyValues(expected, checkLabelName)
   return {
-    ...shape,
+    ...parser,
     read: (value) => {
-      const found = shape.read(value)
-      return found && Object.fromEntries(found.map((one) => [one.name, one.value ?? '']))
+      const entries = parser.read(value)
+      return entries && Object.fromEntries(entries.map((entry) => [entry.name, entry.value ?? '']))
     },
   }
 }
@@ -92,43 +103,46 @@ export const stringMap = (expected: string): ValueParser<Record<string, string>>
 const CDI = /^[\w.-]+\/[\w.-]+=[\w.:-]+$/
 const PERMISSIONS = /^[rwm]{1,3}$/
 
-const permissions = matching('some of the letters r, w and m', PERMISSIONS)
+const permissions = matching('a combination of r, w and m', PERMISSIONS)
 
-const longDevice: FieldSpecs<Required<Device>> = {
+const deviceFields: FieldSpecs<Required<Device>> = {
   source: {
-    shape: singleLine('a path of the host', 4096),
-    meaning: 'On the host.',
+    parser: singleLine('a path on the host', 4096),
+    description: 'The path of the device on the host.',
     required: true,
   },
-  target: { shape: singleLine('a path', 4096), meaning: 'In the child; the same if it is absent.' },
-  permissions: { shape: permissions, meaning: 'rwm if it is absent.' },
+  target: {
+    parser: singleLine('a path', 4096),
+    description: 'The path in the child. Defaults to `source`.',
+  },
+  permissions: { parser: permissions, description: 'The cgroup permissions. Defaults to `rwm`.' },
 }
 
 /** `/dev/ttyUSB0`, `/dev/ttyUSB0:/dev/modem:rw`, or a map. */
 export const device: ValueParser<Device> = shortOrLong(
   scalar({
     expected: 'a device such as /dev/ttyUSB0 or /dev/ttyUSB0:/dev/modem:rw',
-    parse: (found) => {
-      if (CDI.test(found)) return { source: found }
-      const [source = '', second, third, ...more] = found.split(':')
+    parse: (text) => {
+      if (CDI.test(text)) return { source: text }
+      const [source = '', second, third, ...more] = text.split(':')
       if (!source.startsWith('/') || more.length > 0) return undefined
       if (second === undefined) return { source }
-      // `/dev/fuse:rwm` has no place in the child.
-      const isPlace = second.startsWith('/')
-      const rights = isPlace ? third : second
-      if (rights !== undefined && !PERMISSIONS.test(rights)) return new Hint('only r, w and m')
+      // In `/dev/fuse:rwm` the second part is the permissions, not the target.
+      const hasTarget = second.startsWith('/')
+      const access = hasTarget ? third : second
+      if (access !== undefined && !PERMISSIONS.test(access)) return new Hint('only r, w and m')
       return {
         source,
-        ...(isPlace && { target: second }),
-        ...(rights !== undefined && { permissions: rights }),
+        ...(hasTarget && { target: second }),
+        ...(access !== undefined && { permissions: access }),
       }
     },
   }),
   {
     expected: 'a device',
-    schema: fieldsSchema(longDevice),
+    schema: fieldsSchema(deviceFields),
     read: (value) => {
-      const { source, ...rest } = readFields<Required<Device>>(value, longDevice) ?? {}
+      const { source, ...rest } = readFields<Required<Device>>(value, deviceFields) ?? {}
       return source === undefined ? undefined : { source, ...rest }
     },
   },
@@ -137,20 +151,32 @@ export const device: ValueParser<Device> = shortOrLong(
 const gpuCount = scalar<number>({
   expected: 'a number, or all',
   schema: { type: ['integer', 'string'], pattern: '^(all|-1|\\d+)$' },
-  parse: (found) => {
-    if (found === 'all' || found === '-1') return -1
-    return /^\d{1,4}$/.test(found) ? Number(found) : undefined
+  parse: (text) => {
+    if (text === 'all' || text === '-1') return -1
+    return /^\d{1,4}$/.test(text) ? Number(text) : undefined
   },
 })
 
 const gpuFields: FieldSpecs<Required<Gpu>> = {
-  driver: { shape: singleLine('a driver such as nvidia', 64), meaning: 'The driver.' },
-  count: { shape: gpuCount, meaning: 'How many; all if neither this nor device_ids is given.' },
-  device_ids: { shape: listOf(singleLine('the id of a device', 128)), meaning: 'Which ones.' },
-  capabilities: { shape: listOf(singleLine('a capability', 64)), meaning: 'Such as `[utility]`.' },
+  driver: {
+    parser: singleLine('a driver such as nvidia', 64),
+    description: 'The GPU driver, such as `nvidia`.',
+  },
+  count: {
+    parser: gpuCount,
+    description: 'The number of GPUs. Defaults to all, unless `device_ids` is set.',
+  },
+  device_ids: {
+    parser: listOf(singleLine('the id of a device', 128)),
+    description: 'The ids of the GPUs to use.',
+  },
+  capabilities: {
+    parser: listOf(singleLine('a capability', 64)),
+    description: 'Driver capabilities, such as `[utility]`.',
+  },
   options: {
-    shape: stringMap('options of the driver as a map'),
-    meaning: 'Options of the driver.',
+    parser: stringMap('options of the driver as a map'),
+    description: 'Driver-specific options.',
   },
 }
 
@@ -169,12 +195,12 @@ export const gpus: ValueParser<Gpu[]> = {
 
 const loggingFields: FieldSpecs<Required<Logging>> = {
   driver: {
-    shape: singleLine('a log driver such as json-file', 128),
-    meaning: "Docker's log driver.",
+    parser: singleLine('a log driver such as json-file', 128),
+    description: 'The Docker logging driver.',
   },
   options: {
-    shape: stringMap('options of the driver as a map'),
-    meaning: 'Options of the driver.',
+    parser: stringMap('options of the driver as a map'),
+    description: 'Driver-specific options.',
   },
 }
 
@@ -187,8 +213,8 @@ export const logging: ValueParser<Logging> = {
 const HOST = /^(?!\d+$)[a-z0-9_](?:[a-z0-9_.-]{0,251}[a-z0-9_])?$/i
 const EXTRA_HOST = 'a name with its address, such as "printer=10.0.0.9"'
 
-const extraHost = (name: string, found: string): ExtraHost | Hint => {
-  const ip = found.trim().replace(/^\[(.*)\]$/, '$1')
+const parseExtraHost = (name: string, text: string): ExtraHost | Hint => {
+  const ip = text.trim().replace(/^\[(.*)\]$/, '$1')
   if (!HOST.test(name)) return new Hint(`"${name}" is not a valid host name`)
   return isIP(ip) > 0 || ip === 'host-gateway'
     ? { name, ip }
@@ -197,13 +223,13 @@ const extraHost = (name: string, found: string): ExtraHost | Hint => {
 
 const shortHost = scalar<ExtraHost>({
   expected: EXTRA_HOST,
-  parse: (found) => {
-    const [, name, ip] = /^([^=:]+)[=:](.+)$/.exec(found) ?? []
-    return name === undefined || ip === undefined ? undefined : extraHost(name, ip)
+  parse: (text) => {
+    const [, name, ip] = /^([^=:]+)[=:](.+)$/.exec(text) ?? []
+    return name === undefined || ip === undefined ? undefined : parseExtraHost(name, ip)
   },
 })
 
-const hostList = listOf(shortHost, { orOne: true })
+const hostList = listOf(shortHost, { allowSingle: true })
 
 /** A list of `name=address`, or a map; an address may be in brackets. */
 export const extraHosts: ValueParser<ExtraHost[]> = {
@@ -211,16 +237,16 @@ export const extraHosts: ValueParser<ExtraHost[]> = {
   schema: { anyOf: [hostList.schema, { type: 'object', additionalProperties: string('').schema }] },
   read: (value) => {
     if (!isMap(value.node)) return hostList.read(value)
-    return mapEntries(value)?.flatMap(({ key, value: below }) => {
-      const found = scalarText(below)
-      if (found === undefined) return reportInvalid(below, 'an address') ?? []
-      return readAs(below, key, found)
+    return mapEntries(value)?.flatMap(({ key, value: entryValue }) => {
+      const ip = scalarText(entryValue)
+      if (ip === undefined) return reportInvalid(entryValue, 'an address') ?? []
+      return readExtraHost(entryValue, key, ip)
     })
   },
 }
 
-const readAs = (value: YamlValue, name: string, ip: string): ExtraHost[] => {
-  const found = extraHost(name, ip)
-  if (!(found instanceof Hint)) return [found]
-  return reportInvalid(value, 'an address', { advice: found.text }) ?? []
+const readExtraHost = (value: YamlValue, name: string, ip: string): ExtraHost[] => {
+  const result = parseExtraHost(name, ip)
+  if (!(result instanceof Hint)) return [result]
+  return reportInvalid(value, 'an address', { hint: result.text }) ?? []
 }

@@ -16,7 +16,7 @@ import {
 import { report, warn } from '../yaml/yaml-value.ts'
 import { type FileSource, type RawFileSource, sourceName } from './file-sources.ts'
 
-/** An entry of `configs` or `secrets` of a child. */
+/** An entry of a child's `configs` or `secrets`. */
 export type FileReference = {
   source: string
   target: string
@@ -25,32 +25,36 @@ export type FileReference = {
   mode: number
 }
 
-/** The number of an owner or group. */
+/** A numeric user or group id. */
 export const fileId = scalar<number>({
-  expected: 'the number of a user or group',
+  expected: 'a numeric user or group id',
   schema: { type: ['integer', 'string'], pattern: '^\\d{1,10}$' },
-  parse: (found) => (/^\d{1,10}$/.test(found) ? Number(found) : undefined),
+  parse: (text) => (/^\d{1,10}$/.test(text) ? Number(text) : undefined),
 })
 
-/** Rights in octal digits. */
+/** Permission bits in octal. */
 export const fileMode = scalar<number>({
   expected: 'a mode such as 0440',
   schema: { type: ['integer', 'string'] },
-  parse: (found) => {
-    const [, octal] = /^(?:0o?)?([0-7]{3})$/.exec(found) ?? []
+  parse: (text) => {
+    const [, octal] = /^(?:0o?)?([0-7]{3})$/.exec(text) ?? []
     return octal === undefined ? undefined : Number.parseInt(octal, 8)
   },
 })
 
 const fields: FieldSpecs<FileReference> = {
-  source: { shape: sourceName, meaning: 'Its name at the top.', required: true },
-  target: { shape: singleLine('a path', 4096), meaning: 'Where the child has it.' },
-  uid: { shape: fileId, meaning: 'The owner.' },
-  gid: { shape: fileId, meaning: 'The group.' },
-  mode: { shape: fileMode, meaning: 'Who may read it; 0444 if absent.' },
+  source: {
+    parser: sourceName,
+    description: 'The name under the top-level `configs:` or `secrets:`.',
+    required: true,
+  },
+  target: { parser: singleLine('a path', 4096), description: 'The path in the child.' },
+  uid: { parser: fileId, description: 'The user id that owns the file.' },
+  gid: { parser: fileId, description: 'The group id that owns the file.' },
+  mode: { parser: fileMode, description: 'The permissions. Defaults to 0444.' },
 }
 
-const oneUse: ValueParser<Partial<FileReference>> = shortOrLong(
+const fileReference: ValueParser<Partial<FileReference>> = shortOrLong(
   { ...sourceName, read: (value) => sourceOnly(sourceName.read(value)) },
   {
     expected: sourceName.expected,
@@ -63,63 +67,66 @@ const sourceOnly = (source: string | undefined): Partial<FileReference> | undefi
   source === undefined ? undefined : { source }
 
 export const fileReferences: ValueParser<Located<Partial<FileReference>>[]> = listOf(
-  located(oneUse),
+  located(fileReference),
 )
 
-type Kind = 'configs' | 'secrets'
-type Uses = { [K in Kind]?: Located<Partial<FileReference>>[] }
+type FileKind = 'configs' | 'secrets'
+type FileReferences = { [K in FileKind]?: Located<Partial<FileReference>>[] }
 
-/** The content of `configs:` and `secrets:`, and where to look for it. */
+/** The top-level `configs:` and `secrets:`, and the means to read their content. */
 export type FileResolveContext = {
   /** The folder of serfnode.yml. */
   folder: string
-  /** The node's environment; absent when there is no node yet, as in `validate`. */
+  /** The node's environment. Absent if no node is running, as in `serfnode validate`. */
   env?: Environment
   readBytes: (path: string) => Promise<Buffer>
-  sources: Readonly<Record<Kind, ReadonlyMap<string, RawFileSource>>>
+  sources: Readonly<Record<FileKind, ReadonlyMap<string, RawFileSource>>>
 }
 
-/** Where Docker Swarm puts them, and where a child finds them if it does not say where. */
-const PLACES: Readonly<Record<Kind, string>> = { configs: '/', secrets: '/run/secrets' }
+/** Where Docker Swarm mounts these files, which is also the default location in a child. */
+const DEFAULT_FOLDERS: Readonly<Record<FileKind, string>> = {
+  configs: '/',
+  secrets: '/run/secrets',
+}
 
-/** The files that a child is given. Those whose content only a node has are left out without one. */
+/** Reads a child's configs and secrets. Without a running node, those that only it can read are skipped. */
 export const resolveInjectedFiles = async (
-  uses: Uses,
-  around: FileResolveContext,
-  /** Why a file at this path cannot be given. */
-  whyNot: (path: string) => string | undefined,
+  references: FileReferences,
+  context: FileResolveContext,
+  /** Returns the reason why no file can be written to this path, if there is one. */
+  checkTarget: (path: string) => string | undefined,
 ): Promise<InjectedFile[]> => {
-  const found: InjectedFile[] = []
+  const files: InjectedFile[] = []
   for (const kind of ['configs', 'secrets'] as const) {
-    for (const { is, at: place } of uses[kind] ?? []) {
-      const { source = '', target = source, uid = 0, gid = 0, mode = 0o444 } = is
-      const written = around.sources[kind].get(source)
-      if (written === undefined) {
-        report(place, `there is no "${source}" under "${kind}:" beside "children:"`)
+    for (const { parsed, at } of references[kind] ?? []) {
+      const { source = '', target = source, uid = 0, gid = 0, mode = 0o444 } = parsed
+      const declared = context.sources[kind].get(source)
+      if (declared === undefined) {
+        report(at, `there is no "${source}" under "${kind}:" at the top level`)
         continue
       }
-      const content = await contentOf(written, { kind, key: source }, around)
-      const path = posix.resolve(PLACES[kind], target)
-      const why = whyNot(path)
-      if (why !== undefined) report(place, `${path}: ${why}`)
-      if (content !== undefined) found.push({ path, content, uid, gid, mode })
+      const content = await readContent(declared, { kind, key: source }, context)
+      const path = posix.resolve(DEFAULT_FOLDERS[kind], target)
+      const obstacle = checkTarget(path)
+      if (obstacle !== undefined) report(at, `${path}: ${obstacle}`)
+      if (content !== undefined) files.push({ path, content, uid, gid, mode })
     }
   }
-  return found
+  return files
 }
 
-const IN_IMAGE =
-  'the image is made with this file, and whoever has the image has the secret; better mount the file into the node and give its path there'
+const SECRET_IN_IMAGE =
+  'this file is copied into the image, so anybody with the image has the secret; mount the file into the node instead and use its path there'
 
-/** A config or secret that is `external` is where Docker Swarm mounts it. */
-const pathOf = (
+/** An `external` config or secret is read from where Docker Swarm mounts it. */
+const sourcePath = (
   { file, name }: Partial<FileSource>,
-  { kind, key }: { kind: Kind; key: string },
-): string => file ?? posix.join(PLACES[kind], name ?? key)
+  { kind, key }: { kind: FileKind; key: string },
+): string => file ?? posix.join(DEFAULT_FOLDERS[kind], name ?? key)
 
-const contentOf = async (
-  { source, at: place }: RawFileSource,
-  { kind, key }: { kind: Kind; key: string },
+const readContent = async (
+  { source, at }: RawFileSource,
+  { kind, key }: { kind: FileKind; key: string },
   { folder, env, readBytes }: FileResolveContext,
 ): Promise<Buffer | undefined> => {
   if (source.content !== undefined) return Buffer.from(source.content)
@@ -127,14 +134,14 @@ const contentOf = async (
     if (env === undefined) return undefined
     const value = Object.hasOwn(env, source.environment) ? env[source.environment] : undefined
     if (value !== undefined) return Buffer.from(value)
-    return report(place, `the variable ${source.environment} is not set in the node`)
+    return report(at, `the variable ${source.environment} is not set in the node`)
   }
-  const path = pathOf(source, { kind, key })
-  const isOfNode = posix.isAbsolute(path)
-  // What is absolute exists only in the node.
-  if (env === undefined && isOfNode) return undefined
-  if (kind === 'secrets' && !isOfNode) warn(place, IN_IMAGE)
-  const file = isOfNode ? path : posix.join(folder, path)
+  const path = sourcePath(source, { kind, key })
+  const isInNode = posix.isAbsolute(path)
+  // An absolute path can only be read inside a running node.
+  if (env === undefined && isInNode) return undefined
+  if (kind === 'secrets' && !isInNode) warn(at, SECRET_IN_IMAGE)
+  const file = isInNode ? path : posix.join(folder, path)
   const { bytes, problem } = await tryReadBytes(file, readBytes)
-  return bytes ?? report(place, `cannot read ${file}: ${problem}`)
+  return bytes ?? report(at, `cannot read ${file}: ${problem}`)
 }

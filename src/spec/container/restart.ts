@@ -12,7 +12,7 @@ import { scalarText } from '../yaml/yaml-value.ts'
 
 const POLICY = /^(always|unless-stopped|on-failure|no|false)(?::(\d{1,4}))?$/
 
-/** In Docker's words. YAML of older versions makes `false` of a `no` without quotes. */
+/** Docker's restart policies. `false` is accepted because YAML 1.1 turns an unquoted `no` into it. */
 export const restart = scalar<RestartPolicy>({
   expected: 'always, unless-stopped, on-failure, on-failure:3 or no',
   schema: {
@@ -21,48 +21,46 @@ export const restart = scalar<RestartPolicy>({
       { enum: [false] },
     ],
   },
-  parse: (found) => {
-    const [, policy, times] = POLICY.exec(found) ?? []
+  parse: (text) => {
+    const [, policy, times] = POLICY.exec(text) ?? []
     if (policy === undefined) return undefined
     if (times !== undefined && policy !== 'on-failure') {
-      return new Hint('only on-failure has a number')
+      return new Hint('only on-failure takes a retry count')
     }
     if (policy === 'false') return { policy: 'no' }
     return {
       policy: policy as RestartPolicy['policy'],
-      // As in Docker, 0 is no limit.
+      // As in Docker, 0 means unlimited.
       ...(Number(times) > 0 && { times: Number(times) }),
     }
   },
 })
 
-const DEFAULT: UnhealthyRestarts = { after: 60_000, times: 3 }
+export const DEFAULT_UNHEALTHY_RESTARTS: UnhealthyRestarts = { after: 60_000, times: 3 }
 
 const fields: FieldSpecs<UnhealthyRestarts> = {
-  after: { shape: duration, meaning: 'How long it may be unhealthy.' },
-  times: { shape: count(1000), meaning: 'The maximum number of restarts in a row.' },
+  after: { parser: duration, description: 'How long the child may stay unhealthy.' },
+  times: { parser: count(1000), description: 'The maximum number of restarts in a row.' },
 }
 
 const short = scalar<UnhealthyRestarts>({
   expected: 'a duration such as 2m, or never',
   schema: { anyOf: [{ enum: ['never'] }, duration.schema] },
-  parse: (found) => (found === 'never' ? { ...DEFAULT, times: 0 } : undefined),
+  parse: (text) => (text === 'never' ? { ...DEFAULT_UNHEALTHY_RESTARTS, times: 0 } : undefined),
 })
 
-/** When a child that stays unhealthy is restarted. */
+/** `restart_unhealthy`: a duration, `never`, or a map with `after` and `times`. */
 export const restartUnhealthy: ValueParser<UnhealthyRestarts> = {
   expected: short.expected,
   schema: { anyOf: [short.schema, fieldsSchema(fields)] },
   read: (value) => {
-    const line = scalarText(value)
-    if (line === undefined) {
-      const found = readFields<UnhealthyRestarts>(value, fields)
-      return found && { ...DEFAULT, ...found }
+    const text = scalarText(value)
+    if (text === undefined) {
+      const overrides = readFields<UnhealthyRestarts>(value, fields)
+      return overrides && { ...DEFAULT_UNHEALTHY_RESTARTS, ...overrides }
     }
-    if (!/^\d/.test(line)) return short.read(value)
+    if (!/^\d/.test(text)) return short.read(value)
     const after = duration.read(value)
-    return after === undefined ? undefined : { ...DEFAULT, after }
+    return after === undefined ? undefined : { ...DEFAULT_UNHEALTHY_RESTARTS, after }
   },
 }
-
-export const DEFAULT_UNHEALTHY_RESTARTS = DEFAULT

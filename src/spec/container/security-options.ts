@@ -5,25 +5,25 @@ import { report, type YamlValue } from '../yaml/yaml-value.ts'
 import type { ResolveContext } from './child-environment.ts'
 
 /**
- * As Docker takes them: `label=disable`, and the text of a seccomp profile in the place of its file. Both `:`
- * and `=` may stand after the name.
+ * Converts `security_opt` to the form of the Engine API: `name=value`, with the content of a seccomp
+ * profile in place of its path. Both `:` and `=` are accepted after the name.
  */
 export const resolveSecurityOptions = async (
-  written: readonly Located<string>[],
-  around: ResolveContext,
+  raw: readonly Located<string>[],
+  context: ResolveContext,
 ): Promise<string[]> => {
-  const found = await Promise.all(
-    written.map(async ({ is, at }) => {
-      const [, name, value] = /^([\w-]+)(?:[=:](.+))?$/.exec(is) ?? []
-      if (name === undefined) return report(at, `"${is}" is not a security option`)
+  const options = await Promise.all(
+    raw.map(async ({ parsed, at }) => {
+      const [, name, value] = /^([\w-]+)(?:[=:](.+))?$/.exec(parsed) ?? []
+      if (name === undefined) return report(at, `"${parsed}" is not a security option`)
       if (value === undefined) return name
       const isProfile = name === 'seccomp' && value !== 'unconfined' && value !== 'builtin'
       if (!isProfile) return `${name}=${value}`
-      const profile = await readProfile(value, at, around)
+      const profile = await readProfile(value, at, context)
       return profile && `seccomp=${profile}`
     }),
   )
-  return found.filter((option) => option !== undefined)
+  return options.filter((option) => option !== undefined)
 }
 
 const readProfile = async (
@@ -31,10 +31,10 @@ const readProfile = async (
   at: YamlValue,
   { folder, env, readFile }: ResolveContext,
 ): Promise<string | undefined> => {
-  const isOfNode = posix.isAbsolute(path)
-  // What is absolute exists only in the node.
-  if (env === undefined && isOfNode) return undefined
-  const file = isOfNode ? path : posix.join(folder, path)
+  const isInNode = posix.isAbsolute(path)
+  // An absolute path can only be read inside a running node.
+  if (env === undefined && isInNode) return undefined
+  const file = isInNode ? path : posix.join(folder, path)
   const { text, problem } = await tryReadText(file, readFile)
   if (text === undefined) return report(at, `cannot read ${file}: ${problem}`)
   try {

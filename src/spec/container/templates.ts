@@ -25,59 +25,78 @@ export type RawTemplate = Omit<TemplateSettings, 'text' | 'path'> & {
 }
 
 const fields: FieldSpecs<Required<RawTemplate>> = {
-  source: { shape: filePath, meaning: 'The template, a file beside serfnode.yml.' },
-  content: { shape: string('a template', 500_000), meaning: 'Or the template itself.' },
-  target: { shape: absolutePath, meaning: 'The file in the child.', required: true },
-  check: {
-    shape: commandParser,
-    meaning:
-      'Runs in the child before the new file replaces the old one, with the path of the new one for `{file}`. If it fails, the old file stays.',
+  source: { parser: filePath, description: 'The template file, relative to serfnode.yml.' },
+  content: {
+    parser: string('a template', 500_000),
+    description: 'The template, inline. An alternative to `source`.',
   },
-  signal: { shape: signal, meaning: 'What the child gets after a change, such as HUP.' },
-  command: { shape: commandParser, meaning: 'What runs in the child after a change.' },
-  every: { shape: duration, meaning: 'At most one change in this time; 1s if absent.' },
-  uid: { shape: fileId, meaning: 'The owner.' },
-  gid: { shape: fileId, meaning: 'The group.' },
-  mode: { shape: fileMode, meaning: 'Who may read it; 0644 if absent.' },
+  target: {
+    parser: absolutePath,
+    description: 'The path of the rendered file in the child.',
+    required: true,
+  },
+  check: {
+    parser: commandParser,
+    description:
+      'A command that validates the new file in the child; `{file}` stands for its path. If the command fails, the old file is kept.',
+  },
+  signal: {
+    parser: signal,
+    description: 'The signal to send to the child after a change, such as HUP.',
+  },
+  command: { parser: commandParser, description: 'A command to run in the child after a change.' },
+  every: { parser: duration, description: 'The minimum time between two updates. Defaults to 1s.' },
+  uid: { parser: fileId, description: 'The user id that owns the file.' },
+  gid: { parser: fileId, description: 'The group id that owns the file.' },
+  mode: { parser: fileMode, description: 'The permissions. Defaults to 0644.' },
 }
 
-const one: ValueParser<Partial<RawTemplate>> = {
+const template: ValueParser<Partial<RawTemplate>> = {
   expected: 'a map with source and target',
   schema: fieldsSchema(fields),
   read: (value) => readFields<Required<RawTemplate>>(value, fields),
 }
 
-export const templates: ValueParser<Located<Partial<RawTemplate>>[]> = listOf(located(one))
+export const templates: ValueParser<Located<Partial<RawTemplate>>[]> = listOf(located(template))
 
-/** The templates with their texts; one that cannot be read is reported. */
+/** Reads and compiles each template, reporting those that are unreadable or invalid. */
 export const resolveTemplates = async (
-  written: readonly Located<Partial<RawTemplate>>[],
+  raw: readonly Located<Partial<RawTemplate>>[],
   { folder, readFile }: { folder: string; readFile: (path: string) => Promise<string> },
-  /** Why a file at this path cannot be written. */
-  whyNot: (path: string) => string | undefined,
+  /** Returns the reason why no file can be written to this path, if there is one. */
+  checkTarget: (path: string) => string | undefined,
 ): Promise<TemplateSettings[]> => {
-  const found: TemplateSettings[] = []
-  for (const { is, at: place } of written) {
-    const { source, content, target, every = 1_000, uid = 0, gid = 0, mode = 0o644, ...rest } = is
+  const resolved: TemplateSettings[] = []
+  for (const { parsed, at } of raw) {
+    const {
+      source,
+      content,
+      target,
+      every = 1_000,
+      uid = 0,
+      gid = 0,
+      mode = 0o644,
+      ...rest
+    } = parsed
     if (target === undefined) continue
     const path = posix.normalize(target)
-    const why = whyNot(path)
-    if (why !== undefined) report(place, `${path}: ${why}`)
+    const obstacle = checkTarget(path)
+    if (obstacle !== undefined) report(at, `${path}: ${obstacle}`)
     if ((source === undefined) === (content === undefined)) {
-      report(place, 'expected one of source and content')
+      report(at, 'expected one of source and content')
       continue
     }
     const file = posix.resolve(folder, source ?? '')
     const { text = content, problem } =
       source === undefined ? { problem: '' } : await tryReadText(file, readFile)
     if (text === undefined) {
-      report(place, `cannot read ${file}: ${problem}`)
+      report(at, `cannot read ${file}: ${problem}`)
       continue
     }
     await compileTemplate(text).catch((error: unknown) => {
-      report(place, `${source ?? 'content'}: ${describeError(error)}`)
+      report(at, `${source ?? 'content'}: ${describeError(error)}`)
     })
-    found.push({ ...rest, text, path, every, uid, gid, mode })
+    resolved.push({ ...rest, text, path, every, uid, gid, mode })
   }
-  return found
+  return resolved
 }

@@ -1,7 +1,7 @@
 import { replaceVariables } from '../../lib/strings.ts'
 import { NOT_REPLACED } from '../yaml/typos.ts'
 
-/** What a child knows of its node by variables, also in `command`, `entrypoint` and `environment`. */
+/** Variables that describe a child's node. They are also expanded in `command`, `entrypoint` and `environment`. */
 export const IDENTITY_VARIABLES = [
   'SERFNODE_NAME',
   'SERFNODE_ADDRESS',
@@ -11,27 +11,27 @@ export const IDENTITY_VARIABLES = [
 
 export type IdentityVariables = Readonly<Record<(typeof IDENTITY_VARIABLES)[number], string>>
 
-const TWO_DOLLARS = '"$$" stays two dollars here'
+const TWO_DOLLARS = '"$$" is not an escape here: both dollar signs are kept'
 
 /**
- * What to say of a text in which Compose would replace something; undefined: nothing. One dollar
- * before a word may belong to a password, unless there is nothing else. The shell of a `command`
- * does replace variables, and has a meaning of its own for `$$`.
+ * Returns a warning if Compose would interpolate this string, since serfnode.yml does not. `$word`
+ * may be part of a password, so it only counts when it is the whole string. In a `sh -c` command the
+ * shell expands variables itself and gives `$$` its own meaning.
  */
-export const interpolationWarning = (written: string, command = written): string | undefined => {
-  const text = replaceVariables(written, KNOWN)
-  if (SHELL.test(command)) return /\$\$[\w{(]/.test(text) ? TWO_DOLLARS : undefined
+export const interpolationWarning = (raw: string, command = raw): string | undefined => {
+  const text = replaceVariables(raw, EXPANDED)
+  if (SHELL_COMMAND.test(command)) return /\$\$[\w{(]/.test(text) ? TWO_DOLLARS : undefined
   if (/\$\{[A-Za-z_]|^\$[A-Z][A-Z0-9_]+$/.test(text)) return NOT_REPLACED
   return text.includes('$$') ? TWO_DOLLARS : undefined
 }
 
-/** These are replaced. */
-const KNOWN = Object.fromEntries(IDENTITY_VARIABLES.map((name) => [name, name]))
+/** Identity variables are expanded, so they cause no warning. */
+const EXPANDED = Object.fromEntries(IDENTITY_VARIABLES.map((name) => [name, name]))
 
-const SHELL = /(?:^|[\s/])(?:ba|da|a|k|z)?sh(?:\s+-[-\w]+)*\s+-\w*c\b/
+const SHELL_COMMAND = /(?:^|[\s/])(?:ba|da|a|k|z)?sh(?:\s+-[-\w]+)*\s+-\w*c\b/
 
-/** The variable of the node that `A: ${A}` or `A=${A}` is meant to take. */
+/** For `A: ${A}` or `A=${A}`, returns `A`: the user meant to pass on the node's variable. */
 export const findPassThroughVariable = (text: string, key: string): string | undefined => {
-  const [, before = key, name] = /^(?:(\w+)=)?\$\{?(\w+)(?:[:?+-].*)?\}?$/s.exec(text) ?? []
-  return before === name ? name : undefined
+  const [, assigned = key, name] = /^(?:(\w+)=)?\$\{?(\w+)(?:[:?+-].*)?\}?$/s.exec(text) ?? []
+  return assigned === name ? name : undefined
 }

@@ -17,10 +17,10 @@ const EXPECTED = 'a volume such as "data:/var/lib/data", "/host/path:/path:ro" o
 const VOLUME_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/
 
 const PROPAGATIONS = ['rprivate', 'private', 'rshared', 'shared', 'rslave', 'slave'] as const
-/** What may stand after the path in the child besides `ro` and `rw`, and has a meaning on Linux. */
+/** Mount options, other than `ro` and `rw`, that have an effect on Linux. */
 const OPTIONS: readonly string[] = ['z', 'Z', 'nocopy', ...PROPAGATIONS]
-/** Of Docker Desktop on macOS. */
-const IDLE = ['cached', 'delegated', 'consistent']
+/** Options of Docker Desktop for macOS, which are accepted and ignored. */
+const CONSISTENCY_OPTIONS = ['cached', 'delegated', 'consistent']
 
 type BindOptions = {
   propagation: (typeof PROPAGATIONS)[number]
@@ -39,63 +39,85 @@ type LongVolume = {
 }
 
 const bindFields: FieldSpecs<BindOptions> = {
-  propagation: { shape: oneOf(PROPAGATIONS), meaning: 'Whether mounts below it are shared.' },
-  selinux: { shape: oneOf(['z', 'Z']), meaning: 'z: shared between containers; Z: for this one.' },
-  create_host_path: { shape: boolean, meaning: 'true, as always: the folder is made if missing.' },
+  propagation: {
+    parser: oneOf(PROPAGATIONS),
+    description: 'How submounts propagate between the host and the child.',
+  },
+  selinux: {
+    parser: oneOf(['z', 'Z']),
+    description: 'The SELinux label: `z` is shared between containers, `Z` is private.',
+  },
+  create_host_path: {
+    parser: boolean,
+    description: 'Must be true: a missing host directory is always created.',
+  },
 }
 
 const volumeFields: FieldSpecs<{ nocopy: boolean }> = {
-  nocopy: { shape: boolean, meaning: "true: a new volume does not get the image's files." },
+  nocopy: {
+    parser: boolean,
+    description: "If true, the image's files are not copied into a new volume.",
+  },
 }
 
 const tmpfsFields: FieldSpecs<{ size: number; mode: number }> = {
-  size: { shape: byteSize, meaning: 'The most it may hold, such as 64m.' },
+  size: { parser: byteSize, description: 'The size limit, such as 64m.' },
   mode: {
-    shape: scalar({
+    parser: scalar({
       expected: 'a mode such as 01777',
       schema: { type: ['integer', 'string'] },
-      parse: (found) =>
-        /^0?o?[0-7]{3,4}$/.test(found) ? Number.parseInt(found.replace('o', ''), 8) : undefined,
+      parse: (text) =>
+        /^0?o?[0-7]{3,4}$/.test(text) ? Number.parseInt(text.replace('o', ''), 8) : undefined,
     }),
-    meaning: 'Its rights, such as 01777.',
+    description: 'The permissions, such as 01777.',
   },
 }
 
-const map = <T extends object>(fields: FieldSpecs<T>, advice = {}): ValueParser<Partial<T>> => ({
+const nestedFields = <T extends object>(
+  fields: FieldSpecs<T>,
+  hints = {},
+): ValueParser<Partial<T>> => ({
   expected: 'a map',
   schema: fieldsSchema(fields),
-  read: (value) => readFields<T>(value, fields, { advice }),
+  read: (value) => readFields<T>(value, fields, { hints }),
 })
 
-const longVolume: FieldSpecs<LongVolume> = {
-  type: { shape: oneOf(['bind', 'volume', 'tmpfs']), meaning: 'The kind.', required: true },
-  source: {
-    shape: scalar({ expected: "a volume's name or a path", parse: (found) => found }),
-    meaning: "A volume's name, or the host's absolute path; absent: an anonymous volume.",
-  },
-  target: {
-    shape: scalar({ expected: 'a path', parse: (found) => found }),
-    meaning: 'The absolute path in the child.',
+const mountFields: FieldSpecs<LongVolume> = {
+  type: {
+    parser: oneOf(['bind', 'volume', 'tmpfs']),
+    description: 'The mount type.',
     required: true,
   },
-  read_only: { shape: boolean, meaning: 'true: the child cannot write there.' },
-  bind: { shape: map(bindFields), meaning: 'For the type bind.' },
-  volume: {
-    shape: map(volumeFields, { subpath: 'mount the whole volume' }),
-    meaning: 'For the type volume.',
+  source: {
+    parser: scalar({ expected: 'a volume name or a path', parse: (text) => text }),
+    description: 'A volume name or an absolute path on the host. Omit it for an anonymous volume.',
   },
-  tmpfs: { shape: map(tmpfsFields), meaning: 'For the type tmpfs, a folder in memory.' },
-  consistency: { shape: oneOf(IDLE), meaning: 'Has no effect on Linux.' },
+  target: {
+    parser: scalar({ expected: 'a path', parse: (text) => text }),
+    description: 'The absolute path in the child.',
+    required: true,
+  },
+  read_only: { parser: boolean, description: 'Mounts it read-only.' },
+  bind: { parser: nestedFields(bindFields), description: 'Options for the type `bind`.' },
+  volume: {
+    parser: nestedFields(volumeFields, { subpath: 'mount the whole volume' }),
+    description: 'Options for the type `volume`.',
+  },
+  tmpfs: {
+    parser: nestedFields(tmpfsFields),
+    description: 'Options for the type `tmpfs`, an in-memory file system.',
+  },
+  consistency: { parser: oneOf(CONSISTENCY_OPTIONS), description: 'Has no effect on Linux.' },
 }
 
-/** One entry of `volumes`, short `source:target[:ro,z]` or long. */
+/** An entry of `volumes`, in short (`source:target[:ro,z]`) or long syntax. */
 export const volume: ValueParser<ChildMount> = shortOrLong(
   scalar({ expected: EXPECTED, parse: parseVolume }),
   {
     expected: EXPECTED,
-    schema: fieldsSchema(longVolume),
+    schema: fieldsSchema(mountFields),
     read: (value) => {
-      const long = readFields<LongVolume>(value, longVolume)
+      const long = readFields<LongVolume>(value, mountFields)
       if (long?.target === undefined || long.type === undefined) return undefined
       const { type, source, target, read_only = false, bind = {} } = long
       if (type === 'tmpfs' && source !== undefined) return report(value, 'tmpfs has no source')
@@ -115,49 +137,55 @@ export const volume: ValueParser<ChildMount> = shortOrLong(
   },
 )
 
-/** What the mount hands to the child beyond data: the engine, and with it the host. */
+/** Whether the mount gives the child the Docker socket, and with it control of the host. */
 export const exposesDockerSocket = ({ source = '' }: ChildMount): boolean =>
   ['/', '/var', '/run', '/var/run'].includes(source) || /\/docker\.sock$/.test(source)
 
-function parseVolume(found: string): ChildMount | Hint | undefined {
-  if (/^\$/.test(found)) return new Hint(NOT_REPLACED)
-  const [first, second, third = '', ...more] = found.split(':')
+function parseVolume(text: string): ChildMount | Hint | undefined {
+  if (/^\$/.test(text)) return new Hint(NOT_REPLACED)
+  const [first, second, third = '', ...more] = text.split(':')
   if (first === undefined || more.length > 0) return undefined
   if (second === undefined) return createMount(undefined, first, { read_only: false, options: [] })
-  const all = third.split(',').filter((option) => !IDLE.includes(option) && option !== '')
-  const modes = all.filter((option) => option === 'ro' || option === 'rw')
-  const options = all.filter((option) => option !== 'ro' && option !== 'rw')
-  const odd = options.find((option) => !OPTIONS.includes(option))
-  if (odd !== undefined || modes.length > 1) {
-    return new Hint(`"${odd ?? third}" is not supported`, 'ro, rw, z or Z at the end')
+  const flags = third
+    .split(',')
+    .filter((option) => !CONSISTENCY_OPTIONS.includes(option) && option !== '')
+  const modes = flags.filter((option) => option === 'ro' || option === 'rw')
+  const options = flags.filter((option) => option !== 'ro' && option !== 'rw')
+  const unsupported = options.find((option) => !OPTIONS.includes(option))
+  if (unsupported !== undefined || modes.length > 1) {
+    return new Hint(`"${unsupported ?? third}" is not supported`, 'ro, rw, z or Z at the end')
   }
   return createMount(first, second, { read_only: modes[0] === 'ro', options })
 }
 
 const createMount = (
   source: string | undefined,
-  to: string,
-  how: { read_only: boolean; options: string[] },
+  rawTarget: string,
+  mountOptions: { read_only: boolean; options: string[] },
 ): ChildMount | Hint => {
-  if (!to.startsWith('/')) return new Hint('the path in the child must be absolute')
-  const target = clean(to)
+  if (!rawTarget.startsWith('/')) return new Hint('the path in the child must be absolute')
+  const target = normalizePath(rawTarget)
   if (target === '/') return new Hint('the path in the child must not be /')
   if (target === '/serfnode') return new Hint('/serfnode is the folder shared with the node')
-  const { read_only } = how
+  const { read_only } = mountOptions
   if (source === undefined) return { type: 'volume', target, read_only }
-  const rest = { target, read_only, ...(how.options.length > 0 && { options: how.options }) }
-  if (source.startsWith('/')) return { type: 'bind', source: clean(source), ...rest }
+  const rest = {
+    target,
+    read_only,
+    ...(mountOptions.options.length > 0 && { options: mountOptions.options }),
+  }
+  if (source.startsWith('/')) return { type: 'bind', source: normalizePath(source), ...rest }
   if (/^[.~]/.test(source)) {
     return new Hint(
       'a relative path has no meaning once the image is built; you can COPY the files into an image instead',
-      "an absolute path of the host or a volume's name",
+      'an absolute path on the host or a volume name',
     )
   }
   if (VOLUME_NAME.test(source)) return { type: 'volume', source, ...rest }
-  return new Hint(`"${source}" is not a valid volume name`, "a volume's name or an absolute path")
+  return new Hint(`"${source}" is not a valid volume name`, 'a volume name or an absolute path')
 }
 
-const clean = (path: string): string => {
+const normalizePath = (path: string): string => {
   const normal = posix.normalize(path)
   return normal.length > 1 ? normal.replace(/\/$/, '') : normal
 }

@@ -7,13 +7,13 @@ import type { NamedChild } from './children.ts'
 
 const DNS_PORT = 53
 
-/** Whether a child has the port of our DNS, which then is off. */
+/** Whether a child listens on port 53, in which case the node's DNS is turned off. */
 export const usesDnsPort = ({ ports, expose }: Pick<ChildSettings, 'ports' | 'expose'>): boolean =>
   [...ports, ...expose].some(({ container }) => container === DNS_PORT)
 
 /**
- * Children and Serf share one network: refuses ports that Serf listens on and host ports that are
- * asked for twice, and warns of a port that two children name or that is that of our DNS.
+ * Children and Serf share one network namespace. Rejects ports that Serf listens on and host ports
+ * that are published twice, and warns about port 53 and ports that two children declare.
  */
 export const checkPorts = (
   children: readonly NamedChild[],
@@ -22,45 +22,55 @@ export const checkPorts = (
     rpc_port,
     peer_port,
     dns,
-    ports: ofAll,
+    ports: nodeWidePorts,
   }: Pick<NodeValues, 'serf_port' | 'rpc_port' | 'dns' | 'ports'> & { peer_port?: number },
 ): void => {
-  const hosts = new Map<string, { port: ChildPort; child: string }>()
-  const users = new Map<string, string>()
-  const shared = new Set(ofAll.map(({ at }) => at))
+  const hostPorts = new Map<string, { port: ChildPort; child: string }>()
+  const ownerByPort = new Map<string, string>()
+  const nodeWide = new Set(nodeWidePorts.map(({ at }) => at))
   let isDnsOff = !dns
-  for (const { name, written } of children) {
-    for (const { port, at } of each([...(written.ports ?? []), ...(written.expose ?? [])])) {
+  for (const { name, raw } of children) {
+    for (const { port, at } of flattenPorts([...(raw.ports ?? []), ...(raw.expose ?? [])])) {
       const { container, protocol } = port
       if (container === serf_port || (container === rpc_port && protocol === 'tcp')) {
-        report(at, `found ${container}, but Serf listens there in the network of the children`)
+        report(
+          at,
+          `found ${container}, but Serf listens on that port, and children share its network`,
+        )
       }
       if (container === peer_port && protocol === 'tcp') {
         report(at, `found ${container}, but that is SERFNODE_PEER_PORT`)
       }
       if (container === DNS_PORT && !isDnsOff) {
         isDnsOff = true
-        const where = 'names of the cluster are in the hosts file only'
-        warn(at, `DNS is off: child "${name}" has port ${DNS_PORT}; ${where}`)
+        const consequence = 'cluster names are in the hosts file only'
+        warn(at, `DNS is off: child "${name}" has port ${DNS_PORT}; ${consequence}`)
       }
-      checkHost(hosts, { port, child: name }, at)
-      if (shared.has(at)) continue
-      const other = users.get(portKey(port)) ?? name
+      checkHostPort(hostPorts, { port, child: name }, at)
+      if (nodeWide.has(at)) continue
+      const other = ownerByPort.get(portKey(port)) ?? name
       if (other !== name) {
-        warn(at, `"${other}" has port ${portKey(port)} too; in one network only one can listen`)
+        warn(
+          at,
+          `"${other}" has port ${portKey(port)} too; children share a network, so only one of them can listen on it`,
+        )
       }
-      users.set(portKey(port), other)
+      ownerByPort.set(portKey(port), other)
     }
   }
 }
 
-type Use = { port: ChildPort; child: string }
+type PortUse = { port: ChildPort; child: string }
 
-const checkHost = (hosts: Map<string, Use>, { port, child }: Use, at: YamlValue): void => {
+const checkHostPort = (
+  hostPorts: Map<string, PortUse>,
+  { port, child }: PortUse,
+  at: YamlValue,
+): void => {
   if (port.host === undefined) return
   const key = `${port.host}/${port.protocol}`
-  const taken = [hosts.get(key), hosts.get(`${key} at ${port.address ?? ''}`)].find(
-    (use) => use !== undefined && clash(use.port, port),
+  const taken = [hostPorts.get(key), hostPorts.get(`${key} at ${port.address ?? ''}`)].find(
+    (use) => use !== undefined && conflicts(use.port, port),
   )
   if (taken !== undefined) {
     report(
@@ -68,10 +78,12 @@ const checkHost = (hosts: Map<string, Use>, { port, child }: Use, at: YamlValue)
       `the host's port ${key} is already mapped to ${portKey(taken.port)} of "${taken.child}"`,
     )
   }
-  hosts.set(port.address === undefined ? key : `${key} at ${port.address}`, { port, child })
+  hostPorts.set(port.address === undefined ? key : `${key} at ${port.address}`, { port, child })
 }
 
-const clash = (one: ChildPort, other: ChildPort): boolean => one.container !== other.container
+const conflicts = (a: ChildPort, b: ChildPort): boolean => a.container !== b.container
 
-const each = (list: readonly Located<ChildPort[]>[]): { port: ChildPort; at: YamlValue }[] =>
-  list.flatMap(({ is, at }) => is.map((port) => ({ port, at })))
+const flattenPorts = (
+  list: readonly Located<ChildPort[]>[],
+): { port: ChildPort; at: YamlValue }[] =>
+  list.flatMap(({ parsed, at }) => parsed.map((port) => ({ port, at })))

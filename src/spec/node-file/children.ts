@@ -16,19 +16,19 @@ import {
   type YamlValue,
 } from '../yaml/yaml-value.ts'
 
-/** One child as written. `at` is the place of its name. */
-export type NamedChild = { name: string; at: YamlValue; written: Partial<RawChild> }
+/** A parsed child. `at` is the position of its name. */
+export type NamedChild = { name: string; at: YamlValue; raw: Partial<RawChild> }
 
 export type RawChildren = {
-  /** Whether the file is a list, whose order is the order of start. */
+  /** True if the children are written as a list, which fixes their start order. */
   ordered: boolean
   children: NamedChild[]
 }
 
-const MOST_CHILDREN = 500
+const MAX_CHILDREN = 500
 const EXPECTED = 'a map of children, or a list of maps with one child each'
 
-/** `children:` in both spellings: the list of 2015 and a map in Compose's words. */
+/** `children:` as a list (the syntax of Serfnode 2015) or as a Compose-style map. */
 export const childrenParser: ValueParser<RawChildren> = {
   expected: EXPECTED,
   schema: childrenSchema(),
@@ -40,30 +40,30 @@ export const childSchema = (): YamlJsonSchema => fieldsSchema(childKeys, true)
 
 const readChildren = (value: YamlValue): RawChildren => {
   const items = listItems(value)
-  const entries = items?.flatMap((item) => onlyEntry(item) ?? []) ?? mapEntries(value)
+  const entries = items?.flatMap((item) => singleEntry(item) ?? []) ?? mapEntries(value)
   if (entries === undefined) {
     reportInvalid(value, EXPECTED)
     return { ordered: false, children: [] }
   }
-  if (entries.length > MOST_CHILDREN) {
-    report(value, `found ${entries.length} children, expected ${MOST_CHILDREN} at most`)
+  if (entries.length > MAX_CHILDREN) {
+    report(value, `found ${entries.length} children, expected ${MAX_CHILDREN} at most`)
     return { ordered: false, children: [] }
   }
   const children: NamedChild[] = []
-  const first = new Map<string, YamlValue>()
+  const firstSeen = new Map<string, YamlValue>()
   for (const entry of entries) {
-    const before = first.get(entry.key)
+    const before = firstSeen.get(entry.key)
     if (before !== undefined)
-      report(entry.at, `child "${entry.key}" is here twice${lineOf(before)}`)
+      report(entry.at, `child "${entry.key}" is defined twice${firstLineNote(before)}`)
     else {
-      first.set(entry.key, entry.at)
+      firstSeen.set(entry.key, entry.at)
       children.push(...(readChild(entry) ?? []))
     }
   }
   return { ordered: items !== undefined, children }
 }
 
-const onlyEntry = (item: YamlValue): YamlEntry | undefined => {
+const singleEntry = (item: YamlValue): YamlEntry | undefined => {
   const entries = mapEntries(item)
   if (entries === undefined) return reportInvalid(item, 'a map with one child')
   const [entry, next] = entries
@@ -82,21 +82,21 @@ const readChild = ({ key, at, value }: YamlEntry): NamedChild[] | undefined => {
     return report(at, `"${key}" is a key of a child; indent it further than the child's name`)
   }
   if (!CHILD_NAME.test(key)) {
-    const advice = "up to 63 letters, digits, '_', '.' or '-', beginning with a letter or digit"
-    return reportInvalid(at, "a child's name", { advice })
+    const hint = "up to 63 letters, digits, '_', '.' or '-', beginning with a letter or digit"
+    return reportInvalid(at, 'a child name', { hint })
   }
   if (isNull(value)) return report(at, `child "${key}" is empty, expected at least "image"`)
-  const written = readFields<RawChild>(value, childKeys, {
-    advice: childKeyHints,
+  const raw = readFields<RawChild>(value, childKeys, {
+    hints: childKeyHints,
     extensions: true,
   })
-  // A child that cannot be read still counts as a name, or links to it would be reported too.
-  return [{ name: key, at: { ...at, path: `children.${key}` }, written: written ?? {} }]
+  // Keep the name of an invalid child, or every link to it would be reported as well.
+  return [{ name: key, at: { ...at, path: `children.${key}` }, raw: raw ?? {} }]
 }
 
-const lineOf = (value: YamlValue): string => {
+const firstLineNote = (value: YamlValue): string => {
   const { range } = value.node as { range?: [number, number, number] }
-  const line = range ? value.source.place(range[0]).line : undefined
+  const line = range ? value.source.positionAt(range[0]).line : undefined
   return line === undefined ? '' : ` (first on line ${line})`
 }
 

@@ -15,7 +15,7 @@ import {
 } from '../yaml/value-parser.ts'
 import { isNull, mapEntries, report, reportInvalid, type YamlValue } from '../yaml/yaml-value.ts'
 
-/** How one file is run. */
+/** The file of a handler and how it is run. */
 type HandlerKeys = {
   file: Located<string>
   timeout: number
@@ -23,7 +23,7 @@ type HandlerKeys = {
   docker_socket: boolean
 }
 
-type Written = { event: string; at: YamlValue; keys: Partial<HandlerKeys> }
+type RawHandler = { event: string; at: YamlValue; keys: Partial<HandlerKeys> }
 
 const timeout: ValueParser<number> = {
   ...duration,
@@ -39,26 +39,27 @@ const concurrency = scalar({
   parse: (found) => (/^([1-9]|1[0-6])$/.test(found) ? Number(found) : undefined),
 })
 
-/** The keys of a handler, once: from here come reading, the JSON Schema and docs/reference/serfnode-yml.md. */
+/** The keys of a handler. Parsing, the JSON Schema and docs/reference/serfnode-yml.md derive from this table. */
 export const handlerKeys: FieldSpecs<HandlerKeys> = {
   file: {
-    shape: located(filePath),
-    meaning: 'The file, beside serfnode.yml.',
+    parser: located(filePath),
+    description: 'The handler file, relative to serfnode.yml.',
     required: true,
   },
-  timeout: { shape: timeout, meaning: 'How long one event may take. The default is `30s`.' },
+  timeout: { parser: timeout, description: 'The time limit for one event. Defaults to `30s`.' },
   concurrency: {
-    shape: concurrency,
-    meaning: 'How many events it may handle at the same time: 1 by default, at most 16.',
+    parser: concurrency,
+    description: 'How many events the handler may process at once, from 1 (the default) to 16.',
   },
   docker_socket: {
-    shape: boolean,
-    meaning: '`true`: it may use Docker, which is as good as being root on the host.',
+    parser: boolean,
+    description:
+      'Gives the handler the Docker socket, which is equivalent to root access to the host.',
   },
 }
 
-/** 2015's and Serf's words, and what people may take them for; a test holds them to the handlers'. */
-const EVENTS: Readonly<Record<string, string>> = {
+/** Aliases of event names, from Serfnode 2015 and Serf. A test keeps them equal to those of the handlers. */
+const EVENT_ALIASES: Readonly<Record<string, string>> = {
   join: 'member-join',
   leave: 'member-leave',
   fail: 'member-failed',
@@ -67,28 +68,28 @@ const EVENTS: Readonly<Record<string, string>> = {
   supervisor: 'user:supervisor',
   all: '*',
 }
-const OWN = ['start', 'stop', 'split', 'healed']
-const WORDS = [...Object.values(EVENTS), 'user', 'query', ...OWN]
-const NAMED = /^(user|query):[!-~]{1,64}$/
+const LIFECYCLE_EVENTS = ['start', 'stop', 'split', 'healed']
+const EVENT_NAMES = [...Object.values(EVENT_ALIASES), 'user', 'query', ...LIFECYCLE_EVENTS]
+const NAMED_EVENT = /^(user|query):[!-~]{1,64}$/
 
 const readEvent = (value: YamlValue, key: string): string | undefined => {
-  const event = Object.hasOwn(EVENTS, key) ? EVENTS[key] : key
-  if (event !== undefined && (WORDS.includes(event) || NAMED.test(event))) return event
-  const own = /^[\w.-]{1,64}$/.test(key)
-    ? `; an event of your own is "user:${key}", a query "query:${key}"`
+  const event = Object.hasOwn(EVENT_ALIASES, key) ? EVENT_ALIASES[key] : key
+  if (event !== undefined && (EVENT_NAMES.includes(event) || NAMED_EVENT.test(event))) return event
+  const customHint = /^[\w.-]{1,64}$/.test(key)
+    ? `; a custom event is "user:${key}", a query "query:${key}"`
     : ''
-  const near = suggest(key, [...WORDS, ...Object.keys(EVENTS)])
-  return report(value, `unknown event ${quoteValue(key)}${near || own}`)
+  const suggestion = suggest(key, [...EVENT_NAMES, ...Object.keys(EVENT_ALIASES)])
+  return report(value, `unknown event ${quoteValue(key)}${suggestion || customHint}`)
 }
 
-const oneHandler = (value: YamlValue): Partial<HandlerKeys> | undefined =>
+const readHandler = (value: YamlValue): Partial<HandlerKeys> | undefined =>
   shortOrLong<Partial<HandlerKeys>>(short, long).read(value)
 
 const short: ValueParser<Partial<HandlerKeys>> = {
-  expected: 'a file beside serfnode.yml',
+  expected: 'a path relative to serfnode.yml',
   schema: filePath.schema,
   read: (value) => {
-    const file = handlerKeys.file.shape.read(value)
+    const file = handlerKeys.file.parser.read(value)
     return file && { file }
   },
 }
@@ -99,14 +100,15 @@ const long: ValueParser<Partial<HandlerKeys>> = {
   read: (value) => readFields<HandlerKeys>(value, handlerKeys, { extensions: true }),
 }
 
-/** `handlers:`: event to file. */
-export const handlersParser: ValueParser<Written[]> = {
+/** The `handlers:` section: a map from event to file. */
+export const handlersParser: ValueParser<RawHandler[]> = {
   expected: 'a map from events to files',
   schema: {
     type: ['object', 'null'],
     patternProperties: {
-      [`^(${[...WORDS, ...Object.keys(EVENTS)].join('|').replace('*', '\\*')})$`]: eitherSchema(),
-      [NAMED.source]: eitherSchema(),
+      [`^(${[...EVENT_NAMES, ...Object.keys(EVENT_ALIASES)].join('|').replace('*', '\\*')})$`]:
+        handlerSchema(),
+      [NAMED_EVENT.source]: handlerSchema(),
     },
     additionalProperties: false,
   },
@@ -116,46 +118,49 @@ export const handlersParser: ValueParser<Written[]> = {
     if (entries === undefined) return reportInvalid(value, 'a map from events to files')
     return entries.flatMap((entry) => {
       const event = readEvent(entry.at, entry.key)
-      if (isNull(entry.value)) return report(entry.at, 'no file, expected a file') ?? []
-      const keys = oneHandler(entry.value)
+      if (isNull(entry.value)) return report(entry.at, 'found no value, expected a file') ?? []
+      const keys = readHandler(entry.value)
       return event !== undefined && keys?.file ? [{ event, at: entry.at, keys }] : []
     })
   },
 }
 
-function eitherSchema() {
+function handlerSchema() {
   return { anyOf: [short.schema, long.schema] }
 }
 
-export type RawHandlers = Written[]
+export type RawHandlers = RawHandler[]
 
 /**
- * The handlers of a file in `folder`: what several events name is one handler, and may be said only
- * once how it is run. With `isFile` a file that is not there is reported.
+ * Resolves handler paths against `folder`. Events that name the same file share one handler, so
+ * their options must not conflict. If `isFile` is given, missing files are reported.
  */
 export const resolveHandlers = async (
-  written: RawHandlers,
+  raw: RawHandlers,
   folder: string,
   isFile?: (path: string) => Promise<boolean>,
 ): Promise<HandlerSettings[]> => {
   const byFile = new Map<string, HandlerSettings>()
-  for (const { event, keys } of written) {
-    const { file: named, ...options } = keys
-    if (!named) continue
-    const file = posix.resolve(folder, named.is)
+  for (const { event, keys } of raw) {
+    const { file: declared, ...options } = keys
+    if (!declared) continue
+    const file = posix.resolve(folder, declared.parsed)
     if (isFile && !(await isFile(file))) {
-      report(named.at, `found no file ${quoteValue(named.is)}`)
+      report(declared.at, `found no file ${quoteValue(declared.parsed)}`)
       continue
     }
-    const before = byFile.get(file)
+    const existing = byFile.get(file)
     for (const [key, value] of Object.entries(options)) {
-      const other = before?.[key as keyof typeof options]
+      const other = existing?.[key as keyof typeof options]
       if (other === undefined || other === value) continue
-      report(named.at, `${key} of ${quoteValue(named.is)} is given twice, with different values`)
+      report(
+        declared.at,
+        `${key} of ${quoteValue(declared.parsed)} is given twice, with different values`,
+      )
     }
-    const name = posix.normalize(named.is)
-    const events = [...(before?.events ?? []), event]
-    byFile.set(file, { ...before, ...options, name, file, events })
+    const name = posix.normalize(declared.parsed)
+    const events = [...(existing?.events ?? []), event]
+    byFile.set(file, { ...existing, ...options, name, file, events })
   }
   return [...byFile.values()]
 }

@@ -1,3 +1,6 @@
+// The entry point for a node's configuration: merges the environment, serfnode.yml and the
+// defaults, resolves the children and handlers, and reports all problems at once.
+
 import { posix } from 'node:path'
 import type { ResolveContext } from '../container/child-environment.ts'
 import { resolveApiSettings } from '../settings/api-settings.ts'
@@ -18,56 +21,56 @@ import { readSerfnodeYml } from './serfnode-yml.ts'
 import { applyCompletionPolicies, checkNeeds, orderChildren } from './start-order.ts'
 
 export type LoadSettingsOptions = {
-  /** The node's environment; absent: there is no node yet, only the file is checked. */
+  /** The node's environment. If absent, no node is running and only the file is validated. */
   env?: Environment
-  /** serfnode.yml, when there is one. */
+  /** serfnode.yml, if there is one. */
   file?: { path: string; text: string }
-  /** Reads an env_file or the token's file. */
+  /** Reads an env_file or the token file. */
   readFile: (path: string) => Promise<string>
-  /** Reads a config or secret, which may be no text; absent: as `readFile`. */
+  /** Reads a config or secret, which may be binary. Defaults to `readFile`. */
   readBytes?: (path: string) => Promise<Buffer>
-  /** Whether a file is there, a handler's or a secret of Docker's; absent: none is looked for. */
+  /** Whether a handler file or Docker secret exists. If absent, neither is looked for. */
   isFile?: (path: string) => Promise<boolean>
 }
 
 export type LoadedSettings = { settings: Settings; warnings: string[] }
 
 /**
- * All settings of a node: the environment beats serfnode.yml beats the defaults.
- * @throws ConfigError naming everything that is wrong; nothing else.
+ * Loads all settings of a node. The environment overrides serfnode.yml, which overrides the defaults.
+ * @throws ConfigError with every problem found, and no other error.
  */
 export const loadSettings = async (options: LoadSettingsOptions): Promise<LoadedSettings> => {
   const { env, file, readFile, isFile } = options
-  const findings = createDiagnostics()
-  const given = readEnvironment(env ?? {}, findings)
-  const written = file === undefined ? undefined : readSerfnodeYml(file, findings)
-  const values: Values = { ...defaults(), ...written?.serfnode, ...given }
-  checkRole(values.role, findings, given.role === undefined ? file?.path : undefined)
-  checkTogether(values, findings)
-  if (given.docker_name !== undefined && given.docker_run === undefined) {
+  const diagnostics = createDiagnostics()
+  const fromEnv = readEnvironment(env ?? {}, diagnostics)
+  const fromFile = file === undefined ? undefined : readSerfnodeYml(file, diagnostics)
+  const values: MergedValues = { ...defaults(), ...fromFile?.serfnode, ...fromEnv }
+  checkRole(values.role, diagnostics, fromEnv.role === undefined ? file?.path : undefined)
+  checkConflicts(values, diagnostics)
+  if (fromEnv.docker_name !== undefined && fromEnv.docker_run === undefined) {
     const message = 'DOCKER_NAME has no effect without DOCKER_RUN'
-    findings.warning({ file: 'environment', message })
+    diagnostics.warning({ file: 'environment', message })
   }
-  const token = await readToken(await withDockerSecret(values, options), readFile, findings)
-  const around = {
+  const token = await readToken(await withDockerSecret(values, options), readFile, diagnostics)
+  const context = {
     folder: posix.dirname(file?.path ?? '/'),
     readFile,
     readBytes: options.readBytes ?? (async (path: string) => Buffer.from(await readFile(path))),
     sources: {
-      configs: written?.configs ?? new Map(),
-      secrets: written?.secrets ?? new Map(),
+      configs: fromFile?.configs ?? new Map(),
+      secrets: fromFile?.secrets ?? new Map(),
     },
     ...(env && { env }),
   }
-  const children = await loadChildren(withDockerRun(written?.children, values), values, around)
-  const api = await resolveApiSettings(values, { children, readFile, findings })
-  const handlers = await resolveHandlers(written?.handlers ?? [], around.folder, isFile)
-  findings.throwIfAny()
-  const taken = [...children.flatMap(portsOf), api.port, api.publish?.port]
-  const peer_port = values.peer_port ?? freePort(PEER_PORT, values, taken)
-  const forwarder_port = freePort(FORWARDER_PORT, values, [...taken, peer_port])
+  const children = await loadChildren(withDockerRun(fromFile?.children, values), values, context)
+  const api = await resolveApiSettings(values, { children, readFile, diagnostics })
+  const handlers = await resolveHandlers(fromFile?.handlers ?? [], context.folder, isFile)
+  diagnostics.throwIfAny()
+  const taken = [...children.flatMap(containerPorts), api.port, api.publish?.port]
+  const peer_port = values.peer_port ?? nextFreePort(PEER_PORT, values, taken)
+  const forwarder_port = nextFreePort(PROXY_PORT, values, [...taken, peer_port])
   const settings: Settings = {
-    role: values.host && given.role === undefined && !file ? 'host' : values.role,
+    role: values.host && fromEnv.role === undefined && !file ? 'host' : values.role,
     ...(values.node_name === undefined ? {} : { node_name: values.node_name }),
     cluster: values.cluster,
     peers: values.peer,
@@ -78,9 +81,9 @@ export const loadSettings = async (options: LoadSettingsOptions): Promise<Loaded
     rpc_port: values.rpc_port,
     peer_port,
     forwarder_port,
-    names_port: freePort(forwarder_port + 1, values, [...taken, peer_port]),
-    given_ports: OWN_PORTS.filter(
-      (name) => ({ ...written?.serfnode, ...given })[name] !== undefined,
+    names_port: nextFreePort(forwarder_port + 1, values, [...taken, peer_port]),
+    given_ports: CONFIGURABLE_PORTS.filter(
+      (name) => ({ ...fromFile?.serfnode, ...fromEnv })[name] !== undefined,
     ),
     ...(values.founders === undefined ? {} : { founders: values.founders }),
     ...(values.reach === undefined ? {} : { reach: values.reach }),
@@ -97,10 +100,10 @@ export const loadSettings = async (options: LoadSettingsOptions): Promise<Loaded
     children,
     handlers,
   }
-  return { settings, warnings: findings.warnings() }
+  return { settings, warnings: diagnostics.warnings() }
 }
 
-type Optional =
+type OptionalSetting =
   | 'node_name'
   | 'token'
   | 'token_file'
@@ -114,57 +117,57 @@ type Optional =
   | 'api_publish'
   | 'api_token_file'
   | 'api_hosts'
-type Values = Omit<NodeValues, Optional> & Partial<Pick<NodeValues, Optional>>
+type MergedValues = Omit<NodeValues, OptionalSetting> & Partial<Pick<NodeValues, OptionalSetting>>
 
-const OWN_PORTS = ['serf_port', 'rpc_port', 'peer_port'] as const
+const CONFIGURABLE_PORTS = ['serf_port', 'rpc_port', 'peer_port'] as const
 
-const NO_LISTS = { peer: [], ports: [], volumes: [], volumes_from: [], environment: [] }
+const EMPTY_LISTS = { peer: [], ports: [], volumes: [], volumes_from: [], environment: [] }
 
-const defaults = (): Values => {
-  const given = settingList.filter((setting) => setting.default !== undefined)
-  const values = given.map((setting) => [setting.name, setting.default])
-  return { ...NO_LISTS, ...Object.fromEntries(values) }
+const defaults = (): MergedValues => {
+  const withDefault = settingList.filter((setting) => setting.default !== undefined)
+  const values = withDefault.map((setting) => [setting.name, setting.default])
+  return { ...EMPTY_LISTS, ...Object.fromEntries(values) }
 }
 
-/** The children of the file, and after them the one of DOCKER_RUN. */
+/** Appends the child of DOCKER_RUN to those of the file. */
 const withDockerRun = (
-  written: RawChildren | undefined,
-  { docker_run, docker_name: name }: Values,
+  raw: RawChildren | undefined,
+  { docker_run, docker_name: name }: MergedValues,
 ): RawChildren | undefined => {
-  if (docker_run === undefined) return written
-  const { ordered = false, children = [] } = written ?? {}
+  if (docker_run === undefined) return raw
+  const { ordered = false, children = [] } = raw ?? {}
   if (children.some((child) => child.name === name)) {
-    report(docker_run.at, `child "${name}" is in serfnode.yml too; give another DOCKER_NAME`)
-    return written
+    report(docker_run.at, `child "${name}" is in serfnode.yml too; choose another DOCKER_NAME`)
+    return raw
   }
-  return { ordered, children: [...children, { name, at: docker_run.at, written: docker_run.is }] }
+  return { ordered, children: [...children, { name, at: docker_run.at, raw: docker_run.parsed }] }
 }
 
 const loadChildren = async (
-  written: RawChildren | undefined,
-  values: Values,
-  around: ResolveContext,
+  raw: RawChildren | undefined,
+  values: MergedValues,
+  context: ResolveContext,
 ): Promise<Settings['children']> => {
-  if (written === undefined) return []
-  const added = written.children.map((child) => addNodeWideOptions(child, values))
-  const children = applyCompletionPolicies(orderChildren({ ...written, children: added }))
+  if (raw === undefined) return []
+  const extended = raw.children.map((child) => addNodeWideOptions(child, values))
+  const children = applyCompletionPolicies(orderChildren({ ...raw, children: extended }))
   checkNeeds(children, values.role)
   checkPorts(children, values)
-  const complete = []
-  for (const child of children) complete.push(await resolveChild(child, values, around))
-  return complete
+  const resolved = []
+  for (const child of children) resolved.push(await resolveChild(child, values, context))
+  return resolved
 }
 
 const PEER_PORT = 7947
-const FORWARDER_PORT = 7840
+const PROXY_PORT = 7840
 
-const portsOf = ({ ports, expose }: Settings['children'][number]): number[] =>
+const containerPorts = ({ ports, expose }: Settings['children'][number]): number[] =>
   [...ports, ...expose].map(({ container }) => container)
 
-/** The children share the network, and were there first. */
-const freePort = (
+/** The first port from `from` that neither Serf nor a child uses; children keep their ports. */
+const nextFreePort = (
   from: number,
-  { serf_port, rpc_port }: Values,
+  { serf_port, rpc_port }: MergedValues,
   others: readonly (number | undefined)[],
 ): number => {
   const taken = new Set([serf_port, rpc_port, ...others])
@@ -173,68 +176,68 @@ const freePort = (
   return port
 }
 
-const checkTogether = (values: Values, findings: Diagnostics): void => {
+const checkConflicts = (values: MergedValues, diagnostics: Diagnostics): void => {
   const ports = [
     { name: 'SERF_PORT', port: values.serf_port },
     { name: 'RPC_PORT', port: values.rpc_port },
     { name: 'SERFNODE_PEER_PORT', port: values.peer_port },
   ]
-  for (const [at, { name, port }] of ports.entries()) {
-    const other = ports.slice(at + 1).find((one) => one.port === port)
+  for (const [index, { name, port }] of ports.entries()) {
+    const other = ports.slice(index + 1).find((candidate) => candidate.port === port)
     if (port === undefined || !other) continue
-    const message = `${name} and ${other.name} are both ${port}; choose another for one`
-    findings.problem({ file: 'environment', message })
+    const message = `${name} and ${other.name} are both ${port}; change one of them`
+    diagnostics.problem({ file: 'environment', message })
   }
   if (values.token !== undefined && values.token_file !== undefined) {
-    const message = 'SERFNODE_TOKEN and SERFNODE_TOKEN_FILE are both given; keep one'
-    findings.problem({ file: 'environment', message })
+    const message = 'SERFNODE_TOKEN and SERFNODE_TOKEN_FILE are both set; keep one'
+    diagnostics.problem({ file: 'environment', message })
   }
   if (values.insecure && (values.token ?? values.token_file) !== undefined) {
-    const message = 'SERFNODE_INSECURE: gossip is not encrypted although a token is given'
-    findings.warning({ file: 'environment', message })
+    const message = 'SERFNODE_INSECURE: gossip is not encrypted although a token is set'
+    diagnostics.warning({ file: 'environment', message })
   }
 }
 
-const checkRole = (role: string, findings: Diagnostics, file = 'environment'): void => {
+const checkRole = (role: string, diagnostics: Diagnostics, file = 'environment'): void => {
   if (isHostName(role)) return
   const message = `role ${quoteValue(role)} is not a valid host name: other nodes find it only in the files in /serfnode`
-  findings.warning({ file, message })
+  diagnostics.warning({ file, message })
 }
 
-/** Where Docker puts the secret of this name: it need not be named again. */
+/** Where Docker mounts a secret named `serfnode_token`. It is used without being configured. */
 const DOCKER_SECRET = '/run/secrets/serfnode_token'
 
 const withDockerSecret = async (
-  values: Values,
+  values: MergedValues,
   { env, isFile }: Pick<LoadSettingsOptions, 'env' | 'isFile'>,
-): Promise<Values> => {
-  const isGiven =
+): Promise<MergedValues> => {
+  const isConfigured =
     values.insecure ||
     (values.token ?? values.token_file) !== undefined ||
     values.peer.some(({ type }) => type === 'token')
-  if (isGiven || !env || !(await isFile?.(DOCKER_SECRET))) return values
+  if (isConfigured || !env || !(await isFile?.(DOCKER_SECRET))) return values
   return { ...values, token_file: DOCKER_SECRET }
 }
 
 const readToken = async (
-  { token, token_file }: Values,
+  { token, token_file }: MergedValues,
   readFile: LoadSettingsOptions['readFile'],
-  findings: Diagnostics,
+  diagnostics: Diagnostics,
 ): Promise<string | undefined> => {
   if (token_file === undefined || token !== undefined) return token
-  const fail = (what: string): undefined => {
-    findings.problem({ file: 'environment', message: `SERFNODE_TOKEN_FILE: ${what}` })
+  const fail = (reason: string): undefined => {
+    diagnostics.problem({ file: 'environment', message: `SERFNODE_TOKEN_FILE: ${reason}` })
   }
   const { text, problem } = await tryReadText(token_file, readFile)
   if (text === undefined) return fail(`cannot read ${token_file}: ${problem}`)
-  const found = text.trim()
-  if (isTokenLike(found)) return found
-  return fail(`${token_file} holds no token, expected the output of "serfnode token"`)
+  const content = text.trim()
+  if (isTokenLike(content)) return content
+  return fail(`${token_file} contains no token, expected the output of "serfnode token"`)
 }
 
-const socketCandidates = ({ docker_socket, host_prefix }: Values): string[] => {
+const socketCandidates = ({ docker_socket, host_prefix }: MergedValues): string[] => {
   const paths = docker_socket ? [docker_socket] : ['/var/run/docker.sock', '/run/docker.sock']
-  // The host's /var/run is often an absolute link, which would lead back into the container.
-  const below = [...paths].reverse().map((path) => posix.join(host_prefix, path))
-  return [...new Set([...paths, ...below])]
+  // The host's /var/run is often an absolute symlink that would lead back into the container, so try /run first.
+  const underPrefix = [...paths].reverse().map((path) => posix.join(host_prefix, path))
+  return [...new Set([...paths, ...underPrefix])]
 }

@@ -7,36 +7,36 @@ import {
   type ValueParser,
 } from '../yaml/value-parser.ts'
 
-/** What stands under `serfnode:`. */
+/** The `serfnode:` section. */
 export const nodeSection = (): ValueParser<Partial<NodeValues>> => {
   const fields = nodeFields()
   return {
     expected: 'a map of settings',
     schema: { ...fieldsSchema(fields, true), type: ['object', 'null'] },
-    read: (value) => readFields<NodeValues>(value, fields, { advice, extensions: true }),
+    read: (value) => readFields<NodeValues>(value, fields, { hints, extensions: true }),
   }
 }
 
 const nodeFields = (): FieldSpecs<NodeValues> => {
   const fields = settingList.flatMap(
-    ({ name, key, shape, meaning }): [string, FieldSpec<unknown>][] =>
-      key === false ? [] : [[name, { shape: key === true ? shape : key, meaning }]],
+    ({ name, key, parser, description }): [string, FieldSpec<unknown>][] =>
+      key === false ? [] : [[name, { parser: key === true ? parser : key, description }]],
   )
   return Object.fromEntries(fields) as unknown as FieldSpecs<NodeValues>
 }
 
-const byVariable = (variable: string): string =>
-  `it depends on where the node runs: give the variable ${variable}`
+const useVariableHint = (variable: string): string =>
+  `it depends on where the node runs: set the variable ${variable}`
 
-const secret =
-  'this file is copied into the image, so anybody with the image would have the secret: give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN to the node'
+const SECRET_HINT =
+  'this file is copied into the image, so anybody with the image would have the secret: set SERFNODE_TOKEN_FILE or SERFNODE_TOKEN on the node'
 
-const advice: Readonly<Record<string, string>> = {
-  token: secret,
-  token_file: secret,
-  secret,
-  host_prefix: byVariable('HOST_PREFIX'),
-  docker_socket: byVariable('DOCKER_SOCKET'),
+const hints: Readonly<Record<string, string>> = {
+  token: SECRET_HINT,
+  token_file: SECRET_HINT,
+  secret: SECRET_HINT,
+  host_prefix: useVariableHint('HOST_PREFIX'),
+  docker_socket: useVariableHint('DOCKER_SOCKET'),
   ip: 'use "serf_ip"',
   children: 'it belongs at the top level, not under "serfnode": unindent it',
 }

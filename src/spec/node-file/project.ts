@@ -8,52 +8,52 @@ import { loadSettings } from './load-settings.ts'
 
 export const SERFNODE_YML = 'serfnode.yml'
 
-/** What `validate` and `build` know of a folder, without a node's environment. */
+/** A node project as `validate` and `build` see it, without a node's environment. */
 export type NodeProject = {
   /** The path of serfnode.yml. */
   path: string
   role: string
   /** In start order. Variables taken from the node's environment are absent. */
   children: ChildSettings[]
-  /** What `handlers:` names. */
+  /** The handlers declared under `handlers:`. */
   handlers: HandlerSettings[]
   /** What the image should EXPOSE: `80/tcp`. */
   expose: string[]
-  /** Files that serfnode.yml names and that must lie beside it in the image. */
+  /** Files that serfnode.yml refers to, which must be copied into the image with it. */
   files: string[]
   warnings: string[]
 }
 
 /**
- * Reads and checks the project in `folder`.
- * @throws ConfigError when serfnode.yml is missing, unreadable or wrong.
+ * Reads and validates the project in `folder`.
+ * @throws ConfigError if serfnode.yml is missing, unreadable or invalid.
  */
 export const readNodeProject = async (folder: string): Promise<NodeProject> =>
   readNodeProjectFile(join(folder, SERFNODE_YML))
 
-/** As readProject, for the path of a file that may have any name. */
+/** Like `readNodeProject`, for a file of any name. */
 export const readNodeProjectFile = async (path: string): Promise<NodeProject> => {
   const files: string[] = []
   const folder = dirname(resolve(path))
-  const noted =
+  const recording =
     <T>(read: (file: string) => Promise<T>) =>
     async (file: string): Promise<T> => {
-      const found = await read(file)
+      const content = await read(file)
       files.push(file)
-      return found
+      return content
     }
-  const file = { path, text: await readExisting(path) }
+  const file = { path, text: await readProjectFile(path) }
   const { settings, warnings } = await loadSettings({
     file,
-    readFile: noted(readTextFile),
-    readBytes: noted(readBytesFile),
+    readFile: recording(readTextFile),
+    readBytes: recording(readBytesFile),
     isFile: isFileIn(folder),
   })
   const { role, children, handlers } = settings
   return { path, role, children, handlers, expose: exposedPorts(children), files, warnings }
 }
 
-/** What a handler names by an absolute path is in the image, of which nothing is known here. */
+/** A handler outside the project is expected in the base image, which cannot be checked here. */
 const isFileIn =
   (folder: string) =>
   async (path: string): Promise<boolean> => {
@@ -61,27 +61,29 @@ const isFileIn =
     return (await stat(path).catch(() => undefined))?.isFile() ?? false
   }
 
-/** The ports of all children as Docker writes them, lowest first. */
+/** The ports of all children in Docker's notation, in ascending order. */
 export const exposedPorts = (children: readonly ChildSettings[]): string[] => {
   const ports = children.flatMap((child) => [...child.ports, ...child.expose])
   ports.sort((a, b) => a.container - b.container || a.protocol.localeCompare(b.protocol))
   return [...new Set(ports.map(portKey))]
 }
 
-const readExisting = async (path: string): Promise<string> => {
+const readProjectFile = async (path: string): Promise<string> => {
   try {
     return await readTextFile(path)
   } catch (error) {
     const { code = 'unknown reason' } = error as NodeJS.ErrnoException
     const missing = code === 'ENOENT' || code === 'ENOTDIR'
-    const found = missing ? `no such file${await otherName(path)}` : `cannot be read: ${code}`
-    throw new ConfigError([{ file: path, message: found }])
+    const message = missing
+      ? `no such file${await missingFileHint(path)}`
+      : `cannot be read: ${code}`
+    throw new ConfigError([{ file: path, message }])
   }
 }
 
-const otherName = async (path: string): Promise<string> => {
+const missingFileHint = async (path: string): Promise<string> => {
   const names = await readdir(join(path, '..')).catch(() => [])
-  const near = names.find((name) => /^(serfnode\.yaml|(docker-)?compose\.ya?ml)$/.test(name))
-  if (near?.startsWith('serfnode')) return `; rename ${near} to ${SERFNODE_YML}`
+  const similar = names.find((name) => /^(serfnode\.yaml|(docker-)?compose\.ya?ml)$/.test(name))
+  if (similar?.startsWith('serfnode')) return `; rename ${similar} to ${SERFNODE_YML}`
   return '; "serfnode init" writes one'
 }

@@ -12,38 +12,38 @@ import type { Located } from '../yaml/value-parser.ts'
 import { report, warn } from '../yaml/yaml-value.ts'
 import type { NamedChild } from './children.ts'
 
-/** What `serfnode:` adds to every child. */
+/** The keys under `serfnode:` that apply to every child. */
 export type NodeWideOptions = Pick<NodeValues, 'ports' | 'volumes' | 'volumes_from' | 'environment'>
 
-/** The child as written with ports, mounts and siblings of the whole node. */
+/** Adds the node-wide ports, volumes and `volumes_from` to a child. */
 export const addNodeWideOptions = (
-  { name, at, written }: NamedChild,
+  { name, at, raw }: NamedChild,
   { ports, volumes, volumes_from }: NodeWideOptions,
 ): NamedChild => {
-  const targets = new Set(volumes.map(({ is }) => is.target))
-  const own = (written.volumes ?? []).filter(({ is }) => !targets.has(is.target))
-  const others = volumes_from.filter(({ is }) => is !== name)
+  const targets = new Set(volumes.map(({ parsed }) => parsed.target))
+  const childVolumes = (raw.volumes ?? []).filter(({ parsed }) => !targets.has(parsed.target))
+  const otherSources = volumes_from.filter(({ parsed }) => parsed !== name)
   return {
     name,
     at,
-    written: {
-      ...written,
-      ports: [...(written.ports ?? []), ...ports],
-      volumes: [...own, ...volumes],
-      volumes_from: [...(written.volumes_from ?? []), ...others],
+    raw: {
+      ...raw,
+      ports: [...(raw.ports ?? []), ...ports],
+      volumes: [...childVolumes, ...volumes],
+      volumes_from: [...(raw.volumes_from ?? []), ...otherSources],
     },
   }
 }
 
-/** Fills in what is not written, and reads the files that the child names. */
+/** Applies the defaults and reads the files that the child refers to. */
 export const resolveChild = async (
-  { name, written }: NamedChild,
-  additions: NodeWideOptions,
-  around: ResolveContext,
+  { name, raw }: NamedChild,
+  nodeWide: NodeWideOptions,
+  context: ResolveContext,
 ): Promise<ChildSettings> => {
-  const { environment, env_file, tmpfs = [], labels = [], ...rest } = written
+  const { environment, env_file, tmpfs = [], labels = [], ...rest } = raw
   const { volumes, volumes_from, ports, expose, links, needs, depends_on, ...others } = rest
-  const { configs, secrets, templates = [], security_opt, ...plain } = others
+  const { configs, secrets, templates = [], security_opt, ...simple } = others
   return {
     pull: 'missing',
     privileged: false,
@@ -54,66 +54,69 @@ export const resolveChild = async (
     init: false,
     restart: { policy: 'always' },
     restart_unhealthy: DEFAULT_UNHEALTHY_RESTARTS,
-    ...plain,
+    ...simple,
     name,
-    image: plain.image ?? '',
+    image: simple.image ?? '',
     environment: await resolveChildEnvironment(
       { environment, env_file },
-      additions.environment,
-      around,
+      nodeWide.environment,
+      context,
     ),
     volumes: checkedMounts(volumes ?? [], tmpfs),
-    volumes_from: unique(values(volumes_from)),
-    ports: unique(values(ports).flat()),
-    expose: unique(values(expose).flat()),
-    links: unique(values(links)),
-    depends_on: values(depends_on).map(({ child, condition }) => ({ child, condition })),
-    needs: unique(values(needs)),
+    volumes_from: unique(parsedValues(volumes_from)),
+    ports: unique(parsedValues(ports).flat()),
+    expose: unique(parsedValues(expose).flat()),
+    links: unique(parsedValues(links)),
+    depends_on: parsedValues(depends_on).map(({ child, condition }) => ({ child, condition })),
+    needs: unique(parsedValues(needs)),
     tmpfs: Object.fromEntries(tmpfs),
     files: await resolveInjectedFiles(
       { ...(configs && { configs }), ...(secrets && { secrets }) },
-      around,
-      whyNoFile(written),
+      context,
+      fileTargetCheck(raw),
     ),
-    templates: await resolveTemplates(templates, around, whyNoFile(written)),
-    ...(security_opt && { security_opt: await resolveSecurityOptions(security_opt, around) }),
+    templates: await resolveTemplates(templates, context, fileTargetCheck(raw)),
+    ...(security_opt && { security_opt: await resolveSecurityOptions(security_opt, context) }),
     labels: Object.fromEntries(labels.map((label) => [label.name, label.value ?? ''])),
   }
 }
 
-/** Refuses two mounts at one path, and warns of those that give the engine away. */
+/** Rejects two mounts at the same path, and warns about mounts that expose the Docker socket. */
 const checkedMounts = (volumes: Located<ChildMount>[], tmpfs: RawChild['tmpfs']): ChildMount[] => {
   const targets = new Set(tmpfs.map(([path]) => path))
-  for (const { is, at } of volumes) {
-    if (targets.has(is.target)) report(at, `a second mount at ${is.target}, expected one`)
-    if (exposesDockerSocket(is)) {
-      warn(at, `${is.source} gives this child the Docker engine, and so root on the host`)
+  for (const { parsed, at } of volumes) {
+    if (targets.has(parsed.target)) report(at, `a second mount at ${parsed.target}, expected one`)
+    if (exposesDockerSocket(parsed)) {
+      warn(
+        at,
+        `${parsed.source} gives this child the Docker socket, and with it root access to the host`,
+      )
     }
-    targets.add(is.target)
+    targets.add(parsed.target)
   }
-  return volumes.map(({ is }) => is)
+  return volumes.map(({ parsed }) => parsed)
 }
 
-/** Files are written before the child starts, and not into what the engine makes at the start. */
-const whyNoFile =
-  ({ tmpfs = [], volumes = [], read_only = false }: NamedChild['written']) =>
+/** Files are copied in before the child starts, so a tmpfs would hide them and a read-only root rejects them. */
+const fileTargetCheck =
+  ({ tmpfs = [], volumes = [], read_only = false }: NamedChild['raw']) =>
   (path: string): string | undefined => {
     const isIn = (folder: string) => path === folder || path.startsWith(`${folder}/`)
-    const inMemory = [
+    const tmpfsPaths = [
       ...tmpfs.map(([folder]) => folder),
-      ...volumes.flatMap(({ is }) => (is.type === 'tmpfs' ? is.target : [])),
+      ...volumes.flatMap(({ parsed }) => (parsed.type === 'tmpfs' ? parsed.target : [])),
     ]
-    const hidden = inMemory.find(isIn)
-    if (hidden !== undefined) return `the folder in memory at ${hidden} would hide it`
-    if (!read_only || volumes.some(({ is }) => isIn(is.target))) return undefined
+    const hidingMount = tmpfsPaths.find(isIn)
+    if (hidingMount !== undefined) return `the tmpfs mount at ${hidingMount} would hide it`
+    if (!read_only || volumes.some(({ parsed }) => isIn(parsed.target))) return undefined
     const folder = posix.dirname(path)
     return folder === '/'
       ? 'the child is read_only; give the file a target in a volume'
       : `the child is read_only; mount a volume at ${folder} for it`
   }
 
-const values = <T>(list: readonly Located<T>[] = []): T[] => list.map(({ is }) => is)
+const parsedValues = <T>(list: readonly Located<T>[] = []): T[] => list.map(({ parsed }) => parsed)
 
 const unique = <T>(list: readonly T[]): T[] => [
-  ...new Map(list.map((each) => [JSON.stringify(each), each])).values(),
+  ...new Map(list.map((item) => [JSON.stringify(item), item])).values(),
 ]

@@ -24,17 +24,17 @@ export type SerfnodeYml = {
   secrets: ReadonlyMap<string, RawFileSource>
 }
 
-/** An empty file is a legal one. Undefined when the file cannot be read: then it was reported. */
+/** Parses serfnode.yml, which may be empty. Returns undefined after reporting an invalid top level. */
 export const readSerfnodeYml = (
   { path, text }: { path: string; text: string },
-  findings: Diagnostics,
+  diagnostics: Diagnostics,
 ): Partial<SerfnodeYml> | undefined => {
-  const report = findings.problem
-  const root = parseYaml({ file: path, text, report, warn: findings.warning })
+  const report = diagnostics.problem
+  const root = parseYaml({ file: path, text, report, warn: diagnostics.warning })
   if (root === undefined || isNull(root)) return {}
   lintStrings(root)
   return readFields<SerfnodeYml>(root, sections(), {
-    advice: { ...adviceForChildren(root), ...advice },
+    hints: { ...misplacedChildHints(root), ...hints },
     extensions: true,
   })
 }
@@ -43,33 +43,33 @@ export const readSerfnodeYml = (
 export const serfnodeSchema = (): YamlJsonSchema => ({
   $schema: 'http://json-schema.org/draft-07/schema#',
   title: 'serfnode.yml',
-  description: 'What a serfnode image wraps: the node and its children.',
+  description: 'The configuration of a Serfnode node and its children.',
   ...fieldsSchema(sections(), true),
   type: ['object', 'null'],
   definitions: { child: childSchema() },
 })
 
 const sections = (): FieldSpecs<SerfnodeYml> => ({
-  serfnode: { shape: nodeSection(), meaning: 'The settings of the node.' },
-  children: { shape: childrenParser, meaning: 'The containers that the node runs.' },
+  serfnode: { parser: nodeSection(), description: 'The settings of the node.' },
+  children: { parser: childrenParser, description: 'The containers that the node runs.' },
   handlers: {
-    shape: handlersParser,
-    meaning: 'Your code that handles events and answers queries, as a map from event to file.',
+    parser: handlersParser,
+    description: 'Event and query handlers, as a map from event to file.',
   },
   configs: {
-    shape: fileSources,
-    meaning:
-      'Files for children that name them in `configs`: `{site: {file: site.conf}}`. Instead of `file`, there may be `content`, `environment` (a variable of the node) or `external`.',
+    parser: fileSources,
+    description:
+      'Files that children can list in their `configs`: `{site: {file: site.conf}}`. Instead of `file`, use `content`, `environment` (a variable of the node) or `external`.',
   },
   secrets: {
-    shape: fileSources,
-    meaning:
-      'The same for `secrets`. A secret stays out of the image if its file is mounted into the node.',
+    parser: fileSources,
+    description:
+      'Like `configs`, for secrets. To keep a secret out of the image, mount its file into the node.',
   },
 })
 
-/** A child at the top stands too far to the left, or in a file of the first Compose. */
-const adviceForChildren = ({ node }: YamlValue): Record<string, string> => {
+/** A top-level key with an `image` is an under-indented child, or comes from a version 1 Compose file. */
+const misplacedChildHints = ({ node }: YamlValue): Record<string, string> => {
   const pairs = isMap(node) ? node.items : []
   const children = pairs.filter(({ value }) => isMap(value) && value.has('image'))
   return Object.fromEntries(
@@ -77,15 +77,11 @@ const adviceForChildren = ({ node }: YamlValue): Record<string, string> => {
   )
 }
 
-const FILES = 'mount the file with "volumes" of the child'
-
-const advice: Readonly<Record<string, string>> = {
+const hints: Readonly<Record<string, string>> = {
   services: 'did you mean "children"?',
-  name: 'take it away, the node and its cluster have names of their own',
-  configs: FILES,
-  secrets: FILES,
+  name: 'remove it: use serfnode.node_name or serfnode.cluster',
   include: 'write all children in this file',
-  version: 'take it away, serfnode.yml has no version',
+  version: 'remove it: serfnode.yml has no version',
   networks: "children share their node's network",
-  volumes: 'named volumes are made when a child uses them; for all children: serfnode.volumes',
+  volumes: 'named volumes are created when a child uses them; for all children: serfnode.volumes',
 }

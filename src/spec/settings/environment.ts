@@ -7,71 +7,75 @@ import { stringValue } from '../yaml/yaml-value.ts'
 import type { Setting } from './setting.ts'
 import { type NodeValues, settingList } from './settings.ts'
 
-/** The settings that the variables give; an empty variable counts as not given. */
-export const readEnvironment = (given: Environment, findings: Diagnostics): Partial<NodeValues> => {
-  refuseUnknown(given, findings)
+/** Reads the settings from environment variables. An empty variable counts as unset. */
+export const readEnvironment = (
+  rawEnv: Environment,
+  diagnostics: Diagnostics,
+): Partial<NodeValues> => {
+  reportUnknownVariables(rawEnv, diagnostics)
   const env: Environment = Object.fromEntries(
-    Object.entries(given).map(([name, text]) => [name, text && stripQuotes(text)]),
+    Object.entries(rawEnv).map(([name, text]) => [name, text && stripQuotes(text)]),
   )
-  const found = settingList.flatMap((setting) => {
+  const entries = settingList.flatMap((setting) => {
     const names = setting.variables.filter((name) => (env[name] ?? '').trim() !== '')
-    const texts = new Set(names.map((name) => env[name]!.trim()))
-    if (texts.size > 1) {
-      const message = `${names.join(' and ')} differ; give one of them`
-      findings.problem({ file: 'environment', message })
+    const distinctValues = new Set(names.map((name) => env[name]!.trim()))
+    if (distinctValues.size > 1) {
+      const message = `${names.join(' and ')} differ; set only one of them`
+      diagnostics.problem({ file: 'environment', message })
     }
     const [name] = names
-    const value = name === undefined ? undefined : readVariable(name, env[name]!, setting, findings)
+    const value =
+      name === undefined ? undefined : readVariable(name, env[name]!, setting, diagnostics)
     return value === undefined ? [] : [[setting.name, value] as const]
   })
-  return Object.fromEntries(found)
+  return Object.fromEntries(entries)
 }
 
-/** The names of all variables, in the order of the table. */
+/** The names of all variables, in the order of the settings table. */
 export const variableNames = (): string[] => settingList.flatMap(({ variables }) => variables)
 
 const readVariable = (
   name: string,
   text: string,
-  { yaml = false, shape }: Setting<unknown>,
-  findings: Diagnostics,
+  { yaml = false, parser }: Setting<unknown>,
+  diagnostics: Diagnostics,
 ): unknown => {
-  const tell = { report: findings.problem, warn: findings.warning }
+  const reporters = { report: diagnostics.problem, warn: diagnostics.warning }
   const value = yaml
-    ? parseYaml({ file: 'environment', text, ...tell, variable: name })
-    : stringValue(text.trim(), name, tell)
-  return value === undefined ? undefined : shape.read(value)
+    ? parseYaml({ file: 'environment', text, ...reporters, variable: name })
+    : stringValue(text.trim(), name, reporters)
+  return value === undefined ? undefined : parser.read(value)
 }
 
-const refuseUnknown = (env: Environment, findings: Diagnostics): void => {
+const reportUnknownVariables = (env: Environment, diagnostics: Diagnostics): void => {
   const known = variableNames()
   for (const name of Object.keys(env).sort()) {
     if (env[name] === undefined || known.includes(name)) continue
-    if (Object.hasOwn(GONE, name)) {
-      findings.warning({ file: 'environment', message: `${name}: ${GONE[name]}` })
+    if (Object.hasOwn(OBSOLETE_VARIABLES, name)) {
+      diagnostics.warning({ file: 'environment', message: `${name}: ${OBSOLETE_VARIABLES[name]}` })
     } else if (name.startsWith(PREFIX)) {
-      const message = `unknown variable ${name}${suggestVariable(name, known) || SEE}`
-      findings.problem({ file: 'environment', message })
+      const message = `unknown variable ${name}${suggestVariable(name, known) || SEE_HELP}`
+      diagnostics.problem({ file: 'environment', message })
     }
   }
 }
 
-const SEE = '; see "serfnode run --help" for all of them'
+const SEE_HELP = '; see "serfnode run --help" for all of them'
 
-/** Compared without the prefix, which many have in common; `SERFNODE_ROLE` means `ROLE`. */
+/** Compares names without their common prefix. `SERFNODE_ROLE` suggests `ROLE`. */
 const suggestVariable = (name: string, known: string[]): string => {
   const bare = name.slice(PREFIX.length)
   if (known.includes(bare)) return `; did you mean "${bare}"?`
-  const prefixed = known.filter((each) => each.startsWith(PREFIX))
-  const near = suggest(
+  const prefixed = known.filter((variable) => variable.startsWith(PREFIX))
+  const suggestion = suggest(
     bare,
-    prefixed.map((each) => each.slice(PREFIX.length)),
+    prefixed.map((variable) => variable.slice(PREFIX.length)),
   )
-  return near.replace('"', `"${PREFIX}`)
+  return suggestion.replace('"', `"${PREFIX}`)
 }
 
 const PREFIX = 'SERFNODE_'
 
-const GONE: Readonly<Record<string, string>> = {
+const OBSOLETE_VARIABLES: Readonly<Record<string, string>> = {
   DOCKER_BINARY: 'has no effect, the engine is reached through its socket',
 }

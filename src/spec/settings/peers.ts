@@ -6,50 +6,50 @@ import { Hint, listOf, scalar, type ValueParser } from '../yaml/value-parser.ts'
 
 const GOSSIP_PORT = 7946
 
-/** The value of PEER. What is malformed may be a broken token: then it is not shown. */
-export const peers: ValueParser<PeerSetting[]> = peersShape(
+/** The value of PEER. A malformed value that may be a damaged token is masked in messages. */
+export const peers: ValueParser<PeerSetting[]> = peersParser(
   'host, host:port or a token SN1-..., several separated by commas or spaces',
   (word) => ({ type: 'token', token: word }),
 )
 
-/** `peer` of serfnode.yml: a text or a list, without tokens, as images are made of that file. */
-export const peersWithoutTokens: ValueParser<PeerSetting[]> = peersShape(
+/** The `peer` key of serfnode.yml: a string or a list. Tokens are rejected, because the file ends up in images. */
+export const peersWithoutTokens: ValueParser<PeerSetting[]> = peersParser(
   'host or host:port, several separated by commas or spaces',
   () =>
-    new Hint('this file is copied into the image: give the token as SERFNODE_TOKEN_FILE or PEER'),
+    new Hint('this file is copied into the image: pass the token in SERFNODE_TOKEN_FILE or PEER'),
 )
 
-/** Whether `text` has the form of a token; that its checksum is right is for `cluster` to say. */
+/** Whether `text` looks like a token. Its checksum is verified in src/cluster. */
 export const isTokenLike = (text: string): boolean => /^SN1-[\x21-\x7e]{8,2048}$/.test(text)
 
-function peersShape(
+function peersParser(
   expected: string,
   onToken: (token: string) => PeerSetting | Hint,
 ): ValueParser<PeerSetting[]> {
-  const parse = (found: string): PeerSetting[] | Hint | undefined => {
-    const read = found.split(/[\s,]+/).flatMap((word) => (word === '' ? [] : [parsePeer(word)]))
-    const good = read.filter(isPeer)
-    if (good.length < read.length) return read.find((peer) => peer instanceof Hint)
-    return [...new Map(good.map((peer) => [JSON.stringify(peer), peer])).values()]
+  const parse = (text: string): PeerSetting[] | Hint | undefined => {
+    const results = text.split(/[\s,]+/).flatMap((word) => (word === '' ? [] : [parsePeer(word)]))
+    const valid = results.filter(isPeer)
+    if (valid.length < results.length) return results.find((peer) => peer instanceof Hint)
+    return [...new Map(valid.map((peer) => [JSON.stringify(peer), peer])).values()]
   }
   const parsePeer = (word: string): PeerSetting | Hint | undefined => {
     if (/^SN1-/i.test(word)) return isTokenLike(word) ? onToken(word) : new Hint(BROKEN_TOKEN)
     if (/^[a-z]+:\/\//i.test(word)) return new Hint('leave out the "scheme://"')
     return parseAddress(word)
   }
-  const short = scalar({ expected, parse })
-  const long = scalar({ expected, parse, secret: true })
-  const one: ValueParser<PeerSetting[]> = {
-    ...short,
-    read: (value) => (maybeSecret(value.node) ? long : short).read(value),
+  const unmasked = scalar({ expected, parse })
+  const masked = scalar({ expected, parse, secret: true })
+  const single: ValueParser<PeerSetting[]> = {
+    ...unmasked,
+    read: (value) => (maybeSecret(value.node) ? masked : unmasked).read(value),
   }
-  const many = listOf(one)
+  const many = listOf(single)
   return {
     expected,
-    schema: { anyOf: [one.schema, many.schema] },
+    schema: { anyOf: [single.schema, many.schema] },
     read: (value) => {
-      const list = isSeq(value.node) || isMap(value.node)
-      return list ? many.read(value)?.flat() : one.read(value)
+      const isCollection = isSeq(value.node) || isMap(value.node)
+      return isCollection ? many.read(value)?.flat() : single.read(value)
     },
   }
 }
@@ -72,8 +72,8 @@ const parseAddress = (word: string): PeerSetting | undefined => {
     const bare = host.slice(1, -1)
     return isIP(bare) === 6 ? { type: 'address', host: bare, port } : undefined
   }
-  const good = /^[\d.]+$/.test(host) ? isIP(host) === 4 && host !== '0.0.0.0' : NAME.test(host)
-  return good ? { type: 'address', host, port } : undefined
+  const isValid = /^[\d.]+$/.test(host) ? isIP(host) === 4 && host !== '0.0.0.0' : NAME.test(host)
+  return isValid ? { type: 'address', host, port } : undefined
 }
 
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,252}$/

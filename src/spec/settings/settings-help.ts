@@ -1,24 +1,23 @@
 import type { Setting } from './setting.ts'
 import { settingList } from './settings.ts'
 
-/** The variables of a node for `--help`, wrapped at `width` columns. */
+/** Formats a node's environment variables for the CLI's help, wrapped at `width` columns. */
 export const settingsHelp = (width = 80): string => {
   const rows = settingList.filter(({ variables }) => variables.length > 0)
   const indent = Math.max(...rows.map(({ variables }) => variables.join(', ').length)) + 4
   return rows
     .map((setting) => {
       const names = `  ${setting.variables.join(', ')}`.padEnd(indent)
-      const words = `${plain(setting.meaning)} (default: ${formatDefault(setting)})`
-      return names + wrap(words, width - indent).join(`\n${' '.repeat(indent)}`)
+      const text = `${stripBackticks(setting.description)} (default: ${formatDefault(setting)})`
+      return names + wrap(text, width - indent).join(`\n${' '.repeat(indent)}`)
     })
     .join('\n')
 }
 
-/** The default as people read it. */
 export const formatDefault = (setting: Setting<unknown>): string =>
-  setting.otherwise ?? String(setting.default)
+  setting.defaultText ?? String(setting.default)
 
-const plain = (text: string): string => text.replaceAll('`', '')
+const stripBackticks = (text: string): string => text.replaceAll('`', '')
 
 const wrap = (text: string, width: number): string[] => {
   const lines: string[] = []

@@ -23,10 +23,9 @@ import {
 import { type Located, listOf, located } from '../yaml/value-parser.ts'
 import { type ApiValues, apiSettings } from './api-settings.ts'
 import { peers, peersWithoutTokens } from './peers.ts'
-import type { Setting } from './setting.ts'
-import { nodeName, plainName, socketPath, token } from './setting.ts'
+import { nodeName, plainName, type Setting, socketPath, token } from './setting.ts'
 
-/** The settings of a node as they are merged, before children are completed. */
+/** The values of a node's settings, before its children are resolved. */
 export type NodeValues = ApiValues & {
   role: string
   peer: PeerSetting[]
@@ -58,227 +57,230 @@ export type NodeValues = ApiValues & {
   log_level: 'debug' | 'info' | 'warn' | 'error'
 }
 
-/** Every setting, declared once, for merging, `--help`, the JSON Schema and docs/reference/serfnode-yml.md. */
+/** Every setting of a node. Parsing, the help, the JSON Schema and docs/reference/serfnode-yml.md derive from this table. */
 export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]> } = {
   role: {
     variables: ['ROLE'],
     key: true,
     default: 'no_role',
-    meaning: 'The name by which other nodes find this one, such as `web`. Spaces are allowed.',
-    shape: roleName,
+    description:
+      'The name under which other nodes discover this one, such as `web`. It may contain spaces.',
+    parser: roleName,
   },
   peer: {
     variables: ['PEER'],
     key: peersWithoutTokens,
-    otherwise: 'none',
-    meaning:
-      'Where to find the cluster: `host[:port]`, a DNS name, the name of a container on this engine, or a token. Separate several by commas or spaces. A token is not allowed in serfnode.yml.',
-    shape: peers,
+    defaultText: 'none',
+    description:
+      'Where to find the cluster: `host[:port]`, a DNS name, the name of a container on the same engine, or a token. Separate several with commas or spaces. Tokens are not allowed in serfnode.yml.',
+    parser: peers,
   },
   cluster: {
     variables: ['SERFNODE_CLUSTER'],
     key: true,
     default: 'default',
-    meaning: 'The name of the cluster. Nodes of one cluster on one Docker engine find each other.',
-    shape: plainName,
+    description:
+      'The name of the cluster. Nodes with the same cluster name on one Docker engine find each other.',
+    parser: plainName,
   },
   node_name: {
     variables: ['NODE_NAME'],
     key: true,
-    otherwise: 'role and container id; in a service of Docker Swarm its place there',
-    meaning:
-      "The node's name for people. Its member name begins with it. `{host}` is replaced by the name of the host: `db-{host}` is the same name on the same host for ever.",
-    shape: nodeName,
+    defaultText: 'role and container id; in a Docker Swarm service, the task slot',
+    description:
+      "The node's display name, which is also the prefix of its member name. `{host}` expands to the host's name, so `db-{host}` is stable on a given host.",
+    parser: nodeName,
   },
   token: {
     variables: ['SERFNODE_TOKEN'],
     key: false,
-    otherwise: 'none',
-    meaning:
-      "The cluster's token, the output of `serfnode token`. `SERFNODE_TOKEN_FILE` is safer, because anybody who may inspect the container can read its variables.",
-    shape: token,
+    defaultText: 'none',
+    description:
+      'The cluster token, as printed by `serfnode token`. Prefer `SERFNODE_TOKEN_FILE`: anybody who can inspect the container can read its variables.',
+    parser: token,
   },
   token_file: {
     variables: ['SERFNODE_TOKEN_FILE'],
     key: false,
-    otherwise: '/run/secrets/serfnode_token, if it is there',
-    meaning: 'A file that holds the token, such as a Docker secret.',
-    shape: absolutePath,
+    defaultText: '/run/secrets/serfnode_token, if it exists',
+    description: 'A file that contains the token, such as a Docker secret.',
+    parser: absolutePath,
   },
   insecure: {
     variables: ['SERFNODE_INSECURE'],
     key: true,
     default: false,
-    meaning: '`1` turns encryption off: anybody who reaches the port can join.',
-    shape: boolean,
+    description: '`1` disables encryption. Anybody who can reach the gossip port can then join.',
+    parser: boolean,
   },
   serf_ip: {
     variables: ['SERF_IP', 'IP'],
     key: true,
-    otherwise: "the container's own",
-    meaning:
-      'The address that the node advertises to other members. It must be reachable from them.',
-    shape: address,
+    defaultText: "the container's address",
+    description:
+      'The address that the node advertises to other members. They must be able to reach it.',
+    parser: address,
   },
   serf_port: {
     variables: ['SERF_PORT'],
     key: true,
     default: 7946,
-    meaning: 'The port for gossip, TCP and UDP.',
-    shape: portNumber(1),
+    description: 'The gossip port, TCP and UDP.',
+    parser: portNumber(1),
   },
   rpc_port: {
     variables: ['RPC_PORT'],
     key: true,
     default: 7373,
-    meaning: "The port for Serf's RPC, on loopback only.",
-    shape: portNumber(1),
+    description: "Serf's RPC port, on loopback only.",
+    parser: portNumber(1),
   },
   service_ip: {
     variables: ['SERVICE_IP'],
     key: true,
-    otherwise: 'as SERF_IP',
-    meaning: "The address at which other nodes use this node's services.",
-    shape: address,
+    defaultText: 'same as SERF_IP',
+    description: "The address that other nodes use to reach this node's services.",
+    parser: address,
   },
   service_port: {
     variables: ['SERVICE_PORT'],
     key: true,
     default: 0,
-    meaning: 'A port to advertise with the service; 0 means none.',
-    shape: portNumber(0),
+    description: 'A port to advertise with the service; 0 means none.',
+    parser: portNumber(0),
   },
   peer_port: {
     variables: ['SERFNODE_PEER_PORT'],
     key: true,
-    otherwise: '7947, or the next port that no child has',
-    meaning:
-      'The TCP port for the encrypted channel between agents. See docs/internals/peer-channel.md.',
-    shape: portNumber(1),
+    defaultText: '7947, or the next port that no child uses',
+    description:
+      'The TCP port of the encrypted channel between agents. See docs/internals/peer-channel.md.',
+    parser: portNumber(1),
   },
   reach: {
     variables: ['SERFNODE_REACH'],
     key: true,
-    otherwise: 'automatic',
-    meaning:
-      'From where others can connect to the node: `engine`, only from its own Docker engine, or `hosts`, from every host of the cluster. See docs/operate/networking.md.',
-    shape: oneOf(['engine', 'hosts']),
+    defaultText: 'automatic',
+    description:
+      'From where the node must be reachable: `engine` (its own Docker engine only) or `hosts` (every host of the cluster). See docs/operate/networking.md.',
+    parser: oneOf(['engine', 'hosts']),
   },
   founders: {
     variables: ['SERFNODE_FOUNDERS'],
     key: true,
-    otherwise: 'none',
-    meaning:
-      'How many nodes of this role create a database cluster together. Their children wait for each other, and one of them is chosen to initialize it. See docs/nodes/leaders.md.',
-    shape: count(99),
+    defaultText: 'none',
+    description:
+      'The number of nodes of this role that bootstrap a database cluster together. Their children wait until all have joined, and one node is chosen to initialize the cluster. See docs/nodes/leaders.md.',
+    parser: count(99),
   },
   host: {
     variables: ['SERFNODE_HOST'],
     key: false,
     default: false,
-    meaning:
-      '`1`: the node runs the services of Compose files on its host. `serfnode up` starts such a node. See docs/guides/compose-apps.md.',
-    shape: boolean,
+    description:
+      '`1` makes the node run Compose services on its host. `serfnode up` starts such a node. See docs/guides/compose-apps.md.',
+    parser: boolean,
   },
   drain: {
     variables: ['SERFNODE_DRAIN'],
     key: true,
     default: 1_000,
-    otherwise: '1s',
-    meaning:
-      'When a node is stopped or drained, its names are removed first. Its children are stopped after this delay.',
-    shape: duration,
+    defaultText: '1s',
+    description:
+      "How long to wait between withdrawing the node's names and stopping its children, when the node is stopped or drained.",
+    parser: duration,
   },
   ports: {
     variables: ['APP_PORTS'],
     yaml: true,
     key: true,
-    otherwise: 'none',
-    meaning: 'Added to `ports` of every child. The variable holds a YAML list.',
-    shape: listOf(located(ports), { orOne: true }),
+    defaultText: 'none',
+    description: 'Added to the `ports` of every child. The variable takes a YAML list.',
+    parser: listOf(located(ports), { allowSingle: true }),
   },
   volumes: {
     variables: ['APP_VOLUMES'],
     yaml: true,
     key: true,
-    otherwise: 'none',
-    meaning:
-      'Added to `volumes` of every child. It wins if a child mounts the same path. The variable holds a YAML list.',
-    shape: listOf(located(volume), { orOne: true }),
+    defaultText: 'none',
+    description:
+      "Added to the `volumes` of every child, replacing a child's mount at the same path. The variable takes a YAML list.",
+    parser: listOf(located(volume), { allowSingle: true }),
   },
   volumes_from: {
     variables: ['APP_VOLUMES_FROM'],
     yaml: true,
     key: true,
-    otherwise: 'none',
-    meaning: 'Added to `volumes_from` of every other child. The variable holds a YAML list.',
-    shape: listOf(located(volumesFrom), { orOne: true }),
+    defaultText: 'none',
+    description:
+      'Added to the `volumes_from` of every child except the one named. The variable takes a YAML list.',
+    parser: listOf(located(volumesFrom), { allowSingle: true }),
   },
   environment: {
     variables: [],
     key: true,
-    otherwise: 'none',
-    meaning: 'Variables for every child. They win over those of a child.',
-    shape: environmentPairs,
+    defaultText: 'none',
+    description: "Environment variables for every child. They override the child's own.",
+    parser: environmentPairs,
   },
   docker_run: {
     variables: ['DOCKER_RUN'],
     key: false,
-    otherwise: 'none',
-    meaning:
-      'One more child, written as for `docker run`: options, an image, its command. It starts after the children in serfnode.yml and works like them.',
-    shape: located(dockerRun),
+    defaultText: 'none',
+    description:
+      'An additional child in `docker run` syntax: options, image and command. It starts after the children in serfnode.yml and is managed like them.',
+    parser: located(dockerRun),
   },
   docker_name: {
     variables: ['DOCKER_NAME'],
     key: false,
     default: 'app_docker_run',
-    meaning: 'The name of the child in `DOCKER_RUN`.',
-    shape: matching("the name of a child: letters, digits, '_', '.' and '-'", CHILD_NAME),
+    description: 'The name of the child in `DOCKER_RUN`.',
+    parser: matching("the name of a child: letters, digits, '_', '.' and '-'", CHILD_NAME),
   },
   ...apiSettings,
   host_prefix: {
     variables: ['HOST_PREFIX'],
     key: false,
     default: '/host',
-    meaning: "The folder in which the host's root is mounted, if it is (`-v /:/host`).",
-    shape: absolutePath,
+    description: "Where the host's root directory is mounted, if it is (`-v /:/host`).",
+    parser: absolutePath,
   },
   docker_socket: {
     variables: ['DOCKER_SOCKET'],
     key: false,
-    otherwise: '/var/run or /run/docker.sock',
-    meaning: "Docker's socket. It is looked for at this path and below `HOST_PREFIX`.",
-    shape: socketPath,
+    defaultText: '/var/run or /run/docker.sock',
+    description: 'The path of the Docker socket. The node also looks for it under `HOST_PREFIX`.',
+    parser: socketPath,
   },
   dns: {
     variables: ['SERFNODE_DNS'],
     key: true,
     default: true,
-    meaning:
-      '`false` or `off`: the names of the cluster are only in the hosts file, not in DNS. DNS turns itself off when a child has port 53.',
-    shape: boolean,
+    description:
+      "`false` or `off` disables DNS, leaving the cluster's names in the hosts file only. DNS is also disabled if a child listens on port 53.",
+    parser: boolean,
   },
   reconnect_timeout: {
     variables: ['SERFNODE_RECONNECT_TIMEOUT'],
     key: true,
     default: 86_400_000,
-    otherwise: '24h',
-    meaning:
-      'How long Serf itself keeps a failed member in its list. Nodes try to reach the member for longer.',
-    shape: duration,
+    defaultText: '24h',
+    description:
+      'How long Serf keeps a failed member in its member list. Nodes keep trying to reach the member after that.',
+    parser: duration,
   },
   log_level: {
     variables: ['SERFNODE_LOG_LEVEL'],
     key: true,
     default: 'info',
-    meaning:
-      "The least important messages to log: `debug`, `info`, `warn` or `error`. `debug` also shows Serf's own log.",
-    shape: oneOf(['debug', 'info', 'warn', 'error']),
+    description:
+      "The minimum level to log: `debug`, `info`, `warn` or `error`. `debug` includes Serf's own log.",
+    parser: oneOf(['debug', 'info', 'warn', 'error']),
   },
 }
 
-/** The table as a list. */
+/** The settings table as a list. */
 export const settingList: readonly (Setting<unknown> & { name: keyof NodeValues })[] =
   Object.entries<Setting<never>>(settings as never).map(([name, setting]) => ({
     ...(setting as Setting<unknown>),

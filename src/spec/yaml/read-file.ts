@@ -3,16 +3,16 @@ import { open } from 'node:fs/promises'
 export const MAX_FILE_BYTES = 1024 * 1024
 
 /**
- * The text of a settings file; at most a little more than `MOST_BYTES` is read, which the checks
- * then refuse. What is no UTF-8 becomes U+FFFD, which they refuse too, with its place.
- * @throws the error of the file system.
+ * Reads a configuration file, stopping just past `MAX_FILE_BYTES` so that later checks can reject
+ * it. Invalid UTF-8 becomes U+FFFD, which they reject too, with its position.
+ * @throws the file system's error.
  */
 export const readTextFile = async (path: string): Promise<string> => {
   const bytes = await readBytesFile(path)
   return bytes.toString(bytes.length > MAX_FILE_BYTES ? 'latin1' : 'utf8')
 }
 
-/** As `readTextFile`, for a file of any kind. */
+/** Like `readTextFile`, for binary files. */
 export const readBytesFile = async (path: string): Promise<Buffer> => {
   const file = await open(path, 'r')
   try {
@@ -26,7 +26,7 @@ export const readBytesFile = async (path: string): Promise<Buffer> => {
   }
 }
 
-/** The text, or the reason in words why there is none; never throws. */
+/** Returns the file's text, or a readable reason why it cannot be used. Never throws. */
 export const tryReadText = async (
   path: string,
   readFile: (path: string) => Promise<string>,
@@ -41,11 +41,11 @@ export const tryReadText = async (
     return { text }
   } catch (error) {
     const isAbsent = (error as NodeJS.ErrnoException).code === 'ENOENT'
-    return { problem: reasonOf(error), isAbsent }
+    return { problem: describeReadError(error), isAbsent }
   }
 }
 
-/** As `reading`, for a file of any kind. */
+/** Like `tryReadText`, for binary files. */
 export const tryReadBytes = async (
   path: string,
   readBytes: (path: string) => Promise<Buffer>,
@@ -54,12 +54,12 @@ export const tryReadBytes = async (
     const bytes = await readBytes(path)
     return bytes.length > MAX_FILE_BYTES ? { problem: 'more than 1 MiB' } : { bytes }
   } catch (error) {
-    return { problem: reasonOf(error) }
+    return { problem: describeReadError(error) }
   }
 }
 
-/** `reason`: what whoever reads from elsewhere than the disk says for it. */
-const reasonOf = (error: unknown): string => {
+/** A reader that does not use the disk, such as one for an image, can supply its own `reason`. */
+const describeReadError = (error: unknown): string => {
   const { code = 'unknown reason', reason } = error as NodeJS.ErrnoException & { reason?: string }
   return reason ?? REASONS.get(code) ?? code
 }

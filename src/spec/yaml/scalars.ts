@@ -5,24 +5,24 @@ import { suggest } from './suggest.ts'
 import { NOT_REPLACED } from './typos.ts'
 import { Hint, scalar, type ValueParser } from './value-parser.ts'
 
-const TEXT_OR_NUMBER = { type: ['string', 'number'] }
+const STRING_OR_NUMBER = { type: ['string', 'number'] }
 
-/** Any text; `limit` in bytes. Numbers are taken as they are written. */
-export const string = (expected: string, limit = 32_768): ValueParser<string> =>
+/** Any string of at most `maxBytes`. A number is kept as it was written. */
+export const string = (expected: string, maxBytes = 32_768): ValueParser<string> =>
   scalar({
     expected,
     schema: { type: ['string', 'number', 'boolean'] },
-    parse: (found) => (Buffer.byteLength(found) <= limit ? found : undefined),
+    parse: (text) => (Buffer.byteLength(text) <= maxBytes ? text : undefined),
   })
 
-/** A text that people read: one line, no control characters, not empty; `limit` in bytes. */
-export const singleLine = (expected: string, limit: number): ValueParser<string> =>
+/** A non-empty string of at most `maxBytes`, without line breaks or control characters. */
+export const singleLine = (expected: string, maxBytes: number): ValueParser<string> =>
   scalar({
     expected,
-    schema: TEXT_OR_NUMBER,
-    parse: (found) => {
-      const trimmed = found.trim()
-      const fits = trimmed !== '' && Buffer.byteLength(trimmed) <= limit && isPrintable(trimmed)
+    schema: STRING_OR_NUMBER,
+    parse: (text) => {
+      const trimmed = text.trim()
+      const fits = trimmed !== '' && Buffer.byteLength(trimmed) <= maxBytes && isPrintable(trimmed)
       return fits ? trimmed : undefined
     },
   })
@@ -30,18 +30,18 @@ export const singleLine = (expected: string, limit: number): ValueParser<string>
 export const matching = (expected: string, pattern: RegExp): ValueParser<string> =>
   scalar({
     expected,
-    schema: { ...TEXT_OR_NUMBER, pattern: pattern.source },
-    parse: (found) => (pattern.test(found) ? found : undefined),
+    schema: { ...STRING_OR_NUMBER, pattern: pattern.source },
+    parse: (text) => (pattern.test(text) ? text : undefined),
   })
 
-/** `yes`, `on` and `1` too: 2015's YAML knew them. */
+/** Also accepts `yes`, `on` and `1`, as the YAML parser of Serfnode 2015 did. */
 export const boolean: ValueParser<boolean> = scalar({
   expected: 'true or false',
   schema: { type: 'boolean' },
-  parse: (found) => FLAGS.get(found.toLowerCase()),
+  parse: (text) => BOOLEANS.get(text.toLowerCase()),
 })
 
-const FLAGS = new Map([
+const BOOLEANS = new Map([
   ...['true', 'yes', 'on', '1'].map((word) => [word, true] as const),
   ...['false', 'no', 'off', '0'].map((word) => [word, false] as const),
 ])
@@ -51,60 +51,60 @@ export const oneOf = <T extends string>(words: readonly T[]): ValueParser<T> => 
   return scalar({
     expected: `${words.slice(0, last).join(', ')} or ${words[last]}`,
     schema: { enum: words },
-    parse: (found) => {
-      const hint = suggest(found, words).replace(/^; /, '')
-      return words.find((word) => word === found) ?? (hint ? new Hint(hint) : undefined)
+    parse: (text) => {
+      const hint = suggest(text, words).replace(/^; /, '')
+      return words.find((word) => word === text) ?? (hint ? new Hint(hint) : undefined)
     },
   })
 }
 
-/** A whole number from 1 to `most`. */
-export const count = (most: number): ValueParser<number> =>
+/** An integer from 1 to `max`. */
+export const count = (max: number): ValueParser<number> =>
   scalar({
-    expected: `a number from 1 to ${most}`,
-    schema: { type: 'integer', minimum: 1, maximum: most },
-    parse: (found) => {
-      const number = /^\d{1,9}$/.test(found) ? Number(found) : 0
-      return number >= 1 && number <= most ? number : undefined
+    expected: `a number from 1 to ${max}`,
+    schema: { type: 'integer', minimum: 1, maximum: max },
+    parse: (text) => {
+      const number = /^\d{1,9}$/.test(text) ? Number(text) : 0
+      return number >= 1 && number <= max ? number : undefined
     },
   })
 
-export const portNumber = (lowest: 0 | 1): ValueParser<number> =>
+export const portNumber = (min: 0 | 1): ValueParser<number> =>
   scalar({
-    expected: `a port from ${lowest} to 65535`,
-    schema: { type: 'integer', minimum: lowest, maximum: 65_535 },
-    parse: (found) => parsePort(found, lowest),
+    expected: `a port from ${min} to 65535`,
+    schema: { type: 'integer', minimum: min, maximum: 65_535 },
+    parse: (text) => parsePort(text, min),
   })
 
-export const parsePort = (found: string, lowest = 1): number | undefined => {
-  const port = /^\d{1,5}$/.test(found) ? Number(found) : -1
-  return port >= lowest && port <= 65_535 ? port : undefined
+export const parsePort = (text: string, min = 1): number | undefined => {
+  const port = /^\d{1,5}$/.test(text) ? Number(text) : -1
+  return port >= min && port <= 65_535 ? port : undefined
 }
 
-/** An address that other nodes can use. */
+/** An IP address that can be advertised to other nodes. */
 export const address: ValueParser<string> = scalar({
-  expected: 'an IP address that other nodes reach',
-  parse: (found) => {
-    if (isIP(found) === 0) return new Hint('names are not resolved here')
-    return NOT_FOR_OTHERS.test(found) ? undefined : found
+  expected: 'an IP address that other nodes can reach',
+  parse: (text) => {
+    if (isIP(text) === 0) return new Hint('names are not resolved here')
+    return UNROUTABLE.test(text) ? undefined : text
   },
 })
 
-// Unspecified, loopback, link-local and multicast: other nodes refuse a member that says these.
-const NOT_FOR_OTHERS = /^(0\.|127\.|169\.254\.|22[4-9]\.|2[3-5]\d\.|::1?$|fe[89ab]|ff|::ffff:)/i
+// Unspecified, loopback, link-local and multicast: other nodes reject a member that advertises these.
+const UNROUTABLE = /^(0\.|127\.|169\.254\.|22[4-9]\.|2[3-5]\d\.|::1?$|fe[89ab]|ff|::ffff:)/i
 
 export const absolutePath: ValueParser<string> = scalar({
   expected: 'an absolute path',
-  parse: (found) => (found.startsWith('/') ? found : undefined),
+  parse: (text) => (text.startsWith('/') ? text : undefined),
 })
 
-/** Milliseconds from `10s` or `1m30s`. */
+/** Parses `10s` or `1m30s` into milliseconds. */
 export const duration: ValueParser<number> = scalar({
   expected: 'a duration such as 10s or 1m30s',
   schema: { type: 'string', pattern: '^(\\d+(\\.\\d+)?(ms|s|m|h))+$' },
-  parse: (found) => {
-    if (/^\d+$/.test(found)) return new Hint(`add the unit: ${found}s`)
-    const ms = parseDuration(found, 'ms', { units: ['ms', 's', 'm', 'h'] })
+  parse: (text) => {
+    if (/^\d+$/.test(text)) return new Hint(`add the unit: ${text}s`)
+    const ms = parseDuration(text, 'ms', { units: ['ms', 's', 'm', 'h'] })
     if (ms === undefined) return undefined
     return ms <= MAX_DURATION_MS ? Math.round(ms) : new Hint('24h at most')
   },
@@ -112,37 +112,40 @@ export const duration: ValueParser<number> = scalar({
 
 const MAX_DURATION_MS = 24 * 3_600_000
 
-/** Bytes from `256m`. */
-const bytesFrom = (least: number, expected: string): ValueParser<number> =>
+/** Parses a size such as `256m` into bytes. */
+const sizeParser = (minBytes: number, expected: string): ValueParser<number> =>
   scalar({
     expected,
     schema: { type: ['string', 'integer'], pattern: '^\\d+(\\.\\d+)? ?([kKmMgG]?i?[bB]?)?$' },
-    parse: (found) => {
-      const total = Math.round(parseSize(found, 'g') ?? Number.NaN)
-      return total >= least && Number.isSafeInteger(total) ? total : undefined
+    parse: (text) => {
+      const total = Math.round(parseSize(text, 'g') ?? Number.NaN)
+      return total >= minBytes && Number.isSafeInteger(total) ? total : undefined
     },
   })
 
-/** Docker takes no less than 6 MiB as the limit of a container. */
-export const memoryLimit = bytesFrom(6 * 1024 ** 2, 'an amount of memory such as 256m, 6m at least')
-export const byteSize = bytesFrom(1, 'an amount of memory such as 64m')
+/** Docker rejects memory limits below 6 MiB. */
+export const memoryLimit = sizeParser(
+  6 * 1024 ** 2,
+  'an amount of memory such as 256m, 6m at least',
+)
+export const byteSize = sizeParser(1, 'an amount of memory such as 64m')
 
 export const cpuCount: ValueParser<number> = scalar({
   expected: 'a number of CPUs such as 0.5',
   schema: { type: ['number', 'string'] },
-  parse: (found) => {
-    const cpus = /^\d{0,4}(\.\d{1,9})?$/.test(found) && found !== '' ? Number(found) : 0
+  parse: (text) => {
+    const cpus = /^\d{0,4}(\.\d{1,9})?$/.test(text) && text !== '' ? Number(text) : 0
     return cpus >= 0.001 ? cpus : undefined
   },
 })
 
-/** `SIGTERM` from `SIGTERM`, `term` or `15`. */
+/** Normalizes `term` to `SIGTERM`. A number such as `15` is kept. */
 export const signal: ValueParser<string> = scalar({
   expected: 'a signal such as SIGTERM',
-  schema: TEXT_OR_NUMBER,
-  parse: (found) => {
-    if (/^\d+$/.test(found)) return Number(found) >= 1 && Number(found) <= 64 ? found : undefined
-    const name = found.toUpperCase().replace(/^(SIG)?/, 'SIG')
+  schema: STRING_OR_NUMBER,
+  parse: (text) => {
+    if (/^\d+$/.test(text)) return Number(text) >= 1 && Number(text) <= 64 ? text : undefined
+    const name = text.toUpperCase().replace(/^(SIG)?/, 'SIG')
     if (/^SIGRT(MIN(\+\d{1,2})?|MAX(-\d{1,2})?)$/.test(name) || SIGNALS.includes(name)) return name
     const hint = suggest(name, SIGNALS).replace(/^; /, '')
     return hint ? new Hint(hint) : undefined
@@ -154,23 +157,23 @@ const SIGNALS =
     .split(' ')
     .map((name) => `SIG${name}`)
 
-/** `NET_ADMIN` from `net_admin` or `CAP_NET_ADMIN`. */
+/** Normalizes `net_admin` and `CAP_NET_ADMIN` to `NET_ADMIN`. */
 export const capability: ValueParser<string> = scalar({
   expected: 'a capability such as NET_ADMIN',
-  parse: (found) => {
-    const name = found.toUpperCase().replace(/^CAP_/, '')
+  parse: (text) => {
+    const name = text.toUpperCase().replace(/^CAP_/, '')
     return /^[A-Z][A-Z_]{1,30}$/.test(name) ? name : undefined
   },
 })
 
-/** An image's name as Docker takes it, or an image id. */
+/** A Docker image reference or image id. */
 export const imageName: ValueParser<string> = scalar({
-  expected: "an image's name such as nginx:1.27",
-  parse: (found) => {
-    if (found.length <= 500 && IMAGE.test(found)) return found
-    if (found.includes('$')) return new Hint(NOT_REPLACED)
-    return /[A-Z]/.test(found) && IMAGE.test(found.toLowerCase())
-      ? new Hint('names of images are lower case')
+  expected: 'an image name such as nginx:1.27',
+  parse: (text) => {
+    if (text.length <= 500 && IMAGE.test(text)) return text
+    if (text.includes('$')) return new Hint(NOT_REPLACED)
+    return /[A-Z]/.test(text) && IMAGE.test(text.toLowerCase())
+      ? new Hint('image names must be lower case')
       : undefined
   },
 })
@@ -180,31 +183,32 @@ const IMAGE = new RegExp(
     '^(?:sha256:[0-9a-f]{64}$|',
     // host[:port]/
     '(?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?(?::\\d{1,5})?/)?',
-    // path, each part of it
+    // repository path
     '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*)*',
     '(?::[\\w][\\w.-]{0,127})?(?:@sha256:[0-9a-f]{64})?$)',
   ].join(''),
 )
 
 /**
- * A name that the node will write into hosts files: the catalog's rule, which a test holds equal.
- * One label, `_` allowed as Docker and 2015 do; no number, no name of the machine itself.
+ * Whether a name may be written to hosts files: one label (`_` is allowed, as in Docker and Serfnode
+ * 2015) that is neither a number nor a name of the local machine. A test keeps this equal to the
+ * catalog's rule.
  */
 export const isHostName = (name: string): boolean =>
   /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/i.test(name) &&
   !/^(?:\d+|0x[0-9a-f]*)$/i.test(name) &&
-  !OF_THE_MACHINE.includes(name.toLowerCase())
+  !RESERVED_HOST_NAMES.includes(name.toLowerCase())
 
-const OF_THE_MACHINE =
+const RESERVED_HOST_NAMES =
   'localhost localhost4 localhost6 broadcasthost ip6-localhost ip6-loopback ip6-localnet ip6-mcastprefix ip6-allnodes ip6-allrouters ip6-allhosts'.split(
     ' ',
   )
 
-/** A file of the project, or one that the image has. */
+/** A path inside the project, or an absolute path in the image. */
 export const filePath = scalar({
-  expected: 'a path beside serfnode.yml, or an absolute path',
-  parse: (found) => {
-    if (found.trim() === '') return undefined
-    return found.split('/').includes('..') ? new Hint('.. leaves the project') : found
+  expected: 'a path relative to serfnode.yml, or an absolute path',
+  parse: (text) => {
+    if (text.trim() === '') return undefined
+    return text.split('/').includes('..') ? new Hint('the path must not contain ..') : text
   },
 })

@@ -1,28 +1,27 @@
-/**
- * `; did you mean "image"?` when one of `names` is near to `wrong`, else an empty text.
- */
-export const suggest = (wrong: string, names: Iterable<string>): string => {
-  const best = nearest(wrong, names)
+/** Returns `; did you mean "image"?` if one of `names` is close to `input`, or an empty string. */
+export const suggest = (input: string, names: Iterable<string>): string => {
+  const best = findClosest(input, names)
   return best === undefined ? '' : `; did you mean "${best}"?`
 }
 
-const nearest = (wrong: string, names: Iterable<string>): string | undefined => {
-  if (wrong.length > 40) return undefined
-  const all = [...names]
-  const limit = Math.max(1, Math.floor(wrong.length / 3))
-  const [best] = all
-    .map((name) => ({ name, distance: distance(plain(wrong), plain(name)) }))
+const findClosest = (input: string, names: Iterable<string>): string | undefined => {
+  if (input.length > 40) return undefined
+  const candidates = [...names]
+  const limit = Math.max(1, Math.floor(input.length / 3))
+  const [best] = candidates
+    .map((name) => ({ name, distance: editDistance(normalize(input), normalize(name)) }))
     .filter((candidate) => candidate.distance <= limit)
     .sort((a, b) => a.distance - b.distance)
-  return best?.name ?? all.find((name) => begins(wrong, name) || begins(name, wrong))
+  return best?.name ?? candidates.find((name) => hasPrefix(input, name) || hasPrefix(name, input))
 }
 
-const begins = (long: string, short: string): boolean => short.length > 2 && long.startsWith(short)
+const hasPrefix = (text: string, prefix: string): boolean =>
+  prefix.length > 2 && text.startsWith(prefix)
 
-const plain = (name: string): string => name.toLowerCase().replaceAll('-', '_')
+const normalize = (name: string): string => name.toLowerCase().replaceAll('-', '_')
 
-/** Edits between two words, a swap of neighbours being one (Damerau, restricted). */
-const distance = (a: string, b: string): number => {
+/** Restricted Damerau-Levenshtein distance: swapping adjacent characters counts as one edit. */
+const editDistance = (a: string, b: string): number => {
   const rows = [Array.from({ length: b.length + 1 }, (_, column) => column)]
   for (let i = 1; i <= a.length; i++) {
     const row = [i]

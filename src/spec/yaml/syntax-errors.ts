@@ -1,13 +1,16 @@
+// Turns errors of the `yaml` library into messages that say what to change. The library reports
+// where parsing failed, which is often below the mistake, so each rule looks for the cause.
+
 import { type Document, isCollection, isNode, isPair, isScalar, type Node, visit } from 'yaml'
 import { COLON_INSIDE, findUnicodeSpace, NO_BREAK_SPACE } from './typos.ts'
 
-/** What is wrong, in words that say what to change, and where. */
+/** A message and the offset in the file that it refers to. */
 export type SyntaxProblem = { message: string; at: number }
 
 type YamlError = { code: string; message: string; pos: readonly [number, number] }
-type Line = { start: number; text: string; indent: number }
+type SourceLine = { start: number; text: string; indent: number }
 
-/** What the YAML library found, told by its cause: most mistakes show only further down. */
+/** Explains a syntax error by its likely cause, falling back to the library's message. */
 export const explainSyntaxError = (
   text: string,
   error: YamlError,
@@ -15,38 +18,37 @@ export const explainSyntaxError = (
 ): SyntaxProblem => {
   const [at] = error.pos
   const line = lineAt(text, at)
-  const found =
-    pastedMark(text, line) ??
-    strangeSpace(line) ??
-    BY_CODE[error.code]?.({ text, at, line, document, told: error.message })
-  if (found !== undefined) return found
-  // What the library quotes may be a part of a password.
-  const told = error.message.replace(/: ".*"$/s, '').replace(/\s+/g, ' ')
-  return { at, message: `no valid YAML: ${told.trim()}` }
+  const problem =
+    pastedMarker(text, line) ??
+    unicodeSpace(line) ??
+    RULES_BY_CODE[error.code]?.({ text, at, line, document, libraryMessage: error.message })
+  if (problem !== undefined) return problem
+  // Drop the text that the library quotes: it may be part of a password.
+  const summary = error.message.replace(/: ".*"$/s, '').replace(/\s+/g, ' ')
+  return { at, message: `invalid YAML: ${summary.trim()}` }
 }
 
-/** `what` is the character at its beginning. */
-export const needsQuotes = (what = ''): string =>
-  `a value that begins with ${what} must be in quotes`
+export const needsQuotes = (character = ''): string =>
+  `a value that begins with ${character} must be in quotes`
 
-type Rule = (found: {
+type SyntaxRule = (failure: {
   text: string
   at: number
-  line: Line
+  line: SourceLine
   document: Document
-  told: string
+  libraryMessage: string
 }) => SyntaxProblem | undefined
 
-const lineAt = (text: string, at: number): Line => {
-  // A mistake that shows at the end of the file belongs to its last line.
+const lineAt = (text: string, at: number): SourceLine => {
+  // An error at the end of the file belongs to its last line.
   const start = text.lastIndexOf('\n', at - 1) + 1
   const end = text.indexOf('\n', start)
-  const whole = text.slice(start, end < 0 ? undefined : end).trimEnd()
-  return { start, text: whole, indent: whole.search(/\S|$/) }
+  const content = text.slice(start, end < 0 ? undefined : end).trimEnd()
+  return { start, text: content, indent: content.search(/\S|$/) }
 }
 
 /** The nearest line above or below that is neither empty nor a comment. */
-const nextLine = (text: string, from: Line, step: -1 | 1): Line | undefined => {
+const nextLine = (text: string, from: SourceLine, step: -1 | 1): SourceLine | undefined => {
   let line = from
   for (;;) {
     const at = step < 0 ? line.start - 1 : text.indexOf('\n', line.start) + 1
@@ -57,46 +59,51 @@ const nextLine = (text: string, from: Line, step: -1 | 1): Line | undefined => {
   }
 }
 
-/** The key of a line as it may be shown, with the colon when there is one. */
-const keyOf = ({ text }: Line): string | undefined =>
+/** The key on a line, if it is safe to show in a message. */
+const keyOnLine = ({ text }: SourceLine): string | undefined =>
   /^\s*(?:- +)*["']?([\w.][\w. /-]{0,40}?)["']?\s*(?::|$)/.exec(text)?.[1]
 
-const pastedMark = (text: string, line: Line): SyntaxProblem | undefined => {
+const pastedMarker = (text: string, line: SourceLine): SyntaxProblem | undefined => {
   const first = lineAt(text, text.search(/\S/))
-  const fence = [line, first].find((one) => /^\s*(?:```|~~~)/.test(one.text))
+  const fence = [line, first].find((candidate) => /^\s*(?:```|~~~)/.test(candidate.text))
   if (fence) return { at: fence.start, message: 'found a Markdown fence; remove this line' }
   if (!/^(?:<{7}|={7}|>{7})/.test(line.text)) return undefined
   return {
     at: line.start,
-    message: 'found the mark of a merge conflict; keep one of both versions',
+    message: 'found a merge conflict marker; keep one of the two versions',
   }
 }
 
-const strangeSpace = ({ start, text }: Line): SyntaxProblem | undefined => {
+const unicodeSpace = ({ start, text }: SourceLine): SyntaxProblem | undefined => {
   const at = findUnicodeSpace(text)
   return at < 0 ? undefined : { at: start + at, message: NO_BREAK_SPACE }
 }
 
-const firstLetter: Rule = ({ text, at }) => ({ at, message: needsQuotes(text[at]) })
+const reservedFirstCharacter: SyntaxRule = ({ text, at }) => ({
+  at,
+  message: needsQuotes(text[at]),
+})
 
-const anchor: Rule = (found) =>
-  /anchor/i.test(found.told) ? { at: found.at, message: needsQuotes('&') } : firstLetter(found)
+const badAnchor: SyntaxRule = (failure) =>
+  /anchor/i.test(failure.libraryMessage)
+    ? { at: failure.at, message: needsQuotes('&') }
+    : reservedFirstCharacter(failure)
 
-const nested: Rule = (found) => {
-  const { text, at, line, told } = found
-  if (text[at] === '?') return firstLetter(found)
-  if (told.startsWith('A block sequence')) return indentation(found)
+const nestedMapping: SyntaxRule = (failure) => {
+  const { text, at, line, libraryMessage } = failure
+  if (text[at] === '?') return reservedFirstCharacter(failure)
+  if (libraryMessage.startsWith('A block sequence')) return wrongIndentation(failure)
   if (/:(?:\s|$)/.test(line.text.slice(at - line.start))) {
     return { at, message: COLON_INSIDE }
   }
   const below = nextLine(text, line, 1)
-  const [key, other] = [below && keyOf(below), keyOf(line)]
+  const [key, other] = [below && keyOnLine(below), keyOnLine(line)]
   if (!below || key === undefined || other === undefined) return undefined
-  const message = `"${key}" is indented further than "${other}", expected both alike`
+  const message = `"${key}" is indented further than "${other}", expected the same indentation`
   return { at: below.start + below.indent, message }
 }
 
-const noValue: Rule = ({ at, line }) => {
+const missingSeparator: SyntaxRule = ({ at, line }) => {
   const begin = { at: Math.max(at, line.start + line.indent) }
   const [, key, next] = /^\s*(?:- +)?["']?([\w.-]{1,40})["']?(.?)/.exec(line.text) ?? []
   if (key === undefined) return undefined
@@ -105,8 +112,10 @@ const noValue: Rule = ({ at, line }) => {
   return { ...begin, message: `a colon is missing after "${key}"` }
 }
 
-const indentation: Rule = ({ text, line: found }) => {
-  const line = /^\s*#/.test(found.text) ? (nextLine(text, found, 1) ?? found) : found
+const wrongIndentation: SyntaxRule = ({ text, line: errorLine }) => {
+  const line = /^\s*#/.test(errorLine.text)
+    ? (nextLine(text, errorLine, 1) ?? errorLine)
+    : errorLine
   const at = line.start + line.indent
   let deeper: number | undefined
   let above = nextLine(text, line, -1)
@@ -114,28 +123,28 @@ const indentation: Rule = ({ text, line: found }) => {
     deeper = Math.min(deeper ?? above.indent, above.indent)
   }
   if (above?.indent === line.indent) {
-    const [isItem, wasItem] = [line, above].map((one) => /^\s*-(?:\s|$)/.test(one.text))
+    const [isItem, wasItem] = [line, above].map((candidate) => /^\s*-(?:\s|$)/.test(candidate.text))
     if (isItem === wasItem) return undefined
-    const what = isItem ? 'a list item among keys' : 'a key among list items'
-    return { at, message: `found ${what}; write "- " before each of them, or before none` }
+    const mismatch = isItem ? 'a list item among keys' : 'a key among list items'
+    return { at, message: `found ${mismatch}; write "- " before each of them, or before none` }
   }
-  const fitting = [above?.indent, deeper].filter((indent) => indent !== undefined)
+  const validIndents = [above?.indent, deeper].filter((indent) => indent !== undefined)
   const spaces = line.indent === 1 ? 'space' : 'spaces'
-  const message = `found ${line.indent} ${spaces} before this, expected ${fitting.join(' or ')} as above`
+  const message = `found ${line.indent} ${spaces} before this, expected ${validIndents.join(' or ')} as above`
   return { at, message }
 }
 
-const unexpected: Rule = (found) => {
-  const { text, at, line, document, told } = found
-  // `|` and `>` begin a text on the lines below; there may be hardly anything behind them.
-  const [, sign] = /^Block scalar header .*: ([|>])/.exec(told) ?? []
+const unexpectedToken: SyntaxRule = (failure) => {
+  const { text, at, line, document, libraryMessage } = failure
+  // `|` and `>` start a block scalar; only indicators may follow them on the same line.
+  const [, sign] = /^Block scalar header .*: ([|>])/.exec(libraryMessage) ?? []
   if (sign !== undefined) return { at: text.lastIndexOf(sign, at), message: needsQuotes(sign) }
   if (text.slice(at - 1, at + 1) === '${') {
     return { at: at - 1, message: 'a value with { in it must be in quotes here' }
   }
-  if (/: +$/.test(text.slice(line.start, at))) return firstLetter(found)
-  if (text.slice(line.start, at).trim() === '') return indentation(found)
-  const opened = quoteBefore(document, at, line.start)
+  if (/: +$/.test(text.slice(line.start, at))) return reservedFirstCharacter(failure)
+  if (text.slice(line.start, at).trim() === '') return wrongIndentation(failure)
+  const opened = findOpeningQuote(document, at, line.start)
   if (opened === undefined) return undefined
   const quote = text[opened]!
   if (opened < line.start) return { at: opened, message: 'found a quote that is not closed' }
@@ -145,29 +154,31 @@ const unexpected: Rule = (found) => {
   return { at, message }
 }
 
-const missing: Rule = (found) => {
-  const { at, document, told } = found
-  if (told.startsWith('Missing closing')) {
-    const opened = quoteBefore(document, at) ?? at
+const missingCharacter: SyntaxRule = (failure) => {
+  const { at, document, libraryMessage } = failure
+  if (libraryMessage.startsWith('Missing closing')) {
+    const opened = findOpeningQuote(document, at) ?? at
     return { at: opened, message: 'found a quote that is not closed' }
   }
-  if (told.startsWith('Implicit map keys')) return noValue(found)
-  if (/^Missing , /.test(told)) return { at, message: 'a comma is missing before this' }
-  return /end with a [\]}]/.test(told) ? openBracket(found) : undefined
+  if (libraryMessage.startsWith('Implicit map keys')) return missingSeparator(failure)
+  if (/^Missing , /.test(libraryMessage)) return { at, message: 'a comma is missing before this' }
+  return /end with a [\]}]/.test(libraryMessage) ? unclosedBracket(failure) : undefined
 }
 
-const badIndent: Rule = (found) =>
-  /end with a [\]}]/.test(found.told) ? openBracket(found) : indentation(found)
+const badIndent: SyntaxRule = (failure) =>
+  /end with a [\]}]/.test(failure.libraryMessage)
+    ? unclosedBracket(failure)
+    : wrongIndentation(failure)
 
-const openBracket: Rule = ({ text, at, document }) => {
-  const opened = lastNode(document, (node) => isOpen(node, text), at)
+const unclosedBracket: SyntaxRule = ({ text, at, document }) => {
+  const opened = findLastNode(document, (node) => isUnclosed(node, text), at)
   return opened === undefined
     ? undefined
     : { at: opened, message: `found ${text[opened]} that is not closed` }
 }
 
-/** Whether a list or map in brackets has none at its end, but ends where its last item does. */
-const isOpen = (node: Node, text: string): boolean => {
+/** Whether a flow collection lacks its closing bracket, and so ends where its last item ends. */
+const isUnclosed = (node: Node, text: string): boolean => {
   if (!isCollection(node) || !node.flow) return false
   const last = node.items.at(-1)
   const inner = isPair(last) ? (last.value ?? last.key) : last
@@ -175,43 +186,43 @@ const isOpen = (node: Node, text: string): boolean => {
   return !/[\]}]/.test(text[end - 1] ?? '') || (isNode(inner) && inner.range?.[1] === end)
 }
 
-const BY_CODE: Record<string, Rule> = {
-  BAD_ALIAS: anchor,
-  MULTIPLE_ANCHORS: anchor,
+const RULES_BY_CODE: Record<string, SyntaxRule> = {
+  BAD_ALIAS: badAnchor,
+  MULTIPLE_ANCHORS: badAnchor,
   BAD_DQ_ESCAPE: ({ at }) => ({
     at,
-    message: 'a backslash between double quotes must be doubled, or put the value in single ones',
+    message: 'a backslash between double quotes must be doubled, or put the value in single quotes',
   }),
-  BAD_SCALAR_START: firstLetter,
-  TAG_RESOLVE_FAILED: firstLetter,
-  BLOCK_AS_IMPLICIT_KEY: nested,
-  MULTILINE_IMPLICIT_KEY: noValue,
+  BAD_SCALAR_START: reservedFirstCharacter,
+  TAG_RESOLVE_FAILED: reservedFirstCharacter,
+  BLOCK_AS_IMPLICIT_KEY: nestedMapping,
+  MULTILINE_IMPLICIT_KEY: missingSeparator,
   BAD_INDENT: badIndent,
-  UNEXPECTED_TOKEN: unexpected,
-  MISSING_CHAR: missing,
+  UNEXPECTED_TOKEN: unexpectedToken,
+  MISSING_CHAR: missingCharacter,
   TAB_AS_INDENT: ({ at }) => ({ at, message: 'found a tab as indentation, expected spaces' }),
   RESOURCE_EXHAUSTION: ({ at }) => ({ at, message: 'nested too deeply' }),
 }
 
-const startOf = (node: Node): number => node.range?.[0] ?? -1
+const startOffset = (node: Node): number => node.range?.[0] ?? -1
 
-/** Where the last node begins that has this property and stands before `at`. */
-const lastNode = (
+/** The offset of the last node before `at` that matches. */
+const findLastNode = (
   document: Document,
-  is: (node: Node) => boolean,
+  matches: (node: Node) => boolean,
   at: number,
 ): number | undefined => {
   let last: number | undefined
   visit(document, {
     Node: (_, node) => {
-      if (isNode(node) && startOf(node) < at && is(node)) last = startOf(node)
+      if (isNode(node) && startOffset(node) < at && matches(node)) last = startOffset(node)
     },
   })
   return last
 }
 
-/** Of those that end after `from`, since the others are closed and done with. */
-const quoteBefore = (document: Document, at: number, from = 0): number | undefined => {
+/** The offset of the last quoted scalar that starts before `at` and ends after `from`. */
+const findOpeningQuote = (document: Document, at: number, from = 0): number | undefined => {
   const isQuoted = (node: Node) => isScalar(node) && /^QUOTE/.test(node.type ?? '')
-  return lastNode(document, (node) => isQuoted(node) && (node.range?.[1] ?? 0) > from, at)
+  return findLastNode(document, (node) => isQuoted(node) && (node.range?.[1] ?? 0) > from, at)
 }

@@ -1,9 +1,9 @@
-export const NOT_REPLACED = 'variables are not replaced here: write the value itself'
+export const NOT_REPLACED = 'variables are not interpolated here: write the value itself'
 export const COLON_INSIDE = 'a value that has a colon and a space in it must be in quotes'
 
 /**
- * What may be wrong with a refused text, when its own check has nothing to say; `isPlain`: it stands
- * in YAML without quotes.
+ * Guesses the typo in a rejected string, for parsers that have no hint of their own. `isPlain` means
+ * that the string is unquoted in the YAML.
  */
 export const findTypo = (text: string, isPlain: boolean): string | undefined => {
   if (/\$(?:\{|[A-Z])/.test(text)) return NOT_REPLACED
@@ -13,7 +13,7 @@ export const findTypo = (text: string, isPlain: boolean): string | undefined => 
   return hasUnicodeSpace(text) ? 'there is a no-break space in it' : undefined
 }
 
-/** The same for a text where a map was expected; of the text only one of `names` is shown. */
+/** Like `findTypo`, for a string where a map was expected. Only a key from `names` is echoed. */
 export const findTypoInMap = (text: string, names: readonly string[]): string | undefined => {
   const [, key = '', sign] = /^([\w.]+)([:=])\S/.exec(text) ?? []
   if (sign === '=') return 'write "NAME: value", or "- " before each'
@@ -21,22 +21,21 @@ export const findTypoInMap = (text: string, names: readonly string[]): string | 
   return findTypo(text, true)
 }
 
-/** Spaces that look like others, or like nothing, but are letters to YAML. */
-const STRANGE = '\\u00a0\\u2000-\\u200d\\u202f\\u2060\\u3000\\ufeff'
+/** Characters that look like a space, or are invisible, but are not whitespace to YAML. */
+const UNICODE_SPACES = '\\u00a0\\u2000-\\u200d\\u202f\\u2060\\u3000\\ufeff'
 
 export const NO_BREAK_SPACE = 'found a no-break space, expected a plain one; type it again'
 
-/** Whether one is at either end of the text. */
-export const hasUnicodeSpaceAtEdge = (text: string): boolean => ENDS.test(text)
+export const hasUnicodeSpaceAtEdge = (text: string): boolean => AT_EDGE.test(text)
 
 export const hasUnicodeSpace = (text: string): boolean => ANYWHERE.test(text)
 
-/** Where one stands in a line in place of indentation, or after a key; -1: nowhere. */
+/** The index of a Unicode space in the indentation of a line or right after its key, or -1. */
 export const findUnicodeSpace = (line: string): number => {
-  const [before = ''] = IN_PLACE.exec(line) ?? []
+  const [before = ''] = IN_INDENT_OR_AFTER_KEY.exec(line) ?? []
   return before.length - 1
 }
 
-const ANYWHERE = new RegExp(`[${STRANGE}]`)
-const ENDS = new RegExp(`^[${STRANGE}]|[${STRANGE}]$`)
-const IN_PLACE = new RegExp(`^(?:[ -]*|[^:]*:)[${STRANGE}]`)
+const ANYWHERE = new RegExp(`[${UNICODE_SPACES}]`)
+const AT_EDGE = new RegExp(`^[${UNICODE_SPACES}]|[${UNICODE_SPACES}]$`)
+const IN_INDENT_OR_AFTER_KEY = new RegExp(`^(?:[ -]*|[^:]*:)[${UNICODE_SPACES}]`)

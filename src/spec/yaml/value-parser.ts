@@ -1,3 +1,7 @@
+// Combinators for parsing YAML values. Each parser validates a value, reports mistakes with their
+// position, and carries its JSON Schema, so that validation, serfnode.schema.json and the reference
+// page all come from one declaration.
+
 import { isMap, isSeq } from 'yaml'
 import { quoteValue } from './sanitize.ts'
 import { suggest } from './suggest.ts'
@@ -15,8 +19,8 @@ import {
 export type YamlJsonSchema = Readonly<Record<string, unknown>>
 
 /**
- * What a value must look like. `read` gives the value, or reports what is wrong at its place and
- * gives undefined; `schema` says the same to an editor.
+ * `read` returns the parsed value, or reports a problem and returns undefined. `expected` describes
+ * valid values in messages, and `schema` describes them to editors.
  */
 export type ValueParser<T> = {
   expected: string
@@ -24,7 +28,7 @@ export type ValueParser<T> = {
   read: (value: YamlValue) => T | undefined
 }
 
-/** Why a text is refused, when `expected` alone would not help. */
+/** Explains why a string is rejected, where `expected` alone would not help. */
 export class Hint {
   readonly text: string
   readonly expected: string | undefined
@@ -35,7 +39,7 @@ export class Hint {
   }
 }
 
-/** A scalar, understood by `parse`: its value, an Advice, or undefined when it is malformed. */
+/** A parser of scalars. `parse` returns the value, or a Hint or undefined if the text is invalid. */
 export const scalar = <T>(options: {
   expected: string
   parse: (text: string) => T | Hint | undefined
@@ -52,103 +56,105 @@ export const scalar = <T>(options: {
       const result = text.includes('\0') ? undefined : parse(text)
       if (result === undefined) return reportInvalid(value, expected, { secret })
       if (!(result instanceof Hint)) return result
-      return reportInvalid(value, result.expected ?? expected, { advice: result.text, secret })
+      return reportInvalid(value, result.expected ?? expected, { hint: result.text, secret })
     },
   }
 }
 
-/** A list of items; with `orOne` a single item may stand without a list. */
+/** A list of items. With `allowSingle`, one scalar item may be written without the list. */
 export const listOf = <T>(
   item: ValueParser<T>,
-  options: { orOne?: boolean } = {},
+  options: { allowSingle?: boolean } = {},
 ): ValueParser<T[]> => {
   const list = { type: 'array', items: item.schema }
-  const expected = options.orOne ? `${item.expected}, or a list of such` : 'a list'
+  const expected = options.allowSingle ? `${item.expected}, or a list of them` : 'a list'
   return {
     expected,
-    schema: options.orOne ? { anyOf: [item.schema, list] } : list,
+    schema: options.allowSingle ? { anyOf: [item.schema, list] } : list,
     read: (value) => {
       if (isNull(value)) return []
-      const alone = options.orOne && !isSeq(value.node) && !isMap(value.node)
-      const items = alone ? [value] : listItems(value)
+      const isSingle = options.allowSingle && !isSeq(value.node) && !isMap(value.node)
+      const items = isSingle ? [value] : listItems(value)
       if (items === undefined) return reportInvalid(value, expected)
-      return items.map(item.read).filter((each) => each !== undefined)
+      return items.map(item.read).filter((result) => result !== undefined)
     },
   }
 }
 
-/** Keeps the value beside what was read, for checks that need more than the value itself. */
-export type Located<T> = { is: T; at: YamlValue }
+/** A parsed value with the YAML it came from, so that later checks can report its position. */
+export type Located<T> = { parsed: T; at: YamlValue }
 
-export const located = <T>(shape: ValueParser<T>): ValueParser<Located<T>> => ({
-  ...shape,
+export const located = <T>(parser: ValueParser<T>): ValueParser<Located<T>> => ({
+  ...parser,
   read: (value) => {
-    const is = shape.read(value)
-    return is === undefined ? undefined : { is, at: value }
+    const parsed = parser.read(value)
+    return parsed === undefined ? undefined : { parsed, at: value }
   },
 })
 
-/** A short spelling as a scalar, a long one as a map. */
+/** Accepts Compose's short syntax (a scalar) and long syntax (a map). */
 export const shortOrLong = <T>(short: ValueParser<T>, long: ValueParser<T>): ValueParser<T> => ({
   expected: short.expected,
   schema: { anyOf: [short.schema, long.schema] },
   read: (value) => (isMap(value.node) ? long : short).read(value),
 })
 
-export type FieldSpec<T> = { shape: ValueParser<T>; meaning: string; required?: boolean }
+export type FieldSpec<T> = { parser: ValueParser<T>; description: string; required?: boolean }
 export type FieldSpecs<R> = { readonly [K in keyof R]-?: FieldSpec<Exclude<R[K], undefined>> }
 
 export type ReadFieldsOptions = {
-  /** What to do instead, for keys that people know from elsewhere. */
-  advice?: Readonly<Record<string, string>>
-  /** Whether keys beginning with `x-` are passed over. */
+  /** By unknown key: what to write instead. For keys that users know from other formats. */
+  hints?: Readonly<Record<string, string>>
+  /** Whether keys that start with `x-` are ignored. */
   extensions?: boolean
 }
 
 /**
- * The known keys of a map; a key without a value counts as absent. Undefined when it is no map or
- * a required key is missing.
+ * Parses the known keys of a map and reports the others. A key without a value counts as absent.
+ * Returns undefined if the value is not a map or a required key is missing.
  */
 export const readFields = <R extends object>(
   value: YamlValue,
   fields: FieldSpecs<R>,
-  { advice = {}, extensions = false }: ReadFieldsOptions = {},
+  { hints = {}, extensions = false }: ReadFieldsOptions = {},
 ): Partial<R> | undefined => {
   const entries = mapEntries(value)
   const names = Object.keys(fields)
   if (entries === undefined) {
-    return reportInvalid(value, `a map with ${oneOf(names)}`, {
-      advice: findTypoInMap(scalarText(value) ?? '', names),
+    return reportInvalid(value, `a map with ${summarizeKeys(names)}`, {
+      hint: findTypoInMap(scalarText(value) ?? '', names),
     })
   }
-  const read = new Map<string, unknown>()
-  let hinted = ''
-  for (const { key, at: place, value: below } of entries) {
+  const results = new Map<string, unknown>()
+  let shownHints = ''
+  for (const { key, at, value: fieldValue } of entries) {
     if (Object.hasOwn(fields, key)) {
-      const result = isNull(below) ? undefined : fields[key as keyof R].shape.read(below)
-      if (result !== undefined) read.set(key, result)
+      const result = isNull(fieldValue) ? undefined : fields[key as keyof R].parser.read(fieldValue)
+      if (result !== undefined) results.set(key, result)
     } else if (!extensions || !key.startsWith('x-')) {
-      const hint = Object.hasOwn(advice, key) ? `; ${advice[key]}` : suggest(key, names)
-      report(place, `unknown key ${quoteValue(key)}${hint}`)
-      hinted += hint
+      const hint = Object.hasOwn(hints, key) ? `; ${hints[key]}` : suggest(key, names)
+      report(at, `unknown key ${quoteValue(key)}${hint}`)
+      shownHints += hint
     }
   }
-  const missing = names.find((name) => fields[name as keyof R].required && lacks(entries, name))
+  const missing = names.find(
+    (name) => fields[name as keyof R].required && isKeyMissing(entries, name),
+  )
   if (missing !== undefined) {
-    // `imge` was reported already.
-    if (hinted.includes(`"${missing}"`)) return undefined
-    return report(value, `no "${missing}", expected ${fields[missing as keyof R].shape.expected}`)
+    // A misspelling such as `imge` has already been reported.
+    if (shownHints.includes(`"${missing}"`)) return undefined
+    return report(value, `no "${missing}", expected ${fields[missing as keyof R].parser.expected}`)
   }
-  return Object.fromEntries(read) as Partial<R>
+  return Object.fromEntries(results) as Partial<R>
 }
 
 export const fieldsSchema = (fields: FieldSpecs<object>, extensions = false): YamlJsonSchema => {
-  const all = Object.entries(fields) as [string, FieldSpec<unknown>][]
-  const required = all.filter(([, field]) => field.required).map(([name]) => name)
+  const entries = Object.entries(fields) as [string, FieldSpec<unknown>][]
+  const required = entries.filter(([, field]) => field.required).map(([name]) => name)
   return {
     type: 'object',
     properties: Object.fromEntries(
-      all.map(([name, { shape, meaning }]) => [name, { description: meaning, ...shape.schema }]),
+      entries.map(([name, { parser, description }]) => [name, { description, ...parser.schema }]),
     ),
     ...(required.length > 0 ? { required } : {}),
     ...(extensions ? { patternProperties: { '^x-': {} } } : {}),
@@ -156,10 +162,10 @@ export const fieldsSchema = (fields: FieldSpecs<object>, extensions = false): Ya
   }
 }
 
-const lacks = (entries: { key: string; value: YamlValue }[], name: string): boolean =>
+const isKeyMissing = (entries: { key: string; value: YamlValue }[], name: string): boolean =>
   !entries.some(({ key, value }) => key === name && !isNull(value))
 
-const oneOf = (names: string[]): string =>
+const summarizeKeys = (names: string[]): string =>
   names.length > 4
     ? `keys such as ${names.slice(0, 3).join(', ')}`
     : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`

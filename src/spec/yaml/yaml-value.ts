@@ -5,27 +5,28 @@ import { findTypo } from './typos.ts'
 
 export type YamlPosition = { line?: number; column?: number }
 
-/** What the values of one text have in common. */
+/** State shared by all values of one YAML text. */
 export type YamlSource = {
   file: string
-  /** As written; empty when it did not come from YAML. */
+  /** The original text; empty if the value did not come from YAML. */
   text: string
-  place: (offset: number) => YamlPosition
+  positionAt: (offset: number) => YamlPosition
   report: (problem: ConfigProblem) => void
   warn: (problem: ConfigProblem) => void
   aliases: Map<Alias, Node>
+  /** How many more values may be read; limits alias expansion. */
   budget: { left: number }
 }
 
 /**
- * A node and how a person calls it: `children.web.ports[0]`. `near` gives the place of a value
- * that is not written at all, as in `{ image }`.
+ * A YAML node and its path for messages, such as `children.web.ports[0]`. `near` supplies the
+ * position of a value that is omitted, as in `{ image }`.
  */
 export type YamlValue = { node: unknown; near?: unknown; path: string; source: YamlSource }
 
 export type YamlEntry = { key: string; at: YamlValue; value: YamlValue }
 
-/** A text that did not come from YAML, such as a variable's. */
+/** Wraps a string that did not come from YAML, such as the value of an environment variable. */
 export const stringValue = (
   text: string,
   path: string,
@@ -36,7 +37,7 @@ export const stringValue = (
   source: {
     file: 'environment',
     text: '',
-    place: () => ({}),
+    positionAt: () => ({}),
     report,
     warn,
     aliases: new Map(),
@@ -44,28 +45,27 @@ export const stringValue = (
   },
 })
 
-/** Reports `message` at the place of `value`. */
+/** Reports a problem at the position of `value`. */
 export const report = (value: YamlValue, message: string): undefined => {
-  value.source.report(located(value, message))
+  value.source.report(toProblem(value, message))
 }
 
 export const warn = (value: YamlValue, message: string): void =>
-  value.source.warn(located(value, message))
+  value.source.warn(toProblem(value, message))
 
-/** `found "maybe", expected true or false`. With `secret` nothing of the value is shown. */
+/** Reports `found "maybe", expected true or false`. With `secret`, the value is masked. */
 export const reportInvalid = (
   value: YamlValue,
   expected: string,
-  { advice, secret = false }: { advice?: string | undefined; secret?: boolean } = {},
+  { hint, secret = false }: { hint?: string | undefined; secret?: boolean } = {},
 ): undefined => {
   const text = scalarText(value)
-  const found = secret && text !== undefined ? maskValue(text) : describe(value)
+  const found = secret && text !== undefined ? maskValue(text) : describeValue(value)
   const isPlain = isScalar(value.node) && value.node.type === Scalar.PLAIN
-  const why = advice ?? (text === undefined ? undefined : findTypo(text, isPlain))
-  report(value, `found ${found}, expected ${expected}${why ? `; ${why}` : ''}`)
+  const explanation = hint ?? (text === undefined ? undefined : findTypo(text, isPlain))
+  report(value, `found ${found}, expected ${expected}${explanation ? `; ${explanation}` : ''}`)
 }
 
-/** The value behind an alias, or the value. */
 export const resolveAlias = (value: YamlValue): YamlValue => {
   const target = isAlias(value.node) ? value.source.aliases.get(value.node) : undefined
   return target === undefined ? value : { ...value, node: target }
@@ -74,34 +74,34 @@ export const resolveAlias = (value: YamlValue): YamlValue => {
 export const isNull = ({ node }: YamlValue): boolean =>
   node === null || node === undefined || (isScalar(node) && node.value === null)
 
-/** A scalar as it was written: `1.10` stays `1.10`. Undefined for nothing, lists and maps. */
+/** A scalar as it was written, so `1.10` stays `1.10`. Undefined for null, lists and maps. */
 export const scalarText = ({ node }: YamlValue): string | undefined => {
   if (!isScalar(node) || node.value === null) return undefined
   return typeof node.value === 'string' ? node.value : (node.source ?? String(node.value))
 }
 
-/** The items of a list, aliases followed; undefined when it is no list. */
+/** The items of a list with aliases resolved, or undefined if the value is not a list. */
 export const listItems = (value: YamlValue): YamlValue[] | undefined => {
   if (!isSeq(value.node)) return undefined
-  if (!spend(value, value.node.items.length)) return []
+  if (!spendBudget(value, value.node.items.length)) return []
   return value.node.items.map((node, index) =>
     resolveAlias({ node, path: `${value.path}[${index}]`, source: value.source }),
   )
 }
 
-/** The entries of a map with `<<` merged in, in order; undefined when it is no map. */
+/** The entries of a map in order, with `<<` merged in, or undefined if the value is not a map. */
 export const mapEntries = (
   value: YamlValue,
-  inside: readonly unknown[] = [],
+  ancestors: readonly unknown[] = [],
 ): YamlEntry[] | undefined => {
   const { node, path, source } = value
   if (!isMap(node)) return undefined
-  if (inside.includes(node)) {
-    report(value, 'the alias refers to the map that it stands in')
+  if (ancestors.includes(node)) {
+    report(value, 'the alias refers to the map that contains it')
     return []
   }
-  if (!spend(value, node.items.length)) return []
-  const own = new Map<string, YamlEntry>()
+  if (!spendBudget(value, node.items.length)) return []
+  const entries = new Map<string, YamlEntry>()
   const merged: YamlEntry[] = []
   for (const pair of node.items) {
     const at = { node: pair.key, path, source }
@@ -109,21 +109,21 @@ export const mapEntries = (
     if (key === undefined) {
       reportInvalid(at, 'a plain key')
     } else if (key === '<<') {
-      merged.push(...entriesToMerge({ node: pair.value, path, source }, [...inside, node]))
+      merged.push(...entriesToMerge({ node: pair.value, path, source }, [...ancestors, node]))
     } else {
-      const below = { node: pair.value, near: pair.key, path: joinPath(path, key), source }
-      own.set(key, { key, at, value: resolveAlias(below) })
+      const entryValue = { node: pair.value, near: pair.key, path: joinPath(path, key), source }
+      entries.set(key, { key, at, value: resolveAlias(entryValue) })
     }
   }
-  for (const entry of merged) if (!own.has(entry.key)) own.set(entry.key, entry)
-  return [...own.values()]
+  for (const entry of merged) if (!entries.has(entry.key)) entries.set(entry.key, entry)
+  return [...entries.values()]
 }
 
-const entriesToMerge = (written: YamlValue, inside: readonly unknown[]): YamlEntry[] => {
-  const value = resolveAlias(written)
+const entriesToMerge = (raw: YamlValue, ancestors: readonly unknown[]): YamlEntry[] => {
+  const value = resolveAlias(raw)
   const maps = listItems(value) ?? [value]
   return maps.flatMap((map) => {
-    const entries = mapEntries(map, inside)
+    const entries = mapEntries(map, ancestors)
     if (entries === undefined) reportInvalid(map, 'a map, or an alias of one, to merge')
     return entries ?? []
   })
@@ -134,24 +134,24 @@ export const joinPath = (path: string, key: string): string => {
   return path === '' ? short : `${path}.${short}`
 }
 
-const located = ({ node, near, path, source }: YamlValue, message: string): ConfigProblem => {
+const toProblem = ({ node, near, path, source }: YamlValue, message: string): ConfigProblem => {
   const { range } = (node ?? near ?? {}) as { range?: [number, number, number] | null }
-  const at = range ? source.place(range[0]) : {}
-  return { file: source.file, ...at, message: path === '' ? message : `${path}: ${message}` }
+  const position = range ? source.positionAt(range[0]) : {}
+  return { file: source.file, ...position, message: path === '' ? message : `${path}: ${message}` }
 }
 
-const spend = ({ source }: YamlValue, values: number): boolean => {
-  const enough = source.budget.left >= 0
-  source.budget.left -= values + 1
+const spendBudget = ({ source }: YamlValue, count: number): boolean => {
+  const wasWithinBudget = source.budget.left >= 0
+  source.budget.left -= count + 1
   if (source.budget.left >= 0) return true
-  if (enough) {
-    const message = 'too many values once aliases are resolved; write fewer'
+  if (wasWithinBudget) {
+    const message = 'too many values once aliases are expanded; use fewer aliases'
     source.report({ file: source.file, message })
   }
   return false
 }
 
-const describe = (value: YamlValue): string => {
+const describeValue = (value: YamlValue): string => {
   if (isSeq(value.node)) return 'a list'
   if (isMap(value.node)) return 'a map'
   const text = scalarText(value)

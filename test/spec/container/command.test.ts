@@ -6,7 +6,7 @@ import { stringValue } from '../../../src/spec/yaml/yaml-value.ts'
 import { load } from '../load.ts'
 
 describe('a command', () => {
-  test('is split at spaces as a shell reads its words', () => {
+  test('is split into words as a shell would split it', () => {
     const table: Record<string, string[]> = {
       '': [],
       ' a  b\tc\n': ['a', 'b', 'c'],
@@ -25,7 +25,7 @@ describe('a command', () => {
     }
   })
 
-  test('goes on after a backslash at the end of a line, as in a shell', () => {
+  test('continues after a backslash at the end of a line, as in a shell', () => {
     const table: Record<string, string[]> = {
       'serve \\\n  --name web \\\n  --port 80 \\\n': ['serve', '--name', 'web', '--port', '80'],
       'a \\  \n b \\\r\n c': ['a', 'b', 'c'],
@@ -37,14 +37,14 @@ describe('a command', () => {
     }
   })
 
-  test('goes on after a backslash in every kind of text that YAML has', async () => {
+  test('continues after a backslash in every YAML scalar style', async () => {
     const lines = 'serve \\\n      --name "my web" \\\n      --port 80'
-    const kinds = ['|\n      ', '>\n      ', '>-\n      ', '', '|-\n      '].map(
-      (kind) => kind + lines,
+    const styles = ['|\n      ', '>\n      ', '>-\n      ', '', '|-\n      '].map(
+      (style) => style + lines,
     )
     const quoted = [`'${lines}'`, `"${lines.replaceAll(/"/g, '\\"')}"`]
     for (const command of [
-      ...kinds,
+      ...styles,
       ...quoted,
       `>\n      ${lines.replaceAll('      --', '        --')}`,
     ]) {
@@ -53,16 +53,16 @@ describe('a command', () => {
       assert.deepEqual(settings.children[0]?.command, words, command)
     }
     const { settings } = await load('children: {web: {image: a, command: grep \\ a\\ b}}')
-    assert.deepEqual(settings.children[0]?.command, ['grep', ' a b'], 'a space that is meant')
+    assert.deepEqual(settings.children[0]?.command, ['grep', ' a b'], 'an escaped space is kept')
   })
 
-  test('with an open quote, a last backslash or an operator is refused', () => {
+  test('is rejected if it has an unclosed quote, a trailing backslash or a shell operator', () => {
     for (const command of ['"a', "it's", 'a\\', 'a | b', 'a > b', 'a &', 'a 2>&1']) {
       assert.ok(splitCommand(command) instanceof Hint, command)
     }
   })
 
-  test('that is empty stays empty, to take away what the image has', () => {
+  test('stays empty if it is empty, which clears the default of the image', () => {
     assert.deepEqual(
       commandParser.read(stringValue('', 'X', { report: () => {}, warn: () => {} })),
       [],

@@ -3,15 +3,15 @@ import { describe, test } from 'node:test'
 import type { ChildSettings } from '../../../src/spec/types.ts'
 import { load, loadProblems } from '../load.ts'
 
-const childOf = async (DOCKER_RUN: string, text = ''): Promise<ChildSettings> => {
+const loadChild = async (DOCKER_RUN: string, text = ''): Promise<ChildSettings> => {
   const { settings } = await load(text, { env: { DOCKER_RUN, FROM_NODE: 'yes' }, files: FILES })
   return settings.children.at(-1)!
 }
 const FILES = { '/run/env': 'A=of the file\nB=2\n' }
 
 describe('DOCKER_RUN', () => {
-  test('is a child as docker run would have it, in every form of an option', async () => {
-    const child = await childOf(
+  test('accepts every supported option of docker run, in each spelling', async () => {
+    const child = await loadChild(
       [
         '-d --user=1000:1000 -w /srv --entrypoint /bin/sh --privileged --read-only=true --init',
         '--env-file /run/env -e A=b --env C="d e" -eE=f=g -e FROM_NODE',
@@ -85,8 +85,10 @@ describe('DOCKER_RUN', () => {
     })
   })
 
-  test('takes letters together, the last of what there is once, and -- before the image', async () => {
-    const child = await childOf('-idp80:80 --entrypoint a --entrypoint "" --init=false -- busybox')
+  test('accepts combined short flags and -- before the image, and the last of a repeated option wins', async () => {
+    const child = await loadChild(
+      '-idp80:80 --entrypoint a --entrypoint "" --init=false -- busybox',
+    )
     assert.equal(child.ports[0]?.host, 80)
     assert.deepEqual(child.entrypoint, [])
     assert.equal(child.init, false)
@@ -94,13 +96,15 @@ describe('DOCKER_RUN', () => {
     assert.equal(child.command, undefined)
   })
 
-  test('may be pasted from a script, its lines joined by backslashes', async () => {
-    const child = await childOf('-e A="b c" \\\n  -p 80:80 \\ \n  busybox \\\r\n  sleep 1000 \\\n')
+  test('may be pasted from a script, with line continuations', async () => {
+    const child = await loadChild(
+      '-e A="b c" \\\n  -p 80:80 \\ \n  busybox \\\r\n  sleep 1000 \\\n',
+    )
     assert.deepEqual(child.environment, { A: 'b c' })
     assert.deepEqual([child.image, child.command], ['busybox', ['sleep', '1000']])
   })
 
-  test('is the last child of the file, with what the node adds to every child', async () => {
+  test('becomes the last child and gets the node-wide options', async () => {
     const text = 'serfnode: {environment: {A: node}}\nchildren: [{db: {image: a}}]'
     const env = {
       DOCKER_RUN: '--link db:store --volumes-from db -e A=b c',
@@ -119,40 +123,41 @@ describe('DOCKER_RUN', () => {
     assert.deepEqual(warnings, [])
   })
 
-  test('says that its variables are not replaced, but for those of a shell', async () => {
+  test('warns that variables are not interpolated, except in a shell command', async () => {
     const run = `-e A=b -e B=\${HIDDEN} busybox`
     const { warnings } = await load('', { env: { DOCKER_RUN: run } })
     assert.deepEqual(warnings, [
-      'environment: DOCKER_RUN, character 11: variables are not replaced here: write the value itself',
+      'environment: DOCKER_RUN, character 11: variables are not interpolated here: write the value itself',
     ])
     const shell = await load('', { env: { DOCKER_RUN: `busybox sh -c 'echo \${HOME}'` } })
     assert.deepEqual(shell.warnings, [])
   })
 
-  test('says what it leaves out, and what has no effect', async () => {
+  test('warns about ignored options, and about DOCKER_NAME without DOCKER_RUN', async () => {
     const { warnings } = await load('', { env: { DOCKER_RUN: '-it --detach busybox' } })
     assert.deepEqual(warnings, [
-      'environment: DOCKER_RUN, character 1: -i: left out: a child has no standard input',
-      'environment: DOCKER_RUN, character 1: -t: left out: a child has no terminal',
+      'environment: DOCKER_RUN, character 1: -i: ignored: a child has no standard input',
+      'environment: DOCKER_RUN, character 1: -t: ignored: a child has no terminal',
     ])
     const alone = await load('', { env: { DOCKER_NAME: 'app' } })
     assert.deepEqual(alone.warnings, ['environment: DOCKER_NAME has no effect without DOCKER_RUN'])
   })
 })
 
-const NETWORK = "a child shares its node's network: give it to the docker run of the node"
-const EXPECTED = 'options of docker run, an image, its command'
+const NETWORK = "a child shares its node's network: pass the option to the docker run of the node"
+const EXPECTED = 'docker run options, an image and its command'
 
-const bad: Record<string, string> = {
-  '-e A=b --net host x': `, character 8: option --net is not for a child; ${NETWORK}`,
-  '--network=bridge x': `, character 1: option --network is not for a child; ${NETWORK}`,
-  '-h me x': `, character 1: option -h is not for a child; ${NETWORK}`,
-  '--name=x y': ', character 1: option --name is not for a child; give DOCKER_NAME',
+const invalid: Record<string, string> = {
+  '-e A=b --net host x': `, character 8: option --net does not apply to a child; ${NETWORK}`,
+  '--network=bridge x': `, character 1: option --network does not apply to a child; ${NETWORK}`,
+  '-h me x': `, character 1: option -h does not apply to a child; ${NETWORK}`,
+  '--name=x y': ', character 1: option --name does not apply to a child; set DOCKER_NAME instead',
   '--rm x':
-    ', character 1: option --rm is not for a child; a child is removed with its node: give --rm to the docker run of the node',
+    ', character 1: option --rm does not apply to a child; a child is removed with its node: pass --rm to the docker run of the node',
   '--restart sometimes x':
     ', character 1: --restart: found "sometimes", expected always, unless-stopped, on-failure, on-failure:3 or no',
-  '-dP x': ', character 1: option -P is not for a child; give -P to the docker run of the node',
+  '-dP x':
+    ', character 1: option -P does not apply to a child; pass -P to the docker run of the node',
   '--ulimit nofile x':
     ', character 1: --ulimit: found "nofile", expected a limit such as nofile=1024:65535',
   '--privilged x':
@@ -164,43 +169,43 @@ const bad: Record<string, string> = {
   '-v xx:/y:x b':
     ', character 1: -v: found "xx:/y:x", expected ro, rw, z or Z at the end; "x" is not supported',
   '--init=maybe x': ', character 1: --init: found "maybe", expected true or false',
-  '--mount type=tmpfs,dst=/x y': ', character 1: --mount: for a folder in memory give --tmpfs',
+  '--mount type=tmpfs,dst=/x y': ', character 1: --mount: for a tmpfs mount use --tmpfs',
   '--mount type=bind,src=/x,dst=/y,size=1 y': ', character 1: --mount: unknown key "size"',
-  '-d -e': ', character 4: -e: a value must follow',
+  '-d -e': ', character 4: -e: the option needs a value',
   '-d': `: no image, expected ${EXPECTED}`,
   'docker run busybox': `: leave out "docker run", expected ${EXPECTED}`,
   '-e A="b c': ', character 6: close the quote "',
   'busybox a && b': ', character 11: no shell runs it; use ["sh", "-c", "..."] for &&',
   'Busybox x':
-    ', character 1: image: found "Busybox", expected an image\'s name such as nginx:1.27; names of images are lower case',
+    ', character 1: image: found "Busybox", expected an image name such as nginx:1.27; image names must be lower case',
   '-e PASSWORD=correct Horse x':
-    ", character 21: image: found 5 masked characters, expected an image's name; quote a value that has spaces",
+    ', character 21: image: found 5 masked characters, expected an image name; quote a value that has spaces',
   '-p 7946 x':
-    ', character 1: -p: found 7946, but Serf listens there in the network of the children',
+    ', character 1: -p: found 7946, but Serf listens on that port, and children share its network',
 }
 
-describe('a wrong DOCKER_RUN', () => {
-  test('of any length is refused', async () => {
+describe('an invalid DOCKER_RUN', () => {
+  test('is rejected however long it is', async () => {
     const lines = await loadProblems('', { env: { DOCKER_RUN: `-${'i'.repeat(100_000)}x` } })
     assert.match(lines.join(), /option "-x" is not supported for a child/)
   })
 
-  for (const [DOCKER_RUN, line] of Object.entries(bad)) {
-    test(`${DOCKER_RUN} is refused with its place`, async () => {
+  for (const [DOCKER_RUN, line] of Object.entries(invalid)) {
+    test(`${DOCKER_RUN} is rejected with the position of the mistake`, async () => {
       assert.deepEqual(await loadProblems('', { env: { DOCKER_RUN } }), [
         `environment: DOCKER_RUN${line}`,
       ])
     })
   }
 
-  test('and a child of its name in the file is refused', async () => {
+  test('is rejected if serfnode.yml has a child of the same name', async () => {
     const env = { DOCKER_RUN: 'busybox', DOCKER_NAME: 'app' }
     assert.deepEqual(await loadProblems('children: {app: {image: a}}', { env }), [
-      'environment: DOCKER_RUN: child "app" is in serfnode.yml too; give another DOCKER_NAME',
+      'environment: DOCKER_RUN: child "app" is in serfnode.yml too; choose another DOCKER_NAME',
     ])
   })
 
-  test('shows no value of a variable', async () => {
+  test('never has a variable value shown in a message', async () => {
     for (const DOCKER_RUN of [
       '-e A=x B=hidden c',
       "-e 'A=hidden",
@@ -215,10 +220,10 @@ describe('a wrong DOCKER_RUN', () => {
     }
   })
 
-  test('does not hand the token of the cluster to the child', async () => {
+  test('cannot pass the cluster token to the child', async () => {
     const env = { DOCKER_RUN: '-e TOKEN b', TOKEN: 'SN1-0a1b2c3d-Zm9vYmFyYmF6cXV4' }
     assert.deepEqual(await loadProblems('', { env }), [
-      "environment: DOCKER_RUN, character 1: -e: TOKEN holds the cluster's token, which no child may have",
+      'environment: DOCKER_RUN, character 1: -e: TOKEN contains the cluster token, which must not be passed to a child',
     ])
   })
 })

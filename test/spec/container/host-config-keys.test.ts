@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import type { ChildSettings } from '../../../src/spec/types.ts'
 import { load, loadProblems } from '../load.ts'
 
-const childOf = async (line: string): Promise<ChildSettings> => {
+const loadChild = async (line: string): Promise<ChildSettings> => {
   const { settings } = await load(`children:\n  app:\n    image: a\n    ${line}\n`, {
     files: { '/app/seccomp.json': '{ "defaultAction": "SCMP_ACT_ALLOW" }' },
   })
@@ -12,7 +12,7 @@ const childOf = async (line: string): Promise<ChildSettings> => {
   return app
 }
 
-describe("Compose's keys of a child's place on its host", () => {
+describe('the HostConfig keys of a child', () => {
   const cases: [string, keyof ChildSettings, unknown][] = [
     ['shm_size: 64m', 'shm_size', 64 * 1024 * 1024],
     [
@@ -71,13 +71,13 @@ describe("Compose's keys of a child's place on its host", () => {
       ],
     ],
   ]
-  for (const [written, key, expected] of cases) {
-    test(`${written} is read`, async () => {
-      assert.deepEqual((await childOf(written))[key], expected)
+  for (const [yaml, key, expected] of cases) {
+    test(`${yaml} is parsed`, async () => {
+      assert.deepEqual((await loadChild(yaml))[key], expected)
     })
   }
 
-  const bad: Record<string, RegExp> = {
+  const invalid: Record<string, RegExp> = {
     'ulimits: {nofiles: 1}': /expected a limit such as nofile or memlock; did you mean "nofile"/,
     'ulimits: {nofile: {soft: 20, hard: 10}}': /a soft limit that is not above the hard one/,
     'ulimits: {nofile: many}': /expected a number, or -1/,
@@ -86,11 +86,11 @@ describe("Compose's keys of a child's place on its host", () => {
     'extra_hosts: ["a=b"]': /"b" is not an IP address/,
     'dns: example.org': /expected the address of a DNS server/,
     'security_opt: [seccomp=missing.json]': /cannot read .*missing.json: no such file/,
-    'hostname: web': /give --hostname to the docker run of the node/,
+    'hostname: web': /pass --hostname to the docker run of the node/,
   }
-  for (const [written, expected] of Object.entries(bad)) {
-    test(`${written} is refused with the reason`, async () => {
-      const text = `children:\n  app:\n    image: a\n    ${written}\n`
+  for (const [yaml, expected] of Object.entries(invalid)) {
+    test(`${yaml} is rejected with the reason`, async () => {
+      const text = `children:\n  app:\n    image: a\n    ${yaml}\n`
       assert.match((await loadProblems(text)).join(), expected)
     })
   }

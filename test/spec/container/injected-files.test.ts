@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { load, loadProblems } from '../load.ts'
 
-const text = (child: string, more = '') => `
+const nodeFile = (child: string, extra = '') => `
 secrets:
   password: {environment: DB_PASSWORD}
   key: {external: true}
@@ -11,11 +11,11 @@ secrets:
 configs:
   site: {file: site.conf}
   greeting: {content: "hello\\n"}
-${more}
+${extra}
 children:
   app: {image: a, ${child}}
 `
-const given = {
+const input = {
   env: { DB_PASSWORD: 'geheim' },
   files: {
     '/run/secrets/key': 'K',
@@ -24,16 +24,16 @@ const given = {
     '/app/old.txt': 'O',
   },
 }
-const filesOf = async (child: string) => {
-  const { settings, warnings } = await load(text(child), given)
+const loadFiles = async (child: string) => {
+  const { settings, warnings } = await load(nodeFile(child), input)
   const files = settings.children[0]?.files ?? []
   const shown = files.map(({ path, content, mode }) => `${path} ${mode.toString(8)} ${content}`)
   return { files, shown, warnings }
 }
 
 describe('configs and secrets', () => {
-  test('are where Docker Swarm has them, from each kind of source', async () => {
-    const { shown, warnings } = await filesOf('secrets: [password, key, other], configs: [site]')
+  test('default to the paths of Docker Swarm, for every kind of source', async () => {
+    const { shown, warnings } = await loadFiles('secrets: [password, key, other], configs: [site]')
     assert.deepEqual(shown, [
       '/site 444 listen 80;',
       '/run/secrets/password 444 geheim',
@@ -43,9 +43,11 @@ describe('configs and secrets', () => {
     assert.deepEqual(warnings, [])
   })
 
-  test('are at another place, with other rights, if the child says so', async () => {
+  test('can have a custom target, owner and mode', async () => {
     const long = '{source: greeting, target: /etc/motd, uid: "7", gid: 8, mode: 0440}'
-    const { files } = await filesOf(`configs: [${long}], secrets: [{source: key, target: tls.key}]`)
+    const { files } = await loadFiles(
+      `configs: [${long}], secrets: [{source: key, target: tls.key}]`,
+    )
     const [motd, key] = files
     assert.deepEqual(motd, {
       path: '/etc/motd',
@@ -57,36 +59,33 @@ describe('configs and secrets', () => {
     assert.equal(key?.path, '/run/secrets/tls.key')
   })
 
-  test('warn of a secret that everybody has who has the image', async () => {
-    const { warnings } = await filesOf('secrets: [old]')
-    assert.match(warnings.join(), /secrets\.old: the image is made with this file/)
+  test('warn about a secret that would be copied into the image', async () => {
+    const { warnings } = await loadFiles('secrets: [old]')
+    assert.match(warnings.join(), /secrets\.old: this file is copied into the image/)
   })
 
-  const bad: [string, RegExp][] = [
+  const invalid: [string, RegExp][] = [
     ['secrets: [x]', /there is no "x" under "secrets:"/],
-    [
-      'secrets: [key], tmpfs: /run',
-      /\/run\/secrets\/key: the folder in memory at \/run would hide/,
-    ],
+    ['secrets: [key], tmpfs: /run', /\/run\/secrets\/key: the tmpfs mount at \/run would hide/],
     ['secrets: [key], read_only: true', /read_only; mount a volume at \/run\/secrets/],
     ['secrets: [{source: key, target: /key}], read_only: true', /a target in a volume/],
   ]
-  for (const [child, expected] of bad) {
-    test(`are refused with ${child}`, async () => {
-      assert.match((await loadProblems(text(child), given)).join(), expected)
+  for (const [child, expected] of invalid) {
+    test(`are rejected with ${child}`, async () => {
+      assert.match((await loadProblems(nodeFile(child), input)).join(), expected)
     })
   }
 
-  test('are refused without a source, and with two', async () => {
+  test('are rejected unless they have exactly one source', async () => {
     for (const source of ['{}', '{content: a, environment: B}']) {
-      const more = `x-y: 1\n`
-      const all = text('', more).replace('{external: true}', source)
-      assert.match((await loadProblems(all, given)).join(), /expected a map with one of file/)
+      const extra = `x-y: 1\n`
+      const yaml = nodeFile('', extra).replace('{external: true}', source)
+      assert.match((await loadProblems(yaml, input)).join(), /expected a map with one of file/)
     }
   })
 
-  test('are never shown in a message', async () => {
-    const problems = await loadProblems(text('secrets: [password], volumes: 7'), given)
+  test('never have their content shown in a message', async () => {
+    const problems = await loadProblems(nodeFile('secrets: [password], volumes: 7'), input)
     assert.ok(!problems.join().includes('geheim'))
   })
 })

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { load, loadProblems } from '../load.ts'
 
-const childOf = async (lines: string) => {
+const loadChild = async (lines: string) => {
   const { settings } = await load(`children:\n  app:\n    image: a\n${lines}\n  db: {image: b}`)
   const app = settings.children.find(({ name }) => name === 'app')
   assert.ok(app)
   return { ...app, order: settings.children.map(({ name }) => name).join(' ') }
 }
-const problemOf = async (line: string): Promise<string> =>
+const problemsFor = async (line: string): Promise<string> =>
   (await loadProblems(`children:\n  app:\n    image: a\n    ${line}\n`)).join('; ')
 
 describe('the health check of a child', () => {
@@ -22,20 +22,20 @@ describe('the health check of a child', () => {
       { interval: 90_000, timeout: 2000, retries: 4, start_period: 500, start_interval: 1000 },
     ],
   ]
-  for (const [written, expected] of cases) {
-    test(`${written} is read as Compose reads it`, async () => {
-      assert.deepEqual((await childOf(`    healthcheck: ${written}`)).healthcheck, expected)
+  for (const [yaml, expected] of cases) {
+    test(`${yaml} is parsed as in Compose`, async () => {
+      assert.deepEqual((await loadChild(`    healthcheck: ${yaml}`)).healthcheck, expected)
     })
   }
 
-  test('is refused where Compose refuses it', async () => {
-    assert.match(await problemOf('healthcheck: {test: [curl, x]}'), /begins with "curl"/)
-    assert.match(await problemOf('healthcheck: {test: [CMD]}'), /expected a command after CMD/)
-    assert.match(await problemOf('healthcheck: {test: ""}'), /expected a command, or a list/)
+  test('is rejected where Compose rejects it', async () => {
+    assert.match(await problemsFor('healthcheck: {test: [curl, x]}'), /begins with "curl"/)
+    assert.match(await problemsFor('healthcheck: {test: [CMD]}'), /expected a command after CMD/)
+    assert.match(await problemsFor('healthcheck: {test: ""}'), /expected a command, or a list/)
   })
 })
 
-describe('what happens when a child ends', () => {
+describe('the restart policy of a child', () => {
   const cases: [string, object][] = [
     ['always', { policy: 'always' }],
     ['unless-stopped', { policy: 'unless-stopped' }],
@@ -45,26 +45,26 @@ describe('what happens when a child ends', () => {
     ['"no"', { policy: 'no' }],
     ['false', { policy: 'no' }],
   ]
-  for (const [written, expected] of cases) {
-    test(`is said by restart: ${written}`, async () => {
-      assert.deepEqual((await childOf(`    restart: ${written}`)).restart, expected)
+  for (const [yaml, expected] of cases) {
+    test(`is parsed from restart: ${yaml}`, async () => {
+      assert.deepEqual((await loadChild(`    restart: ${yaml}`)).restart, expected)
     })
   }
 
-  test('is said for an unhealthy one by a time, a map or never', async () => {
-    const of = async (text: string) => {
-      const { restart_unhealthy } = await childOf(`    restart_unhealthy: ${text}`)
+  test('for an unhealthy child is a duration, a map or never', async () => {
+    const parseUnhealthy = async (text: string) => {
+      const { restart_unhealthy } = await loadChild(`    restart_unhealthy: ${text}`)
       return [restart_unhealthy.after, restart_unhealthy.times]
     }
-    assert.deepEqual(await of('5m'), [300_000, 3])
-    assert.deepEqual(await of('{after: 10s, times: 1}'), [10_000, 1])
-    assert.deepEqual((await of('never'))[1], 0)
-    assert.match(await problemOf('restart: always:3'), /only on-failure has a number/)
+    assert.deepEqual(await parseUnhealthy('5m'), [300_000, 3])
+    assert.deepEqual(await parseUnhealthy('{after: 10s, times: 1}'), [10_000, 1])
+    assert.deepEqual((await parseUnhealthy('never'))[1], 0)
+    assert.match(await problemsFor('restart: always:3'), /only on-failure takes a retry count/)
   })
 })
 
 describe('depends_on', () => {
-  test('has a child end whose success is awaited, unless it is to run for ever', async () => {
+  test('defaults an awaited job to restart: on-failure, and rejects a policy that always restarts it', async () => {
     const awaited = (lines: string) =>
       `children:\n  job: {image: a${lines}}\n  app: {image: b, depends_on: {job: {condition: service_completed_successfully}}}`
     const { settings } = await load(awaited(''))
@@ -78,20 +78,22 @@ describe('depends_on', () => {
     assert.match(problem, /"job" never completes.*write restart: on-failure there/)
   })
 
-  test('takes a list or a map with conditions, and such a child starts first', async () => {
-    const short = await childOf('    depends_on: [db]')
+  test('accepts a list or a map with conditions, and starts the dependency first', async () => {
+    const short = await loadChild('    depends_on: [db]')
     assert.deepEqual(short.depends_on, [{ child: 'db', condition: 'service_started' }])
     assert.equal(short.order, 'db app')
-    const long = await childOf('    depends_on: {db: {condition: service_healthy, required: true}}')
+    const long = await loadChild(
+      '    depends_on: {db: {condition: service_healthy, required: true}}',
+    )
     assert.deepEqual(long.depends_on, [{ child: 'db', condition: 'service_healthy' }])
   })
 
-  test('may name a child that is not there if it says so', async () => {
-    assert.deepEqual((await childOf('    depends_on: {x: {required: false}}')).depends_on, [])
-    assert.match(await problemOf('depends_on: [x]'), /no child "x" here; for a role/)
+  test('may name a missing child only with required: false', async () => {
+    assert.deepEqual((await loadChild('    depends_on: {x: {required: false}}')).depends_on, [])
+    assert.match(await problemsFor('depends_on: [x]'), /no child "x" here; for a role/)
   })
 
-  test('may not go in a circle, in a list neither', async () => {
+  test('rejects a cycle, even if the children are a list', async () => {
     const text =
       'children:\n- a: {image: x, depends_on: [b]}\n- b: {image: x, depends_on: [a]}\n- c: {image: x}'
     assert.match((await loadProblems(text)).join(), /cycle a -> b -> a/)

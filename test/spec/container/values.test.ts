@@ -18,17 +18,17 @@ import type { ValueParser } from '../../../src/spec/yaml/value-parser.ts'
 import { stringValue } from '../../../src/spec/yaml/yaml-value.ts'
 import { load } from '../load.ts'
 
-const read = <T>(shape: ValueParser<T>, text: string): T | undefined =>
-  shape.read(stringValue(text, 'X', { report: () => {}, warn: () => {} }))
+const read = <T>(parser: ValueParser<T>, text: string): T | undefined =>
+  parser.read(stringValue(text, 'X', { report: () => {}, warn: () => {} }))
 
-const readAll = <T>(shape: ValueParser<T>, table: Record<string, T | undefined>) => {
+const assertParses = <T>(parser: ValueParser<T>, table: Record<string, T | undefined>) => {
   for (const [text, value] of Object.entries(table)) {
-    assert.deepEqual(read(shape, text), value, `"${text}"`)
+    assert.deepEqual(read(parser, text), value, `"${text}"`)
   }
 }
 
-test('durations are read in milliseconds', () => {
-  readAll(duration, {
+test('durations are parsed into milliseconds', () => {
+  assertParses(duration, {
     '10s': 10_000,
     '1m30s': 90_000,
     '1h': 3_600_000,
@@ -43,9 +43,9 @@ test('durations are read in milliseconds', () => {
   })
 })
 
-test('amounts of memory are read in bytes', () => {
+test('memory limits are parsed into bytes', () => {
   const MIB = 1024 ** 2
-  readAll(memoryLimit, {
+  assertParses(memoryLimit, {
     '256m': 256 * MIB,
     '256MB': 256 * MIB,
     '256 MiB': 256 * MIB,
@@ -62,8 +62,8 @@ test('amounts of memory are read in bytes', () => {
   })
 })
 
-test('shares of CPUs are numbers above nothing', () => {
-  readAll(cpuCount, {
+test('a CPU limit is a positive decimal number', () => {
+  assertParses(cpuCount, {
     '0.5': 0.5,
     '2': 2,
     '.5': 0.5,
@@ -73,8 +73,8 @@ test('shares of CPUs are numbers above nothing', () => {
   })
 })
 
-test('flags are read in the words of YAML 1.1 too', () => {
-  readAll(boolean, {
+test('booleans also accept the spellings of YAML 1.1', () => {
+  assertParses(boolean, {
     true: true,
     Yes: true,
     on: true,
@@ -85,8 +85,8 @@ test('flags are read in the words of YAML 1.1 too', () => {
   })
 })
 
-test('signals are named alike, however they are written', () => {
-  readAll(signal, {
+test('signal names are normalized', () => {
+  assertParses(signal, {
     SIGTERM: 'SIGTERM',
     int: 'SIGINT',
     'sigrtmin+3': 'SIGRTMIN+3',
@@ -97,8 +97,8 @@ test('signals are named alike, however they are written', () => {
   })
 })
 
-test('names of images are those that Docker takes', () => {
-  const good = [
+test('image names follow the rules of Docker', () => {
+  const valid = [
     'nginx',
     'nginx:1.27-alpine',
     'library/nginx',
@@ -109,8 +109,8 @@ test('names of images are those that Docker takes', () => {
     `sha256:${'a'.repeat(64)}`,
     'abcdef012345',
   ]
-  for (const name of good) assert.equal(read(imageName, name), name)
-  const bad = [
+  for (const name of valid) assert.equal(read(imageName, name), name)
+  const invalid = [
     '',
     'Nginx',
     'a b',
@@ -124,11 +124,11 @@ test('names of images are those that Docker takes', () => {
     'a@sha256:1',
     '$A',
   ]
-  for (const name of bad) assert.equal(read(imageName, name), undefined, name)
+  for (const name of invalid) assert.equal(read(imageName, name), undefined, name)
 })
 
-test('an address that other nodes cannot use is refused', () => {
-  for (const good of [
+test('an address that other nodes cannot reach is rejected', () => {
+  for (const valid of [
     '10.0.0.1',
     '172.17.0.2',
     '192.168.1.1',
@@ -136,9 +136,9 @@ test('an address that other nodes cannot use is refused', () => {
     'fd00::1',
     '2001:db8::1',
   ]) {
-    assert.equal(read(address, good), good)
+    assert.equal(read(address, valid), valid)
   }
-  const bad = [
+  const invalid = [
     '0.0.0.0',
     '127.0.0.1',
     '169.254.1.1',
@@ -153,14 +153,38 @@ test('an address that other nodes cannot use is refused', () => {
     '10.0.0',
     '10.0.0.1:80',
   ]
-  for (const each of bad) assert.equal(read(address, each), undefined, each)
+  for (const text of invalid) assert.equal(read(address, text), undefined, text)
 })
 
-test('host names are those that a node really writes into hosts files', () => {
-  const good = ['db', 'no_role', 'a-b', '1a', 'A', '_x', '0x', 'x0', '0b1', 'ip6-x', 'x'.repeat(63)]
-  const shapes = ['', 'a b', '-a', 'a-', '-', 'my.role', 'a..b', 'a.', 'ä', 'a\n', 'x'.repeat(64)]
+test('the host name rule agrees with that of the catalog', () => {
+  const valid = [
+    'db',
+    'no_role',
+    'a-b',
+    '1a',
+    'A',
+    '_x',
+    '0x',
+    'x0',
+    '0b1',
+    'ip6-x',
+    'x'.repeat(63),
+  ]
+  const malformed = [
+    '',
+    'a b',
+    '-a',
+    'a-',
+    '-',
+    'my.role',
+    'a..b',
+    'a.',
+    'ä',
+    'a\n',
+    'x'.repeat(64),
+  ]
   const numbers = ['10', '10.0.0.1', '0x7f', '0X1', '007', '1e3']
-  const machine = [
+  const reserved = [
     'localhost',
     'LOCALHOST',
     'localhost4',
@@ -182,7 +206,7 @@ test('host names are those that a node really writes into hosts files', () => {
     'ip6-all',
     'ip6-local',
   ]
-  for (const name of [...good, ...shapes, ...numbers, ...machine]) {
+  for (const name of [...valid, ...malformed, ...numbers, ...reserved]) {
     assert.equal(isHostName(name), isHostNameInCatalog(name), JSON.stringify(name))
   }
   for (const name of ['db', 'no_role', 'ip6-x']) assert.ok(isHostName(name), name)
@@ -191,7 +215,7 @@ test('host names are those that a node really writes into hosts files', () => {
   }
 })
 
-test('a role that no hosts file can have is taken with a warning', async () => {
+test('a role that is not a valid host name is accepted with a warning', async () => {
   for (const role of ['my.role', '0x7f', 'my role']) {
     const { settings, warnings } = await load('', { env: { ROLE: role } })
     assert.equal(settings.role, role)
@@ -200,8 +224,8 @@ test('a role that no hosts file can have is taken with a warning', async () => {
   assert.deepEqual((await load('', { env: { ROLE: 'web' } })).warnings, [])
 })
 
-test('ports that Docker would not understand are refused', () => {
-  for (const bad of [
+test('malformed ports are rejected', () => {
+  for (const invalid of [
     '',
     ':80',
     '80:',
@@ -214,15 +238,15 @@ test('ports that Docker would not understand are refused', () => {
     '5-3',
     '1-2-3',
   ]) {
-    assert.equal(read(ports, bad), undefined, bad)
+    assert.equal(read(ports, invalid), undefined, invalid)
   }
-  const any = { container: 80, protocol: 'tcp', address: '127.0.0.1' } as const
-  assert.deepEqual(read(ports, '127.0.0.1::80'), [any])
+  const anyHostPort = { container: 80, protocol: 'tcp', address: '127.0.0.1' } as const
+  assert.deepEqual(read(ports, '127.0.0.1::80'), [anyHostPort])
   assert.equal(read(ports, '1-100')?.length, 100)
 })
 
-test('volumes that mean nothing in a container are refused', () => {
-  const bad = [
+test('malformed volumes and relative paths are rejected', () => {
+  const invalid = [
     '',
     'data',
     'data:',
@@ -238,14 +262,14 @@ test('volumes that mean nothing in a container are refused', () => {
     '/a:/b:ro:rw',
     '/a:/serfnode',
   ]
-  for (const each of bad) assert.equal(read(volume, each), undefined, each)
+  for (const text of invalid) assert.equal(read(volume, text), undefined, text)
   const root = { type: 'bind', source: '/', target: '/host', read_only: false } as const
   assert.deepEqual(read(volume, '/:/host/'), root)
 })
 
-test('a suggestion is made only when it is near', () => {
+test('a suggestion is made only for a similar name', () => {
   const names = ['image', 'environment', 'links', 'volumes', 'volumes_from']
-  const near: Record<string, string> = {
+  const typos: Record<string, string> = {
     imgae: 'image',
     Image: 'image',
     enviroment: 'environment',
@@ -254,9 +278,9 @@ test('a suggestion is made only when it is near', () => {
     'volumes-from': 'volumes_from',
     volumez: 'volumes',
   }
-  for (const [wrong, right] of Object.entries(near)) {
-    assert.equal(suggest(wrong, names), `; did you mean "${right}"?`, wrong)
+  for (const [typo, intended] of Object.entries(typos)) {
+    assert.equal(suggest(typo, names), `; did you mean "${intended}"?`, typo)
   }
-  for (const far of ['x', 'secrets', '', 'y'.repeat(9999)])
-    assert.equal(suggest(far, names), '', far)
+  for (const unrelated of ['x', 'secrets', '', 'y'.repeat(9999)])
+    assert.equal(suggest(unrelated, names), '', unrelated)
 })

@@ -57,7 +57,7 @@ children:
 `
 
 describe('children', () => {
-  test('every key is read into its field', async () => {
+  test('every key is parsed into its field', async () => {
     const env = { FROM_NODE: 'taken' }
     const files = {
       '/app/one.env': '# one\nexport ONE=1\nTWO=one # comment\nA=file\nB=file\n',
@@ -126,12 +126,12 @@ describe('children', () => {
       cpus: 0.5,
     })
     assert.deepEqual(warnings, [
-      '/app/serfnode.yml:18:7: children.web.environment.MISSING: MISSING is not set in the node; left out',
-      '/app/serfnode.yml:24:9: children.web.volumes[3]: /var/run/docker.sock gives this child the Docker engine, and so root on the host',
+      '/app/serfnode.yml:18:7: children.web.environment.MISSING: MISSING is not set in the node and is ignored',
+      '/app/serfnode.yml:24:9: children.web.volumes[3]: /var/run/docker.sock gives this child the Docker socket, and with it root access to the host',
     ])
   })
 
-  test('both spellings of 2015 and of Compose give equal children', async () => {
+  test('the list syntax of 2015 and the Compose syntax give the same children', async () => {
     const list = `
 children:
   - db:
@@ -167,7 +167,7 @@ children:
     assert.deepEqual(names(fromList.settings.children), ['db', 'web'])
   })
 
-  test('the least child has the defaults', async () => {
+  test('a child with only an image gets the defaults', async () => {
     const { settings } = await load('children: [{web: {image: nginx}}]')
     assert.deepEqual(settings.children, [
       {
@@ -198,7 +198,7 @@ children:
     ])
   })
 
-  test('serfnode.environment wins over the child, the child over its files', async () => {
+  test('serfnode.environment overrides environment, which overrides env_file', async () => {
     const text = `
 serfnode: {environment: {A: node}}
 children: {web: {image: a, env_file: e, environment: [A=child, B=child]}}`
@@ -207,7 +207,7 @@ children: {web: {image: a, env_file: e, environment: [A=child, B=child]}}`
     assert.deepEqual(settings.children[0]?.environment, { A: 'node', B: 'child', C: 'file' })
   })
 
-  test('a name such as __proto__ is a name like any other', async () => {
+  test('__proto__ is an ordinary variable name', async () => {
     const text = 'children: {web: {image: a, environment: {__proto__: x, constructor: y}}}'
     const { settings } = await load(text)
     const entries = Object.entries(settings.children[0]!.environment)
@@ -217,7 +217,7 @@ children: {web: {image: a, env_file: e, environment: [A=child, B=child]}}`
     ])
   })
 
-  test('texts stay as they are written, even where the file asks for YAML 1.1', async () => {
+  test('strings stay as written, even under a %YAML 1.1 directive', async () => {
     const text =
       '%YAML 1.1\n---\nchildren: {web: {image: a, ports: [22:22], environment: {A: yes, B: 010, C: 1_0}}}'
     const { settings } = await load(text)
@@ -225,20 +225,23 @@ children: {web: {image: a, env_file: e, environment: [A=child, B=child]}}`
     assert.deepEqual(settings.children[0]?.ports, [{ container: 22, protocol: 'tcp', host: 22 }])
   })
 
-  test("a child does not get the cluster's token by a name alone", async () => {
+  test('a child cannot inherit the cluster token from the node', async () => {
     const env = { PEER: 'SN1-abcdefgh-SECRET', SERFNODE_TOKEN: 'SN1-abcdefgh-SECRET' }
     const text = 'children: {web: {image: a, environment: [PEER, SERFNODE_TOKEN]}}'
     await assert.rejects(load(text, { env }), (error: Error) => {
-      assert.match(error.message, /PEER holds the cluster's token, which no child may have/)
-      assert.match(error.message, /SERFNODE_TOKEN holds the cluster's token/)
+      assert.match(
+        error.message,
+        /PEER contains the cluster token, which must not be passed to a child/,
+      )
+      assert.match(error.message, /SERFNODE_TOKEN contains the cluster token/)
       assert.doesNotMatch(error.message, /SECRET/)
       return true
     })
   })
 })
 
-describe('the order of start', () => {
-  test('in a map those start first that others name, else the order is that of the file', async () => {
+describe('the start order', () => {
+  test('in a map, dependencies start first and the rest in file order', async () => {
     const text = `
 children:
   a: {image: x}
@@ -251,12 +254,12 @@ children:
     assert.deepEqual(names(settings.children), ['a', 'db', 'data', 'app', 'cache', 'web'])
   })
 
-  test('a list is the order, and a link to a later child is a warning', async () => {
+  test('a list fixes the order, and a link to a later child causes a warning', async () => {
     const text = 'children:\n - web: {image: x, links: [db]}\n - db: {image: x}\n'
     const { settings, warnings } = await load(text)
     assert.deepEqual(names(settings.children), ['web', 'db'])
     assert.deepEqual(warnings, [
-      '/app/serfnode.yml:2:28: children.web.links[0]: "db" is started after "web", as the list says',
+      '/app/serfnode.yml:2:28: children.web.links[0]: "db" is started after "web" because of the list order',
     ])
   })
 
@@ -269,7 +272,7 @@ children:
     assert.equal(settings.children[499]?.name, 'c0')
   })
 
-  test('volumes may come from any container, a bare name being one with a warning, as in 2015', async () => {
+  test('volumes_from accepts any container, and warns about a bare name as used in 2015', async () => {
     const text = 'children: [{web: {image: a, volumes_from: [records, "container:x.1"]}}]'
     const { settings, warnings } = await load(text)
     assert.deepEqual(settings.children[0]?.volumes_from, ['container:records', 'container:x.1'])

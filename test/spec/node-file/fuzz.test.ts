@@ -5,7 +5,7 @@ import { ConfigError } from '../../../src/spec/yaml/config-error.ts'
 
 const RUNS = 600
 
-/** The same numbers in each run: a failure can be repeated by its seed. */
+/** A seeded random number generator, so that a failure can be reproduced. */
 const seeded = (seed: number) => () => {
   seed = (seed + 0x6d2b79f5) | 0
   let mixed = Math.imul(seed ^ (seed >>> 15), 1 | seed)
@@ -74,15 +74,15 @@ const PIECES = [
 ]
 
 const mutate = (text: string, random: () => number): string => {
-  const at = Math.floor(random() * (text.length + 1))
-  const until = at + Math.floor(random() * 12)
+  const start = Math.floor(random() * (text.length + 1))
+  const end = start + Math.floor(random() * 12)
   const piece = PIECES[Math.floor(random() * PIECES.length)]!
   const kind = random()
-  if (kind < 0.4) return text.slice(0, at) + piece + text.slice(at)
-  if (kind < 0.6) return text.slice(0, at) + text.slice(until)
-  if (kind < 0.8) return text.slice(0, at) + piece + text.slice(until)
+  if (kind < 0.4) return text.slice(0, start) + piece + text.slice(start)
+  if (kind < 0.6) return text.slice(0, start) + text.slice(end)
+  if (kind < 0.8) return text.slice(0, start) + piece + text.slice(end)
   const from = Math.floor(random() * text.length)
-  return text.slice(0, at) + text.slice(from, from + 30) + text.slice(at)
+  return text.slice(0, start) + text.slice(from, from + 30) + text.slice(start)
 }
 
 const VARIABLES = [
@@ -101,8 +101,8 @@ const VARIABLES = [
 
 const DOCKER_RUN = `-dit -e A=b -p8080:80 --mount type=bind,src=/a,dst=/b --link db -- nginx "x"`
 
-test(`${RUNS} damaged inputs end in settings or in a short, printable ConfigError`, async () => {
-  let refused = 0
+test(`${RUNS} corrupted inputs either load or throw a short, printable ConfigError`, async () => {
+  let rejected = 0
   for (let seed = 1; seed <= RUNS; seed++) {
     const random = seeded(seed)
     let text = BASE
@@ -110,20 +110,24 @@ test(`${RUNS} damaged inputs end in settings or in a short, printable ConfigErro
     const env: Record<string, string> = {}
     if (random() < 0.3) {
       const name = VARIABLES[Math.floor(random() * VARIABLES.length)]!
-      const good = name === 'DOCKER_RUN' ? DOCKER_RUN : '["80:80"]'
-      env[name] = mutate(mutate(good, random), random)
+      const valid = name === 'DOCKER_RUN' ? DOCKER_RUN : '["80:80"]'
+      env[name] = mutate(mutate(valid, random), random)
     }
     const readFile = async () => mutate('A=1\nB="x"\nC', random)
     try {
       await loadSettings({ env, file: { path: '/serfnode.yml', text }, readFile })
     } catch (error) {
-      const told = `seed ${seed}: ${error instanceof Error ? error.stack : error}`
-      assert.ok(error instanceof ConfigError, told)
-      assert.ok(error.problems.length >= 1 && error.problems.length <= 10, told)
-      assert.doesNotMatch(error.message.replaceAll('\n', ''), /[\p{Cc}\p{Cs}\u2028]|SN1-S/u, told)
-      assert.ok(error.message.length < 8000, told)
-      refused++
+      const details = `seed ${seed}: ${error instanceof Error ? error.stack : error}`
+      assert.ok(error instanceof ConfigError, details)
+      assert.ok(error.problems.length >= 1 && error.problems.length <= 10, details)
+      assert.doesNotMatch(
+        error.message.replaceAll('\n', ''),
+        /[\p{Cc}\p{Cs}\u2028]|SN1-S/u,
+        details,
+      )
+      assert.ok(error.message.length < 8000, details)
+      rejected++
     }
   }
-  assert.ok(refused > RUNS / 4 && refused < RUNS, `${refused} refused`)
+  assert.ok(rejected > RUNS / 4 && rejected < RUNS, `${rejected} rejected`)
 })

@@ -13,18 +13,18 @@ const read = (path: string): Promise<string> =>
 
 for (const [path, text] of Object.entries(generatedFiles())) {
   test(`${path} is up to date`, async () => {
-    const advice = `run: node --import tsx scripts/generate-docs.ts`
-    assert.equal(await read(path), text, advice)
+    const hint = `run: node --import tsx scripts/generate-docs.ts`
+    assert.equal(await read(path), text, hint)
   })
 }
 
-test('--help names every variable and fits into 80 columns', () => {
+test('the help lists every variable and fits in 80 columns', () => {
   const help = settingsHelp()
   for (const name of variableNames()) assert.match(help, new RegExp(`\\b${name}\\b`))
   for (const line of help.split('\n')) assert.ok(line.length <= 80, line)
 })
 
-test('the examples on the settings page are legal', async () => {
+test('the examples on the reference page are valid', async () => {
   const page = await read('docs/reference/serfnode-yml.md')
   const examples = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, text]) => text!)
   assert.equal(examples.length, 2)
@@ -39,7 +39,7 @@ test('the examples on the settings page are legal', async () => {
 describe('the schema', async () => {
   const schema = JSON.parse(await read('serfnode.schema.json'))
   const page = await read('docs/reference/serfnode-yml.md')
-  const good = [
+  const valid = [
     '',
     'serfnode:\nchildren:\n',
     'x-a: 1\nserfnode: {x-b: 2, role: a b, insecure: true, serf_ip: 10.0.0.1, rpc_port: 1}',
@@ -51,14 +51,14 @@ describe('the schema', async () => {
     await read('templates/serfnode.yml'),
     ...[...page.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, text]) => text!),
   ]
-  for (const text of good) {
+  for (const text of valid) {
     test(`accepts what the node accepts: ${JSON.stringify(text.slice(0, 60))}`, async () => {
       await load(text, { files: { '/x': '' } })
       assert.ok(accepts(schema, parse(text)))
     })
   }
 
-  const bad = [
+  const invalid = [
     'services: {}',
     'serfnode: {token: x}',
     'serfnode: {serf_port: 70000}',
@@ -70,8 +70,8 @@ describe('the schema', async () => {
     'children: {web: {image: a, pull: sometimes}}',
     'children: {web: {image: a, volumes: [{target: /b}]}}',
   ]
-  for (const text of bad) {
-    test(`refuses what the node refuses: ${text}`, async () => {
+  for (const text of invalid) {
+    test(`rejects what the node rejects: ${text}`, async () => {
       await assert.rejects(load(text))
       assert.ok(!accepts(schema, parse(text)))
     })

@@ -6,7 +6,7 @@ import { serfnodeSchema } from '../../../src/spec/node-file/serfnode-yml.ts'
 import { accepts } from '../json-schema.ts'
 import { load, loadProblems } from '../load.ts'
 
-const GOOD = `
+const VALID = `
 handlers:
   user:deploy: ./deploy.sh
   query:load: { file: load.py, timeout: 5s, concurrency: 4, docker_socket: true }
@@ -14,9 +14,9 @@ handlers:
   "*": /usr/local/bin/all
 `
 
-describe('handlers: in serfnode.yml', () => {
-  test('are read, those of one file as one', async () => {
-    const { settings } = await load(GOOD)
+describe('the handlers in serfnode.yml', () => {
+  test('are parsed, and events with the same file share a handler', async () => {
+    const { settings } = await load(VALID)
     assert.deepEqual(settings.handlers, [
       { name: 'deploy.sh', file: '/app/deploy.sh', events: ['user:deploy', 'user:undeploy'] },
       {
@@ -29,18 +29,18 @@ describe('handlers: in serfnode.yml', () => {
       },
       { name: '/usr/local/bin/all', file: '/usr/local/bin/all', events: ['*'] },
     ])
-    assert.ok(accepts(serfnodeSchema(), parse(GOOD)))
+    assert.ok(accepts(serfnodeSchema(), parse(VALID)))
     assert.deepEqual((await load('')).settings.handlers, [])
   })
 
-  const wrong: [string, RegExp][] = [
+  const invalid: [string, RegExp][] = [
     [
       'handlers:\n  member-jion: ./x',
       /^serfnode\.yml:2:3: .*"member-jion"; did you mean "member-join"/,
     ],
-    ['handlers:\n  deploy: ./x', /^serfnode\.yml:2:3: .*an event of your own is "user:deploy"/],
+    ['handlers:\n  deploy: ./x', /^serfnode\.yml:2:3: .*a custom event is "user:deploy"/],
     ['handlers: { join: }', /^serfnode\.yml:1:13: .*expected a file/],
-    ['handlers: { join: ../x }', /^serfnode\.yml:1:19: .*\.\. leaves the project/],
+    ['handlers: { join: ../x }', /^serfnode\.yml:1:19: .*must not contain \.\./],
     ['handlers: { join: [x] }', /^serfnode\.yml:1:19: .*found a list/],
     ['handlers: { join: { timeout: 1s } }', /^serfnode\.yml:1:19: .*no "file"/],
     ['handlers: { join: { file: x, timeout: 1ms } }', /^serfnode\.yml:1:39: .*at least 100ms/],
@@ -52,15 +52,15 @@ describe('handlers: in serfnode.yml', () => {
       /timeout of "x" is given twice, with different values/,
     ],
   ]
-  for (const [text, problem] of wrong) {
-    test(`are refused with their place: ${JSON.stringify(text)}`, async () => {
+  for (const [text, problem] of invalid) {
+    test(`are rejected with the position: ${JSON.stringify(text)}`, async () => {
       const problems = await loadProblems(text)
       assert.equal(problems.length, 1, problems.join('\n'))
       assert.match(problems[0] ?? '', problem)
     })
   }
 
-  test('name files that are there', async () => {
+  test('must name files that exist', async () => {
     const file = { path: '/app/serfnode.yml', text: 'handlers: { join: ./x, leave: ./y }' }
     const isFile = async (path: string) => path === '/app/x'
     await assert.rejects(loadSettings({ file, readFile: async () => '', isFile }), {

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { readNodeProject } from '../../../src/spec/node-file/project.ts'
 import { ConfigError } from '../../../src/spec/yaml/config-error.ts'
 
-const projectOf = async (t: TestContext, files: Record<string, string | Buffer>) => {
+const createProject = async (t: TestContext, files: Record<string, string | Buffer>) => {
   const folder = await mkdtemp(join(tmpdir(), 'sntest-'))
   t.after(() => rm(folder, { recursive: true }))
   for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text)
@@ -15,13 +15,13 @@ const projectOf = async (t: TestContext, files: Record<string, string | Buffer>)
 }
 
 describe('a project', () => {
-  test('tells its ports, the files that it needs and its children in order', async (t) => {
+  test('lists its ports, the files that it needs and its children in start order', async (t) => {
     const text = `
 serfnode: {role: shop, ports: [9000]}
 children:
   web: {image: a, links: [db], ports: ["8080:80", "54:54/udp"], env_file: web.env}
   db: {image: b, expose: [3306], env_file: /run/secrets/db.env, environment: [PASSWORD]}`
-    const folder = await projectOf(t, { 'serfnode.yml': text, 'web.env': 'A=1\nB' })
+    const folder = await createProject(t, { 'serfnode.yml': text, 'web.env': 'A=1\nB' })
     const project = await readNodeProject(folder)
     assert.equal(project.role, 'shop')
     assert.deepEqual(
@@ -36,17 +36,17 @@ children:
     assert.deepEqual(project.warnings, [])
   })
 
-  test('is not influenced by the environment of the command', async (t) => {
-    const folder = await projectOf(t, { 'serfnode.yml': 'serfnode: {role: shop}' })
+  test('ignores the environment of the command', async (t) => {
+    const folder = await createProject(t, { 'serfnode.yml': 'serfnode: {role: shop}' })
     process.env['ROLE'] = 'other'
     t.after(() => delete process.env['ROLE'])
     assert.equal((await readNodeProject(folder)).role, 'shop')
   })
 
-  const wrong: [string, Record<string, string | Buffer>, string][] = [
-    ['without the file', {}, 'no such file; "serfnode init" writes one'],
+  const invalid: [string, Record<string, string | Buffer>, string][] = [
+    ['without serfnode.yml', {}, 'no such file; "serfnode init" writes one'],
     [
-      'with the file under another name',
+      'with serfnode.yaml instead of serfnode.yml',
       { 'serfnode.yaml': '' },
       'no such file; rename serfnode.yaml to serfnode.yml',
     ],
@@ -66,9 +66,9 @@ children:
       '1:38: children.web.env_file: cannot read ',
     ],
   ]
-  for (const [what, files, message] of wrong) {
-    test(`${what} is refused`, async (t) => {
-      const folder = await projectOf(t, files)
+  for (const [what, files, message] of invalid) {
+    test(`${what} is rejected`, async (t) => {
+      const folder = await createProject(t, files)
       const error = await readNodeProject(folder).catch((caught: unknown) => caught)
       assert.ok(error instanceof ConfigError, String(error))
       const start = join(folder, 'serfnode.yml:')
@@ -78,7 +78,7 @@ children:
   }
 })
 
-test('the project that "serfnode init" writes is right as it stands', async () => {
+test('the project that "serfnode init" writes is valid', async () => {
   const here = dirname(fileURLToPath(import.meta.url))
   const project = await readNodeProject(join(here, '../../../templates'))
   assert.deepEqual(project.warnings, [])

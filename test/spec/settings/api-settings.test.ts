@@ -8,7 +8,7 @@ const PUBLISHED = { SERFNODE_API_PUBLISH: '7381', SERFNODE_API_TOKEN_FILE: '/run
 const WEB = 'children: {web: {image: a, ports: [7380]}}'
 
 describe('the settings of the HTTP API', () => {
-  test('children may read, raise and ask on port 7380, unless told otherwise', async () => {
+  test('by default children may read, send events and send queries on port 7380', async () => {
     const api = async (text: string, env = {}) => (await load(text, { env, files })).settings.api
     assert.deepEqual(await api(''), { right: 'events', port: 7380, hosts: [] })
     assert.deepEqual(await api('serfnode: {api: read, api_port: 80}'), {
@@ -28,19 +28,19 @@ describe('the settings of the HTTP API', () => {
     ])
   })
 
-  for (const [given, host, port] of [
+  for (const [address, host, port] of [
     ['7381', '0.0.0.0', 7381],
     ['10.0.0.1:80', '10.0.0.1', 80],
     ['[::1]:7381', '::1', 7381],
   ] as const) {
-    test(`it is published at ${given} with the token of the file`, async () => {
-      const env = { ...PUBLISHED, SERFNODE_API_PUBLISH: given }
+    test(`the API is published at ${address} with the token from the file`, async () => {
+      const env = { ...PUBLISHED, SERFNODE_API_PUBLISH: address }
       const { publish } = (await load('', { env, files })).settings.api
       assert.deepEqual(publish, { host, port, token: TOKEN })
     })
   }
 
-  test('a child that names its port keeps it, and that is said', async () => {
+  test('a child that uses the API port keeps it, with a warning', async () => {
     const { settings, warnings } = await load(WEB)
     assert.deepEqual(settings.api, { right: 'events', hosts: [] })
     assert.deepEqual(warnings, [
@@ -53,10 +53,10 @@ describe('the settings of the HTTP API', () => {
     assert.deepEqual((await load(`${WEB}\nserfnode: {api: off}`)).warnings, [])
   })
 
-  const WRONG: [Record<string, string>, RegExp][] = [
+  const INVALID: [Record<string, string>, RegExp][] = [
     [
       { SERFNODE_API_PUBLISH: '7381' },
-      /SERFNODE_API_PUBLISH needs a token: give SERFNODE_API_TOKEN_FILE/,
+      /SERFNODE_API_PUBLISH needs a token: set SERFNODE_API_TOKEN_FILE/,
     ],
     [{ ...PUBLISHED, SERFNODE_API_TOKEN_FILE: '/nowhere' }, /cannot read \/nowhere: no such file/],
     [{ ...PUBLISHED, SERFNODE_API_TOKEN_FILE: '/run/short' }, /16 characters or more/],
@@ -70,17 +70,17 @@ describe('the settings of the HTTP API', () => {
     [{ SERFNODE_API_PORT: '7373' }, /SERFNODE_API_PORT and RPC_PORT are both 7373/],
     [{ SERFNODE_API: 'write' }, /expected events, read, control or off/],
     [{ SERFNODE_API_PUBLISH: 'node1:7381' }, /a port or address:port/],
-    [{ SERFNODE_API_HOSTS: 'a b/c' }, /names by which the API is called/],
+    [{ SERFNODE_API_HOSTS: 'a b/c' }, /host names for the API/],
   ]
-  for (const [env, message] of WRONG) {
-    test(`refused: ${Object.entries(env).join(' ')}`, async () => {
+  for (const [env, message] of INVALID) {
+    test(`rejects ${Object.entries(env).join(' ')}`, async () => {
       const [problem = ''] = await loadProblems('', { env, files })
       assert.match(problem, message)
       assert.ok(!problem.includes(TOKEN))
     })
   }
 
-  test('a child at the published port is refused, and a token for nothing is said', async () => {
+  test('a child on the published port is an error, and an unused token file a warning', async () => {
     const text = 'children: {web: {image: a, expose: [7381]}}'
     const [problem = ''] = await loadProblems(text, { env: PUBLISHED, files })
     assert.match(problem, /SERFNODE_API_PUBLISH: child "web" has port 7381/)

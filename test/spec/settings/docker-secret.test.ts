@@ -19,14 +19,14 @@ const load = async (env: Record<string, string>, files: Record<string, string>) 
   return { token: settings.token, peers: settings.peers, read }
 }
 
-describe("a Docker secret of the token's name", () => {
-  test('needs no variable, and is hidden from children as any file of a token', async () => {
-    const found = await load({}, { [SECRET]: `${token('a')}\n` })
-    assert.equal(found.token, token('a'))
-    assert.deepEqual(found.read, [SECRET])
+describe('a Docker secret named serfnode_token', () => {
+  test('is read as the token file without any variable', async () => {
+    const result = await load({}, { [SECRET]: `${token('a')}\n` })
+    assert.equal(result.token, token('a'))
+    assert.deepEqual(result.read, [SECRET])
   })
 
-  test('is left alone where a token is given, or none is wanted', async () => {
+  test('is ignored if another token is set or encryption is off', async () => {
     const files = { [SECRET]: token('a'), '/own': token('b') }
     assert.equal((await load({ SERFNODE_TOKEN: token('c') }, files)).token, token('c'))
     assert.equal((await load({ SERFNODE_TOKEN_FILE: '/own' }, files)).token, token('b'))
@@ -35,9 +35,9 @@ describe("a Docker secret of the token's name", () => {
     assert.equal((await load({}, {})).token, undefined)
   })
 
-  test('that holds no token says so with its path', async () => {
+  test('is reported by path, without its content, if it contains no token', async () => {
     await assert.rejects(load({}, { [SECRET]: 'hunter2' }), (error: Error) => {
-      assert.match(error.message, /\/run\/secrets\/serfnode_token holds no token/)
+      assert.match(error.message, /\/run\/secrets\/serfnode_token contains no token/)
       assert.doesNotMatch(error.message, /hunter2/)
       return true
     })

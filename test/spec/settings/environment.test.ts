@@ -6,24 +6,24 @@ import { load, loadProblems } from '../load.ts'
 
 const TOKEN = 'SN1-0a1b2c3d-Zm9vYmFyYmF6cXV4Zm9vYmFyYmF6cXV4Zm9vYmFyYmE-5f3a'
 
-const bad: Record<string, [Record<string, string>, ...string[]]> = {
-  'a port that is none': [
+const invalid: Record<string, [Record<string, string>, ...string[]]> = {
+  'a port that is not a number': [
     { SERF_PORT: 'http' },
     'environment: SERF_PORT: found "http", expected a port from 1 to 65535',
   ],
   'SERF_IP and IP that differ': [
     { SERF_IP: '10.0.0.1', IP: '10.0.0.2' },
-    'environment: SERF_IP and IP differ; give one of them',
+    'environment: SERF_IP and IP differ; set only one of them',
   ],
-  'an address that only the node itself reaches': [
+  'a loopback address': [
     { SERVICE_IP: '127.0.0.1' },
-    'environment: SERVICE_IP: found "127.0.0.1", expected an IP address that other nodes reach',
+    'environment: SERVICE_IP: found "127.0.0.1", expected an IP address that other nodes can reach',
   ],
   'one port for gossip and RPC': [
     { RPC_PORT: '7946' },
-    'environment: SERF_PORT and RPC_PORT are both 7946; choose another for one',
+    'environment: SERF_PORT and RPC_PORT are both 7946; change one of them',
   ],
-  'a misspelt variable': [
+  'a misspelled variable': [
     { SERFNODE_TOKN: TOKEN },
     'environment: unknown variable SERFNODE_TOKN; did you mean "SERFNODE_TOKEN"?',
   ],
@@ -35,19 +35,19 @@ const bad: Record<string, [Record<string, string>, ...string[]]> = {
     { SERFNODE_FOO: '' },
     'environment: unknown variable SERFNODE_FOO; see "serfnode run --help" for all of them',
   ],
-  'one port for gossip and the channel': [
+  'one port for gossip and the peer channel': [
     { SERFNODE_PEER_PORT: '7946' },
-    'environment: SERF_PORT and SERFNODE_PEER_PORT are both 7946; choose another for one',
+    'environment: SERF_PORT and SERFNODE_PEER_PORT are both 7946; change one of them',
   ],
-  'a reach that is none': [
+  'an invalid SERFNODE_REACH': [
     { SERFNODE_REACH: 'host' },
     'environment: SERFNODE_REACH: found "host", expected engine or hosts; did you mean "hosts"?',
   ],
-  'a DOCKER_NAME that is none': [
+  'an invalid DOCKER_NAME': [
     { DOCKER_NAME: 'a b' },
     "environment: DOCKER_NAME: found \"a b\", expected the name of a child: letters, digits, '_', '.' and '-'",
   ],
-  'a PEER that is none': [
+  'an invalid PEER': [
     { PEER: 'rabbit:x' },
     'environment: PEER: found "rabbit:x", expected host, host:port or a token SN1-..., several separated by commas or spaces',
   ],
@@ -63,36 +63,36 @@ const bad: Record<string, [Record<string, string>, ...string[]]> = {
     { ROLE: 'ä'.repeat(33) },
     `environment: ROLE: found "${'ä'.repeat(33)}", expected the name of a role: 64 ASCII characters at most, without / and \\, not localhost`,
   ],
-  'YAML in a variable that is none': [
+  'invalid YAML in a variable': [
     { APP_PORTS: '[80' },
     'environment: APP_PORTS: found [ that is not closed',
   ],
-  'a wrong item in a variable': [
+  'an invalid item in a variable': [
     { APP_VOLUMES: '["data"]' },
     'environment: APP_VOLUMES[0]: found "data", expected a volume such as "data:/var/lib/data", "/host/path:/path:ro" or "/path"; the path in the child must be absolute',
   ],
-  'a socket that is none': [
+  'a TCP address as DOCKER_SOCKET': [
     { DOCKER_SOCKET: 'tcp://10.0.0.1:2375' },
     'environment: DOCKER_SOCKET: found "tcp://10.0.0.1:2375", expected the absolute path of Docker\'s socket; only a unix socket is supported',
   ],
-  'a token given twice': [
+  'both a token and a token file': [
     { SERFNODE_TOKEN: TOKEN, SERFNODE_TOKEN_FILE: '/run/secrets/token' },
-    'environment: SERFNODE_TOKEN and SERFNODE_TOKEN_FILE are both given; keep one',
+    'environment: SERFNODE_TOKEN and SERFNODE_TOKEN_FILE are both set; keep one',
   ],
-  'a token file that is not there': [
+  'a missing token file': [
     { SERFNODE_TOKEN_FILE: '/run/secrets/token' },
     'environment: SERFNODE_TOKEN_FILE: cannot read /run/secrets/token: no such file',
   ],
 }
 
-describe('a wrong environment', () => {
-  test('is not told of slips that only a file can have', async () => {
+describe('an invalid environment', () => {
+  test('gets no hints about YAML typos', async () => {
     const [line] = await loadProblems('', { env: { SERF_PORT: '-x' } })
     assert.equal(line, 'environment: SERF_PORT: found "-x", expected a port from 1 to 65535')
   })
 
-  for (const [what, [env, ...lines]] of Object.entries(bad)) {
-    test(`${what} is refused by name`, async () => {
+  for (const [what, [env, ...lines]] of Object.entries(invalid)) {
+    test(`${what} is rejected with the name of the variable`, async () => {
       assert.deepEqual(await loadProblems('', { env }), lines)
     })
   }
@@ -102,9 +102,12 @@ describe('a wrong environment', () => {
     ['a broken token', { SERFNODE_TOKEN: secret }],
     ['a token with a space', { SERFNODE_TOKEN: `SN1-0a1b ${secret}` }],
     ['a token in lower case as PEER', { PEER: `sn1-${secret}` }],
-    ['a token without its beginning as PEER', { PEER: `10.0.0.1,:${secret}` }],
-    ['a token torn in two as PEER', { PEER: `SN1-0a1b-${secret.slice(0, 9)} :${secret.slice(9)}` }],
-    ['a token in the place of its file', { SERFNODE_TOKEN_FILE: TOKEN }],
+    ['a token without its prefix as PEER', { PEER: `10.0.0.1,:${secret}` }],
+    [
+      'a token split in two as PEER',
+      { PEER: `SN1-0a1b-${secret.slice(0, 9)} :${secret.slice(9)}` },
+    ],
+    ['a token instead of a token file', { SERFNODE_TOKEN_FILE: TOKEN }],
     ['a token as role', { ROLE: `${TOKEN} and much more than sixty-four bytes` }],
     ['a token as name', { NODE_NAME: TOKEN.repeat(2) }],
     ['a token in the path of its file', { SERFNODE_TOKEN_FILE: `/run/${TOKEN}` }],
@@ -112,11 +115,11 @@ describe('a wrong environment', () => {
     ['a file with a broken token', { SERFNODE_TOKEN_FILE: '/broken' }],
   ]
   for (const [what, env] of leaks) {
-    test(`${what} is refused without showing any of it`, async () => {
+    test(`${what} is rejected without revealing any of it`, async () => {
       const lines = await loadProblems('', { env, files: { '/broken': `SN-${secret}\n` } })
       assert.match(lines[0]!, /^environment: /)
-      for (let at = 0; at + 6 <= secret.length; at++) {
-        assert.ok(!lines.join().includes(secret.slice(at, at + 6)), lines.join('\n'))
+      for (let start = 0; start + 6 <= secret.length; start++) {
+        assert.ok(!lines.join().includes(secret.slice(start, start + 6)), lines.join('\n'))
       }
     })
   }
@@ -130,7 +133,7 @@ test('a token in the key of a map is not shown', async () => {
 })
 
 describe('merging', () => {
-  test('a variable beats the file, the file beats the default', async () => {
+  test('a variable overrides the file, which overrides the default', async () => {
     const text = 'serfnode: {role: web, serf_port: 8000, cluster: blue}'
     const { settings } = await load(text, { env: { ROLE: 'app', SERF_PORT: ' 9000 ' } })
     assert.equal(settings.role, 'app')
@@ -139,13 +142,13 @@ describe('merging', () => {
     assert.equal(settings.rpc_port, 7373)
   })
 
-  test('an empty variable counts as not given', async () => {
+  test('an empty variable counts as unset', async () => {
     const { settings } = await load('serfnode: {role: web}', { env: { ROLE: '', PEER: ' ' } })
     assert.equal(settings.role, 'web')
     assert.deepEqual(settings.peers, [])
   })
 
-  test('without variables and without a file there are the defaults of 2015', async () => {
+  test('without variables or a file, the defaults of 2015 apply', async () => {
     const readFile = () => Promise.reject(new Error('nothing is read'))
     const { settings, warnings } = await loadSettings({
       env: { PATH: '/bin', HOME: '/' },
@@ -182,7 +185,7 @@ describe('merging', () => {
     assert.deepEqual(warnings, [])
   })
 
-  test('an empty file, empty sections and comments alone are legal', async () => {
+  test('an empty file, empty sections and a file of comments are valid', async () => {
     for (const text of [
       '',
       '\n',
@@ -196,13 +199,13 @@ describe('merging', () => {
     }
   })
 
-  test('IP is SERF_IP by its name of the 2015 playbook', async () => {
+  test('IP is an alias of SERF_IP, as used by the playbook of 2015', async () => {
     const { settings } = await load('', { env: { IP: '10.0.0.1', SERF_IP: '10.0.0.1' } })
     assert.equal(settings.serf_ip, '10.0.0.1')
     assert.equal((await load('', { env: { IP: 'fd00::1' } })).settings.serf_ip, 'fd00::1')
   })
 
-  test('PEER takes addresses, names and tokens, several and each once', async () => {
+  test('PEER accepts several addresses, names and tokens, and drops duplicates', async () => {
     const PEER = `10.0.0.1:7947, rabbit my_node.1:99 [fd00::1]:5 fd00::2\n${TOKEN},rabbit:7946`
     const { settings } = await load('serfnode: {peer: other}', { env: { PEER } })
     assert.deepEqual(settings.peers, [
@@ -215,7 +218,7 @@ describe('merging', () => {
     ])
   })
 
-  test('peer of the file may be a list', async () => {
+  test('the peer key of the file may be a list', async () => {
     const { settings } = await load('serfnode: {peer: [a, "b:1 c"]}')
     assert.deepEqual(
       settings.peers.map((peer) => (peer.type === 'address' ? `${peer.host}:${peer.port}` : peer)),
@@ -223,7 +226,7 @@ describe('merging', () => {
     )
   })
 
-  test('a role may have spaces, with a warning that it is no host name', async () => {
+  test('a role may contain spaces, with a warning that it is not a host name', async () => {
     const { settings, warnings } = await load('serfnode: {role: my web}')
     assert.equal(settings.role, 'my web')
     const message =
@@ -231,7 +234,7 @@ describe('merging', () => {
     assert.deepEqual(warnings, [`/app/serfnode.yml: ${message}`])
   })
 
-  test('the token comes from the variable or from the file that another names', async () => {
+  test('the token comes from SERFNODE_TOKEN or SERFNODE_TOKEN_FILE', async () => {
     const files = { '/run/secrets/token': `${TOKEN}\n` }
     const fromFile = await load('', { env: { SERFNODE_TOKEN_FILE: '/run/secrets/token' }, files })
     assert.equal(fromFile.settings.token, TOKEN)
@@ -240,22 +243,22 @@ describe('merging', () => {
     assert.equal(settings.token, TOKEN)
     assert.equal(settings.insecure, true)
     assert.deepEqual(warnings, [
-      'environment: SERFNODE_INSECURE: gossip is not encrypted although a token is given',
+      'environment: SERFNODE_INSECURE: gossip is not encrypted although a token is set',
     ])
   })
 
-  test('DOCKER_SOCKET is looked for as it stands and below HOST_PREFIX', async () => {
+  test('DOCKER_SOCKET is looked for at its path and under HOST_PREFIX', async () => {
     const env = { DOCKER_SOCKET: 'unix:///x/docker.sock', HOST_PREFIX: '/root/' }
     const { settings } = await load('', { env })
     assert.deepEqual(settings.docker_sockets, ['/x/docker.sock', '/root/x/docker.sock'])
   })
 
-  test('DOCKER_BINARY of 2015 has no effect, and says so', async () => {
+  test('DOCKER_BINARY from 2015 is ignored with a warning', async () => {
     const { warnings } = await load('', { env: { DOCKER_BINARY: '/usr/bin/docker' } })
     assert.match(warnings.join(), /DOCKER_BINARY: has no effect/)
   })
 
-  test('APP_ variables add to every child and replace what the file adds', async () => {
+  test('APP_ variables apply to every child and replace the node-wide keys of the file', async () => {
     const text = `
 serfnode:
   ports: [1]
@@ -284,7 +287,7 @@ children:
     assert.deepEqual(web?.ports, [{ container: 80, protocol: 'tcp' }, ...added])
   })
 
-  test('a file system that fails in an odd way ends in a ConfigError too', async () => {
+  test('an unexpected file system error also becomes a ConfigError', async () => {
     const readFile = () => Promise.reject(new Error(`odd ${TOKEN}`))
     const env = { SERFNODE_TOKEN_FILE: '/x' }
     const error = await loadSettings({ env, readFile }).catch((caught: unknown) => caught)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { load } from '../load.ts'
 
-test('quotes that `docker run --env-file` has left around a value are no part of it', async () => {
+test('quotes that `docker run --env-file` leaves around a setting are removed', async () => {
   const env = {
     ROLE: '"web"',
     SERF_PORT: "'9000'",
@@ -20,7 +20,7 @@ test('quotes that `docker run --env-file` has left around a value are no part of
     children[0]?.ports.map(({ container }) => container),
     [80, 81],
   )
-  // In a program's own variable they may be meant.
+  // In a variable that is passed on to a child, the quotes may be intended.
   assert.deepEqual(children[0]?.environment, { MOTTO: '"as it is"', PLAIN: '"a" "b"' })
   assert.deepEqual(children[1]?.environment, { A: 'b c' })
   assert.equal(warnings.length, 1)

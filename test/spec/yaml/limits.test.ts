@@ -17,21 +17,18 @@ const bomb = [
   'children: {web: {image: a, environment: {<<: *a12}}}',
 ].join('\n')
 
-/** Each would cost the library seconds, gigabytes or the process. */
+/** Without the limits, each of these would cost seconds or gigabytes, or crash the process. */
 const huge: Record<string, [string, RegExp]> = {
   'a file of 10 MB': ['# x\n'.repeat(2.5 * MIB), /found 10485760 bytes, expected 1 MiB at most/],
-  'a bomb of aliases': [bomb, /too many values once aliases are resolved/],
-  'an alias within itself': [
-    'children: &a {<<: *a}',
-    /the alias refers to the map that it stands in/,
-  ],
+  'a billion laughs attack': [bomb, /too many values once aliases are expanded/],
+  'a recursive alias': ['children: &a {<<: *a}', /the alias refers to the map that contains it/],
   'nested lists': ['['.repeat(MIB), /:1:151: nested too deeply, expected 50 levels at most/],
   'nested maps': ['{'.repeat(MIB), /nested too deeply/],
   'nested block lists': ['- '.repeat(MIB / 2), /nested too deeply/],
   'nested keys': ['? '.repeat(MIB / 2), /nested too deeply/],
-  'brackets that close nothing': [']'.repeat(MIB), /expected 200000 YAML tokens at most/],
+  'unmatched closing brackets': [']'.repeat(MIB), /expected 200000 YAML tokens at most/],
   'commas alone': [`[${','.repeat(MIB - 2)}]`, /expected 200000 YAML tokens at most/],
-  'documents without end': ['---\n'.repeat(200_000), /expected 200000 YAML tokens at most/],
+  'a flood of documents': ['---\n'.repeat(200_000), /expected 200000 YAML tokens at most/],
   'a number of a million digits': [`children: ${'9'.repeat(MIB - 20)}`, /found "9{60}\.\.\."/],
   'a key of a thousand letters': [`{${'k'.repeat(1000)}: 1}`, /unknown key "k{60}\.\.\."/],
   'five hundred and one children': [
@@ -40,16 +37,16 @@ const huge: Record<string, [string, RegExp]> = {
   ],
 }
 
-describe('a file that is too much', () => {
+describe('a file that exceeds the limits', () => {
   for (const [what, [text, message]] of Object.entries(huge)) {
-    test(`${what} is one short error`, async () => {
+    test(`${what} gives one short error`, async () => {
       const lines = await loadProblems(text)
       assert.match(lines[0]!, message)
       assert.ok(lines.join('\n').length < 3000, 'the message is short')
     })
   }
 
-  test('aliases as people use them are far from the limit', async () => {
+  test('ordinary use of aliases stays within the limit', async () => {
     const children = Array.from({ length: 300 }, (_, index) => `  c${index}: {<<: *x, user: u}`)
     const x = 'x-x: &x {image: a, environment: &e {A: 1, B: 2}, labels: *e}'
     const text = [x.replace(', labels: *e', ''), 'children:', ...children].join('\n')
@@ -57,7 +54,7 @@ describe('a file that is too much', () => {
     assert.match(line!, /^no problem/)
   })
 
-  test('a big file on disk is refused without being read whole', async (t) => {
+  test('a large file on disk is rejected without being read completely', async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'sntest-'))
     t.after(() => rm(folder, { recursive: true }))
     await writeFile(join(folder, 'serfnode.yml'), Buffer.alloc(10 * MIB, '# x\n'))

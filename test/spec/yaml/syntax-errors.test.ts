@@ -5,31 +5,34 @@ import { loadProblems } from '../load.ts'
 const withChild = (lines: string): string => `children:\n  web:\n    image: nginx\n${lines}`
 const inEnvironment = (lines: string): string => withChild(`    environment:\n      ${lines}\n`)
 
-const QUOTES = (what: string): string => `a value that begins with ${what} must be in quotes`
+const needsQuotes = (what: string): string => `a value that begins with ${what} must be in quotes`
 const COLON = 'a value that has a colon and a space in it must be in quotes'
 const NO_BREAK = 'found a no-break space, expected a plain one; type it again'
 const KEYS = 'a map with keys such as image, pull, command'
 const PORT = 'a port such as "8080:80", "80" or "127.0.0.1:8080:80/udp"'
 const PAIRS = 'variables as a map, or as a list of NAME=value'
 
-/** What people write, and the cause as they are told it. */
-const slips: Record<string, [string, ...string[]]> = {
-  'a star alone': [inEnvironment('HOSTS: *'), `5:14: ${QUOTES('*')}`],
-  'a star before a name': [inEnvironment('HOSTS: *.shop.example'), `5:14: ${QUOTES('*')}`],
-  'a password that begins with a star': [inEnvironment('PASS: *hunter'), `5:13: ${QUOTES('*')}`],
-  'an at sign': [inEnvironment('OWNER: @ann'), `5:14: ${QUOTES('@')}`],
-  'a backtick': [inEnvironment('NOW: `date`'), `5:12: ${QUOTES('`')}`],
-  'a percent sign': [inEnvironment('FORMAT: %d'), `5:15: ${QUOTES('%')}`],
-  'an exclamation mark': [inEnvironment('PASS: !hunter'), `5:13: ${QUOTES('!')}`],
-  'a pipe before a word': [inEnvironment('PASS: |hunter'), `5:13: ${QUOTES('|')}`],
-  'a dash before a word': [inEnvironment('PASS: - hunter'), `5:13: ${QUOTES('-')}`],
-  'a bracket that nothing opened': [inEnvironment('PASS: ]hunter'), `5:13: ${QUOTES(']')}`],
-  'two ampersands': [inEnvironment('PASS: &a &hunter'), `5:16: ${QUOTES('&')}`],
-  'a path of Windows': [
-    inEnvironment('DIR: "C:\\Users\\hunter"'),
-    '5:15: a backslash between double quotes must be doubled, or put the value in single ones',
+/** By description: a file with a common mistake, followed by the expected messages. */
+const mistakes: Record<string, [string, ...string[]]> = {
+  'a star alone': [inEnvironment('HOSTS: *'), `5:14: ${needsQuotes('*')}`],
+  'a star before a name': [inEnvironment('HOSTS: *.shop.example'), `5:14: ${needsQuotes('*')}`],
+  'a password that begins with a star': [
+    inEnvironment('PASS: *hunter'),
+    `5:13: ${needsQuotes('*')}`,
   ],
-  'a variable in braces between braces, below something in quotes': [
+  'an at sign': [inEnvironment('OWNER: @ann'), `5:14: ${needsQuotes('@')}`],
+  'a backtick': [inEnvironment('NOW: `date`'), `5:12: ${needsQuotes('`')}`],
+  'a percent sign': [inEnvironment('FORMAT: %d'), `5:15: ${needsQuotes('%')}`],
+  'an exclamation mark': [inEnvironment('PASS: !hunter'), `5:13: ${needsQuotes('!')}`],
+  'a pipe before a word': [inEnvironment('PASS: |hunter'), `5:13: ${needsQuotes('|')}`],
+  'a dash before a word': [inEnvironment('PASS: - hunter'), `5:13: ${needsQuotes('-')}`],
+  'an unmatched closing bracket': [inEnvironment('PASS: ]hunter'), `5:13: ${needsQuotes(']')}`],
+  'two ampersands': [inEnvironment('PASS: &a &hunter'), `5:16: ${needsQuotes('&')}`],
+  'a Windows path': [
+    inEnvironment('DIR: "C:\\Users\\hunter"'),
+    '5:15: a backslash between double quotes must be doubled, or put the value in single quotes',
+  ],
+  'a braced variable in a flow map, after a quoted value': [
     withChild(`    ports: ["80"]\n    environment: { A: yes, D: \${FOO}, E: 1 }\n`),
     '5:31: a value with { in it must be in quotes here',
   ],
@@ -67,7 +70,7 @@ const slips: Record<string, [string, ...string[]]> = {
     inEnvironment('- A: 1'),
     '5:9: children.web.environment[0]: found a map, expected NAME=value or NAME; leave out the "- ", or write "=" instead of ": "',
   ],
-  'a list that goes on as a map': [
+  'a list that continues as a map': [
     inEnvironment('- A=1\n      B: 2'),
     '6:7: found a key among list items; write "- " before each of them, or before none',
   ],
@@ -79,19 +82,19 @@ const slips: Record<string, [string, ...string[]]> = {
     withChild('    ports:\n      - 8080: 80\n'),
     `5:9: children.web.ports[0]: found a map, expected ${PORT}; leave out the space after the colon`,
   ],
-  'a key that is too far to the right': [
+  'a key that is indented too far': [
     withChild('     ports: ["80"]\n'),
-    '4:6: "ports" is indented further than "image", expected both alike',
+    '4:6: "ports" is indented further than "image", expected the same indentation',
   ],
-  'the same below a comment': [
+  'a key that is indented too far, below a comment': [
     withChild('    # the web\n\n      ports: ["80"]\n'),
     '6:7: found 6 spaces before this, expected 4 as above',
   ],
-  'a key that is too far to the left': [
+  'a key that is not indented enough': [
     withChild('   ports: ["80"]\n'),
     '4:4: found 3 spaces before this, expected 2 or 4 as above',
   ],
-  'items that are not in line': [
+  'misaligned list items': [
     withChild('    ports:\n      - "80"\n       - "81"\n'),
     '6:8: found 7 spaces before this, expected 6 as above',
   ],
@@ -101,18 +104,18 @@ const slips: Record<string, [string, ...string[]]> = {
   ],
   'a key of the child among its variables': [
     inEnvironment('A: 1\n      volumes: ["a:/b"]'),
-    '6:16: children.web.environment.volumes: found a list, expected a text; if it is a text, put it in quotes',
+    '6:16: children.web.environment.volumes: found a list, expected a string; if it is a string, put it in quotes',
   ],
   'a list of the child among its variables': [
     inEnvironment('A: 1\n      volumes:\n        - a:/b'),
-    '7:9: children.web.environment.volumes: found a list, expected a text; if "volumes" is a key of the child, indent it less',
+    '7:9: children.web.environment.volumes: found a list, expected a string; if "volumes" is a key of the child, indent it less',
   ],
-  'keys that are level with their child': [
+  'keys at the same level as their child': [
     'children:\n  web:\n  image: nginx\n',
     '2:3: children: child "web" is empty, expected at least "image"',
     `3:3: children: "image" is a key of a child; indent it further than the child's name`,
   ],
-  'a child that is level with children': [
+  'a child at the top level': [
     'children:\nweb:\n  image: nginx\n',
     '2:1: unknown key "web"; a child belongs below "children", indented',
   ],
@@ -122,9 +125,9 @@ const slips: Record<string, [string, ...string[]]> = {
   ],
   'a no-break space among plain ones': [withChild('   \u00a0user: root\n'), `4:4: ${NO_BREAK}`],
   'a no-break space after a colon': [withChild('    user:\u00a0root\n'), `4:10: ${NO_BREAK}`],
-  'a space without a width': [withChild('    \u200buser: root\n'), `4:5: ${NO_BREAK}`],
+  'a zero-width space': [withChild('    \u200buser: root\n'), `4:5: ${NO_BREAK}`],
   'a tab': [withChild('\tuser: root\n'), '4:1: found a tab as indentation, expected spaces'],
-  'a tab behind spaces': [
+  'a tab after spaces': [
     'children:\n  web:\n  \timage: nginx\n',
     '3:3: found a tab as indentation, expected spaces',
   ],
@@ -138,17 +141,17 @@ const slips: Record<string, [string, ...string[]]> = {
   ],
   'a merge conflict': [
     'children:\n<<<<<<< HEAD\n  web: {image: a}\n=======\n  web: {image: b}\n>>>>>>> x\n',
-    '2:1: found the mark of a merge conflict; keep one of both versions',
+    '2:1: found a merge conflict marker; keep one of the two versions',
   ],
-  'the quotes of a word processor': [
+  'curly quotes': [
     withChild('    ports:\n      - “80:80”\n'),
     `5:9: children.web.ports[0]: found "“80:80”", expected ${PORT}; “ and ” are not YAML quotes; quote with " or '`,
   ],
-  'an open quote': [
+  'an unclosed quote': [
     withChild('    command: "serve\n    user: root\n'),
     '4:14: found a quote that is not closed',
   ],
-  'an open quote that the next one closes': [
+  'an unclosed quote that the next quote closes': [
     withChild('    command: "serve\n    user: "root"\n'),
     '4:14: found a quote that is not closed',
   ],
@@ -160,34 +163,34 @@ const slips: Record<string, [string, ...string[]]> = {
     inEnvironment("MOTTO: 'it's fine'"),
     "5:18: the value ends at the second '; within its quotes write ''",
   ],
-  'an open bracket': [
+  'an unclosed bracket': [
     withChild('    ports: ["80"\n    user: root\n'),
     '4:12: found [ that is not closed',
   ],
   'no comma': [withChild('    ports: ["80" "81"]\n'), '4:18: a comma is missing before this'],
   'JSON without quotes': [
     inEnvironment('CONFIG: {"debug": true}'),
-    '5:15: children.web.environment.CONFIG: found a map, expected a text; if it is a text, put it in quotes',
+    '5:15: children.web.environment.CONFIG: found a map, expected a string; if it is a string, put it in quotes',
   ],
-  "a key of Compose that is near to one of a child's": [
+  'a Compose key that resembles a key of a child': [
     withChild('    pid: host\n'),
-    '4:5: children.web: unknown key "pid"; Compose has it, a child does not',
+    '4:5: children.web: unknown key "pid"; this Compose key is not supported for a child',
   ],
 }
 
-describe('a slip in serfnode.yml is told by its cause:', () => {
-  for (const [what, [text, ...lines]] of Object.entries(slips)) {
+describe('a mistake in serfnode.yml is reported by its cause:', () => {
+  for (const [what, [text, ...lines]] of Object.entries(mistakes)) {
     test(what, async () => {
-      const found = await loadProblems(text)
+      const problems = await loadProblems(text)
       assert.deepEqual(
-        found.map((line) => line.replace('serfnode.yml:', '')),
+        problems.map((line) => line.replace('serfnode.yml:', '')),
         lines,
       )
     })
   }
 })
 
-test('an option of docker run that no child has is not taken for another', async () => {
+test('an unsupported docker run option is not mistaken for a typo', async () => {
   for (const option of ['--pids-limit', '--userns', '--cpuset-cpus', '-c']) {
     assert.deepEqual(await loadProblems('', { env: { DOCKER_RUN: `${option} x y` } }), [
       `environment: DOCKER_RUN, character 1: option "${option}" is not supported for a child`,
