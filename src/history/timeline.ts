@@ -1,50 +1,52 @@
-/** `busy`: on its way to `ok`; `warn`: it works in part; `off`: at rest, as was wanted. */
+// The timeline of recent changes that a host keeps for the dashboard. It is fed with observations
+// of the current state, and records an entry whenever one differs from the last.
+
+/** `warn`: degraded. `busy`: on its way to `ok`. `off`: not running, as intended. */
 export const STATUS_LEVELS = ['down', 'warn', 'busy', 'ok', 'off'] as const
 export type StatusLevel = (typeof STATUS_LEVELS)[number]
 
-/** A change, with its time in ISO 8601. `about`: `host/ID`, `service/PROJECT/NAME`, `replica/...`; the first is its subject. */
 export type TimelineEntry = {
+  /** ISO 8601. */
   time: string
   level: StatusLevel
   text: string
+  /** Item ids such as `host/ID`, `service/PROJECT/NAME` or `replica/...`. The first is the subject. */
   about: readonly string[]
 }
 
-/** Something that is so. It is news when its `gist` changes; without one, its text. */
-export type Observation = Omit<TimelineEntry, 'time'> & { gist?: string | undefined }
+/** Counts as changed when its `changeKey` does, or without one, when its text does. */
+export type Observation = Omit<TimelineEntry, 'time'> & { changeKey?: string | undefined }
 
-/** By topic. Undefined: nothing worth saying, so what was said last still counts. */
+/** By topic. Undefined marks a transient state, during which the last observation still counts. */
 export type Observations = ReadonlyMap<string, Observation | undefined>
 
 export const MAX_TIMELINE_ENTRIES = 500
-const LONGEST = 300
+const MAX_TEXT_LENGTH = 300
 
 export const isProblem = ({ level }: { level: StatusLevel }): boolean =>
   level === 'down' || level === 'warn'
 
-/** The last changes, oldest first. Of what is so at the first look, only trouble is news. */
 export const createTimeline = () => {
-  let said: ReadonlyMap<string, string | undefined> | undefined
-  let moments: readonly TimelineEntry[] = []
+  let lastKeys: ReadonlyMap<string, string | undefined> | undefined
+  let entries: readonly TimelineEntry[] = []
   return {
-    /** `clock` in Unix ms. */
-    look: (now: Observations, clock: number): void => {
-      const next = new Map<string, string | undefined>()
-      const news: TimelineEntry[] = []
-      for (const [topic, one] of now) {
-        next.set(topic, one?.gist ?? one?.text ?? said?.get(topic))
-        if (!one || (said ? said.get(topic) === next.get(topic) : !isProblem(one))) continue
-        const { level, text, about } = one
-        news.push({
-          time: new Date(clock).toISOString(),
-          level,
-          text: text.slice(0, LONGEST),
-          about,
-        })
+    /** The first call records problems only. `clock` is in Unix ms. */
+    record: (observations: Observations, clock: number): void => {
+      const keys = new Map<string, string | undefined>()
+      const added: TimelineEntry[] = []
+      for (const [topic, observation] of observations) {
+        keys.set(topic, observation?.changeKey ?? observation?.text ?? lastKeys?.get(topic))
+        if (!observation) continue
+        const isChange = lastKeys ? lastKeys.get(topic) !== keys.get(topic) : isProblem(observation)
+        if (!isChange) continue
+        const { level, text, about } = observation
+        const time = new Date(clock).toISOString()
+        added.push({ time, level, text: text.slice(0, MAX_TEXT_LENGTH), about })
       }
-      said = next
-      if (news.length > 0) moments = [...moments, ...news].slice(-MAX_TIMELINE_ENTRIES)
+      lastKeys = keys
+      if (added.length > 0) entries = [...entries, ...added].slice(-MAX_TIMELINE_ENTRIES)
     },
-    list: (): readonly TimelineEntry[] => moments,
+    /** Oldest first. */
+    list: (): readonly TimelineEntry[] => entries,
   }
 }

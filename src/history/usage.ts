@@ -1,85 +1,90 @@
-/** The counters of one container. Those with the same `name`, such as two versions of a replica, add up. */
+// The CPU, memory and connections of a node's containers over the last hour, per minute.
+
+/** One container's counters. Readings with the same `name`, such as two versions of a replica, add up. */
 export type UsageReading = {
   id: string
   name: string
   cpuMs: number
   memory: number
-  /** How many connections the forwarder has led there, by each of its counters. */
+  /** Connections that the proxy has sent to the container, by proxy counter. */
   connections: ReadonlyMap<string, number>
 }
 
-/** One minute, by its start in Unix ms. `cpu`: percent of a core; `memory`: the most bytes. */
+/** `at`: the minute's start in Unix ms. `cpu`: percent of one core. `memory`: the peak in bytes. */
 export type UsageMinute = { at: number; cpu: number; memory: number; connections: number }
 
-/** By the name of a child, by `PROJECT/SERVICE/NUMBER`, and with an empty name the node itself. */
+/** By child name or by `PROJECT/SERVICE/NUMBER`. The empty name is the node itself. */
 export type UsageHistory = Readonly<Record<string, readonly UsageMinute[]>>
 
 export const MINUTE_MS = 60_000
 export const HISTORY_MINUTES = 60
 export const MAX_USAGE_NAMES = 200
 
-type Sums = Omit<UsageMinute, 'cpu'> & { ms: number; cpuMs: number }
+type Bucket = Omit<UsageMinute, 'cpu'> & { elapsedMs: number; cpuMs: number }
 
-/** A counter that has gone down has begun anew. */
-const growth = (now: number, before = 0): number => (now < before ? now : now - before)
+/** A counter that has decreased was reset. */
+const increase = (current: number, previous = 0): number =>
+  current < previous ? current : current - previous
 
-/** What the containers of a node have used in the last hour. */
+const isExpired = (bucket: Bucket, minute: number): boolean =>
+  bucket.at <= minute - HISTORY_MINUTES * MINUTE_MS
+
+const toMinute = ({ elapsedMs, cpuMs, ...rest }: Bucket): UsageMinute => ({
+  ...rest,
+  cpu: Math.round((1e4 * cpuMs) / elapsedMs) / 100,
+})
+
 export const createUsageHistory = () => {
-  const kept = new Map<string, Sums[]>()
+  const series = new Map<string, Bucket[]>()
   let last: { clock: number; readings: ReadonlyMap<string, UsageReading> } | undefined
 
-  const sumsOf = (name: string, at: number): Sums => {
-    const all = kept.get(name) ?? []
-    const sums = all.find((one) => one.at === at) ?? {
-      at,
-      ms: 0,
+  const openBucket = (name: string, minute: number): Bucket => {
+    const buckets = series.get(name) ?? []
+    const bucket = buckets.find(({ at }) => at === minute) ?? {
+      at: minute,
+      elapsedMs: 0,
       cpuMs: 0,
       memory: 0,
       connections: 0,
     }
-    // At the end, so that the names that were not seen longest go first.
-    kept.delete(name)
-    kept.set(name, [
-      ...all.filter((one) => one.at < at && one.at > at - HISTORY_MINUTES * MINUTE_MS),
-      sums,
-    ])
-    return sums
+    const earlier = buckets.filter((other) => other.at < minute && !isExpired(other, minute))
+    // Reinserted at the end, so that the least recently seen names are evicted first.
+    series.delete(name)
+    series.set(name, [...earlier, bucket])
+    return bucket
+  }
+
+  const evict = (minute: number): void => {
+    for (const [name, buckets] of series) {
+      const isStale = buckets.every((bucket) => isExpired(bucket, minute))
+      if (isStale || series.size > MAX_USAGE_NAMES) series.delete(name)
+    }
   }
 
   return {
-    /** The first call only notes the counters. `clock` in Unix ms. */
+    /** The first call only sets the baseline of the counters. `clock` is in Unix ms. */
     add: (readings: readonly UsageReading[], clock: number): void => {
-      const before = last
-      last = { clock, readings: new Map(readings.map((one) => [one.id, one])) }
-      if (!before || clock <= before.clock) return
-      const at = clock - (clock % MINUTE_MS)
-      for (const name of new Set(readings.map((one) => one.name))) {
-        const sums = sumsOf(name, at)
+      const baseline = last
+      last = { clock, readings: new Map(readings.map((reading) => [reading.id, reading])) }
+      if (!baseline || clock <= baseline.clock) return
+      const minute = clock - (clock % MINUTE_MS)
+      for (const name of new Set(readings.map((reading) => reading.name))) {
+        const bucket = openBucket(name, minute)
         let memory = 0
-        for (const now of readings.filter((one) => one.name === name)) {
-          const then = before.readings.get(now.id)
-          memory += now.memory
-          sums.cpuMs += growth(now.cpuMs, then?.cpuMs)
-          for (const [counter, count] of now.connections)
-            sums.connections += growth(count, then?.connections.get(counter))
+        for (const current of readings.filter((reading) => reading.name === name)) {
+          const previous = baseline.readings.get(current.id)
+          memory += current.memory
+          bucket.cpuMs += increase(current.cpuMs, previous?.cpuMs)
+          for (const [counter, count] of current.connections) {
+            bucket.connections += increase(count, previous?.connections.get(counter))
+          }
         }
-        sums.ms += clock - before.clock
-        sums.memory = Math.max(sums.memory, memory)
+        bucket.elapsedMs += clock - baseline.clock
+        bucket.memory = Math.max(bucket.memory, memory)
       }
-      for (const [name, all] of kept) {
-        const isOld = all.every((one) => one.at <= at - HISTORY_MINUTES * MINUTE_MS)
-        if (isOld || kept.size > MAX_USAGE_NAMES) kept.delete(name)
-      }
+      evict(minute)
     },
-    show: (): UsageHistory =>
-      Object.fromEntries(
-        [...kept].map(([name, all]) => [
-          name,
-          all.map(({ ms, cpuMs, ...rest }) => ({
-            ...rest,
-            cpu: Math.round((1e4 * cpuMs) / ms) / 100,
-          })),
-        ]),
-      ),
+    snapshot: (): UsageHistory =>
+      Object.fromEntries([...series].map(([name, buckets]) => [name, buckets.map(toMinute)])),
   }
 }

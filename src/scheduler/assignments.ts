@@ -1,77 +1,98 @@
+// Turns this host's claims into the assignments that its reconciler runs.
 import type { HostAssignments, ServiceAssignment } from '../runtime/replicas/assignments.ts'
-import { unmetDependencies } from './dependencies.ts'
+import { formatDependency, unmetDependencies } from './dependencies.ts'
 import { checkConstraints, DRAINED } from './filters.ts'
-import { groupByService, isUpToDate } from './slots.ts'
-import { replicaService, type ServiceRecord, splitServiceKey } from './state.ts'
-import type { ClusterView } from './view.ts'
+import {
+  type Claimant,
+  groupByService,
+  isOwnerUp,
+  isUpToDate,
+  type Slot,
+  type SlotsByService,
+} from './slots.ts'
+import { type ServiceRecord, siblingServiceKey, splitServiceKey } from './state.ts'
+import { type ClusterView, servicesWithClaims } from './view.ts'
 
-/** The services of which a host that is here has a replica, or only one that is about to go. */
-export const servicesWithClaims = (
-  { work, presence }: ClusterView,
-  phase?: 'going',
-): Set<string> => {
-  const left = new Set<string>()
-  for (const [id, { claims }] of work.hosts) {
-    if (presence.get(id) !== 'here') continue
-    for (const [key, claim] of Object.entries(claims)) {
-      if (phase === undefined || claim.phase === phase) left.add(replicaService(key))
-    }
-  }
-  return left
-}
-
-/** What this host is to run now. */
 export const localAssignments = (view: ClusterView): HostAssignments => {
-  const { self, work, presence } = view
-  const slots = groupByService(view.slots)
-
-  const isNeeded = (name: string): boolean =>
-    [...servicesWithClaims(view)].some((other) => {
-      const { isGoing, spec } = work.services.get(other) ?? {}
-      return (
-        isGoing &&
-        spec?.needs.some(({ service }) => `${splitServiceKey(other)[0]}/${service}` === name)
-      )
-    })
-
-  const shareOf = (name: string, service: ServiceRecord): ServiceAssignment => {
-    const { spec } = service
-    if (service.isGoing) return { spec, numbers: [], ends: isNeeded(name) ? 'later' : 'now' }
-    const all = slots.get(name) ?? []
-    const waits: Record<number, string[]> = {}
-    for (const { number, holders, stuck } of all) {
-      const { claim, leaves } = holders.find(({ host }) => host === self) ?? {}
-      if (claim?.phase === 'asleep') waits[number] = ['news from the other hosts']
-      if (claim?.phase !== 'held') continue
-      const hasRun = claim.copy?.version === spec.version && claim.copy.hasRun
-      // A new version starts where it is going to stay.
-      const isLeaving = leaves !== undefined && !(leaves === DRAINED && stuck)
-      if (hasRun) waits[number] = []
-      else if (isLeaving) waits[number] = ['another host']
-      else waits[number] = unmetDependencies(name, service, slots, presence).map(({ text }) => text)
-    }
-    const numbers = Object.keys(waits).map(Number)
-    // No process drives an update: it is the turn of the first replica that is not done and whose host is here.
-    const first = all.find(
-      (one) => !isUpToDate(one) && presence.get(one.owner?.host ?? '') === 'here',
-    )
-    return {
-      spec,
-      numbers,
-      waits,
-      ...(first &&
-        numbers.length > 0 && { turn: (first.only ?? self) === self ? first.number : 0 }),
-      isStandby:
-        all.length > 0 && !spec.placement.has_data && !checkConstraints(service, self, work),
-    }
-  }
-
-  const projects = new Map(
-    [...work.projects].map((name) => [name, { services: {} as Record<string, ServiceAssignment> }]),
+  const slotsByService = groupByService(view.slots)
+  const projects = new Map<string, { services: Record<string, ServiceAssignment> }>(
+    [...view.state.projects].map((project) => [project, { services: {} }]),
   )
-  for (const [key, service] of work.services) {
-    const [project, name] = splitServiceKey(key)
-    Object.assign(projects.get(project)?.services ?? {}, { [name]: shareOf(key, service) })
+  for (const [serviceKey, service] of view.state.services) {
+    const [project, name] = splitServiceKey(serviceKey)
+    const services = projects.get(project)?.services
+    if (services) services[name] = toAssignment(serviceKey, service, slotsByService, view)
   }
   return Object.fromEntries(projects)
 }
+
+const toAssignment = (
+  serviceKey: string,
+  service: ServiceRecord,
+  slotsByService: SlotsByService,
+  view: ClusterView,
+): ServiceAssignment => {
+  const { spec } = service
+  if (service.deleting) {
+    return { spec, numbers: [], ends: hasDeletingDependents(serviceKey, view) ? 'later' : 'now' }
+  }
+  const slots = slotsByService.get(serviceKey) ?? []
+  const waits: Record<number, string[]> = {}
+  for (const slot of slots) {
+    const blockers = findStartBlockers(slot, slotsByService, view)
+    if (blockers) waits[slot.number] = blockers
+  }
+  const numbers = Object.keys(waits).map(Number)
+  const turn = numbers.length > 0 ? findRolloutTurn(slots, view) : undefined
+  return {
+    spec,
+    numbers,
+    waits,
+    ...(turn !== undefined && { turn }),
+    isStandby: slots.length > 0 && mayFailOverHere(service, view),
+  }
+}
+
+/** Services are removed in the reverse order of their dependencies. */
+const hasDeletingDependents = (serviceKey: string, view: ClusterView): boolean =>
+  [...servicesWithClaims(view)].some((otherKey) => {
+    const other = view.state.services.get(otherKey)
+    return (
+      other?.deleting &&
+      other.spec.needs.some(({ service }) => siblingServiceKey(otherKey, service) === serviceKey)
+    )
+  })
+
+/** What a replica waits for before it starts. Undefined if it is not assigned to this host. */
+const findStartBlockers = (
+  slot: Slot,
+  slotsByService: SlotsByService,
+  { self, liveness }: ClusterView,
+): string[] | undefined => {
+  const { serviceKey, service } = slot
+  const local = slot.claimants.find(({ host }) => host === self)
+  if (local?.claim.phase === 'suspended') return ['the state of the other hosts']
+  if (local?.claim.phase !== 'active') return undefined
+  const { report } = local.claim
+  if (report?.version === service.spec.version && report.hasRun) return []
+  // A new version starts only on the host where it is going to stay.
+  if (isMovingAway(slot, local)) return ['another host']
+  return unmetDependencies(serviceKey, service, slotsByService, liveness).map(formatDependency)
+}
+
+/** A replica on a drained host stays there while no other host can take it. */
+const isMovingAway = ({ blocked }: Slot, { evictionReason }: Claimant): boolean =>
+  evictionReason !== undefined && !(evictionReason === DRAINED && blocked)
+
+/**
+ * The highest replica number that this host may update: that of the first outdated replica whose
+ * host is up. It is 0 if that is another host's replica of a global service.
+ */
+const findRolloutTurn = (slots: readonly Slot[], { self, liveness }: ClusterView) => {
+  const outdated = slots.find((slot) => !isUpToDate(slot) && isOwnerUp(slot, liveness))
+  if (!outdated) return undefined
+  return (outdated.globalHost ?? self) === self ? outdated.number : 0
+}
+
+const mayFailOverHere = (service: ServiceRecord, { self, state }: ClusterView): boolean =>
+  !service.spec.placement.has_data && !checkConstraints(service, self, state)

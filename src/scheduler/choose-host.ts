@@ -1,104 +1,175 @@
-import { quickHash } from '../lib/hash.ts'
+// Chooses the host of each replica. Every host runs this on the same replicated state and reaches
+// the same result, so there is no leader. A replica that has a host stays there. Any other goes
+// through `chooseHost`: quorum, data locality, filters (`filters.ts`), then scoring (`scoring.ts`).
+import { hostBoundResources, needsQuorum } from '../spec/service/service-spec.ts'
 import { locateData } from './data-locality.ts'
-import { addLoad, checkCapacity, checkConstraints, emptyLoad, type HostLoad } from './filters.ts'
+import { checkCapacity, checkConstraints } from './filters.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
+import {
+  computeLoads,
+  explainRanking,
+  type HostLoads,
+  type HostScore,
+  rankHosts,
+} from './scoring.ts'
 import { buildSlots, type Slot } from './slots.ts'
 import { type ClusterState, hostName } from './state.ts'
 
-const MOVING = 'see "Moving data" in docs/guides/adding-hosts.md'
+const MOVING_DATA_HINT = 'see "Moving data" in docs/guides/adding-hosts.md'
+const MAX_LISTED_REJECTIONS = 5
 
-/** What each host has, of the replicas that stay where they are. */
-export const computeLoads = (slots: readonly Slot[]): ((host: string) => HostLoad) => {
-  const loads = new Map<string, HostLoad>()
-  const loadOf = (host: string): HostLoad => {
-    const load = loads.get(host) ?? emptyLoad()
-    loads.set(host, load)
-    return load
-  }
-  for (const { owner, name, service } of slots) {
-    if (owner && owner.leaves === undefined) addLoad(loadOf(owner.host), name, service)
-  }
-  return loadOf
+type PlacementContext = {
+  state: ClusterState
+  liveness: LivenessMap
+  slots: readonly Slot[]
+  loads: HostLoads
+  hasQuorum: boolean
 }
 
-/**
- * The rule. Every host applies it to the same records, so nobody has to be asked. A replica stays where it is. One
- * without a host goes to its data, else to the host with the fewest replicas of its service, then the fewest in all.
- */
-export const placeReplicas = (work: ClusterState, presence: LivenessMap): Slot[] => {
-  const slots = buildSlots(work, presence)
-  const loadOf = computeLoads(slots)
-  const called = (id: string): string => hostName(work, id)
-  const hasMajority = quorumMargin(presence) > 0
+/** Empty if the eligible hosts are all suspect or still syncing. */
+type HostChoice = Pick<Slot, 'target' | 'blocked'>
 
-  const choose = (slot: Slot): Pick<Slot, 'next' | 'stuck'> => {
-    const { key, name, service, only, owner } = slot
-    const { volumes, is_once, of_home } = service.spec.placement
-    if (is_once && !only && !hasMajority) {
-      return { stuck: 'waits until more than half of the hosts are there (on_cut: majority)' }
-    }
-    const parts = locateData(slot, { work, slots })
-    const data = parts[0]?.filter((id) => parts.every((hosts) => hosts.includes(id))) ?? []
-    if (parts.length > 0 && data.length === 0) {
-      return {
-        stuck: `parts of its data are on ${[...new Set(parts.flat())].map(called).join(' and ')}; ${MOVING}`,
-      }
-    }
-    const among = only ? [only] : data.length > 0 ? data : [...work.hosts.keys()]
-    const whyNot = (id: string): string | undefined => {
-      const host = work.hosts.get(id)
-      if (!host || isDown(presence.get(id))) return 'is gone'
-      if (id === owner?.host) return owner.leaves
-      return checkConstraints(service, id, work) ?? checkCapacity(name, service, host, loadOf(id))
-    }
-    const fitting = among.filter((id) => whyNot(id) === undefined)
-    if (fitting.length === 0) {
-      const reasons = among.slice(0, 5).map((id) => `${called(id)} ${whyNot(id)}`)
-      if (data.length === 0) return { stuck: `no host fits: ${reasons.join(', ')}` }
-      return {
-        stuck: `its data is on ${data.map(called).join(', ')}, but ${reasons.join(', ')}; ${MOVING}`,
-      }
-    }
-    // New volumes are made on one host that all agree on, also during a cut.
-    const { home } = service
-    const isForHome =
-      volumes.length > 0 && among.includes(home) && !checkConstraints(service, home, work)
-    if (isForHome && isDown(presence.get(home))) {
-      return { stuck: `waits for ${called(home)}, which may have its data` }
-    }
-    const wished = isForHome ? home : owner && work.moves.get(key)?.to
-    const same = (id: string): number => loadOf(id).of.get(name) ?? 0
-    const [best, second] = (wished && fitting.includes(wished) ? [wished] : fitting)
-      .filter((id) => presence.get(id) === 'here' && !work.hosts.get(id)?.isWaking)
-      .map((id) => ({ id, same: same(id), all: loadOf(id).count, lot: quickHash(`${key} ${id}`) }))
-      .sort((a, b) => a.same - b.same || a.all - b.all || a.lot - b.lot)
-    if (!best) return {}
-    const rule = (): string => {
-      if (only) return 'one for each host'
-      if (data.length > 0) return 'its data is there'
-      if (isForHome && best.id === home) return 'its data stays where serfnode up was called'
-      if (best.id === wished) return 'moved by rebalance'
-      if (!second && best.id === home && of_home[0]) return `the ${of_home[0]} is there`
-      if (!second) return 'the only host that could take it then'
-      if (best.same < second.same) return 'fewest replicas of this service'
-      return best.all < second.all ? 'fewest replicas in all' : 'tie-break among equal hosts'
-    }
-    const former = owner ?? slot.holders.find(({ claim }) => claim.phase !== 'going')
-    const cause = former
-      ? `${called(former.host)} ${owner?.leaves?.replace(/^is /, 'was ') ?? 'was gone'}; `
-      : ''
-    return { next: { host: best.id, why: `${cause}${rule()}` } }
-  }
-
-  // Those with less choice first: others may have to follow them to a volume.
-  const choice = ({ only, service: { spec } }: Slot): number =>
-    only || spec.placement.constraints.length > 0 ? 0 : spec.placement.has_data ? 1 : 2
-  const vacant = slots.filter(
-    ({ owner }) => !owner || (owner.leaves !== undefined && presence.get(owner.host) === 'here'),
-  )
-  for (const slot of vacant.sort((a, b) => choice(a) - choice(b))) {
-    Object.assign(slot, choose(slot))
-    if (slot.next) addLoad(loadOf(slot.next.host), slot.name, slot.service)
+/** All desired replicas, each with its owner, its target host or the reason why it has none. */
+export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[] => {
+  const slots = buildSlots(state, liveness)
+  const loads = computeLoads(slots)
+  const context = { state, liveness, slots, loads, hasQuorum: quorumMargin(liveness) > 0 }
+  const unplaced = slots.filter((slot) => needsHost(slot, liveness)).sort(mostConstrainedFirst)
+  for (const slot of unplaced) {
+    Object.assign(slot, chooseHost(slot, context))
+    if (slot.target) loads.add(slot.target.host, slot)
   }
   return slots
+}
+
+const chooseHost = (slot: Slot, context: PlacementContext): HostChoice => {
+  const { state, liveness, loads } = context
+  if (lacksQuorum(slot, context)) {
+    return { blocked: 'needs more than half of the hosts to be reachable (on_cut: majority)' }
+  }
+
+  const dataParts = locateData(slot, context)
+  const dataHosts = intersect(dataParts)
+  if (dataParts.length > 0 && dataHosts.length === 0) {
+    return { blocked: explainScatteredData(dataParts, state) }
+  }
+
+  const candidates = findCandidates(slot, dataHosts, state)
+  const eligible = candidates.filter((hostId) => checkHost(slot, hostId, context) === undefined)
+  if (eligible.length === 0) return { blocked: explainNoHost(slot, candidates, dataHosts, context) }
+
+  const volumeHome = findVolumeHome(slot, candidates, state)
+  if (volumeHome !== undefined && isDown(liveness.get(volumeHome))) {
+    return { blocked: `waits for ${hostName(state, volumeHome)}, which may have its data` }
+  }
+
+  const preferred = volumeHome ?? findMoveDestination(slot, state)
+  const finalists = preferred && eligible.includes(preferred) ? [preferred] : eligible
+  const available = finalists.filter((hostId) => acceptsReplicas(hostId, context))
+  const [best, runnerUp] = rankHosts(available, slot, loads)
+  if (!best) return {}
+
+  const rule = explainChoice(slot, { best, runnerUp, dataHosts, volumeHome, preferred })
+  return { target: { host: best.hostId, reason: `${explainMove(slot, state)}${rule}` } }
+}
+
+const needsHost = ({ owner }: Slot, liveness: LivenessMap): boolean =>
+  !owner || (owner.evictionReason !== undefined && liveness.get(owner.host) === 'up')
+
+/** Replicas with fewer options go first, because others may have to follow them to a volume. */
+const mostConstrainedFirst = (a: Slot, b: Slot): number => flexibility(a) - flexibility(b)
+
+const flexibility = ({ globalHost, service: { spec } }: Slot): number => {
+  if (globalHost || spec.placement.constraints.length > 0) return 0
+  return spec.placement.has_data ? 1 : 2
+}
+
+const lacksQuorum = ({ service, globalHost }: Slot, { hasQuorum }: PlacementContext): boolean =>
+  needsQuorum(service.spec) && !globalHost && !hasQuorum
+
+const intersect = (lists: readonly string[][]): string[] =>
+  lists[0]?.filter((item) => lists.every((list) => list.includes(item))) ?? []
+
+const findCandidates = ({ globalHost }: Slot, dataHosts: string[], state: ClusterState) => {
+  if (globalHost) return [globalHost]
+  return dataHosts.length > 0 ? dataHosts : [...state.hosts.keys()]
+}
+
+/** Why the replica cannot go to this host. */
+const checkHost = (slot: Slot, hostId: string, { state, liveness, loads }: PlacementContext) => {
+  const { serviceKey, service, owner } = slot
+  const host = state.hosts.get(hostId)
+  if (!host || isDown(liveness.get(hostId))) return 'is unreachable'
+  if (hostId === owner?.host) return owner.evictionReason
+  return (
+    checkConstraints(service, hostId, state) ??
+    checkCapacity({ serviceKey, service, host, load: loads.get(hostId) })
+  )
+}
+
+/** New volumes are created on the home host, on which both sides of a partition agree. */
+const findVolumeHome = ({ service }: Slot, candidates: readonly string[], state: ClusterState) => {
+  const { home, spec } = service
+  const belongsThere =
+    spec.placement.volumes.length > 0 &&
+    candidates.includes(home) &&
+    !checkConstraints(service, home, state)
+  return belongsThere ? home : undefined
+}
+
+/** The host that `serfnode rebalance` chose for this replica. */
+const findMoveDestination = ({ key, owner }: Slot, state: ClusterState): string | undefined =>
+  owner && state.moves.get(key)?.to
+
+const acceptsReplicas = (hostId: string, { state, liveness }: PlacementContext): boolean =>
+  liveness.get(hostId) === 'up' && !state.hosts.get(hostId)?.isSyncing
+
+const explainScatteredData = (dataParts: readonly string[][], state: ClusterState): string => {
+  const names = [...new Set(dataParts.flat())].map((hostId) => hostName(state, hostId))
+  return `parts of its data are on ${names.join(' and ')}; ${MOVING_DATA_HINT}`
+}
+
+const explainNoHost = (
+  slot: Slot,
+  candidates: readonly string[],
+  dataHosts: readonly string[],
+  context: PlacementContext,
+): string => {
+  const name = (hostId: string): string => hostName(context.state, hostId)
+  const rejections = candidates
+    .slice(0, MAX_LISTED_REJECTIONS)
+    .map((hostId) => `${name(hostId)} ${checkHost(slot, hostId, context)}`)
+    .join(', ')
+  return dataHosts.length === 0
+    ? `no host fits: ${rejections}`
+    : `its data is on ${dataHosts.map(name).join(', ')}, but ${rejections}; ${MOVING_DATA_HINT}`
+}
+
+type ChoiceFacts = {
+  best: HostScore
+  runnerUp: HostScore | undefined
+  dataHosts: readonly string[]
+  volumeHome: string | undefined
+  preferred: string | undefined
+}
+
+/** Names the rule that decided, for `serfnode explain`. */
+const explainChoice = ({ globalHost, service }: Slot, facts: ChoiceFacts): string => {
+  const { best, runnerUp, dataHosts, volumeHome, preferred } = facts
+  if (globalHost) return 'one replica per host'
+  if (dataHosts.length > 0) return 'its data is there'
+  if (best.hostId === volumeHome) return 'its data stays where serfnode up was called'
+  if (best.hostId === preferred) return 'moved by rebalance'
+  if (runnerUp) return explainRanking(best, runnerUp)
+  const [resource] = hostBoundResources(service.spec)
+  if (best.hostId === service.home && resource) return `the ${resource} is there`
+  return 'the only eligible host at that time'
+}
+
+/** Why the replica left its former host, as a prefix for the reason. Empty for a new replica. */
+const explainMove = ({ owner, claimants }: Slot, state: ClusterState): string => {
+  const former = owner ?? claimants.find(({ claim }) => claim.phase !== 'releasing')
+  if (!former) return ''
+  const cause = owner?.evictionReason?.replace(/^is /, 'was ') ?? 'was unreachable'
+  return `${hostName(state, former.host)} ${cause}; `
 }

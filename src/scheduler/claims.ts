@@ -1,119 +1,208 @@
+// The state machine of this host's claims. A host changes only its own claims, and `nextClaim`
+// lists the transitions in the order in which they apply. docs/internals/scheduler.md has a diagram.
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
-import { isDown, quorumMargin } from './liveness.ts'
-import { isAtRest, type Slot } from './slots.ts'
+import { needsQuorum, updateOrder } from '../spec/service/service-spec.ts'
+import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
+import { type Claimant, isAtRest, type Slot } from './slots.ts'
 import {
   type Claim,
+  type Claims,
   type ClusterState,
-  hostName,
   replicaService,
   serviceRevision,
   splitServiceKey,
 } from './state.ts'
-import type { ClusterView } from './view.ts'
+import { type ClusterView, isSyncing } from './view.ts'
 
-export type Claims = Readonly<Record<string, Claim>>
-
-/** What is on this host's engine, by the keys of replicas. */
+/** What exists on this host's engine, by replica key. */
 export type LocalReplicas = {
   containers: ReadonlyMap<string, { createdAt: number; isRunning: boolean }>
-  /** Absent until the supervision has looked at them. */
-  copies?: ReadonlyMap<string, ReplicaReport> | undefined
+  /** Absent until the reconciler has observed the containers. */
+  reports?: ReadonlyMap<string, ReplicaReport> | undefined
 }
 
-/** The claims of a host that starts: what does not run may have been taken over meanwhile. */
+export type ClaimEnvironment = {
+  /** Unix ms. */
+  clock: number
+  /** Whether competing claims have had time to arrive. The first call for a key starts its timer. */
+  hasSettled(key: string): boolean
+  /** This host gives up a replica that was also running on the host `otherHostId`. */
+  onDuplicate(slot: Slot, otherHostId: string): void
+}
+
+type ClaimContext = ClaimEnvironment & {
+  self: string
+  liveness: LivenessMap
+  isSyncing: boolean
+  quorumMargin: number
+}
+
+/** This host's claims after one transition each. An unchanged claim keeps its identity. */
+export const advanceClaims = (view: ClusterView, environment: ClaimEnvironment): Claims => {
+  const { self, state, liveness, slots } = view
+  const context: ClaimContext = {
+    ...environment,
+    self,
+    liveness,
+    isSyncing: isSyncing(view),
+    quorumMargin: quorumMargin(liveness),
+  }
+  // Every claim that no slot renews is released, including those on replicas that were removed.
+  const claims: Record<string, Claim> = {}
+  for (const [key, claim] of Object.entries(state.hosts.get(self)?.claims ?? {})) {
+    claims[key] = releaseClaim(claim)
+  }
+  for (const slot of slots) {
+    const claim = nextClaim(slot, context)
+    if (claim) claims[slot.key] = claim
+  }
+  return claims
+}
+
+/** Undefined if this host should have no claim on the slot, or release the one that it has. */
+const nextClaim = (slot: Slot, context: ClaimContext): Claim | undefined => {
+  const { self } = context
+  const local = slot.claimants.find(
+    ({ host, claim }) => host === self && claim.phase !== 'releasing',
+  )
+  if (!local) return slot.target?.host === self ? createClaim(slot, context) : undefined
+
+  const { claim } = local
+  if (mustWaitForSync(slot, local, context)) return claim
+  if (slot.owner && slot.owner.host !== self) return yieldToOwner(slot, local, slot.owner, context)
+  if (hasLostQuorum(slot, claim, context)) return undefined
+  if (claim.phase === 'pending' && canActivate(slot, context)) return activateClaim(claim)
+  if (claim.phase === 'suspended' && canResume(slot, claim, context)) {
+    return resumeClaim(slot, claim, context)
+  }
+  return claim
+}
+
+const createClaim = (slot: Slot, context: ClaimContext): Claim => ({
+  phase: 'pending',
+  claimedAt: nextClaimTime(slot, context),
+  reason: slot.target?.reason ?? '',
+  revision: serviceRevision(slot.service),
+})
+
+const activateClaim = (claim: Claim): Claim => ({ ...claim, phase: 'active' })
+
+/** The claim gets a new time, so that it loses to a failover that this host has not heard of. */
+const resumeClaim = (slot: Slot, claim: Claim, context: ClaimContext): Claim => ({
+  ...claim,
+  phase: 'active',
+  claimedAt: nextClaimTime(slot, context),
+})
+
+const releaseClaim = (claim: Claim): Claim =>
+  claim.phase === 'releasing' ? claim : { ...claim, phase: 'releasing' }
+
+/** Keeps only the report of a finished job, which must not run again. */
+const suspendClaim = ({ report, ...claim }: Claim): Claim => ({
+  ...claim,
+  phase: 'suspended',
+  ...(report?.status.state === 'done' && { report }),
+})
+
+/** Another host owns the slot. An evicted replica keeps serving until its replacement is ready. */
+const yieldToOwner = (slot: Slot, local: Claimant, owner: Claimant, context: ClaimContext) => {
+  const isServing = local.claim.report?.serves !== undefined
+  const isHandover = local.evictionReason !== undefined && owner.evictionReason === undefined
+  if (isHandover) {
+    const keepsServing = isServing && mayOverlap(slot) && !owner.claim.report?.isReady
+    return keepsServing ? local.claim : undefined
+  }
+  if (isServing && owner.claim.report?.serves) context.onDuplicate(slot, owner.host)
+  return undefined
+}
+
+/**
+ * After a restart the peers' records may be stale, so keep our claims until we have synced. Only a
+ * replica that no other host can have taken over may start earlier.
+ */
+const mustWaitForSync = (slot: Slot, local: Claimant, context: ClaimContext): boolean =>
+  context.isSyncing && !(isPinned(slot) && slot.owner === local)
+
+const hasLostQuorum = (slot: Slot, claim: Claim, context: ClaimContext): boolean =>
+  isQuorumGuarded(slot, claim) && context.quorumMargin < 0
+
+const canActivate = (slot: Slot, context: ClaimContext): boolean =>
+  isUncontested(slot, context) && (mayOverlap(slot) || hasNoOtherContainer(slot, context))
+
+/** With two hosts, the other cannot have had a majority alone, so it cannot have taken over. */
+const canResume = (slot: Slot, claim: Claim, context: ClaimContext): boolean =>
+  !isQuorumGuarded(slot, claim) || context.quorumMargin > 0 || context.liveness.size <= 2
+
+const isUncontested = ({ key, globalHost }: Slot, context: ClaimContext): boolean =>
+  globalHost !== undefined || context.liveness.size === 1 || context.hasSettled(key)
+
+const hasNoOtherContainer = ({ claimants }: Slot, { self, liveness }: ClaimContext): boolean =>
+  claimants.every(({ host }) => host === self || isDown(liveness.get(host)))
+
+/** The replica never fails over to another host. */
+const isPinned = ({ service, globalHost }: Slot): boolean =>
+  service.spec.placement.has_data || globalHost !== undefined
+
+const isQuorumGuarded = (slot: Slot, claim: Claim): boolean =>
+  needsQuorum(slot.service.spec) && !isPinned(slot) && !isAtRest(claim, slot.service)
+
+/** The replica may run on two hosts while it moves. */
+const mayOverlap = ({ service: { spec } }: Slot): boolean =>
+  !needsQuorum(spec) && updateOrder(spec) === 'start-first'
+
+/** Later than every known claim on the slot, whatever the other hosts' clocks say. */
+const nextClaimTime = ({ claimants }: Slot, { clock }: ClaimContext): number =>
+  Math.max(clock, ...claimants.map(({ claim }) => claim.claimedAt + 1))
+
+/** At startup, suspends the claims whose containers do not run: another host may have taken over. */
 export const suspendAfterRestart = (claims: Claims, { containers }: LocalReplicas): Claims =>
   Object.fromEntries(
     Object.entries(claims).map(([key, claim]) => {
-      if (claim.phase === 'going' || containers.get(key)?.isRunning) return [key, claim]
-      const { copy, ...rest } = claim
-      return [key, { ...rest, phase: 'asleep', ...(copy?.status.state === 'done' && { copy }) }]
+      const isUnaffected = claim.phase === 'releasing' || containers.get(key)?.isRunning
+      return [key, isUnaffected ? claim : suspendClaim(claim)]
     }),
   )
 
-/** The claims with what is seen of their containers. A container without a claim gets one. */
+/**
+ * Updates the claims from the local engine: adopts containers that have no claim, drops released
+ * claims whose containers are removed, and attaches the latest reports.
+ */
 export const syncWithContainers = (
   claims: Claims,
-  { containers, copies }: LocalReplicas,
-  work: ClusterState,
-): Claims => {
-  const all = { ...claims }
-  for (const [key, { createdAt, isRunning }] of containers) {
-    if (all[key] || !work.projects.has(splitServiceKey(key)[0])) continue
-    const phase = isRunning ? 'held' : 'asleep'
-    all[key] = { phase, born: createdAt, why: 'its container was there', wish: 0 }
-  }
-  return Object.fromEntries(
-    Object.entries(all).flatMap(([key, { copy: before, ...claim }]) => {
-      if (claim.phase === 'going' && !containers.has(key)) return []
-      const service = work.services.get(replicaService(key))
-      const copy = copies && claim.phase !== 'going' ? copies.get(key) : before
-      return [
-        [
-          key,
-          { ...claim, ...(service && { wish: serviceRevision(service) }), ...(copy && { copy }) },
-        ],
-      ]
-    }),
+  local: LocalReplicas,
+  state: ClusterState,
+): Claims =>
+  Object.fromEntries(
+    Object.entries(adoptContainers(claims, local, state))
+      .filter(([key, { phase }]) => phase !== 'releasing' || local.containers.has(key))
+      .map(([key, claim]) => [key, refreshClaim(key, claim, local, state)]),
   )
+
+const adoptContainers = (claims: Claims, { containers }: LocalReplicas, state: ClusterState) => {
+  const adopted = { ...claims }
+  for (const [key, { createdAt, isRunning }] of containers) {
+    if (adopted[key] || !state.projects.has(splitServiceKey(key)[0])) continue
+    adopted[key] = {
+      phase: isRunning ? 'active' : 'suspended',
+      claimedAt: createdAt,
+      reason: 'its container already existed',
+      revision: 0,
+    }
+  }
+  return adopted
 }
 
-type Moment = {
-  /** Unix ms. */
-  clock: number
-  /** Whether others have had time to send a better claim than this new one. */
-  hasWaited(key: string): boolean
-  /** A replica gives way that ran on another host at the same time. */
-  onTwice(slot: Slot, other: string): void
-}
-
-/** What this host claims, keeps and gives up after a look at the cluster. Unchanged claims are the same objects. */
-export const advanceClaims = (
-  { self, work, presence, slots }: ClusterView,
-  moment: Moment,
-): Claims => {
-  const { claims = {}, isWaking = true } = work.hosts.get(self) ?? {}
-  const majority = quorumMargin(presence)
-
-  const decide = (slot: Slot): Claim | undefined => {
-    const { key, service, holders, owner, next, only } = slot
-    const mine = holders.find(({ host, claim }) => host === self && claim.phase !== 'going')
-    if (!mine && next?.host !== self) return undefined
-    const born = Math.max(moment.clock, ...holders.map(({ claim }) => claim.born + 1))
-    if (!mine) return { phase: 'new', born, why: next?.why ?? '', wish: serviceRevision(service) }
-    const { claim } = mine
-    const { has_data, is_once } = service.spec.placement
-    const isBound = has_data || only !== undefined
-    const mayOverlap = !is_once && !service.spec.in_place
-    // What it remembers of the others is no reason to give anything up.
-    if (isWaking && !(isBound && owner === mine)) return claim
-    if (owner && owner.host !== self) {
-      const runs = claim.copy?.serves !== undefined
-      if (mine.leaves !== undefined && owner.leaves === undefined) {
-        return runs && mayOverlap && !owner.claim.copy?.isReady ? claim : undefined
-      }
-      if (runs && owner.claim.copy?.serves) moment.onTwice(slot, hostName(work, owner.host))
-      return undefined
-    }
-    const isGuarded = is_once && !isBound && !isAtRest(claim, service)
-    if (isGuarded && majority < 0) return undefined
-    if (claim.phase === 'held') return claim
-    if (claim.phase === 'asleep') {
-      // Of two hosts, neither can have taken over alone.
-      const isSafe = !isGuarded || majority > 0 || presence.size <= 2
-      return isSafe ? { ...claim, phase: 'held', born } : claim
-    }
-    const isFree = holders.every(({ host }) => host === self || isDown(presence.get(host)))
-    const isSure = only !== undefined || presence.size === 1 || moment.hasWaited(key)
-    return isSure && (mayOverlap || isFree) ? { ...claim, phase: 'held' } : claim
+const refreshClaim = (
+  key: string,
+  { report: lastReport, ...claim }: Claim,
+  { reports }: LocalReplicas,
+  state: ClusterState,
+): Claim => {
+  const service = state.services.get(replicaService(key))
+  const report = reports && claim.phase !== 'releasing' ? reports.get(key) : lastReport
+  return {
+    ...claim,
+    ...(service && { revision: serviceRevision(service) }),
+    ...(report && { report }),
   }
-
-  const next: Record<string, Claim> = {}
-  for (const [key, claim] of Object.entries(claims)) {
-    next[key] = claim.phase === 'going' ? claim : { ...claim, phase: 'going' }
-  }
-  for (const slot of slots) {
-    const claim = decide(slot)
-    if (claim) next[slot.key] = claim
-  }
-  return next
 }

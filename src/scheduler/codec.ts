@@ -1,94 +1,248 @@
+// Converts between the records that hosts store and replicate and the in-memory types of
+// `state.ts`. Hosts of different releases share one table, so the stored format is fixed, and
+// fields that this release does not know pass through unchanged. No other file knows stored names.
+import * as v from 'valibot'
 import type { TableEntry } from '../cluster/store/entry.ts'
+import type { Table } from '../cluster/store/table.ts'
 import {
-  hasFields,
-  type Is,
-  isFlag,
-  isLike,
-  isListOf,
-  isMapOf,
-  isNumber,
-  isText,
-  mayBe,
-} from '../lib/is.ts'
-import { isServiceKey, isServiceSpec } from '../spec/service/schema.ts'
-import { type ClusterState, splitServiceKey } from './state.ts'
+  dictionary,
+  FiniteNumberSchema,
+  IntegerSchema,
+  nonArrayObject,
+  StringListSchema,
+} from '../lib/json-schemas.ts'
+import { isServiceKey } from '../spec/service/schema.ts'
+import { ServiceSpecSchema } from '../spec/service/service-spec.ts'
+import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
+import {
+  type Claim,
+  type ClaimPhase,
+  type ClusterNotice,
+  type ClusterState,
+  type HostRecord,
+  type HostSpec,
+  type MoveRequest,
+  type PublishedPortsStatus,
+  type ServiceRecord,
+  type ServiceTombstone,
+  splitServiceKey,
+  type VersionVector,
+} from './state.ts'
 
-const texts = isListOf(isText)
-const isTrouble = hasFields({ version: isText, reason: isText, lines: texts })
-const isStatus = hasFields({
-  name: isText,
-  container: isText,
-  image: isText,
-  state: isText,
-  since: isText,
-  warnings: texts,
-  waiting_for: mayBe(texts),
-  last_lines: mayBe(texts),
-  health: mayBe(hasFields({ status: isText, since: isText, output: mayBe(isText) })),
-})
-const isClaim = hasFields({
-  phase: isLike(/^(new|held|asleep|going)$/),
-  born: isNumber,
-  why: isText,
-  wish: isNumber,
-  copy: mayBe(hasFields({ version: isText, status: isStatus, trouble: mayBe(isTrouble) })),
-})
-const isPort: Is = (port) => Number.isInteger(port) && Number(port) > 0 && Number(port) < 65_536
+/** Maps in-memory names to stored names. */
+type StoredNames<Name extends string> = Partial<Record<Name, string>>
 
-const KINDS = {
-  service: hasFields({
-    spec: isServiceSpec,
-    wishes: isMapOf(isNumber),
-    home: isText,
-    before: mayBe(isServiceSpec),
-    refused: mayBe(isTrouble),
-    previous: mayBe(hasFields({ spec: isServiceSpec, home: isText })),
-  }),
-  host: hasFields({
-    name: isText,
-    member: isText,
-    forwarder: mayBe(isPort),
-    arch: isText,
-    memory: isNumber,
-    cpus: isNumber,
-    engineLabels: isMapOf(isText),
-    data: texts,
-    fetching: texts,
-    ports: isMapOf(hasFields({ of: isText, trouble: mayBe(isText) })),
-    used: isMapOf(isNumber),
-    claims: isMapOf(isClaim),
-  }),
-  order: hasFields({ isDrained: mayBe(isFlag), labels: mayBe(isMapOf(isText)) }),
-  move: hasFields({ born: isNumber, to: isText }),
-  notice: hasFields({ text: isText, at: (at) => isNumber(at) && Math.abs(Number(at)) < 8e15 }),
+type Fields = Readonly<Record<string, unknown>>
+
+/**
+ * Exchanges each in-memory name with its stored name, so one function both encodes and decodes. A
+ * newer host's field that happens to have an in-memory name is not mistaken for ours, and survives.
+ */
+const nameSwapper = <Name extends string>(names: StoredNames<Name>) => {
+  const pairs = Object.entries(names) as [string, string][]
+  const partners = new Map([...pairs, ...pairs.map(([a, b]) => [b, a] as const)])
+  return (name: string): string => partners.get(name) ?? name
 }
 
-/** Reads the records of the hosts. One that is not as it should be counts as absent; each is checked once. */
+const fieldSwapper = <Type>(names: StoredNames<keyof Type & string>) => {
+  const swap = nameSwapper(names)
+  return (fields: Fields): Fields =>
+    Object.fromEntries(Object.entries(fields).map(([name, value]) => [swap(name), value]))
+}
+
+const mapValues = (map: unknown, convert: (fields: Fields) => Fields): Fields =>
+  Object.fromEntries(
+    Object.entries(map as Record<string, Fields>).map(([key, value]) => [key, convert(value)]),
+  )
+
+const convertService = fieldSwapper<ServiceRecord>({
+  versionVector: 'wishes',
+  fileReplicas: 'inFile',
+  converged: 'isProven',
+  rollbackTarget: 'before',
+  rollbackHome: 'homeBefore',
+  lastStable: 'previous',
+  isRollback: 'isBack',
+  rolloutFailure: 'refused',
+  deleting: 'isGoing',
+})
+
+const STORED_PHASES = { pending: 'new', active: 'held', suspended: 'asleep', releasing: 'going' }
+
+const swapPhase = nameSwapper<ClaimPhase>(STORED_PHASES)
+
+const swapClaimFields = fieldSwapper<Claim>({
+  claimedAt: 'born',
+  reason: 'why',
+  revision: 'wish',
+  report: 'copy',
+})
+
+const convertClaim = (claim: Fields): Fields =>
+  swapClaimFields({ ...claim, phase: swapPhase(String(claim['phase'])) })
+
+const convertPorts = fieldSwapper<PublishedPortsStatus>({ configHash: 'of', error: 'trouble' })
+
+const swapHostFields = fieldSwapper<HostRecord>({
+  proxyPort: 'forwarder',
+  isSyncing: 'isWaking',
+  dataUsedAt: 'used',
+})
+
+const convertHost = (host: Fields): Fields =>
+  swapHostFields({
+    ...host,
+    ports: mapValues(host['ports'], convertPorts),
+    claims: mapValues(host['claims'], convertClaim),
+  })
+
+const convertHostSpec = fieldSwapper<HostSpec>({ forgottenUntil: 'forgotten' })
+
+const convertMove = fieldSwapper<MoveRequest>({ claimedAt: 'born' })
+
+const StoredFailureSchema = v.object({
+  version: v.string(),
+  reason: v.string(),
+  lines: StringListSchema,
+})
+
+const StoredServiceSchema = v.object({
+  spec: ServiceSpecSchema,
+  wishes: dictionary(FiniteNumberSchema),
+  home: v.string(),
+  before: v.optional(ServiceSpecSchema),
+  refused: v.optional(StoredFailureSchema),
+  previous: v.optional(v.object({ spec: ServiceSpecSchema, home: v.string() })),
+})
+
+const StoredClaimSchema = v.object({
+  phase: v.picklist(Object.values(STORED_PHASES)),
+  born: FiniteNumberSchema,
+  why: v.string(),
+  wish: FiniteNumberSchema,
+  copy: v.optional(
+    v.object({
+      version: v.string(),
+      // The omitted fields are only displayed, and no reason to ignore a whole host.
+      status: v.omit(TolerantTaskStatusSchema, ['restarts', 'last_reason', 'next_try']),
+      trouble: v.optional(StoredFailureSchema),
+    }),
+  ),
+})
+
+const StoredHostSchema = v.object({
+  name: v.string(),
+  member: v.string(),
+  forwarder: v.optional(v.pipe(IntegerSchema, v.minValue(1), v.maxValue(65_535))),
+  arch: v.string(),
+  memory: FiniteNumberSchema,
+  cpus: FiniteNumberSchema,
+  engineLabels: dictionary(v.string()),
+  data: StringListSchema,
+  fetching: StringListSchema,
+  ports: dictionary(v.object({ of: v.string(), trouble: v.optional(v.string()) })),
+  used: dictionary(FiniteNumberSchema),
+  claims: dictionary(StoredClaimSchema),
+})
+
+const StoredHostSpecSchema = nonArrayObject({
+  isDrained: v.optional(v.boolean()),
+  labels: v.optional(dictionary(v.string())),
+})
+
+const StoredMoveSchema = v.object({ born: FiniteNumberSchema, to: v.string() })
+
+/** Within the range of a `Date`. */
+const MAX_TIME_MS = 8e15
+
+const StoredNoticeSchema = v.object({
+  text: v.string(),
+  at: v.pipe(v.number(), v.gtValue(-MAX_TIME_MS), v.ltValue(MAX_TIME_MS)),
+})
+
+/** One kind of record. `name` is the record's key without the prefix. */
+export type RecordCodec<Decoded, Encodable = Decoded> = {
+  prefix: string
+  key(name: string): string
+  /** Undefined if the stored value is invalid. */
+  decode(stored: unknown): Decoded | undefined
+  encode(value: Encodable): unknown
+}
+
+const createCodec = <Decoded extends Fields, Encodable extends Fields = Decoded>(
+  prefix: string,
+  schema: v.GenericSchema,
+  convert: (fields: Fields) => Fields,
+): RecordCodec<Decoded, Encodable> => ({
+  prefix,
+  key: (name) => `${prefix}${name}`,
+  decode: (stored) => (v.is(schema, stored) ? (convert(stored as Fields) as Decoded) : undefined),
+  encode: convert,
+})
+
+export const serviceCodec = createCodec<ServiceRecord, ServiceRecord | ServiceTombstone>(
+  'service/',
+  StoredServiceSchema,
+  convertService,
+)
+export const hostCodec = createCodec<HostRecord>('host/', StoredHostSchema, convertHost)
+export const hostSpecCodec = createCodec<HostSpec>('order/', StoredHostSpecSchema, convertHostSpec)
+export const moveCodec = createCodec<MoveRequest>('move/', StoredMoveSchema, convertMove)
+export const noticeCodec = createCodec<ClusterNotice>(
+  'notice/',
+  StoredNoticeSchema,
+  (notice) => notice,
+)
+
+export const putRecord = <Encodable>(
+  table: Table,
+  codec: RecordCodec<unknown, Encodable>,
+  name: string,
+  value: NoInfer<Encodable>,
+): void => table.put(codec.key(name), codec.encode(value))
+
+/** Also reads a tombstone, which `ClusterState` leaves out. */
+export const readVersionVector = (table: Table, serviceKey: string): VersionVector => {
+  const stored = table.get(serviceCodec.key(serviceKey))?.value ?? {}
+  const { wishes = {} } = stored as { wishes?: VersionVector }
+  return wishes
+}
+
+/**
+ * Returns a function that decodes a whole table. An invalid record counts as absent. Each entry is
+ * decoded once, so an unchanged record keeps its identity, which callers use to detect changes.
+ */
 export const createStateDecoder = () => {
-  const checked = new WeakMap<TableEntry, boolean>()
-  return (records: readonly TableEntry[]): ClusterState => {
-    const all = records
-      .filter(({ key }) => !key.startsWith('service/') || isServiceKey(rest(key)))
-      .sort((a, b) => (a.key < b.key ? -1 : 1))
-    const under = (kind: string) => all.filter(({ key }) => key.startsWith(`${kind}/`))
-    const of = <Value>(kind: keyof typeof KINDS): Map<string, Value> => {
-      const isRight = (entry: TableEntry): boolean => {
-        const is = checked.get(entry) ?? KINDS[kind](entry.value)
-        checked.set(entry, is)
-        return is
-      }
-      const found = under(kind).filter(isRight)
-      return new Map(found.map(({ key, value }) => [rest(key), value as Value]))
+  const cache = new WeakMap<TableEntry, unknown>()
+
+  const decodeAll = <Decoded>(
+    entries: readonly TableEntry[],
+    { prefix, decode }: RecordCodec<Decoded, never>,
+  ): Map<string, Decoded> => {
+    const records = new Map<string, Decoded>()
+    for (const entry of entries) {
+      if (!entry.key.startsWith(prefix)) continue
+      if (!cache.has(entry)) cache.set(entry, decode(entry.value))
+      const decoded = cache.get(entry) as Decoded | undefined
+      if (decoded) records.set(entry.key.slice(prefix.length), decoded)
     }
+    return records
+  }
+
+  return (entries: readonly TableEntry[]): ClusterState => {
+    // Sorted, so that every host iterates in the same order and reaches the same decisions.
+    const sorted = entries.toSorted((a, b) => (a.key < b.key ? -1 : 1))
+    const { prefix } = serviceCodec
+    const services = sorted.filter(
+      ({ key }) => key.startsWith(prefix) && isServiceKey(key.slice(prefix.length)),
+    )
     return {
-      services: of('service'),
-      projects: new Set(under('service').map(({ key }) => splitServiceKey(rest(key))[0])),
-      hosts: of('host'),
-      orders: of('order'),
-      moves: of('move'),
-      notices: of('notice'),
+      services: decodeAll(services, serviceCodec),
+      projects: new Set(services.map(({ key }) => splitServiceKey(key.slice(prefix.length))[0])),
+      hosts: decodeAll(sorted, hostCodec),
+      hostSpecs: decodeAll(sorted, hostSpecCodec),
+      moves: decodeAll(sorted, moveCodec),
+      notices: decodeAll(sorted, noticeCodec),
     }
   }
 }
-
-const rest = (key: string): string => key.slice(key.indexOf('/') + 1)

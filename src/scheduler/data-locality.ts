@@ -1,91 +1,103 @@
+// Finds the hosts that have a replica's data: its named volumes, anonymous volumes and bind mounts.
+// Several hosts may have a volume of the same name; the one that used it last has the real data.
+import { hostBoundResources } from '../spec/service/service-spec.ts'
 import { checkConstraints } from './filters.ts'
 import type { Slot } from './slots.ts'
-import { type ClusterState, type HostRecord, hostName, type ServiceRecord } from './state.ts'
+import { type ClusterState, type HostRecord, hostName, type ServiceVersion } from './state.ts'
 import type { ClusterView } from './view.ts'
 
-type Known = Pick<ClusterView, 'work' | 'slots'>
+type LocalityView = Pick<ClusterView, 'state' | 'slots'>
 
-const folderOf = (replica: string): string => `${replica}/folder`
+/** The key in `dataUsedAt` for a replica's bind mounts. */
+const bindMountKey = (replicaKey: string): string => `${replicaKey}/folder`
 
-/** Of the hosts that have some data, the one that used it last; all of them if none ever did. */
-const lastUsers = (
-  work: ClusterState,
-  datum: string,
-  has: (host: HostRecord) => boolean,
-): string[] => {
-  const all = [...work.hosts].filter(([, host]) => has(host))
-  const last = Math.max(...all.map(([, { used }]) => used[datum] ?? 0))
-  return all.flatMap(([id, { used }]) => ((used[datum] ?? 0) === last ? id : []))
+/** For each existing part of a replica's data, the hosts that have it. */
+export const locateData = (slot: Slot, view: LocalityView): string[][] => {
+  const { volumes, has_data } = slot.service.spec.placement
+  if (!has_data || slot.globalHost !== undefined) return []
+  return [
+    ...volumes.map((volume) => locateVolume(volume, view)),
+    findLastUsers(view.state, slot.key, (host) => hasReplicaData(host, slot)),
+  ].filter((hosts) => hosts.length > 0)
 }
 
-const withVolume = (volume: string, { work, slots }: Known): string[] => {
-  const users = slots.flatMap(({ service, only, owner, next }) =>
-    !only && service.spec.placement.volumes.includes(volume)
-      ? (owner?.host ?? next?.host ?? [])
+/** A volume is where the replicas that use it are, or else where it was used last. */
+const locateVolume = (volume: string, { state, slots }: LocalityView): string[] => {
+  const users = slots.flatMap(({ service, globalHost, owner, target }) =>
+    !globalHost && service.spec.placement.volumes.includes(volume)
+      ? (owner?.host ?? target?.host ?? [])
       : [],
   )
   return users.length > 0
     ? [...new Set(users)]
-    : lastUsers(work, volume, ({ data }) => data.includes(volume))
+    : findLastUsers(state, volume, ({ data }) => data.includes(volume))
 }
 
-/** For each part of a replica's data that exists, the hosts that have it. */
-export const locateData = ({ key, service, only }: Slot, known: Known): string[][] => {
-  const { volumes, has_data, has_folder, constraints } = service.spec.placement
-  if (!has_data || only !== undefined) return []
-  // Nobody sees that a folder was moved, so the file has to name its new host.
-  const isNamed = constraints.some((one) => one.key === 'node.hostname' && one.is)
-  const hasOwn = ({ data, claims, used }: HostRecord): boolean =>
+const hasReplicaData = ({ data, claims, dataUsedAt }: HostRecord, { key, service }: Slot) => {
+  const { has_folder, constraints } = service.spec.placement
+  // Serfnode cannot see that a directory was moved, so the Compose file must name the new host.
+  const namesHost = constraints.some(({ key, is }) => key === 'node.hostname' && is)
+  return (
     data.includes(key) ||
-    claims[key]?.copy !== undefined ||
-    (has_folder && !isNamed && used[folderOf(key)] !== undefined)
-  return [
-    ...volumes.map((one) => withVolume(one, known)),
-    lastUsers(known.work, key, hasOwn),
-  ].filter((hosts) => hosts.length > 0)
-}
-
-/** What a host has used, after it has begun to hold these replicas. */
-export const recordDataUse = (
-  used: HostRecord['used'],
-  begun: readonly Slot[],
-  work: ClusterState,
-  clock: number,
-): HostRecord['used'] => {
-  const data = begun.flatMap(({ key, service: { spec } }) =>
-    spec.placement.has_data
-      ? [key, ...spec.placement.volumes, ...(spec.placement.has_folder ? [folderOf(key)] : [])]
-      : [],
+    claims[key]?.report !== undefined ||
+    (has_folder && !namesHost && dataUsedAt[bindMountKey(key)] !== undefined)
   )
-  const stampOf = (datum: string): number =>
-    Math.max(clock, ...[...work.hosts.values()].map((host) => (host.used[datum] ?? 0) + 1))
-  return { ...used, ...Object.fromEntries(data.map((datum) => [datum, stampOf(datum)])) }
 }
 
-/** Why the replicas of a service would get an empty volume or folder by this change; undefined: they would not. */
+/** Among the hosts that have the data, the one that used it last, or all if none has used it. */
+const findLastUsers = (
+  state: ClusterState,
+  dataKey: string,
+  hasData: (host: HostRecord) => boolean,
+): string[] => {
+  const usedAt = (host: HostRecord): number => host.dataUsedAt[dataKey] ?? 0
+  const hosts = [...state.hosts].filter(([, host]) => hasData(host))
+  const latest = Math.max(...hosts.map(([, host]) => usedAt(host)))
+  return hosts.flatMap(([id, host]) => (usedAt(host) === latest ? id : []))
+}
+
+/** Marks this host as the last user of the data of the replicas that it has just activated. */
+export const recordDataUse = (
+  dataUsedAt: HostRecord['dataUsedAt'],
+  activated: readonly Slot[],
+  state: ClusterState,
+  clock: number,
+): HostRecord['dataUsedAt'] => {
+  const dataKeys = activated.flatMap(({ key, service }) => {
+    const { has_data, has_folder, volumes } = service.spec.placement
+    return has_data ? [key, ...volumes, ...(has_folder ? [bindMountKey(key)] : [])] : []
+  })
+  const nextTime = (dataKey: string): number =>
+    Math.max(clock, ...[...state.hosts.values()].map((host) => (host.dataUsedAt[dataKey] ?? 0) + 1))
+  return { ...dataUsedAt, ...Object.fromEntries(dataKeys.map((key) => [key, nextTime(key)])) }
+}
+
+/** Why updating a service to `next` would give one of its replicas an empty volume or directory. */
 export const checkDataLoss = (
-  name: string,
-  next: Pick<ServiceRecord, 'spec' | 'home'>,
-  known: Known,
+  serviceKey: string,
+  next: ServiceVersion,
+  view: LocalityView,
 ): string | undefined => {
-  const { work, slots } = known
-  const before = work.services.get(name)?.spec.placement
-  const { has_data, is_global, volumes, of_home } = next.spec.placement
-  if (!before || !has_data || is_global || work.hosts.size === 1) return undefined
-  const hosts = slots.flatMap((one) => (one.name === name && one.owner?.host) || [])
-  const lacks = (id: string): string | undefined => {
-    const volume = volumes.find((one) => {
-      const there = withVolume(one, known)
-      const first = checkConstraints(next, next.home, work) ? hosts[0] : next.home
-      return (
-        !before.volumes.includes(one) && (there.length > 0 ? !there.includes(id) : id !== first)
-      )
-    })
-    if (volume !== undefined) return `does not have the volume ${volume}`
-    return of_home.some((one) => !before.of_home.includes(one))
-      ? checkConstraints(next, id, work)
-      : undefined
+  const { state, slots } = view
+  const current = state.services.get(serviceKey)?.spec
+  const { has_data, is_global, volumes } = next.spec.placement
+  if (!current || !has_data || is_global || state.hosts.size === 1) return undefined
+
+  const hosts = slots.flatMap((slot) => (slot.serviceKey === serviceKey && slot.owner?.host) || [])
+  const addedVolumes = volumes.filter((volume) => !current.placement.volumes.includes(volume))
+  const addsResource = hostBoundResources(next.spec).some(
+    (resource) => !hostBoundResources(current).includes(resource),
+  )
+  const newVolumeHost = checkConstraints(next, next.home, state) ? hosts[0] : next.home
+  const hasVolume = (hostId: string, volume: string): boolean => {
+    const locations = locateVolume(volume, view)
+    return locations.length > 0 ? locations.includes(hostId) : hostId === newVolumeHost
   }
-  const wrong = hosts.find(lacks)
-  return wrong && `${name} runs on ${hostName(work, wrong)}, which ${lacks(wrong)}`
+  const checkHost = (hostId: string): string | undefined => {
+    const missing = addedVolumes.find((volume) => !hasVolume(hostId, volume))
+    if (missing !== undefined) return `does not have the volume ${missing}`
+    return addsResource ? checkConstraints(next, hostId, state) : undefined
+  }
+  const unfit = hosts.find(checkHost)
+  return unfit && `${serviceKey} runs on ${hostName(state, unfit)}, which ${checkHost(unfit)}`
 }

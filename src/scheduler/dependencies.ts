@@ -1,35 +1,40 @@
+// Evaluates `depends_on` across hosts, from the reports in their claims.
 import type { ServiceDependency } from '../spec/service/service-spec.ts'
 import type { LivenessMap } from './liveness.ts'
-import type { Slot } from './slots.ts'
-import { type ServiceRecord, splitServiceKey } from './state.ts'
+import { isOwnerUp, type Slot, type SlotsByService } from './slots.ts'
+import { type ServiceRecord, siblingServiceKey } from './state.ts'
 
-const WORDS = {
+const CONDITION_SUFFIXES = {
   service_started: '',
   service_healthy: ' to be healthy',
   service_completed_successfully: ' to succeed',
 }
 
-const meets = ({ owner, service }: Slot, { condition }: ServiceDependency): boolean => {
-  const copy = owner?.claim.copy
-  if (copy?.version !== service.spec.version) return false
-  if (condition === 'service_started') return copy.hasRun || copy.isReady
-  return condition === 'service_healthy' ? copy.isReady : copy.status.state === 'done'
+/** The dependencies that keep a service from starting. */
+export const unmetDependencies = (
+  serviceKey: string,
+  { spec, converged }: ServiceRecord,
+  slotsByService: SlotsByService,
+  liveness: LivenessMap,
+): ServiceDependency[] =>
+  spec.needs.filter((dependency) => {
+    const slots = slotsByService.get(siblingServiceKey(serviceKey, dependency.service)) ?? []
+    const isMet = (slot: Slot): boolean => meetsCondition(slot, dependency)
+    if (slots.every(isMet)) return false
+    // A version that has run before restarts without waiting for hosts that are unreachable.
+    return !(converged && (slots.some(isMet) || slots.every((slot) => isLost(slot, liveness))))
+  })
+
+/** Follows "waits for": `db to be healthy`. */
+export const formatDependency = ({ service, condition }: ServiceDependency): string =>
+  `${service}${CONDITION_SUFFIXES[condition]}`
+
+const meetsCondition = ({ owner, service }: Slot, { condition }: ServiceDependency): boolean => {
+  const report = owner?.claim.report
+  if (report?.version !== service.spec.version) return false
+  if (condition === 'service_started') return report.hasRun || report.isReady
+  return condition === 'service_healthy' ? report.isReady : report.status.state === 'done'
 }
 
-/** What a service waits for before it starts, on any host: each other service with the words for it. */
-export const unmetDependencies = (
-  name: string,
-  { spec, isProven }: ServiceRecord,
-  slots: ReadonlyMap<string, readonly Slot[]>,
-  presence: LivenessMap,
-): { name: string; text: string }[] =>
-  spec.needs.flatMap((need) => {
-    const other = `${splitServiceKey(name)[0]}/${need.service}`
-    const all = slots.get(other) ?? []
-    const isMet = (slot: Slot): boolean => meets(slot, need)
-    const isLost = ({ owner, stuck }: Slot): boolean =>
-      owner ? presence.get(owner.host) !== 'here' : stuck !== undefined
-    // What ran before starts again without a host that is gone.
-    const isEnough = all.every(isMet) || (isProven && (all.some(isMet) || all.every(isLost)))
-    return isEnough ? [] : { name: other, text: `${need.service}${WORDS[need.condition]}` }
-  })
+const isLost = (slot: Slot, liveness: LivenessMap): boolean =>
+  slot.owner ? !isOwnerUp(slot, liveness) : slot.blocked !== undefined

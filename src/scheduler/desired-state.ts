@@ -1,7 +1,14 @@
+// A user's edits of the desired state of services: `up`, `scale`, `rollback` and `down`. Each
+// validates first and throws SchedulerError before it writes anything.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
-import type { ProjectSpec, ServiceSpec } from '../spec/service/service-spec.ts'
+import {
+  hostBoundResources,
+  type ProjectSpec,
+  type ServiceSpec,
+} from '../spec/service/service-spec.ts'
+import { putRecord, readVersionVector, serviceCodec } from './codec.ts'
 import { checkDataLoss } from './data-locality.ts'
 import {
   type ClusterState,
@@ -13,194 +20,210 @@ import {
 } from './state.ts'
 import type { ClusterView } from './view.ts'
 
-/** In the codes of the HTTP API. */
+/** The codes are those of the HTTP API. */
 export class SchedulerError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
 
-type Wanted = Omit<ServiceRecord, 'wishes'>
-type Known = Pick<ClusterView, 'self' | 'work' | 'slots'>
+type DesiredService = Omit<ServiceRecord, 'versionVector'>
 
-/** Writes what a person wants of services, by their names. */
-const wish = (table: Table, self: string, all: readonly (readonly [string, Wanted])[]): void => {
-  for (const [name, wanted] of all) {
-    const { wishes = {} } = (table.get(`service/${name}`)?.value ?? {}) as {
-      wishes?: VersionVector
-    }
-    table.put(`service/${name}`, {
-      ...wanted,
-      wishes: { ...wishes, [self]: (wishes[self] ?? 0) + 1 },
-    })
-  }
-}
+type ServiceEdit = readonly [serviceKey: string, service: DesiredService]
 
-/** Services that are not named stay. Throws WishError, and then changes nothing. */
+/** Creates or updates the services of a project. Services that it does not name are kept. */
 export const applyProject = (
   table: Table,
-  known: Known,
+  view: ClusterView,
   project: string,
   { services }: ProjectSpec,
 ): void => {
-  const all = Object.entries(services).map(
-    ([name, spec]) => [`${project}/${name}`, updated(`${project}/${name}`, spec, known)] as const,
-  )
-  checkPorts(new Map<string, Wanted>([...known.work.services, ...all]), project)
-  wish(table, known.self, all)
-}
-
-/** A port is open on every host, so only one service of the cluster can have it. */
-const checkPorts = (services: ReadonlyMap<string, Wanted>, project: string): void => {
-  const owners = new Map<string, string>()
-  for (const [name, { spec, isGoing }] of services) {
-    for (const { published = '', address = '' } of isGoing ? [] : spec.ports) {
-      const other = owners.get(`${address}:${published}`)
-      owners.set(`${address}:${published}`, name)
-      if (
-        !other ||
-        !/^[1-9]\d*$/.test(published) ||
-        ![name, other].some((one) => splitServiceKey(one)[0] === project)
-      )
-        continue
-      throw new SchedulerError(
-        'conflict',
-        `${name} and ${other} both want port ${published}; give one of them another, or add --remove-orphans if one is no longer in the file`,
-      )
-    }
-  }
+  const edits = Object.entries(services).map(([name, spec]): ServiceEdit => {
+    const serviceKey = `${project}/${name}`
+    return [serviceKey, planUpdate(serviceKey, spec, view.self, view)]
+  })
+  assertNoPortConflict(edits, view.state, project)
+  writeEdits(table, view.self, edits)
 }
 
 export const scaleServices = (
   table: Table,
-  { self, work }: Known,
+  { self, state }: ClusterView,
   project: string,
   replicas: Readonly<Record<string, number>>,
 ): void => {
-  const all = Object.entries(replicas).map(
-    ([name, count]) =>
-      [`${project}/${name}`, withReplicaCount(`${project}/${name}`, count, work)] as const,
-  )
-  wish(table, self, all)
+  const edits = Object.entries(replicas).map(([name, count]): ServiceEdit => {
+    const serviceKey = `${project}/${name}`
+    return [serviceKey, withReplicaCount(serviceKey, count, state)]
+  })
+  writeEdits(table, self, edits)
 }
 
-/** An update to the version before, if that is `version`, with as many replicas as there are. Throws WishError. */
+/** Updates a service to its previous version, keeping the current replica count. */
 export const rollbackService = (
   table: Table,
-  known: Known,
-  name: string,
-  version?: string,
+  view: ClusterView,
+  serviceKey: string,
+  expectedVersion?: string,
 ): void => {
-  const kept = needService(name, known.work)
-  const { spec, home } = previousVersion(kept) ?? {}
-  if (!spec || !home) throw new SchedulerError('conflict', `${name} has no earlier version`)
-  if (spec.version !== (version ?? spec.version))
-    throw new SchedulerError('conflict', `${name} has changed meanwhile; look at it again`)
-  const replicas = whyOne(spec) ? spec.replicas : kept.spec.replicas
-  // Its paths are those of the host on which it was started then.
-  const wanted = updated(name, { ...spec, replicas }, { ...known, self: home })
-  checkPorts(
-    new Map<string, Wanted>([...known.work.services, [name, wanted]]),
-    splitServiceKey(name)[0],
-  )
-  wish(table, known.self, [
-    [name, { ...wanted, isBack: true, ...(kept.inFile !== undefined && { inFile: kept.inFile }) }],
-  ])
+  const current = requireService(serviceKey, view.state)
+  const { spec, home } = previousVersion(current) ?? {}
+  if (!spec || !home) throw new SchedulerError('conflict', `${serviceKey} has no earlier version`)
+  if (spec.version !== (expectedVersion ?? spec.version)) {
+    throw new SchedulerError('conflict', `${serviceKey} has changed meanwhile; check it and retry`)
+  }
+  const replicas = findScalingObstacle(spec) ? spec.replicas : current.spec.replicas
+  const service: DesiredService = {
+    // The paths in that version refer to the host where it was deployed.
+    ...planUpdate(serviceKey, { ...spec, replicas }, home, view),
+    isRollback: true,
+    ...(current.fileReplicas !== undefined && { fileReplicas: current.fileReplicas }),
+  }
+  assertNoPortConflict([[serviceKey, service]], view.state, splitServiceKey(serviceKey)[0])
+  writeEdits(table, view.self, [[serviceKey, service]])
 }
 
+/** Deletes the services `names` of a project, or all of them. */
 export const deleteServices = (
   table: Table,
-  { self, work }: Known,
+  { self, state }: ClusterView,
   project: string,
-  only?: readonly string[],
+  names?: readonly string[],
 ): void => {
-  const all = [...work.services].flatMap(([key, service]) => {
-    const [of, name] = splitServiceKey(key)
-    return of === project && (only?.includes(name) ?? true)
-      ? [[key, { ...service, isGoing: true }] as const]
-      : []
-  })
-  wish(table, self, all)
+  const edits = [...state.services]
+    .filter(([serviceKey]) => {
+      const [serviceProject, name] = splitServiceKey(serviceKey)
+      return serviceProject === project && (names?.includes(name) ?? true)
+    })
+    .map(([serviceKey, service]): ServiceEdit => [serviceKey, { ...service, deleting: true }])
+  writeEdits(table, self, edits)
 }
 
-/** A service after `up`. Throws WishError. */
-const updated = (name: string, given: ServiceSpec, known: Known): Wanted => {
-  const kept = known.work.services.get(name)
-  if (!kept || kept.isGoing) return { spec: given, home: known.self }
-  const isScaled = kept.inFile === given.replicas && whyOne(given) === undefined
-  const spec = isScaled ? { ...given, replicas: kept.spec.replicas } : given
-  const same = {
-    spec,
-    home: homeOf(name, kept, given, known),
-    ...(isScaled && { inFile: given.replicas }),
-    ...(kept.previous && { previous: kept.previous }),
+const writeEdits = (table: Table, self: string, edits: readonly ServiceEdit[]): void => {
+  for (const [serviceKey, service] of edits) {
+    const counts = readVersionVector(table, serviceKey)
+    const versionVector = { ...counts, [self]: (counts[self] ?? 0) + 1 }
+    putRecord(table, serviceCodec, serviceKey, { ...service, versionVector })
   }
-  const why = checkDataLoss(name, same, known)
-  if (why)
-    throw new SchedulerError(
-      'conflict',
-      `${why}; to place it from scratch: serfnode down, then serfnode up`,
-    )
-  // An update of an update goes back to what ran well before both.
-  const before = kept.isProven ? kept.spec : kept.before
-  if (before?.version === spec.version) return { ...same, isProven: true }
-  return { ...same, ...(before && { before, homeBefore: kept.homeBefore ?? kept.home }) }
 }
 
-/** Paths mean something on one host only: with those of another, a service would start on empty folders. */
-const homeOf = (
-  name: string,
-  kept: ServiceRecord,
-  { placement }: ServiceSpec,
-  { self, work }: Known,
+/** The service after `serfnode up` with `requested` on the host `origin`. */
+const planUpdate = (
+  serviceKey: string,
+  requested: ServiceSpec,
+  origin: string,
+  view: ClusterView,
+): DesiredService => {
+  const current = view.state.services.get(serviceKey)
+  if (!current || current.deleting) return { spec: requested, home: origin }
+
+  // `serfnode scale` stays in effect until the count in the Compose file changes.
+  const keepsScale =
+    current.fileReplicas === requested.replicas && findScalingObstacle(requested) === undefined
+  const next = {
+    spec: keepsScale ? { ...requested, replicas: current.spec.replicas } : requested,
+    home: chooseHome(serviceKey, current, requested, origin, view.state),
+    ...(keepsScale && { fileReplicas: requested.replicas }),
+    ...(current.lastStable && { lastStable: current.lastStable }),
+  }
+  const dataLoss = checkDataLoss(serviceKey, next, view)
+  if (dataLoss) {
+    const hint = 'to place it from scratch: serfnode down, then serfnode up'
+    throw new SchedulerError('conflict', `${dataLoss}; ${hint}`)
+  }
+
+  // An update during a rollout falls back to the version that was stable before both.
+  const rollbackTarget = current.converged ? current.spec : current.rollbackTarget
+  if (!rollbackTarget) return next
+  if (rollbackTarget.version === next.spec.version) return { ...next, converged: true }
+  return { ...next, rollbackTarget, rollbackHome: current.rollbackHome ?? current.home }
+}
+
+/** Paths are specific to a host: with another host's paths a service would start on empty directories. */
+const chooseHome = (
+  serviceKey: string,
+  current: ServiceRecord,
+  requested: ServiceSpec,
+  origin: string,
+  state: ClusterState,
 ): string => {
-  const { of_home, has_data } = kept.spec.placement
-  if (kept.home === self || !work.hosts.has(kept.home)) return self
-  const added = placement.of_home.find((one) => !of_home.includes(one))
-  if (added === undefined) return kept.home
-  if (!has_data) return self
-  const there = hostName(work, kept.home)
-  const why = `${name} has data and was started on ${there}, but the ${added} is on this host`
-  throw new SchedulerError('conflict', `${why}; run serfnode up on ${there}`)
+  if (current.home === origin || !state.hosts.has(current.home)) return origin
+  const added = hostBoundResources(requested).find(
+    (resource) => !hostBoundResources(current.spec).includes(resource),
+  )
+  if (added === undefined) return current.home
+  if (!current.spec.placement.has_data) return origin
+  const home = hostName(state, current.home)
+  const reason = `${serviceKey} has data and was started on ${home}, but the ${added} is on this host`
+  throw new SchedulerError('conflict', `${reason}; run serfnode up on ${home}`)
 }
 
-const whyOne = ({ placement, container_name, host }: ServiceSpec): string | undefined => {
+/** A published port is open on every host, so only one service in the cluster can have it. */
+const assertNoPortConflict = (
+  edits: readonly ServiceEdit[],
+  state: ClusterState,
+  project: string,
+): void => {
+  const isInProject = (serviceKey: string): boolean => splitServiceKey(serviceKey)[0] === project
+  const services = new Map<string, DesiredService>([...state.services, ...edits])
+  const publishers = new Map<string, string>()
+  for (const [serviceKey, { spec, deleting }] of services) {
+    for (const { published = '', address = '' } of deleting ? [] : spec.ports) {
+      const other = publishers.get(`${address}:${published}`)
+      publishers.set(`${address}:${published}`, serviceKey)
+      const isFixedPort = /^[1-9]\d*$/.test(published)
+      if (other && isFixedPort && (isInProject(serviceKey) || isInProject(other))) {
+        throw new SchedulerError(
+          'conflict',
+          `${serviceKey} and ${other} both publish port ${published}; change the port of one, or add --remove-orphans if one is no longer in the file`,
+        )
+      }
+    }
+  }
+}
+
+/** The setting that fixes the replica count of a service. */
+const findScalingObstacle = ({ placement, container_name, host }: ServiceSpec) => {
   if (placement.is_global) return 'mode: global'
   if (container_name !== undefined) return 'a container_name'
   return host.PortBindings ? 'a UDP port' : undefined
 }
 
-const needService = (name: string, { services }: ClusterState): ServiceRecord => {
-  const kept = services.get(name)
-  if (!kept || kept.isGoing) throw new SchedulerError('not-found', `there is no service ${name}`)
-  return kept
+const requireService = (serviceKey: string, { services }: ClusterState): ServiceRecord => {
+  const service = services.get(serviceKey)
+  if (service && !service.deleting) return service
+  throw new SchedulerError('not-found', `there is no service ${serviceKey}`)
 }
 
-/** A service with another number of replicas. Throws WishError. */
 export const withReplicaCount = (
-  name: string,
+  serviceKey: string,
   replicas: number,
-  work: ClusterState,
+  state: ClusterState,
 ): ServiceRecord => {
-  const kept = needService(name, work)
-  const why = whyOne(kept.spec)
-  if (why && (replicas > 1 || kept.spec.placement.is_global)) {
-    throw new SchedulerError('conflict', `${name} cannot be scaled, because it has ${why}`)
+  const service = requireService(serviceKey, state)
+  const { spec, fileReplicas } = service
+  const obstacle = findScalingObstacle(spec)
+  if (obstacle && (replicas > 1 || spec.placement.is_global)) {
+    const message = `${serviceKey} cannot be scaled, because it has ${obstacle}`
+    throw new SchedulerError('conflict', message)
   }
-  return { ...kept, spec: { ...kept.spec, replicas }, inFile: kept.inFile ?? kept.spec.replicas }
+  return { ...service, spec: { ...spec, replicas }, fileReplicas: fileReplicas ?? spec.replicas }
 }
 
-/** Services whose record has lost to another change that did not know of it. */
+/** Finds the edits that a concurrent edit has overwritten, each with a notice for users. */
 export const findLostEdits = (
   before: ClusterState,
   after: ClusterState,
-): { name: string; text: string }[] =>
-  [...after.services].flatMap(([name, next]) => {
-    const lost = before.services.get(name)
-    if (!lost || lost === next) return []
-    const ahead = (a: VersionVector, b: VersionVector) =>
-      Object.keys(a).find((id) => (a[id] ?? 0) > (b[id] ?? 0))
-    const [loser, winner] = [ahead(lost.wishes, next.wishes), ahead(next.wishes, lost.wishes)]
-    if (!loser || !winner || isDeepStrictEqual(lost.spec, next.spec)) return []
-    const [a, b] = [hostName(after, loser), hostName(after, winner)]
+): { serviceKey: string; text: string }[] =>
+  [...after.services].flatMap(([serviceKey, kept]) => {
+    const lost = before.services.get(serviceKey)
+    if (!lost || lost === kept) return []
+    const loserId = findUnseenEditor(lost.versionVector, kept.versionVector)
+    const winnerId = findUnseenEditor(kept.versionVector, lost.versionVector)
+    if (!loserId || !winnerId || isDeepStrictEqual(lost.spec, kept.spec)) return []
+    const [loser, winner] = [hostName(after, loserId), hostName(after, winnerId)]
     return {
-      name,
-      text: `${name} was changed on ${a} and on ${b} at once; the later change, on ${b}, is kept`,
+      serviceKey,
+      text: `${serviceKey} was changed on ${loser} and on ${winner} at once; the later change, on ${winner}, is kept`,
     }
   })
+
+/** A host with an edit in `vector` that `other` does not include. */
+const findUnseenEditor = (vector: VersionVector, other: VersionVector): string | undefined =>
+  Object.keys(vector).find((hostId) => (vector[hostId] ?? 0) > (other[hostId] ?? 0))

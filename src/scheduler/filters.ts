@@ -1,70 +1,140 @@
-import type { PlacementConstraint } from '../spec/service/service-spec.ts'
-import { type ClusterState, type HostRecord, hostName, type ServiceRecord } from './state.ts'
+// The filters that decide whether a host may run a replica. Each returns undefined if the host
+// passes, or else the reason, worded to follow the host's name: "h2 is drained".
+import {
+  hostBoundResources,
+  maxReplicasPerHost,
+  type PlacementConstraint,
+} from '../spec/service/service-spec.ts'
+import type { HostLoad } from './scoring.ts'
+import {
+  type ClusterState,
+  type HostRecord,
+  hostName,
+  type ServiceRecord,
+  type ServiceVersion,
+} from './state.ts'
 
 export const DRAINED = 'is drained'
 
-const ARCHS: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' }
+type Filter<Input> = (input: Input) => string | undefined
 
-const holds = (
-  { key, is, value }: PlacementConstraint,
-  id: string,
-  host: HostRecord,
-  work: ClusterState,
-): boolean => {
-  // No host is a manager, and each does what a manager and a worker of Swarm do.
-  if (key === 'node.role') return true
-  if (key === 'node.platform.arch') return (host.arch === (ARCHS[value] ?? value)) === is
-  const [, of, label = ''] = /^(node|engine)\.labels\.(.+)$/.exec(key) ?? []
-  const labels = of === 'node' ? work.orders.get(id)?.labels : host.engineLabels
-  const found = of
-    ? labels?.[label]
-    : { 'node.id': id, 'node.hostname': host.name, 'node.platform.os': 'linux' }[key]
-  return (typeof found === 'string' && found.toLowerCase() === value.toLowerCase()) === is
+type ConstraintInput = {
+  service: ServiceVersion
+  hostId: string
+  host: HostRecord
+  state: ClusterState
 }
 
-/** Why a service cannot run on a host, whatever else runs there; undefined: it can. */
-export const checkConstraints = (
-  { spec, home }: Pick<ServiceRecord, 'spec' | 'home'>,
-  id: string,
-  work: ClusterState,
-): string | undefined => {
-  const host = work.hosts.get(id)
-  if (!host) return 'is not known'
-  if (work.orders.get(id)?.isDrained) return DRAINED
-  const { constraints, of_home, arch, is_global } = spec.placement
-  const broken = constraints.find((one) => !holds(one, id, host, work))
-  if (broken) return `does not meet ${broken.key} ${broken.is ? '==' : '!='} ${broken.value}`
-  if (id === home) return undefined
-  if (arch !== undefined && arch !== host.arch) return `cannot run an image for ${arch}`
-  // A file that says where a service runs also says that its folders are there.
-  const isSaid = is_global || constraints.some(({ key }) => /labels|hostname|id$/.test(key))
-  if (of_home.length === 0 || isSaid) return undefined
-  return `does not have the ${of_home[0]} of ${hostName(work, home)}`
+type CapacityInput = {
+  serviceKey: string
+  service: ServiceRecord
+  host: HostRecord
+  load: HostLoad
 }
 
-/** What the replicas of a host add up to. */
-export type HostLoad = { count: number; memory: number; cpus: number; of: Map<string, number> }
-
-export const emptyLoad = (): HostLoad => ({ count: 0, memory: 0, cpus: 0, of: new Map() })
-
-export const addLoad = (load: HostLoad, name: string, { spec }: ServiceRecord, times = 1): void => {
-  load.count += times
-  load.memory += times * spec.placement.memory
-  load.cpus += times * spec.placement.cpus
-  load.of.set(name, (load.of.get(name) ?? 0) + times)
-}
-
-/** Why a host has no room for one more replica; undefined: it has. */
-export const checkCapacity = (
-  name: string,
-  { spec }: ServiceRecord,
-  host: HostRecord,
-  load: HostLoad,
-): string | undefined => {
-  const { memory, cpus, most_per_host = Number.POSITIVE_INFINITY } = spec.placement
-  if ((load.of.get(name) ?? 0) >= most_per_host) return 'has max_replicas_per_node already'
-  if (memory > 0 && load.memory + memory > host.memory) return 'has too little memory to reserve'
-  // Tenths do not add up exactly.
-  if (cpus > 0 && load.cpus + cpus > host.cpus + 1e-6) return 'has too few processors to reserve'
+const firstRejection = <Input>(filters: readonly Filter<Input>[], input: Input) => {
+  for (const filter of filters) {
+    const reason = filter(input)
+    if (reason !== undefined) return reason
+  }
   return undefined
 }
+
+/** Why a service cannot run on a host, whatever else runs there. */
+export const checkConstraints = (
+  service: ServiceVersion,
+  hostId: string,
+  state: ClusterState,
+): string | undefined => {
+  const host = state.hosts.get(hostId)
+  return host ? firstRejection(CONSTRAINT_FILTERS, { service, hostId, host, state }) : 'is unknown'
+}
+
+/** Why a host has no room for one more replica of a service. */
+export const checkCapacity = (input: CapacityInput): string | undefined =>
+  firstRejection(CAPACITY_FILTERS, input)
+
+const drainFilter: Filter<ConstraintInput> = ({ hostId, state }) =>
+  state.hostSpecs.get(hostId)?.isDrained ? DRAINED : undefined
+
+const placementConstraintFilter: Filter<ConstraintInput> = (input) => {
+  const { constraints } = input.service.spec.placement
+  const unmet = constraints.find((constraint) => !meetsConstraint(constraint, input))
+  return unmet && `does not meet ${unmet.key} ${unmet.is ? '==' : '!='} ${unmet.value}`
+}
+
+/** The home host has the image, and may run it under emulation. */
+const platformFilter: Filter<ConstraintInput> = ({ service, hostId, host }) => {
+  const { arch } = service.spec.placement
+  const canRun = hostId === service.home || arch === undefined || arch === host.arch
+  return canRun ? undefined : `cannot run an image for ${arch}`
+}
+
+const hostBoundResourceFilter: Filter<ConstraintInput> = ({ service, hostId, state }) => {
+  const [resource] = hostBoundResources(service.spec)
+  if (resource === undefined || hostId === service.home || selectsHosts(service)) return undefined
+  const home = hostName(state, service.home)
+  return `is ruled out: the service is pinned to ${home} because it ${describeResourceUse(resource)}`
+}
+
+const CONSTRAINT_FILTERS = [
+  drainFilter,
+  placementConstraintFilter,
+  platformFilter,
+  hostBoundResourceFilter,
+]
+
+const maxReplicasFilter: Filter<CapacityInput> = ({ serviceKey, service, load }) =>
+  (load.byService.get(serviceKey) ?? 0) >= maxReplicasPerHost(service.spec)
+    ? 'has reached max_replicas_per_node'
+    : undefined
+
+const memoryFilter: Filter<CapacityInput> = ({ service, host, load }) => {
+  const { memory } = service.spec.placement
+  const isFull = memory > 0 && load.memory + memory > host.memory
+  return isFull ? 'has too little unreserved memory' : undefined
+}
+
+/** Fractions of a CPU do not add up exactly. */
+const CPU_TOLERANCE = 1e-6
+
+const cpuFilter: Filter<CapacityInput> = ({ service, host, load }) => {
+  const { cpus } = service.spec.placement
+  const isFull = cpus > 0 && load.cpus + cpus > host.cpus + CPU_TOLERANCE
+  return isFull ? 'has too few unreserved CPUs' : undefined
+}
+
+const CAPACITY_FILTERS = [maxReplicasFilter, memoryFilter, cpuFilter]
+
+const ARCH_ALIASES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' }
+
+const meetsConstraint = ({ key, is, value }: PlacementConstraint, input: ConstraintInput) => {
+  // Every host does the work of both a Swarm manager and a worker.
+  if (key === 'node.role') return true
+  if (key === 'node.platform.arch') {
+    return (input.host.arch === (ARCH_ALIASES[value] ?? value)) === is
+  }
+  const actual = hostAttribute(key, input)
+  return (typeof actual === 'string' && actual.toLowerCase() === value.toLowerCase()) === is
+}
+
+const hostAttribute = (key: string, { hostId, host, state }: ConstraintInput): unknown => {
+  const [, scope, label = ''] = /^(node|engine)\.labels\.(.+)$/.exec(key) ?? []
+  if (scope === 'node') return state.hostSpecs.get(hostId)?.labels?.[label]
+  if (scope === 'engine') return host.engineLabels[label]
+  return { 'node.id': hostId, 'node.hostname': host.name, 'node.platform.os': 'linux' }[key]
+}
+
+/** A Compose file that says where a service runs also vouches for its resources there. */
+const selectsHosts = ({ spec: { placement } }: ServiceVersion): boolean =>
+  placement.is_global || placement.constraints.some(({ key }) => /labels|hostname|id$/.test(key))
+
+const RESOURCE_USES = new Map([
+  ['UDP port', 'publishes a UDP port'],
+  ['device', 'uses a device'],
+  ['shared volume', 'shares volumes through volumes_from'],
+  ['network', "uses that host's network"],
+])
+
+const describeResourceUse = (resource: string): string =>
+  RESOURCE_USES.get(resource) ?? `uses the ${resource}`

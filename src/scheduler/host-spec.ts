@@ -1,61 +1,64 @@
+// A user's edits of a host: drain, undrain, label and forget.
+import * as v from 'valibot'
 import type { Table } from '../cluster/store/table.ts'
-import { hasFields, isFlag, isLike, isMapOf, mayBe } from '../lib/is.ts'
+import { dictionary, nonArrayObject } from '../lib/json-schemas.ts'
+import { hostCodec, hostSpecCodec, putRecord } from './codec.ts'
 import { SchedulerError } from './desired-state.ts'
 import type { ClusterView } from './view.ts'
 
-/** The id of the host with this name or id. Throws WishError. */
-export const resolveHostId = ({ work: { hosts } }: ClusterView, wanted: string): string => {
-  const [found, second] = [...hosts].filter(([id, { name }]) => id === wanted || name === wanted)
-  if (found && second) {
-    throw new SchedulerError(
-      'conflict',
-      `several hosts are called ${wanted}; give an id: ${found[0]}, ${second[0]}`,
-    )
-  }
-  if (found) return found[0]
-  const names = [...hosts.values()].map(({ name }) => name).join(', ')
-  throw new SchedulerError(
-    'not-found',
-    `there is no host ${wanted.slice(0, 70)}; there are: ${names}`,
-  )
-}
+const HostUpdateSchema = nonArrayObject({
+  drained: v.optional(v.boolean()),
+  forget: v.optional(v.boolean()),
+  /** An empty string removes the label. */
+  labels: v.optional(dictionary(v.pipe(v.string(), v.regex(/^\P{C}{0,255}$/u)))),
+})
 
-/** A label with an empty text is removed. */
-type Given = { drained?: boolean; labels?: Record<string, string>; forget?: boolean }
-
-const isGiven = hasFields({
-  drained: mayBe(isFlag),
-  forget: mayBe(isFlag),
-  labels: mayBe(isMapOf(isLike(/^\P{C}{0,255}$/u))),
-}) as (value: unknown) => value is Given
-
-/** Writes what a person wants of a host. Throws WishError. */
+/** Applies the body of a request to the host with this name or id. Throws SchedulerError. */
 export const updateHostSpec = (
   table: Table,
   view: ClusterView,
-  host: string,
-  given: unknown,
+  nameOrId: string,
+  update: unknown,
 ): void => {
-  if (!isGiven(given)) {
-    throw new SchedulerError(
-      'payload',
-      'drained and forget are true or false, and labels are short texts',
-    )
+  if (!v.is(HostUpdateSchema, update)) {
+    const expected = 'drained and forget must be true or false, and labels must be short strings'
+    throw new SchedulerError('payload', expected)
   }
-  const id = resolveHostId(view, host)
-  if (given.forget) {
-    if (view.presence.get(id) === 'here') {
-      throw new SchedulerError('conflict', `${host} is up; first run there: serfnode leave`)
+  const id = resolveHostId(view, nameOrId)
+  if (update.forget) {
+    if (view.liveness.get(id) === 'up') {
+      throw new SchedulerError('conflict', `${nameOrId} is up; first run there: serfnode leave`)
     }
-    const births = Object.values(view.work.hosts.get(id)?.claims ?? {}).map(({ born }) => born)
-    table.put(`order/${id}`, { forgotten: Math.max(0, ...births) })
-    table.put(`host/${id}`, undefined)
+    forgetHost(table, view, id)
     return
   }
-  const before = view.work.orders.get(id)
-  const labels = Object.entries({ ...before?.labels, ...given.labels }).filter(
-    ([, text]) => text !== '',
+  const current = view.state.hostSpecs.get(id)
+  const labels = Object.entries({ ...current?.labels, ...update.labels })
+  putRecord(table, hostSpecCodec, id, {
+    ...current,
+    isDrained: update.drained ?? current?.isDrained ?? false,
+    labels: Object.fromEntries(labels.filter(([, value]) => value !== '')),
+  })
+}
+
+const forgetHost = (table: Table, { state }: ClusterView, id: string): void => {
+  const claims = Object.values(state.hosts.get(id)?.claims ?? {})
+  const forgottenUntil = Math.max(0, ...claims.map(({ claimedAt }) => claimedAt))
+  putRecord(table, hostSpecCodec, id, { forgottenUntil })
+  table.put(hostCodec.key(id), undefined)
+}
+
+/** Throws SchedulerError unless exactly one host matches. */
+export const resolveHostId = ({ state: { hosts } }: ClusterView, nameOrId: string): string => {
+  const [first, second] = [...hosts].flatMap(([id, { name }]) =>
+    id === nameOrId || name === nameOrId ? id : [],
   )
-  const isDrained = given.drained ?? before?.isDrained ?? false
-  table.put(`order/${id}`, { ...before, isDrained, labels: Object.fromEntries(labels) })
+  if (second !== undefined) {
+    const message = `several hosts are called ${nameOrId}; use an id: ${first}, ${second}`
+    throw new SchedulerError('conflict', message)
+  }
+  if (first !== undefined) return first
+  const names = [...hosts.values()].map(({ name }) => name).join(', ')
+  const message = `there is no host ${nameOrId.slice(0, 70)}; there are: ${names}`
+  throw new SchedulerError('not-found', message)
 }

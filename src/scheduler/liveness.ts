@@ -1,78 +1,124 @@
+// Turns Serf's member statuses into the liveness of hosts. The delays keep a short outage or a
+// restarted node from moving replicas. All times are milliseconds of a monotonic clock.
 import type { ClusterState, HostRecord } from './state.ts'
 
 /**
- * `here`: alive, and its record is of this life. `unsure`: it keeps what it has, and gets nothing new. `gone`: others
- * take over. `fenced`: gone for so long that it has stopped what must not run twice, should it be cut off.
+ * - `up`: alive, and its record was written by its current node.
+ * - `suspect`: keeps its replicas but gets no new ones.
+ * - `down`: other hosts take over its replicas.
+ * - `fenced`: down for so long that, if it is only partitioned away, it has stopped the replicas
+ *   that need a quorum.
  */
-export type HostLiveness = 'here' | 'unsure' | 'gone' | 'fenced'
+export type HostLiveness = 'up' | 'suspect' | 'down' | 'fenced'
 
 export type LivenessMap = ReadonlyMap<string, HostLiveness>
 
-/** A member of the cluster; `host`: the id in its tags, if it takes replicas. */
+/** A member of the cluster. `host` is the host id in its tags, if it runs replicas. */
 export type ObservedMember = { id: string; status: string; host?: string | undefined }
 
-const FAILED_MS = 2_000
-/** A node that leaves may only be restarted, while its replicas go on. */
-const LEFT_MS = 10_000
-/** After a power cut, hosts do not start at the same moment. */
-const START_MS = 20_000
-const FENCE_MS = 30_000
-/** The record of a host that is back may be outdated; a newer one comes within this time. */
-const NEWS_MS = 1_500
+const FAILED_GRACE_MS = 2_000
+/** A node that leaves may only be restarting, while its replicas keep running. */
+const LEFT_GRACE_MS = 10_000
+/** After a power cut, hosts do not all start at the same time. */
+const STARTUP_GRACE_MS = 20_000
+const FENCE_AFTER_MS = 30_000
+/** The record of a host that has returned may be stale. A fresh one arrives within this time. */
+const FRESH_RECORD_MS = 1_500
 
-export const isDown = (state: HostLiveness | undefined): boolean =>
-  state === 'gone' || state === 'fenced'
+export const isDown = (liveness: HostLiveness | undefined): boolean =>
+  liveness === 'down' || liveness === 'fenced'
 
-/** Above 0 where more than half of all hosts are on this side, below 0 where fewer are. */
-export const quorumMargin = (presence: LivenessMap): number =>
-  2 * [...presence.values()].filter((state) => !isDown(state)).length - presence.size
+/** Positive if more than half of all hosts are reachable, negative if fewer than half are. */
+export const quorumMargin = (liveness: LivenessMap): number =>
+  2 * [...liveness.values()].filter((host) => !isDown(host)).length - liveness.size
 
-/** Finds which hosts are there, as the host `self` sees it. Times are ms of a clock that nobody sets. */
-export const createLivenessTracker = (self: string, hasPeer: boolean, hasHeard: () => boolean) => {
-  const away = new Map<string, { since: number; record: HostRecord; backAt?: number }>()
-  const met = new Set<string>()
+export type LivenessOptions = {
+  self: string
+  /** The node was configured to join a cluster, so it should not expect to be alone. */
+  hasPeer: boolean
+  /** Whether records have arrived from any peer since this node started. */
+  hasSynced(): boolean
+}
+
+/** `record` is the host's record when the outage began. */
+type Outage = { since: number; record: HostRecord; returnedAt?: number }
+
+/** A host's liveness, and the times at which it may change without any event. */
+type Assessment = { liveness: HostLiveness; deadlines: readonly number[] }
+
+/** Returns a function that finds the liveness of all hosts as `self` sees it. */
+export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOptions) => {
+  const outages = new Map<string, Outage>()
+  const seenAlive = new Set<string>()
   let startedAt: number | undefined
-  let isWaking = true
+  let isSyncing = true
 
-  return (
-    { hosts }: Pick<ClusterState, 'hosts'>,
-    members: readonly ObservedMember[],
+  const assessPresent = (
+    id: string,
+    record: HostRecord,
+    status: string | undefined,
     now: number,
-  ) => {
+  ): Assessment => {
+    const outage = outages.get(id)
+    if (outage?.record === record && seenAlive.has(id)) {
+      outage.returnedAt ??= now
+      const trustedAt = outage.returnedAt + FRESH_RECORD_MS
+      if (now < trustedAt) return { liveness: 'suspect', deadlines: [trustedAt] }
+    }
+    outages.delete(id)
+    seenAlive.add(id)
+    // Otherwise the host has a new node, whose record has not arrived yet.
+    return { liveness: status === 'alive' ? 'up' : 'suspect', deadlines: [] }
+  }
+
+  const gracePeriodMs = (id: string, status: string | undefined): number => {
+    if (!seenAlive.has(id)) return STARTUP_GRACE_MS
+    return status === 'failed' ? FAILED_GRACE_MS : LEFT_GRACE_MS
+  }
+
+  const assessAbsent = (
+    id: string,
+    record: HostRecord,
+    status: string | undefined,
+    now: number,
+  ): Assessment => {
+    const outage = outages.get(id)
+    const since = outage && outage.returnedAt === undefined ? outage.since : now
+    outages.set(id, { since, record: outage?.record ?? record })
+    const downAt = since + gracePeriodMs(id, status)
+    const fencedAt = since + FENCE_AFTER_MS
+    const liveness = now >= fencedAt ? 'fenced' : now >= downAt ? 'down' : 'suspect'
+    return { liveness, deadlines: [downAt, fencedAt] }
+  }
+
+  return ({ hosts }: ClusterState, members: readonly ObservedMember[], now: number) => {
     startedAt ??= now
     const statuses = new Map(members.map(({ id, status }) => [id, status]))
-    const alive = members.filter(({ status }) => status === 'alive')
-    const tagged = new Set(alive.flatMap(({ host }) => host ?? []))
-    const times = [startedAt + START_MS]
+    const aliveMembers = members.filter(({ status }) => status === 'alive')
+    const advertisedHosts = new Set(aliveMembers.flatMap(({ host }) => host ?? []))
 
-    const stateOf = (id: string, record: HostRecord): HostLiveness => {
-      if (id === self) return 'here'
+    const assess = (id: string, record: HostRecord): Assessment => {
+      if (id === self) return { liveness: 'up', deadlines: [] }
       const status = statuses.get(record.member)
-      const before = away.get(id)
-      if (status === 'alive' || tagged.has(id)) {
-        if (before?.record === record && met.has(id)) {
-          before.backAt ??= now
-          times.push(before.backAt + NEWS_MS)
-          if (now < before.backAt + NEWS_MS) return 'unsure'
-        }
-        away.delete(id)
-        met.add(id)
-        return status === 'alive' ? 'here' : 'unsure'
-      }
-      const since = before && before.backAt === undefined ? before.since : now
-      away.set(id, { since, record: before?.record ?? record })
-      const goneAt = since + (!met.has(id) ? START_MS : status === 'failed' ? FAILED_MS : LEFT_MS)
-      times.push(goneAt, since + FENCE_MS)
-      return now >= since + FENCE_MS ? 'fenced' : now >= goneAt ? 'gone' : 'unsure'
+      return status === 'alive' || advertisedHosts.has(id)
+        ? assessPresent(id, record, status, now)
+        : assessAbsent(id, record, status, now)
     }
-    const presence: LivenessMap = new Map(
-      [...hosts].map(([id, record]) => [id, stateOf(id, record)]),
-    )
-    const knowsAll =
-      [...presence.keys(), ...tagged].every((id) => presence.get(id) === 'here') &&
-      (presence.size === 1 || hasHeard()) &&
-      (!hasPeer || alive.length > 1)
-    isWaking &&= !knowsAll && now < startedAt + START_MS
-    return { presence, isWaking, wakeAt: Math.min(...times.filter((at) => at > now)) }
+
+    const syncDeadline = startedAt + STARTUP_GRACE_MS
+    const deadlines = [syncDeadline]
+    const liveness = new Map<string, HostLiveness>()
+    for (const [id, record] of hosts) {
+      const assessment = assess(id, record)
+      liveness.set(id, assessment.liveness)
+      deadlines.push(...assessment.deadlines)
+    }
+
+    const hasFullView =
+      [...liveness.keys(), ...advertisedHosts].every((id) => liveness.get(id) === 'up') &&
+      (liveness.size === 1 || hasSynced()) &&
+      (!hasPeer || aliveMembers.length > 1)
+    isSyncing &&= !hasFullView && now < syncDeadline
+    return { liveness, isSyncing, wakeAt: Math.min(...deadlines.filter((at) => at > now)) }
   }
 }

@@ -1,19 +1,21 @@
+// The response of `GET /v1/hosts`: which replica runs where, and why. Field names and the values of
+// `state` are part of the HTTP API.
 import type { TaskStatus } from '../spec/task/status.ts'
 import { checkConstraints } from './filters.ts'
 import { isDown } from './liveness.ts'
-import type { Slot } from './slots.ts'
-import { hostName, splitServiceKey } from './state.ts'
+import { type Slot, trustedReport } from './slots.ts'
+import { type ClusterState, type HostRecord, hostName, splitServiceKey } from './state.ts'
 import type { ClusterView } from './view.ts'
 
 export type HostView = {
   id: string
   name: string
-  /** The member name of its node. */
+  /** The member name of the host's node. */
   member: string
-  /** `missing`: not long enough for others to take over. */
+  /** `missing`: unreachable, but not yet for long enough that other hosts take over. */
   state: 'up' | 'starting' | 'drained' | 'missing' | 'gone'
   labels: Readonly<Record<string, string>>
-  /** How many replicas it has, with those that are about to go. */
+  /** Includes replicas that are being removed. */
   replicas: number
   fetching: readonly string[]
   warnings: readonly string[]
@@ -23,24 +25,23 @@ export type ReplicaView = {
   project: string
   service: string
   number: number
-  /** The id of its host, or of the one that it is about to go to. */
+  /** The id of the replica's host, or of the host that it is moving to. */
   host?: string
-  /** Of a global service: the id of the host that it is for. */
+  /** For a global service: the id of the host that the replica belongs to. */
   only?: string
   ready: boolean
-  /** It is on its way to a host. */
+  /** The replica is being placed or handed over. */
   moving: boolean
-  /** Which rule put it there, and when. */
+  /** The rule that chose the host. */
   why?: string
   since?: string
-  /** Why it runs nowhere, or cannot leave its host. */
+  /** Why the replica runs nowhere, or cannot leave its host. */
   stuck?: string
-  /** By id: why a host cannot have it. */
+  /** By host id: why that host cannot run the replica. */
   unfit: Readonly<Record<string, string>>
   status?: TaskStatus
 }
 
-/** Which replica runs where, and why. */
 export type PlacementView = {
   self: string
   hosts: readonly HostView[]
@@ -48,76 +49,92 @@ export type PlacementView = {
   notices: readonly { text: string; time: string }[]
 }
 
-const NOTICE_MS = 24 * 3_600_000
+const NOTICE_TTL_MS = 24 * 3_600_000
 
-/** What people should know of the last day; `clock` in Unix ms. */
-export const currentNotices = ({ work }: ClusterView, clock: number): PlacementView['notices'] =>
-  [...work.notices].flatMap(([key, { text, at }]) => {
-    const isCurrent = at > clock - NOTICE_MS && work.services.has(key.slice(key.indexOf('/') + 1))
+/** `clock` is in Unix ms. */
+export const toPlacementView = (view: ClusterView, clock: number): PlacementView => ({
+  self: view.self,
+  hosts: [...view.state.hosts]
+    .map(([id, host]) => toHostView(id, host, view))
+    .sort((a, b) => (a.name < b.name ? -1 : 1)),
+  replicas: view.slots.map((slot) => toReplicaView(slot, view)),
+  notices: currentNotices(view, clock),
+})
+
+/** The last day's notices about services that still exist. */
+export const currentNotices = ({ state }: ClusterView, clock: number): PlacementView['notices'] =>
+  [...state.notices].flatMap(([key, { text, at }]) => {
+    const serviceKey = key.slice(key.indexOf('/') + 1)
+    const isCurrent = at > clock - NOTICE_TTL_MS && state.services.has(serviceKey)
     return isCurrent ? { text, time: new Date(at).toISOString() } : []
   })
 
-const shownReplica = (slot: Slot, { work, presence }: ClusterView): ReplicaView => {
-  const { name, number, service, owner, next, holders } = slot
-  const [project, called] = splitServiceKey(name)
-  const isHere = presence.get(owner?.host ?? '') === 'here'
-  const copy = !next && (isHere || !owner?.claim.copy?.serves) ? owner?.claim.copy : undefined
-  const unfit: Record<string, string> = {}
-  for (const id of work.hosts.keys()) {
-    const why = checkConstraints(service, id, work)
-    if (why !== undefined) unfit[id] = why
-  }
-  const isBound = owner && service.spec.placement.has_data && unfit[owner.host] !== undefined
-  const stuck =
-    slot.stuck ??
-    (isBound
-      ? `stays with its data, though ${hostName(work, owner.host)} ${unfit[owner.host]}`
-      : undefined)
-  const isHandedOver = holders.filter(({ host }) => presence.get(host) === 'here').length > 1
-  const isOpen =
-    stuck === undefined && (owner?.claim.phase !== 'held' || owner.leaves !== undefined)
+const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView => {
+  const isUp = view.liveness.get(id) === 'up'
   return {
-    project,
-    service: called,
-    number,
-    unfit,
-    ...(slot.only && { only: slot.only }),
-    ...(next ??
-      (owner && {
-        host: owner.host,
-        why: owner.claim.why,
-        since: new Date(owner.claim.born).toJSON(),
-      })),
-    ready: copy !== undefined && (copy.isReady || copy.serves === 'ready'),
-    moving: isHandedOver || isOpen,
-    ...(stuck !== undefined && { stuck }),
-    ...(copy && { status: copy.status }),
+    id,
+    name: host.name,
+    member: host.member,
+    labels: view.state.hostSpecs.get(id)?.labels ?? {},
+    state: toHostState(id, host, view),
+    replicas: isUp ? Object.keys(host.claims).length : 0,
+    fetching: isUp ? host.fetching : [],
+    warnings: Object.entries(isUp ? host.ports : {}).flatMap(([project, { error }]) =>
+      error === undefined ? [] : `the ports of ${project} are not open: ${error}`,
+    ),
   }
 }
 
-export const toPlacementView = (view: ClusterView, clock: number): PlacementView => {
-  const { self, work, presence, slots } = view
-  const hosts = [...work.hosts].map(([id, host]): HostView => {
-    const { isDrained, labels = {} } = work.orders.get(id) ?? {}
-    const isHere = presence.get(id) === 'here'
-    const away = isDown(presence.get(id)) ? 'gone' : 'missing'
-    return {
-      id,
-      name: host.name,
-      member: host.member,
-      labels,
-      state: !isHere ? away : isDrained ? 'drained' : host.isWaking ? 'starting' : 'up',
-      replicas: isHere ? Object.keys(host.claims).length : 0,
-      fetching: isHere ? host.fetching : [],
-      warnings: Object.entries(isHere ? host.ports : {}).flatMap(([project, { trouble }]) =>
-        trouble === undefined ? [] : `the ports of ${project} are not open: ${trouble}`,
-      ),
-    }
-  })
+const toHostState = (id: string, host: HostRecord, view: ClusterView): HostView['state'] => {
+  const liveness = view.liveness.get(id)
+  if (liveness !== 'up') return isDown(liveness) ? 'gone' : 'missing'
+  if (view.state.hostSpecs.get(id)?.isDrained) return 'drained'
+  return host.isSyncing ? 'starting' : 'up'
+}
+
+const toReplicaView = (slot: Slot, { state, liveness }: ClusterView): ReplicaView => {
+  const { serviceKey, number, globalHost, owner, target, claimants } = slot
+  const [project, service] = splitServiceKey(serviceKey)
+  const report = target ? undefined : trustedReport(slot, liveness)
+  const unfit = findUnfitHosts(slot, state)
+  const stuck = slot.blocked ?? explainHeldByData(slot, unfit, state)
+  const isHandover = claimants.filter(({ host }) => liveness.get(host) === 'up').length > 1
+  const isPlaced = owner?.claim.phase === 'active' && owner.evictionReason === undefined
   return {
-    self,
-    hosts: hosts.sort((a, b) => (a.name < b.name ? -1 : 1)),
-    replicas: slots.map((slot) => shownReplica(slot, view)),
-    notices: currentNotices(view, clock),
+    project,
+    service,
+    number,
+    unfit,
+    ...(globalHost && { only: globalHost }),
+    ...describeLocation(slot),
+    ready: report !== undefined && (report.isReady || report.serves === 'ready'),
+    moving: isHandover || (stuck === undefined && !isPlaced),
+    ...(stuck !== undefined && { stuck }),
+    ...(report && { status: report.status }),
   }
 }
+
+const describeLocation = ({ target, owner }: Slot): Pick<ReplicaView, 'host' | 'why' | 'since'> => {
+  if (target) return { host: target.host, why: target.reason }
+  if (!owner) return {}
+  const { reason, claimedAt } = owner.claim
+  return { host: owner.host, why: reason, since: new Date(claimedAt).toJSON() }
+}
+
+const findUnfitHosts = ({ service }: Slot, state: ClusterState): Record<string, string> => {
+  const unfit: Record<string, string> = {}
+  for (const id of state.hosts.keys()) {
+    const reason = checkConstraints(service, id, state)
+    if (reason !== undefined) unfit[id] = reason
+  }
+  return unfit
+}
+
+const explainHeldByData = (
+  { owner, service }: Slot,
+  unfit: ReplicaView['unfit'],
+  state: ClusterState,
+): string | undefined =>
+  owner && service.spec.placement.has_data && unfit[owner.host] !== undefined
+    ? `stays with its data, though ${hostName(state, owner.host)} ${unfit[owner.host]}`
+    : undefined

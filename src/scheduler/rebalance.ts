@@ -1,40 +1,67 @@
-import { computeLoads } from './choose-host.ts'
-import { addLoad, checkCapacity, checkConstraints } from './filters.ts'
-import { isAtRest, type Slot } from './slots.ts'
+// `serfnode rebalance`. The scheduler never moves a running replica just to even out the load, so a
+// user asks for that. Stateful replicas stay with their data.
+import type { Table } from '../cluster/store/table.ts'
+import { moveCodec, putRecord } from './codec.ts'
+import { checkCapacity, checkConstraints } from './filters.ts'
+import { bySpread, computeLoads, type HostLoads, type HostScore, scoreHost } from './scoring.ts'
+import { type Claimant, isAtRest, type Slot } from './slots.ts'
 import type { MoveRequest } from './state.ts'
 import type { ClusterView } from './view.ts'
 
-/** The moves that spread each service over the hosts, and then even out the hosts. Data stays where it is. */
-export const planRebalance = ({ work, presence, slots }: ClusterView): Map<string, MoveRequest> => {
-  const loadOf = computeLoads(slots)
-  const hosts = [...work.hosts].filter(([id]) => presence.get(id) === 'here')
+type MoveGoal = (from: HostScore, to: HostScore) => boolean
+
+const spreadsService: MoveGoal = (from, to) => from.serviceReplicas - to.serviceReplicas >= 2
+
+/** Does not spread the service any worse. */
+const evensOutHosts: MoveGoal = (from, to) =>
+  spreadsService(from, to) ||
+  (from.totalReplicas - to.totalReplicas >= 2 && from.serviceReplicas > to.serviceReplicas)
+
+export const rebalance = (table: Table, view: ClusterView): void => {
+  for (const [key, move] of planRebalance(view)) putRecord(table, moveCodec, key, move)
+}
+
+/** The moves, by replica key, that first spread each service and then even out the hosts. */
+export const planRebalance = (view: ClusterView): Map<string, MoveRequest> => {
+  const loads = computeLoads(view.slots)
   const moves = new Map<string, MoveRequest>()
+  // Replicas of the fullest host come first: one move may then serve both goals.
+  const hostLoad = ({ owner }: Slot): number => (owner ? loads.get(owner.host).replicas : 0)
+  const slots = view.slots.toReversed().sort((a, b) => hostLoad(b) - hostLoad(a))
 
-  const tryToMove = ({ key, name, service, owner, only }: Slot, isForLoad: boolean): void => {
-    if (!owner || only || moves.has(key) || owner.leaves !== undefined) return
-    if (service.spec.placement.has_data || isAtRest(owner.claim, service)) return
-    const same = (id: string): number => loadOf(id).of.get(name) ?? 0
-    const [to] = hosts
-      .filter(
-        ([id, host]) =>
-          !checkConstraints(service, id, work) && !checkCapacity(name, service, host, loadOf(id)),
-      )
-      .map(([id]) => id)
-      .sort((a, b) => same(a) - same(b) || loadOf(a).count - loadOf(b).count)
-    if (to === undefined) return
-    const more = same(owner.host) - same(to)
-    const isUneven = isForLoad && loadOf(owner.host).count - loadOf(to).count > 1
-    if (more < (isUneven ? 1 : 2)) return
-    addLoad(loadOf(owner.host), name, service, -1)
-    addLoad(loadOf(to), name, service)
-    moves.set(key, { born: owner.claim.born, to })
-  }
-
-  // Those of the fullest host first: one move may then spread a service and even out the hosts.
-  const fullness = ({ owner }: Slot): number => (owner ? loadOf(owner.host).count : 0)
-  const inOrder = slots.toReversed().sort((a, b) => fullness(b) - fullness(a))
-  for (const isForLoad of [false, true]) {
-    for (const slot of inOrder) tryToMove(slot, isForLoad)
+  for (const isWorthMoving of [spreadsService, evensOutHosts]) {
+    for (const slot of slots) {
+      const { key, owner } = slot
+      if (!owner || moves.has(key) || !isMovable(slot, owner)) continue
+      const destination = findLeastLoadedHost(slot, loads, view)
+      if (!destination || !isWorthMoving(scoreHost(owner.host, slot, loads), destination)) continue
+      loads.remove(owner.host, slot)
+      loads.add(destination.hostId, slot)
+      moves.set(key, { claimedAt: owner.claim.claimedAt, to: destination.hostId })
+    }
   }
   return moves
+}
+
+const isMovable = ({ globalHost, service }: Slot, { claim, evictionReason }: Claimant): boolean =>
+  !globalHost &&
+  evictionReason === undefined &&
+  !service.spec.placement.has_data &&
+  !isAtRest(claim, service)
+
+const findLeastLoadedHost = (
+  slot: Slot,
+  loads: HostLoads,
+  { state, liveness }: ClusterView,
+): HostScore | undefined => {
+  const { serviceKey, service } = slot
+  return [...state.hosts]
+    .filter(
+      ([id, host]) =>
+        liveness.get(id) === 'up' &&
+        !checkConstraints(service, id, state) &&
+        !checkCapacity({ serviceKey, service, host, load: loads.get(id) }),
+    )
+    .map(([id]) => scoreHost(id, slot, loads))
+    .sort(bySpread)[0]
 }

@@ -1,25 +1,31 @@
 import type { RemoteReplicas } from '../runtime/replicas/service-endpoints.ts'
-import { replicaService } from './state.ts'
+import { type Claims, replicaService } from './state.ts'
 import type { ClusterView } from './view.ts'
 
-/** By service: the other hosts on which it runs. `addresses` are by member name. */
+/** By service key: the proxies of the other hosts that run it. `addresses` is by member name. */
 export const findRemoteBackends = (
-  { self, work, presence }: ClusterView,
+  { self, state, liveness }: ClusterView,
   addresses: ReadonlyMap<string, string>,
 ): Map<string, RemoteReplicas[]> => {
-  const found = new Map<string, RemoteReplicas[]>()
-  for (const [id, { member, forwarder: port, claims }] of work.hosts) {
+  const backends = new Map<string, RemoteReplicas[]>()
+  for (const [id, { member, proxyPort: port, claims }] of state.hosts) {
     const ip = addresses.get(member)
-    if (id === self || presence.get(id) !== 'here' || !ip || !port) continue
-    const ready = new Map<string, number>()
-    for (const [key, { phase, copy }] of Object.entries(claims)) {
-      if (phase === 'going' || !copy?.serves) continue
-      const name = replicaService(key)
-      ready.set(name, (ready.get(name) ?? 0) + Number(copy.serves === 'ready'))
-    }
-    for (const [name, count] of ready) {
-      found.set(name, [...(found.get(name) ?? []), { id: member, ip, port, ready: count }])
+    if (id === self || liveness.get(id) !== 'up' || !ip || !port) continue
+    for (const [serviceKey, ready] of countReadyReplicas(claims)) {
+      const backend = { id: member, ip, port, ready }
+      backends.set(serviceKey, [...(backends.get(serviceKey) ?? []), backend])
     }
   }
-  return found
+  return backends
+}
+
+/** A service whose replicas run but are not ready is listed with 0. */
+const countReadyReplicas = (claims: Claims): Map<string, number> => {
+  const counts = new Map<string, number>()
+  for (const [key, { phase, report }] of Object.entries(claims)) {
+    if (phase === 'releasing' || !report?.serves) continue
+    const serviceKey = replicaService(key)
+    counts.set(serviceKey, (counts.get(serviceKey) ?? 0) + Number(report.serves === 'ready'))
+  }
+  return counts
 }

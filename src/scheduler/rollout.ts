@@ -1,52 +1,86 @@
+// Finishes what a user's edit started: completes a rollout, rolls a failed one back, or reduces a
+// deleted service to a tombstone. No host drives a rollout; any host that sees the outcome writes it.
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
-import { servicesWithClaims } from './assignments.ts'
-import { groupByService, isUpToDate } from './slots.ts'
-import { type ServiceRecord, splitServiceKey } from './state.ts'
-import type { ClusterView } from './view.ts'
+import { groupByService, isUpToDate, type Slot } from './slots.ts'
+import {
+  type ClusterState,
+  type ServiceRecord,
+  type ServiceTombstone,
+  siblingServiceKey,
+} from './state.ts'
+import { type ClusterView, servicesWithClaims } from './view.ts'
 
-/** A change that any host may make to the record of a service. A failure weighs more than a success. */
+/** Of two concurrent amendments the one with the higher weight wins, so a failure beats a success. */
 export type ServiceAmendment = {
-  name: string
-  value: ServiceRecord | Pick<ServiceRecord, 'wishes'>
+  serviceKey: string
+  record: ServiceRecord | ServiceTombstone
   weight: 1 | 2
 }
 
-/** Updates that are done, or have failed and go back; services that have ended. */
 export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
-  const { services } = view.work
-  const slots = groupByService(view.slots)
-
-  const troubleOf = (
-    name: string,
-    { spec: { version, needs }, isBack }: ServiceRecord,
-  ): ReplicaFailure | undefined => {
-    const troubles = (slots.get(name) ?? []).map(({ owner }) => owner?.claim.copy?.trouble)
-    // A new version must not start on the success of the old version of its migration.
-    const job = needs.find(
-      ({ service, condition }) =>
-        condition === 'service_completed_successfully' &&
-        services.get(`${splitServiceKey(name)[0]}/${service}`)?.refused,
-    )
-    if (job && !isBack) return { version, reason: `${job.service} has failed`, lines: [] }
-    return troubles.find((one) => one?.version === version)
-  }
-
-  return [...services].flatMap(([name, service]): ServiceAmendment | [] => {
-    if (service.isGoing) {
-      return servicesWithClaims(view).has(name)
-        ? []
-        : { name, value: { wishes: service.wishes }, weight: 2 }
+  const slotsByService = groupByService(view.slots)
+  return [...view.state.services].flatMap(([serviceKey, service]): ServiceAmendment | [] => {
+    if (service.deleting) {
+      const hasReplicas = servicesWithClaims(view).has(serviceKey)
+      return hasReplicas ? [] : { serviceKey, record: toTombstone(service), weight: 2 }
     }
-    if (service.isProven) return []
-    const { before, homeBefore: home = service.home, ...rest } = service
-    const all = slots.get(name) ?? []
-    if (all.every(isUpToDate) && (all.length > 0 || before)) {
-      const previous = before && { previous: { spec: before, home } }
-      return { name, value: { ...rest, ...previous, isProven: true }, weight: 1 }
+    if (service.converged) return []
+    const slots = slotsByService.get(serviceKey) ?? []
+    if (hasConverged(service, slots)) {
+      return { serviceKey, record: completeRollout(service), weight: 1 }
     }
-    const refused = before && troubleOf(name, service)
-    if (!before || !refused) return []
-    const spec = { ...before, replicas: service.spec.replicas }
-    return { name, value: { ...rest, spec, home, isProven: true, refused }, weight: 2 }
+    const failure =
+      findFailedJob(serviceKey, service, view.state) ?? findFailedReplica(service, slots)
+    const record = failure && rollBack(service, failure)
+    return record ? { serviceKey, record, weight: 2 } : []
   })
 }
+
+/** A first version that has no replicas has not shown that it works. */
+const hasConverged = ({ rollbackTarget }: ServiceRecord, slots: readonly Slot[]): boolean =>
+  slots.every(isUpToDate) && (slots.length > 0 || rollbackTarget !== undefined)
+
+/** A new version must not start on the success of the old version of its migration. */
+const findFailedJob = (
+  serviceKey: string,
+  { spec, isRollback }: ServiceRecord,
+  { services }: ClusterState,
+): ReplicaFailure | undefined => {
+  if (isRollback) return undefined
+  const job = spec.needs.find(
+    ({ service, condition }) =>
+      condition === 'service_completed_successfully' &&
+      services.get(siblingServiceKey(serviceKey, service))?.rolloutFailure,
+  )
+  return job && { version: spec.version, reason: `dependency ${job.service} failed`, lines: [] }
+}
+
+export const findFailedReplica = ({ spec }: ServiceRecord, slots: readonly Slot[]) =>
+  slots
+    .map(({ owner }) => owner?.claim.report?.trouble)
+    .find((failure) => failure?.version === spec.version)
+
+const completeRollout = (service: ServiceRecord): ServiceRecord => {
+  const { rollbackTarget, rollbackHome = service.home, ...rest } = service
+  return {
+    ...rest,
+    ...(rollbackTarget && { lastStable: { spec: rollbackTarget, home: rollbackHome } }),
+    converged: true,
+  }
+}
+
+/** Keeps the current replica count. Undefined if no earlier version ever converged. */
+const rollBack = (service: ServiceRecord, failure: ReplicaFailure): ServiceRecord | undefined => {
+  const { rollbackTarget, rollbackHome = service.home, ...rest } = service
+  return (
+    rollbackTarget && {
+      ...rest,
+      spec: { ...rollbackTarget, replicas: service.spec.replicas },
+      home: rollbackHome,
+      converged: true,
+      rolloutFailure: failure,
+    }
+  )
+}
+
+const toTombstone = ({ versionVector }: ServiceRecord): ServiceTombstone => ({ versionVector })

@@ -1,99 +1,159 @@
+// The scheduler of one host. Each pass decodes the replicated table, finds which hosts are up
+// (`liveness.ts`), chooses a host for every replica (`choose-host.ts`), and advances this host's
+// claims (`claims.ts`) and all rollouts (`rollout.ts`). Its only side effect is writing to the table.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { placeReplicas } from './choose-host.ts'
 import {
   advanceClaims,
-  type Claims,
   type LocalReplicas,
   suspendAfterRestart,
   syncWithContainers,
 } from './claims.ts'
-import { createStateDecoder } from './codec.ts'
+import { createStateDecoder, hostCodec, noticeCodec, putRecord, serviceCodec } from './codec.ts'
 import { recordDataUse } from './data-locality.ts'
 import { findLostEdits } from './desired-state.ts'
 import { createLivenessTracker, type ObservedMember } from './liveness.ts'
 import { advanceRollouts } from './rollout.ts'
-import type { ClusterState, HostFacts } from './state.ts'
+import {
+  type Claims,
+  type ClusterState,
+  type HostFacts,
+  type HostRecord,
+  hostName,
+} from './state.ts'
 import type { ClusterView } from './view.ts'
 
-/** Long enough for a claim to reach all hosts. */
-const SETTLE_MS = 600
-/** A claim is made, and held; its service is settled. */
-const MOST_ROUNDS = 5
+/** Long enough for a pending claim to reach all hosts. */
+const CLAIM_SETTLE_MS = 600
+/** Enough to create a claim, activate it and complete the rollout of its service. */
+const MAX_PASSES = 5
+
+export type SchedulerOptions = {
+  /** The id of this host. */
+  self: string
+  table: Table
+  /** The node was configured to join a cluster. */
+  hasPeer: boolean
+}
 
 export type SchedulerInput = {
   facts: HostFacts
   local: LocalReplicas
   members: readonly ObservedMember[]
-  /** Ms of a clock that nobody sets. */
+  /** Milliseconds of a monotonic clock. */
   now: number
   /** Unix ms. */
   clock: number
 }
 
-/**
- * All that the host `self` decides, for one life of its agent. It reads and writes the table and touches nothing
- * else. The result is to be called after every change, and at `wakeAt`.
- */
-export const createScheduler = ({
-  self,
-  table,
-  hasPeer,
-}: {
-  self: string
-  table: Table
-  hasPeer: boolean
-}) => {
-  const readWork = createStateDecoder()
-  const findPresence = createLivenessTracker(self, hasPeer, table.hasHeard)
-  const newSince = new Map<string, number>()
-  let known: ClusterState = readWork(table.all())
-  const kept = known.hosts.get(self)?.claims ?? {}
-  let used = known.hosts.get(self)?.used ?? {}
-  let claims: Claims | undefined
+/** Returns the function to call after every change, and again at the `wakeAt` that it returns. */
+export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
+  const decodeState = createStateDecoder()
+  const trackLiveness = createLivenessTracker({ self, hasPeer, hasSynced: table.hasSynced })
+  const settleTimers = createSettleTimers()
+  let lastState = decodeState(table.all())
+  const savedClaims = lastState.hosts.get(self)?.claims ?? {}
+  let dataUsedAt = lastState.hosts.get(self)?.dataUsedAt ?? {}
+  let lastClaims: Claims | undefined
 
-  const round = ({ facts, local, members, now, clock }: SchedulerInput) => {
-    const notice = (key: string, text: string) => table.put(`notice/${key}`, { text, at: clock })
-    const read = readWork(table.all())
-    for (const { name, text } of findLostEdits(known, read)) notice(`overruled/${name}`, text)
-    known = read
-    const seen = syncWithContainers(claims ?? suspendAfterRestart(kept, local), local, read)
-    const own = { ...facts, isWaking: true, used, claims: seen }
-    const work = { ...read, hosts: new Map(read.hosts).set(self, own) }
-    const { presence, isWaking, wakeAt } = findPresence(work, members, now)
-    own.isWaking = isWaking
-    const view: ClusterView = { self, work, presence, slots: placeReplicas(work, presence) }
+  const publishNotice = (name: string, text: string, at: number): void =>
+    putRecord(table, noticeCodec, name, { text, at })
 
-    for (const key of newSince.keys()) if (seen[key]?.phase !== 'new') newSince.delete(key)
-    claims = advanceClaims(view, {
-      clock,
-      hasWaited: (key) => {
-        const since = newSince.get(key) ?? now
-        newSince.set(key, since)
-        return now >= since + SETTLE_MS
-      },
-      onTwice: ({ name }, other) =>
-        notice(
-          `twice/${name}`,
-          `a replica of ${name} ran twice, on ${other} and ${facts.name}, while they were cut off from each other`,
-        ),
-    })
-    const begun = view.slots.filter(
-      ({ key }) => seen[key]?.phase === 'new' && claims?.[key]?.phase === 'held',
-    )
-    used = recordDataUse(used, begun, work, clock)
-    const amendments = isWaking ? [] : advanceRollouts(view)
-    for (const { name, value, weight } of amendments) table.amend(`service/${name}`, value, weight)
-    const ends = [...newSince.values()].map((since) => since + SETTLE_MS).filter((at) => at > now)
-    const isOver = amendments.length === 0 && isDeepStrictEqual(claims, seen)
-    return { view, own, isOver, wakeAt: isOver ? Math.min(wakeAt, ...ends) : now }
+  const readState = (clock: number): ClusterState => {
+    const state = decodeState(table.all())
+    for (const { serviceKey, text } of findLostEdits(lastState, state)) {
+      publishNotice(`overruled/${serviceKey}`, text, clock)
+    }
+    lastState = state
+    return state
   }
 
-  return (look: SchedulerInput): { view: ClusterView; wakeAt: number } => {
-    let found = round(look)
-    for (let rounds = 1; !found.isOver && rounds < MOST_ROUNDS; rounds++) found = round(look)
-    const key = `host/${self}`
-    if (!isDeepStrictEqual(table.get(key)?.value, found.own)) table.put(key, found.own)
-    return found
+  /** The view has this host's current record in place of the one in the table. */
+  const observe = ({ facts, local, members, now, clock }: SchedulerInput) => {
+    const stored = readState(clock)
+    const claims = lastClaims ?? suspendAfterRestart(savedClaims, local)
+    const record: HostRecord = {
+      ...facts,
+      isSyncing: true,
+      dataUsedAt,
+      claims: syncWithContainers(claims, local, stored),
+    }
+    const state = { ...stored, hosts: new Map(stored.hosts).set(self, record) }
+    const { liveness, isSyncing, wakeAt } = trackLiveness(state, members, now)
+    record.isSyncing = isSyncing
+    const view: ClusterView = { self, state, liveness, slots: placeReplicas(state, liveness) }
+    return { view, record, wakeAt }
+  }
+
+  /** Returns whether a claim changed. */
+  const updateClaims = (view: ClusterView, current: Claims, input: SchedulerInput): boolean => {
+    const { facts, now, clock } = input
+    settleTimers.keepPending(current)
+    const next = advanceClaims(view, {
+      clock,
+      hasSettled: (key) => settleTimers.hasElapsed(key, now),
+      onDuplicate: ({ serviceKey }, otherHostId) => {
+        const hosts = `${hostName(view.state, otherHostId)} and ${facts.name}`
+        const text = `a replica of ${serviceKey} ran twice, on ${hosts}, while they could not reach each other`
+        publishNotice(`twice/${serviceKey}`, text, clock)
+      },
+    })
+    const activated = view.slots.filter(
+      ({ key }) => current[key]?.phase === 'pending' && next[key]?.phase === 'active',
+    )
+    dataUsedAt = recordDataUse(dataUsedAt, activated, view.state, clock)
+    lastClaims = next
+    return !isDeepStrictEqual(next, current)
+  }
+
+  /** Returns whether a service's record changed. */
+  const updateRollouts = (view: ClusterView): boolean => {
+    const amendments = advanceRollouts(view)
+    for (const { serviceKey, record, weight } of amendments) {
+      table.amend(serviceCodec.key(serviceKey), serviceCodec.encode(record), weight)
+    }
+    return amendments.length > 0
+  }
+
+  const runPass = (input: SchedulerInput) => {
+    const { view, record, wakeAt } = observe(input)
+    const claimsChanged = updateClaims(view, record.claims, input)
+    const rolloutsChanged = !record.isSyncing && updateRollouts(view)
+    const isStable = !claimsChanged && !rolloutsChanged
+    const nextDeadline = Math.min(wakeAt, settleTimers.nextDeadline(input.now))
+    return { view, record, isStable, wakeAt: isStable ? nextDeadline : input.now }
+  }
+
+  const publishRecord = (record: HostRecord): void => {
+    const [key, encoded] = [hostCodec.key(self), hostCodec.encode(record)]
+    if (!isDeepStrictEqual(table.get(key)?.value, encoded)) table.put(key, encoded)
+  }
+
+  return (input: SchedulerInput): { view: ClusterView; wakeAt: number } => {
+    let pass = runPass(input)
+    for (let count = 1; !pass.isStable && count < MAX_PASSES; count++) pass = runPass(input)
+    publishRecord(pass.record)
+    return { view: pass.view, wakeAt: pass.wakeAt }
+  }
+}
+
+/** Times how long each pending claim has waited for competing claims. */
+const createSettleTimers = () => {
+  const deadlines = new Map<string, number>()
+  return {
+    /** The first call for a key starts its timer. */
+    hasElapsed: (key: string, now: number): boolean => {
+      const deadline = deadlines.get(key) ?? now + CLAIM_SETTLE_MS
+      deadlines.set(key, deadline)
+      return now >= deadline
+    },
+    keepPending: (claims: Claims): void => {
+      for (const key of deadlines.keys()) {
+        if (claims[key]?.phase !== 'pending') deadlines.delete(key)
+      }
+    },
+    nextDeadline: (now: number): number =>
+      Math.min(...[...deadlines.values()].filter((deadline) => deadline > now)),
   }
 }

@@ -1,140 +1,243 @@
+// The response of `GET /v1/projects`: the state of each service across all hosts, which `serfnode
+// up` waits on. Field names and the values of `state` are part of the HTTP API.
 import type { ProjectPorts } from '../runtime/replicas/published-ports.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { diffSpecs } from '../spec/service/diff-specs.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
-import { servicesWithClaims } from './assignments.ts'
 import { unmetDependencies } from './dependencies.ts'
 import { checkConstraints, DRAINED } from './filters.ts'
-import { groupByService, isUpToDate } from './slots.ts'
-import { previousVersion, type ServiceRecord, splitServiceKey } from './state.ts'
-import type { ClusterView } from './view.ts'
+import type { LivenessMap } from './liveness.ts'
+import { findFailedReplica } from './rollout.ts'
+import {
+  groupByService,
+  isOwnerUp,
+  isUpToDate,
+  type Slot,
+  type SlotsByService,
+  trustedReport,
+} from './slots.ts'
+import {
+  type HostRecord,
+  previousVersion,
+  type ServiceRecord,
+  siblingServiceKey,
+  splitServiceKey,
+} from './state.ts'
+import { type ClusterView, servicesWithClaims } from './view.ts'
 
-/** A service as `serfnode up` and the HTTP API show it. */
 export type ServiceView = {
   project: string
   name: string
   image: string
   version: string
-  /** What a rollback goes to. */
+  /** The version that a rollback returns to. */
   previous?: { image: string; version: string; in_place: boolean; differs: readonly string[] }
-  /** `updating`: some replicas are not as wanted yet; `stopped`: by hand; `failed`: it does not get on by itself. */
+  /**
+   * `updating`: some replicas are not in the desired version yet. `stopped`: manually. `failed`: it
+   * makes no progress without help.
+   */
   state: 'ready' | 'starting' | 'updating' | 'stopping' | 'stopped' | 'failed'
-  /** How many replicas are wanted, and how many get connections. */
+  /** The desired number of replicas. */
   wanted: number
+  /** The number of replicas that receive connections. */
   ready: number
-  /** Why it failed, or why its last update was taken back. */
+  /** Why the service failed, or why its last update was rolled back. */
   trouble?: ReplicaFailure
-  /** Its ports that this host has open, each with the place there: `8080`, `127.0.0.1:8080`. */
+  /** The ports that this host publishes, each with its address here: `8080`, `127.0.0.1:8080`. */
   open_at: readonly { port: number; at: string }[]
-  /** The services of its project on which it depends. */
+  /** The services of the same project that it depends on. */
   needs: readonly string[]
   replicas: readonly TaskStatus[]
 }
 
-type Verdict = Pick<ServiceView, 'state' | 'trouble'>
+type ServiceStatus = Pick<ServiceView, 'state' | 'trouble'>
 
-/** All services, on all hosts. `ports`: what this host has opened for each project. */
-export const toServiceViews = (
-  view: ClusterView,
-  ports: ReadonlyMap<string, ProjectPorts>,
-): ServiceView[] => {
-  const { work, presence } = view
-  const slots = groupByService(view.slots)
-  const going = servicesWithClaims(view, 'going')
-  const here = [...work.hosts].filter(([id]) => presence.get(id) === 'here')
-  const verdicts = new Map<string, Verdict>()
-
-  const judge = (name: string, service: ServiceRecord): Verdict => {
-    if (service.isGoing) return { state: 'stopping' }
-    const { version } = service.spec
-    const failed = (reason: string): Verdict => ({
-      state: 'failed',
-      trouble: { version, reason, lines: [] },
-    })
-    const all = slots.get(name) ?? []
-    if (all.length === 0 && service.spec.placement.is_global) {
-      return failed(
-        `no host fits: ${here.map(([id, host]) => `${host.name} ${checkConstraints(service, id, work)}`).join(', ')}`,
-      )
-    }
-    const stuck = all.find(({ stuck, owner }) => stuck !== undefined && owner?.leaves !== DRAINED)
-    if (stuck?.stuck) return failed(stuck.stuck)
-    const open = all.filter(
-      (one) =>
-        !isUpToDate(one) ||
-        one.next ||
-        (presence.get(one.owner?.host ?? '') !== 'here' && one.owner?.claim.copy?.serves),
-    )
-    for (const need of open.length > 0 ? unmetDependencies(name, service, slots, presence) : []) {
-      const { state } = verdictOf(need.name)
-      if (state === 'failed' || state === 'stopped')
-        return failed(`waits for ${need.text}, which has ${state}`)
-    }
-    const copies = open.flatMap(({ owner }) => owner?.claim.copy ?? [])
-    if (copies.some((one) => one.version === version && one.status.state === 'stopped'))
-      return { state: 'stopped' }
-    // Until it is settled, a failure of the next version would go back to the one before this.
-    if (service.before) return { state: 'updating' }
-    const trouble = copies.find((one) => one.trouble?.version === version)?.trouble
-    if (trouble) return { state: 'failed', trouble }
-    const [project] = splitServiceKey(name)
-    const own = service.spec.ports.length > 0 ? ports.get(project) : undefined
-    if (own?.trouble !== undefined) return failed(own.trouble)
-    const isOpen = !own || here.every(([, host]) => host.ports[project]?.of === own.of)
-    return {
-      state: open.length > 0 || !isOpen ? 'starting' : going.has(name) ? 'updating' : 'ready',
-    }
-  }
-  const verdictOf = (name: string): Verdict => {
-    const service = work.services.get(name)
-    if (service && !verdicts.has(name)) {
-      // Services of two files may wait for each other.
-      verdicts.set(name, { state: 'starting' })
-      verdicts.set(name, judge(name, service))
-    }
-    return verdicts.get(name) ?? { state: 'stopped' }
-  }
-
-  return [...work.services].map(([key, service]) => {
-    const { spec, refused } = service
-    const back = previousVersion(service)?.spec
-    const [project, name] = splitServiceKey(key)
-    const all = slots.get(key) ?? []
-    const copies = all.flatMap(({ owner }) => {
-      const copy = owner?.claim.copy
-      return copy && (presence.get(owner.host) === 'here' || !copy.serves) ? copy : []
-    })
-    return {
-      project,
-      name,
-      image: spec.image,
-      version: spec.version,
-      wanted: all.length,
-      ...(back && {
-        previous: {
-          image: back.image,
-          version: back.version,
-          in_place: back.in_place,
-          differs: diffSpecs(spec, back),
-        },
-      }),
-      ...(refused && { trouble: refused }),
-      ...verdictOf(key),
-      ready: copies.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
-      open_at: ports.get(project)?.at.get(name) ?? [],
-      needs: spec.needs.map(({ service }) => service),
-      replicas: copies.map(({ status }) => status),
-    }
-  })
+type StatusContext = {
+  view: ClusterView
+  slotsByService: SlotsByService
+  liveHosts: readonly (readonly [id: string, host: HostRecord])[]
+  /** The keys of the services that have a container which is being removed. */
+  releasing: ReadonlySet<string>
+  localPorts: ReadonlyMap<string, ProjectPorts>
+  getStatus(serviceKey: string): ServiceStatus
 }
 
-/** The services while no news come from a host that is alive: what is not done would never be seen to end. */
+type StatusSubject = {
+  serviceKey: string
+  service: ServiceRecord
+  slots: readonly Slot[]
+  /** The slots that are not yet in their desired state. */
+  unfinished: readonly Slot[]
+}
+
+/** Undefined if the rule does not apply. */
+type StatusRule = (subject: StatusSubject, context: StatusContext) => ServiceStatus | undefined
+
+/** `localPorts`: the ports that this host publishes, by project. */
+export const toServiceViews = (
+  view: ClusterView,
+  localPorts: ReadonlyMap<string, ProjectPorts>,
+): ServiceView[] => {
+  const statuses = new Map<string, ServiceStatus>()
+  const context: StatusContext = {
+    view,
+    slotsByService: groupByService(view.slots),
+    liveHosts: [...view.state.hosts].filter(([id]) => view.liveness.get(id) === 'up'),
+    releasing: servicesWithClaims(view, 'releasing'),
+    localPorts,
+    getStatus: (serviceKey) => {
+      const service = view.state.services.get(serviceKey)
+      if (service && !statuses.has(serviceKey)) {
+        // The placeholder ends the recursion: services from two files may depend on each other.
+        statuses.set(serviceKey, { state: 'starting' })
+        statuses.set(serviceKey, determineStatus(serviceKey, service, context))
+      }
+      return statuses.get(serviceKey) ?? { state: 'stopped' }
+    },
+  }
+  return [...view.state.services].map(([key, service]) => toServiceView(key, service, context))
+}
+
+const toServiceView = (
+  serviceKey: string,
+  service: ServiceRecord,
+  context: StatusContext,
+): ServiceView => {
+  const { spec, rolloutFailure } = service
+  const previous = previousVersion(service)?.spec
+  const [project, name] = splitServiceKey(serviceKey)
+  const slots = context.slotsByService.get(serviceKey) ?? []
+  const reports = slots.flatMap((slot) => trustedReport(slot, context.view.liveness) ?? [])
+  return {
+    project,
+    name,
+    image: spec.image,
+    version: spec.version,
+    wanted: slots.length,
+    ...(previous && {
+      previous: {
+        image: previous.image,
+        version: previous.version,
+        in_place: previous.in_place,
+        differs: diffSpecs(spec, previous),
+      },
+    }),
+    ...(rolloutFailure && { trouble: rolloutFailure }),
+    ...context.getStatus(serviceKey),
+    ready: reports.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
+    open_at: context.localPorts.get(project)?.at.get(name) ?? [],
+    needs: spec.needs.map(({ service }) => service),
+    replicas: reports.map(({ status }) => status),
+  }
+}
+
+const determineStatus = (serviceKey: string, service: ServiceRecord, context: StatusContext) => {
+  const slots = context.slotsByService.get(serviceKey) ?? []
+  const unfinished = slots.filter((slot) => isUnfinished(slot, context.view.liveness))
+  const subject = { serviceKey, service, slots, unfinished }
+  for (const rule of STATUS_RULES) {
+    const status = rule(subject, context)
+    if (status) return status
+  }
+  return { state: 'ready' } as const
+}
+
+const isUnfinished = (slot: Slot, liveness: LivenessMap): boolean =>
+  !isUpToDate(slot) ||
+  slot.target !== undefined ||
+  (!isOwnerUp(slot, liveness) && Boolean(slot.owner?.claim.report?.serves))
+
+const failed = ({ version }: { version: string }, reason: string): ServiceStatus => ({
+  state: 'failed',
+  trouble: { version, reason, lines: [] },
+})
+
+const beingDeleted: StatusRule = ({ service }) =>
+  service.deleting ? { state: 'stopping' } : undefined
+
+const globalWithoutHost: StatusRule = ({ service, slots }, { view, liveHosts }) => {
+  if (slots.length > 0 || !service.spec.placement.is_global) return undefined
+  const rejections = liveHosts.map(
+    ([id, { name }]) => `${name} ${checkConstraints(service, id, view.state)}`,
+  )
+  return failed(service.spec, `no host fits: ${rejections.join(', ')}`)
+}
+
+/** A replica that cannot leave a drained host keeps running there, which is no failure. */
+const blockedReplica: StatusRule = ({ service, slots }) => {
+  const slot = slots.find(
+    ({ blocked, owner }) => blocked !== undefined && owner?.evictionReason !== DRAINED,
+  )
+  return slot?.blocked ? failed(service.spec, slot.blocked) : undefined
+}
+
+const failedDependency: StatusRule = ({ serviceKey, service, unfinished }, context) => {
+  if (unfinished.length === 0) return undefined
+  const { view, slotsByService, getStatus } = context
+  for (const dependency of unmetDependencies(serviceKey, service, slotsByService, view.liveness)) {
+    const { state } = getStatus(siblingServiceKey(serviceKey, dependency.service))
+    if (state !== 'failed' && state !== 'stopped') continue
+    const outcome = state === 'failed' ? 'failed' : 'is stopped'
+    return failed(service.spec, `cannot start: dependency ${dependency.service} ${outcome}`)
+  }
+  return undefined
+}
+
+const stoppedManually: StatusRule = ({ service, unfinished }) => {
+  const isStopped = unfinished.some(({ owner }) => {
+    const report = owner?.claim.report
+    return report?.version === service.spec.version && report.status.state === 'stopped'
+  })
+  return isStopped ? { state: 'stopped' } : undefined
+}
+
+/** Until the rollout is recorded as complete, a failed next update would skip this version. */
+const rollingOut: StatusRule = ({ service }) =>
+  service.rollbackTarget ? { state: 'updating' } : undefined
+
+const failedReplica: StatusRule = ({ service, unfinished }) => {
+  const trouble = findFailedReplica(service, unfinished)
+  return trouble && { state: 'failed', trouble }
+}
+
+const unpublishedPorts: StatusRule = ({ serviceKey, service }, { localPorts, liveHosts }) => {
+  const [project] = splitServiceKey(serviceKey)
+  const local = service.spec.ports.length > 0 ? localPorts.get(project) : undefined
+  if (!local) return undefined
+  if (local.trouble !== undefined) return failed(service.spec, local.trouble)
+  const isOpenEverywhere = liveHosts.every(
+    ([, host]) => host.ports[project]?.configHash === local.of,
+  )
+  return isOpenEverywhere ? undefined : { state: 'starting' }
+}
+
+const startingReplicas: StatusRule = ({ unfinished }) =>
+  unfinished.length > 0 ? { state: 'starting' } : undefined
+
+const removingReplicas: StatusRule = ({ serviceKey }, { releasing }) =>
+  releasing.has(serviceKey) ? { state: 'updating' } : undefined
+
+/** The first rule that applies decides. If none does, the service is ready. */
+const STATUS_RULES = [
+  beingDeleted,
+  globalWithoutHost,
+  blockedReplica,
+  failedDependency,
+  stoppedManually,
+  rollingOut,
+  failedReplica,
+  unpublishedPorts,
+  startingReplicas,
+  removingReplicas,
+]
+
+/** For when a live host's records do not arrive: unfinished services would never be seen to finish. */
 export const failUnfinishedServices = (
   services: readonly ServiceView[],
   reason: string,
 ): ServiceView[] =>
-  services.map((one) =>
-    ['starting', 'updating', 'stopping'].includes(one.state)
-      ? { ...one, state: 'failed', trouble: { version: one.version, reason, lines: [] } }
-      : one,
+  services.map((service) =>
+    ['starting', 'updating', 'stopping'].includes(service.state)
+      ? { ...service, ...failed(service, reason) }
+      : service,
   )

@@ -3,24 +3,25 @@ import { withReplicaCount } from './desired-state.ts'
 import { resolveHostId } from './host-spec.ts'
 import type { ClusterView } from './view.ts'
 
-/** Hosts by name or id; `scale` has `PROJECT/SERVICE` and a number of replicas. */
+/** A hypothetical change. Hosts are given by name or id. */
 export type WhatIf = {
   dead?: readonly string[] | undefined
   drained?: string | undefined
-  scale?: readonly [string, number] | undefined
+  scale?: readonly [serviceKey: string, replicas: number] | undefined
 }
 
-/** The cluster as it would be. Throws WishError for what could not be done. */
+/** The placement that a change would lead to. Throws SchedulerError if it is not possible. */
 export const simulate = (view: ClusterView, { dead, drained, scale }: WhatIf): ClusterView => {
   if (!dead && !drained && !scale) return view
-  const presence = new Map(view.presence)
-  const [orders, services] = [new Map(view.work.orders), new Map(view.work.services)]
-  for (const name of dead ?? []) presence.set(resolveHostId(view, name), 'fenced')
+  const liveness = new Map(view.liveness)
+  const hostSpecs = new Map(view.state.hostSpecs)
+  const services = new Map(view.state.services)
+  for (const name of dead ?? []) liveness.set(resolveHostId(view, name), 'fenced')
   if (drained) {
     const id = resolveHostId(view, drained)
-    orders.set(id, { ...orders.get(id), isDrained: true })
+    hostSpecs.set(id, { ...hostSpecs.get(id), isDrained: true })
   }
-  if (scale) services.set(scale[0], withReplicaCount(...scale, view.work))
-  const work = { ...view.work, orders, services }
-  return { ...view, work, presence, slots: placeReplicas(work, presence) }
+  if (scale) services.set(scale[0], withReplicaCount(...scale, view.state))
+  const state = { ...view.state, hostSpecs, services }
+  return { ...view, state, liveness, slots: placeReplicas(state, liveness) }
 }

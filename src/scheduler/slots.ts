@@ -1,119 +1,223 @@
+// Expands each service into one slot per desired replica, and decides which claim owns each slot.
+import { needsQuorum } from '../spec/service/service-spec.ts'
 import { checkConstraints } from './filters.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
 import {
   type Claim,
+  type ClaimPhase,
   type ClusterState,
   hostName,
   type ServiceRecord,
   serviceRevision,
 } from './state.ts'
 
-/** A claim with its host. `leaves`: why it is to give way to another host. */
-export type Claimant = { host: string; claim: Claim; leaves?: string | undefined }
+/** A host with its claim. `evictionReason`: why the replica must move to another host. */
+export type Claimant = { host: string; claim: Claim; evictionReason?: string | undefined }
 
-/** A replica that is wanted, and who has it. */
+/** A desired replica and the claims on it. */
 export type Slot = {
-  /** `shop/web/2`; the same for all replicas of a global service. */
+  /** `shop/web/2`. All replicas of a global service have the same key. */
   key: string
   /** `shop/web`. */
-  name: string
+  serviceKey: string
   number: number
   service: ServiceRecord
-  /** Of a global service: the host that this replica is for. */
-  only?: string
-  /** All claims, also those of hosts that are gone. */
-  holders: readonly Claimant[]
-  /** The one that counts. Its host may be gone, if nobody can take over. */
+  /** For a global service: the host that this replica belongs to. */
+  globalHost?: string
+  /** Strongest claim first. Includes hosts that are down. */
+  claimants: readonly Claimant[]
+  /** The winning claim. Its host may be down, if no other host can take over. */
   owner?: Claimant | undefined
-  /** The host that is to claim it. */
-  next?: { host: string; why: string }
-  /** Why it runs nowhere, or cannot leave its host. */
-  stuck?: string
+  /** The host that should claim the replica next. */
+  target?: { host: string; reason: string }
+  /** Why the replica runs nowhere, or cannot leave its host. */
+  blocked?: string
 }
 
-/** A job that has ended, or what somebody has stopped: no other host starts it. */
-export const isAtRest = ({ copy }: Claim, { spec }: ServiceRecord): boolean =>
-  copy?.version === spec.version && ['done', 'stopped', 'failed'].includes(copy.status.state)
+type SlotContext = {
+  state: ClusterState
+  liveness: LivenessMap
+  hasQuorum: boolean
+  claimsByReplica: ReadonlyMap<string, readonly Claimant[]>
+}
 
-const PHASES = { held: 0, new: 1, asleep: 2, going: 3 }
-
-/** The claims of all hosts, by replica. */
-export const groupClaimsByReplica = ({ hosts }: ClusterState): Map<string, Claimant[]> => {
-  const found = new Map<string, Claimant[]>()
-  for (const [host, { claims }] of hosts) {
-    for (const [key, claim] of Object.entries(claims)) {
-      found.set(key, [...(found.get(key) ?? []), { host, claim }])
-    }
+export const buildSlots = (state: ClusterState, liveness: LivenessMap): Slot[] => {
+  const context: SlotContext = {
+    state,
+    liveness,
+    hasQuorum: quorumMargin(liveness) > 0,
+    claimsByReplica: groupClaimsByReplica(state),
   }
-  return found
-}
-
-/** All replicas that are wanted, each with the claim that counts. */
-export const buildSlots = (work: ClusterState, presence: LivenessMap): Slot[] => {
-  const claimed = groupClaimsByReplica(work)
-  const hasMajority = quorumMargin(presence) > 0
-  const isHere = ({ host }: Claimant): boolean => presence.get(host) === 'here'
-  const isForgotten = ({ host, claim }: Claimant): boolean =>
-    claim.born <= (work.orders.get(host)?.forgotten ?? 0)
-  const better = (a: Claimant, b: Claimant): number =>
-    Number(isForgotten(a)) - Number(isForgotten(b)) ||
-    Number(isHere(b)) - Number(isHere(a)) ||
-    Number(a.leaves !== undefined) - Number(b.leaves !== undefined) ||
-    PHASES[a.claim.phase] - PHASES[b.claim.phase] ||
-    // Of two that were off, the later one had taken over.
-    (a.claim.born - b.claim.born) * (a.claim.phase === 'asleep' ? -1 : 1) ||
-    (a.host < b.host ? -1 : 1)
-
-  const slotOf = (name: string, service: ServiceRecord, number: number, only?: string): Slot => {
-    const key = `${name}/${number}`
-    const { has_data, is_once } = service.spec.placement
-    const whyLeave = ({ host, claim }: Claimant): string | undefined => {
-      if (has_data || isAtRest(claim, service)) return undefined
-      const isMoved = work.moves.get(key)?.born === claim.born
-      return (
-        checkConstraints(service, host, work) ?? (isMoved ? 'had more than its share' : undefined)
+  return [...state.services].flatMap(([serviceKey, service]) => {
+    if (service.deleting) return []
+    if (service.spec.placement.is_global) {
+      return findGlobalHosts(service, context).map((globalHost) =>
+        buildSlot({ serviceKey, service, number: 1, globalHost }, context),
       )
     }
-    const holders = (claimed.get(key) ?? [])
-      .filter(({ host }) => only === undefined || host === only)
-      .map((one): Claimant => ({ host: one.host, claim: one.claim, leaves: whyLeave(one) }))
-      .sort(better)
-    const slot: Slot = { key, name, number, service, holders, ...(only && { only }) }
-    const held = holders.filter(({ claim }) => claim.phase !== 'going')
-    slot.owner = held.find(({ host }) => !isDown(presence.get(host)))
-    if (slot.owner) return slot
-    const owner = held.toSorted((a, b) => b.claim.born - a.claim.born)[0]
-    if (!owner) return slot
-    if (owner.claim.wish === serviceRevision(service) && isAtRest(owner.claim, service))
-      return { ...slot, owner }
-    const stuck = `waits for ${hostName(work, owner.host)}, which has its data`
-    if (has_data) return { ...slot, owner, stuck }
-    const mayRun = held.some(({ host }) => presence.get(host) !== 'fenced')
-    return is_once && hasMajority && mayRun ? { ...slot, owner } : slot
-  }
-
-  return [...work.services].flatMap(([name, service]) => {
-    const { replicas, placement } = service.spec
-    if (service.isGoing) return []
-    if (!placement.is_global) {
-      return Array.from({ length: replicas }, (_, at) => slotOf(name, service, at + 1))
-    }
-    return [...presence]
-      .filter(([id, state]) => !isDown(state) && checkConstraints(service, id, work) === undefined)
-      .map(([id]) => slotOf(name, service, 1, id))
+    return Array.from({ length: service.spec.replicas }, (_, index) =>
+      buildSlot({ serviceKey, service, number: index + 1 }, context),
+    )
   })
 }
 
-export const groupByService = (slots: readonly Slot[]): Map<string, Slot[]> => {
-  const found = new Map<string, Slot[]>()
-  for (const slot of slots) {
-    const same = found.get(slot.name)
-    if (same) same.push(slot)
-    else found.set(slot.name, [slot])
+const groupClaimsByReplica = ({ hosts }: ClusterState): Map<string, Claimant[]> => {
+  const groups = new Map<string, Claimant[]>()
+  for (const [host, { claims }] of hosts) {
+    for (const [key, claim] of Object.entries(claims)) {
+      groups.set(key, [...(groups.get(key) ?? []), { host, claim }])
+    }
   }
-  return found
+  return groups
 }
 
-/** It runs the version that is wanted, and is ready. */
+const findGlobalHosts = (service: ServiceRecord, { state, liveness }: SlotContext): string[] =>
+  [...liveness.keys()].filter(
+    (id) => !isDown(liveness.get(id)) && checkConstraints(service, id, state) === undefined,
+  )
+
+const buildSlot = (
+  replica: Pick<Slot, 'serviceKey' | 'service' | 'number' | 'globalHost'>,
+  context: SlotContext,
+): Slot => {
+  const { serviceKey, service, number, globalHost } = replica
+  const key = `${serviceKey}/${number}`
+  const claimants = (context.claimsByReplica.get(key) ?? [])
+    .filter(({ host }) => globalHost === undefined || host === globalHost)
+    .map(({ host, claim }) => ({
+      host,
+      claim,
+      evictionReason: findEvictionReason(key, service, { host, claim }, context.state),
+    }))
+    .sort((a, b) => compareClaimants(a, b, context))
+  return {
+    key,
+    serviceKey,
+    number,
+    service,
+    claimants,
+    ...(globalHost && { globalHost }),
+    ...findOwner(service, claimants, context),
+  }
+}
+
+/** A stateful replica and one that has come to rest are never evicted. */
+const findEvictionReason = (
+  key: string,
+  service: ServiceRecord,
+  { host, claim }: Claimant,
+  state: ClusterState,
+): string | undefined => {
+  if (service.spec.placement.has_data || isAtRest(claim, service)) return undefined
+  const isRebalanced = state.moves.get(key)?.claimedAt === claim.claimedAt
+  return (
+    checkConstraints(service, host, state) ?? (isRebalanced ? 'had more than its share' : undefined)
+  )
+}
+
+/** Negative if `a` has the stronger claim, zero if the rule does not tell them apart. */
+type PrecedenceRule = (a: Claimant, b: Claimant, context: SlotContext) => number
+
+const isForgotten = ({ host, claim }: Claimant, { hostSpecs }: ClusterState): boolean =>
+  claim.claimedAt <= (hostSpecs.get(host)?.forgottenUntil ?? 0)
+
+const forgottenHostLoses: PrecedenceRule = (a, b, { state }) =>
+  Number(isForgotten(a, state)) - Number(isForgotten(b, state))
+
+const liveHostWins: PrecedenceRule = (a, b, { liveness }) =>
+  Number(liveness.get(b.host) === 'up') - Number(liveness.get(a.host) === 'up')
+
+const evictedHostLoses: PrecedenceRule = (a, b) =>
+  Number(a.evictionReason !== undefined) - Number(b.evictionReason !== undefined)
+
+const PHASE_RANKS: Record<ClaimPhase, number> = {
+  active: 0,
+  pending: 1,
+  suspended: 2,
+  releasing: 3,
+}
+
+const strongerPhaseWins: PrecedenceRule = (a, b) =>
+  PHASE_RANKS[a.claim.phase] - PHASE_RANKS[b.claim.phase]
+
+/** Between two suspended claims the newer wins instead: it was the failover. */
+const olderClaimWins: PrecedenceRule = (a, b) =>
+  (a.claim.claimedAt - b.claim.claimedAt) * (a.claim.phase === 'suspended' ? -1 : 1)
+
+const lowerHostIdWins: PrecedenceRule = (a, b) => (a.host < b.host ? -1 : 1)
+
+const CLAIM_PRECEDENCE = [
+  forgottenHostLoses,
+  liveHostWins,
+  evictedHostLoses,
+  strongerPhaseWins,
+  olderClaimWins,
+  lowerHostIdWins,
+]
+
+const compareClaimants: PrecedenceRule = (a, b, context) =>
+  CLAIM_PRECEDENCE.reduce((order, rule) => order || rule(a, b, context), 0)
+
+/**
+ * The strongest claim of a host that is not down owns the slot. If all claimants are down, the slot
+ * is free for failover, unless the replica must not be started elsewhere.
+ */
+const findOwner = (
+  service: ServiceRecord,
+  claimants: readonly Claimant[],
+  context: SlotContext,
+): Pick<Slot, 'owner' | 'blocked'> => {
+  const contenders = claimants.filter(({ claim }) => claim.phase !== 'releasing')
+  const reachable = contenders.find(({ host }) => !isDown(context.liveness.get(host)))
+  if (reachable) return { owner: reachable }
+
+  const [owner] = contenders.toSorted((a, b) => b.claim.claimedAt - a.claim.claimedAt)
+  if (!owner) return {}
+  if (isAtRestInCurrentRevision(owner.claim, service)) return { owner }
+  if (service.spec.placement.has_data) {
+    const blocked = `waits for ${hostName(context.state, owner.host)}, which has its data`
+    return { owner, blocked }
+  }
+  return mustWaitForFencing(service, contenders, context) ? { owner } : {}
+}
+
+const isAtRestInCurrentRevision = (claim: Claim, service: ServiceRecord): boolean =>
+  claim.revision === serviceRevision(service) && isAtRest(claim, service)
+
+/** A host that is only partitioned away may run the replica until it notices that it is. */
+const mustWaitForFencing = (
+  { spec }: ServiceRecord,
+  contenders: readonly Claimant[],
+  { liveness, hasQuorum }: SlotContext,
+): boolean =>
+  needsQuorum(spec) && hasQuorum && contenders.some(({ host }) => liveness.get(host) !== 'fenced')
+
+/** The replica has finished, failed for good or was stopped manually: no other host starts it. */
+export const isAtRest = ({ report }: Claim, { spec }: ServiceRecord): boolean =>
+  report?.version === spec.version && ['done', 'stopped', 'failed'].includes(report.status.state)
+
+/** The replica runs the desired version and is ready. */
 export const isUpToDate = ({ owner, service }: Slot): boolean =>
-  owner?.claim.copy?.version === service.spec.version && owner.claim.copy.isReady
+  owner?.claim.report?.version === service.spec.version && owner.claim.report.isReady
+
+export const isOwnerUp = ({ owner }: Slot, liveness: LivenessMap): boolean =>
+  owner !== undefined && liveness.get(owner.host) === 'up'
+
+/** The owner's report, unless it claims that a replica serves on a host that is not up. */
+export const trustedReport = (slot: Slot, liveness: LivenessMap): Claim['report'] => {
+  const report = slot.owner?.claim.report
+  return isOwnerUp(slot, liveness) || !report?.serves ? report : undefined
+}
+
+/** Slots by service key. */
+export type SlotsByService = ReadonlyMap<string, readonly Slot[]>
+
+export const groupByService = (slots: readonly Slot[]): SlotsByService => {
+  const groups = new Map<string, Slot[]>()
+  for (const slot of slots) {
+    const group = groups.get(slot.serviceKey)
+    if (group) group.push(slot)
+    else groups.set(slot.serviceKey, [slot])
+  }
+  return groups
+}

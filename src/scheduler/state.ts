@@ -1,119 +1,142 @@
+// The replicated cluster state as the scheduler holds it in memory. Each type here is the value of
+// one kind of record in the table that hosts share; `codec.ts` has the stored names.
 import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 
-/** How often each host has changed a service for a person. It shows whether one change knew of another. */
+/** User edits per host. Detects concurrent edits. */
 export type VersionVector = Readonly<Record<string, number>>
 
-/** The record `service/PROJECT/NAME`: what people want. Of a removed service only `wishes` stays. */
+/** A spec with the host whose paths it refers to. */
+export type ServiceVersion = { spec: ServiceSpec; home: string }
+
+/** `service/PROJECT/NAME`: the desired state of a service. */
 export type ServiceRecord = {
   spec: ServiceSpec
-  wishes: VersionVector
-  /** The host on which it was started first, and whose folders it means. */
+  versionVector: VersionVector
+  /** The host where `serfnode up` first ran. Bind mounts refer to its file system. */
   home: string
-  /** How many replicas its file has, where `scale` has set another number. */
-  inFile?: number
-  /** All replicas were ready in this version once. */
-  isProven?: boolean
-  /** What ran well until now; there as long as an update goes on. */
-  before?: ServiceSpec
-  homeBefore?: string
-  /** What ran well before the last update that succeeded. */
-  previous?: { spec: ServiceSpec; home: string }
-  /** This version was asked for by a rollback. */
-  isBack?: boolean
-  /** Why the last update was taken back. */
-  refused?: ReplicaFailure
-  isGoing?: boolean
+  /** The replica count in the Compose file, once `serfnode scale` has overridden it. */
+  fileReplicas?: number
+  /** All replicas have been ready in this version at least once. */
+  converged?: boolean
+  /** During a rollout: the version to return to if it fails. */
+  rollbackTarget?: ServiceSpec
+  /** The home host of `rollbackTarget`. */
+  rollbackHome?: string
+  /** The stable version that the last successful rollout replaced. */
+  lastStable?: ServiceVersion
+  /** A user's rollback requested this version. */
+  isRollback?: boolean
+  /** Why the last rollout was rolled back automatically. */
+  rolloutFailure?: ReplicaFailure
+  deleting?: boolean
 }
+
+/** What remains of a deleted service, so that later edits continue its version vector. */
+export type ServiceTombstone = Pick<ServiceRecord, 'versionVector'>
 
 /**
- * A host's word that it runs a replica. `new`: it waits a moment for a better claim. `asleep`: the host was off, and
- * does not know yet whether another one has taken over. `going`: given up, but its container is still there.
+ * - `pending`: just made, and waiting briefly for a competing claim.
+ * - `active`: the host runs the replica.
+ * - `suspended`: the host was off and does not know yet whether another host took over.
+ * - `releasing`: given up, but the container still exists.
  */
+export type ClaimPhase = 'pending' | 'active' | 'suspended' | 'releasing'
+
+/** A host's declaration that it runs a replica. */
 export type Claim = {
-  phase: 'new' | 'held' | 'asleep' | 'going'
-  /** Unix ms, and above that of every claim of this replica that the host knew. The oldest one wins. */
-  born: number
-  why: string
-  /** The sum of the service's wishes, as the host knew them last. */
-  wish: number
-  copy?: ReplicaReport
+  phase: ClaimPhase
+  /** Unix ms, raised above every claim on this replica that the host knew. The oldest claim wins. */
+  claimedAt: number
+  /** Why this host was chosen. */
+  reason: string
+  /** The `serviceRevision` that the host saw last. */
+  revision: number
+  report?: ReplicaReport
 }
 
-/** What a host knows of itself. */
+/** By replica key, `PROJECT/SERVICE/NUMBER`. */
+export type Claims = Readonly<Record<string, Claim>>
+
+/** `configHash` is equal on hosts that publish the same ports. `error`: why they are not open. */
+export type PublishedPortsStatus = { configHash: string; error?: string }
+
+/** What a host reports about itself. */
 export type HostFacts = {
   name: string
-  /** The member name of its node, which is another one at each start. */
+  /** The member name of the host's node, which changes at each start. */
   member: string
-  /** The port at which other hosts reach its replicas. */
-  forwarder?: number
+  /** The port on which other hosts reach this host's replicas. */
+  proxyPort?: number
   arch: string
-  /** Bytes. */
+  /** In bytes. */
   memory: number
   cpus: number
   engineLabels: Readonly<Record<string, string>>
-  /** Names of its volumes, and keys of replicas that have left one without a name. */
+  /** The names of its volumes, and the keys of replicas that left an anonymous volume. */
   data: readonly string[]
-  /** Images that are on their way to it. */
+  /** Images that it is pulling or receiving. */
   fetching: readonly string[]
-  /** By project: which ports it has opened, or could not. */
-  ports: Readonly<Record<string, { of: string; trouble?: string }>>
+  /** By project. */
+  ports: Readonly<Record<string, PublishedPortsStatus>>
 }
 
-/** The record `host/ID`, which only that host writes. `claims` are by `PROJECT/SERVICE/NUMBER`. */
+/** `host/ID`: written only by that host. */
 export type HostRecord = HostFacts & {
-  /** It has just started, and takes nothing yet. */
-  isWaking: boolean
-  /** When it began to use a volume, or the data of a replica; later than any other host before it. */
-  used: Readonly<Record<string, number>>
-  claims: Readonly<Record<string, Claim>>
+  /** The host has just started and takes no replicas until it has its peers' records. */
+  isSyncing: boolean
+  /** When it began to use a volume or a replica's data, raised above every earlier user's time. */
+  dataUsedAt: Readonly<Record<string, number>>
+  claims: Claims
 }
 
-/** The record `order/ID`: what people want of a host. */
+/** `order/ID`: what users have set for a host. */
 export type HostSpec = {
   isDrained?: boolean
   labels?: Readonly<Record<string, string>>
-  /** It was given up: should it come back, its claims up to this birth lose to all others. */
-  forgotten?: number
+  /** Set by `serfnode forget`. If the host returns, claims it made up to this time lose to all others. */
+  forgottenUntil?: number
 }
 
-/** The record `move/PROJECT/SERVICE/NUMBER`: the claim of this birth is to give way. */
-export type MoveRequest = { born: number; to: string }
+/** `move/PROJECT/SERVICE/NUMBER`: the claim made at `claimedAt` must yield to the host `to`. */
+export type MoveRequest = { claimedAt: number; to: string }
 
-/** The record `notice/...`: something that people should know, and its time in Unix ms. */
+/** `notice/KIND/PROJECT/SERVICE`: a warning for users. `at` is in Unix ms. */
 export type ClusterNotice = { text: string; at: number }
 
-/** All that hosts share, each by the rest of its record's key. */
+/** Each map is keyed by the record's key without its first segment. */
 export type ClusterState = {
   services: ReadonlyMap<string, ServiceRecord>
-  /** Also those that were removed. */
+  /** Includes deleted projects. */
   projects: ReadonlySet<string>
   hosts: ReadonlyMap<string, HostRecord>
-  orders: ReadonlyMap<string, HostSpec>
+  hostSpecs: ReadonlyMap<string, HostSpec>
   moves: ReadonlyMap<string, MoveRequest>
   notices: ReadonlyMap<string, ClusterNotice>
 }
 
-export const serviceRevision = ({ wishes }: Pick<ServiceRecord, 'wishes'>): number =>
-  Object.values(wishes).reduce((sum, count) => sum + count, 0)
+/** The total number of user edits of a service. */
+export const serviceRevision = ({ versionVector }: ServiceRecord): number =>
+  Object.values(versionVector).reduce((sum, count) => sum + count, 0)
 
-/** What a person goes back to; undefined: there was no other version. */
-export const previousVersion = ({
-  before,
-  homeBefore,
-  home,
-  previous,
-}: ServiceRecord): ServiceRecord['previous'] =>
-  before ? { spec: before, home: homeBefore ?? home } : previous
+/** The version that `serfnode rollback` returns to, if there was another one. */
+export const previousVersion = (service: ServiceRecord): ServiceVersion | undefined =>
+  service.rollbackTarget
+    ? { spec: service.rollbackTarget, home: service.rollbackHome ?? service.home }
+    : service.lastStable
 
-export const hostName = ({ hosts }: Pick<ClusterState, 'hosts'>, id: string): string =>
-  hosts.get(id)?.name ?? id
+export const hostName = ({ hosts }: ClusterState, id: string): string => hosts.get(id)?.name ?? id
 
-/** `shop/web` of `shop/web/2`. */
-export const replicaService = (key: string): string => key.slice(0, key.lastIndexOf('/'))
+/** `shop/web/2` gives `shop/web`. */
+export const replicaService = (replicaKey: string): string =>
+  replicaKey.slice(0, replicaKey.lastIndexOf('/'))
 
-/** Project and name of `shop/web`. */
-export const splitServiceKey = (service: string): [project: string, name: string] => {
-  const [project = '', name = ''] = service.split('/')
+/** `shop/web` gives `['shop', 'web']`. */
+export const splitServiceKey = (serviceKey: string): [project: string, name: string] => {
+  const [project = '', name = ''] = serviceKey.split('/')
   return [project, name]
 }
+
+/** The key of the service `name` in the same project as `serviceKey`. */
+export const siblingServiceKey = (serviceKey: string, name: string): string =>
+  `${splitServiceKey(serviceKey)[0]}/${name}`

@@ -1,11 +1,37 @@
+import type { TaskStatus } from '../spec/task/status.ts'
 import type { LivenessMap } from './liveness.ts'
 import type { Slot } from './slots.ts'
-import type { ClusterState } from './state.ts'
+import { type ClaimPhase, type ClusterState, replicaService } from './state.ts'
 
-/** The cluster as the host `self` sees it at one moment. */
+/** The cluster as the host `self` sees it after one pass of the scheduler. */
 export type ClusterView = {
   self: string
-  work: ClusterState
-  presence: LivenessMap
+  state: ClusterState
+  liveness: LivenessMap
   slots: readonly Slot[]
+}
+
+/** Whether this host has just started and still waits for its peers' records. */
+export const isSyncing = ({ self, state }: ClusterView): boolean =>
+  state.hosts.get(self)?.isSyncing === true
+
+/** The status of each replica on this host, except those that it is giving up. */
+export const localTaskStatuses = ({ self, state }: ClusterView): TaskStatus[] =>
+  Object.values(state.hosts.get(self)?.claims ?? {}).flatMap(({ phase, report }) =>
+    phase !== 'releasing' && report ? report.status : [],
+  )
+
+/** The keys of the services on which a host that is up has a claim, optionally in one phase only. */
+export const servicesWithClaims = (
+  { state, liveness }: ClusterView,
+  phase?: ClaimPhase,
+): Set<string> => {
+  const serviceKeys = new Set<string>()
+  for (const [id, { claims }] of state.hosts) {
+    if (liveness.get(id) !== 'up') continue
+    for (const [key, claim] of Object.entries(claims)) {
+      if (phase === undefined || claim.phase === phase) serviceKeys.add(replicaService(key))
+    }
+  }
+  return serviceKeys
 }

@@ -20,7 +20,7 @@ describe('usage', () => {
     usage.add([reading('old', 90_000, 500)], 0)
     usage.add([reading('old', 91_000, 505), reading('new', 2_000, 3)], 10_000)
     usage.add([reading('new', 1_000, 2)], 20_000)
-    assert.deepEqual(usage.show(), { web: [{ at: 0, cpu: 20, memory: 20, connections: 10 }] })
+    assert.deepEqual(usage.snapshot(), { web: [{ at: 0, cpu: 20, memory: 20, connections: 10 }] })
   })
 
   test('keeps an hour of 200 names at most', () => {
@@ -29,7 +29,10 @@ describe('usage', () => {
       const passing = [1, 2, 3, 4, 5].map((at) => reading(`${at}`, 0, 0, `${minute}/${at}`))
       usage.add([reading('web', 0, 0), ...passing], minute * 60_000)
     }
-    assert.deepEqual([usage.show()['web']?.length, Object.keys(usage.show()).length], [60, 200])
+    assert.deepEqual(
+      [usage.snapshot()['web']?.length, Object.keys(usage.snapshot()).length],
+      [60, 200],
+    )
   })
 })
 
@@ -39,17 +42,17 @@ describe('the moments of a host', () => {
     sim.up('h1', { web: spec({ replicas: 2 }) })
     sim.run(5_000)
     sim.host('h2').kill()
-    sim.run(60_000, () => moments.look(observeCluster(sim.host('h1').view!), sim.time.now))
+    sim.run(60_000, () => moments.record(observeCluster(sim.host('h1').view!), sim.time.now))
     assert.deepEqual(
       moments.list().map(({ text }) => text.replace(/\.\d|;.*/g, '')),
-      ['h2 is gone', 'shop/web goes to h1: h2 was gone', 'shop/web is ready on h1'],
+      ['h2 is unreachable', 'shop/web goes to h1: h2 was unreachable', 'shop/web is ready on h1'],
     )
   })
 
   test('are the last 500', () => {
     const moments = createTimeline()
     for (let at = 0; at < 600; at++)
-      moments.look(new Map([['a', { level: 'ok', text: `${at}`, about: [] }]]), at)
+      moments.record(new Map([['a', { level: 'ok', text: `${at}`, about: [] }]]), at)
     assert.deepEqual([moments.list().length, moments.list()[0]?.text], [500, '100'])
   })
 })

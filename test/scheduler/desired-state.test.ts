@@ -67,7 +67,7 @@ describe('an update', () => {
     sim.run(8_000)
     assert.deepEqual(
       [`${sim.starts}`.includes('web'), shown(sim)?.trouble?.reason],
-      [false, 'migrate has failed'],
+      [false, 'dependency migrate failed'],
     )
   })
 
@@ -115,7 +115,7 @@ describe('a service', () => {
     const open = spec({ ports: [{ target: 80, published: '8080' }] })
     assert.throws(
       () => running({ web: open }).up('h2', { blog: open }),
-      /shop\/blog and shop\/web both want port 8080/,
+      /shop\/blog and shop\/web both publish port 8080/,
     )
   })
 

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { deleteServices } from '../../src/scheduler/desired-state.ts'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
 import { toPlacementView } from '../../src/scheduler/placement-view.ts'
-import { planRebalance } from '../../src/scheduler/rebalance.ts'
+import { planRebalance, rebalance } from '../../src/scheduler/rebalance.ts'
 import { simulate } from '../../src/scheduler/simulate.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
@@ -60,9 +60,7 @@ describe('replicas', () => {
     give(sim, 'h2', { drained: false })
     assert.equal(sim.where('web').includes('h2'), false)
     sim.starts.length = 0
-    sim.on('h3', (table, view) => {
-      for (const [key, move] of planRebalance(view)) table.put(`move/${key}`, move)
-    })
+    sim.on('h3', rebalance)
     sim.run(5_000, noGap)
     assert.deepEqual([sim.where('web'), sim.starts.length], [['h1', 'h2', 'h3'], 1])
   })

@@ -47,7 +47,7 @@ export const createSimulatedHost = (
   let lives = 0
   const clock = (): number => EPOCH + time.now + host.skewMs
   const newLife = (records: TableEntry[]) => {
-    const table = createTable({ by: id, life: `${++lives}`, now: clock, records })
+    const table = createTable({ by: id, incarnation: `${++lives}`, now: clock, records })
     const decide = createScheduler({ self: id, table, hasPeer: false })
     return {
       table,
@@ -81,7 +81,7 @@ export const createSimulatedHost = (
     }
     for (const [key, { upAt = 0 }] of containers) {
       if (upAt > time.now) host.wakeAt = Math.min(host.wakeAt, upAt)
-      if (wanted.has(key) || view.work.projects.size === 0) continue
+      if (wanted.has(key) || view.state.projects.size === 0) continue
       containers.delete(key)
       host.wakeAt = 0
     }
@@ -120,7 +120,7 @@ export const createSimulatedHost = (
               { createdAt, isRunning: upAt !== undefined },
             ]),
           ),
-          copies: new Map(all.map(([key, one]) => [key, copyOf(one, now)])),
+          reports: new Map(all.map(([key, one]) => [key, copyOf(one, now)])),
         },
         members: [...host.members.values()],
         now,

@@ -9,7 +9,7 @@ import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 
-const FAR_MS = 20_000
+const REMOTE_TIMEOUT_MS = 20_000
 
 export type HostEnginesOptions = {
   socketPath: string
@@ -18,30 +18,33 @@ export type HostEnginesOptions = {
   signal: AbortSignal
 }
 
-/** The Docker engines of all hosts: for images, and for commands about a replica elsewhere. */
+/** Connects to the Docker engine of any host, for image transfers and commands on remote replicas. */
 export const createHostEngines = ({ socketPath, catalog, channel, signal }: HostEnginesOptions) => {
-  const open = async ({ self, work }: ClusterView, host: string): Promise<Duplex> => {
-    if (host === self) {
+  const open = async ({ self, state }: ClusterView, hostId: string): Promise<Duplex> => {
+    if (hostId === self) {
       const socket = connect(socketPath)
       await once(socket, 'connect')
       return socket
     }
-    const member = catalog.snapshot().members.find(({ id }) => id === work.hosts.get(host)?.member)
-    if (member?.status !== 'alive')
-      throw new SchedulerError('conflict', `${hostName(work, host)} is not up`)
-    return channel.tunnel(member, { path: host, answerMs: FAR_MS, signal })
+    const memberId = state.hosts.get(hostId)?.member
+    const member = catalog.snapshot().members.find(({ id }) => id === memberId)
+    if (member?.status !== 'alive') {
+      throw new SchedulerError('conflict', `${hostName(state, hostId)} is not up`)
+    }
+    return channel.tunnel(member, { path: hostId, answerMs: REMOTE_TIMEOUT_MS, signal })
   }
   return {
     open,
-    others: (view: ClusterView) =>
-      [...view.work.hosts]
-        .filter(([id]) => id !== view.self && view.presence.get(id) === 'here')
+    /** A client for the engine of each other host that is up. */
+    remoteEngines: (view: ClusterView) =>
+      [...view.state.hosts]
+        .filter(([id]) => id !== view.self && view.liveness.get(id) === 'up')
         .map(([id, { name }]) => {
           const endpoint = {
             at: name,
             opening: { agent: createAsyncHttpAgent(() => open(view, id)) },
           }
-          return { name, docker: connectDocker({ endpoint, timeoutMs: FAR_MS }) }
+          return { name, docker: connectDocker({ endpoint, timeoutMs: REMOTE_TIMEOUT_MS }) }
         }),
   }
 }

@@ -1,3 +1,5 @@
+// Converts what the engine, the reconciler and Serf report into the scheduler's input.
+
 import type { Member } from '../../cluster/catalog/member.ts'
 import type { ProbeResults } from '../../cluster/rpc/prober.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
@@ -9,15 +11,15 @@ import type { ObservedMember } from '../../scheduler/liveness.ts'
 import type { HostFacts } from '../../scheduler/state.ts'
 import type { BootRecord } from '../node/boot.ts'
 
-/** The table that hosts share, and the tag that has a host's id. */
+/** The name of the table that hosts share, and of the member tag that holds a host's id. */
 export const STATE_TABLE = 'work'
 
-/** What of a host stays the same as long as its agent runs. */
+/** The facts about a host that do not change while its agent runs. */
 export const readStaticFacts = async (docker: Docker, { id, forwarder_port }: BootRecord) => {
   const [info, { Arch }] = await Promise.all([docker.info(), docker.version()])
-  const labels = (info.Labels ?? []).map((one) => [
-    one.split('=')[0],
-    one.slice(one.indexOf('=') + 1),
+  const labels = (info.Labels ?? []).map((label) => [
+    label.split('=')[0],
+    label.slice(label.indexOf('=') + 1),
   ])
   return {
     name: info.Name,
@@ -25,39 +27,42 @@ export const readStaticFacts = async (docker: Docker, { id, forwarder_port }: Bo
     arch: Arch,
     memory: info.MemTotal,
     cpus: info.NCPU,
-    ...(forwarder_port !== undefined && { forwarder: forwarder_port }),
+    ...(forwarder_port !== undefined && { proxyPort: forwarder_port }),
     engineLabels: Object.fromEntries(labels),
   }
 }
 
-export const portFacts = (ports: ReadonlyMap<string, ProjectPorts>): HostFacts['ports'] =>
+export const toPortStatuses = (ports: ReadonlyMap<string, ProjectPorts>): HostFacts['ports'] =>
   Object.fromEntries(
     [...ports].flatMap(([project, { of, isOpen, trouble }]) =>
-      isOpen || trouble ? [[project, { of, ...(trouble && { trouble }) }]] : [],
+      isOpen || trouble ? [[project, { configHash: of, ...(trouble && { error: trouble }) }]] : [],
     ),
   )
 
-export const localContainers = (all: readonly ObservedContainer[]): LocalReplicas['containers'] => {
-  const found = new Map<string, { createdAt: number; isRunning: boolean }>()
-  for (const { child, createdAt, status } of all) {
-    const place = parseReplicaId(child)
-    if (place.service === PORT_PUBLISHER || found.get(replicaKey(place))?.isRunning) continue
-    found.set(replicaKey(place), {
+/** One entry per replica. During an update a replica has two containers, and a running one counts. */
+export const toLocalContainers = (
+  containers: readonly ObservedContainer[],
+): LocalReplicas['containers'] => {
+  const replicas = new Map<string, { createdAt: number; isRunning: boolean }>()
+  for (const { child, createdAt, status } of containers) {
+    const replica = parseReplicaId(child)
+    if (replica.service === PORT_PUBLISHER || replicas.get(replicaKey(replica))?.isRunning) continue
+    replicas.set(replicaKey(replica), {
       createdAt,
       isRunning: status === 'running' || status === 'paused',
     })
   }
-  return found
+  return replicas
 }
 
-/** Serf takes long to find out that it is itself cut off; the probes know it sooner. */
+/** Serf is slow to detect that this node itself is partitioned away. The probes know sooner. */
 export const observeMembers = (
   members: readonly Member[],
   probes: ProbeResults,
 ): ObservedMember[] => {
-  const isCutOff = probes.isolatedSince() !== undefined
+  const isIsolated = probes.isolatedSince() !== undefined
   return members.map(({ id, status, tags }) => {
-    const isLost = isCutOff && status === 'alive' && probes.of(id).reach === 'unreachable'
-    return { id, status: isLost ? 'failed' : status, host: tags[STATE_TABLE] }
+    const isUnreachable = isIsolated && status === 'alive' && probes.of(id).reach === 'unreachable'
+    return { id, status: isUnreachable ? 'failed' : status, host: tags[STATE_TABLE] }
   })
 }

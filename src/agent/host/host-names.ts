@@ -21,54 +21,54 @@ export type HostNamesOptions = {
   onError(error: unknown): void
 }
 
-/** The names that replicas on this host use: an address for each service and role, and where it leads. */
+/** Gives each service and role an address on this host, and points the proxy and DNS at its backends. */
 export const createHostNames = ({ net, store, forward, onError }: HostNamesOptions) => {
-  const takeTurn = createSerialQueue()
-  let written = ''
+  const enqueue = createSerialQueue()
+  let lastWritten = ''
 
-  const addressesOf = (keys: readonly string[]) => {
-    const known = store.current().addresses
-    const addresses = allocateAddresses(keys, known, net)
-    if (keys.some((key) => known[key] !== addresses[key]))
+  const assignAddresses = (keys: readonly string[]) => {
+    const current = store.current().addresses
+    const addresses = allocateAddresses(keys, current, net)
+    if (keys.some((key) => current[key] !== addresses[key]))
       store.change({ addresses }).catch(onError)
     return addresses
   }
 
-  /** Those of services are read by other nodes, too. */
-  const write = async (ofServices: string, ofRoles: string): Promise<void> => {
-    if (ofServices + ofRoles === written) return
-    await writeDnsmasqHosts(DNS_DIR, 'names', ofServices, 'services')
-    await writeDnsmasqHosts(DNS_DIR, 'roles', ofRoles, 'services')
-    written = ofServices + ofRoles
+  /** Service names have a file of their own because other nodes on this host read it too. */
+  const writeNames = async (serviceNames: string, roleNames: string): Promise<void> => {
+    if (serviceNames + roleNames === lastWritten) return
+    await writeDnsmasqHosts(DNS_DIR, 'names', serviceNames, 'services')
+    await writeDnsmasqHosts(DNS_DIR, 'roles', roleNames, 'services')
+    lastWritten = serviceNames + roleNames
   }
 
   return {
     addressOf: (project: string, service: string): string =>
       store.current().addresses[serviceAddressKey(project, service)] ?? '',
-    /** The forwarder first, then the names, since a program may use a name at once. */
-    lead: (
-      projects: HostAssignments,
-      sight: ObservedReplicas | undefined,
-      elsewhere: ReadonlyMap<string, RemoteReplicas[]>,
+    /** Updates the proxy before the names, because a program may use a name at once. */
+    update: (
+      assignments: HostAssignments,
+      observed: ObservedReplicas | undefined,
+      remoteBackends: ReadonlyMap<string, RemoteReplicas[]>,
     ): void => {
       const { endpoints: roles = new Map() } = forward.names.snapshot()
-      const keys = Object.entries(projects).flatMap(([project, { services }]) =>
+      const keys = Object.entries(assignments).flatMap(([project, { services }]) =>
         Object.keys(services).map((service) => serviceAddressKey(project, service)),
       )
-      const addresses = addressesOf([...keys, ...[...roles.keys()].map(roleKey)])
-      if (sight) {
-        const endpoints = serviceEndpoints(projects, addresses, {
-          sight,
+      const addresses = assignAddresses([...keys, ...[...roles.keys()].map(roleKey)])
+      if (observed) {
+        const endpoints = serviceEndpoints(assignments, addresses, {
+          sight: observed,
           gateway: net.gateway,
-          elsewhere,
+          elsewhere: remoteBackends,
         })
         forward.serveServices({
           address: net.node,
           endpoints: [...endpoints, ...roleEndpoints(roles, addresses)],
         })
       }
-      takeTurn(() =>
-        write(formatServiceNames(projects, addresses), formatRoleNames(roles, addresses)),
+      enqueue(() =>
+        writeNames(formatServiceNames(assignments, addresses), formatRoleNames(roles, addresses)),
       ).catch(onError)
     },
   }

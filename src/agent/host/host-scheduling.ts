@@ -1,3 +1,6 @@
+// Connects the scheduler to a real host: feeds it the shared table, Serf's members and the local
+// containers, and hands its assignments to the replica reconciler, the proxy and DNS.
+
 import { isDeepStrictEqual } from 'node:util'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { ProbeResults } from '../../cluster/rpc/prober.ts'
@@ -39,11 +42,11 @@ import { defaultLogConfig, type LocalEngine } from '../node/local-node.ts'
 import { CLUSTER_STATE_FILE, REPLICA_EXITS_FILE, SERVICES_FILE } from '../node/paths.ts'
 import { createHostEngines } from './host-engines.ts'
 import {
-  localContainers,
   observeMembers,
-  portFacts,
   readStaticFacts,
   STATE_TABLE,
+  toLocalContainers,
+  toPortStatuses,
 } from './host-facts.ts'
 import { createHostNames } from './host-names.ts'
 import type { SharedTables } from './shared-tables.ts'
@@ -56,68 +59,69 @@ export type HostSchedulingOptions = {
   catalog: Catalog
   probes: ProbeResults
   channel: Pick<PeerChannel, 'tunnel'>
-  records: Pick<SharedTables, 'share' | 'silence'>
-  /** Where the names of other nodes lead, and who carries connections to services. */
+  records: Pick<SharedTables, 'share' | 'syncProblem'>
+  /** Supplies the endpoints of other nodes' roles, and proxies connections to services. */
   forward: Pick<NodeProxy, 'names' | 'serveServices'>
   onView(view: ClusterView, services: readonly ServiceView[]): void
   log: Logger
   signal: AbortSignal
 }
 
-const LOOK_MS = 60_000
+/** The scheduler runs at least this often, even if nothing changes. */
+const MAX_IDLE_MS = 60_000
 
-/** Connects the records, the rule of placement, the containers of this host and their names. */
 export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const { settings, boot, engine, net, catalog, probes, forward, log, signal } = options
   const { docker, inspect, socketPath } = engine
   const store = await openHostStore(SERVICES_FILE)
-  // The network outlives a node without a volume, and no cloned machine has it.
+  // The network's id is a stable fallback: it outlives a node without a volume, and a cloned machine has another.
   const self = store.current().id ?? (await docker.inspectNetwork(REPLICA_NETWORK)).Id.slice(0, 12)
-  const [table, fixed] = await Promise.all([
+  const [table, staticFacts] = await Promise.all([
     openTable(CLUSTER_STATE_FILE, self),
     readStaticFacts(docker, boot),
     store.change({ id: self }),
   ])
   const hasPeer = settings.peers.length > 0 || settings.token !== undefined
-  const decide = createScheduler({ self, table, hasPeer })
+  const schedule = createScheduler({ self, table, hasPeer })
   const engines = createHostEngines({ ...options, socketPath })
   const onError = (error: unknown) =>
     log.warn({ error: describeError(error) }, 'could not save the names of services')
   const names = createHostNames({ net, store, forward, onError })
   const wake = createWaker()
-  let found: { containers: LocalReplicas['containers']; data: readonly string[] } | undefined
-  let sight: ObservedReplicas | undefined
+  let local: { containers: LocalReplicas['containers']; data: readonly string[] } | undefined
+  let observed: ObservedReplicas | undefined
   let view: ClusterView | undefined
-  let projects: HostAssignments = {}
+  let desired: HostAssignments = {}
 
-  /** Decides anew; gives the time at which that is needed again. */
+  /** Runs the scheduler and applies its result. Returns the time at which to run it again. */
   const step = (): number => {
-    if (!found) return Number.POSITIVE_INFINITY
+    if (!local) return Number.POSITIVE_INFINITY
     const { members } = catalog.snapshot()
-    const ports = portFacts(observePublishedPorts(projects, sight))
-    const decided = decide({
-      facts: { ...fixed, data: found.data, fetching: sight?.fetching ?? [], ports },
-      local: { containers: found.containers, copies: sight && toReplicaReports(sight) },
+    const ports = toPortStatuses(observePublishedPorts(desired, observed))
+    const result = schedule({
+      facts: { ...staticFacts, data: local.data, fetching: observed?.fetching ?? [], ports },
+      local: { containers: local.containers, reports: observed && toReplicaReports(observed) },
       members: observeMembers(members, probes),
       now: monotonicNow(),
       clock: Date.now(),
     })
-    view = decided.view
-    const share = localAssignments(view)
+    view = result.view
+    const assignments = localAssignments(view)
     const addresses = new Map(
       members.flatMap(({ id, addr, refused }) => (refused ? [] : [[id, addr] as const])),
     )
-    names.lead(share, sight, findRemoteBackends(view, addresses))
-    const next = withPortPublishers(share, {
+    names.update(assignments, observed, findRemoteBackends(view, addresses))
+    const next = withPortPublishers(assignments, {
       image: inspect.Config.Image,
       addressOf: names.addressOf,
     })
-    if (!isDeepStrictEqual(next, projects)) replicas.wake()
-    projects = next
-    const services = toServiceViews(view, observePublishedPorts(projects, sight))
-    const silence = options.records.silence(STATE_TABLE)
-    if (sight) options.onView(view, silence ? failUnfinishedServices(services, silence) : services)
-    return decided.wakeAt
+    if (!isDeepStrictEqual(next, desired)) replicas.wake()
+    desired = next
+    const services = toServiceViews(view, observePublishedPorts(desired, observed))
+    const syncProblem = options.records.syncProblem(STATE_TABLE)
+    if (observed)
+      options.onView(view, syncProblem ? failUnfinishedServices(services, syncProblem) : services)
+    return result.wakeAt
   }
 
   const replicas = superviseReplicas({
@@ -133,28 +137,28 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     usedAddresses: readUsedAddresses,
     engineDownUntil: engineDownUntil(inspect),
     logConfig: () => defaultLogConfig(inspect),
-    others: () => (view ? engines.others(view) : []),
+    others: () => (view ? engines.remoteEngines(view) : []),
     projects: (containers, data) => {
-      const before = found
-      found = { containers: localContainers(containers), data }
-      if (!isDeepStrictEqual(found, before)) step()
-      return projects
+      const previous = local
+      local = { containers: toLocalContainers(containers), data }
+      if (!isDeepStrictEqual(local, previous)) step()
+      return desired
     },
     onObserved: (next) => {
-      sight = next
+      observed = next
       wake.now()
     },
   })
 
-  const repeat = async (): Promise<void> => {
+  const scheduleLoop = async (): Promise<void> => {
     while (!signal.aborted)
-      await wake.next(Math.max(1, Math.min(LOOK_MS, step() - monotonicNow())), signal)
+      await wake.next(Math.max(1, Math.min(MAX_IDLE_MS, step() - monotonicNow())), signal)
   }
-  const follow = async (source: { changes(signal: AbortSignal): AsyncIterable<unknown> }) => {
+  const wakeOnChange = async (source: { changes(signal: AbortSignal): AsyncIterable<unknown> }) => {
     for await (const _ of source.changes(signal)) wake.now()
   }
   const run = async (): Promise<void> => {
-    const following = [table, catalog, probes, forward.names].map(follow)
+    const watchers = [table, catalog, probes, forward.names].map(wakeOnChange)
     await Promise.all([
       replicas.run(),
       wakeOnDockerEvent({
@@ -164,9 +168,9 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
         log,
         signal,
       }),
-      repeat(),
+      scheduleLoop(),
       options.records.share(STATE_TABLE, table, self, signal),
-      ...following,
+      ...watchers,
     ])
   }
   return { table, step, run, openEngine: engines.open }

@@ -8,27 +8,27 @@ import type { StatusFile } from '../node/status.ts'
 
 export type NodeDrainOptions = {
   kept: SavedRole
-  /** How long others go on using the service after its names are gone, in ms. */
+  /** How long other nodes may keep using the service after its names are withdrawn. */
   drainMs: number
   childControl: Pick<ChildControl, 'start' | 'stop'>
   status: StatusFile
-  /** Hides the service, or shows it again when all children run. */
+  /** Withdraws the service, or advertises it again once all children run. */
   update(isDrained: boolean): NodeAdvertisement
-  republish(facts: NodeAdvertisement): Promise<void>
-  /** The children may start. */
+  republish(advertisement: NodeAdvertisement): Promise<void>
+  /** Called after an undrain, when the children may start. */
   onChange(): void
   log: Logger
   signal: AbortSignal
 }
 
-/** Takes the node out of use while it stays in the cluster: its names go first, then its children. */
+/** Takes the node out of service while it stays in the cluster: its names go first, then its children. */
 export const createNodeDrain = (options: NodeDrainOptions) => {
   const { kept, drainMs, childControl, status, update, republish, log, signal } = options
   const children = () => status.current().children
-  let isNow = kept.isDrained ?? false
+  let drained = kept.isDrained ?? false
 
-  const set = async (isDrained: boolean): Promise<void> => {
-    isNow = isDrained
+  const setDrained = async (isDrained: boolean): Promise<void> => {
+    drained = isDrained
     await saveRole({ isDrained }).catch((error: unknown) => {
       log.warn(
         { error: describeError(error) },
@@ -40,20 +40,20 @@ export const createNodeDrain = (options: NodeDrainOptions) => {
   }
 
   return {
-    isDrained: (): boolean => isNow,
-    /** Resolves when all children have ended. */
+    isDrained: (): boolean => drained,
+    /** Resolves when all children have exited. */
     drain: async (): Promise<void> => {
-      log.info({}, 'draining: the service is hidden, then the children are stopped')
-      await set(true)
+      log.info({}, 'draining: withdrawing the service, then stopping the children')
+      await setDrained(true)
       await pause(drainMs, signal)
       const running = children().filter(({ state }) => state === 'running' || state === 'paused')
       for (const { name } of [...running].reverse()) await childControl.stop(name)
       log.info({}, 'drained')
     },
-    /** Resolves when all children are started. */
+    /** Resolves when all children have been started. */
     undrain: async (): Promise<void> => {
-      log.info({}, 'in use again: the children are started')
-      await set(false)
+      log.info({}, 'undraining: starting the children')
+      await setDrained(false)
       options.onChange()
       for (const { name, state } of children()) {
         if (state === 'stopped') await childControl.start(name)

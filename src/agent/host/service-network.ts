@@ -22,71 +22,76 @@ export type ServiceNetworkOptions = {
   boot: BootRecord
   engine: LocalEngine
   forward: Pick<NodeProxy, 'serveServices'>
-  /** Why no service can run here; undefined: nothing any more. */
+  /** Reports why no service can run here, and undefined once that is resolved. */
   onProblem(problem: string | undefined): void
   signal: AbortSignal
 }
+type JoinedNetwork = {
+  net: HostSubnet
+  /** Resolves once the node owns the services' addresses. Containers can start before that. */
+  taken: Promise<void>
+}
 
-/** The node that this one replaces has the address until it is gone. */
+/** The node that this one replaces holds the address until it is removed. */
 const RETRY = { firstMs: 100, maxMs: 5_000 }
-/** How long to wait at most until the forwarder takes connections. */
-const EXPECT_MS = 3_000
-/** There as long as the network of the node, which is new at each start of its container. */
-const TAKEN = `${PROXY_DIR}/services`
+/** How long to wait for the proxy to accept connections. */
+const PROXY_READY_TIMEOUT_MS = 3_000
+/** Lasts as long as the node's network namespace, which is new at each start of its container. */
+const SUBNET_CLAIMED_FILE = `${PROXY_DIR}/services`
 
-/** The place of this node on the network of the services: its own address, and those of all services. */
+/** Joins this node to the services' network, with its own address and the addresses of all services. */
 export const createServiceNetwork = (options: ServiceNetworkOptions) => {
   const { settings, boot, engine, forward, onProblem, signal } = options
 
-  const takeAddresses = async ({ upper, node: address }: HostSubnet): Promise<void> => {
+  const claimSubnet = async ({ upper, node: address }: HostSubnet): Promise<void> => {
     const { node, labels } = toHelperEngine(engine, boot)
     const helper = { docker: engine.docker, node, labels: labels.redirect, signal }
     await claimServiceSubnet(helper, { net: upper, address, port: settings.names_port })
-    await writeFile(TAKEN, '')
+    await writeFile(SUBNET_CLAIMED_FILE, '')
   }
 
-  /** Connections that come with the address wait for the first look at the containers. */
-  const expectConnections = async ({ node }: HostSubnet, taken: Promise<void>): Promise<void> => {
+  /** Connections that arrive with the node's address are held until the containers have been observed. */
+  const holdConnections = async ({ node }: HostSubnet, taken: Promise<void>): Promise<void> => {
     const { addresses } = (await openHostStore(SERVICES_FILE)).current()
     if (Object.keys(addresses).length === 0) return
     await taken
     forward.serveServices({ address: node, endpoints: pendingEndpoints(addresses) })
-    const until = performance.now() + EXPECT_MS
-    const place = joinHostPort(node, settings.names_port)
-    while (performance.now() < until && !(await canConnectTcp(place, EXPECT_MS, signal))) {
+    const deadline = performance.now() + PROXY_READY_TIMEOUT_MS
+    const proxyAddress = joinHostPort(node, settings.names_port)
+    while (
+      performance.now() < deadline &&
+      !(await canConnectTcp(proxyAddress, PROXY_READY_TIMEOUT_MS, signal))
+    ) {
       await pause(20, signal)
     }
   }
 
-  const tryToOpen = async (): Promise<{ net: HostSubnet; taken: Promise<void> }> => {
+  const join = async (): Promise<JoinedNetwork> => {
     const net = await ensureHostNetwork(engine.docker)
     await mkdir(`${DNS_DIR}/services`, { recursive: true, mode: 0o755 })
     await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
     await writeAtomic(`${DNS_DIR}/services-at`, `${net.node}\n`)
-    // An agent that was only restarted finds all of it, and a forwarder that goes on.
-    const isTaken = existsSync(TAKEN)
-    const taken = isTaken ? Promise.resolve() : takeAddresses(net)
+    // After a restart of the agent alone, the subnet is already claimed and the proxy still runs.
+    const isClaimed = existsSync(SUBNET_CLAIMED_FILE)
+    const taken = isClaimed ? Promise.resolve() : claimSubnet(net)
     taken.catch(() => {
-      // Whoever waits for it gets the error.
+      // The caller that awaits `taken` gets the error.
     })
-    if (!isTaken) await expectConnections(net, taken)
-    // Last: a node that this one replaces has the address until then.
+    if (!isClaimed) await holdConnections(net, taken)
+    // This comes last, because a node that this one replaces holds the address until then.
     await joinHostNetwork(engine.docker, engine.inspect.Id, net)
     await controlService('dns-services', ['-u'])
     return { net, taken }
   }
 
   return {
-    /**
-     * Tries until the engine has a network for them; undefined after an abort. `taken`: the node has the addresses of
-     * services, which containers that only start do not need yet.
-     */
-    open: async (): Promise<{ net: HostSubnet; taken: Promise<void> } | undefined> => {
+    /** Retries until the network is joined. Resolves with undefined after an abort. */
+    open: async (): Promise<JoinedNetwork | undefined> => {
       for (let failures = 0; !signal.aborted; failures++) {
         try {
-          const opened = await tryToOpen()
+          const joined = await join()
           onProblem(undefined)
-          return opened
+          return joined
         } catch (error) {
           if (signal.aborted) return undefined
           onProblem(describeError(error))

@@ -13,24 +13,24 @@ export type SharedTablesOptions = {
   boot: BootRecord
   catalog: Catalog
   channel: Pick<PeerChannel, 'fetch'>
-  /** The tags by which others know which tables this node has. */
+  /** Publishes the member tags that tell peers which tables this node has. */
   onTables(tags: Readonly<Record<string, string>>): void
   onProblem(topic: string, problem: string | undefined): void
   signal: AbortSignal
 }
 
-/** Each write holds up the engine, which has the same disk. What a person asks for is saved at once. */
-const SAVE_MS = 1_000
-const MOST_BYTES = 128 * 1024 * 1024
+/** Each save slows the engine, which uses the same disk. A user's change is saved at once, elsewhere. */
+const SAVE_INTERVAL_MS = 1_000
+const MAX_RESPONSE_BYTES = 128 * 1024 * 1024
 
-/** The tables that this node shares with others. One that nobody has written to costs nothing. */
+/** The tables that this node replicates. A table that nobody has written to costs nothing. */
 export const createSharedTables = async (options: SharedTablesOptions) => {
   const { boot, catalog, channel, onProblem } = options
   const tables = new Map<string, PersistedTable>()
-  const silences = new Map<string, string>()
+  const syncProblems = new Map<string, string>()
   let tags: Record<string, string> = {}
 
-  /** Shares a table with all members that have the tag `name`, and keeps it on the disk, until the signal aborts. */
+  /** Replicates a table with all members that have the tag `name`, and saves it, until the signal aborts. */
   const share = async (
     name: string,
     table: PersistedTable,
@@ -45,38 +45,38 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
           ({ id, status, tags }) => tags[name] && status === 'alive' && id !== boot.id,
         )
     const follow = followPeers({
-      ask: async (peer, index, until) => {
+      poll: async (peer, index, peerSignal) => {
         const member = peers().find(({ id }) => id === peer)
-        if (!member) throw new Error('it is gone')
+        if (!member) throw new Error('it is no longer a live member')
         const path = `/v1/records/${name}${index ? `?since=${encodeURIComponent(index)}` : ''}`
-        return JSON.parse(String(await channel.fetch(member, path, MOST_BYTES, until)))
+        return JSON.parse(String(await channel.fetch(member, path, MAX_RESPONSE_BYTES, peerSignal)))
       },
       onProblem: (peer, problem) => {
-        const text =
-          problem && `no records come from ${peer}: ${problem}; let that TCP port through`
-        if (text) silences.set(`${name} ${peer}`, text)
-        else silences.delete(`${name} ${peer}`)
-        onProblem(`${name} ${peer}`, text)
+        const message =
+          problem && `cannot sync records from ${peer}: ${problem}; open that TCP port`
+        if (message) syncProblems.set(`${name} ${peer}`, message)
+        else syncProblems.delete(`${name} ${peer}`)
+        onProblem(`${name} ${peer}`, message)
       },
       table,
       signal,
     })
-    const keep = async (): Promise<void> => {
+    const advertiseAndSave = async (): Promise<void> => {
       if (tags[name] === undefined && table.all().length > 0) {
         tags = { ...tags, [name]: tag }
         options.onTables(tags)
       }
       const problem = await table.save().then(() => undefined, describeError)
-      onProblem(name, problem && `records cannot be saved: ${problem}`)
-      if (tags[name] !== undefined) await pause(SAVE_MS, signal)
+      onProblem(name, problem && `cannot save records: ${problem}`)
+      if (tags[name] !== undefined) await pause(SAVE_INTERVAL_MS, signal)
     }
-    const choose = (): void => {
+    const updatePeers = (): void => {
       const ids = peers().map(({ id }) => id)
       follow(peersToFollow(boot.id, ids))
     }
     await Promise.all([
-      runOnEachChange(table.changes(signal), keep),
-      runOnEachChange(catalog.changes(signal), choose),
+      runOnEachChange(table.changes(signal), advertiseAndSave),
+      runOnEachChange(catalog.changes(signal), updatePeers),
     ])
   }
 
@@ -85,9 +85,9 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     kv: createKv(kv),
     table: (name: string): PersistedTable | undefined => tables.get(name),
     share,
-    /** Why a table lacks the news of a live member. */
-    silence: (name: string): string | undefined =>
-      [...silences].find(([key]) => key.startsWith(`${name} `))?.[1],
+    /** Why the table does not receive the changes of some live member. */
+    syncProblem: (name: string): string | undefined =>
+      [...syncProblems].find(([key]) => key.startsWith(`${name} `))?.[1],
     run: (): Promise<void> => share('kv', kv, '1', options.signal),
   }
 }

@@ -23,73 +23,78 @@ export type UsageSamplerOptions = {
   signal: AbortSignal
 }
 
-/** However many callers ask, the engine is not asked more often. */
-const FRESH_MS = 5_000
+/** The engine is not queried more often than this, however many callers there are. */
+const MIN_INTERVAL_MS = 5_000
 
-const nameOf = ({ Labels }: ContainerSummary): string | undefined => {
+const usageName = ({ Labels }: ContainerSummary): string | undefined => {
   const replica = Labels[LABEL.replica]
   if (replica === undefined) return Labels[LABEL.child]
-  const place = parseReplicaId(replica)
-  return place.service === PORT_PUBLISHER ? undefined : replicaKey(place)
+  const slot = parseReplicaId(replica)
+  return slot.service === PORT_PUBLISHER ? undefined : replicaKey(slot)
 }
 
-/** Reads what the node and its containers use: once a minute, and for a caller. */
+/** Samples the resource usage of the node and its containers: once a minute, and on request. */
 export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSamplerOptions) => {
   const usage = createUsageHistory()
-  const takeTurn = createSerialQueue()
-  let readAt = Number.NEGATIVE_INFINITY
+  const enqueue = createSerialQueue()
+  let sampledAt = Number.NEGATIVE_INFINITY
 
-  const read = async ({ docker, inspect }: LocalEngine): Promise<UsageReading[]> => {
+  const readAll = async ({ docker, inspect }: LocalEngine): Promise<UsageReading[]> => {
     const labels = [isHost ? LABEL.replica : `${LABEL.owner}=${inspect.Id}`]
-    const [listed, counted] = await Promise.all([
+    const [containers, allCounters] = await Promise.all([
       docker.listContainers({ labels }),
       readConnectionCounts(),
     ])
-    const readOne = async (
+    const readContainer = async (
       id: string,
       name: string,
-      counters: typeof counted,
+      counters: typeof allCounters,
     ): Promise<UsageReading> => {
       const connections = new Map(counters.map(({ counter, count }) => [counter, count]))
       return { id, name, connections, ...(await docker.stats(id)) }
     }
-    const others = listed.slice(0, MAX_USAGE_NAMES - 1).flatMap((one) => {
-      const name = nameOf(one)
-      const ips = Object.values(one.NetworkSettings.Networks).map(({ IPAddress }) => IPAddress)
+    const readings = containers.slice(0, MAX_USAGE_NAMES - 1).flatMap((container) => {
+      const name = usageName(container)
+      const ips = Object.values(container.NetworkSettings.Networks).map(
+        ({ IPAddress }) => IPAddress,
+      )
       return name
-        ? readOne(
-            one.Id,
+        ? readContainer(
+            container.Id,
             name,
-            counted.filter(({ ip }) => ips.includes(ip)),
+            allCounters.filter(({ ip }) => ips.includes(ip)),
           )
         : []
     })
-    return Promise.all([readOne(inspect.Id, '', counted), ...others])
+    return Promise.all([readContainer(inspect.Id, '', allCounters), ...readings])
   }
 
-  const look = (): Promise<void> =>
-    takeTurn(async () => {
-      if (!engine || performance.now() - readAt < FRESH_MS) return
+  const sample = (): Promise<void> =>
+    enqueue(async () => {
+      if (!engine || performance.now() - sampledAt < MIN_INTERVAL_MS) return
       try {
-        usage.add(await read(engine), Date.now())
+        usage.add(await readAll(engine), Date.now())
       } catch (error) {
-        // The next reading covers this time, too.
-        log.debug({ error: describeError(error) }, 'could not read what the containers use')
+        // The next sample covers this interval too.
+        log.debug(
+          { error: describeError(error) },
+          'could not read the resource usage of the containers',
+        )
       }
-      readAt = performance.now()
+      sampledAt = performance.now()
     })
 
   return {
     show: async (): Promise<UsageHistory> => {
-      await look()
-      return usage.show()
+      await sample()
+      return usage.snapshot()
     },
     run: async (): Promise<void> => {
       for (;;) {
-        // Shortly before a minute ends, so that nearly all that is counted belongs to it.
-        await pause(MINUTE_MS - ((Date.now() + FRESH_MS) % MINUTE_MS), signal)
+        // Just before a minute ends, so that nearly everything counted belongs to that minute.
+        await pause(MINUTE_MS - ((Date.now() + MIN_INTERVAL_MS) % MINUTE_MS), signal)
         if (signal.aborted) return
-        await look()
+        await sample()
       }
     },
   }

@@ -14,10 +14,10 @@ import {
 } from '../../scheduler/desired-state.ts'
 import { updateHostSpec } from '../../scheduler/host-spec.ts'
 import { currentNotices, toPlacementView } from '../../scheduler/placement-view.ts'
-import { planRebalance } from '../../scheduler/rebalance.ts'
+import { rebalance } from '../../scheduler/rebalance.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { simulate } from '../../scheduler/simulate.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
+import { type ClusterView, isSyncing, localTaskStatuses } from '../../scheduler/view.ts'
 import {
   checkProjectName,
   parseProjectSpec,
@@ -58,14 +58,11 @@ export const createNodeServices = (options: NodeServicesOptions) => {
   const onView = (next: ClusterView, services: readonly ServiceView[]): void => {
     view = next
     shown = services
-    const claims = Object.values(next.work.hosts.get(next.self)?.claims ?? {})
-    options.onChildren(
-      claims.flatMap(({ phase, copy }) => (phase !== 'going' && copy?.status) || []),
-    )
+    options.onChildren(localTaskStatuses(next))
     const notices = currentNotices(next, Date.now()).map(({ text }) => text)
     options.onProblem('notices', notices.join('; ') || undefined)
     // What it hears while it wakes has happened long before.
-    if (!next.work.hosts.get(next.self)?.isWaking) moments.look(observeCluster(next), Date.now())
+    if (!isSyncing(next)) moments.record(observeCluster(next), Date.now())
     feed.publish(['news'])
   }
 
@@ -98,8 +95,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
   const open = async (isAwake = false): Promise<{ host: HostScheduling; view: ClusterView }> => {
     const until = performance.now() + OPEN_MS
     for (; performance.now() < until && !options.signal.aborted; await pause(20)) {
-      if (host && view && !(isAwake && view.work.hosts.get(view.self)?.isWaking))
-        return { host, view }
+      if (host && view && !(isAwake && isSyncing(view))) return { host, view }
     }
     const why = `this host can run no services yet: ${problem ?? 'its node is starting'}`
     throw new HostStoreError('unavailable', why, { retryable: true })
@@ -127,10 +123,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     hosts: async (supposed) => toPlacementView(simulate((await open()).view, supposed), Date.now()),
     moments: moments.list,
     order: (name, given) => change((table, view) => updateHostSpec(table, view, name, given)),
-    rebalance: () =>
-      change((table, view) => {
-        for (const [key, move] of planRebalance(view)) table.put(`move/${key}`, move)
-      }),
+    rebalance: () => change(rebalance),
     engine: async (id, mayHandOn) => {
       const { host, view } = await open()
       if (!mayHandOn && id !== view.self)

@@ -1,23 +1,24 @@
-import { hasFields, isText } from '../../lib/is.ts'
-
-/** One record. Without a `value` it says that the key was removed. Unknown fields are kept and passed on. */
-export type TableEntry = {
-  key: string
-  /** Unix ms of the writer, and always above that of the record which it has written over. */
-  epoch: number
-  by: string
-  value?: unknown
-}
-
-/** Whether `next` takes the place of `known`. Every node finds the same, in whatever order it hears them. */
-export const supersedes = (next: TableEntry, known: TableEntry | undefined): boolean =>
-  !known || next.epoch > known.epoch || (next.epoch === known.epoch && next.by < known.by)
+import * as v from 'valibot'
+import { IntegerSchema } from '../../lib/json-schemas.ts'
 
 /** Far above any clock, with room for the writes that follow. */
-const MOST_EPOCH = 2 ** 50
+const MAX_EPOCH = 2 ** 50
 
-export const isTableEntry = hasFields({
-  key: isText,
-  by: isText,
-  epoch: (value) => Number.isInteger(value) && Number(value) < MOST_EPOCH,
-}) as (value: unknown) => value is TableEntry
+const TableEntrySchema = v.object({
+  key: v.string(),
+  /** The writer's clock in Unix ms, raised above the epoch of the entry that it overwrote. */
+  epoch: v.pipe(IntegerSchema, v.ltValue(MAX_EPOCH)),
+  /** The writer's id. */
+  by: v.string(),
+  /** Absent in a tombstone, which says that the key was removed. */
+  value: v.optional(v.unknown()),
+})
+
+/** One record, as it is saved and replicated. Unknown fields are kept and passed on. */
+export type TableEntry = v.InferOutput<typeof TableEntrySchema>
+
+export const isTableEntry = (value: unknown): value is TableEntry => v.is(TableEntrySchema, value)
+
+/** Last writer wins. Every node ends with the same entry, in whatever order it receives them. */
+export const supersedes = (next: TableEntry, current: TableEntry | undefined): boolean =>
+  !current || next.epoch > current.epoch || (next.epoch === current.epoch && next.by < current.by)

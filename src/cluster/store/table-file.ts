@@ -7,30 +7,31 @@ import { createTable, type Table } from './table.ts'
 
 export class TableError extends SerfnodeError<'newer'> {}
 
-/** `save` resolves when all that is in the table is on the disk. */
+/** `save` resolves once the table's current contents are on disk. */
 export type PersistedTable = Table & { save(): Promise<void> }
 
-/** A node that is away for longer may bring back what was removed meanwhile. */
-const REMOVED_MS = 90 * 24 * 3_600_000
+/** A node that is offline for longer may bring back keys that were removed meanwhile. */
+const TOMBSTONE_TTL_MS = 90 * 24 * 3_600_000
 
-/** The table in the file at `path`; an empty one if there is none. */
+/** Loads the table from the file at `path`, or starts an empty one if there is no such file. */
 export const openTable = async (path: string, by: string): Promise<PersistedTable> => {
   const text = (await readFileIfExists(path)) ?? '{"format":1,"records":[]}'
-  const found = JSON.parse(text) as { format: number; records: unknown[] }
-  if (found.format !== 1) {
+  const file = JSON.parse(text) as { format: number; records: unknown[] }
+  if (file.format !== 1) {
     throw new TableError('newer', `${path} was written by a newer version of Serfnode; install it`)
   }
-  const isKept = ({ value, epoch }: TableEntry) =>
-    value !== undefined || epoch > Date.now() - REMOVED_MS
-  const records = found.records.filter(isTableEntry).filter(isKept)
-  const table = createTable({ by, life: randomBytes(4).toString('hex'), now: Date.now, records })
-  const takeTurn = createSerialQueue()
-  let saved = table.index()
+  const isUnexpired = ({ value, epoch }: TableEntry) =>
+    value !== undefined || epoch > Date.now() - TOMBSTONE_TTL_MS
+  const records = file.records.filter(isTableEntry).filter(isUnexpired)
+  const incarnation = randomBytes(4).toString('hex')
+  const table = createTable({ by, incarnation, now: Date.now, records })
+  const enqueue = createSerialQueue()
+  let savedIndex = table.index()
   const save = async (): Promise<void> => {
     const index = table.index()
-    if (index === saved) return
+    if (index === savedIndex) return
     await writeDurable(path, JSON.stringify({ format: 1, records: table.all() }), 0o600)
-    saved = index
+    savedIndex = index
   }
-  return { ...table, save: () => takeTurn(save) }
+  return { ...table, save: () => enqueue(save) }
 }

@@ -1,66 +1,70 @@
+// A replicated key-value table in which the last write to each key wins. Each node has a full copy
+// and numbers the changes that it applies, so a peer can request everything after an index.
 import { createFeed } from '../../lib/feed.ts'
 import { supersedes, type TableEntry } from './entry.ts'
 
-/** What has changed, and the index to ask with next time. */
+/** The changed records, and the index to send with the next request. */
 export type TableChanges = { index: string; records: TableEntry[] }
 
 export type TableOptions = {
-  /** Who writes here. */
+  /** The id of the local writer. */
   by: string
-  /** Another one at each start, so that an index of before is not taken for one of this table. */
-  life: string
+  /** Differs at each start, so that an index from before a restart is not mistaken for a current one. */
+  incarnation: string
   /** Unix ms. */
   now(): number
   records?: Iterable<TableEntry>
 }
 
-/** A write is at least so far above the one before it; what is between is left to `amend`. */
-const ROOM = 10
+/** `put` raises the epoch by at least this much. The epochs in between are left to `amend`. */
+const MIN_EPOCH_STEP = 10
 
-/** This node's copy of a table that several nodes share. For each key the last write wins. */
-export const createTable = ({ by, life, now, records = [] }: TableOptions) => {
-  const rows = new Map<string, { entry: TableEntry; count: number }>()
+export const createTable = ({ by, incarnation, now, records = [] }: TableOptions) => {
+  const rows = new Map<string, { entry: TableEntry; sequence: number }>()
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
-  let count = 0
-  let hasHeard = false
+  let lastSequence = 0
+  let hasSynced = false
 
   const get = (key: string): TableEntry | undefined => rows.get(key)?.entry
-  const merge = (entries: Iterable<TableEntry>): void => {
-    const before = count
+  const apply = (entries: Iterable<TableEntry>): void => {
+    const before = lastSequence
     for (const entry of entries) {
-      if (supersedes(entry, get(entry.key))) rows.set(entry.key, { entry, count: ++count })
+      if (!supersedes(entry, get(entry.key))) continue
+      rows.set(entry.key, { entry, sequence: ++lastSequence })
     }
-    if (count > before) feed.publish(['news'])
+    if (lastSequence > before) feed.publish(['news'])
   }
   const write = (key: string, epoch: number, value: unknown): void =>
-    merge([{ key, epoch, by, ...(value !== undefined && { value }) }])
-  const after = (known: number): TableEntry[] =>
-    [...rows.values()].filter((row) => row.count > known).map(({ entry }) => entry)
-  const index = (): string => `${life}.${count}`
+    apply([{ key, epoch, by, ...(value !== undefined && { value }) }])
+  const entriesAfter = (sequence: number): TableEntry[] =>
+    [...rows.values()].filter((row) => row.sequence > sequence).map(({ entry }) => entry)
+  const index = (): string => `${incarnation}.${lastSequence}`
+  const parseIndex = (text: string): number =>
+    text.startsWith(`${incarnation}.`) ? Number(text.slice(incarnation.length + 1)) || 0 : 0
 
-  merge(records)
+  apply(records)
   return {
     get,
-    all: (): TableEntry[] => after(0),
-    /** Takes in what another node has. */
+    all: (): TableEntry[] => entriesAfter(0),
+    /** Applies entries from a peer. */
     merge: (entries: Iterable<TableEntry>): void => {
-      merge(entries)
-      if (!hasHeard) feed.publish(['news'])
-      hasHeard = true
+      apply(entries)
+      if (!hasSynced) feed.publish(['news'])
+      hasSynced = true
     },
-    /** Whether it has more than this node remembered. */
-    hasHeard: (): boolean => hasHeard,
+    /** Whether any peer has answered since this node started. */
+    hasSynced: (): boolean => hasSynced,
     /** Undefined removes the key. */
     put: (key: string, value: unknown): void =>
-      write(key, Math.max(Math.round(now()), (get(key)?.epoch ?? 0) + ROOM), value),
-    /** Changes a record so that it still loses to every later `put`; of two such changes the weightier wins. */
+      write(key, Math.max(Math.round(now()), (get(key)?.epoch ?? 0) + MIN_EPOCH_STEP), value),
+    /** A write that still loses to every later `put`. Of two amendments the higher weight wins. */
     amend: (key: string, value: unknown, weight: 1 | 2): void =>
       write(key, (get(key)?.epoch ?? 0) + weight, value),
     index,
-    /** All records for an index that is not one of this table. */
-    since: (known = ''): TableChanges => ({
+    /** Returns all records for an index of another incarnation. */
+    since: (lastIndex = ''): TableChanges => ({
       index: index(),
-      records: after(known.startsWith(`${life}.`) ? Number(known.slice(life.length + 1)) || 0 : 0),
+      records: entriesAfter(parseIndex(lastIndex)),
     }),
     changes: feed.read,
   }

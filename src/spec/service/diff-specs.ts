@@ -1,23 +1,19 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { ServiceSpec } from './service-spec.ts'
 
-const partsOf = ({
-  image_id,
-  container,
-  host,
-  files,
-  ports,
-}: ServiceSpec): Record<string, unknown> => ({
-  image: image_id,
-  command: [container.Entrypoint, container.Cmd],
-  volumes: [host.Mounts, host.Binds],
-  'configs or secrets': files,
-  ports,
-  ...Object.fromEntries((container.Env ?? []).map((one) => [`$${one.split('=')[0]}`, one])),
-})
-
-/** The main things in which two versions differ, without their values, which may be secret. */
-export const diffSpecs = (one: ServiceSpec, other: ServiceSpec): string[] => {
-  const [a, b] = [partsOf(one), partsOf(other)]
-  return Object.keys({ ...a, ...b }).filter((part) => !isDeepStrictEqual(a[part], b[part]))
+/** Names the main settings in which two versions differ. Values are left out: they may be secret. */
+export const diffSpecs = (first: ServiceSpec, second: ServiceSpec): string[] => {
+  const [a, b] = [comparedSettings(first), comparedSettings(second)]
+  return Object.keys({ ...a, ...b }).filter((name) => !isDeepStrictEqual(a[name], b[name]))
 }
+
+const comparedSettings = (spec: ServiceSpec): Record<string, unknown> => ({
+  image: spec.image_id,
+  command: [spec.container.Entrypoint, spec.container.Cmd],
+  volumes: [spec.host.Mounts, spec.host.Binds],
+  'configs or secrets': spec.files,
+  ports: spec.ports,
+  ...Object.fromEntries(
+    (spec.container.Env ?? []).map((variable) => [`$${variable.split('=')[0]}`, variable]),
+  ),
+})

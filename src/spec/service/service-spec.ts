@@ -1,7 +1,24 @@
+// A Compose service in the form that hosts share. The CLI sends it as the body of a request, hashes
+// it, and hosts store and replicate it, so its field names are fixed. Where a name says too little,
+// read the field through the functions at the end of this file.
+import * as v from 'valibot'
 import type { ContainerConfig, HostConfig } from '../../drivers/docker/container-types.ts'
+import {
+  FiniteNumberSchema,
+  IntegerSchema,
+  nonArrayObject,
+  partlyChecked,
+  readonlyArray,
+  StringListSchema,
+} from '../../lib/json-schemas.ts'
 import type { RestartPolicy } from '../types.ts'
 
-/** A file that a replica gets before each start. */
+/** More than one host can run, and few enough to report in one response. */
+export const MAX_REPLICAS = 1_000
+
+export const SERVICE_NAME_PATTERN = /^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$/
+
+/** A file that is copied into a replica before each start. */
 export type ReplicaFile = {
   path: string
   /** In base64. */
@@ -11,10 +28,10 @@ export type ReplicaFile = {
   mode: number
 }
 
-/** A TCP port of the host that leads to all replicas of a service. */
+/** A TCP port of the host that is proxied to all replicas of a service. */
 export type ServicePort = {
   target: number
-  /** One port, or a range of which any will do; absent: any. */
+  /** One port, or a range to pick one from. If absent, any free port. */
   published?: string
   address?: string
 }
@@ -24,71 +41,92 @@ export type ServiceDependency = {
   condition: 'service_started' | 'service_healthy' | 'service_completed_successfully'
 }
 
-/** `node.labels.disk == ssd`. */
-export type PlacementConstraint = { key: string; is: boolean; value: string }
+const PlacementConstraintSchema = v.object({ key: v.string(), is: v.boolean(), value: v.string() })
 
-/** What decides on which hosts a service runs. */
-export type PlacementSpec = {
+/** `node.labels.disk == ssd`. `is` is false for `!=`. */
+export type PlacementConstraint = v.InferOutput<typeof PlacementConstraintSchema>
+
+const PlacementSpecSchema = v.object({
   /** One replica on each host. */
-  is_global: boolean
-  /** During a cut it runs only where most hosts are. */
-  is_once: boolean
-  constraints: readonly PlacementConstraint[]
-  most_per_host?: number
-  /** What each replica reserves: bytes and processors. */
-  memory: number
-  cpus: number
-  /** The only processor for which its image is to be had. */
-  arch?: string
-  /** Its named volumes. */
-  volumes: readonly string[]
-  /** Its replicas stay on their hosts. */
-  has_data: boolean
-  /** Some of that is in a folder of the host. */
-  has_folder: boolean
-  /** What it uses of the host on which it was started: `path /srv/shop/conf`. */
-  of_home: readonly string[]
-}
+  is_global: v.boolean(),
+  /** See `needsQuorum`. */
+  is_once: v.boolean(),
+  constraints: readonlyArray(PlacementConstraintSchema),
+  /** See `maxReplicasPerHost`. */
+  most_per_host: v.optional(FiniteNumberSchema),
+  /** Bytes that each replica reserves. */
+  memory: FiniteNumberSchema,
+  /** CPUs that each replica reserves. */
+  cpus: FiniteNumberSchema,
+  /** Set if the image is available for one CPU architecture only. */
+  arch: v.optional(partlyChecked<string>(v.unknown())),
+  /** The named volumes. */
+  volumes: StringListSchema,
+  /** The service is stateful, so its replicas stay on their hosts. */
+  has_data: v.boolean(),
+  /** Some of its data is in a writable bind mount. */
+  has_folder: v.boolean(),
+  /** See `hostBoundResources`. */
+  of_home: StringListSchema,
+})
 
-/** A service as every host knows it: what its containers are like, in the engine's words. */
-export type ServiceSpec = {
-  /** Another one when, and only when, its containers have to be made anew. */
-  version: string
-  replicas: number
-  image: string
-  /** What that name stood for when it was asked for; it may be another image by now. */
-  image_id: string
-  /** The same on every engine that has this image; see `docker/image-mark`. */
-  image_mark: string
-  /** `name@sha256:...`, if a registry has it. */
-  image_digest?: string
-  placement: PlacementSpec
-  container: ContainerConfig
-  host: HostConfig
-  /** The container's name in place of `project-service-1`. */
-  container_name?: string
-  files: readonly ReplicaFile[]
-  /** TCP ports at which its programs listen, as the file says. */
-  listens: readonly number[]
-  /** Those that its image names; a program of the same image may listen nowhere. */
-  exposes: readonly number[]
-  /** It has UDP ports, which only its own address has. */
-  has_udp: boolean
-  ports: readonly ServicePort[]
-  /** Networks of other programs that it is on, too. */
-  networks: readonly { name: string; aliases: readonly string[] }[]
-  /** More names for it in its project. */
-  aliases: readonly string[]
-  needs: readonly ServiceDependency[]
-  restart: RestartPolicy
-  /** The old container ends before the new one starts: both would have the same data, or the same port. */
-  in_place: boolean
-}
+/** Everything that decides on which hosts a service runs. */
+export type PlacementSpec = v.InferOutput<typeof PlacementSpecSchema>
 
-/** What a person wants to run, by the names of its services. */
+export const ReplicaCountSchema = v.pipe(IntegerSchema, v.minValue(0), v.maxValue(MAX_REPLICAS))
+
+/**
+ * Checks what Serfnode itself relies on. Whoever may send a spec may run any container, so the rest
+ * is left for the engine to check.
+ */
+export const ServiceSpecSchema = v.object({
+  /** Changes if, and only if, the containers must be recreated. */
+  version: v.pipe(v.string(), v.regex(/^[0-9a-f]{8,64}$/)),
+  replicas: ReplicaCountSchema,
+  image: v.string(),
+  /** What `image` resolved to at `serfnode up`. The tag may have moved since. */
+  image_id: v.string(),
+  /** A fingerprint of the image that, unlike its id, is the same on every engine. */
+  image_mark: v.string(),
+  /** `name@sha256:...`, if a registry has the image. */
+  image_digest: v.optional(v.string()),
+  placement: PlacementSpecSchema,
+  container: partlyChecked<ContainerConfig>(nonArrayObject({})),
+  host: partlyChecked<HostConfig>(nonArrayObject({})),
+  /** Replaces the default name `project-service-1`. */
+  container_name: v.optional(v.string()),
+  files: readonlyArray(
+    partlyChecked<ReplicaFile>(v.object({ path: v.string(), content: v.string() })),
+  ),
+  /** TCP ports on which the service listens, according to the Compose file. */
+  listens: readonlyArray(IntegerSchema),
+  /** TCP ports that the image exposes. Another command of the same image may listen on none. */
+  exposes: readonlyArray(IntegerSchema),
+  /** The service has UDP ports, which are reachable only at a replica's own address. */
+  has_udp: v.boolean(),
+  ports: readonlyArray(partlyChecked<ServicePort>(v.object({ target: IntegerSchema }))),
+  /** External networks that the replicas also join. */
+  networks: readonlyArray(
+    partlyChecked<{ name: string; aliases: readonly string[] }>(
+      v.object({ name: v.string(), aliases: v.array(v.unknown()) }),
+    ),
+  ),
+  /** Additional names of the service within its project. */
+  aliases: readonlyArray(v.pipe(v.string(), v.regex(SERVICE_NAME_PATTERN))),
+  needs: readonlyArray(
+    partlyChecked<ServiceDependency>(v.object({ service: v.string(), condition: v.string() })),
+  ),
+  restart: partlyChecked<RestartPolicy>(v.object({ policy: v.string() })),
+  /** See `updateOrder`. */
+  in_place: v.boolean(),
+})
+
+export type ServiceSpec = v.InferOutput<typeof ServiceSpecSchema>
+
+/** The services of a project, by name. */
 export type ProjectSpec = { services: Readonly<Record<string, ServiceSpec>> }
 
-/** Of a service that may run on any host. */
+/** The placement of a service that may run on any host. */
 export const DEFAULT_PLACEMENT: PlacementSpec = {
   is_global: false,
   is_once: false,
@@ -100,3 +138,17 @@ export const DEFAULT_PLACEMENT: PlacementSpec = {
   has_folder: false,
   of_home: [],
 }
+
+/** `on_cut: majority`: during a partition the service runs only on the side with most hosts. */
+export const needsQuorum = ({ placement }: ServiceSpec): boolean => placement.is_once
+
+/** What the service uses of the host where `serfnode up` ran, such as `path /srv/shop/conf`. */
+export const hostBoundResources = ({ placement }: ServiceSpec): readonly string[] =>
+  placement.of_home
+
+export const maxReplicasPerHost = ({ placement }: ServiceSpec): number =>
+  placement.most_per_host ?? Number.POSITIVE_INFINITY
+
+/** `stop-first` if the old and the new container would share data or a port. */
+export const updateOrder = (spec: Pick<ServiceSpec, 'in_place'>): 'stop-first' | 'start-first' =>
+  spec.in_place ? 'stop-first' : 'start-first'

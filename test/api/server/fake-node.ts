@@ -90,7 +90,7 @@ export const createFakeNode = (life = 'life1') => {
     if (failure) throw failure
     done.push(`${verb} ${name}`)
   }
-  const table = createTable({ by: 'web-1', life: 'a', now: Date.now })
+  const table = createTable({ by: 'web-1', incarnation: 'a', now: Date.now })
   table.put('banner', 'Sale')
   const api: NodeApi & { life: string } = {
     life,

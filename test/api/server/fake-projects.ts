@@ -23,7 +23,7 @@ export const createFakeProjects = (
   hosts: async () => toPlacementView(view(), 0),
   moments: () => {
     const moments = createTimeline()
-    moments.look(observeCluster(view()), 0)
+    moments.record(observeCluster(view()), 0)
     return moments.list()
   },
   changes,

@@ -10,7 +10,7 @@ import { openTable } from '../../../src/cluster/store/table-file.ts'
 const folder = mkdtempSync(join(tmpdir(), 'records-'))
 after(() => rmSync(folder, { recursive: true }))
 
-const tableAt = (by: string, ms: number) => createTable({ by, life: by, now: () => ms })
+const tableAt = (by: string, ms: number) => createTable({ by, incarnation: by, now: () => ms })
 
 describe('a table', () => {
   test('takes a write that knew the one before it, though its clock is behind', () => {
@@ -60,7 +60,7 @@ describe('the store for users', () => {
     await kv.put('a/b', 'x'.repeat(65_536))
     await assert.rejects(kv.put('a/b', 'é'.repeat(32_769)), /65536 bytes, not 65538/)
     await assert.rejects(kv.put('a b', ''), /a key has/)
-    await assert.rejects(kv.put('a', 3), /expected a text/)
+    await assert.rejects(kv.put('a', 3), /expected a string/)
     assert.equal(kv.list('a/')[0]?.value.length, 65_536)
     await kv.put('a/b', null)
     assert.deepEqual(kv.list(), [])
