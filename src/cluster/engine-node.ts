@@ -1,35 +1,36 @@
 import { stripQuotes } from '../lib/strings.ts'
 
-/** Another node on the engine of this one, as the engine lists it. */
+/** Another node on the same Docker engine. */
 export type EngineNode = {
-  /** Of its container. */
+  /** The container id. */
   id: string
   names: readonly string[]
   isRunning: boolean
-  /** Its container's own addresses; none on the host's network. */
+  /** The IP addresses of its container. Empty on the host network. */
   addresses: readonly string[]
-  /** Another one after each start of the container, and when its address has changed. */
+  /** A cache key that changes when the container restarts or its address changes. */
   key: string
 }
 
-/** What a node notes about itself for others to read; nothing of it is certain. */
+/** The boot.json of another node. It is not validated, so any field may be missing. */
 export type NeighbourBootRecord = Partial<{
   cluster: string
   serf_ip: string
   serf_port: number
-  /** When it started, unix seconds. */
+  /** The start time in unix seconds. */
   timestamp: string
   reach: string
 }>
 
-const VARIABLE = 'SERFNODE_CLUSTER='
+const CLUSTER_VARIABLE_PREFIX = 'SERFNODE_CLUSTER='
 
 /**
- * Whether the variables of a node's container name another cluster. Without the variable, a file in the
- * container may name it.
+ * Whether the environment of a node's container names another cluster. Without the variable this
+ * returns false, although a file in the container may still name one.
  */
-export const namesOtherCluster = (cluster: string, variables: readonly string[]): boolean => {
-  const given = variables.find((each) => each.startsWith(VARIABLE)) ?? VARIABLE
-  const named = stripQuotes(given.slice(VARIABLE.length)).trim()
-  return named !== '' && named !== cluster
+export const namesOtherCluster = (cluster: string, env: readonly string[]): boolean => {
+  const assignment =
+    env.find((variable) => variable.startsWith(CLUSTER_VARIABLE_PREFIX)) ?? CLUSTER_VARIABLE_PREFIX
+  const name = stripQuotes(assignment.slice(CLUSTER_VARIABLE_PREFIX.length)).trim()
+  return name !== '' && name !== cluster
 }

@@ -1,24 +1,24 @@
-/** Where the user has the cluster looked for: an address, a name to resolve, or a token. */
+/** An entry of PEER: an address or host name, or a join token. */
 export type ConfiguredPeer =
   | { type: 'address'; host: string; port: number }
   | { type: 'token'; token: string }
 
-/** The settings by which a cluster is found. */
+/** The settings that tell a node where to find its cluster. */
 export type PeerSettings = { peers: readonly ConfiguredPeer[]; token?: string }
 
-/** The peers that the user named by host and port; the others are tokens. */
+/** The peers that are given by host and port rather than as tokens. */
 export const addressPeers = ({ peers }: Pick<PeerSettings, 'peers'>) =>
   peers.flatMap((peer) => (peer.type === 'address' ? [peer] : []))
 
-/** The tokens that the user gave; the first one counts. */
+/** All configured tokens. The secret is taken from the first. */
 export const configuredTokens = ({ token, peers }: PeerSettings): string[] => [
   ...(token === undefined ? [] : [token]),
   ...peers.flatMap((peer) => (peer.type === 'token' ? [peer.token] : [])),
 ]
 
 /**
- * Whether the user named a node that is certainly not this one. `tasks.NAME` of Docker Swarm are all
- * tasks of a service, and may be this node alone.
+ * Whether a peer is configured that is certainly another node. Docker Swarm's `tasks.NAME` resolves
+ * to all tasks of a service, which may be only this node.
  */
 export const hasExplicitPeer = (settings: Pick<PeerSettings, 'peers'>): boolean =>
   addressPeers(settings).some(({ host }) => !host.startsWith('tasks.'))

@@ -1,13 +1,13 @@
-/** Items to any number of readers, each at its own pace. */
+/** Broadcasts items to any number of readers, each of which reads at its own pace. */
 export type Feed<T> = {
   publish(items: readonly T[]): void
-  /** Begins to collect at once, not at the first read; ends when `signal` aborts. */
+  /** Buffers items from this call on, not from the first read. Ends when `signal` aborts. */
   read(signal: AbortSignal): AsyncGenerator<T, void, undefined>
 }
 
 /**
- * A reader that falls more than `limit` items behind loses them all and gets one `instead`, so
- * a slow one costs little memory and still learns that it has to look.
+ * A reader that falls more than `limit` items behind gets the single item `instead` in place of its
+ * backlog. A slow reader thus costs little memory and still learns that something changed.
  */
 export const createFeed = <T>({ limit, instead }: { limit: number; instead: T }): Feed<T> => {
   const readers = new Set<(items: readonly T[]) => void>()
@@ -15,19 +15,19 @@ export const createFeed = <T>({ limit, instead }: { limit: number; instead: T })
   const read = (signal: AbortSignal) => {
     let queue: T[] = []
     let wake = () => {}
-    const take = (items: readonly T[]) => {
-      const crowded = queue[0] === instead || queue.length + items.length > limit
-      queue = crowded ? [instead] : [...queue, ...items]
+    const enqueue = (items: readonly T[]) => {
+      const overflows = queue[0] === instead || queue.length + items.length > limit
+      queue = overflows ? [instead] : [...queue, ...items]
       wake()
     }
-    const end = () => {
-      readers.delete(take)
-      signal.removeEventListener('abort', end)
+    const unsubscribe = () => {
+      readers.delete(enqueue)
+      signal.removeEventListener('abort', unsubscribe)
       wake()
     }
     if (!signal.aborted) {
-      readers.add(take)
-      signal.addEventListener('abort', end)
+      readers.add(enqueue)
+      signal.addEventListener('abort', unsubscribe)
     }
     return (async function* () {
       try {
@@ -41,15 +41,21 @@ export const createFeed = <T>({ limit, instead }: { limit: number; instead: T })
           }
         }
       } finally {
-        end()
+        unsubscribe()
       }
     })()
   }
 
   return {
     publish: (items) => {
-      if (items.length > 0) for (const take of [...readers]) take(items)
+      if (items.length > 0) for (const enqueue of [...readers]) enqueue(items)
     },
     read,
   }
+}
+
+/** A feed without payload: readers only learn that something changed, and bursts are coalesced. */
+export const createNotifier = () => {
+  const feed = createFeed({ limit: 1, instead: 'changed' })
+  return { notify: (): void => feed.publish(['changed']), changes: feed.read }
 }

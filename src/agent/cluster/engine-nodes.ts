@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { matchesAddress } from '../../cluster/catalog/address.ts'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import { type EngineNode, namesOtherCluster } from '../../cluster/engine-node.ts'
-import { createNeighbourFinder } from '../../cluster/join/neighbours.ts'
+import { createEngineSeeds } from '../../cluster/join/neighbours.ts'
 import type { SeedEngine } from '../../cluster/join/seeds.ts'
 import type { SecretEngine } from '../../cluster/secret/acquire-secret.ts'
 import { readEngineSecrets } from '../../cluster/secret/engine-secrets.ts'
@@ -88,7 +88,7 @@ export const createEngineNodes = (options: EngineNodesOptions): EngineNodes => {
       log.warn({ error: describeError(error) }, 'release the lock for creating the cluster'),
   }
   return {
-    ...createNeighbourFinder({
+    ...createEngineSeeds({
       ...options,
       nodes,
       readNote: (id) => readContainerBoot(docker, id),

@@ -1,3 +1,7 @@
+// The catalog is this node's view of the cluster: Serf's member list, validated and turned into
+// members and services. It does no I/O. The hosts file, DNS, the proxy and the API are all derived
+// from its snapshots.
+
 import { createFeed } from '../../lib/feed.ts'
 import { matchesAddress } from './address.ts'
 import { type CatalogChange, diffMember } from './change.ts'
@@ -12,123 +16,134 @@ export type { IncompletePorts } from './more-ports.ts'
 export type { NodeInfo, Ports } from './node-info.ts'
 export type { CatalogSnapshot } from './snapshot.ts'
 
-/** All that a node knows of the cluster: one truth, from which every surface is derived. */
 export type Catalog = {
-  /** Takes Serf's whole list of members; whoever is not on it is gone. Makes it fresh again. */
+  /** Replaces all members with Serf's full list, and clears the stale flag. */
   apply(members: readonly ListedMember[]): void
-  /** What Serf lists under just these names: the others stay, a name that is not listed is gone. */
+  /** Replaces only the members with these names. A name that is not in `members` is removed. */
   update(names: readonly string[], members: readonly ListedMember[]): void
-  /** All ports of an incomplete service; without effect when they are not its present ones. */
-  learn(wanted: IncompletePorts, ports: Ports): void
+  /** Sets all ports of an incomplete service. Ignored if its digest has changed meanwhile. */
+  completePorts(incomplete: IncompletePorts, ports: Ports): void
   /**
-   * Who was at these addresses, or at `address:port`, until this unix second is dead, whatever Serf
-   * says until it has found out: shown as `failed`.
+   * Shows the members at these addresses (IP or `ip:port`) that started before `diedAt` (unix
+   * seconds) as `failed`, until Serf has detected their death too.
    */
-  markDead(places: readonly string[], until: number): void
+  markDead(addresses: readonly string[], diedAt: number): void
   /**
-   * Just these members answer nobody, though Serf is not sure yet that they have failed: they have no
-   * service until they are not among them any more.
+   * Sets the members that answer no probes although Serf has not yet declared them failed. Their
+   * services are hidden while they are in the set.
    */
-  doubt(ids: ReadonlySet<string>): void
-  /** Serf does not answer: what is known stays, and is marked. */
+  setSuspected(ids: ReadonlySet<string>): void
+  /** Keeps the last known members but flags them as stale, because Serf does not answer. */
   markStale(): void
-  /** The same frozen object as long as nothing changes. */
+  /** Returns the same frozen object until something changes. */
   snapshot(): CatalogSnapshot
-  /** Changes from now on, until `signal` aborts; a slow reader gets `snapshot` instead of many. */
+  /** Yields changes until `signal` aborts. A slow reader gets one `snapshot` in place of many. */
   changes(signal: AbortSignal): AsyncIterable<CatalogChange>
 }
 
-/** `learnt` outlives a time in which the service is hidden, so that nobody has to ask again. */
-type Known = { listed: ListedMember; read: ParsedMember; learnt?: Learnt }
-type Learnt = { digest: string; ports: Ports }
+/** `fetched` is kept while the service is hidden, so that the ports need not be fetched again. */
+type CatalogEntry = { listed: ListedMember; parsed: ParsedMember; fetched?: FetchedPorts }
+type FetchedPorts = { digest: string; ports: Ports }
 
-const LOOK: CatalogChange = Object.freeze({ type: 'snapshot' })
+const SNAPSHOT_CHANGED: CatalogChange = Object.freeze({ type: 'snapshot' })
 
-/** An empty catalog; it is stale until the first list is applied. */
+/** Creates an empty catalog, which is stale until the first member list is applied. */
 export const createCatalog = ({ self }: { self: string }): Catalog => {
-  const feed = createFeed<CatalogChange>({ limit: 256, instead: LOOK })
-  let known = new Map<string, Known>()
-  let doubted: ReadonlySet<string> = new Set()
+  const feed = createFeed<CatalogChange>({ limit: 256, instead: SNAPSHOT_CHANGED })
+  const markedDead = new Set<string>()
+  let entries = new Map<string, CatalogEntry>()
+  let suspected: ReadonlySet<string> = new Set()
   let current = createSnapshot([], { version: 0, self, stale: true })
 
-  const become = (stale: boolean, changes: readonly CatalogChange[]): void => {
-    const read = [...known.values()].map((each) => each.read)
-    current = createSnapshot(read, { version: current.version + 1, self, stale, doubted })
+  const publish = (stale: boolean, changes: readonly CatalogChange[]): void => {
+    const parsed = [...entries.values()].map((entry) => entry.parsed)
+    current = createSnapshot(parsed, { version: current.version + 1, self, stale, suspected })
     feed.publish(changes)
   }
-
-  const buried = new Set<string>()
-  const take = (members: readonly ListedMember[], stale: boolean): void => {
-    const next = new Map(members.map((one) => [one.name, see(one)]))
-    settle(next, new Set([...known.keys(), ...next.keys()]), stale)
+  const commit = (
+    next: Map<string, CatalogEntry>,
+    names: Iterable<string>,
+    stale: boolean,
+  ): void => {
+    const changes = diffEntries(entries, next, names)
+    entries = next
+    if (changes.length > 0) publish(stale, changes)
+    else if (current.stale !== stale) publish(stale, [SNAPSHOT_CHANGED])
   }
-  const settle = (next: Map<string, Known>, names: Iterable<string>, stale: boolean): void => {
-    const changes = changesBetween(known, next, names)
-    known = next
-    if (changes.length > 0) become(stale, changes)
-    else if (current.stale !== stale) become(stale, [LOOK])
+  const isMarkedDead = ({ name, status }: ListedMember) =>
+    status === 'alive' && markedDead.has(name)
+  const toEntry = (member: ListedMember): CatalogEntry =>
+    updateEntry(
+      entries.get(member.name),
+      isMarkedDead(member) ? { ...member, status: 'failed' } : member,
+    )
+  const replaceAll = (members: readonly ListedMember[], stale: boolean): void => {
+    const next = new Map(members.map((member) => [member.name, toEntry(member)]))
+    commit(next, new Set([...entries.keys(), ...next.keys()]), stale)
   }
-  const isBuried = ({ name, status }: ListedMember) => status === 'alive' && buried.has(name)
-  const see = (one: ListedMember): Known =>
-    look(isBuried(one) ? { ...one, status: 'failed' } : one, known)
 
   return {
     apply: (members) => {
-      const alive = new Set(members.filter(isBuried).map(({ name }) => name))
-      for (const id of buried) if (!alive.has(id)) buried.delete(id)
-      take(members, false)
+      const listedAlive = new Set(members.filter(isMarkedDead).map(({ name }) => name))
+      for (const id of markedDead) if (!listedAlive.has(id)) markedDead.delete(id)
+      replaceAll(members, false)
     },
     update: (names, members) => {
-      const next = new Map(known)
+      const next = new Map(entries)
       for (const name of names) next.delete(name)
-      for (const one of members) if (names.includes(one.name)) next.set(one.name, see(one))
-      settle(next, new Set(names), current.stale)
-    },
-    markDead: (places, until) => {
-      const members = [...known.values()].map(({ listed }) => listed)
-      for (const { name, tags, ...at } of members) {
-        if (name === self || !matchesAddress(places, at)) continue
-        // A later one may have the address already.
-        if (Number(tags['timestamp']) < until) buried.add(name)
+      for (const member of members) {
+        if (names.includes(member.name)) next.set(member.name, toEntry(member))
       }
-      take(members, current.stale)
+      commit(next, new Set(names), current.stale)
     },
-    learn: ({ id, digest }, ports) => {
-      const before = known.get(id)
-      if (!before || before.read.wanted?.digest !== digest) return
-      known.set(id, complete(before, { digest, ports }))
-      become(current.stale, [{ type: 'member-update', member: before.read.member }])
+    markDead: (addresses, diedAt) => {
+      const members = [...entries.values()].map(({ listed }) => listed)
+      for (const member of members) {
+        if (member.name === self || !matchesAddress(addresses, member)) continue
+        // A node that started later may already have taken over the address.
+        if (Number(member.tags['timestamp']) < diedAt) markedDead.add(member.name)
+      }
+      replaceAll(members, current.stale)
     },
-    doubt: (ids) => {
-      if (ids.size === doubted.size && [...ids].every((id) => doubted.has(id))) return
-      doubted = ids
-      become(current.stale, [LOOK])
+    completePorts: ({ id, digest }, ports) => {
+      const entry = entries.get(id)
+      if (!entry || entry.parsed.incomplete?.digest !== digest) return
+      entries.set(id, withFetchedPorts(entry, { digest, ports }))
+      publish(current.stale, [{ type: 'member-update', member: entry.parsed.member }])
+    },
+    setSuspected: (ids) => {
+      if (ids.size === suspected.size && [...ids].every((id) => suspected.has(id))) return
+      suspected = ids
+      publish(current.stale, [SNAPSHOT_CHANGED])
     },
     markStale: () => {
-      if (!current.stale) become(true, [LOOK])
+      if (!current.stale) publish(true, [SNAPSHOT_CHANGED])
     },
     snapshot: () => current,
     changes: (signal) => feed.read(signal),
   }
 }
 
-// An unchanged member keeps its objects, so that `===` tells change. The list is copied: the
-// caller may use its own again.
-const look = (listed: ListedMember, known: ReadonlyMap<string, Known>): Known => {
-  const before = known.get(listed.name)
-  if (before && (before.listed === listed || same(before.listed, listed))) return before
-  const now = { listed: { ...listed, tags: { ...listed.tags } }, read: parseMember(listed) }
-  return before?.learnt ? complete(now, before.learnt) : now
+// An unchanged member keeps its objects, so that `===` detects changes. `listed` is copied because
+// the caller may reuse it.
+const updateEntry = (previous: CatalogEntry | undefined, listed: ListedMember): CatalogEntry => {
+  if (previous && (previous.listed === listed || isSameListing(previous.listed, listed)))
+    return previous
+  const entry = { listed: { ...listed, tags: { ...listed.tags } }, parsed: parseMember(listed) }
+  return previous?.fetched ? withFetchedPorts(entry, previous.fetched) : entry
 }
 
-const complete = ({ listed, read }: Known, learnt: Learnt): Known => {
-  const { member, service, wanted } = read
-  if (!service || wanted?.digest !== learnt.digest) return { listed, read, learnt }
-  const whole = Object.freeze({ ...service, ports: Object.freeze(learnt.ports) })
-  return { listed, read: { member, service: whole }, learnt }
+const withFetchedPorts = (
+  { listed, parsed }: CatalogEntry,
+  fetched: FetchedPorts,
+): CatalogEntry => {
+  const { member, service, incomplete } = parsed
+  if (!service || incomplete?.digest !== fetched.digest) return { listed, parsed, fetched }
+  const complete = Object.freeze({ ...service, ports: Object.freeze(fetched.ports) })
+  return { listed, parsed: { member, service: complete }, fetched }
 }
 
-const same = (a: ListedMember, b: ListedMember): boolean => {
+const isSameListing = (a: ListedMember, b: ListedMember): boolean => {
   const keys = Object.keys(b.tags ?? {})
   return (
     a.status === b.status &&
@@ -139,11 +154,11 @@ const same = (a: ListedMember, b: ListedMember): boolean => {
   )
 }
 
-const changesBetween = (
-  before: ReadonlyMap<string, Known>,
-  after: ReadonlyMap<string, Known>,
+const diffEntries = (
+  before: ReadonlyMap<string, CatalogEntry>,
+  after: ReadonlyMap<string, CatalogEntry>,
   names: Iterable<string>,
 ): CatalogChange[] =>
   [...names].flatMap(
-    (name) => diffMember(before.get(name)?.read.member, after.get(name)?.read.member) ?? [],
+    (name) => diffMember(before.get(name)?.parsed.member, after.get(name)?.parsed.member) ?? [],
   )

@@ -8,22 +8,22 @@ export type MemberChangeType =
   | 'member-reap'
 
 /**
- * What changed, in Serf's words. `snapshot` says only: look at the snapshot; it stands for
- * changes too many to list, and for a catalog that became stale or fresh.
+ * A change of the catalog, named like Serf's events. `snapshot` means "read the snapshot again": it
+ * replaces a backlog of changes, and is sent when the catalog becomes stale or fresh.
  */
 export type CatalogChange = Readonly<
   { type: MemberChangeType; member: Member } | { type: 'snapshot' }
 >
 
-const ENTERED: Partial<Record<Member['status'], MemberChangeType>> = {
+const EVENT_BY_NEW_STATUS: Partial<Record<Member['status'], MemberChangeType>> = {
   alive: 'member-join',
   left: 'member-leave',
   failed: 'member-failed',
 }
 
 /**
- * The change between two sights of one member. Serf tells of `left`, not of `leaving`, so that
- * is an update, and so is coming back from it.
+ * The change between two versions of a member. Serf has an event for `left` but none for `leaving`,
+ * so entering and leaving that status are both updates.
  */
 export const diffMember = (
   before: Member | undefined,
@@ -34,12 +34,12 @@ export const diffMember = (
   return { type: classifyChange(before?.status, after.status), member: after }
 }
 
-/** What it is when something of a member changed that is still on the list. */
+/** The type of a change to a member that is still listed. */
 export const classifyChange = (
   before: Member['status'] | undefined,
   after: Member['status'],
 ): MemberChangeType => {
-  const returned = before === 'leaving' && after === 'alive'
-  const entered = before === after || returned ? undefined : ENTERED[after]
-  return entered ?? 'member-update'
+  const isLeaveCancelled = before === 'leaving' && after === 'alive'
+  const event = before === after || isLeaveCancelled ? undefined : EVENT_BY_NEW_STATUS[after]
+  return event ?? 'member-update'
 }

@@ -3,22 +3,22 @@ import { isReservedName } from './host-name.ts'
 import { decodeMorePorts } from './more-ports.ts'
 import { decodePorts, isPort } from './ports.ts'
 
-/** 2100-01-01 in unix seconds: no node starts later, and no clock is asked. */
-const LATEST = 4_102_444_800
+/** 2100-01-01 in unix seconds. A fixed bound keeps validation independent of the clock. */
+const MAX_TIMESTAMP = 4_102_444_800
 
-/** A node's name, by which people call it: as a host name, and `_`; dots between parts. */
+/** A node name has the characters of a host name plus `_`, with dots between its labels. */
 export const isValidNodeName = (text: string): boolean =>
-  text.length <= 63 && isWord(text) && !isReservedName(text)
+  text.length <= 63 && hasNameSyntax(text) && !isReservedName(text)
 
-/** A member name: the same letters, longer. Serf itself checks nothing. */
-export const isMemberName = (text: string): boolean => text.length <= 128 && isWord(text)
+/** Like a node name, but longer. Serf itself does not validate member names. */
+export const isMemberName = (text: string): boolean => text.length <= 128 && hasNameSyntax(text)
 
-const isWord = (text: string): boolean =>
+const hasNameSyntax = (text: string): boolean =>
   /^[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?$/i.test(text) && !text.includes('..')
 
 /**
- * A role: printable ASCII, spaces inside allowed. Not what could be taken for a path, for the
- * machine itself, for a letter of another script, or for a part of JavaScript's objects.
+ * A role is printable ASCII and may contain spaces. That excludes look-alike letters of other
+ * scripts. Paths, names of the local machine and `__proto__` are rejected too.
  */
 export const isValidRole = (text: string): boolean =>
   /^[!-~](?:[ -~]{0,126}[!-~])?$/.test(text) &&
@@ -27,11 +27,11 @@ export const isValidRole = (text: string): boolean =>
   !isReservedName(text)
 
 const isTimestamp = (text: string): boolean =>
-  /^\d{1,12}(?:\.\d{1,9})?$/.test(text) && Number(text) > 0 && Number(text) < LATEST
+  /^\d{1,12}(?:\.\d{1,9})?$/.test(text) && Number(text) > 0 && Number(text) < MAX_TIMESTAMP
 
 /**
- * Every field that another member sends, in the names of NodeInfo and Serf, with its check. A
- * field is also the reason why a member is refused.
+ * A validator for each field that another member sends, named as in NodeInfo and Serf. The name of
+ * an invalid field is reported as the reason why the member is refused.
  */
 export const FIELD_VALIDATORS = {
   id: isMemberName,
@@ -42,7 +42,7 @@ export const FIELD_VALIDATORS = {
   serf_ip: isNodeAddress,
   serf_port: isPort,
   service_ip: isNodeAddress,
-  // 2015's default is 0: no single port stands for the service.
+  // 0, the default of the 2015 version, means that the service has no main port.
   service_port: (text: string) => text === '0' || isPort(text),
   ports: (text: string) => text.length <= 512 && decodePorts(text) !== undefined,
   more_ports: (text: string) => decodeMorePorts(text) !== undefined,
@@ -52,7 +52,7 @@ export const FIELD_VALIDATORS = {
 
 export type MemberField = keyof typeof FIELD_VALIDATORS
 
-/** The first field that may not enter; undefined when all may. Absent fields are not asked. */
+/** Returns the first invalid field, if any. Absent fields are valid. */
 export const findInvalidField = (
   fields: { [F in MemberField]?: unknown },
 ): MemberField | undefined => {

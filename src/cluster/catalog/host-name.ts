@@ -1,5 +1,5 @@
-// What the hosts files of Linux, of Docker and of macOS define for themselves.
-const RESERVED = new Set([
+// Names that the default hosts files of Linux, Docker and macOS define.
+const RESERVED_NAMES = new Set([
   'localhost',
   'localhost4',
   'localhost6',
@@ -13,16 +13,16 @@ const RESERVED = new Set([
   'ip6-allhosts',
 ])
 
-/** Names that belong to the machine itself, in any case: `localhost` and its kin. */
+/** Whether a name refers to the local machine, like `localhost`. Case-insensitive. */
 export const isReservedName = (name: string): boolean => {
   const lower = name.toLowerCase()
-  return RESERVED.has(lower) || lower.startsWith('localhost.') || lower.endsWith('.localhost')
+  return RESERVED_NAMES.has(lower) || lower.startsWith('localhost.') || lower.endsWith('.localhost')
 }
 
 /**
- * Whether a role or alias may become a host name: one label of letters, digits, `-` and `_` (for
- * 2015's `no_role`). No dots, so that no member can take over a name of the world outside, and
- * nothing that resolvers read as a number: `10` is the address 0.0.0.10 to them.
+ * Whether a role or alias may become a host name: a single label of letters, digits, `-` and `_`
+ * (for the 2015 default `no_role`). Dots are rejected so that no member can take over an external
+ * name, and numbers because resolvers read `10` as the address 0.0.0.10.
  */
 export const isHostName = (name: string): boolean =>
   /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/i.test(name) &&

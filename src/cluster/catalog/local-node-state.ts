@@ -1,37 +1,37 @@
 import type { NodeInfo } from './node-info.ts'
 import type { NodeAdvertisement } from './tags.ts'
 
-/** What of a node stays the same as long as its agent runs. */
+/** The properties of this node that are fixed when its agent starts. */
 export type LocalNodeIdentity = {
-  /** The member name, and the human one. */
+  /** The Serf member name. */
   id: string
   name: string
   role: string
   serf_ip: string
   serf_port: number
   rpc_port: number
-  /** The port of the peer channel for others, and in the node; the latter is 0 when there is none. */
+  /** The advertised port of the peer channel. */
   peer_port: number
+  /** The port that the peer channel listens on, or 0 if it is disabled. */
   peer_bind: number
   forwarder_port?: number
   timestamp: string
-  /** The epoch with which it claimed to lead its role before the agent was restarted. */
+  /** The leader epoch that this node had claimed before the agent restarted. */
   lead?: number
-  /** It is taken out of use. */
   isDrained?: boolean
 }
 
-type Service = { service_ip?: string; service_port: number }
+type ServiceAddressSettings = { service_ip?: string; service_port: number }
 
-/** What this node tells others about itself; its service is among it only while the children are up. */
-export const createLocalNodeState = (settings: Service, node: LocalNodeIdentity) => {
+/** Holds what this node advertises. That includes its service only while the children are up. */
+export const createLocalNodeState = (settings: ServiceAddressSettings, node: LocalNodeIdentity) => {
   let up = false
   let ports: NodeInfo['ports'] = {}
-  let epoch = 0
+  let keyEpoch = 0
   let timestamp = node.timestamp
   let isForwarded = false
-  let out: readonly string[] = []
-  let lead = node.lead
+  let unhealthyPorts: readonly string[] = []
+  let leaderEpoch = node.lead
   let isFounded = false
   let isStopping = false
   let tables: NodeAdvertisement['tables']
@@ -44,56 +44,56 @@ export const createLocalNodeState = (settings: Service, node: LocalNodeIdentity)
     service_port: String(settings.service_port),
   }
   const service_ip = settings.service_ip ?? node.serf_ip
-  const factsWhen = (up: boolean): NodeAdvertisement => ({
+  const toAdvertisement = (isServing: boolean): NodeAdvertisement => ({
     ...fixed,
     timestamp,
     ports,
     ...(node.peer_bind === 0 ? {} : { peer_port: `${node.peer_port}` }),
-    ...(up && isForwarded && node.forwarder_port !== undefined
+    ...(isServing && isForwarded && node.forwarder_port !== undefined
       ? { forwarder_port: `${node.forwarder_port}` }
       : {}),
-    ...(lead === undefined ? {} : { lead: `${lead}` }),
+    ...(leaderEpoch === undefined ? {} : { lead: `${leaderEpoch}` }),
     ...(isFounded ? { founded: '1' } : {}),
     ...(isStopping && { stopping: '1' }),
     ...(tables && { tables }),
-    ...outOf(up ? out : []),
-    ...(epoch === 0 ? {} : { epoch: `${epoch}` }),
-    ...(up ? { service_ip } : {}),
+    ...encodeUnhealthyPorts(isServing ? unhealthyPorts : []),
+    ...(keyEpoch === 0 ? {} : { epoch: `${keyEpoch}` }),
+    ...(isServing ? { service_ip } : {}),
   })
-  const facts = (): NodeAdvertisement => factsWhen(up && !isDrained)
+  const facts = (): NodeAdvertisement => toAdvertisement(up && !isDrained)
   return {
     facts,
     update: (change: {
       up?: boolean
       ports?: NodeInfo['ports']
-      epoch?: number
+      keyEpoch?: number
       timestamp?: string
-      /** Some ports are reached by the forwarder of this node. */
+      /** Whether some ports are reached through the proxy of this node. */
       isForwarded?: boolean
-      /** Ports whose child is ill, `80/tcp`. */
+      /** The ports of unhealthy children, such as `80/tcp`. */
       out?: readonly string[]
-      /** The epoch of the claim to lead; 0: there is none. */
-      lead?: number
+      /** 0 withdraws the claim to lead. */
+      leaderEpoch?: number
       isFounded?: boolean
       isStopping?: boolean
       tables?: NodeAdvertisement['tables']
-      /** The service is hidden, even while the children run. */
+      /** Hides the service even while the children are running. */
       isDrained?: boolean
     }): NodeAdvertisement => {
       up = change.up ?? up
       ports = change.ports ?? ports
-      epoch = change.epoch ?? epoch
+      keyEpoch = change.keyEpoch ?? keyEpoch
       timestamp = change.timestamp ?? timestamp
       isForwarded = change.isForwarded ?? isForwarded
       tables = change.tables ?? tables
-      out = change.out ?? out
+      unhealthyPorts = change.out ?? unhealthyPorts
       isFounded = change.isFounded ?? isFounded
       isStopping = change.isStopping ?? isStopping
       isDrained = change.isDrained ?? isDrained
-      lead = change.lead === undefined ? lead : change.lead || undefined
+      leaderEpoch = change.leaderEpoch === undefined ? leaderEpoch : change.leaderEpoch || undefined
       return facts()
     },
-    /** For the queries `where` and `ports`: with all ports, also those that do not fit into the tags. */
+    /** The answer to the queries `where` and `ports`. Includes ports that do not fit into the tags. */
     answer: () => ({
       ...fixed,
       timestamp,
@@ -105,7 +105,7 @@ export const createLocalNodeState = (settings: Service, node: LocalNodeIdentity)
   }
 }
 
-const outOf = (ports: readonly string[]): Pick<NodeAdvertisement, 'out'> => {
+const encodeUnhealthyPorts = (ports: readonly string[]): Pick<NodeAdvertisement, 'out'> => {
   const tcp = ports.filter((port) => port.endsWith('/tcp')).map((port) => port.slice(0, -4))
   return tcp.length === 0 ? {} : { out: tcp.join('|') }
 }

@@ -16,46 +16,46 @@ export type ListedMember = {
   status: MemberStatus
 }
 
-/** A member as we show it: every text is safe to print, whatever the member sent. */
+/** A validated member. Every string is safe to print, whatever the member sent. */
 export type Member = Readonly<{
   /** Serf's member name. */
   id: string
-  /** The name people see; the member name when it sent none. */
+  /** The node name, or the member name if it advertises none. */
   name: string
   role: string
   addr: string
   port: number
   status: MemberStatus
   tags: Readonly<Record<string, string>>
-  /** The field that may not enter: the member is shown, but gives no service. */
+  /** The field that failed validation. A refused member is listed but has no service. */
   refused?: MemberField
 }>
 
-/** `wanted`: ports of the service that are not in it, since the tags had no room for them. */
-export type ParsedMember = { member: Member; service?: NodeInfo; wanted?: IncompletePorts }
+/** `incomplete` is set if the service has more ports than fit into its tags. */
+export type ParsedMember = { member: Member; service?: NodeInfo; incomplete?: IncompletePorts }
 
-/** Checks one listed member; never throws, so that a bad one does not stop the others. */
+/** Validates a listed member. Never throws, so that one bad member does not affect the others. */
 export const parseMember = (listed: ListedMember): ParsedMember => {
-  const read = parseTags(listed)
-  const refused = 'refused' in read ? { refused: read.refused } : {}
+  const parsed = parseTags(listed)
+  const refused = 'refused' in parsed ? { refused: parsed.refused } : {}
   const member = Object.freeze({
     id: escapeText(String(listed.name)),
-    name: escapeText('name' in read ? read.name : String(listed.tags?.['name'] ?? listed.name)),
-    role: escapeText('role' in read ? read.role : String(listed.tags?.['role'] ?? 'no_role')),
+    name: escapeText('name' in parsed ? parsed.name : String(listed.tags?.['name'] ?? listed.name)),
+    role: escapeText('role' in parsed ? parsed.role : String(listed.tags?.['role'] ?? 'no_role')),
     addr: escapeText(String(listed.addr)),
     port: Number(listed.port) || 0,
     status: MEMBER_STATUSES.includes(listed.status) ? listed.status : 'none',
-    tags: shownTags(listed.tags),
+    tags: escapeTags(listed.tags),
     ...refused,
   })
-  // 2015's rule, kept: a node that leaves hides its service first, so `leaving` serves no more.
-  if (!('service' in read) || !read.service || member.status !== 'alive') return { member }
-  const wanted = findIncompletePorts(listed.name, listed.tags)
-  return { member, service: read.service, ...(wanted ? { wanted } : {}) }
+  // As in the 2015 version, a node hides its service before it leaves, so `leaving` has none.
+  if (!('service' in parsed) || !parsed.service || member.status !== 'alive') return { member }
+  const incomplete = findIncompletePorts(listed.name, listed.tags)
+  return { member, service: parsed.service, ...(incomplete && { incomplete }) }
 }
 
-// Object.fromEntries makes `__proto__` a key like any other.
-const shownTags = (tags: Readonly<Record<string, string>> | undefined) =>
+// Object.fromEntries treats `__proto__` as an ordinary key.
+const escapeTags = (tags: Readonly<Record<string, string>> | undefined) =>
   Object.freeze(
     Object.fromEntries(
       Object.entries(tags ?? {}).map(([key, value]) => [

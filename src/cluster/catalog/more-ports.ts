@@ -4,50 +4,55 @@ import { decodeRanges } from './port-ranges.ts'
 import { decodePorts, encodePorts } from './ports.ts'
 
 /**
- * The ports that a member has besides those in its tags, still to be asked of it: how many it has
- * in all, and what tells its present ones from former ones.
+ * A member whose ports do not all fit into its tags and have to be fetched with a query. `count`
+ * and `digest` cover all of its ports.
  */
 export type IncompletePorts = Readonly<{ id: string; count: number; digest: string }>
 
-const TAG = /^([1-9]\d{0,3})\.([A-Za-z0-9_-]{8})$/
+const MORE_PORTS_PATTERN = /^([1-9]\d{0,3})\.([A-Za-z0-9_-]{8})$/
 
 /**
- * The tag of a node whose ports do not all fit: how many are left out, then a digest of all of
- * them, so that others notice when only those change that are not in the tags.
+ * Encodes the `more_ports` tag: the number of omitted ports and a digest of all ports. The digest
+ * lets others notice a change that affects only the omitted ports.
  */
-export const encodeMorePorts = (left: number, all: Ports): string => `${left}.${digestPorts(all)}`
+export const encodeMorePorts = (omitted: number, ports: Ports): string =>
+  `${omitted}.${digestPorts(ports)}`
 
-/** The tag taken apart; undefined when it is not well formed. */
-export const decodeMorePorts = (tag: string): { left: number; digest: string } | undefined => {
-  const [, left, digest] = TAG.exec(tag) ?? []
-  return left && digest ? { left: Number(left), digest } : undefined
+/** Returns undefined if the tag is malformed. */
+export const decodeMorePorts = (tag: string): { omitted: number; digest: string } | undefined => {
+  const [, omitted, digest] = MORE_PORTS_PATTERN.exec(tag) ?? []
+  return omitted && digest ? { omitted: Number(omitted), digest } : undefined
 }
 
-/** 48 bits tell one list of a node from another; they keep no liar out, who makes the tag too. */
+/** 48 bits suffice to detect changes. This is no authentication: the same member sets the tag. */
 export const digestPorts = (ports: Ports): string =>
   createHash('sha256').update(encodePorts(ports)).digest('base64url').slice(0, 8)
 
-/** How many ports a member has besides those in its tag `ports`. */
+/** The number of ports that are missing from a member's `ports` tag. */
 export const countMorePorts = (tags: Readonly<Record<string, string>>): number =>
-  decodeMorePorts(tags['more_ports'] ?? '')?.left ?? 0
+  decodeMorePorts(tags['more_ports'] ?? '')?.omitted ?? 0
 
-/** What to ask of a member with these tags; undefined when its tags tell all. */
+/** Returns undefined if the tags contain all ports of the member. */
 export const findIncompletePorts = (
   id: string,
   tags: Readonly<Record<string, string>>,
 ): IncompletePorts | undefined => {
   const more = decodeMorePorts(tags['more_ports'] ?? '')
-  const told = decodePorts(tags['ports'] ?? '')
-  if (!more || !told) return undefined
-  return Object.freeze({ id, count: Object.keys(told).length + more.left, digest: more.digest })
+  const inTags = decodePorts(tags['ports'] ?? '')
+  if (!more || !inTags) return undefined
+  return Object.freeze({
+    id,
+    count: Object.keys(inTags).length + more.omitted,
+    digest: more.digest,
+  })
 }
 
-/** A member's answer to ports; undefined unless it is what the member's tags promise. */
+/** Decodes a member's answer to the query `ports`. Undefined unless it matches the member's tags. */
 export const verifyPorts = (
   { count, digest }: IncompletePorts,
-  code: string,
+  encoded: string,
 ): Ports | undefined => {
-  const ports = decodeRanges(code)
+  const ports = decodeRanges(encoded)
   if (!ports || Object.keys(ports).length !== count) return undefined
   return digestPorts(ports) === digest ? ports : undefined
 }

@@ -1,35 +1,36 @@
 import { memoizeFrozen } from '../../lib/memoize.ts'
 import type { NodeInfo } from './node-info.ts'
 
-/** All our names in DNS end with it; nothing below it is ever asked of anybody else. */
+/** The DNS zone of the cluster. Queries for it are never forwarded upstream. */
 export const ZONE = 'serf'
 
 const LABEL = '[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?'
 const LABELS = new RegExp(`^${LABEL}(?:\\.${LABEL})*$`, 'i')
 
-/** A node in DNS, `web-1.node.serf`; undefined: the name is no DNS name. It may have dots. */
+/** Returns a name like `web-1.node.serf`, or undefined if `name` is invalid in DNS. Dots are allowed. */
 export const nodeDnsName = (name: string): string | undefined =>
   name.length <= 200 && LABELS.test(name) ? `${name.toLowerCase()}.node.${ZONE}` : undefined
 
 export const isNodeDnsName = (name: string): boolean => name.endsWith(`.node.${ZONE}`)
 
-const ownName = memoizeFrozen(({ name }: NodeInfo) => nodeDnsName(name))
+const serviceDnsName = memoizeFrozen(({ name }: NodeInfo) => nodeDnsName(name))
 
 /**
- * The names of each service's node in DNS. The first one leads to it alone, and is what its address is
- * called: that of its member name where two nodes have one name.
+ * The DNS names of each service's node. The first is unique and is used for reverse lookups. If two
+ * nodes share a name, it is derived from the member name.
  */
 export const nodeDnsNames = memoizeFrozen(
   (services: readonly NodeInfo[]): ReadonlyMap<NodeInfo, readonly string[]> => {
-    const times = new Map<string | undefined, number>()
-    for (const node of services.map(ownName)) times.set(node, (times.get(node) ?? 0) + 1)
+    const counts = new Map<string | undefined, number>()
+    for (const dnsName of services.map(serviceDnsName))
+      counts.set(dnsName, (counts.get(dnsName) ?? 0) + 1)
     return new Map(
       services.map((service) => {
-        const node = ownName(service)
-        if (node !== undefined && times.get(node) === 1) return [service, [node]]
+        const dnsName = serviceDnsName(service)
+        if (dnsName !== undefined && counts.get(dnsName) === 1) return [service, [dnsName]]
         return [
           service,
-          [...new Set([nodeDnsName(service.id), node].filter((name) => name !== undefined))],
+          [...new Set([nodeDnsName(service.id), dnsName].filter((name) => name !== undefined))],
         ]
       }),
     )

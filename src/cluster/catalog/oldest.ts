@@ -2,8 +2,8 @@ import { memoizeFrozen } from '../../lib/memoize.ts'
 import type { NodeInfo } from './node-info.ts'
 
 /**
- * The member of `role` that has run longest, or undefined when there is none. Advice for
- * choosing one address, nothing more: clocks differ and are not compared with ours.
+ * The longest-running member of `role`, if any. This is only a hint for choosing one address: the
+ * start times come from different clocks, which are not compared with ours.
  */
 export const findOldest = (services: readonly NodeInfo[], role: string): NodeInfo | undefined =>
   groupByRole(services).get(role)?.[0]
@@ -11,9 +11,9 @@ export const findOldest = (services: readonly NodeInfo[], role: string): NodeInf
 export type ServicesByRole = ReadonlyMap<string, readonly NodeInfo[]>
 
 /**
- * Every role with its services, oldest first; roles in the order of their letters. Last are those of
- * which a later one has the name: a node that is started again is there before Serf has found out
- * that its former life is over.
+ * Groups services by role, with roles in alphabetical order and services oldest first. A service
+ * whose name a newer one has taken comes last, because a restarted node appears before Serf has
+ * detected that its previous member is dead.
  */
 export const groupByRole = memoizeFrozen((services: readonly NodeInfo[]): ServicesByRole => {
   const roles = new Map<string, NodeInfo[]>()
@@ -33,7 +33,7 @@ export const groupByRole = memoizeFrozen((services: readonly NodeInfo[]): Servic
   return roles
 })
 
-// As numbers: '9' is older than '10'. By code unit: every node must come to the same order.
+// Timestamps compare as numbers, and ids by code unit so that every node gets the same order.
 const byAge = (a: NodeInfo, b: NodeInfo): number =>
   Number(a.timestamp) - Number(b.timestamp) || compare(a.id, b.id)
 

@@ -1,66 +1,58 @@
+// The wire format of the query `ports`, which transfers a member's ports in chunks when they do
+// not fit into its tags. The ports are range-encoded: see port-ranges.ts.
+
+import * as v from 'valibot'
 import { digestPorts } from './more-ports.ts'
 import type { Ports } from './node-info.ts'
 import { advertisablePorts, encodeRanges, MAX_PORTS_BYTES } from './port-ranges.ts'
 
-/** A wish for the ports that have this digest, in the short code, from a character on. */
-export type PortChunkRequest = { digest: string; from: number }
+const OffsetSchema = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(MAX_PORTS_BYTES))
+const ChunkRequestSchema = v.object({ digest: v.string(), from: OffsetSchema })
+const ChunkSchema = v.object({ code: v.string(), next: v.exactOptional(OffsetSchema) })
 
-/** A piece of the short code; `next` is where the following one begins, absent in the last. */
-export type PortChunk = { code: string; next?: number }
+/** Requests the encoded ports that have this digest, starting at the character `from`. */
+export type PortChunkRequest = v.InferOutput<typeof ChunkRequestSchema>
 
-/** Characters of the code in one answer: Serf carries 1024 bytes with the member's name. */
-const PART = 820
-/** Of other versions too. A liar's single characters would cost the cluster thousands of queries. */
-const LEAST_PART = 512
-/** More is no answer of Serf. */
-const ANSWER_MAX = 1024
+/** A piece of the encoded ports. `next` is the offset of the next chunk, and absent in the last. */
+export type PortChunk = v.InferOutput<typeof ChunkSchema>
 
-/** The payload of the query `ports` by which one node asks another for all of its ports. */
-export const encodeChunkRequest = (asked: PortChunkRequest): string => JSON.stringify(asked)
+/** Serf's limit for an answer, which includes the member name. */
+const MAX_ANSWER_BYTES = 1024
+const CHUNK_LENGTH = 820
+/** Binds other versions too. Tiny chunks from a hostile member would cause thousands of queries. */
+const MIN_CHUNK_LENGTH = 512
 
-/** The wish in a payload that was parsed; undefined when it is none. */
+export const encodeChunkRequest = (request: PortChunkRequest): string => JSON.stringify(request)
+
+/** Returns undefined if the parsed JSON payload is not a chunk request. */
 export const parseChunkRequest = (payload: unknown): PortChunkRequest | undefined => {
-  const { digest, from } = fieldsOf(payload)
-  if (typeof digest !== 'string' || !isIndex(from)) return undefined
-  return { digest, from }
+  const result = v.safeParse(ChunkRequestSchema, payload)
+  return result.success ? result.output : undefined
 }
 
 /**
- * The answer to a wish; undefined when `ports` are others than those asked for: who asked sees the
- * newer tags soon, and asks again.
+ * Answers a chunk request. Returns undefined if the ports no longer have the requested digest: the
+ * requester will soon see the new tags and ask again.
  */
 export const encodePortChunk = (
   { digest, from }: PortChunkRequest,
   ports: Ports,
 ): string | undefined => {
-  const all = advertisablePorts(ports)
-  if (digestPorts(all) !== digest) return undefined
-  const code = encodeRanges(all)
-  const next = from + PART
-  const part: PortChunk = { code: code.slice(from, next), ...(next < code.length ? { next } : {}) }
-  return JSON.stringify(part)
+  const advertised = advertisablePorts(ports)
+  if (digestPorts(advertised) !== digest) return undefined
+  const code = encodeRanges(advertised)
+  const next = from + CHUNK_LENGTH
+  const chunk: PortChunk = { code: code.slice(from, next), ...(next < code.length ? { next } : {}) }
+  return JSON.stringify(chunk)
 }
 
-/** An answer, which may be from anybody; undefined unless it leads on from `from`. */
+/** Parses an untrusted answer. Returns undefined unless it continues at the offset `from`. */
 export const parsePortChunk = (answer: Uint8Array, from: number): PortChunk | undefined => {
-  if (answer.length > ANSWER_MAX) return undefined
-  const { code, next } = fieldsOf(parse(Buffer.from(answer).toString()))
-  if (typeof code !== 'string') return undefined
+  if (answer.length > MAX_ANSWER_BYTES) return undefined
+  const json = Buffer.from(answer).toString()
+  const result = v.safeParse(v.pipe(v.string(), v.parseJson(), ChunkSchema), json)
+  if (!result.success) return undefined
+  const { code, next } = result.output
   if (next === undefined) return { code }
-  if (!isIndex(next) || code.length < LEAST_PART || next !== from + code.length) return undefined
-  return { code, next }
-}
-
-const isIndex = (value: unknown): value is number =>
-  Number.isSafeInteger(value) && Number(value) >= 0 && Number(value) <= MAX_PORTS_BYTES
-
-const fieldsOf = (value: unknown): Record<string, unknown> =>
-  typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}
-
-const parse = (text: string): unknown => {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined // Not ours, then.
-  }
+  return code.length >= MIN_CHUNK_LENGTH && next === from + code.length ? { code, next } : undefined
 }

@@ -1,43 +1,50 @@
 import type { Ports } from './node-info.ts'
 
-// The code of 2015: `5672t5672|15672t32768,32769`, inside, protocol, outside; `t` tcp, `u` udp.
-const ENTRY = /^(\d{1,5})([tu])(\d{1,5}(?:,\d{1,5})*)$/
-const KEY = /^(\d{1,5})\/(tcp|udp)$/
+// The `ports` tag has the format of the 2015 version: `5672t5672|15672t32768,32769`. Each entry is
+// the container port, `t` for TCP or `u` for UDP, and the advertised ports.
+const ENTRY_PATTERN = /^(\d{1,5})([tu])(\d{1,5}(?:,\d{1,5})*)$/
+const KEY_PATTERN = /^(\d{1,5})\/(tcp|udp)$/
 
-/** Whether `text` is a port number in its only spelling: 1 to 65535, no sign, no leading zero. */
+/** Whether `text` is a port number in canonical form: 1 to 65535, no sign, no leading zero. */
 export const isPort = (text: string): boolean =>
   /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535
 
 const unique = (ports: readonly string[]): string[] => [...new Set(ports)]
 
-const inOrder = (a: string, b: string): number =>
+const comparePortKeys = (a: string, b: string): number =>
   Number.parseInt(a, 10) - Number.parseInt(b, 10) || (a < b ? -1 : 1)
 
-/** One entry of the code; undefined for what it cannot say (sctp, no outside port, port 0). */
-export const encodePort = (key: string, outside: readonly string[]): string | undefined => {
-  const [, inside, protocol] = KEY.exec(key) ?? []
-  if (!inside || !isPort(inside) || outside.length === 0 || !outside.every(isPort)) return undefined
-  return `${inside}${protocol === 'udp' ? 'u' : 't'}${unique(outside).join(',')}`
+/** Returns undefined for what the format cannot express: SCTP, no advertised port, or port 0. */
+export const encodePort = (key: string, advertised: readonly string[]): string | undefined => {
+  const [, containerPort, protocol] = KEY_PATTERN.exec(key) ?? []
+  if (
+    !containerPort ||
+    !isPort(containerPort) ||
+    advertised.length === 0 ||
+    !advertised.every(isPort)
+  )
+    return undefined
+  return `${containerPort}${protocol === 'udp' ? 'u' : 't'}${unique(advertised).join(',')}`
 }
 
-/** Port keys by number, then protocol: the tag must not change when only the order did. */
-export const sortedPortKeys = (ports: Ports): string[] => Object.keys(ports).sort(inOrder)
+/** Sorts by number, then protocol, so that the tag does not depend on the order of the keys. */
+export const sortedPortKeys = (ports: Ports): string[] => Object.keys(ports).sort(comparePortKeys)
 
-/** Ports to the text of the tag; what the code cannot say is left out. */
+/** Encodes the `ports` tag, omitting ports that the format cannot express. */
 export const encodePorts = (ports: Ports): string =>
   sortedPortKeys(ports)
     .flatMap((key) => encodePort(key, ports[key] ?? []) ?? [])
     .join('|')
 
-/** The tag's text to ports; undefined unless every entry is well formed and named once. */
-export const decodePorts = (code: string): Ports | undefined => {
+/** Decodes the `ports` tag. Returns undefined if an entry is malformed or a port occurs twice. */
+export const decodePorts = (tag: string): Ports | undefined => {
   const ports = new Map<string, readonly string[]>()
-  for (const entry of code === '' ? [] : code.split('|')) {
-    const [, inside = '', protocol, list = ''] = ENTRY.exec(entry) ?? []
-    const outside = unique(list.split(','))
-    const key = `${inside}/${protocol === 'u' ? 'udp' : 'tcp'}`
-    if (!isPort(inside) || !outside.every(isPort) || ports.has(key)) return undefined
-    ports.set(key, Object.freeze(outside))
+  for (const entry of tag === '' ? [] : tag.split('|')) {
+    const [, containerPort = '', protocol, list = ''] = ENTRY_PATTERN.exec(entry) ?? []
+    const advertised = unique(list.split(','))
+    const key = `${containerPort}/${protocol === 'u' ? 'udp' : 'tcp'}`
+    if (!isPort(containerPort) || !advertised.every(isPort) || ports.has(key)) return undefined
+    ports.set(key, Object.freeze(advertised))
   }
-  return Object.freeze(Object.fromEntries([...ports].sort(([a], [b]) => inOrder(a, b))))
+  return Object.freeze(Object.fromEntries([...ports].sort(([a], [b]) => comparePortKeys(a, b))))
 }

@@ -6,46 +6,45 @@ import type { NodeInfo } from './node-info.ts'
 export type MemberCounts = Readonly<
   Record<MemberStatus, number> & {
     services: number
-    /** How many members are refused, by the field that is bad. */
+    /** The number of refused members, by invalid field. */
     refused: Readonly<Record<MemberField, number>>
   }
 >
 
-/** All that this node knows of the cluster at one moment; frozen. */
+/** An immutable view of the cluster at one moment. */
 export type CatalogSnapshot = Readonly<{
-  /** Grows by one with each change. */
+  /** Incremented on each change. */
   version: number
   /** The member name of this node. */
   self: string
-  /** In the order of their ids. */
+  /** Sorted by id. */
   members: readonly Member[]
-  /** What alive and accepted members serve, in the order of their ids. */
+  /** The services of members that are alive and not refused, sorted by id. */
   services: readonly NodeInfo[]
-  /** Services of which only the ports in the tags are known yet. */
+  /** Services whose ports have yet to be fetched, beyond those in the tags. */
   incomplete: readonly IncompletePorts[]
   refused: readonly Readonly<{ id: string; reason: MemberField }>[]
   counts: MemberCounts
-  /** Serf does not answer: this is what it last said. */
+  /** Whether Serf does not answer, so that this is its last known state. */
   stale: boolean
 }>
 
 export type SnapshotContext = Pick<CatalogSnapshot, 'version' | 'self' | 'stale'> & {
-  /** Members whose services are left out. */
-  doubted?: ReadonlySet<string>
+  /** Members whose services are hidden. */
+  suspected?: ReadonlySet<string>
 }
 
-/** Puts what was read of all members into one snapshot. */
 export const createSnapshot = (
-  read: readonly ParsedMember[],
-  { version, self, stale, doubted }: SnapshotContext,
+  parsedMembers: readonly ParsedMember[],
+  { version, self, stale, suspected }: SnapshotContext,
 ): CatalogSnapshot => {
-  const sorted = [...read].sort((a, b) => (a.member.id < b.member.id ? -1 : 1))
+  const sorted = [...parsedMembers].sort((a, b) => (a.member.id < b.member.id ? -1 : 1))
   const members = Object.freeze(sorted.map(({ member }) => member))
-  const followed = followedIds(members)
-  const isLeftOut = (id: string): boolean => followed.has(id) || (doubted?.has(id) ?? false)
-  const serving = sorted.filter(({ member }) => !isLeftOut(member.id))
+  const superseded = findSupersededIds(members)
+  const isHidden = (id: string): boolean => superseded.has(id) || (suspected?.has(id) ?? false)
+  const serving = sorted.filter(({ member }) => !isHidden(member.id))
   const services = Object.freeze(serving.flatMap(({ service }) => service ?? []))
-  const incomplete = Object.freeze(serving.flatMap(({ wanted }) => wanted ?? []))
+  const incomplete = Object.freeze(serving.flatMap((parsed) => parsed.incomplete ?? []))
   const refused = Object.freeze(
     members.flatMap(({ id, refused }) => (refused ? Object.freeze({ id, reason: refused }) : [])),
   )
@@ -66,28 +65,28 @@ export const createSnapshot = (
 }
 
 /**
- * Members that another one has followed at the same address: Docker gives the address of a
- * killed node away at once, and Serf holds the dead one alive for seconds. Only the newest can be
- * there, so the others' names must not lead to it.
+ * Finds members whose address a newer member has taken over. Docker reuses the address of a killed
+ * node at once, while Serf lists the node as alive for seconds. Its names must not resolve to the
+ * newer node.
  */
-const followedIds = (members: readonly Member[]): Set<string> => {
+const findSupersededIds = (members: readonly Member[]): Set<string> => {
   const newest = new Map<string, { id: string; started: number }>()
-  const followed = new Set<string>()
+  const superseded = new Set<string>()
   for (const { id, addr, port, status, tags, refused } of members) {
     const started = Number(tags['timestamp'])
-    // A refused one must not push out another by a false address and a start in the far future.
+    // Skip refused members: one could evict another with a false address and a future start time.
     if (refused || status !== 'alive' || !Number.isFinite(started)) continue
-    const place = `${addr} ${port}`
-    const other = newest.get(place)
-    if (other && other.started >= started) followed.add(id)
-    else newest.set(place, { id, started })
-    if (other && other.started < started) followed.add(other.id)
+    const address = `${addr} ${port}`
+    const other = newest.get(address)
+    if (other && other.started >= started) superseded.add(id)
+    else newest.set(address, { id, started })
+    if (other && other.started < started) superseded.add(other.id)
   }
-  return followed
+  return superseded
 }
 
-const tally = <K extends string>(keys: readonly K[], found: readonly K[]): Record<K, number> => {
+const tally = <K extends string>(keys: readonly K[], values: readonly K[]): Record<K, number> => {
   const counts = Object.fromEntries(keys.map((key) => [key, 0])) as Record<K, number>
-  for (const key of found) counts[key] += 1
+  for (const key of values) counts[key] += 1
   return counts
 }

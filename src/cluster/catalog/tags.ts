@@ -1,118 +1,122 @@
+// Converts between what a node advertises and its Serf tags. The tags are a wire format: nodes of
+// other versions read and write them too.
+
 import { SerfnodeError } from '../../lib/errors.ts'
-import type { MemberField } from './fields.ts'
-import { findInvalidField } from './fields.ts'
+import { findInvalidField, type MemberField } from './fields.ts'
 import { encodeMorePorts } from './more-ports.ts'
 import type { NodeInfo, Ports } from './node-info.ts'
 import { advertisablePorts } from './port-ranges.ts'
 import { decodePorts, encodePort, encodePorts, sortedPortKeys } from './ports.ts'
 
-/** What Serf takes (memberlist's MetaMaxSize), in bytes as it encodes them. */
+/** Serf's limit for the encoded tags (memberlist's MetaMaxSize). */
 export const MAX_TAGS_BYTES = 512
 
-/** The port of the peer channel of whoever does not tell another one. */
+/** The default port of the peer channel, for members without a `peer_port` tag. */
 export const PEER_PORT = 7947
 
-/** The tag of those who may found what their role is, or belong to what was founded. */
+/** Marks a member that founds the application cluster of its role, or has joined it. */
 export const FOUNDED_TAG = 'founded'
 
-/** What a node tells of itself. Without `service_ip` it is a member that has no service yet. */
+/** What a node advertises about itself. Without `service_ip`, it is a member with no service. */
 export type NodeAdvertisement = Omit<NodeInfo, 'id' | 'service_ip'> & {
   service_ip?: string
-  /** Where others reach its peer channel; absent: at `PEER_PORT`, if it has one. */
+  /** The advertised port of the peer channel. Defaults to `PEER_PORT`. */
   peer_port?: string
-  /** Where others reach its forwarder; absent: there is none, or it serves nobody else. */
+  /** The advertised port of the proxy. Absent if there is none or it serves no other node. */
   forwarder_port?: string
-  /** TCP ports of the service whose child is ill, `80|443`; absent: none. */
+  /** The TCP ports of unhealthy children, such as `80|443`. */
   out?: string
-  /** The epoch with which it claims to lead its role; absent: it does not. */
+  /** The leader epoch, if the node claims to lead its role. */
   lead?: string
-  /** `1`: it founds what its role is, or belongs to that; see `cluster/founding`. */
+  /** `1` if the node founds or has joined its role's cluster: see membership/founding.ts. */
   founded?: string
-  /** `1`: it is about to leave the cluster. */
+  /** `1` if the node is about to leave the cluster. */
   stopping?: string
-  /** Of the gossip key that this node speaks with; absent: 0. */
+  /** The key epoch of the gossip key in use. Defaults to 0. */
   epoch?: string
-  /** A tag for each table of records that it shares. */
+  /** One tag for each replicated table that the node shares. */
   tables?: Readonly<Record<string, string>>
 }
 
 export type EncodedTags = {
   tags: Record<string, string>
-  /** Ports without room in the tags: the tag `more_ports` says so, and others ask for them. */
+  /** Ports that do not fit into the tags. Others see the `more_ports` tag and fetch them. */
   leftOut: Ports
-  /** Ports of which nobody learns: those without a code (sctp), and more than can be asked for. */
+  /** Ports that are not advertised at all: SCTP ports, and those beyond the size limit. */
   untold: Ports
 }
 
-/** What of a member's tags is wanted: who it is, and its service if it has one. */
+/** A member's identity, and its service if it has one. */
 export type ParsedTags = { name: string; role: string; service?: NodeInfo }
 
 /**
- * A node's facts as Serf tags. Ports are left out, highest first as a rule, when all of them do
- * not fit. Throws `tags-too-long` when the rest alone does not.
+ * Encodes an advertisement as Serf tags. Ports that do not fit are omitted, usually the highest.
+ * Throws `tags-too-long` if the tags do not fit even without ports.
  */
-export const encodeTags = (facts: NodeAdvertisement): EncodedTags => {
-  const tags = tagsWithoutPorts(facts)
-  assertFit(tags, facts)
-  const shown = facts.service_ip === undefined ? {} : facts.ports
-  const all = advertisablePorts(shown)
-  const untold = without(shown, all)
-  const ports = encodePorts(all)
-  const whole = ports === '' ? tags : { ...tags, ports }
-  if (tagsSize(whole) <= MAX_TAGS_BYTES) return { tags: whole, leftOut: {}, untold }
-  // The count is not known yet, but no longer than this one.
-  const fitted = fitPorts({ ...tags, more_ports: encodeMorePorts(9_999, all) }, all)
-  const told = decodePorts(fitted['ports'] ?? '') ?? {}
-  const leftOut = without(all, told)
-  const more_ports = encodeMorePorts(Object.keys(leftOut).length, all)
+export const encodeTags = (node: NodeAdvertisement): EncodedTags => {
+  const tags = tagsWithoutPorts(node)
+  assertFit(tags, node)
+  const servicePorts = node.service_ip === undefined ? {} : node.ports
+  const advertised = advertisablePorts(servicePorts)
+  const untold = without(servicePorts, advertised)
+  const ports = encodePorts(advertised)
+  const completeTags = ports === '' ? tags : { ...tags, ports }
+  if (tagsSize(completeTags) <= MAX_TAGS_BYTES) return { tags: completeTags, leftOut: {}, untold }
+  // The number of omitted ports is not known yet, so reserve room for four digits.
+  const fitted = fitPorts({ ...tags, more_ports: encodeMorePorts(9_999, advertised) }, advertised)
+  const inTags = decodePorts(fitted['ports'] ?? '') ?? {}
+  const leftOut = without(advertised, inTags)
+  const more_ports = encodeMorePorts(Object.keys(leftOut).length, advertised)
   return { tags: { ...fitted, more_ports }, leftOut, untold }
 }
 
 const assertFit = (tags: Record<string, string>, { name, role }: NodeAdvertisement): void => {
   const size = tagsSize(tags)
   if (size <= MAX_TAGS_BYTES) return
-  const message = `encode tags of ${name}: ${size} bytes, ${MAX_TAGS_BYTES} fit`
+  const message = `cannot encode the tags of ${name}: they need ${size} bytes, the limit is ${MAX_TAGS_BYTES}`
   throw new CatalogError('tags-too-long', message, { facts: { role } })
 }
 
-/** `tags` with as many ports as there is room for. */
-const fitPorts = (tags: Record<string, string>, all: Ports): Record<string, string> => {
+/** Adds as many ports to `tags` as fit. */
+const fitPorts = (tags: Record<string, string>, advertised: Ports): Record<string, string> => {
   let fitted = tags
-  for (const key of sortedPortKeys(all)) {
-    const ports = [fitted['ports'], encodePort(key, all[key] ?? [])].filter(Boolean).join('|')
+  for (const key of sortedPortKeys(advertised)) {
+    const ports = [fitted['ports'], encodePort(key, advertised[key] ?? [])]
+      .filter(Boolean)
+      .join('|')
     const next = { ...tags, ports }
     if (tagsSize(next) <= MAX_TAGS_BYTES) fitted = next
   }
   return fitted
 }
 
-const without = (ports: Ports, others: Ports): Ports =>
-  Object.fromEntries(Object.entries(ports).filter(([key]) => !(key in others)))
+const without = (ports: Ports, excluded: Ports): Ports =>
+  Object.fromEntries(Object.entries(ports).filter(([key]) => !(key in excluded)))
 
-const tagsWithoutPorts = (facts: NodeAdvertisement): Record<string, string> => ({
-  name: facts.name,
-  role: facts.role,
-  ip: facts.serf_ip,
-  serf_port: facts.serf_port,
-  timestamp: facts.timestamp,
-  ...(facts.peer_port === undefined || facts.peer_port === `${PEER_PORT}`
+const tagsWithoutPorts = (node: NodeAdvertisement): Record<string, string> => ({
+  name: node.name,
+  role: node.role,
+  ip: node.serf_ip,
+  serf_port: node.serf_port,
+  timestamp: node.timestamp,
+  ...(node.peer_port === undefined || node.peer_port === `${PEER_PORT}`
     ? {}
-    : { peer_port: facts.peer_port }),
-  ...(facts.forwarder_port === undefined ? {} : { fwd: facts.forwarder_port }),
-  ...facts.tables,
-  ...(facts.founded === undefined ? {} : { founded: facts.founded }),
-  ...(facts.stopping === undefined ? {} : { stopping: facts.stopping }),
-  ...(facts.lead === undefined ? {} : { lead: facts.lead }),
-  ...(facts.out === undefined ? {} : { out: facts.out }),
-  ...(facts.epoch === undefined ? {} : { epoch: facts.epoch }),
-  ...(facts.service_ip === undefined
+    : { peer_port: node.peer_port }),
+  ...(node.forwarder_port === undefined ? {} : { fwd: node.forwarder_port }),
+  ...node.tables,
+  ...(node.founded === undefined ? {} : { founded: node.founded }),
+  ...(node.stopping === undefined ? {} : { stopping: node.stopping }),
+  ...(node.lead === undefined ? {} : { lead: node.lead }),
+  ...(node.out === undefined ? {} : { out: node.out }),
+  ...(node.epoch === undefined ? {} : { epoch: node.epoch }),
+  ...(node.service_ip === undefined
     ? {}
-    : { service: facts.service_ip, service_port: facts.service_port }),
+    : { service: node.service_ip, service_port: node.service_port }),
 })
 
 /**
- * Bytes of `tags` as Serf encodes them: a magic byte, then a msgpack map in the old spec, which
- * knows no str8: a string takes 1 byte more than its text up to 31 bytes, 3 above.
+ * The size of `tags` as Serf encodes them: a magic byte, then a map in the old msgpack spec. That
+ * has no str8, so a string has a header of 1 byte up to 31 bytes, and of 3 bytes above.
  */
 export const tagsSize = (tags: Readonly<Record<string, string>>): number => {
   const strings = Object.entries(tags).flat()
@@ -125,7 +129,7 @@ const stringSize = (text: string): number => {
   return bytes + (bytes <= 31 ? 1 : 3)
 }
 
-/** A member's tags, or the field for which it is refused. Never throws: it reads foreign data. */
+/** Parses a member's untrusted tags, or returns the invalid field. Never throws. */
 export const parseTags = (member: {
   name: string
   addr: string
@@ -134,7 +138,7 @@ export const parseTags = (member: {
 }): ParsedTags | { refused: MemberField } => {
   const tags = member.tags ?? {}
   const id = member.name
-  // A bare `serf agent` in the cluster sends no tags: a member, never a service.
+  // A plain `serf agent` has no tags. It is a member, but never has a service.
   const fields = {
     id,
     name: tags['name'] ?? id,
@@ -163,7 +167,5 @@ export const parseTags = (member: {
   return { name, role, service: Object.freeze({ ...rest, ports, service_ip, timestamp }) }
 }
 
-/** `tags-too-long`: a node's own facts do not fit into Serf's 512 bytes, even without ports. */
-export type CatalogErrorCode = 'tags-too-long'
-
-export class CatalogError extends SerfnodeError<CatalogErrorCode> {}
+/** `tags-too-long`: this node's tags exceed Serf's 512 bytes even without ports. */
+export class CatalogError extends SerfnodeError<'tags-too-long'> {}

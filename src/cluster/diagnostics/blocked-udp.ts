@@ -2,51 +2,56 @@ import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import type { Member } from '../catalog/member.ts'
 
-/** Serf logs the problem at each probe, so it is over when nothing was logged for this long. */
-const OVER_MS = 20_000
-/** Serf probes one member a second in turn; this allows for two rounds and a busy machine. */
-const OVER_MS_EACH = 3_000
-/** Fewer failed probes are no problem: a busy machine sometimes answers too late. */
-const TIMES = 3
-const MOST = 64
+/** Serf logs the problem at each probe, so it is resolved after this long without a log line. */
+const MIN_QUIET_MS = 20_000
+/** Serf probes one member per second. This allows for two rounds on a busy machine. */
+const QUIET_MS_PER_MEMBER = 3_000
+/** Fewer failed probes are ignored, because a busy machine sometimes answers too late. */
+const MIN_FAILURES = 3
+const MAX_TRACKED_MEMBERS = 64
 
 export type BlockedUdpOptions = {
   members(): readonly Member[]
-  /** The problem with the member `id`; undefined when it is over. */
+  /** Called with undefined when the problem with the member `id` is resolved. */
   onProblem(id: string, problem: string | undefined): void
   /** For tests. */
   overMs?: number
 }
 
 /**
- * Reports members to which Serf falls back to TCP, because UDP is blocked in one of the two directions.
- * The cluster works like that, but events and failures spread more slowly.
+ * Reports members for which Serf falls back to TCP because UDP is blocked in either direction. The
+ * cluster still works, but events and failures spread more slowly.
  */
 export const createBlockedUdpDetector = ({ members, onProblem, overMs }: BlockedUdpOptions) => {
-  const known = new Map<string, { times: number; over: NodeJS.Timeout }>()
+  const tracked = new Map<string, { failures: number; timer: NodeJS.Timeout }>()
   return {
-    /** A line of Serf's log. */
     line: (line: SerfLogLine): void => {
       if (line.type !== 'udp-blocked') return
       const { id } = line
-      const all = members()
-      const member = all.find((one) => one.id === id)
-      const before = known.get(id)
-      if (!member || (!before && known.size >= MOST)) return
-      const times = (before?.times ?? 0) + 1
-      clearTimeout(before?.over)
-      const end = () => {
-        known.delete(id)
-        if (times >= TIMES) onProblem(id, undefined)
+      const allMembers = members()
+      const member = allMembers.find((candidate) => candidate.id === id)
+      const previous = tracked.get(id)
+      if (!member || (!previous && tracked.size >= MAX_TRACKED_MEMBERS)) return
+      const failures = (previous?.failures ?? 0) + 1
+      clearTimeout(previous?.timer)
+      const resolve = () => {
+        tracked.delete(id)
+        if (failures >= MIN_FAILURES) onProblem(id, undefined)
       }
-      known.set(id, { times, over: setTimeout(end, overMs ?? overAfter(all)).unref() })
-      if (times === TIMES) onProblem(id, messageOf(member))
+      tracked.set(id, {
+        failures,
+        timer: setTimeout(resolve, overMs ?? quietPeriodMs(allMembers)).unref(),
+      })
+      if (failures === MIN_FAILURES) onProblem(id, describeBlockedUdp(member))
     },
   }
 }
 
-const overAfter = (members: readonly Member[]): number =>
-  Math.max(OVER_MS, members.filter(({ status }) => status === 'alive').length * OVER_MS_EACH)
+const quietPeriodMs = (members: readonly Member[]): number =>
+  Math.max(
+    MIN_QUIET_MS,
+    members.filter(({ status }) => status === 'alive').length * QUIET_MS_PER_MEMBER,
+  )
 
-const messageOf = ({ name, addr, port }: Member): string =>
+const describeBlockedUdp = ({ name, addr, port }: Member): string =>
   `UDP is blocked between this node and ${name} (${joinHostPort(addr, port)}): gossip uses TCP instead and is slower; open UDP port ${port} in both directions`

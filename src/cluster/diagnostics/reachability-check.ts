@@ -5,13 +5,13 @@ import { pause, untilAborted } from '../../lib/time.ts'
 import type { Member } from '../catalog/member.ts'
 import type { SerfQuerier } from '../membership/query-member.ts'
 
-/** The query of a node that has joined: can the member that is asked reach it? */
+/** The query with which a node that has joined asks members whether they can reach it. */
 export const REACHABILITY_QUERY = 'serfnode-reach'
 
 export type ReachabilityCheckOptions = {
   /** The member name of this node. */
   self: string
-  /** From where it is to be reached. */
+  /** From where this node should be reachable. */
   reach: 'engine' | 'hosts'
   catalog: {
     snapshot(): { members: readonly Member[]; stale: boolean }
@@ -19,74 +19,76 @@ export type ReachabilityCheckOptions = {
   }
   /** Throws when there is no connection. */
   serf(): SerfQuerier
-  /** Why others do not reach this node, and undefined when they do. */
+  /** Called with the reason why others cannot reach this node, or undefined once they can. */
   onProblem(problem: string | undefined): void
   log: Logger
   signal: AbortSignal
-  /** Waits in ms; for tests. */
+  /** Delays in ms, for tests. */
   times?: { settle: number; again: number }
   random?: () => number
 }
 
-const TIMES = { settle: 1_500, again: 20_000 }
-/** Asked at a time; and in all, since what several reach the others reach, too. */
-const ASKED_AT_ONCE = 3
-const ASKED_IN_ALL = 8
+const DEFAULT_DELAYS = { settle: 1_500, again: 20_000 }
+const BATCH_SIZE = 3
+/** If this many members can reach the node, the others are assumed to reach it too. */
+const SAMPLE_SIZE = 8
 
-/** What came of asking: names of members. */
+/** The names of the queried members, by their reply. */
 export type ReachabilityReplies = { reached: string[]; unreached: string[]; silent: string[] }
-const NOBODY: ReachabilityReplies = { reached: [], unreached: [], silent: [] }
+const NO_REPLIES: ReachabilityReplies = { reached: [], unreached: [], silent: [] }
 
 /**
- * What to say of it; undefined: nothing is wrong. One that is silent again is taken for one that
- * cannot reach us: its answer comes straight to the address that it was told.
+ * Describes the problem, if any. A member that is silent twice counts as unable to reach this node,
+ * because Serf sends the reply directly to the advertised address.
  */
 export const describeUnreachable = (
   { addr, port, reach }: Pick<Member, 'addr' | 'port'> & Pick<ReachabilityCheckOptions, 'reach'>,
   { unreached, silent }: Pick<ReachabilityReplies, 'unreached' | 'silent'>,
-  isAgain: boolean,
+  isRetry: boolean,
 ): string | undefined => {
   const address = joinHostPort(addr, port)
-  const advice =
+  const hint =
     reach === 'hosts'
-      ? `let TCP and UDP port ${port} through to this host, or correct SERF_IP`
+      ? `open TCP and UDP port ${port} to this host, or correct SERF_IP`
       : 'publish it or set SERFNODE_REACH=hosts'
   if (unreached.length > 0) {
-    return `${address} is not reachable from ${unreached.join(', ')}: ${advice}`
+    return `${address} is not reachable from ${unreached.join(', ')}: ${hint}`
   }
-  if (silent.length === 0 || !isAgain) return undefined
-  const more = reach === 'hosts' ? '' : '; or let UDP through'
-  return `${address} is not reachable from ${silent.join(', ')}, which did not answer: ${advice}${more}`
+  if (silent.length === 0 || !isRetry) return undefined
+  const udpHint = reach === 'hosts' ? '' : '; or allow UDP traffic'
+  return `${address} is not reachable from ${silent.join(', ')}, which did not answer: ${hint}${udpHint}`
 }
 
-/** Whether a member can be asked: a live Serfnode. */
+/** Plain Serf agents and refused members do not answer the query. */
 export const isLiveSerfnode = ({ status, refused, tags }: Member): boolean =>
   status === 'alive' && refused === undefined && tags['timestamp'] !== undefined
 
 /**
- * When a node joins, some members try its advertised address over TCP, and both sides log the result.
- * Otherwise a node that cannot be reached would only be declared dead again and
- * again. Runs until the signal aborts.
+ * After this node joins, asks some members to connect to its advertised address over TCP. Both
+ * sides log the result. Without this, an unreachable node would just be declared dead over and over
+ * with no explanation. Runs until the signal aborts.
  */
 export const checkReachability = async (options: ReachabilityCheckOptions): Promise<void> => {
-  const { self, catalog, log, signal, times = TIMES, random = Math.random } = options
-  const done = new Set<string>()
-  let missed: ReadonlySet<string> = new Set()
+  const { self, catalog, log, signal, times = DEFAULT_DELAYS, random = Math.random } = options
+  const checked = new Set<string>()
+  let failedLastTime: ReadonlySet<string> = new Set()
   let problem: string | undefined
 
-  /** The members to ask now: first those that did not answer, then random ones, so that new nodes ask different members. */
-  const chosen = (): Member[] =>
+  /** Picks members that failed last time first, then random ones to spread the load of new nodes. */
+  const pickBatch = (): Member[] =>
     catalog
       .snapshot()
-      .members.filter((one) => one.id !== self && isLiveSerfnode(one) && !done.has(one.id))
-      .map((one) => ({ one, at: missed.has(one.id) ? -1 : random() }))
-      .sort((a, b) => a.at - b.at)
-      .slice(0, ASKED_AT_ONCE)
-      .map(({ one }) => one)
+      .members.filter(
+        (member) => member.id !== self && isLiveSerfnode(member) && !checked.has(member.id),
+      )
+      .map((member) => ({ member, rank: failedLastTime.has(member.id) ? -1 : random() }))
+      .sort((a, b) => a.rank - b.rank)
+      .slice(0, BATCH_SIZE)
+      .map(({ member }) => member)
 
-  const ask = async (some: readonly Member[]): Promise<ReachabilityReplies> => {
-    const heard: ReachabilityReplies = { reached: [], unreached: [], silent: [] }
-    const waiting = new Map(some.map(({ id, name }) => [id, name]))
+  const queryBatch = async (batch: readonly Member[]): Promise<ReachabilityReplies> => {
+    const replies: ReachabilityReplies = { reached: [], unreached: [], silent: [] }
+    const waiting = new Map(batch.map(({ id, name }) => [id, name]))
     const payload = Buffer.from(JSON.stringify({ id: self }))
     const request = { name: REACHABILITY_QUERY, payload, filterNodes: [...waiting.keys()] }
     for await (const record of options.serf().query(request, signal)) {
@@ -94,22 +96,22 @@ export const checkReachability = async (options: ReachabilityCheckOptions): Prom
       if (name === undefined) continue
       waiting.delete(record.from)
       const answer = Buffer.from(record.payload).toString()
-      if (answer === 'no') heard.unreached.push(name)
-      else done.add(record.from)
-      if (answer === 'yes') heard.reached.push(name)
+      if (answer === 'no') replies.unreached.push(name)
+      else checked.add(record.from)
+      if (answer === 'yes') replies.reached.push(name)
       if (waiting.size === 0) break
     }
-    heard.silent.push(...waiting.values())
-    missed = new Set(some.flatMap(({ id }) => (done.has(id) ? [] : [id])))
-    return heard
+    replies.silent.push(...waiting.values())
+    failedLastTime = new Set(batch.flatMap(({ id }) => (checked.has(id) ? [] : [id])))
+    return replies
   }
 
-  const say = (heard: ReachabilityReplies, isAgain: boolean): void => {
-    const own = catalog.snapshot().members.find(({ id }) => id === self)
-    if (!own) return
-    const address = joinHostPort(own.addr, own.port)
-    const next = describeUnreachable({ ...own, reach: options.reach }, heard, isAgain)
-    const from = heard.reached.join(', ')
+  const report = (replies: ReachabilityReplies, isRetry: boolean): void => {
+    const local = catalog.snapshot().members.find(({ id }) => id === self)
+    if (!local) return
+    const address = joinHostPort(local.addr, local.port)
+    const next = describeUnreachable({ ...local, reach: options.reach }, replies, isRetry)
+    const from = replies.reached.join(', ')
     if (next === undefined && from !== '') log.info({}, `${address} is reachable from ${from}`)
     if (next === problem) return
     if (next !== undefined) log.warn({}, next)
@@ -118,20 +120,20 @@ export const checkReachability = async (options: ReachabilityCheckOptions): Prom
   }
 
   let misses = 0
-  // What was said to be wrong is asked about until it is over.
-  while (!signal.aborted && (done.size < ASKED_IN_ALL || problem !== undefined)) {
-    // Whoever did not reach this node is gone.
-    if (chosen().length === 0) say(NOBODY, false)
-    await untilSome(chosen, catalog, signal)
-    // The members have to learn of this node first, and nodes that start together must not all ask at once.
+  // A reported problem is checked again until it is resolved.
+  while (!signal.aborted && (checked.size < SAMPLE_SIZE || problem !== undefined)) {
+    // The members that could not reach this node have left.
+    if (pickBatch().length === 0) report(NO_REPLIES, false)
+    await waitForCandidates(pickBatch, catalog, signal)
+    // Members must learn of this node first, and nodes that start together must not all ask at once.
     await pause(times.settle * (1 + random()), signal)
-    const some = chosen()
-    if (signal.aborted || some.length === 0) continue
+    const batch = pickBatch()
+    if (signal.aborted || batch.length === 0) continue
     try {
-      const heard = await ask(some)
+      const replies = await queryBatch(batch)
       if (signal.aborted) return
-      say(heard, misses > 0)
-      misses = heard.unreached.length + heard.silent.length === 0 ? 0 : misses + 1
+      report(replies, misses > 0)
+      misses = replies.unreached.length + replies.silent.length === 0 ? 0 : misses + 1
     } catch (error) {
       log.debug(
         { error: describeError(error) },
@@ -143,12 +145,12 @@ export const checkReachability = async (options: ReachabilityCheckOptions): Prom
   await untilAborted(signal)
 }
 
-const untilSome = async (
-  chosen: () => readonly unknown[],
+const waitForCandidates = async (
+  pickBatch: () => readonly unknown[],
   catalog: ReachabilityCheckOptions['catalog'],
   signal: AbortSignal,
 ): Promise<void> => {
-  const isReady = () => !catalog.snapshot().stale && chosen().length > 0
+  const isReady = () => !catalog.snapshot().stale && pickBatch().length > 0
   if (isReady()) return
   for await (const _ of catalog.changes(signal)) if (isReady()) return
 }

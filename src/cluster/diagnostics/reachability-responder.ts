@@ -8,18 +8,18 @@ import { isLiveSerfnode, REACHABILITY_QUERY } from './reachability-check.ts'
 export type ReachabilityResponderOptions = {
   members(): readonly Member[]
   respond(queryId: number, payload: Uint8Array): Promise<void>
-  /** Whether somebody takes a TCP connection there. */
+  /** Whether a TCP connection to the address succeeds. */
   answers(address: string): Promise<boolean>
   log: Logger
 }
 
-/** While this many addresses are being tried, further questions get no answer. */
-const MOST_TRIES = 16
-const MOST_VERDICTS = 256
+/** While this many connection attempts are in flight, further queries get an empty answer. */
+const MAX_CONCURRENT_PROBES = 16
+const MAX_REMEMBERED_RESULTS = 256
 
 /**
- * Answers nodes that ask whether they are reached from here, see `reach-check`: the function takes a
- * message, and tells whether it was one of those.
+ * Answers the query of reachability-check.ts. The returned function takes any Serf message and
+ * returns whether it was such a query.
  */
 export const createReachabilityResponder = ({
   members,
@@ -27,29 +27,29 @@ export const createReachabilityResponder = ({
   answers,
   log,
 }: ReachabilityResponderOptions) => {
-  const verdicts = new Map<string, boolean>()
-  let tries = 0
+  const results = new Map<string, boolean>()
+  let activeProbes = 0
 
-  /** Once, however often the member asks. */
-  const say = ({ id, name }: Member, address: string, isThere: boolean): void => {
-    const last = verdicts.get(id)
-    verdicts.delete(id)
-    verdicts.set(id, isThere)
-    const [oldest] = verdicts.keys()
-    if (verdicts.size > MOST_VERDICTS && oldest !== undefined) verdicts.delete(oldest)
-    if (last === isThere) return
-    if (isThere) log.info({}, `${address} of ${name} is reachable from here`)
+  /** Logs only when the result for a member changes, however often it asks. */
+  const logResult = ({ id, name }: Member, address: string, isReachable: boolean): void => {
+    const last = results.get(id)
+    results.delete(id)
+    results.set(id, isReachable)
+    const [oldest] = results.keys()
+    if (results.size > MAX_REMEMBERED_RESULTS && oldest !== undefined) results.delete(oldest)
+    if (last === isReachable) return
+    if (isReachable) log.info({}, `${address} of ${name} is reachable from here`)
     else log.warn({}, `${address} of ${name} is not reachable from here`)
   }
 
   const answer = async (id: number, payload: Uint8Array): Promise<void> => {
-    const asker = askerOf(payload, members())
-    if (!asker || tries >= MOST_TRIES) return respond(id, Buffer.alloc(0))
-    const address = joinHostPort(asker.addr, asker.port)
-    tries++
-    const isThere = await answers(address).finally(() => tries--)
-    say(asker, address, isThere)
-    await respond(id, Buffer.from(isThere ? 'yes' : 'no'))
+    const requester = findRequester(payload, members())
+    if (!requester || activeProbes >= MAX_CONCURRENT_PROBES) return respond(id, Buffer.alloc(0))
+    const address = joinHostPort(requester.addr, requester.port)
+    activeProbes++
+    const isReachable = await answers(address).finally(() => activeProbes--)
+    logResult(requester, address, isReachable)
+    await respond(id, Buffer.from(isReachable ? 'yes' : 'no'))
   }
 
   return (message: SerfMessage): boolean => {
@@ -57,19 +57,19 @@ export const createReachabilityResponder = ({
     answer(message.id, message.payload).catch((error: unknown) => {
       log.debug(
         { error: describeError(error) },
-        'could not tell a new node whether it is reachable from here',
+        'could not answer the reachability query of a new node',
       )
     })
     return true
   }
 }
 
-/** Only members are tried, at the address that Serf has for them, so nobody can make us call strangers. */
-const askerOf = (payload: Uint8Array, members: readonly Member[]): Member | undefined => {
+/** Only members are probed, at their address in Serf, so a query cannot aim us at other hosts. */
+const findRequester = (payload: Uint8Array, members: readonly Member[]): Member | undefined => {
   try {
     const { id } = JSON.parse(Buffer.from(payload).toString())
-    return members.find((one) => one.id === id && isLiveSerfnode(one))
+    return members.find((member) => member.id === id && isLiveSerfnode(member))
   } catch {
-    return undefined // not one of our questions
+    return undefined // Not a query from a Serfnode.
   }
 }

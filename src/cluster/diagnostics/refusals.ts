@@ -1,29 +1,29 @@
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import { splitHostPort } from '../../lib/net.ts'
 
-type Refused = Extract<SerfLogLine, { type: 'refused' }>
+type RefusedLine = Extract<SerfLogLine, { type: 'refused' }>
 
 /** A source that keeps trying is logged again after this time. */
-const AGAIN_MS = 600_000
-/** Further sources are counted but not logged, since a sender of packets can make up addresses. */
-const MOST_SOURCES = 32
+const LOG_INTERVAL_MS = 600_000
+/** Further sources are counted but not logged, because UDP source addresses can be spoofed. */
+const MAX_SOURCES = 32
 
-type Source = { saidAt: number; lastAt: number }
+type RefusedSource = { loggedAt: number; lastAt: number }
 
 /**
- * Counts the packets and joins that Serf refuses because they are not of this cluster, and gives one
- * message for each source: Serf logs every one of them, which may be thousands in a second.
+ * Counts the packets and joins that Serf refuses because they are not from this cluster, and
+ * produces one message per source. Serf itself logs every one, which can be thousands per second.
  */
 export const createRefusalTracker = (now: () => number) => {
   const counts = { 'other-key': 0, 'no-key': 0, unreadable: 0 }
-  const sources = new Map<string, Source>()
+  const sources = new Map<string, RefusedSource>()
 
-  const forgetOld = (): void => {
-    const since = now() - AGAIN_MS
+  const evictIdleSources = (): void => {
+    const since = now() - LOG_INTERVAL_MS
     for (const [key, { lastAt }] of sources) if (lastAt < since) sources.delete(key)
   }
   return {
-    /** The message to log for a line of Serf's log; usually undefined. */
+    /** Takes a line of Serf's log and returns the message to log for it, usually none. */
     line: (line: SerfLogLine): { message: string; from: string } | undefined => {
       if (line.type !== 'refused') return undefined
       const reason = line.reason === 'unwanted-key' ? 'other-key' : line.reason
@@ -33,18 +33,18 @@ export const createRefusalTracker = (now: () => number) => {
       const source = sources.get(key)
       const at = now()
       if (source) source.lastAt = at
-      if (source && at - source.saidAt < AGAIN_MS) return undefined
-      if (!source && sources.size >= MOST_SOURCES) forgetOld()
-      if (!source && sources.size >= MOST_SOURCES) return undefined
-      sources.set(key, { saidAt: at, lastAt: at })
-      return { message: `${from} ${wordsOf(line)}`, from }
+      if (source && at - source.loggedAt < LOG_INTERVAL_MS) return undefined
+      if (!source && sources.size >= MAX_SOURCES) evictIdleSources()
+      if (!source && sources.size >= MAX_SOURCES) return undefined
+      sources.set(key, { loggedAt: at, lastAt: at })
+      return { message: `${from} ${describeRefusal(line)}`, from }
     },
-    /** How many were refused since the start, by reason. */
+    /** The number of refusals since the start, by reason. */
     counts: (): Readonly<typeof counts> => ({ ...counts }),
   }
 }
 
-const JOINS: Readonly<Record<Refused['reason'], string>> = {
+const JOIN_MESSAGES: Readonly<Record<RefusedLine['reason'], string>> = {
   'other-key':
     'tried to join with the secret of another cluster, or with an old gossip key: refused',
   'unwanted-key': 'tried to join with encryption, but this cluster has none: refused',
@@ -52,5 +52,7 @@ const JOINS: Readonly<Record<Refused['reason'], string>> = {
   unreadable: 'sends data that is not from Serf: refused and counted',
 }
 
-const wordsOf = ({ isJoin, reason }: Refused): string =>
-  isJoin ? JOINS[reason] : 'sends packets that do not belong to this cluster: refused and counted'
+const describeRefusal = ({ isJoin, reason }: RefusedLine): string =>
+  isJoin
+    ? JOIN_MESSAGES[reason]
+    : 'sends packets that do not belong to this cluster: refused and counted'

@@ -1,46 +1,46 @@
 import { pause } from '../../lib/time.ts'
 
 export type CachedLookupOptions = {
-  /** DNS; rejects when there is no such name. */
+  /** A DNS lookup. Rejects if the name does not exist. */
   resolve(host: string): Promise<string[]>
   withinMs?: number
 }
 
-/** No name any more, or never one; else the server only does not answer. */
-const GONE = new Set(['ENOTFOUND', 'ENODATA', 'EAI_NONAME', 'EAI_NODATA'])
-const MOST_NAMES = 64
+/** Codes for a name that does not exist. Any other error means that the server is unavailable. */
+const NOT_FOUND_CODES = new Set(['ENOTFOUND', 'ENODATA', 'EAI_NONAME', 'EAI_NODATA'])
+const MAX_CACHED_NAMES = 64
 
 /**
- * Looks a name up anew at each call, since names move. While the server does not answer, as across
- * a cut, a name leads where it led last: nobody must wait for DNS to join whom he knew.
+ * Resolves a name on every call, because addresses change. While the server does not answer, as in
+ * a partition, the last result is used, so that rejoining a known peer does not depend on DNS.
  */
 export const createCachedLookup = ({ resolve, withinMs = 2_000 }: CachedLookupOptions) => {
-  const last = new Map<string, string[]>()
-  const running = new Map<string, Promise<string[]>>()
+  const cache = new Map<string, string[]>()
+  const inFlight = new Map<string, Promise<string[]>>()
 
-  const ask = async (host: string): Promise<string[]> => {
+  const refresh = async (host: string): Promise<string[]> => {
     try {
-      const found = await resolve(host)
-      if (last.size < MOST_NAMES || last.has(host)) last.set(host, found)
-      return found
+      const addresses = await resolve(host)
+      if (cache.size < MAX_CACHED_NAMES || cache.has(host)) cache.set(host, addresses)
+      return addresses
     } catch (error) {
-      if (GONE.has(String((error as NodeJS.ErrnoException).code))) last.delete(host)
-      return last.get(host) ?? []
+      if (NOT_FOUND_CODES.has(String((error as NodeJS.ErrnoException).code))) cache.delete(host)
+      return cache.get(host) ?? []
     } finally {
-      running.delete(host)
+      inFlight.delete(host)
     }
   }
   return async (host: string): Promise<string[]> => {
-    const answer = running.get(host) ?? ask(host)
-    running.set(host, answer)
-    const late = new AbortController()
+    const answer = inFlight.get(host) ?? refresh(host)
+    inFlight.set(host, answer)
+    const timer = new AbortController()
     try {
       return await Promise.race([
         answer,
-        pause(withinMs, late.signal).then(() => last.get(host) ?? []),
+        pause(withinMs, timer.signal).then(() => cache.get(host) ?? []),
       ])
     } finally {
-      late.abort()
+      timer.abort()
     }
   }
 }

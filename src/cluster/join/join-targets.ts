@@ -1,7 +1,7 @@
 import { joinHostPort } from '../../lib/net.ts'
 import type { ResolvedSeeds } from './seeds.ts'
 
-/** A member as joining needs it. */
+/** The fields of a member that joining needs. */
 export type JoinCandidate = {
   id: string
   addr: string
@@ -10,7 +10,7 @@ export type JoinCandidate = {
   tags?: Readonly<Record<string, string>>
 }
 
-/** A member that was there and is not; `lostAt` in ms of the clock that `now` has. */
+/** A member that disappeared without leaving. `lostAt` is in ms, on the same clock as `now`. */
 export type LostMember = { addr: string; port: number; lostAt: number }
 
 export type JoinPlanInput = {
@@ -18,82 +18,82 @@ export type JoinPlanInput = {
   members: readonly JoinCandidate[]
   seeds: Pick<ResolvedSeeds, 'addresses' | 'remembered'>
   lost: readonly LostMember[]
-  /** When an address was tried last; undefined: never. */
+  /** When the address was last tried, if ever. */
   triedAt(address: string): number | undefined
   now: number
-  /** Whether it is time to join somebody who is there, for the exchange of the whole state. */
+  /** Whether it is time to join a live member, which forces a full state exchange. */
   isExchange: boolean
-  /** Members that may be about to leave; they begin their exchanges themselves. */
+  /** Whether a member may be about to leave. Such members are not chosen for an exchange. */
   mayLeave?(member: JoinCandidate): boolean
   random(): number
 }
 
 export type JoinPlan = {
-  /** No other member is alive. */
+  /** Whether no other member is alive. */
   alone: boolean
-  /** Addresses that are looked for every few seconds. */
+  /** Addresses to retry every few seconds. */
   missing: readonly string[]
-  /** Whom to join now. */
+  /** Addresses to join now. */
   targets: readonly string[]
-  /** When the next one of those who are away for long has its turn, in ms. */
+  /** The delay until the next long-lost member is due for a retry. */
   nextMs: number
 }
 
 const HOUR_MS = 3_600_000
-/** Who is away for an hour is looked for less often, who is away for a day seldom, but for ever. */
-const LATER_MS = 12_000
-const SELDOM_MS = 300_000
+/** Retry intervals for members that have been lost for an hour or a day. Retries never stop. */
+const RETRY_AFTER_HOUR_MS = 12_000
+const RETRY_AFTER_DAY_MS = 300_000
 /**
- * Of a hundred that are cut off one brings all the others back: to join each would have a hundred whole
- * states exchanged at once.
+ * After a partition, joining one lost member brings back all the others. Joining each of a hundred
+ * would run a hundred full state exchanges at once.
  */
-const LOST_AT_ONCE = 5
+const MAX_LOST_PER_ROUND = 5
 
 export const gossipAddress = ({ addr, port }: Pick<JoinCandidate, 'addr' | 'port'>): string =>
   joinHostPort(addr, port)
 
-/** Whom to join now: whoever is missing, and one of those that are there when it is time for it. */
+/** Chooses the addresses to join: missing seeds and members, and a live member for an exchange. */
 export const planJoins = (input: JoinPlanInput): JoinPlan => {
   const { self, members, seeds, lost, triedAt, now, isExchange, random } = input
   const alive = members.filter(({ status }) => status === 'alive')
   const others = alive.filter(({ id }) => id !== self)
   const alone = others.length === 0
-  const there = new Set(members.filter(isThere(self)).map(gossipAddress))
-  const late = lost.filter(({ lostAt }) => now - lostAt >= HOUR_MS)
-  const everyMs = ({ lostAt }: LostMember): number =>
-    now - lostAt < 24 * HOUR_MS ? LATER_MS : SELDOM_MS
-  const dueInMs = (one: LostMember): number => {
-    const tried = triedAt(gossipAddress(one))
-    return tried === undefined ? 0 : Math.max(0, tried + everyMs(one) - now)
+  const present = new Set(members.filter(isPresent(self)).map(gossipAddress))
+  const longLost = lost.filter(({ lostAt }) => now - lostAt >= HOUR_MS)
+  const retryIntervalMs = ({ lostAt }: LostMember): number =>
+    now - lostAt < 24 * HOUR_MS ? RETRY_AFTER_HOUR_MS : RETRY_AFTER_DAY_MS
+  const dueInMs = (member: LostMember): number => {
+    const tried = triedAt(gossipAddress(member))
+    return tried === undefined ? 0 : Math.max(0, tried + retryIntervalMs(member) - now)
   }
-  const recent = lost.filter((one) => !late.includes(one))
-  const absent = (addresses: readonly string[]): string[] =>
-    [...new Set(addresses)].filter((address) => !there.has(address))
-  const missing = absent([
+  const recentlyLost = lost.filter((member) => !longLost.includes(member))
+  const keepAbsent = (addresses: readonly string[]): string[] =>
+    [...new Set(addresses)].filter((address) => !present.has(address))
+  const missing = keepAbsent([
     ...seeds.addresses,
-    ...recent.map(gossipAddress),
-    ...(alone ? [...late.map(gossipAddress), ...seeds.remembered] : []),
+    ...recentlyLost.map(gossipAddress),
+    ...(alone ? [...longLost.map(gossipAddress), ...seeds.remembered] : []),
   ])
-  // An exchange that overtakes a member's word that it leaves makes Serf list that member as failed.
-  const staying = others.filter((one) => !input.mayLeave?.(one))
-  const anyone = staying[Math.floor(random() * staying.length)]
-  const lateDue = late.filter((one) => alone || dueInMs(one) === 0)
-  // Whoever was tried longest ago first.
-  const inTurn = absent([...recent, ...lateDue].map(gossipAddress))
-    .map((address) => ({ address, tried: triedAt(address) ?? 0, by: random() }))
-    .sort((a, b) => a.tried - b.tried || a.by - b.by)
-    .slice(0, LOST_AT_ONCE)
+  // If an exchange overtakes a member's leave message, Serf lists that member as failed.
+  const staying = others.filter((member) => !input.mayLeave?.(member))
+  const exchangePartner = staying[Math.floor(random() * staying.length)]
+  const longLostDue = longLost.filter((member) => alone || dueInMs(member) === 0)
+  // Least recently tried first.
+  const lostToRetry = keepAbsent([...recentlyLost, ...longLostDue].map(gossipAddress))
+    .map((address) => ({ address, tried: triedAt(address) ?? 0, tieBreak: random() }))
+    .sort((a, b) => a.tried - b.tried || a.tieBreak - b.tieBreak)
+    .slice(0, MAX_LOST_PER_ROUND)
     .map(({ address }) => address)
-  const due = absent([...seeds.addresses, ...(alone ? seeds.remembered : []), ...inTurn])
+  const due = keepAbsent([...seeds.addresses, ...(alone ? seeds.remembered : []), ...lostToRetry])
   return {
     alone,
     missing,
-    targets: [...due, ...(isExchange && anyone ? [gossipAddress(anyone)] : [])],
-    nextMs: Math.min(...late.map((one) => dueInMs(one) || everyMs(one))),
+    targets: [...due, ...(isExchange && exchangePartner ? [gossipAddress(exchangePartner)] : [])],
+    nextMs: Math.min(...longLost.map((member) => dueInMs(member) || retryIntervalMs(member))),
   }
 }
 
-const isThere =
+const isPresent =
   (self: string) =>
   ({ id, status }: JoinCandidate): boolean =>
     status === 'alive' || id === self

@@ -4,86 +4,91 @@ import type { EngineNode, NeighbourBootRecord } from '../engine-node.ts'
 import type { SeedEngine } from './seeds.ts'
 
 /**
- * A node that has started after this one is left to join by itself for so long. A new serf gets the
- * events of long ago from whoever joins it first, but not by its own join.
+ * A node that started after this one gets this long to join by itself. A new Serf receives old
+ * events if another node joins it first, but not through its own join.
  */
-const LEFT_ALONE_MS = 5_000
+const SELF_JOIN_GRACE_MS = 5_000
 
-/** After so long no further neighbour is looked at in one round. */
-const LOOKS_MS = 3_000
+/** The time limit for inspecting neighbours in one round. */
+const ROUND_TIMEOUT_MS = 3_000
 
-/** How long a note is believed: any node may be reached in another way while its container stays. */
-const KEPT_MS = 300_000
-/** A node that is still no member after so long may have moved. */
-const KEPT_OWN_MS = 15_000
+/** How long to cache a host address. A node's address can change while its container runs. */
+const HOST_ADDRESS_TTL_MS = 300_000
+/** How long to cache a container address. A node that is still not a member may have moved. */
+const CONTAINER_ADDRESS_TTL_MS = 15_000
 
-export type NeighboursOptions = {
+export type EngineSeedsOptions = {
   cluster: string
-  /** When this node started, unix seconds. */
+  /** The start time of this node in unix seconds. */
   started: number
-  /** The other nodes of the engine, oldest first. */
+  /** The other nodes on the engine, oldest first. */
   nodes(): Promise<readonly EngineNode[]>
-  /** Rejects when it cannot be read; undefined: the node has noted nothing yet. */
+  /** Reads a node's boot.json. Returns undefined if it is not written yet, and rejects on errors. */
   readNote(id: string): Promise<NeighbourBootRecord | undefined>
-  /** Whether a live member of the cluster is at this address, or `address:port`. */
-  isMember(place: string): boolean
+  /** Whether a live member is at this IP or `ip:port`. */
+  isMember(address: string): boolean
   now(): number
 }
 
 type Neighbour = { address: string; started: number }
 
-/** Finds the other nodes of the cluster on this engine, for this node to join them. */
-export const createNeighbourFinder = (options: NeighboursOptions): SeedEngine => {
+/** Finds the other nodes of the cluster on this engine, so that this node can join them. */
+export const createEngineSeeds = (options: EngineSeedsOptions): SeedEngine => {
   const { nodes, isMember, now } = options
-  // Each look starts a process in the node that is looked at.
-  const known = new Map<string, { found: Neighbour | undefined; until: number }>()
-  // Nodes that were offered before; some of them are looked at each time.
+  // Cached, because reading a boot record starts a process in the other node.
+  const cache = new Map<string, { neighbour: Neighbour | undefined; until: number }>()
+  // Nodes returned before. Each round returns these again, up to the first new one.
   const offered = new Set<string>()
-  const silent = new Set<string>()
+  const unreadable = new Set<string>()
 
-  const lookAt = async ({ id, key, addresses }: EngineNode): Promise<Neighbour | undefined> => {
-    const kept = known.get(key)
-    if (kept && now() < kept.until) return kept.found
-    const note = await options.readNote(id)
-    if (note === undefined) return undefined
-    const found = neighbourOf(note, options.cluster)
-    const isOwn = addresses.includes(note.serf_ip ?? '')
-    if (found === undefined && isOwn) known.set(key, { found, until: Number.POSITIVE_INFINITY })
-    else if (isOwn) known.set(key, { found, until: now() + KEPT_OWN_MS })
-    else if (note.reach === 'hosts') known.set(key, { found, until: now() + KEPT_MS })
-    return found
+  const inspect = async ({ id, key, addresses }: EngineNode): Promise<Neighbour | undefined> => {
+    const cached = cache.get(key)
+    if (cached && now() < cached.until) return cached.neighbour
+    const boot = await options.readNote(id)
+    if (boot === undefined) return undefined
+    const neighbour = toNeighbour(boot, options.cluster)
+    const usesContainerAddress = addresses.includes(boot.serf_ip ?? '')
+    if (neighbour === undefined && usesContainerAddress)
+      cache.set(key, { neighbour, until: Number.POSITIVE_INFINITY })
+    else if (usesContainerAddress)
+      cache.set(key, { neighbour, until: now() + CONTAINER_ADDRESS_TTL_MS })
+    else if (boot.reach === 'hosts')
+      cache.set(key, { neighbour, until: now() + HOST_ADDRESS_TTL_MS })
+    return neighbour
   }
-  const forgetOthers = (all: readonly EngineNode[]): void => {
-    const there = new Set(all.map(({ key }) => key))
-    for (const some of [known, offered]) {
-      for (const key of some.keys()) if (!there.has(key)) some.delete(key)
+  const evictRemoved = (engineNodes: readonly EngineNode[]): void => {
+    const currentKeys = new Set(engineNodes.map(({ key }) => key))
+    for (const collection of [cache, offered]) {
+      for (const key of collection.keys()) if (!currentKeys.has(key)) collection.delete(key)
     }
   }
   const joinsByItself = ({ started }: Neighbour): boolean =>
-    started > options.started && now() - 1000 * started < LEFT_ALONE_MS
+    started > options.started && now() - 1000 * started < SELF_JOIN_GRACE_MS
 
   return {
     addressOf: async (name) => {
       const node = (await nodes()).find(({ names }) => names.includes(name))
-      return node?.isRunning ? (await lookAt(node))?.address : undefined
+      return node?.isRunning ? (await inspect(node))?.address : undefined
     },
 
     neighbours: async () => {
       const addresses: string[] = []
-      const until = performance.now() + LOOKS_MS
-      const all = await nodes()
-      forgetOthers(all)
-      // A node that cannot be looked at must not keep the others from being found.
-      for (const node of [...all].sort((a, b) => +silent.has(a.id) - +silent.has(b.id))) {
-        if (performance.now() > until) break
+      const deadline = performance.now() + ROUND_TIMEOUT_MS
+      const engineNodes = await nodes()
+      evictRemoved(engineNodes)
+      // Unreadable nodes go last, so that they cannot use up the time for the others.
+      for (const node of [...engineNodes].sort(
+        (a, b) => +unreadable.has(a.id) - +unreadable.has(b.id),
+      )) {
+        if (performance.now() > deadline) break
         if (!node.isRunning || node.addresses.some(isMember)) continue
         const isNew = !offered.has(node.key)
-        silent.delete(node.id)
-        const found = await lookAt(node).catch(() => void silent.add(node.id))
-        if (!found || joinsByItself(found) || isMember(found.address)) continue
+        unreadable.delete(node.id)
+        const neighbour = await inspect(node).catch(() => void unreadable.add(node.id))
+        if (!neighbour || joinsByItself(neighbour) || isMember(neighbour.address)) continue
         offered.add(node.key)
-        addresses.push(found.address)
-        // Joining one brings the others; whoever is still missing then is looked at in the next round.
+        addresses.push(neighbour.address)
+        // Joining one node brings in the others. The next round inspects any that are still missing.
         if (isNew) break
       }
       return addresses
@@ -91,9 +96,9 @@ export const createNeighbourFinder = (options: NeighboursOptions): SeedEngine =>
   }
 }
 
-const neighbourOf = (note: NeighbourBootRecord, cluster: string): Neighbour | undefined => {
-  const { serf_ip = '', serf_port, timestamp } = note
-  if (note.cluster !== cluster || isIP(serf_ip) === 0 || !Number.isInteger(serf_port)) {
+const toNeighbour = (boot: NeighbourBootRecord, cluster: string): Neighbour | undefined => {
+  const { serf_ip = '', serf_port, timestamp } = boot
+  if (boot.cluster !== cluster || isIP(serf_ip) === 0 || !Number.isInteger(serf_port)) {
     return undefined
   }
   return { address: joinHostPort(serf_ip, Number(serf_port)), started: Number(timestamp) }

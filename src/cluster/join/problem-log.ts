@@ -2,29 +2,29 @@ import type { Logger } from '../../lib/log.ts'
 
 export type PeerProblemLogOptions = {
   log: Logger
-  /** A problem with a peer, and undefined when it is over. */
+  /** Called with undefined when the problem with a peer is resolved. */
   onProblem(peer: string, problem: string | undefined): void
 }
 
-/** Logs a problem when it arises or changes, and once when it is over. */
+/** Logs a peer's problem when it appears or changes, and once when it is resolved. */
 export const createPeerProblemLog = ({ log, onProblem }: PeerProblemLogOptions) => {
-  const said = new Map<string, string>()
-  const say = (about: string, problem: string | undefined): void => {
-    if (said.get(about) === problem) return
-    onProblem(about, problem)
+  const problems = new Map<string, string>()
+  const report = (peer: string, problem: string | undefined): void => {
+    if (problems.get(peer) === problem) return
+    onProblem(peer, problem)
     if (problem === undefined) {
-      said.delete(about)
-      log.info({ peer: about }, 'the problem with this peer is over')
+      problems.delete(peer)
+      log.info({ peer }, 'the problem with this peer is resolved')
       return
     }
-    said.set(about, problem)
-    log.warn({ peer: about }, problem)
+    problems.set(peer, problem)
+    log.warn({ peer }, problem)
   }
   return {
-    say,
-    /** Ends the problems for which `holds` is false. */
-    sayOnly: (holds: (about: string) => boolean): void => {
-      for (const about of said.keys()) if (!holds(about)) say(about, undefined)
+    report,
+    /** Resolves the problems of all peers for which `keep` returns false. */
+    retain: (keep: (peer: string) => boolean): void => {
+      for (const peer of problems.keys()) if (!keep(peer)) report(peer, undefined)
     },
   }
 }

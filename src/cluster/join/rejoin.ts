@@ -2,54 +2,54 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { newMemberId } from '../membership/member-name.ts'
 
-/** Where others reach serf; `serf_ip` is absent while the node has no network. */
-type Place = { serf_ip?: string; serf_port: number }
+/** Serf's advertise address. `serf_ip` is absent while the node has no network. */
+type SerfAddress = { serf_ip?: string; serf_port: number }
 
-export type RejoinOptions<Found extends Place> = {
-  /** The node's human name. */
+export type RejoinOptions<Address extends SerfAddress> = {
+  /** The node name. */
   name: string
-  /** Where others were told to find it. */
-  advertised: Place
-  /** Whether it was not reached as it should be. */
+  /** The address that the node currently advertises. */
+  advertised: SerfAddress
+  /** Whether the node is known to be unreachable at that address. */
   hasProblem: boolean
-  /** How the node is reached now; rejects while it is not. */
-  reach(): Promise<Found>
-  /** Lets serf leave the cluster. */
+  /** Makes the node reachable and returns its current address. Rejects if that fails. */
+  reach(): Promise<Address>
+  /** Makes Serf leave the cluster. */
   stopSerf(): Promise<void>
-  /** Removes what serf is started with; an agent that finds none writes it anew. */
+  /** Removes Serf's configuration, so that the next agent writes a new one. */
   removeConfig(): Promise<void>
-  /** Keeps who the node is from now on. */
-  save(next: Found & { id: string; serf_ip: string }): Promise<void>
-  /** Ends the agent, for its supervisor to start it again. */
+  /** Saves the new identity and address. */
+  save(next: Address & { id: string; serf_ip: string }): Promise<void>
+  /** Exits the agent, so that its supervisor restarts it. */
   restart(): void
   log: Logger
 }
 
 /**
- * Leaves the cluster and comes back as a new member at the address that the node has now, because serf
- * quits when it sees one member name at two addresses. Children keep running. The agent is started again,
- * since all of it uses the member's name. False: others still find the node where it is, so it stays.
+ * Leaves the cluster and rejoins as a new member at the node's current address, because Serf quits
+ * when it sees one member name at two addresses. Children keep running. The agent restarts, since
+ * all of its components use the member name. Returns false if the address has not changed.
  */
-export const rejoin = async <Found extends Place>(
-  options: RejoinOptions<Found>,
+export const rejoin = async <Address extends SerfAddress>(
+  options: RejoinOptions<Address>,
 ): Promise<boolean> => {
   const { name, advertised, log } = options
-  // The node leaves only when it is certain that it is reached at the new address.
-  const found = await options.reach()
-  const { serf_ip } = found
-  const isSame = serf_ip === advertised.serf_ip && found.serf_port === advertised.serf_port
+  // Leave only once the node is known to be reachable at the new address.
+  const current = await options.reach()
+  const { serf_ip } = current
+  const isSame = serf_ip === advertised.serf_ip && current.serf_port === advertised.serf_port
   if (serf_ip === undefined || (isSame && !options.hasProblem)) return false
   const id = newMemberId(name)
   const from = `${advertised.serf_ip}:${advertised.serf_port}`
   log.warn(
     { from, id },
-    'the address of this node has changed: it leaves the cluster and joins again',
+    'the address of this node has changed: leaving the cluster and joining again',
   )
   try {
     await options.stopSerf()
-    // Before the rest is saved: whichever member the next agent is, it writes its own.
+    // Before saving, so that the next agent writes a configuration for whichever identity it has.
     await options.removeConfig()
-    await options.save({ ...found, serf_ip, id })
+    await options.save({ ...current, serf_ip, id })
   } catch (error) {
     log.error(
       { error: describeError(error) },

@@ -5,15 +5,15 @@ import { pause } from '../../lib/time.ts'
 import { addressPeers, configuredTokens, type PeerSettings } from '../peer-settings.ts'
 import { decodeToken } from '../secret/token.ts'
 
-const LOOKUP_MS = 2_000
+const LOOKUP_TIMEOUT_MS = 2_000
 
 /**
- * The IP addresses of PEER and of the seeds in the tokens, as far as their names can be resolved now.
- * Names for which `isHere` holds are left out: such a container runs on this node's own engine.
+ * Resolves the hosts in PEER and in the tokens to IP addresses, as far as possible. Skips names
+ * for which `isLocalContainer` is true, which are containers on this node's engine.
  */
 export const resolveSeedAddresses = async (
   settings: PeerSettings,
-  isHere: (name: string) => Promise<boolean>,
+  isLocalContainer: (name: string) => Promise<boolean>,
 ): Promise<string[]> => {
   const hosts = [
     ...addressPeers(settings).map(({ host }) => host),
@@ -21,14 +21,14 @@ export const resolveSeedAddresses = async (
       decodeToken(token).seeds.map(({ address }) => splitHostPort(address).host),
     ),
   ]
-  const found = await Promise.all(
+  const resolved = await Promise.all(
     [...new Set(hosts)].map(async (host) => {
       if (isIP(host)) return [host]
-      if (await isHere(host)) return []
-      const looking = lookup(host, { all: true }).catch(() => [])
-      const addresses = await Promise.race([looking, pause(LOOKUP_MS)])
+      if (await isLocalContainer(host)) return []
+      const pending = lookup(host, { all: true }).catch(() => [])
+      const addresses = await Promise.race([pending, pause(LOOKUP_TIMEOUT_MS)])
       return (addresses ?? []).map(({ address }) => address)
     }),
   )
-  return found.flat()
+  return resolved.flat()
 }

@@ -2,72 +2,75 @@ import { isIP } from 'node:net'
 import { joinHostPort } from '../../lib/net.ts'
 import { pause } from '../../lib/time.ts'
 
-/** What seeds need of the engine: names of containers and the other nodes of this cluster. */
+/** Finds seeds among the containers of the local Docker engine. */
 export type SeedEngine = {
-  /** `ip:port` of the node in the container of this name, undefined when it is none or not up. */
+  /** The `ip:port` of the node in this container, or undefined if it is not a running node. */
   addressOf(containerName: string): Promise<string | undefined>
   /**
-   * `ip:port` of running nodes of this cluster on the engine that are no members yet: one that
-   * was not known before at least, while there is one.
+   * The `ip:port` of running nodes of this cluster that are not members yet. Includes at least one
+   * that was not returned before, if there is one.
    */
   neighbours(): Promise<string[]>
 }
 
 export type SeedSources = {
-  /** PEER: host and port as the user wrote them. */
+  /** The hosts and ports in PEER. */
   peers: readonly { host: string; port: number }[]
-  /** `ip:port` from tokens and of members seen before; may be long out of date. */
+  /** The `ip:port` of seeds in tokens and of former members, which may be long out of date. */
   remembered: readonly string[]
   engine: SeedEngine | undefined
-  /** DNS; rejects when there is no such name. */
+  /** A DNS lookup. Rejects if the name does not exist. */
   lookup(host: string): Promise<string[]>
 }
 
 export type ResolvedSeeds = {
-  /** `ip:port` that should be members, without doubles; those the user asked for stand first. */
+  /** The distinct `ip:port` of nodes that should be members, configured peers first. */
   addresses: string[]
-  /** `ip:port` to try only while alone. */
+  /** Addresses to try only while this node is alone. */
   remembered: string[]
-  /** PEER names that neither the engine nor DNS knows at the moment. */
+  /** Names in PEER that neither the engine nor DNS can resolve at the moment. */
   unknown: string[]
 }
 
-/** A new engine takes its time, and one that hangs must not keep anybody from joining. */
-const ENGINE_MS = 5_000
+/** A freshly started engine is slow, but one that hangs must not block joining. */
+const ENGINE_TIMEOUT_MS = 5_000
 
-/** Looks every seed up anew, since names move; an engine that does not answer only adds nothing. */
+/** Resolves all seeds again, because addresses change. An unresponsive engine contributes none. */
 export const findSeeds = async (
   sources: SeedSources,
-  engineMs = ENGINE_MS,
+  engineTimeoutMs = ENGINE_TIMEOUT_MS,
 ): Promise<ResolvedSeeds> => {
   const unknown: string[] = []
-  const asked = await Promise.all(
+  const configured = await Promise.all(
     sources.peers.map(async ({ host, port }) => {
       if (isIP(host)) return [joinHostPort(host, port)]
-      const onEngine = await within(engineMs, sources.engine?.addressOf(host))
+      const onEngine = await resultWithin(engineTimeoutMs, sources.engine?.addressOf(host))
       if (onEngine !== undefined) return [onEngine]
-      const found = await sources.lookup(host).catch(() => [])
-      if (found.length === 0) unknown.push(host)
-      return found.map((address) => joinHostPort(address, port))
+      const resolved = await sources.lookup(host).catch(() => [])
+      if (resolved.length === 0) unknown.push(host)
+      return resolved.map((address) => joinHostPort(address, port))
     }),
   )
-  const neighbours = (await within(engineMs, sources.engine?.neighbours())) ?? []
+  const neighbours = (await resultWithin(engineTimeoutMs, sources.engine?.neighbours())) ?? []
   return {
-    addresses: [...new Set([...asked.flat(), ...neighbours])],
+    addresses: [...new Set([...configured.flat(), ...neighbours])],
     remembered: [...sources.remembered],
     unknown,
   }
 }
 
-/** What comes in time; undefined for a failure too. */
-const within = async <T>(ms: number, answer: Promise<T> | undefined): Promise<T | undefined> => {
-  const late = new AbortController()
+/** Returns undefined if `promise` rejects or takes longer than `ms`. */
+const resultWithin = async <T>(
+  ms: number,
+  promise: Promise<T> | undefined,
+): Promise<T | undefined> => {
+  const timer = new AbortController()
   try {
     return await Promise.race([
-      answer?.catch(() => undefined),
-      pause(ms, late.signal).then(() => undefined),
+      promise?.catch(() => undefined),
+      pause(ms, timer.signal).then(() => undefined),
     ])
   } finally {
-    late.abort()
+    timer.abort()
   }
 }

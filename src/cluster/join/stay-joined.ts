@@ -8,19 +8,19 @@ import type { ResolvedSeeds } from './seeds.ts'
 
 export type StayJoinedOptions = {
   self: string
-  /** Asks Serf to join; blocks up to 10 s for an address that does not answer. */
+  /** Asks Serf to join. Blocks for up to 10 s on an address that does not answer. */
   join(addresses: string[]): Promise<number>
   members(): readonly JoinCandidate[]
-  /** One item at least for each change of the members; ends when the signal aborts. */
+  /** Yields at least once for each change of the members, until the signal aborts. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
   seeds(): Promise<ResolvedSeeds>
-  /** Whether the user named a peer. */
+  /** Whether a peer is configured. */
   hasPeer: boolean
-  /** Members that were there and are not, and did not leave. */
+  /** Members that disappeared without leaving. */
   lost(): readonly LostMember[]
-  /** Waits `ms`, less when something changed. */
+  /** Waits `ms`, or less if the caller wants an immediate join. */
   wait(ms: number, signal: AbortSignal): Promise<void>
-  /** A seed that cannot be joined, and undefined when it can again. */
+  /** Called when a seed cannot be joined, and with undefined once it can. */
   onProblem(peer: string, problem: string | undefined): void
   log: Logger
   signal: AbortSignal
@@ -30,62 +30,64 @@ export type StayJoinedOptions = {
   rest?: (ms: number, signal: AbortSignal) => Promise<void>
 }
 
-/** Waits between rounds in ms: alone and young, and somebody missing. */
-const FIRST_MS = 500
-const MISSING_MS = 4_000
-const YOUNG_ROUNDS = 20
-const REACH_MS = 1_000
-const EARLY_MS = 20
+/** The interval during the first `STARTUP_ROUNDS` rounds, while the node is alone. */
+const STARTUP_INTERVAL_MS = 500
+const STARTUP_ROUNDS = 20
+/** The interval while a seed or member is missing. */
+const MISSING_INTERVAL_MS = 4_000
+const CONNECT_TIMEOUT_MS = 1_000
+/** A wait that ends more than this early was interrupted on purpose. */
+const TIMER_TOLERANCE_MS = 20
 /**
- * Waits between exchanges with those that are there, after somebody came; the last one is for ever.
- * Fifty nodes that start together do not all see each other after the first.
+ * The intervals between state exchanges after a member has joined; the last one repeats. One
+ * exchange is not enough for fifty nodes that start together to all see each other.
  */
-const EXCHANGES_MS = [2_000, 3_000, 5_000, 30_000]
+const EXCHANGE_INTERVALS_MS = [2_000, 3_000, 5_000, 30_000]
 /**
- * One exchange has both ends of a healed cut only learn that the other held them for dead, and what
- * each says to that reaches nobody whom it holds for dead itself; the next exchange does.
+ * After a partition, the first exchange only tells each side that the other considers it dead. Its
+ * refutation is not gossiped to members that it considers dead itself, so that takes another one.
  */
-const JOINS_AFTER_CUT = 3
-const AGAIN_MS = 400
-/** So many joins in a row that bring nobody: it is this node, at another of its own addresses. */
-const JOINS_OF_ITSELF = 4
+const MAX_JOINS_AFTER_PARTITION = 3
+const REJOIN_DELAY_MS = 400
+/** If this many joins in a row bring no member, the address is another one of this node. */
+const SELF_JOIN_THRESHOLD = 4
 
 /**
- * Joins the seeds and keeps joining for as long as it runs: every few seconds while a seed or a
- * member is missing, now and then when all is well, since a join forces the exchange of the whole
- * state that Serf may delay by a minute and heals cuts longer than Serf's own memory.
+ * Keeps this node joined until the signal aborts. Joins every few seconds while a seed or member is
+ * missing, and occasionally otherwise. A join forces a full state exchange, which Serf may delay
+ * by a minute, and heals partitions that have lasted longer than Serf remembers failed members.
  */
 export const stayJoined = async (options: StayJoinedOptions): Promise<void> => {
   const { self, signal, random = Math.random, now = monotonicNow } = options
-  const { say, sayOnly } = createPeerProblemLog(options)
-  const served = new Set<string>()
-  const watching = watchChanges(options, sayOnly, served)
-  // A node of an older version has no tag for it, but hides its service before it stops.
+  const { report, retain } = createPeerProblemLog(options)
+  const hadService = new Set<string>()
+  const watching = watchChanges(options, retain, hadService)
+  // Older versions have no `stopping` tag, but hide their service before they stop.
   const mayLeave = (member: JoinCandidate): boolean =>
-    member.tags?.['stopping'] !== undefined || (served.has(member.id) && !isServing(member))
-  const tried = new Map<string, number>()
+    member.tags?.['stopping'] !== undefined || (hadService.has(member.id) && !isServing(member))
+  const lastTriedAt = new Map<string, number>()
   const jitter = (ms: number): number => ms * (0.85 + 0.3 * random())
   let exchanges = 0
   let exchangeAt = Number.NEGATIVE_INFINITY
-  const nextExchange = (count: number): void => {
-    exchanges = Math.min(count, EXCHANGES_MS.length - 1)
-    exchangeAt = now() + jitter(EXCHANGES_MS[exchanges] ?? 0)
+  const scheduleExchange = (count: number): void => {
+    exchanges = Math.min(count, EXCHANGE_INTERVALS_MS.length - 1)
+    exchangeAt = now() + jitter(EXCHANGE_INTERVALS_MS[exchanges] ?? 0)
   }
-  let wasMissing = 0
+  let previousMissingCount = 0
   let isWoken = false
-  const inVain = new Map<string, number>()
+  const fruitlessJoins = new Map<string, number>()
   const isSelf = (address: string): boolean =>
-    (inVain.get(address) ?? 0) >= JOINS_OF_ITSELF ||
-    options.members().some((one) => one.id === self && gossipAddress(one) === address)
+    (fruitlessJoins.get(address) ?? 0) >= SELF_JOIN_THRESHOLD ||
+    options.members().some((member) => member.id === self && gossipAddress(member) === address)
   for (let round = 0; !signal.aborted; round++) {
     const seeds = await options.seeds()
     for (const host of seeds.unknown) {
-      say(
+      report(
         host,
         `PEER ${host} is not found: no container on this Docker engine has this name, and DNS does not resolve it; trying again`,
       )
     }
-    // Whoever wakes the joining has a new serf, or has seen somebody come.
+    // An early wake-up means that Serf has restarted or a missing member has answered.
     const isExchange = isWoken || now() >= exchangeAt
     const { alone, missing, targets, nextMs } = planJoins({
       self,
@@ -93,43 +95,44 @@ export const stayJoined = async (options: StayJoinedOptions): Promise<void> => {
       seeds,
       lost: options.lost(),
       mayLeave,
-      triedAt: (address) => tried.get(address),
+      triedAt: (address) => lastTriedAt.get(address),
       now: now(),
       isExchange,
       random,
     })
-    if (!alone) inVain.clear()
-    // One of several is nothing to say: a list of all nodes may be given to each of them.
-    const own =
+    if (!alone) fruitlessJoins.clear()
+    // Warn only if all seeds are this node: every node may be given the same list of all nodes.
+    const hasOnlySelfAsPeer =
       options.hasPeer && alone && seeds.unknown.length === 0 && seeds.addresses.every(isSelf)
-    // Of members that were there the split view tells; a dead one would be a warning for ever.
-    const isSaid = (about: string): boolean =>
-      seeds.unknown.includes(about) ||
-      (own && seeds.addresses.includes(about)) ||
-      (targets.includes(about) && (alone || seeds.addresses.includes(about)))
-    sayOnly(isSaid)
-    if (own) for (const address of seeds.addresses) say(address, itselfMessage(address))
+    // Lost members are reported as a partition. A warning here would last forever for a dead one.
+    const isReportable = (peer: string): boolean =>
+      seeds.unknown.includes(peer) ||
+      (hasOnlySelfAsPeer && seeds.addresses.includes(peer)) ||
+      (targets.includes(peer) && (alone || seeds.addresses.includes(peer)))
+    retain(isReportable)
+    if (hasOnlySelfAsPeer)
+      for (const address of seeds.addresses) report(address, describeSelfJoin(address))
     const lost = new Set(options.lost().map(gossipAddress))
-    for (const address of tried.keys()) if (!lost.has(address)) tried.delete(address)
-    for (const target of targets) tried.set(target, now())
+    for (const address of lastTriedAt.keys()) if (!lost.has(address)) lastTriedAt.delete(address)
+    for (const target of targets) lastTriedAt.set(target, now())
     await Promise.all(
       targets.map(async (target) => {
-        const isNews = isSaid(target) && !(own && isSelf(target))
-        const isJoined = await joinOne(target, options, isNews ? say : () => {})
-        if (isJoined && alone) inVain.set(target, (inVain.get(target) ?? 0) + 1)
-        else inVain.delete(target)
+        const shouldReport = isReportable(target) && !(hasOnlySelfAsPeer && isSelf(target))
+        const isJoined = await joinAddress(target, options, shouldReport ? report : () => {})
+        if (isJoined && alone) fruitlessJoins.set(target, (fruitlessJoins.get(target) ?? 0) + 1)
+        else fruitlessJoins.delete(target)
       }),
     )
-    if (alone || isWoken || missing.length < wasMissing) nextExchange(0)
-    else if (isExchange) nextExchange(exchanges + 1)
-    wasMissing = missing.length
-    const everyMs = alone && round < YOUNG_ROUNDS ? FIRST_MS : MISSING_MS
+    if (alone || isWoken || missing.length < previousMissingCount) scheduleExchange(0)
+    else if (isExchange) scheduleExchange(exchanges + 1)
+    previousMissingCount = missing.length
+    const intervalMs = alone && round < STARTUP_ROUNDS ? STARTUP_INTERVAL_MS : MISSING_INTERVAL_MS
     const isMissing = alone || missing.length > 0
-    const roundMs = isMissing ? jitter(everyMs) : nextMs
+    const roundMs = isMissing ? jitter(intervalMs) : nextMs
     const waitMs = Math.max(0, Math.min(roundMs, exchangeAt - now()))
-    const began = now()
+    const waitStartedAt = now()
     await options.wait(waitMs, signal)
-    isWoken = now() - began < waitMs - EARLY_MS
+    isWoken = now() - waitStartedAt < waitMs - TIMER_TOLERANCE_MS
   }
   await watching
 }
@@ -137,55 +140,55 @@ export const stayJoined = async (options: StayJoinedOptions): Promise<void> => {
 const isServing = ({ tags }: JoinCandidate): boolean => tags?.['service'] !== undefined
 
 /**
- * A peer that joined us meanwhile is no problem any more, long before the next round. `served` gets the
- * live members that have shown a service.
+ * Clears a peer's problem as soon as it has joined us, without waiting for the next round. Also
+ * keeps `hadService` equal to the live members that have advertised a service at some time.
  */
 const watchChanges = async (
   { self, changes, members, signal }: StayJoinedOptions,
-  sayOnly: (holds: (about: string) => boolean) => void,
-  served: Set<string>,
+  retainProblems: (keep: (peer: string) => boolean) => void,
+  hadService: Set<string>,
 ): Promise<void> => {
   for await (const _ of changes(signal)) {
     const alive = members().filter(({ id, status }) => status === 'alive' && id !== self)
-    const there = new Set(alive.map(gossipAddress))
-    sayOnly((about) => !there.has(about))
-    const known = alive.filter((one) => served.has(one.id) || isServing(one))
-    served.clear()
-    for (const { id } of known) served.add(id)
+    const present = new Set(alive.map(gossipAddress))
+    retainProblems((peer) => !present.has(peer))
+    const withService = alive.filter((member) => hadService.has(member.id) || isServing(member))
+    hadService.clear()
+    for (const { id } of withService) hadService.add(id)
   }
 }
 
-const itselfMessage = (address: string): string =>
+const describeSelfJoin = (address: string): string =>
   `${address} is this node itself: set PEER to another node of the cluster`
 
-/** Resolves to whether the address was joined. */
-const joinOne = async (
+/** Returns whether the join succeeded. */
+const joinAddress = async (
   address: string,
   options: StayJoinedOptions,
-  say: (about: string, problem: string | undefined) => void,
+  report: (peer: string, problem: string | undefined) => void,
 ): Promise<boolean> => {
-  const { join, members, lost, log, signal, reachable = reach, rest = pause } = options
-  // Serf would block its connection for 10 s at an address that swallows packets.
+  const { join, members, lost, log, signal, reachable = canConnect, rest = pause } = options
+  // Serf would block its RPC connection for 10 s on an address that drops packets.
   if (!(await reachable(address))) {
-    const isThere = members().some(
-      (one) => one.status === 'alive' && gossipAddress(one) === address,
+    const isAlive = members().some(
+      (member) => member.status === 'alive' && gossipAddress(member) === address,
     )
-    say(address, isThere ? undefined : `${address} does not answer, trying again`)
+    report(address, isAlive ? undefined : `${address} does not answer, trying again`)
     return false
   }
   try {
     for (let joins = 1; !signal.aborted; joins++) {
       await join([address])
       log.debug({ address }, 'joined')
-      say(address, undefined)
-      const isBack = !lost().some((one) => gossipAddress(one) === address)
-      if (isBack || joins >= JOINS_AFTER_CUT) return true
-      await rest(AGAIN_MS, signal)
+      report(address, undefined)
+      const isBack = !lost().some((member) => gossipAddress(member) === address)
+      if (isBack || joins >= MAX_JOINS_AFTER_PARTITION) return true
+      await rest(REJOIN_DELAY_MS, signal)
     }
   } catch (error) {
-    say(address, describeJoinFailure(address, error))
+    report(address, describeJoinFailure(address, error))
   }
   return false
 }
 
-const reach = (address: string): Promise<boolean> => canConnectTcp(address, REACH_MS)
+const canConnect = (address: string): Promise<boolean> => canConnectTcp(address, CONNECT_TIMEOUT_MS)

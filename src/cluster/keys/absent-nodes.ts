@@ -7,40 +7,43 @@ import type { PeerAddress } from '../rpc/peer-client.ts'
 import type { Seed } from '../secret/token.ts'
 
 export type AbsentNodesInput = {
-  /** Members that are there, or were and did not leave. */
+  /** Current members, and those that disappeared without leaving. */
   known: Iterable<KnownMember>
-  /** Where a member's peer channel is; undefined when it has none. */
+  /** Returns undefined for a member without a peer channel. */
   placeOf(member: KnownMember): PeerAddress | undefined
   now: number
 }
 
-/** Members that were there lately, are not, and did not leave: old keys are kept for them. */
+/** Members that disappeared recently without leaving. Old gossip keys are kept for them. */
 export const listAbsentNodes = ({ known, placeOf, now }: AbsentNodesInput) =>
-  lost(known)
-    .filter((one) => countsAsMember(one, now))
-    .map((one) => {
-      const place = placeOf(one)
-      return { name: one.name, ...(place && { place }) }
+  keepLost(known)
+    .filter((member) => countsAsMember(member, now))
+    .map((member) => {
+      const address = placeOf(member)
+      return { name: member.name, ...(address && { address }) }
     })
 
 /**
- * Peer channels of nodes that may know a later key although they are no members here: seeds, and members
- * of long ago, which may have left while this node was off.
+ * The peer addresses of non-members that may know a newer key: seeds, and former members, which may
+ * have left while this node was down.
  */
 export const listFallbackPeers = (
   { known, placeOf, now }: AbsentNodesInput,
   { alive, seeds }: { alive: readonly Pick<Member, 'addr' | 'port'>[]; seeds: readonly Seed[] },
 ): PeerAddress[] => {
-  const there = new Set(alive.map(({ addr, port }) => joinHostPort(addr, port)))
-  const elsewhere = seeds.filter(({ address }) => !there.has(address))
-  const remembered = lost(known).filter((one) => !countsAsMember(one, now))
-  return [...elsewhere.map(seedPeerAddress), ...remembered.flatMap((one) => placeOf(one) ?? [])]
+  const aliveAddresses = new Set(alive.map(({ addr, port }) => joinHostPort(addr, port)))
+  const unjoinedSeeds = seeds.filter(({ address }) => !aliveAddresses.has(address))
+  const formerMembers = keepLost(known).filter((member) => !countsAsMember(member, now))
+  return [
+    ...unjoinedSeeds.map(seedPeerAddress),
+    ...formerMembers.flatMap((member) => placeOf(member) ?? []),
+  ]
 }
 
-const lost = (known: Iterable<KnownMember>): KnownMember[] =>
+const keepLost = (known: Iterable<KnownMember>): KnownMember[] =>
   [...known].filter(({ lostAt }) => lostAt !== undefined)
 
-/** The peer channel of the node that gossips at `address`. */
+/** The peer address of the node that gossips at the seed's address. */
 export const seedPeerAddress = ({ address, peer_port = PEER_PORT }: Seed): PeerAddress => ({
   host: splitHostPort(address).host,
   port: peer_port,

@@ -1,18 +1,17 @@
 import type { KeyCommands } from './key-commands.ts'
 
 export type ConvergeKeysOptions = {
-  /** The newest epoch of the own serf. */
+  /** The newest key epoch of the local Serf. */
   target: number
-  /** All epochs of the own serf. */
+  /** All key epochs of the local Serf. */
   known: readonly number[]
   isAnybodyAbsent(): boolean
 }
 
 /**
- * Brings all members to the newest key that any of them holds, of the epoch `target` or a later one,
- * and takes the older keys away unless somebody is absent who may know nothing newer. Whatever was
- * done before is done again without harm, so that it does not matter where the last try ended.
- * Resolves to the older epochs that are still held.
+ * Moves all members to the newest key that any of them holds, at least that of `target`. Then
+ * removes the older keys, unless an absent member may still need them. Every step is idempotent, so
+ * an interrupted run can simply be repeated. Returns the older key epochs that remain.
  */
 export const convergeKeys = async (
   commands: KeyCommands,
@@ -24,7 +23,7 @@ export const convergeKeys = async (
   if (older.length === 0 && held.get(newest) === members) return []
   await commands.install(newest)
   await commands.use(newest)
-  // Asked only now: the steps before take seconds when somebody has just gone.
+  // Checked only now, because the steps above take seconds if a member has just disappeared.
   if (isAnybodyAbsent()) return older
   for (const epoch of older) await commands.remove(epoch)
   return []

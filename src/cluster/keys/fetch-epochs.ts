@@ -4,23 +4,26 @@ import type { PeerAddress, PeerClient } from '../rpc/peer-client.ts'
 import type { KeyEpochs } from '../secret/secret.ts'
 import { parseKeyEpochs } from './keyring.ts'
 
-const ASK_MS = 1_000
-const MOST_BYTES = 4_096
+const TIMEOUT_MS = 1_000
+const MAX_BYTES = 4_096
 
-/** Asks another node over the peer channel which gossip keys it has; undefined when it does not answer. */
+/** Fetches another node's key epochs over the peer channel. Returns undefined if that fails. */
 export const fetchKeyEpochs = async (
-  dial: Pick<PeerClient, 'read'> | undefined,
-  place: PeerAddress,
+  client: Pick<PeerClient, 'read'> | undefined,
+  address: PeerAddress,
   { log, signal }: { log: Logger; signal: AbortSignal },
 ): Promise<KeyEpochs | undefined> => {
-  const call = { path: '/v1/keys', answerMs: ASK_MS, maxBytes: MOST_BYTES, signal }
+  const request = { path: '/v1/keys', answerMs: TIMEOUT_MS, maxBytes: MAX_BYTES, signal }
   try {
-    const answer = await dial?.read(place, call)
-    if (answer?.status !== 200) return undefined
-    return parseKeyEpochs(JSON.parse(answer.body.toString('utf8')))
+    const response = await client?.read(address, request)
+    if (response?.status !== 200) return undefined
+    return parseKeyEpochs(JSON.parse(response.body.toString('utf8')))
   } catch (error) {
-    // Only at debug: most nodes that are asked are away.
-    log.debug({ ...place, error: describeError(error) }, 'could not ask a node for its gossip keys')
+    // Debug level only, because most of the nodes that are asked are down.
+    log.debug(
+      { ...address, error: describeError(error) },
+      'could not fetch the key epochs of a node',
+    )
     return undefined
   }
 }

@@ -11,12 +11,12 @@ export const isOldest = (
   members: readonly KeyMember[],
   reaches: (id: string) => boolean,
 ): boolean => {
-  const [first] = members
+  const [oldest] = members
     .flatMap(({ id, tags }) => {
       const started = tags['timestamp'] ?? ''
-      const counts = FIELD_VALIDATORS.timestamp(started) && (id === self || reaches(id))
-      return counts ? [{ id, started: Number(started) }] : []
+      const isEligible = FIELD_VALIDATORS.timestamp(started) && (id === self || reaches(id))
+      return isEligible ? [{ id, started: Number(started) }] : []
     })
     .sort((a, b) => a.started - b.started || (a.id < b.id ? -1 : 1))
-  return first?.id === self
+  return oldest?.id === self
 }

@@ -4,7 +4,7 @@ import { ClusterError } from '../membership/cluster-error.ts'
 import { gossipKey } from '../secret/secret.ts'
 import { nearbyKeyEpochs } from './keyring.ts'
 
-/** What of Serf changes keys: each asks all members that it counts, and rejects unless all do it. */
+/** Serf's key commands. Each goes to all members and rejects unless all of them succeed. */
 export type KeySerf = {
   listKeys(): Promise<SerfKeyReply>
   installKey(key: string): Promise<SerfKeyReply>
@@ -12,33 +12,40 @@ export type KeySerf = {
   removeKey(key: string): Promise<SerfKeyReply>
 }
 
-/** Gossip keys by their epochs, on all members that are there. Each rejects with ClusterError `keys`. */
+/** Cluster-wide key commands by key epoch. Each rejects with the ClusterError `keys`. */
 export const createKeyCommands = (serf: () => KeySerf, secret: Buffer) => {
-  const onAll = async <T>(deed: string, act: () => Promise<T>): Promise<T> => {
+  const runOnAllMembers = async <T>(operation: string, run: () => Promise<T>): Promise<T> => {
     try {
-      return await act()
+      return await run()
     } catch (cause) {
-      throw new ClusterError('keys', `${deed}: ${whoFailed(cause)}`, { cause, retryable: true })
+      throw new ClusterError('keys', `${operation}: ${describeKeyFailure(cause)}`, {
+        cause,
+        retryable: true,
+      })
     }
   }
-  const keyOf = (epoch: number): string => gossipKey({ secret, epoch })
+  const deriveKey = (epoch: number): string => gossipKey({ secret, epoch })
   return {
     install: (epoch: number) =>
-      onAll(`give all members the gossip key of epoch ${epoch}`, () =>
-        serf().installKey(keyOf(epoch)),
+      runOnAllMembers(`install the gossip key of epoch ${epoch}`, () =>
+        serf().installKey(deriveKey(epoch)),
       ),
     use: (epoch: number) =>
-      onAll(`have all members use the gossip key of epoch ${epoch}`, () =>
-        serf().useKey(keyOf(epoch)),
+      runOnAllMembers(`switch to the gossip key of epoch ${epoch}`, () =>
+        serf().useKey(deriveKey(epoch)),
       ),
     remove: (epoch: number) =>
-      onAll(`remove the gossip key of epoch ${epoch}`, () => serf().removeKey(keyOf(epoch))),
-    /** How many members there are, and how many hold the key of each epoch near those known. */
+      runOnAllMembers(`remove the gossip key of epoch ${epoch}`, () =>
+        serf().removeKey(deriveKey(epoch)),
+      ),
+    /** Counts the members, and the holders of each key whose epoch is near a known one. */
     list: async (known: Iterable<number>): Promise<{ members: number; held: KeyHolderCounts }> => {
-      const { keys, numNodes } = await onAll('list the gossip keys', () => serf().listKeys())
+      const { keys, numNodes } = await runOnAllMembers('list the gossip keys', () =>
+        serf().listKeys(),
+      )
       const held = new Map<number, number>()
       for (const epoch of nearbyKeyEpochs(known)) {
-        const count = keys[keyOf(epoch)]
+        const count = keys[deriveKey(epoch)]
         if (count !== undefined) held.set(epoch, count)
       }
       return { members: numNodes, held }
@@ -48,15 +55,15 @@ export const createKeyCommands = (serf: () => KeySerf, secret: Buffer) => {
 
 export type KeyCommands = ReturnType<typeof createKeyCommands>
 
-/** Epochs, and how many members hold their keys. */
+/** Maps a key epoch to the number of members that hold its key. */
 export type KeyHolderCounts = ReadonlyMap<number, number>
 
-/** Serf tells of each member that failed, and of the silent ones only how many. */
-const whoFailed = (error: unknown): string => {
+/** Serf names the members that failed, but only counts those that did not answer. */
+const describeKeyFailure = (error: unknown): string => {
   const facts = error instanceof SerfnodeError ? error.facts : {}
   const { numNodes, numResp, numErr, messages } = facts as Partial<SerfKeyReply>
-  if (numNodes === undefined || numResp === undefined) return 'serf failed to do it'
+  if (numNodes === undefined || numResp === undefined) return 'the Serf command failed'
   const failed = Object.keys(messages ?? {})
-  const names = failed.length > 0 ? ` (not ${failed.slice(0, 3).join(', ')})` : ''
-  return `${numResp - (numErr ?? 0)} of ${numNodes} members did it${names}`
+  const names = failed.length > 0 ? ` (failed: ${failed.slice(0, 3).join(', ')})` : ''
+  return `${numResp - (numErr ?? 0)} of ${numNodes} members succeeded${names}`
 }

@@ -1,3 +1,7 @@
+// Rotates the gossip key. Keys are derived from the cluster secret and a key epoch, so nodes only
+// need to agree on numbers. Every node tracks its own Serf's keyring and catches up on rotations
+// that it missed. The oldest working node completes rotations and removes old keys.
+
 import { createSerialQueue, createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
@@ -10,205 +14,207 @@ import { createKeyCommands, type KeySerf } from './key-commands.ts'
 import { advertisedKeyEpoch, nearbyKeyEpochs } from './keyring.ts'
 import { createKeyringTracker, type KeyringTrackerOptions } from './keyring-tracker.ts'
 
-/** A node that this one does not see, and the address of its peer channel; plain Serf agents have none. */
-export type AbsentNode = { name: string; place?: PeerAddress }
+/** A missing member and its peer address. Plain Serf agents have none. */
+export type AbsentNode = { name: string; address?: PeerAddress }
 
 export type KeyManagerOptions = KeyringTrackerOptions & {
   self: string
   serf(): KeySerf
   /** Whether the peer channel of this member answers. */
   reaches(id: string): boolean
-  /** Members that disappeared lately without leaving. */
+  /** Members that disappeared recently without leaving. */
   absent(): readonly AbsentNode[]
-  /** Addresses of nodes that should be in the cluster and are not members here. */
+  /** Nodes that should be in the cluster but are not members here. */
   seeds(): readonly PeerAddress[]
-  /** Asks a node for its key epochs over the peer channel; undefined when it cannot be asked. */
-  ask(place: PeerAddress, signal: AbortSignal): Promise<KeyEpochs | undefined>
-  /** The warning to show about older keys that are kept; undefined: none. */
+  /** Fetches a node's key epochs over the peer channel. Returns undefined if that fails. */
+  ask(address: PeerAddress, signal: AbortSignal): Promise<KeyEpochs | undefined>
+  /** Called with a warning while old keys are kept for absent members, else with undefined. */
   onKept(message: string | undefined): void
   joinNow(): void
   signal: AbortSignal
   pollMs?: number
   rotateMs?: number
-  /** Gives [0, 1). */
+  /** Returns a number in [0, 1). */
   random?: () => number
 }
 
-/** The keys of a node as its API shows them; older ones are kept for the nodes in `kept_for`. */
+/** The keyring as the API shows it. Old keys are kept for the nodes in `kept_for`. */
 export type KeyringStatus = { epoch: number; epochs: number[]; members: number; kept_for: string[] }
 
-const ASKED_AT_ONCE = 3
+const PEERS_PER_ROUND = 3
 const RETRY_MS = 1_000
-/** While nothing changes, settling is repeated only this often, since it asks all members. */
-const AGAIN_MS = 300_000
-/** Nodes that learn of a new epoch together each wait a random time, longer in a larger cluster. */
-const SPREAD_MS_EACH = 250
-const SPREAD_MS = 30_000
-/** Seeds may be out of date: a node that sees other members asks them only every so many rounds. */
-const SEEDS_EVERY = 10
+/** Converging queries all members, so it is repeated only this often while nothing changes. */
+const RECONVERGE_MS = 300_000
+/** Nodes that learn of a new key epoch together wait a random time that grows with the cluster. */
+const JITTER_MS_PER_MEMBER = 250
+const MAX_JITTER_MS = 30_000
+/** Seeds may be out of date, so a node that sees other members asks them only every nth round. */
+const SEED_ROUND_INTERVAL = 10
 
-/**
- * Keeps the gossip keys of this node up to date: it reads the keys of its own serf and learns of later
- * epochs from nodes that are not members here. The oldest working node also moves all members to the
- * newest epoch, and removes older keys once no member is missing.
- */
 export const createKeyManager = (options: KeyManagerOptions) => {
   const { secret, log, signal } = options
   const commands = createKeyCommands(options.serf, secret)
   const wake = createWaker()
-  const { look, learn, keep, ring } = createKeyringTracker(options)
-  const takeTurn = createSerialQueue()
-  let asked = 0
+  const { refresh, addCandidates, save, keyring } = createKeyringTracker(options)
+  const serialize = createSerialQueue()
+  let peersAsked = 0
   let rounds = 0
   let roundsAsOldest = 0
   let isUnfinished = false
-  let settled = ''
-  let againAt = 0
+  let convergedState = ''
+  let reconvergeAt = 0
 
-  const newest = (): number => Math.max(...ring().epochs)
+  const newestEpoch = (): number => Math.max(...keyring().epochs)
   /**
-   * Later epochs that members advertise. Any holder of the gossip key can advertise any epoch, so this
-   * is only a reason to ask the members which keys they hold.
+   * Newer key epochs that members advertise. Any holder of the gossip key can advertise any epoch, so
+   * this is only a reason to ask the members which keys they hold.
    */
-  const told = (): number[] => {
-    const likely = new Set(nearbyKeyEpochs(ring().epochs).filter((epoch) => epoch > newest()))
+  const advertisedNewerEpochs = (): number[] => {
+    const plausible = new Set(
+      nearbyKeyEpochs(keyring().epochs).filter((epoch) => epoch > newestEpoch()),
+    )
     const epochs = options.members().flatMap(({ tags }) => advertisedKeyEpoch(tags) ?? [])
-    return [...new Set(epochs)].filter((epoch) => likely.has(epoch))
+    return [...new Set(epochs)].filter((epoch) => plausible.has(epoch))
   }
 
   const advance = async (epoch: number, others: readonly number[] = []): Promise<void> => {
-    for (const one of new Set([...others, epoch])) await commands.install(one)
-    // Saved before it is used: a node that dies in between must find its cluster again.
-    await keep(toKeyEpochs(ring().epoch, [...ring().epochs, ...others, epoch]))
+    for (const keyEpoch of new Set([...others, epoch])) await commands.install(keyEpoch)
+    // Save before switching, so that a node that dies in between can still rejoin its cluster.
+    await save(toKeyEpochs(keyring().epoch, [...keyring().epochs, ...others, epoch]))
     await commands.use(epoch)
-    await look()
+    await refresh()
   }
 
-  /** Takes over a later epoch that the rest of the cluster began while this node was cut off from it. */
+  /** Adopts a key epoch that the rest of the cluster began while this node was partitioned. */
   const catchUp = async (): Promise<void> => {
     const isAlone = options.members().every(({ id }) => id === options.self)
-    const asksSeeds = rounds++ % SEEDS_EVERY === 0 || isAlone
-    const absent = options.absent().flatMap(({ place }) => place ?? [])
-    const places = [...absent, ...(asksSeeds ? options.seeds() : [])]
-    const turn = places.length === 0 ? 0 : asked % places.length
-    const chosen = [...places.slice(turn), ...places.slice(0, turn)].slice(0, ASKED_AT_ONCE)
-    asked += chosen.length
-    const told = await Promise.all(chosen.map((place) => options.ask(place, signal)))
-    const [latest] = told.flatMap((each) => each ?? []).sort((a, b) => b.epoch - a.epoch)
-    if (!latest || latest.epoch <= ring().epoch) return
-    learn(latest.epochs)
-    const most = Math.min(SPREAD_MS_EACH * (options.members().length - 1), SPREAD_MS)
-    await pause((options.random ?? Math.random)() * most, signal)
-    await takeTurn(async () => {
-      await look()
-      if (signal.aborted || ring().epochs.includes(latest.epoch)) return
+    const includeSeeds = rounds++ % SEED_ROUND_INTERVAL === 0 || isAlone
+    const absent = options.absent().flatMap(({ address }) => address ?? [])
+    const addresses = [...absent, ...(includeSeeds ? options.seeds() : [])]
+    const offset = addresses.length === 0 ? 0 : peersAsked % addresses.length
+    const chosen = [...addresses.slice(offset), ...addresses.slice(0, offset)].slice(
+      0,
+      PEERS_PER_ROUND,
+    )
+    peersAsked += chosen.length
+    const replies = await Promise.all(chosen.map((address) => options.ask(address, signal)))
+    const [latest] = replies.flatMap((reply) => reply ?? []).sort((a, b) => b.epoch - a.epoch)
+    if (!latest || latest.epoch <= keyring().epoch) return
+    addCandidates(latest.epochs)
+    const maxDelayMs = Math.min(
+      JITTER_MS_PER_MEMBER * (options.members().length - 1),
+      MAX_JITTER_MS,
+    )
+    await pause((options.random ?? Math.random)() * maxDelayMs, signal)
+    await serialize(async () => {
+      await refresh()
+      if (signal.aborted || keyring().epochs.includes(latest.epoch)) return
       await advance(latest.epoch, latest.epochs)
-      const facts = { epoch: latest.epoch }
-      log.info(facts, 'received a newer gossip key over the peer channel')
+      log.info({ epoch: latest.epoch }, 'received a newer gossip key over the peer channel')
     })
     options.joinNow()
   }
 
-  const settle = async (): Promise<void> => {
-    const [target, later] = [newest(), told()]
+  const converge = async (): Promise<void> => {
+    const [target, newer] = [newestEpoch(), advertisedNewerEpochs()]
     const members = options.members().map(({ id }) => id)
     const absent = options.absent().map(({ name }) => name)
-    const state = JSON.stringify([ring(), later, members, absent])
-    const isOpen = ring().epochs.length > 1 && performance.now() >= againAt
-    if (target === 0 && later.length === 0) return
-    if (state === settled && !isOpen) return
+    const state = JSON.stringify([keyring(), newer, members, absent])
+    const isRetryDue = keyring().epochs.length > 1 && performance.now() >= reconvergeAt
+    if (target === 0 && newer.length === 0) return
+    if (state === convergedState && !isRetryDue) return
     const isAnybodyAbsent = (): boolean => options.absent().length > 0
-    const known = ring().epochs
-    await takeTurn(async () => {
-      const kept = await convergeKeys(commands, { target, known, isAnybodyAbsent })
-      settled = state
-      againAt = performance.now() + AGAIN_MS
-      await look()
-      if (kept.length > 0 || known.length <= ring().epochs.length) return
-      const facts = { epoch: ring().epoch, members: members.length }
-      log.info(facts, 'all members have the new gossip key')
+    const known = keyring().epochs
+    await serialize(async () => {
+      const retained = await convergeKeys(commands, { target, known, isAnybodyAbsent })
+      convergedState = state
+      reconvergeAt = performance.now() + RECONVERGE_MS
+      await refresh()
+      if (retained.length > 0 || known.length <= keyring().epochs.length) return
+      const fields = { epoch: keyring().epoch, members: members.length }
+      log.info(fields, 'all members have the new gossip key')
     })
   }
 
-  const shown = (): KeyringStatus => {
-    const { epoch, epochs } = ring()
+  const status = (): KeyringStatus => {
+    const { epoch, epochs } = keyring()
     const kept_for = epochs.length > 1 ? options.absent().map(({ name }) => name) : []
     return { epoch, epochs: [...epochs], members: options.members().length, kept_for }
   }
 
   return {
-    shown,
-    /** Follows the keys until the signal aborts. */
+    status,
+    /** Keeps the keys up to date until the signal aborts. */
     run: async (): Promise<void> => {
-      let said = ''
+      let lastError = ''
       while (!signal.aborted) {
         try {
-          await takeTurn(look)
+          await serialize(refresh)
           await catchUp()
-          const isIt = isOldest(options.self, options.members(), options.reaches)
-          roundsAsOldest = isIt ? roundsAsOldest + 1 : 0
-          // A node that has just started has reached no other yet, and would take itself for the oldest.
-          if (roundsAsOldest > 1 || isUnfinished) await settle()
+          const isCoordinator = isOldest(options.self, options.members(), options.reaches)
+          roundsAsOldest = isCoordinator ? roundsAsOldest + 1 : 0
+          // Skip the first round: a node that has reached no other yet would consider itself the oldest.
+          if (roundsAsOldest > 1 || isUnfinished) await converge()
           isUnfinished = false
-          said = ''
+          lastError = ''
         } catch (error) {
-          const text = describeError(error)
-          if (text !== said)
-            log.warn({ error: text }, 'could not update the gossip keys, trying again')
-          said = text
+          const message = describeError(error)
+          if (message !== lastError)
+            log.warn({ error: message }, 'could not update the gossip keys, trying again')
+          lastError = message
         }
-        options.onKept(keptMessage(shown()))
+        options.onKept(describeRetainedKeys(status()))
         await wake.next(options.pollMs ?? 3_000, signal)
       }
     },
     /**
-     * Begins the next epoch and resolves when every member uses its key. Rejects with ClusterError
-     * `conflict`, or `keys` when some members do not have it in time; `run` then finishes the job.
+     * Begins the next key epoch and resolves when every member uses its key. Rejects with the ClusterError
+     * `conflict`, or `keys` if some members do not get it in time; `run` then finishes the rotation.
      */
     rotate: async (until: AbortSignal): Promise<KeyringStatus> => {
-      await takeTurn(look)
-      const { epoch: inUse, epochs } = ring()
-      if (epochs.length >= MAX_KEYRING_SIZE) throw tooMany(shown())
-      const last = newest()
+      await serialize(refresh)
+      const { epoch: inUse, epochs } = keyring()
+      if (epochs.length >= MAX_KEYRING_SIZE) throw keyringFullError(status())
+      const last = newestEpoch()
       const epoch = last > inUse ? last : last + 1
-      if (epoch > MAX_KEY_EPOCH) throw new ClusterError('conflict', NO_MORE)
-      const end = performance.now() + (options.rotateMs ?? 20_000)
+      if (epoch > MAX_KEY_EPOCH) throw new ClusterError('conflict', EPOCHS_EXHAUSTED)
+      const deadline = performance.now() + (options.rotateMs ?? 20_000)
       for (;;) {
         try {
-          await takeTurn(() => advance(epoch))
+          await serialize(() => advance(epoch))
           break
         } catch (error) {
-          // This node finishes it, since the oldest one may be the one that does not have the key.
+          // This node has to finish the rotation, because the oldest may be the one that lacks the key.
           isUnfinished = true
-          if (until.aborted || performance.now() > end) throw error
-          // Serf still counts a member that has just died for some seconds.
+          if (until.aborted || performance.now() > deadline) throw error
+          // Serf counts a member that has just died for a few more seconds.
           await pause(RETRY_MS, until)
         }
       }
       isUnfinished = false
       log.info({ epoch, members: options.members().length }, 'gossip key rotated')
       wake.now()
-      return shown()
+      return status()
     },
   }
 }
 
 export type KeyManager = ReturnType<typeof createKeyManager>
 
-const NO_MORE = `rotate the gossip key: epoch ${MAX_KEY_EPOCH} is the last one; start a new cluster, with a new secret`
+const EPOCHS_EXHAUSTED = `rotate the gossip key: epoch ${MAX_KEY_EPOCH} is the last one; start a new cluster, with a new secret`
 
-const tooMany = ({ epochs, kept_for }: KeyringStatus): ClusterError =>
+const keyringFullError = ({ epochs, kept_for }: KeyringStatus): ClusterError =>
   new ClusterError(
     'conflict',
     `rotate the gossip key: there are ${epochs.length} keys already, kept for ${kept_for.join(', ') || 'missing members'}; start these members again, or remove them with: serf force-leave ID`,
   )
 
-const keptMessage = ({ epoch, epochs, kept_for }: KeyringStatus): string | undefined => {
-  const older = epochs.filter((one) => one < epoch)
+const describeRetainedKeys = ({ epoch, epochs, kept_for }: KeyringStatus): string | undefined => {
+  const older = epochs.filter((held) => held < epoch)
   if (older.length === 0 || kept_for.length === 0) return undefined
   const names = kept_for.slice(0, 3).join(', ')
   const more = kept_for.length > 3 ? ` and ${kept_for.length - 3} more` : ''
-  const what =
+  const subject =
     older.length === 1 ? `key of epoch ${older[0]} is` : `keys of ${older.length} epochs are`
-  return `the older gossip ${what} kept until these members are back or have left: ${names}${more}`
+  return `the older gossip ${subject} kept until these members are back or have left: ${names}${more}`
 }

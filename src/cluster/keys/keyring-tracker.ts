@@ -1,83 +1,83 @@
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { KeyEpochs } from '../secret/secret.ts'
-import type { KeyMember } from './keyring.ts'
-import { advertisedKeyEpoch, identifyKeyEpochs } from './keyring.ts'
+import { advertisedKeyEpoch, identifyKeyEpochs, type KeyMember } from './keyring.ts'
 
 export type KeyringTrackerOptions = {
   secret: Buffer
-  /** The epochs that the node was started with. */
+  /** The key epochs that the node started with. */
   epochs: KeyEpochs
-  /** The keys that the own serf has, the one in use first; undefined when they cannot be read. */
+  /** Reads the local Serf's keys, the primary first. Returns undefined if they cannot be read. */
   readKeys(): Promise<readonly string[] | undefined>
   /** All live members, this node included. */
   members(): readonly KeyMember[]
-  /** Saves and advertises the epochs, and has a restarted serf begin with them. */
+  /** Saves and advertises the key epochs, and makes a restarted Serf begin with them. */
   onEpochs(epochs: KeyEpochs): Promise<void>
   log: Logger
 }
 
-/** At most so many epochs advertised by members are tried on an unknown key. */
-const MOST_TOLD = 8
-const FOREIGN =
-  'the gossip key was set by hand, so a node that restarts will not know it; to fix this: serfnode keys rotate'
+/** The number of advertised key epochs that are tried to identify an unknown key. */
+const MAX_ADVERTISED_EPOCHS = 8
+const FOREIGN_KEY_WARNING =
+  'the gossip key was set manually, so a node that restarts will not know it; to fix this: serfnode keys rotate'
 
-/** Follows the key epochs of this node's serf and saves them when they change. */
+/** Tracks the key epochs of the local Serf and saves them when they change. */
 export const createKeyringTracker = (options: KeyringTrackerOptions) => {
   const { secret, log } = options
-  let ring = options.epochs
-  let learned: readonly number[] = []
-  let kept = JSON.stringify(ring)
+  let keyring = options.epochs
+  let candidates: readonly number[] = []
+  let savedJson = JSON.stringify(keyring)
   let isForeign = false
-  let said = ''
-  let recognised = ''
+  let lastError = ''
+  let identifiedInput = ''
 
-  /** When saving fails, the node goes on following the cluster and tries again at the next look. */
-  const keep = async (epochs: KeyEpochs): Promise<void> => {
-    kept = ''
+  /** If saving fails, the node keeps following the cluster and retries at the next refresh. */
+  const save = async (epochs: KeyEpochs): Promise<void> => {
+    savedJson = ''
     try {
       await options.onEpochs(epochs)
-      kept = JSON.stringify(epochs)
-      said = ''
+      savedJson = JSON.stringify(epochs)
+      lastError = ''
     } catch (error) {
-      const text = describeError(error)
-      if (text !== said) log.warn({ error: text }, 'could not save the gossip keys, trying again')
-      said = text
+      const message = describeError(error)
+      if (message !== lastError)
+        log.warn({ error: message }, 'could not save the gossip keys, trying again')
+      lastError = message
     }
   }
-  const told = (): number[] => {
-    const all = options.members().flatMap(({ tags }) => advertisedKeyEpoch(tags) ?? [])
-    return [...new Set(all)].slice(0, MOST_TOLD)
+  const advertisedEpochs = (): number[] => {
+    const epochs = options.members().flatMap(({ tags }) => advertisedKeyEpoch(tags) ?? [])
+    return [...new Set(epochs)].slice(0, MAX_ADVERTISED_EPOCHS)
   }
 
   return {
-    ring: (): KeyEpochs => ring,
-    keep,
-    /** Adds epochs, however far from this node's own, that `look` tries to recognise keys by. */
-    learn: (epochs: readonly number[]): void => {
-      learned = epochs
+    keyring: (): KeyEpochs => keyring,
+    save,
+    /** Sets further key epochs, however distant, that `refresh` tries when it identifies keys. */
+    addCandidates: (epochs: readonly number[]): void => {
+      candidates = epochs
     },
-    /** Reads the keys of this node's serf. */
-    look: async (): Promise<void> => {
+    /** Reads the local Serf's keys. */
+    refresh: async (): Promise<void> => {
       const keys = await options.readKeys()
       if (keys === undefined) return
-      const known = [...ring.epochs, ...learned]
-      // Deriving keys at every look would be a twentieth of an idle agent's work.
-      const seen = JSON.stringify([keys, known, told()])
-      const found =
-        seen === recognised
-          ? ring
+      const known = [...keyring.epochs, ...candidates]
+      // Cached, because deriving the keys on every refresh would be 5% of an idle agent's CPU time.
+      const input = JSON.stringify([keys, known, advertisedEpochs()])
+      const identified =
+        input === identifiedInput
+          ? keyring
           : (identifyKeyEpochs(secret, keys, known) ??
-            identifyKeyEpochs(secret, keys, [...known, ...told()]))
-      if (found === undefined) {
-        if (!isForeign) log.warn({}, FOREIGN)
+            identifyKeyEpochs(secret, keys, [...known, ...advertisedEpochs()]))
+      if (identified === undefined) {
+        if (!isForeign) log.warn({}, FOREIGN_KEY_WARNING)
         isForeign = true
         return
       }
       isForeign = false
-      recognised = seen
-      ring = found
-      if (JSON.stringify(found) !== kept) await keep(found)
+      identifiedInput = input
+      keyring = identified
+      if (JSON.stringify(identified) !== savedJson) await save(identified)
     },
   }
 }

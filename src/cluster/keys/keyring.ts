@@ -1,30 +1,39 @@
-import type { KeyEpochs } from '../secret/secret.ts'
-import { gossipKey, isKeyEpoch, toKeyEpochs } from '../secret/secret.ts'
+import * as v from 'valibot'
+import {
+  gossipKey,
+  isKeyEpoch,
+  KeyEpochSchema,
+  type KeyEpochs,
+  toKeyEpochs,
+} from '../secret/secret.ts'
 
-/** Others may have rotated so often while this node saw nothing of it. */
-const AHEAD = 16
+/** The fields of a live member that key rotation needs. */
+export type KeyMember = { id: string; tags: Readonly<Record<string, string>> }
 
-/** Epochs whose keys may be met when these are known. */
+/** The number of rotations that this node may have missed. */
+const SEARCH_RADIUS = 16
+
+/** The key epochs around the known ones, whose keys other members may hold. */
 export const nearbyKeyEpochs = (known: Iterable<number>): number[] => {
-  const likely = [...known].flatMap((epoch) =>
-    Array.from({ length: 2 * AHEAD }, (_, at) => epoch - AHEAD + at + 1),
+  const nearby = [...known].flatMap((epoch) =>
+    Array.from({ length: 2 * SEARCH_RADIUS }, (_, index) => epoch - SEARCH_RADIUS + index + 1),
   )
-  return [...new Set(likely)].filter(isKeyEpoch).sort((a, b) => a - b)
+  return [...new Set(nearby)].filter(isKeyEpoch).sort((a, b) => a - b)
 }
 
 /**
- * The epochs of Serf's keys, the one in use first; undefined when the one in use is none of this
- * secret. Keys that somebody set by hand are left out.
+ * Finds the key epochs of Serf's keys, of which the first is the primary. Manually installed keys are
+ * ignored. Returns undefined if the primary key is not derived from this secret.
  */
 export const identifyKeyEpochs = (
   secret: Buffer,
   keys: readonly string[],
   known: Iterable<number>,
 ): KeyEpochs | undefined => {
-  const epochs = new Map(
+  const epochByKey = new Map(
     nearbyKeyEpochs(known).map((epoch) => [gossipKey({ secret, epoch }), epoch] as const),
   )
-  const [epoch, ...others] = keys.map((key) => epochs.get(key))
+  const [epoch, ...others] = keys.map((key) => epochByKey.get(key))
   if (epoch === undefined) return undefined
   return toKeyEpochs(
     epoch,
@@ -32,20 +41,18 @@ export const identifyKeyEpochs = (
   )
 }
 
-/** The epoch that a member tells of itself; undefined when it is none. */
+/** The key epoch in a member's tags, if it has a valid one. */
 export const advertisedKeyEpoch = (tags: Readonly<Record<string, string>>): number | undefined => {
   const text = tags['epoch']
   const epoch = text !== undefined && /^\d{1,6}$/.test(text) ? Number(text) : undefined
   return isKeyEpoch(epoch) ? epoch : undefined
 }
 
-/** What a node says of its keys over the peer channel; undefined when it is none of that. */
-export const parseKeyEpochs = (found: unknown): KeyEpochs | undefined => {
-  if (typeof found !== 'object' || found === null) return undefined
-  const { epoch, epochs } = found as Record<string, unknown>
-  if (!isKeyEpoch(epoch) || !Array.isArray(epochs) || epochs.length > 16) return undefined
-  return epochs.every(isKeyEpoch) ? toKeyEpochs(epoch, epochs) : undefined
-}
+const KeyEpochsSchema = v.object({
+  epoch: KeyEpochSchema,
+  epochs: v.pipe(v.array(KeyEpochSchema), v.maxLength(16)),
+})
 
-/** A live member as far as its keys go. */
-export type KeyMember = { id: string; tags: Readonly<Record<string, string>> }
+/** Parses another node's answer to `GET /v1/keys`. Returns undefined if it is invalid. */
+export const parseKeyEpochs = (body: unknown): KeyEpochs | undefined =>
+  v.is(KeyEpochsSchema, body) ? toKeyEpochs(body.epoch, body.epochs) : undefined

@@ -1,19 +1,19 @@
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 
-/** With more names than this, the whole list is read. */
-const MOST = 16
+/** If more members than this have changed, the full list is read. */
+const MAX_NAMES = 16
 
-/** Names in which a regular expression needs nothing escaped but the dots. */
-const PLAIN = /^[\w.-]{1,128}$/
+/** Names in which only the dots need escaping in a regular expression. */
+const PLAIN_NAME = /^[\w.-]{1,128}$/
 
-/** Collects which members have changed since `take` was last called. */
+/** Collects the names of the members that have changed since the last call of `take`. */
 export const createChangedMembers = () => {
   let names = new Set<string>()
-  let isWhole = false
+  let needsFullList = false
   const add = (name: string | undefined): void => {
-    if (name !== undefined && PLAIN.test(name)) names.add(name)
-    else isWhole = true
-    if (names.size > MOST) isWhole = true
+    if (name !== undefined && PLAIN_NAME.test(name)) names.add(name)
+    else needsFullList = true
+    if (names.size > MAX_NAMES) needsFullList = true
   }
   return {
     /** Adds the members of an event. */
@@ -21,17 +21,17 @@ export const createChangedMembers = () => {
       for (const { name } of listed) add(name)
       if (listed.length === 0) add(undefined)
     },
-    /** Adds the member that a line of Serf's log reports; false when it reports none. */
+    /** Adds the member that a line of Serf's log reports. Returns false if it reports none. */
     line: (line: SerfLogLine): boolean => {
       if (line.type !== 'member') return false
       add(line.name)
       return true
     },
-    /** The names since the last call; undefined when the whole list has to be read. */
+    /** Returns and clears the names. Undefined means that the full list has to be read. */
     take: (): readonly string[] | undefined => {
-      const taken = isWhole ? undefined : [...names]
+      const taken = needsFullList ? undefined : [...names]
       names = new Set()
-      isWhole = false
+      needsFullList = false
       return taken
     },
   }

@@ -3,100 +3,103 @@ import type { Logger } from '../../lib/log.ts'
 import { alignedDelayMs } from '../../lib/time.ts'
 
 export type ClusterClockOptions = {
-  /** When this node started: unix ms as it was told to others, and ms of `steady`. */
-  started: { told: number; steady: number }
-  /** Unix ms by the clock of this host, which may be set at any time. */
+  /** The start time of this node: as advertised (unix ms), and on the monotonic clock. */
+  started: { advertised: number; steady: number }
+  /** The wall clock of this host in unix ms, which may be set at any time. */
   now(): number
-  /** Ms by a clock of this host that is never set. */
+  /** A monotonic clock of this host, in ms. */
   steady(): number
-  /** The other members that are there. */
+  /** The ids of the other live members. */
   others(): readonly string[]
-  /** An item whenever they may have changed. */
+  /** Yields whenever the members may have changed. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
-  /** Asks a member for anything; the time of its answer is then `heard`. */
+  /** Sends any request to a member. The time in its response arrives through `recordPeerTime`. */
   ask(id: string, signal: AbortSignal): Promise<unknown> | undefined
-  /** The start of this node has to be told anew, in unix ms. */
-  onStart(at: number): void
+  /** Called with a corrected start time to advertise, in unix ms. */
+  onStart(startedAt: number): void
   onProblem(problem: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
 
-/** Who is older by less is of no matter, and an answer may be late by a second or two. */
-const MOST_OFF_MS = 60_000
-const EVERY_MS = 2_000
-const ASKED_FIRST = 3
+/** Smaller differences in age do not matter, and a response may be a second or two late. */
+const MAX_SKEW_MS = 60_000
+const CHECK_INTERVAL_MS = 2_000
+const INITIAL_SAMPLE_SIZE = 3
 
 /**
- * Tells the start of this node by the clock of the cluster, since the oldest node of a role has its name:
- * small boards start with a clock that is behind, and some are never set. The cluster's clock is that of
- * most members; of two that differ it is the later one.
+ * Corrects this node's advertised start time by the cluster's clock. The oldest node of a role gets
+ * the role's name, but small boards boot with a clock that is behind, and some never set it. The
+ * cluster's clock is the median of the members' clocks; of two, it is the later one.
  */
 export const createClusterClock = (options: ClusterClockOptions) => {
   const { now, steady, others, onStart, onProblem, log, signal } = options
-  // What each clock was at when `steady` was 0: so it does not matter that ours is set.
+  // Each clock's value when the monotonic clock was 0, which is unaffected by setting our wall clock.
   const origins = new Map<string, number>()
   const wake = createWaker()
-  let told = options.started.told
-  let before: number[] = []
-  // One clock that is wrong, and is heard first, is not that of most.
-  let hasAsked = false
-  let saidMs = 0
+  let advertisedStart = options.started.advertised
+  let seedOrigins: number[] = []
+  // Peers count only once several were asked, so that a wrong clock that answers first cannot win.
+  let hasSampled = false
+  let reportedSkewMs = 0
 
   const check = (): void => {
-    const there = new Set(others())
-    for (const id of origins.keys()) if (!there.has(id)) origins.delete(id)
-    const own = now() - steady()
-    const common = upperMedian([own, ...(hasAsked ? origins.values() : before)])
-    const started = options.started.steady + common
-    if (Math.abs(started - told) > MOST_OFF_MS) {
-      told = started
+    const alive = new Set(others())
+    for (const id of origins.keys()) if (!alive.has(id)) origins.delete(id)
+    const localOrigin = now() - steady()
+    const clusterOrigin = upperMedian([
+      localOrigin,
+      ...(hasSampled ? origins.values() : seedOrigins),
+    ])
+    const started = options.started.steady + clusterOrigin
+    if (Math.abs(started - advertisedStart) > MAX_SKEW_MS) {
+      advertisedStart = started
       onStart(started)
     }
-    say(own - common)
+    reportSkew(localOrigin - clusterOrigin)
   }
-  const say = (aheadMs: number): void => {
-    if (Math.abs(aheadMs - saidMs) <= MOST_OFF_MS / 2) return
-    const next = Math.abs(aheadMs) > MOST_OFF_MS ? aheadMs : 0
-    if (next === saidMs) return
-    saidMs = next
-    onProblem(next === 0 ? undefined : problemOf(next))
+  const reportSkew = (aheadMs: number): void => {
+    if (Math.abs(aheadMs - reportedSkewMs) <= MAX_SKEW_MS / 2) return
+    const next = Math.abs(aheadMs) > MAX_SKEW_MS ? aheadMs : 0
+    if (next === reportedSkewMs) return
+    reportedSkewMs = next
+    onProblem(next === 0 ? undefined : describeSkew(next))
     if (next === 0) log.info({}, 'the clock of this host agrees with those of other nodes again')
-    else log.warn({}, problemOf(next))
+    else log.warn({}, describeSkew(next))
   }
   check()
   return {
-    /** It is `time` (unix ms) in the cluster that this node is about to join. */
+    /** Sets the time (unix ms) of the cluster that this node is about to join. */
     begin: (time: number): void => {
-      before = [time - steady()]
+      seedOrigins = [time - steady()]
       check()
     },
-    /** It was `time` (unix ms) at a member just now. */
-    heard: (id: string, time: number): void => void origins.set(id, time - steady()),
+    /** Records the current time (unix ms) of a member. */
+    recordPeerTime: (id: string, time: number): void => void origins.set(id, time - steady()),
     /** Runs until the signal aborts. */
     run: async (): Promise<void> => {
       const watching = (async () => {
-        for await (const _ of options.changes(signal)) if (!hasAsked) wake.now()
+        for await (const _ of options.changes(signal)) if (!hasSampled) wake.now()
       })()
       while (!signal.aborted) {
-        // A node that has just joined may have taken a role from an older one: it finds out at once.
-        const first = hasAsked ? [] : others().slice(0, ASKED_FIRST)
-        await Promise.all(first.map((id) => options.ask(id, signal)))
-        hasAsked ||= first.length > 0
+        // Check right after joining, since a wrong start time may take a role from an older node.
+        const sample = hasSampled ? [] : others().slice(0, INITIAL_SAMPLE_SIZE)
+        await Promise.all(sample.map((id) => options.ask(id, signal)))
+        hasSampled ||= sample.length > 0
         check()
-        await wake.next(alignedDelayMs(EVERY_MS), signal)
+        await wake.next(alignedDelayMs(CHECK_INTERVAL_MS), signal)
       }
       await watching
     },
   }
 }
 
-const upperMedian = (some: readonly number[]): number =>
-  [...some].sort((a, b) => a - b)[Math.floor(some.length / 2)] ?? 0
+const upperMedian = (values: readonly number[]): number =>
+  [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0
 
-const problemOf = (aheadMs: number): string => {
+const describeSkew = (aheadMs: number): string => {
   const minutes = Math.round(Math.abs(aheadMs) / 60_000)
   const span = minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`
-  const where = aheadMs < 0 ? 'behind' : 'ahead of'
-  return `the clock of this host is ${span} ${where} those of other nodes: set it, for example by NTP; until then the times in its logs are wrong`
+  const direction = aheadMs < 0 ? 'behind' : 'ahead of'
+  return `the clock of this host is ${span} ${direction} those of other nodes: set it, for example by NTP; until then the times in its logs are wrong`
 }

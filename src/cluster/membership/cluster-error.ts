@@ -1,9 +1,10 @@
 import { SerfnodeError } from '../../lib/errors.ts'
 
 /**
- * - `token`: a token that is none; - `state`: a kept file is damaged
- * - `keys`: a gossip key is not on every member; trying again may help
- * - `conflict`: there is no gossip key to rotate, or there are too many
+ * - `token`: a join token is invalid.
+ * - `state`: a saved file is damaged.
+ * - `keys`: a gossip key has not reached every member. Retrying may help.
+ * - `conflict`: there is no gossip key to rotate, or the keyring is full.
  */
 export type ClusterErrorCode = 'token' | 'state' | 'keys' | 'conflict'
 

@@ -7,16 +7,16 @@ import { encodeChunkRequest, parsePortChunk } from '../catalog/port-chunks.ts'
 
 export type FetchPortsOptions = {
   self: string
-  /** The services whose ports are not all known, of the members that are there now. */
+  /** The services of current members whose ports are not all known. */
   wanted(): readonly IncompletePorts[]
-  /** One item at least for each change of them; ends when the signal aborts. */
+  /** Yields at least once for each change of those, until the signal aborts. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
-  /** The query `ports` to that one member; undefined when it does not answer in time. */
+  /** Sends the query `ports` to one member. Returns undefined if it does not answer in time. */
   ask(id: string, payload: string, signal: AbortSignal): Promise<Uint8Array | undefined>
-  learn(wanted: IncompletePorts, ports: Ports): void
-  /** How many nodes may ask at the same time. */
+  completePorts(incomplete: IncompletePorts, ports: Ports): void
+  /** The number of nodes that may be querying at the same time. */
   members(): number
-  /** What cannot be fetched, and undefined when nothing is missing any more. */
+  /** Called when ports cannot be fetched, and with undefined once none are missing. */
   onProblem(problem: string | undefined): void
   log: Logger
   signal: AbortSignal
@@ -25,71 +25,81 @@ export type FetchPortsOptions = {
 }
 
 /**
- * How long a node waits before each query, on average. A query reaches every member by gossip, and
- * each passes it on several times, more often in a larger cluster: at its defaults gossip carries
- * 33 queries a second among 9 nodes, 17 among 99 and 11 among 999. This is three quarters of that
- * when all ask at once; above it, queries and events are late and answers come to nobody.
+ * The average delay before each query. A query is gossiped to every member, and each retransmits it
+ * several times, more often in a larger cluster. With default settings, gossip carries 33 queries
+ * per second among 9 nodes, 17 among 99 and 11 among 999. This delay uses three quarters of that
+ * when all nodes query at once. Above that rate, queries and events are late and answers are lost.
  */
 export const queryPauseMs = (members: number): number =>
   40 * members * Math.ceil(Math.log10(members + 1))
 
-/** A silent member may have lost one packet; a wrong answer will probably be wrong again. */
-const SILENT = { firstMs: 1_000, maxMs: 60_000 }
-const WRONG = { firstMs: 30_000, maxMs: 600_000 }
-const TRIES_IN_SILENCE = 3
+/** Silence may be one lost packet, whereas a wrong answer will probably be wrong again. */
+const NO_ANSWER_BACKOFF = { firstMs: 1_000, maxMs: 60_000 }
+const WRONG_ANSWER_BACKOFF = { firstMs: 30_000, maxMs: 600_000 }
+const ATTEMPTS_BEFORE_WARNING = 3
 
 const NO_ANSWER = 'it does not answer the query "ports"'
 const WRONG_ANSWER = 'its answer does not match its tags'
 
-/** Asks the members whose tags had no room for all of their ports, until the signal aborts. */
+/** Fetches the ports that did not fit into other members' tags, until the signal aborts. */
 export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
   const { self, members, log, signal, random = Math.random, wait = pause } = options
   const waitTurn = createThrottle(() => queryPauseMs(members()) * 2 * random(), wait)
-  const problems = problemsOf(options.onProblem)
+  const problems = createProblemSummary(options.onProblem)
   const tasks = new Map<string, { digest: string; stop: AbortController }>()
 
   const update = (): void => {
-    const wanted = new Map(options.wanted().map((one) => [one.id, one]))
+    const pending = new Map(options.wanted().map((incomplete) => [incomplete.id, incomplete]))
     for (const [id, { digest, stop }] of tasks) {
-      if (wanted.get(id)?.digest === digest) continue
+      if (pending.get(id)?.digest === digest) continue
       stop.abort()
       tasks.delete(id)
       problems.set(id, undefined)
     }
-    for (const one of wanted.values()) {
-      if (tasks.has(one.id)) continue
+    for (const incomplete of pending.values()) {
+      if (tasks.has(incomplete.id)) continue
       const stop = new AbortController()
-      tasks.set(one.id, { digest: one.digest, stop })
-      void fetchOne(one, stop.signal)
+      tasks.set(incomplete.id, { digest: incomplete.digest, stop })
+      void fetchFromMember(incomplete, stop.signal)
     }
   }
 
-  const fetchOne = async (one: IncompletePorts, until: AbortSignal): Promise<void> => {
-    const { id, count } = one
-    const began = performance.now()
-    const said = new Set<string>()
-    const got = { code: '', from: 0 }
+  const fetchFromMember = async (
+    incomplete: IncompletePorts,
+    until: AbortSignal,
+  ): Promise<void> => {
+    const { id, count } = incomplete
+    const startedAt = performance.now()
+    const reported = new Set<string>()
+    const progress = { code: '', from: 0 }
     for (let tries = 1; !until.aborted; tries++) {
-      const read = await readRest(one, got, { ...options, waitTurn, signal: until })
+      const result = await fetchRemainingChunks(incomplete, progress, {
+        ...options,
+        waitTurn,
+        signal: until,
+      })
       if (until.aborted) return
-      if ('ports' in read) {
-        options.learn(one, read.ports)
-        const facts = { id, ports: count, ms: Math.round(performance.now() - began) }
-        return id === self ? undefined : log.info(facts, 'received the ports of a member')
+      if ('ports' in result) {
+        options.completePorts(incomplete, result.ports)
+        const fields = { id, ports: count, ms: Math.round(performance.now() - startedAt) }
+        return id === self ? undefined : log.info(fields, 'received the ports of a member')
       }
-      log.debug({ id, tries, problem: read.problem }, 'could not get the ports of a member')
-      const isWrong = read.problem === WRONG_ANSWER
-      if ((isWrong || tries >= TRIES_IN_SILENCE) && !said.has(read.problem)) {
-        said.add(read.problem)
-        const problem = `some ports of ${id} are not known: ${read.problem}; trying again`
+      log.debug({ id, tries, problem: result.problem }, 'could not get the ports of a member')
+      const isWrong = result.problem === WRONG_ANSWER
+      if ((isWrong || tries >= ATTEMPTS_BEFORE_WARNING) && !reported.has(result.problem)) {
+        reported.add(result.problem)
+        const problem = `some ports of ${id} are not known: ${result.problem}; trying again`
         log.warn({ id }, problem)
         problems.set(id, problem)
       }
-      await wait(backoffMs(tries - 1, isWrong ? WRONG : SILENT, random), until)
+      await wait(
+        backoffMs(tries - 1, isWrong ? WRONG_ANSWER_BACKOFF : NO_ANSWER_BACKOFF, random),
+        until,
+      )
     }
   }
 
-  // Before the first look: a change between the two would be missed.
+  // Subscribe before the first update, so that no change in between is missed.
   const changed = options.changes(signal)
   try {
     update()
@@ -99,35 +109,35 @@ export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
   }
 }
 
-type Asking = Pick<FetchPortsOptions, 'self' | 'ask' | 'signal'> & {
+type ChunkFetchContext = Pick<FetchPortsOptions, 'self' | 'ask' | 'signal'> & {
   waitTurn(signal: AbortSignal): Promise<void>
 }
 
 /**
- * The parts of a member's ports that are still missing, a query each; never throws. What is got
- * already stays when an answer is lost.
+ * Fetches the remaining chunks of a member's ports, one query each. `progress` keeps the chunks
+ * received so far if an answer is lost. Never throws.
  */
-const readRest = async (
-  wanted: IncompletePorts,
-  got: { code: string; from: number },
-  { self, ask, waitTurn, signal }: Asking,
+const fetchRemainingChunks = async (
+  incomplete: IncompletePorts,
+  progress: { code: string; from: number },
+  { self, ask, waitTurn, signal }: ChunkFetchContext,
 ): Promise<{ ports: Ports } | { problem: string }> => {
   try {
     for (;;) {
-      if (wanted.id !== self) await waitTurn(signal)
+      if (incomplete.id !== self) await waitTurn(signal)
       if (signal.aborted) return { problem: NO_ANSWER }
-      const payload = encodeChunkRequest({ digest: wanted.digest, from: got.from })
-      const answer = await ask(wanted.id, payload, signal)
+      const payload = encodeChunkRequest({ digest: incomplete.digest, from: progress.from })
+      const answer = await ask(incomplete.id, payload, signal)
       if (!answer) return { problem: NO_ANSWER }
-      const part = parsePortChunk(answer, got.from)
-      if (part) got.code += part.code
-      if (part?.next !== undefined) {
-        got.from = part.next
+      const chunk = parsePortChunk(answer, progress.from)
+      if (chunk) progress.code += chunk.code
+      if (chunk?.next !== undefined) {
+        progress.from = chunk.next
         continue
       }
-      const ports = part && verifyPorts(wanted, got.code)
+      const ports = chunk && verifyPorts(incomplete, progress.code)
       if (ports) return { ports }
-      Object.assign(got, { code: '', from: 0 })
+      Object.assign(progress, { code: '', from: 0 })
       return { problem: WRONG_ANSWER }
     }
   } catch (error) {
@@ -135,26 +145,26 @@ const readRest = async (
   }
 }
 
-/** Many problems are told as one. */
-const problemsOf = (tell: (problem: string | undefined) => void) => {
+/** Combines the problems of all members into one message. */
+const createProblemSummary = (onProblem: (problem: string | undefined) => void) => {
   const problems = new Map<string, string>()
   return {
     set: (id: string, problem: string | undefined): void => {
-      const before = problems.size
+      const previousSize = problems.size
       if (problem === undefined) problems.delete(id)
       else problems.set(id, problem)
-      if (problem === undefined && problems.size === before) return
+      if (problem === undefined && problems.size === previousSize) return
       const [first] = problems.values()
-      tell(problems.size > 1 ? `${first} (and of ${problems.size - 1} more members)` : first)
+      onProblem(problems.size > 1 ? `${first} (and of ${problems.size - 1} more members)` : first)
     },
   }
 }
 
 /**
- * A line in which everybody waits `waitMs` after the one before: no two begin together, and never
- * faster than that. Whoever aborts gives the turn away at once.
+ * Lets callers proceed one at a time, each `waitMs` after the previous one. A caller that aborts
+ * gives up its turn at once.
  */
-export const createThrottle = (
+const createThrottle = (
   waitMs: () => number,
   wait: (ms: number, signal: AbortSignal) => Promise<void>,
 ): ((signal: AbortSignal) => Promise<void>) => {

@@ -1,14 +1,17 @@
+// Some applications form a cluster of their own, which exactly one instance must bootstrap. These
+// rules decide which node of a role founds that application cluster, and whom the others join.
+
 import { getLeaderEpoch } from '../catalog/leader.ts'
 import type { Member } from '../catalog/member.ts'
 import { nodeDnsName } from '../catalog/node-names.ts'
 import { FOUNDED_TAG } from '../catalog/tags.ts'
 
-/** What is remembered on this host: `begun`: this node was chosen; `done`: it has been up once. */
+/** Persisted on the host. `begun`: this node was chosen to found. `done`: it has been up once. */
 export type FoundingProgress = 'begun' | 'done'
 
 /**
- * Some programs form a cluster of their own. `found`: the program here starts it; `join`: it joins these members,
- * by name or address; `wait`: it starts later, when this is there.
+ * `found`: the application here bootstraps the cluster. `join`: it joins these members, by name or
+ * address. `wait`: it may not start yet, and `for` says what it is waiting for.
  */
 export type FoundingDecision =
   | { type: 'wait'; for: string }
@@ -17,52 +20,50 @@ export type FoundingDecision =
 
 type Founder = Pick<Member, 'id' | 'name' | 'addr' | 'tags'>
 
-/**
- * Exactly one of `founders` nodes founds. All of them must see each other first, and then each comes to the
- * same: the first name in the order of letters. Whoever was there once never founds again. `others`: live
- * members of the role; `remembered`: those who were there before.
- */
-export const decideFounding = ({
-  self,
-  founders,
-  note,
-  others,
-  serving,
-  remembered,
-  hasNames,
-}: {
+export type FoundingInput = {
   self: Pick<Founder, 'id' | 'name'>
+  /** The number of nodes that must see each other before one of them founds. */
   founders: number
-  note: FoundingProgress | undefined
+  progress: FoundingProgress | undefined
+  /** The other live members of the role. */
   others: readonly Founder[]
-  /** The ids of those whose service is up. */
+  /** The ids of the members whose service is up. */
   serving: ReadonlySet<string>
+  /** Members of the role that were known before this start. */
   remembered: readonly Founder[]
-  /** Nodes can be reached by their names, which stay when addresses change. */
+  /** Whether nodes can be reached by DNS name, which survives a change of address. */
   hasNames: boolean
-}): FoundingDecision => {
-  const namesOf = (some: readonly Founder[]): string[] => {
-    // Who leads comes first: some programs can join that one alone.
-    const byClaim = (a: Founder, b: Founder) => (getLeaderEpoch(b) ?? 0) - (getLeaderEpoch(a) ?? 0)
-    const sorted = [...some].sort((a, b) => byClaim(a, b) || (a.name < b.name ? -1 : 1))
-    const called = sorted.map(({ name, tags, addr }) => {
+}
+
+/**
+ * Once all founders see each other, each picks the same one: the first member name in alphabetical
+ * order. A node that has been up before never founds again.
+ */
+export const decideFounding = (input: FoundingInput): FoundingDecision => {
+  const { self, founders, progress, others, serving, remembered, hasNames } = input
+  const toJoinList = (members: readonly Founder[]): string[] => {
+    // The leader comes first, because some applications can only join the leader.
+    const byLeaderEpoch = (a: Founder, b: Founder) =>
+      (getLeaderEpoch(b) ?? 0) - (getLeaderEpoch(a) ?? 0)
+    const sorted = [...members].sort((a, b) => byLeaderEpoch(a, b) || (a.name < b.name ? -1 : 1))
+    const hosts = sorted.map(({ name, tags, addr }) => {
       const address = tags['service'] ?? tags['ip'] ?? addr
       return (hasNames ? nodeDnsName(name) : undefined) ?? address
     })
-    // It may have been another member before.
-    const isOther = (one: string) => one !== nodeDnsName(self.name)
-    return [...new Set(called)].filter(isOther)
+    // This node may be remembered under an earlier member name.
+    const isOther = (host: string) => host !== nodeDnsName(self.name)
+    return [...new Set(hosts)].filter(isOther)
   }
-  if (note === 'begun') return { type: 'found' }
-  if (note === 'done') {
-    const join = namesOf([...others, ...remembered])
-    // Some programs found a new cluster when they have nobody to join.
+  if (progress === 'begun') return { type: 'found' }
+  if (progress === 'done') {
+    const join = toJoinList([...others, ...remembered])
+    // Some applications bootstrap a new cluster if their join list is empty.
     const isAlone = join.length === 0 && founders > 1
     return isAlone ? { type: 'wait', for: 'another member of its role' } : { type: 'join', join }
   }
   const founded = others.filter(({ tags }) => tags[FOUNDED_TAG] !== undefined)
   const up = founded.filter(({ id }) => serving.has(id))
-  if (up.length > 0) return { type: 'join', join: namesOf(up) }
+  if (up.length > 0) return { type: 'join', join: toJoinList(up) }
   const [first] = founded
   if (first) return { type: 'wait', for: `${first.name}, which is founding the role` }
   const missing = founders - others.length - 1

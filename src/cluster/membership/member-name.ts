@@ -1,38 +1,38 @@
 import { randomBytes } from 'node:crypto'
 
 /**
- * The name of a node that was given none. It is made of its role, or, in a service of Docker Swarm, of
- * the place of its task: the next task in that place counts as the same node and replaces a dead one.
+ * The name of a node without NODE_NAME. It is derived from the role or, in a Docker Swarm service,
+ * from the task slot, so that the next task in that slot counts as the same node and replaces it.
  */
 export const defaultNodeName = (
   role: string,
   containerId: string | undefined,
-  place?: string,
+  swarmSlot?: string,
 ): string => {
-  if (place !== undefined) {
-    // However long the service's name is, the place at its end is kept.
-    const [, service = '', at = ''] = /^(.*?)(\.[^.]*)?$/.exec(place) ?? []
-    return wordOf(`${service.slice(0, 50 - at.length)}${at}`)
+  if (swarmSlot !== undefined) {
+    // Truncate the service name, never the slot suffix.
+    const [, service = '', suffix = ''] = /^(.*?)(\.[^.]*)?$/.exec(swarmSlot) ?? []
+    return sanitizeName(`${service.slice(0, 50 - suffix.length)}${suffix}`)
   }
-  return `${wordOf(role)}-${(containerId ?? 'node').slice(0, 6)}`
+  return `${sanitizeName(role)}-${(containerId ?? 'node').slice(0, 6)}`
 }
 
-/** `{host}` in the name that a user gave to a node. */
+/** Expands `{host}` in a configured node name. */
 export const expandHostPlaceholder = (name: string, host: string): string =>
-  // A host may be called by its domain as well, which is long and says no more.
-  name.replaceAll('{host}', wordOf(host.split('.')[0] ?? '')).slice(0, 63)
+  // Drop the domain of a fully qualified host name, which only makes the name longer.
+  name.replaceAll('{host}', sanitizeName(host.split('.')[0] ?? '')).slice(0, 63)
 
-/** The text without the characters that a name may not have. */
-const wordOf = (text: string): string => {
-  const word = text
+/** Replaces the characters that a node name may not contain. */
+const sanitizeName = (text: string): string => {
+  const sanitized = text
     .replace(/[^A-Za-z0-9_]+/g, '-')
     .slice(0, 50)
     .replace(/^[-_]+|[-_]+$/g, '')
-  return word === '' ? 'node' : word
+  return sanitized === '' ? 'node' : sanitized
 }
 
 /**
- * A new member name for the node `name`: `<name>.<6 hex>`. It is new at each start, because serf quits
- * when it sees one member name at two addresses.
+ * Creates a Serf member name, `<name>.<6 hex>`. Each start gets a new one, because Serf quits when it
+ * sees one member name at two addresses.
  */
 export const newMemberId = (name: string): string => `${name}.${randomBytes(3).toString('hex')}`

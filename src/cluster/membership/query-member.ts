@@ -1,13 +1,13 @@
 import type { QueryRecord, QueryRequest } from '../../drivers/serf/client.ts'
 
-/** What asking needs of Serf. */
+/** The part of the Serf client that sends queries. */
 export type SerfQuerier = {
   query(request: QueryRequest, signal?: AbortSignal): AsyncIterable<QueryRecord>
 }
 
 /**
- * Asks one member and takes its first answer; undefined when it says that it has none, when nothing
- * comes within Serf's own time for queries, which grows with the cluster, or when the signal aborts.
+ * Queries one member and returns its first answer. Returns undefined if the answer is empty, if none
+ * arrives within Serf's query timeout (which grows with the cluster), or if the signal aborts.
  */
 export const queryMember = async (
   serf: SerfQuerier,

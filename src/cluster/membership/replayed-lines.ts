@@ -1,17 +1,17 @@
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 
-/** Serf's times have no milliseconds, and no time zone: it runs in UTC, whatever the container's is. */
+/** Serf logs whole seconds and no time zone. It runs in UTC, whatever the container's zone is. */
 const SECOND_MS = 1_000
 
 /**
- * Finds the lines of Serf's log that are from before `since` (unix ms): a new listener first gets the
- * last lines that were written. After the first new line no other counts as old.
+ * Detects lines of Serf's log from before `since` (unix ms), which Serf replays to a new listener.
+ * After the first new line, no line counts as replayed.
  */
 export const createReplayedLineFilter = (since: number) => {
-  let isOld = true
+  let isReplaying = true
   return ({ at }: Pick<SerfLogLine, 'at'>): boolean => {
-    if (!isOld || at === undefined) return false
-    isOld = Date.parse(`${at} UTC`) < since - SECOND_MS
-    return isOld
+    if (!isReplaying || at === undefined) return false
+    isReplaying = Date.parse(`${at} UTC`) < since - SECOND_MS
+    return isReplaying
   }
 }

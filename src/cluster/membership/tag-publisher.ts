@@ -4,22 +4,23 @@ import type { Ports } from '../catalog/node-info.ts'
 import { encodeTags, type NodeAdvertisement } from '../catalog/tags.ts'
 
 export type TagPublisherOptions = {
-  /** Writes the tags to the file that serf reads when it starts. */
+  /** Writes the tags to the file that Serf reads when it starts. */
   write(tags: Record<string, string>): Promise<void>
-  /** Gives the change to the running serf; rejects when there is none. */
+  /** Sends the change to the running Serf. Rejects if there is none. */
   send(change: { set: Record<string, string>; remove: string[] }): Promise<void>
   log: Logger
 }
 
 const RETRY_MS = 2_000
-/** A log line names so many ports at most. */
-const SHOWN = 10
+const MAX_LOGGED_PORTS = 10
 
-const LEFT_OUT = 'this node has more ports than fit into its tags; other nodes ask it for the rest'
-const UNTOLD = 'some ports are not advertised: they are neither tcp nor udp, or too many'
+const OMITTED_PORTS_WARNING =
+  'this node has more ports than fit into its tags; other nodes ask it for the rest'
+const UNADVERTISED_PORTS_WARNING =
+  'some ports are not advertised: they are neither tcp nor udp, or too many'
 
-/** Tags that are removed when they are no longer wanted, such as those of a service that is hidden. */
-const PASSING_TAGS = [
+/** Tags that must be removed explicitly when they no longer apply, as for a hidden service. */
+const OPTIONAL_TAGS = [
   'service',
   'service_port',
   'ports',
@@ -34,66 +35,67 @@ const PASSING_TAGS = [
 ]
 
 /**
- * Gives Serf the tags that describe this node, one change at a time. A change that is outdated before
- * its turn comes is skipped.
+ * Publishes this node's advertisement as Serf tags, one change at a time. A change that is
+ * superseded while it waits is skipped.
  */
 export const createTagPublisher = ({ write, send, log }: TagPublisherOptions) => {
-  let wanted: NodeAdvertisement | undefined
-  let told = ''
-  let turn: Promise<void> = Promise.resolve()
+  let desired: NodeAdvertisement | undefined
+  let publishedJson = ''
+  let queue: Promise<void> = Promise.resolve()
   let retry: NodeJS.Timeout | undefined
 
-  const tellNewest = async (): Promise<void> => {
-    if (!wanted) return
-    const { tags, leftOut, untold } = encodeTags(wanted)
-    const text = JSON.stringify(tags)
-    if (text === told) return
-    const isFirst = told === ''
-    const { role, service_ip, ports } = wanted
-    const remove = PASSING_TAGS.filter((tag) => !(tag in tags))
-    // The running serf gets the tags even when the disk is full.
+  const publishLatest = async (): Promise<void> => {
+    if (!desired) return
+    const { tags, leftOut, untold } = encodeTags(desired)
+    const json = JSON.stringify(tags)
+    if (json === publishedJson) return
+    const isFirst = publishedJson === ''
+    const { role, service_ip, ports } = desired
+    const remove = OPTIONAL_TAGS.filter((tag) => !(tag in tags))
+    // The running Serf must get the tags even if the disk is full.
     const results = await Promise.allSettled([write(tags), send({ set: tags, remove })])
     const failed = results.find((result) => result.status === 'rejected')
     if (failed) throw failed.reason
-    told = text
-    sayPorts(LEFT_OUT, leftOut)
-    sayPorts(UNTOLD, untold)
-    // Nobody has seen it before.
+    publishedJson = json
+    warnAboutPorts(OMITTED_PORTS_WARNING, leftOut)
+    warnAboutPorts(UNADVERTISED_PORTS_WARNING, untold)
+    // The service was never visible, so there is nothing to log.
     if (isFirst && service_ip === undefined) return
-    const state =
+    const message =
       service_ip === undefined
         ? 'other nodes no longer see the service of this node'
         : 'other nodes now see the service of this node'
-    log.info({ role, service_ip, ports: Object.keys(ports) }, state)
+    log.info({ role, service_ip, ports: Object.keys(ports) }, message)
   }
-  const sayPorts = (what: string, some: Ports): void => {
-    const keys = Object.keys(some)
-    if (keys.length > 0) log.warn({ count: keys.length, first: keys.slice(0, SHOWN) }, what)
+  const warnAboutPorts = (message: string, ports: Ports): void => {
+    const keys = Object.keys(ports)
+    if (keys.length > 0)
+      log.warn({ count: keys.length, first: keys.slice(0, MAX_LOGGED_PORTS) }, message)
   }
-  const takeTurn = (): Promise<void> => {
-    turn = turn.then(tellNewest).catch((error: unknown) => {
+  const flush = (): Promise<void> => {
+    queue = queue.then(publishLatest).catch((error: unknown) => {
       log.debug(
         { error: describeError(error) },
         'could not update the tags of this node, trying again',
       )
       clearTimeout(retry)
-      retry = setTimeout(takeTurn, RETRY_MS).unref()
+      retry = setTimeout(flush, RETRY_MS).unref()
     })
-    return turn
+    return queue
   }
   return {
-    /** Resolves when Serf has these facts or newer ones, or when that failed and will be retried. */
-    publish: (facts: NodeAdvertisement): Promise<void> => {
-      wanted = facts
-      return takeTurn()
+    /** Resolves when Serf has these tags or newer ones, or when that failed and will be retried. */
+    publish: (advertisement: NodeAdvertisement): Promise<void> => {
+      desired = advertisement
+      return flush()
     },
-    /** As `tell`, but does nothing before the first `tell`. */
-    republish: async (facts: NodeAdvertisement): Promise<void> => {
-      if (!wanted) return
-      wanted = facts
-      await takeTurn()
+    /** Like `publish`, but does nothing before the first `publish`. */
+    republish: async (advertisement: NodeAdvertisement): Promise<void> => {
+      if (!desired) return
+      desired = advertisement
+      await flush()
     },
-    /** After a new connection to serf: sends what could not be sent before. */
-    again: takeTurn,
+    /** Sends any change that is still pending. Call it after reconnecting to Serf. */
+    flush,
   }
 }

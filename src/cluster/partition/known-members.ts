@@ -1,17 +1,17 @@
 import type { Member } from '../catalog/member.ts'
 
-/** A member that this node sees, or has seen and not heard the end of. Times are unix ms. */
+/** A current member, or one that disappeared without leaving. Saved in peers.json; times are unix ms. */
 export type KnownMember = Readonly<
   Pick<Member, 'id' | 'name' | 'role' | 'addr' | 'port' | 'tags'> & {
-    /** `failed`: Serf says so; `forgotten`: Serf does not list it any more, and it never left. */
+    /** `failed`: Serf lists it as failed. `forgotten`: Serf no longer lists it, but it never left. */
     status: 'alive' | 'failed' | 'forgotten'
-    /** Seen alive for the first time. */
+    /** When it was first seen alive. */
     firstSeen: number
-    /** Since when it is not alive; absent while it is. */
+    /** When it stopped being alive. Absent while it is alive. */
     lostAt?: number
     /**
-     * Whether this node has seen it go. Of others it cannot tell: they may have left while this node
-     * was off.
+     * Whether this node saw it disappear. If not, it may have left gracefully while this node was
+     * down.
      */
     isWitnessed: boolean
   }
@@ -21,23 +21,23 @@ export type KnownMembers = ReadonlyMap<string, KnownMember>
 
 export type KnownMembersContext = {
   self: string
-  /** When this node, or its agent, was started: what it was before is nobody to miss. */
+  /** When this node or its agent started. Its own earlier members do not count as missing. */
   startedAt: number
   now: number
-  /** Whether the own engine has seen the member's container end: then it is no riddle. */
+  /** Whether the local engine saw the member's container exit, which explains its absence. */
   isDead(member: Pick<Member, 'addr' | 'port' | 'tags'>): boolean
 }
 
-/** So long a killed node and the one that takes its place may both seem to be alive. */
+/** A killed node and its replacement may both be listed as alive for this long. */
 const OVERLAP_MS = 15_000
-const FORGET_MS = 30 * 24 * 3_600_000
-/** As many as are kept on disk. */
+const RETENTION_MS = 30 * 24 * 3_600_000
+/** Also the number of members that are saved to disk. */
 export const MAX_LOST_MEMBERS = 128
 
 /**
- * What is known after a look at Serf's list. Who left is forgotten, and so is who has a successor:
- * another member at its address, or a later one of its name. All others are kept, for longer than
- * Serf does.
+ * Merges Serf's member list into the known members. A member is dropped if it has left or has been
+ * replaced by another at its address or a newer one with its name. All others are remembered for
+ * longer than Serf remembers them.
  */
 export const updateKnownMembers = (
   before: KnownMembers,
@@ -50,64 +50,72 @@ export const updateKnownMembers = (
     listed.add(member.id)
     const { id, name, role, addr, port, tags, status } = member
     if (id === self || member.refused || status === 'left' || status === 'none') continue
-    const was = before.get(id)
-    const seen = { id, name, role, addr, port, tags, firstSeen: was?.firstSeen ?? now }
-    if (status !== 'failed') next.set(id, { ...seen, status: 'alive', isWitnessed: true })
+    const previous = before.get(id)
+    const fields = { id, name, role, addr, port, tags, firstSeen: previous?.firstSeen ?? now }
+    if (status !== 'failed') next.set(id, { ...fields, status: 'alive', isWitnessed: true })
     else if (!isDead(member)) {
-      const isWitnessed = was?.isWitnessed ?? false
-      next.set(id, { ...seen, status, lostAt: was?.lostAt ?? now, isWitnessed })
+      const isWitnessed = previous?.isWitnessed ?? false
+      next.set(id, { ...fields, status, lostAt: previous?.lostAt ?? now, isWitnessed })
     }
   }
-  for (const [id, was] of before) {
-    if (listed.has(id) || isDead(was)) continue
-    next.set(id, { ...was, status: 'forgotten', lostAt: was.lostAt ?? now })
+  for (const [id, previous] of before) {
+    if (listed.has(id) || isDead(previous)) continue
+    next.set(id, { ...previous, status: 'forgotten', lostAt: previous.lostAt ?? now })
   }
-  const own = members.filter(({ id }) => id === self)
+  const local = members.filter(({ id }) => id === self)
   const alive = [...next.values()].filter(({ status }) => status === 'alive')
-  return trimmed(next, [...alive, ...own.map((one) => ({ ...one, firstSeen: startedAt }))], now)
+  return pruneLostMembers(
+    next,
+    [...alive, ...local.map((member) => ({ ...member, firstSeen: startedAt }))],
+    now,
+  )
 }
 
-const trimmed = (
+const pruneLostMembers = (
   known: Map<string, KnownMember>,
   alive: readonly Pick<KnownMember, 'name' | 'addr' | 'port' | 'firstSeen'>[],
   now: number,
 ): KnownMembers => {
-  const places = new Set(alive.map(placeOf))
+  const aliveAddresses = new Set(alive.map(addressKey))
   const newest = new Map<string, number>()
   for (const { name, firstSeen } of alive) {
     newest.set(name, Math.max(firstSeen, newest.get(name) ?? 0))
   }
   const lost = [...known.values()]
-    .flatMap((one) => (one.lostAt === undefined ? [] : [{ ...one, lostAt: one.lostAt }]))
+    .flatMap((member) =>
+      member.lostAt === undefined ? [] : [{ ...member, lostAt: member.lostAt }],
+    )
     .sort((a, b) => b.lostAt - a.lostAt)
-  let kept = 0
-  for (const { id, name, status, lostAt, ...at } of lost) {
-    const later = newest.get(name) ?? Number.NEGATIVE_INFINITY
-    const isReplaced = places.has(placeOf(at)) || later > lostAt - OVERLAP_MS
-    // Whom Serf lists is known again at the next look.
-    const isKept = status === 'failed' || (now - lostAt <= FORGET_MS && ++kept <= MAX_LOST_MEMBERS)
-    if (isReplaced || !isKept) known.delete(id)
+  let retained = 0
+  for (const { id, name, status, lostAt, ...address } of lost) {
+    const successorSeenAt = newest.get(name) ?? Number.NEGATIVE_INFINITY
+    const isReplaced =
+      aliveAddresses.has(addressKey(address)) || successorSeenAt > lostAt - OVERLAP_MS
+    // Dropping a member that Serf still lists is pointless: the next update would add it again.
+    const isRetained =
+      status === 'failed' || (now - lostAt <= RETENTION_MS && ++retained <= MAX_LOST_MEMBERS)
+    if (isReplaced || !isRetained) known.delete(id)
   }
   return known
 }
 
-const placeOf = ({ addr, port }: Pick<KnownMember, 'addr' | 'port'>): string => `${addr} ${port}`
+const addressKey = ({ addr, port }: Pick<KnownMember, 'addr' | 'port'>): string => `${addr} ${port}`
 
 /**
- * What a node knows before its first look. A new agent goes on with what its predecessor saw. A node
- * that was started again knows only where others once were: who left meanwhile is not known.
+ * The known members at startup. A restarted agent continues with the state of its predecessor. A
+ * restarted node knows only where members used to be, not which of them have left since.
  */
 export const restoreKnownMembers = (
   remembered: readonly KnownMember[],
   { isAgentRestart, now }: { isAgentRestart: boolean; now: number },
 ): KnownMembers =>
   new Map(
-    remembered.map(({ lostAt, ...one }) => [
-      one.id,
+    remembered.map(({ lostAt, ...member }) => [
+      member.id,
       {
-        ...one,
+        ...member,
         // The clock may have been set back since.
-        firstSeen: Math.min(one.firstSeen, now),
+        firstSeen: Math.min(member.firstSeen, now),
         ...(lostAt !== undefined && { lostAt: Math.min(lostAt, now) }),
         ...(!isAgentRestart && {
           status: 'forgotten' as const,

@@ -18,78 +18,79 @@ export type MemberTrackerOptions = {
   /** The member name of this node. */
   self: string
   isAgentRestart: boolean
-  /** Members that were known when the node was stopped, or its agent was. */
+  /** The members that were known when the node or its agent last stopped. */
   remembered: readonly KnownMember[]
   catalog: Pick<Catalog, 'snapshot'>
-  /** Keeps the text on disk. */
+  /** Writes the content of peers.json. */
   save(text: string): Promise<void>
   log: Logger
   signal: AbortSignal
 }
 
-const SAVE_AGAIN_MS = 60_000
-const MOST_DEATHS = 256
+const SAVE_INTERVAL_MS = 60_000
+const MAX_DEATHS = 256
 
-/** Remembers the members that are there, and those that were and did not leave. */
+/** Tracks the current members and those that disappeared without leaving. */
 export const createMemberTracker = (options: MemberTrackerOptions) => {
   const { self, catalog, log, signal } = options
-  const saving = createWaker()
-  const deaths: { places: readonly string[]; until: number }[] = []
+  const saveWaker = createWaker()
+  const deaths: { addresses: readonly string[]; diedAt: number }[] = []
   const startedAt = monotonicNow()
   let known = restoreKnownMembers(options.remembered, { ...options, now: startedAt })
-  let looked: CatalogSnapshot | undefined
+  let lastSnapshot: CatalogSnapshot | undefined
 
-  const isDead = ({ tags, ...at }: Pick<Member, 'addr' | 'port' | 'tags'>): boolean =>
+  const isDead = ({ tags, ...address }: Pick<Member, 'addr' | 'port' | 'tags'>): boolean =>
     deaths.some(
-      ({ places, until }) => matchesAddress(places, at) && Number(tags['timestamp']) < until,
+      ({ addresses, diedAt }) =>
+        matchesAddress(addresses, address) && Number(tags['timestamp']) < diedAt,
     )
-  /** Takes in the catalog as it is now; a thousand members that have changed cost one look. */
-  const look = (): KnownMembers => {
+  /** Catches up with the catalog. Any number of changes since the last call cost one update. */
+  const refresh = (): KnownMembers => {
     const snapshot = catalog.snapshot()
-    // Before the first list nothing is known, and while serf is away nothing new is.
-    if (snapshot === looked || snapshot.version === 0 || snapshot.stale) return known
-    looked = snapshot
+    // There is nothing to learn before the first member list or while Serf is down.
+    if (snapshot === lastSnapshot || snapshot.version === 0 || snapshot.stale) return known
+    lastSnapshot = snapshot
     known = updateKnownMembers(known, snapshot.members, {
       self,
       startedAt,
       isDead,
       now: monotonicNow(),
     })
-    saving.now()
+    saveWaker.now()
     return known
   }
 
   return {
-    look,
-    /** As it was at the last look. */
+    refresh,
+    /** The result of the last refresh. */
     known: (): KnownMembers => known,
-    /** Whether Serf's list was seen since the start, or since the last death. */
-    hasLooked: (): boolean => looked !== undefined,
-    /** Members that count as a part of the cluster. */
+    /** Whether Serf's list has been read since the start, or since the last death. */
+    isSynced: (): boolean => lastSnapshot !== undefined,
+    /** The members that count as part of the cluster. */
     counted: (): KnownMember[] =>
-      [...look().values()].filter((one) => countsAsMember(one, monotonicNow())),
-    /** Members that were there and are not, and did not leave. */
+      [...refresh().values()].filter((member) => countsAsMember(member, monotonicNow())),
+    /** Members that disappeared without leaving. */
     lost: (): LostMember[] =>
-      [...look().values()].flatMap(({ addr, port, lostAt }) =>
+      [...refresh().values()].flatMap(({ addr, port, lostAt }) =>
         lostAt === undefined ? [] : [{ addr, port, lostAt }],
       ),
-    /** As `bury` of the catalog: the engine has seen the nodes at these places end. */
-    died: (places: readonly string[], until: number): void => {
-      deaths.push({ places, until })
-      deaths.splice(0, deaths.length - MOST_DEATHS)
-      looked = undefined
+    /** Like the catalog's `markDead`: the local engine saw the nodes at these addresses exit. */
+    markDead: (addresses: readonly string[], diedAt: number): void => {
+      deaths.push({ addresses, diedAt })
+      deaths.splice(0, deaths.length - MAX_DEATHS)
+      lastSnapshot = undefined
     },
-    /** Saves the members for the next start, until the signal aborts. An empty list replaces nothing. */
-    keepSaved: async (): Promise<void> => {
-      for (let saved = ''; !signal.aborted; await saving.next(SAVE_AGAIN_MS, signal)) {
-        const text = serializePeers(look().values())
+    /** Saves the members for the next start, until the signal aborts. Never saves an empty list. */
+    persist: async (): Promise<void> => {
+      for (let saved = ''; !signal.aborted; await saveWaker.next(SAVE_INTERVAL_MS, signal)) {
+        const text = serializePeers(refresh().values())
         if (known.size === 0 || text === saved) continue
         try {
           await options.save(text)
           saved = text
         } catch (error) {
-          const facts = { error: describeError(error) }
-          log.warn(facts, 'could not save the list of members, trying again at the next change')
+          const fields = { error: describeError(error) }
+          log.warn(fields, 'could not save the list of members, trying again at the next change')
         }
       }
     },

@@ -5,21 +5,21 @@ import type { KnownMember, KnownMembers } from './known-members.ts'
 import type { Partition } from './partition.ts'
 import { diffPartition, type ReportedEvent, reportedMissingIds } from './partition-change.ts'
 
-/** These members are missing, or nobody is any more and these are back. */
+/** `split`: these members are missing. `healed`: these are back, and none is missing any more. */
 export type PartitionReport = { type: 'split' | 'healed'; members: readonly Member[] }
 
 export type PartitionReporterOptions = {
   isAgentRestart: boolean
-  /** The events of this node so far, also those of the agent before this one. */
+  /** This node's event history, including the events of the previous agent. */
   records(): readonly ReportedEvent[]
   report(event: PartitionReport): void
   log: Logger
 }
 
-/** A new agent has not asked anybody yet, and must not take that for a healing. */
-const FIRST_MS = 12_000
+/** A restarted agent has no probe results yet, and must not mistake that for a healed partition. */
+const WARM_UP_MS = 12_000
 
-/** Reports who is missing, once for each change. */
+/** Logs and emits one event for each change in the set of missing members. */
 export const createPartitionReporter = ({
   isAgentRestart,
   records,
@@ -27,30 +27,30 @@ export const createPartitionReporter = ({
   log,
 }: PartitionReporterOptions) => {
   const startedAt = monotonicNow()
-  let told: Set<string> | undefined
-  let isIsolationTold = false
+  let reportedIds: Set<string> | undefined
+  let isIsolationReported = false
   return (partition: Partition, members: KnownMembers): void => {
-    told ??= isAgentRestart ? reportedMissingIds(records()) : new Set()
+    reportedIds ??= isAgentRestart ? reportedMissingIds(records()) : new Set()
     const { seen, known, isolated } = partition
-    const before = { ids: told, isolated: isIsolationTold }
-    const news = diffPartition(before, partition, monotonicNow() + wallClockOffsetMs())
-    isIsolationTold = isolated
-    const isEarly = isAgentRestart && monotonicNow() - startedAt < FIRST_MS
-    if (!news || (isEarly && news.type === 'healed')) return
-    const concerned = news.ids.flatMap((id) => {
-      const one = members.get(id)
-      return one ? [memberOf(one)] : []
+    const reported = { ids: reportedIds, isolated: isIsolationReported }
+    const change = diffPartition(reported, partition, monotonicNow() + wallClockOffsetMs())
+    isIsolationReported = isolated
+    const isWarmingUp = isAgentRestart && monotonicNow() - startedAt < WARM_UP_MS
+    if (!change || (isWarmingUp && change.type === 'healed')) return
+    const affected = change.ids.flatMap((id) => {
+      const member = members.get(id)
+      return member ? [toMember(member)] : []
     })
-    if (news.type === 'split') for (const id of news.ids) told.add(id)
-    else told.clear()
-    const names = concerned.map(({ name }) => name)
-    if (news.type === 'split') log.warn({ seen, known, missing: names }, 'split')
+    if (change.type === 'split') for (const id of change.ids) reportedIds.add(id)
+    else reportedIds.clear()
+    const names = affected.map(({ name }) => name)
+    if (change.type === 'split') log.warn({ seen, known, missing: names }, 'split')
     else log.info({ seen, known }, 'healed')
-    report({ type: news.type, members: concerned })
+    report({ type: change.type, members: affected })
   }
 }
 
-const memberOf = ({ id, name, role, addr, port, tags, status }: KnownMember): Member => ({
+const toMember = ({ id, name, role, addr, port, tags, status }: KnownMember): Member => ({
   id,
   name,
   role,

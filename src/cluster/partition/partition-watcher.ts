@@ -10,100 +10,100 @@ import { assessPartition, type Partition } from './partition.ts'
 import { findSuspectedMembers } from './suspected-members.ts'
 
 export type PartitionWatcherOptions = {
-  catalog: Pick<Catalog, 'changes' | 'doubt'>
-  memory: MemberTracker
-  /** Which members answer. */
+  catalog: Pick<Catalog, 'changes' | 'setSuspected'>
+  tracker: MemberTracker
   probes: ProbeResults
-  /** The partition has changed. */
-  show(partition: Partition): void
-  /** Writes the file that children read, when it differs. */
+  onChange(partition: Partition): void
+  /** Writes the file that children read, if its content differs. */
   write(partition: Partition): Promise<void>
-  /** Reports who is missing, when that has changed. */
+  /** Emits an event if the missing members have changed. */
   report(partition: Partition, known: ReturnType<MemberTracker['known']>): void
-  /** A member that was missing answers: now is the time to join. */
+  /** Called when a missing member answers a probe, which is the moment to join it. */
   onAnswer(): void
   log: Logger
   signal: AbortSignal
 }
 
-/** What children did to the file is undone after so long. */
-const CHECK_MS = 2_000
-const ISOLATED = 'this node is cut off: it reaches less than half of the other members'
+/** If a child changes the file, it is restored within this time. */
+const CHECK_INTERVAL_MS = 2_000
+const ISOLATED_WARNING = 'this node is isolated: it reaches less than half of the other members'
 
-/** Watches which members are missing, as this node sees it. */
+/** Combines gossip and probes to detect missing members, and publishes the result. */
 export const createPartitionWatcher = (options: PartitionWatcherOptions) => {
-  const { catalog, memory, probes, log, signal } = options
+  const { catalog, tracker, probes, log, signal } = options
   const wake = createWaker()
   const suspectedAt = new Map<string, number>()
-  let doubted: ReadonlySet<string> = new Set()
+  let suspected: ReadonlySet<string> = new Set()
   let answering: ReadonlySet<string> = new Set()
   let partition: Partition | undefined
 
-  const doubt = (): void => {
-    doubted = findSuspectedMembers({
-      known: memory.look(),
+  const updateSuspected = (): void => {
+    suspected = findSuspectedMembers({
+      known: tracker.refresh(),
       probes,
       suspectedAt,
-      before: doubted,
+      before: suspected,
       now: monotonicNow(),
     })
-    for (const id of suspectedAt.keys()) if (!memory.known().has(id)) suspectedAt.delete(id)
-    catalog.doubt(doubted)
+    for (const id of suspectedAt.keys()) if (!tracker.known().has(id)) suspectedAt.delete(id)
+    catalog.setSuspected(suspected)
   }
 
-  /** Shows what is seen now; gives after how long to look again. */
-  const show = async (): Promise<number> => {
-    doubt()
-    const known = memory.look()
-    const sight = assessPartition({
+  /** Publishes the current partition and returns the delay until the next check. */
+  const check = async (): Promise<number> => {
+    updateSuspected()
+    const known = tracker.refresh()
+    const assessment = assessPartition({
       known,
       probes,
       now: monotonicNow(),
       ahead: wallClockOffsetMs(),
     })
-    if (!isDeepStrictEqual(sight.partition, partition)) {
-      const { isolated, seen, known: all } = sight.partition
-      if (isolated && !partition?.isolated) log.warn({ seen, known: all }, ISOLATED)
-      partition = sight.partition
-      options.show(partition)
+    if (!isDeepStrictEqual(assessment.partition, partition)) {
+      const { isolated, seen, known: total } = assessment.partition
+      if (isolated && !partition?.isolated) log.warn({ seen, known: total }, ISOLATED_WARNING)
+      partition = assessment.partition
+      options.onChange(partition)
     }
-    // Before the event, because whoever hears it reads the file.
-    await options.write(partition ?? sight.partition)
-    if (memory.hasLooked()) options.report(sight.partition, memory.known())
-    return Math.min(sight.lookAgainMs ?? CHECK_MS, alignedDelayMs(CHECK_MS))
+    // Write the file before emitting the event, because handlers of the event read it.
+    await options.write(partition ?? assessment.partition)
+    if (tracker.isSynced()) options.report(assessment.partition, tracker.known())
+    return Math.min(assessment.lookAgainMs ?? CHECK_INTERVAL_MS, alignedDelayMs(CHECK_INTERVAL_MS))
   }
 
-  const noticeAnswers = (): void => {
-    const now = new Set<string>()
-    for (const { id, lostAt } of memory.known().values()) {
-      if (lostAt !== undefined && probes.of(id).reach === 'reachable') now.add(id)
+  const detectReturningMembers = (): void => {
+    const reachable = new Set<string>()
+    for (const { id, lostAt } of tracker.known().values()) {
+      if (lostAt !== undefined && probes.of(id).reach === 'reachable') reachable.add(id)
     }
-    if ([...now].some((id) => !answering.has(id))) options.onAnswer()
-    answering = now
+    if ([...reachable].some((id) => !answering.has(id))) options.onAnswer()
+    answering = reachable
   }
-  const wakeBy = async (changes: AsyncIterable<unknown>, act = (): void => {}): Promise<void> => {
+  const wakeOn = async (
+    changes: AsyncIterable<unknown>,
+    onItem = (): void => {},
+  ): Promise<void> => {
     for await (const _ of changes) {
-      act()
+      onItem()
       wake.now()
     }
   }
 
   return {
-    /** Looks again now. */
+    /** Triggers an immediate check. */
     wake: wake.now,
-    /** A line of Serf's log. */
     line: (line: SerfLogLine): void => {
-      if (line.type === 'suspect' && memory.known().has(line.id))
+      if (line.type === 'suspect' && tracker.known().has(line.id))
         suspectedAt.set(line.id, monotonicNow())
     },
     /** Runs until the signal aborts. */
     run: async (): Promise<void> => {
-      // Before the first look: a change between the two would be missed.
+      // Subscribe before the first check, so that no change in between is missed.
       const watching = Promise.all([
-        wakeBy(catalog.changes(signal)),
-        wakeBy(probes.changes(signal), noticeAnswers),
+        wakeOn(catalog.changes(signal)),
+        wakeOn(probes.changes(signal), detectReturningMembers),
       ])
-      while (!signal.aborted) await wake.next(await show(), signal)
+      while (!signal.aborted) await wake.next(await check(), signal)
       await watching
     },
   }

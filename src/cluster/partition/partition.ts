@@ -2,76 +2,78 @@ import type { ProbeState } from '../rpc/prober.ts'
 import type { KnownMember, KnownMembers } from './known-members.ts'
 
 /**
- * `cut or dead`: Serf says failed, and nothing of it answers. `no gossip`: Serf says failed, but it
- * answers on its peer channel. `not reached`: gossip holds it alive, and nothing of it answers here.
+ * - `cut or dead`: Serf lists the member as failed, and it answers no probes.
+ * - `no gossip`: Serf lists it as failed, but it answers on the peer channel.
+ * - `not reached`: Serf lists it as alive, but it answers no probes from this node.
  */
 export type MissingState = 'cut or dead' | 'no gossip' | 'not reached'
 
-/** A member that should be there. */
 export type MissingMember = Readonly<{
   id: string
   name: string
   role: string
   state: MissingState
-  /** When this node last had a sign of it, ISO 8601. */
+  /** When this node last heard from it, in ISO 8601. */
   since: string
 }>
 
-/** How much of the cluster this node sees; `/serfnode/partition.json`. */
+/** How much of the cluster this node sees. This is the content of `/serfnode/partition.json`. */
 export type Partition = Readonly<{
-  /** Somebody is missing. */
+  /** Whether any member is missing. */
   split: boolean
-  /** This node itself is cut off: it reaches less than half of the others. */
+  /** Whether this node reaches less than half of the others. */
   isolated: boolean
-  /** Members that this node sees, itself too, of those that it knows of. */
+  /** This node sees `seen` of `known` members, itself included. */
   seen: number
   known: number
-  /** Those missed longest first, 100 at most. */
+  /** At most 100, those missing longest first. */
   missing: readonly MissingMember[]
 }>
 
 export type PartitionInput = {
   known: KnownMembers
   probes: { of(id: string): ProbeState; isolatedSince(): number | undefined }
-  /** Unix ms by a clock that nobody sets, as all times here. */
+  /** Unix ms on the monotonic clock, like all times in the input. */
   now: number
-  /** How many ms the clock that people see is ahead of it. */
+  /** How many ms the wall clock is ahead of the monotonic one. */
   ahead?: number
 }
 
-/** A sight, and after how many ms it may be another one although nothing new was heard. */
+/** A partition, and the delay after which it may change even without new input. */
 export type PartitionAssessment = { partition: Partition; lookAgainMs: number | undefined }
 
-/** A member of which nothing is heard for so long is missing, whatever gossip still says. */
+/** A member that answers no probe for this long is missing, whatever gossip says. */
 const SILENT_MS = 10_000
 const SILENT_MISSES = 3
-/** Who is away for longer is not counted any more; it is still looked for. */
-const COUNTED_MS = 24 * 3_600_000
-const MISSING_SHOWN = 100
-const SOON_MS = 500
-const SELDOM_MS = 60_000
+/** A member that is lost for longer no longer counts, although joining it is still retried. */
+const COUNT_LOST_FOR_MS = 24 * 3_600_000
+const MAX_LISTED_MISSING = 100
+const FAST_RECHECK_MS = 500
+const SLOW_RECHECK_MS = 60_000
 
-/** Who counts as a part of the cluster: whoever is there, and who was seen going lately. */
+/** Live members count as part of the cluster, and so do those recently seen to disappear. */
 export const countsAsMember = (
   { lostAt, isWitnessed }: Pick<KnownMember, 'lostAt' | 'isWitnessed'>,
   now: number,
-): boolean => lostAt === undefined || (isWitnessed && now - lostAt < COUNTED_MS)
+): boolean => lostAt === undefined || (isWitnessed && now - lostAt < COUNT_LOST_FOR_MS)
 
-/** How much of the cluster is seen, from what gossip and the probes say. */
+/** Works out which members are missing, from gossip and probe results. */
 export const assessPartition = ({
   known,
   probes,
   now,
   ahead = 0,
 }: PartitionInput): PartitionAssessment => {
-  const others = [...known.values()].filter((one) => countsAsMember(one, now))
+  const others = [...known.values()].filter((member) => countsAsMember(member, now))
   const isolatedSince = probes.isolatedSince()
-  const isLonely = others.length >= 2 && isolatedSince !== undefined
-  const isolated = isLonely && now - isolatedSince >= SILENT_MS
+  const mayBeIsolated = others.length >= 2 && isolatedSince !== undefined
+  const isolated = mayBeIsolated && now - isolatedSince >= SILENT_MS
   const missing = others
-    .flatMap((one) => missingOf(one, probes.of(one.id), { now, ahead, isolated }) ?? [])
+    .flatMap(
+      (member) => toMissingMember(member, probes.of(member.id), { now, ahead, isolated }) ?? [],
+    )
     .sort((a, b) => (a.since === b.since ? compare(a.id, b.id) : compare(a.since, b.since)))
-  const isDoubtful = others.some(
+  const hasUnreachable = others.some(
     ({ id, status }) => status === 'alive' && probes.of(id).reach === 'unreachable',
   )
   return {
@@ -80,29 +82,34 @@ export const assessPartition = ({
       isolated,
       seen: 1 + others.length - missing.length,
       known: 1 + others.length,
-      missing: missing.slice(0, MISSING_SHOWN),
+      missing: missing.slice(0, MAX_LISTED_MISSING),
     },
-    lookAgainMs: isLonely || isDoubtful ? SOON_MS : missing.length > 0 ? SELDOM_MS : undefined,
+    lookAgainMs:
+      mayBeIsolated || hasUnreachable
+        ? FAST_RECHECK_MS
+        : missing.length > 0
+          ? SLOW_RECHECK_MS
+          : undefined,
   }
 }
 
-const missingOf = (
+const toMissingMember = (
   { id, name, role, status, firstSeen, lostAt }: KnownMember,
   { reach, answeredAt, misses }: ProbeState,
   { now, ahead, isolated }: { now: number; ahead: number; isolated: boolean },
 ): MissingMember | undefined => {
-  const who = { id, name, role }
+  const identity = { id, name, role }
   if (lostAt !== undefined) {
     const state = reach === 'reachable' ? 'no gossip' : 'cut or dead'
-    // The last answer was before Serf was sure.
-    const isLater = misses === 0 || answeredAt < firstSeen || answeredAt > lostAt
-    return { ...who, state, since: time((isLater ? lostAt : answeredAt) + ahead) }
+    // Prefer the time of the last answer, which is earlier than Serf's verdict.
+    const usesLostAt = misses === 0 || answeredAt < firstSeen || answeredAt > lostAt
+    return { ...identity, state, since: toIsoTime((usesLostAt ? lostAt : answeredAt) + ahead) }
   }
   const isSilent = misses >= SILENT_MISSES && now - answeredAt >= SILENT_MS
   if (status !== 'alive' || !(isSilent || (isolated && reach === 'unreachable'))) return undefined
-  return { ...who, state: 'not reached', since: time(answeredAt + ahead) }
+  return { ...identity, state: 'not reached', since: toIsoTime(answeredAt + ahead) }
 }
 
-const time = (ms: number): string => new Date(ms).toISOString()
+const toIsoTime = (ms: number): string => new Date(ms).toISOString()
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)

@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import * as v from 'valibot'
 import { readFileIfExists, writeDurable } from '../../lib/files.ts'
 import { isNodeAddress } from '../catalog/address.ts'
 import { isMemberName } from '../catalog/fields.ts'
@@ -8,70 +9,54 @@ import { type KnownMember, MAX_LOST_MEMBERS } from './known-members.ts'
 
 const PEERS_FILE = 'peers.json'
 
-/** Of a member's tags what says how to reach its channel. */
-const KEPT_TAGS = ['name', 'timestamp', 'peer_port']
+/** The tags that are needed to reach a member's peer channel. */
+const SAVED_TAGS = ['name', 'timestamp', 'peer_port']
 
-/** The members that were known last; a damaged file counts as empty, a damaged entry as none. */
+const pickSavedTags = (tags: Readonly<Record<string, unknown>>): Record<string, string> =>
+  Object.fromEntries(
+    SAVED_TAGS.flatMap((key) => (typeof tags[key] === 'string' ? [[key, tags[key]]] : [])),
+  )
+
+const TimeSchema = v.pipe(v.number(), v.finite(), v.minValue(0))
+
+const SavedPeerSchema = v.object({
+  id: v.pipe(v.string(), v.check(isMemberName)),
+  name: v.string(),
+  role: v.string(),
+  addr: v.pipe(v.string(), v.check(isNodeAddress)),
+  port: v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535)),
+  status: v.picklist(['alive', 'failed', 'forgotten']),
+  firstSeen: TimeSchema,
+  lostAt: v.exactOptional(TimeSchema),
+  tags: v.fallback(
+    v.pipe(v.record(v.string(), v.unknown()), v.transform(pickSavedTags)),
+    () => ({}),
+  ),
+  isWitnessed: v.fallback(v.boolean(), false),
+})
+
+/** Reads the last known members. A damaged file counts as empty, and a damaged entry is skipped. */
 export const readPeers = async (dir = STATE_DIR): Promise<KnownMember[]> => {
   try {
-    const list: unknown = JSON.parse((await readFileIfExists(join(dir, PEERS_FILE))) ?? '[]')
-    return Array.isArray(list)
-      ? list.slice(0, MAX_LOST_MEMBERS).flatMap((one) => peerOf(one) ?? [])
-      : []
+    const entries: unknown = JSON.parse((await readFileIfExists(join(dir, PEERS_FILE))) ?? '[]')
+    if (!Array.isArray(entries)) return []
+    return entries.slice(0, MAX_LOST_MEMBERS).flatMap((entry) => {
+      const result = v.safeParse(SavedPeerSchema, entry)
+      return result.success ? [result.output] : []
+    })
   } catch {
-    // Peers are a help to find the cluster again, never needed: seeds and the engine remain.
+    // The file only helps to find the cluster again. The seeds and the engine still work without it.
     return []
   }
 }
 
-const peerOf = (found: unknown): KnownMember | undefined => {
-  const { id, name, role, addr, port, tags, status, firstSeen, lostAt, isWitnessed } = record(found)
-  const isPeer =
-    typeof id === 'string' &&
-    isMemberName(id) &&
-    typeof name === 'string' &&
-    typeof role === 'string' &&
-    typeof addr === 'string' &&
-    isNodeAddress(addr) &&
-    isPort(port) &&
-    isTime(firstSeen) &&
-    (lostAt === undefined || isTime(lostAt)) &&
-    (status === 'alive' || status === 'failed' || status === 'forgotten')
-  if (!isPeer) return undefined
-  return {
-    id,
-    name,
-    role,
-    addr,
-    port,
-    status,
-    firstSeen,
-    ...(lostAt !== undefined && { lostAt }),
-    tags: keptTags(record(tags)),
-    isWitnessed: isWitnessed === true,
-  }
-}
-
-const record = (found: unknown): Record<string, unknown> =>
-  typeof found === 'object' && found !== null ? (found as Record<string, unknown>) : {}
-
-const isTime = (found: unknown): found is number => Number.isFinite(found) && Number(found) >= 0
-
-const isPort = (found: unknown): found is number =>
-  Number.isInteger(found) && Number(found) >= 1 && Number(found) <= 65_535
-
-const keptTags = (tags: Readonly<Record<string, unknown>>): Record<string, string> =>
-  Object.fromEntries(
-    KEPT_TAGS.flatMap((key) => (typeof tags[key] === 'string' ? [[key, tags[key]]] : [])),
-  )
-
-/** What is worth saving of the members, as text: the same as long as nothing of it changes. */
+/** Renders peers.json. The output is stable, so comparing it detects changes worth saving. */
 export const serializePeers = (known: Iterable<KnownMember>): string => {
   const peers = [...known]
-    // Who is there counts most, then who was there last.
+    // Live members first, then the most recently lost.
     .sort((a, b) => (b.lostAt ?? Infinity) - (a.lostAt ?? Infinity) || (a.id < b.id ? -1 : 1))
     .slice(0, MAX_LOST_MEMBERS)
-    .map((one) => ({ ...one, tags: keptTags(one.tags) }))
+    .map((member) => ({ ...member, tags: pickSavedTags(member.tags) }))
   return `${JSON.stringify(peers)}\n`
 }
 

@@ -1,25 +1,25 @@
 import type { ProbeResults } from '../rpc/prober.ts'
 import type { KnownMembers } from './known-members.ts'
 
-/** So many rounds in a row without any answer are no lost packets, where others answer. */
-const MISSES = 4
-/** Serf says it again at each probe of one who is dead; what it has not said for so long is over. */
-const SUSPECTED_MS = 30_000
-const NOBODY: ReadonlySet<string> = new Set()
+/** This many misses in a row are not packet loss, provided that other members answer. */
+const MIN_MISSES = 4
+/** Serf repeats its suspicion at each probe of a dead member, so an older one has expired. */
+const SUSPICION_TTL_MS = 30_000
+const NONE: ReadonlySet<string> = new Set()
 
 export type SuspectInput = {
   known: KnownMembers
   probes: Pick<ProbeResults, 'of'>
-  /** When Serf last had no answer of a member, unix ms. */
+  /** When Serf last logged that a member did not answer, in unix ms. */
   suspectedAt: ReadonlyMap<string, number>
-  /** Who was doubted until now. */
+  /** The previous result. */
   before: ReadonlySet<string>
   now: number
 }
 
 /**
- * Members that are as good as dead while Serf still waits for somebody to confirm it: neither its probes
- * nor ours are answered. With two of four hosts gone it waits twice as long as with one.
+ * Finds members that answer neither Serf's probes nor ours, while Serf still waits for others to
+ * confirm the failure. With two of four hosts down, that takes twice as long as with one.
  */
 export const findSuspectedMembers = ({
   known,
@@ -29,20 +29,22 @@ export const findSuspectedMembers = ({
   now,
 }: SuspectInput): ReadonlySet<string> => {
   const alive = [...known.values()].filter(({ status }) => status === 'alive')
-  const missesOf = ({ id }: { id: string }): number => probes.of(id).misses
-  const silent = alive.filter((one) => missesOf(one) >= MISSES)
-  if (silent.length === 0) return NOBODY
-  // Where others miss an answer now and then, the network loses packets, and silence says less. Where
-  // all are silent it is this node that is cut off, maybe for a moment: that is left to Serf.
-  const isLossy = alive.some((one) => missesOf(one) > 0 && missesOf(one) < MISSES)
-  const isCutOff = silent.length === alive.length
-  // Who never answered may be behind a firewall that lets only Serf through.
-  const isSuspected = ({ id }: { id: string }): boolean => {
+  const countMisses = ({ id }: { id: string }): number => probes.of(id).misses
+  const silent = alive.filter((member) => countMisses(member) >= MIN_MISSES)
+  if (silent.length === 0) return NONE
+  // Occasional misses of other members indicate a lossy network, where silence proves less. If all
+  // are silent, this node is the isolated one, perhaps briefly. Both cases are left to Serf.
+  const isLossy = alive.some(
+    (member) => countMisses(member) > 0 && countMisses(member) < MIN_MISSES,
+  )
+  const isIsolated = silent.length === alive.length
+  // A member that has never answered may be behind a firewall that only lets gossip through.
+  const isSuspectedBySerf = ({ id }: { id: string }): boolean => {
     const [at = 0, { hasAnswered, answeredAt }] = [suspectedAt.get(id), probes.of(id)]
-    return hasAnswered && at > answeredAt && now - at < SUSPECTED_MS
+    return hasAnswered && at > answeredAt && now - at < SUSPICION_TTL_MS
   }
-  const doubted = silent
-    .filter(isSuspected)
-    .filter((one) => before.has(one.id) || !(isLossy || isCutOff))
-  return new Set(doubted.map(({ id }) => id))
+  const suspected = silent
+    .filter(isSuspectedBySerf)
+    .filter((member) => before.has(member.id) || !(isLossy || isIsolated))
+  return new Set(suspected.map(({ id }) => id))
 }

@@ -1,3 +1,6 @@
+// The peer channel is HTTPS between agents, authenticated by a key derived from the cluster secret.
+// It carries what gossip cannot: API calls, replicated records, large payloads and probes.
+
 import type { TlsOptions } from 'node:tls'
 import { deferred } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
@@ -14,19 +17,19 @@ import {
 import { createProbe, type PeerTimeListener } from './probe.ts'
 import { type PeerCredentials, serverTls } from './tls.ts'
 
-/** What the end that is called listens with, and who is told when a handshake fails. */
+/** The TLS options of the listening side, and a callback for failed handshakes. */
 export type PeerListenerTls = {
   tls: TlsOptions
-  /** `code` is Node's, such as `ERR_SSL_...` or `ERR_TLS_HANDSHAKE_TIMEOUT`. */
+  /** `code` is a Node.js error code, such as `ERR_SSL_...` or `ERR_TLS_HANDSHAKE_TIMEOUT`. */
   onRefused(code: string, address: string): void
 }
 
-const FETCH_MS = 30_000
-const INSECURE =
+const FETCH_TIMEOUT_MS = 30_000
+const INSECURE_REASON =
   'this cluster is not encrypted (SERFNODE_INSECURE=1), and the peer channel needs encryption'
-const WAITING = 'this node does not have the secret of its cluster yet'
+const NO_SECRET_REASON = 'this node does not have the secret of its cluster yet'
 
-/** This node's ends of the peer channel; there is none before the cluster's secret is known. */
+/** Creates both sides of this node's peer channel. They open once the cluster secret is known. */
 export const createChannel = ({
   onTime,
   log,
@@ -36,76 +39,76 @@ export const createChannel = ({
   log: Logger
   signal: AbortSignal
 }) => {
-  const credentials = deferred<PeerCredentials | undefined>()
-  let dial: PeerClient | undefined
-  let why = WAITING
+  const acquired = deferred<PeerCredentials | undefined>()
+  let peerClient: PeerClient | undefined
+  let closedReason = NO_SECRET_REASON
   let refused = 0
 
   const onRefused = (code: string, address: string): void => {
     refused++
-    // Logs the 1st, 10th, 100th and so on, so that strangers cannot fill the log.
+    // Logs the 1st, 10th, 100th and so on, so that outsiders cannot flood the log.
     if (!/^10*$/.test(String(refused))) return
-    const what =
+    const failure =
       code === 'ERR_TLS_HANDSHAKE_TIMEOUT'
         ? 'did not finish the handshake with the key'
         : 'did not prove that it has the key'
-    const message = `peer channel: ${address} ${what} of this cluster and is refused`
+    const message = `peer channel: ${address} ${failure} of this cluster and is refused`
     log.warn({ address, code, refused }, message)
   }
-  const secureOf = async (): Promise<PeerListenerTls | undefined> => {
-    const known = await credentials.promise
-    return known && { tls: serverTls(known), onRefused }
+  const waitForListenerTls = async (): Promise<PeerListenerTls | undefined> => {
+    const credentials = await acquired.promise
+    return credentials && { tls: serverTls(credentials), onRefused }
   }
-  const reach = (member: Member): { by: PeerClient; place: PeerAddress } => {
-    const place = findPeerAddress(member)
-    if (!dial) throw new PeerError('peer-none', `ask ${member.name}: ${why}`)
-    if (place) return { by: dial, place }
-    const none = member.refused ? 'its tags are invalid' : 'it is a plain Serf agent'
-    throw new PeerError('peer-none', `ask ${member.name}: it has no peer channel, ${none}`)
+  const route = (member: Member): { client: PeerClient; address: PeerAddress } => {
+    const address = findPeerAddress(member)
+    if (!peerClient) throw new PeerError('peer-none', `request to ${member.name}: ${closedReason}`)
+    if (address) return { client: peerClient, address }
+    const reason = member.refused ? 'its tags are invalid' : 'it is a plain Serf agent'
+    throw new PeerError('peer-none', `request to ${member.name}: it has no peer channel, ${reason}`)
   }
-  signal.addEventListener('abort', () => dial?.close(), { once: true })
+  signal.addEventListener('abort', () => peerClient?.close(), { once: true })
 
   return {
-    /** Opens it; undefined when there is no secret to prove. Only the first call counts. */
-    use: (known: PeerCredentials | undefined): void => {
-      if (dial || why !== WAITING) return
-      if (known === undefined) {
-        why = INSECURE
-        credentials.resolve(undefined)
+    /** Opens the channel, or disables it if there are no credentials. Only the first call counts. */
+    use: (credentials: PeerCredentials | undefined): void => {
+      if (peerClient || closedReason !== NO_SECRET_REASON) return
+      if (credentials === undefined) {
+        closedReason = INSECURE_REASON
+        acquired.resolve(undefined)
         return
       }
-      dial = createPeerClient(known)
-      credentials.resolve(known)
+      peerClient = createPeerClient(credentials)
+      acquired.resolve(credentials)
     },
-    /** How others are let in; undefined when they are not. */
-    secure: secureOf(),
-    /** Calls to other nodes; undefined as long as there is no secret. */
-    dial: (): PeerClient | undefined => dial,
-    isOpen: (): boolean => dial !== undefined,
-    probe: createProbe(() => dial, onTime),
+    /** Resolves to the listener's TLS settings, or to undefined if the channel is disabled. */
+    secure: waitForListenerTls(),
+    /** The client for requests to other nodes. Undefined while there is no secret. */
+    dial: (): PeerClient | undefined => peerClient,
+    isOpen: (): boolean => peerClient !== undefined,
+    probe: createProbe(() => peerClient, onTime),
     /** Rejects with PeerError. */
-    get: async (member: Member, call: PeerRequest): Promise<PeerResponse> => {
-      const { by, place } = reach(member)
-      return by.open(place, call)
+    get: async (member: Member, request: PeerRequest): Promise<PeerResponse> => {
+      const { client, address } = route(member)
+      return client.open(address, request)
     },
-    tunnel: async (member: Member, call: PeerRequest) => {
-      const { by, place } = reach(member)
-      return by.tunnel(place, call)
+    tunnel: async (member: Member, request: PeerRequest) => {
+      const { client, address } = route(member)
+      return client.tunnel(address, request)
     },
-    /** The whole body of an answer with status 200; rejects with PeerError. */
+    /** Returns the body of a response with status 200. Otherwise rejects with PeerError. */
     fetch: async (
       member: Member,
       path: string,
       maxBytes: number,
       until: AbortSignal,
     ): Promise<Buffer> => {
-      const { by, place } = reach(member)
-      const call = { path, maxBytes, answerMs: FETCH_MS, signal: until }
-      const { status, body } = await by.read(place, call)
+      const { client, address } = route(member)
+      const request = { path, maxBytes, answerMs: FETCH_TIMEOUT_MS, signal: until }
+      const { status, body } = await client.read(address, request)
       if (status === 200) return body
-      throw new PeerError('peer-answer', `ask ${member.name} for ${path}: status ${status}`)
+      throw new PeerError('peer-answer', `request to ${member.name} for ${path}: status ${status}`)
     },
-    /** How many connections did not prove that they come from this cluster. */
+    /** The number of connections that failed to prove that they are from this cluster. */
     refused: (): number => refused,
   }
 }

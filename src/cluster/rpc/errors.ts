@@ -1,9 +1,12 @@
 import { SerfnodeError } from '../../lib/errors.ts'
 
 /**
- * `peer-none`: there is no channel to ask by; `peer-unreachable`: nobody could be connected to;
- * `peer-timeout`; `peer-key`: the other end does not prove that it has the cluster's secret;
- * `peer-other`: another member answers there; `peer-answer`: what came is no answer, or too large.
+ * - `peer-none`: one of the two nodes has no peer channel.
+ * - `peer-unreachable`: the connection failed.
+ * - `peer-timeout`: no response arrived in time.
+ * - `peer-key`: the other side did not prove that it has the cluster secret.
+ * - `peer-other`: a different member answered at the address.
+ * - `peer-answer`: the response is invalid or too large.
  */
 export type PeerErrorCode =
   | 'peer-none'
@@ -13,34 +16,39 @@ export type PeerErrorCode =
   | 'peer-other'
   | 'peer-answer'
 
-/** A request over the peer channel that failed. */
+/** A failed request over the peer channel. */
 export class PeerError extends SerfnodeError<PeerErrorCode> {}
 
-/** What of Node's failed connections is a failed proof of the key. */
-const isHandshake = (code: string): boolean => /^ERR_(SSL|TLS)_/.test(code) || code === 'EPROTO'
+/** Whether a Node.js error code means that the TLS handshake, and so the key check, failed. */
+const isHandshakeError = (code: string): boolean =>
+  /^ERR_(SSL|TLS)_/.test(code) || code === 'EPROTO'
 
-/** What went wrong with a connection, in our words; `deed` is the beginning of the message. */
-export const toPeerError = (deed: string, cause: unknown): PeerError => {
+/** Wraps a connection error. The message begins with `operation`. */
+export const toPeerError = (operation: string, cause: unknown): PeerError => {
   if (cause instanceof PeerError) return cause
   const code = String((cause as NodeJS.ErrnoException)?.code ?? '')
-  if (isHandshake(code)) {
-    const why = 'it does not have the secret of this cluster'
-    return new PeerError('peer-key', `${deed}: ${why}`, { cause })
+  if (isHandshakeError(code)) {
+    const reason = 'it does not have the secret of this cluster'
+    return new PeerError('peer-key', `${operation}: ${reason}`, { cause })
   }
   if (code.startsWith('HPE_')) {
-    return new PeerError('peer-answer', `${deed}: its answer is not HTTP`, { cause })
+    return new PeerError('peer-answer', `${operation}: its answer is not HTTP`, { cause })
   }
-  return new PeerError('peer-unreachable', `${deed}: ${wordsOf(code)}`, { cause, retryable: true })
+  return new PeerError('peer-unreachable', `${operation}: ${describeConnectionError(code)}`, {
+    cause,
+    retryable: true,
+  })
 }
 
-const WORDS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'nobody listens there',
-  EHOSTUNREACH: 'there is no route to that address',
-  ENETUNREACH: 'there is no route to that address',
-  ECONNRESET: 'the connection was cut',
-  EPIPE: 'the connection was cut',
-  ETIMEDOUT: 'the connection was lost',
-  ENOTFOUND: 'there is no host of that name',
+const CONNECTION_ERRORS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'connection refused',
+  EHOSTUNREACH: 'no route to host',
+  ENETUNREACH: 'no route to host',
+  ECONNRESET: 'connection reset',
+  EPIPE: 'connection reset',
+  ETIMEDOUT: 'connection timed out',
+  ENOTFOUND: 'host not found',
 }
 
-const wordsOf = (code: string): string => WORDS[code] ?? 'no connection'
+const describeConnectionError = (code: string): string =>
+  CONNECTION_ERRORS[code] ?? 'connection failed'

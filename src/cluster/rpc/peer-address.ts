@@ -2,12 +2,12 @@ import type { Member } from '../catalog/member.ts'
 import { PEER_PORT } from '../catalog/tags.ts'
 import type { PeerAddress } from './peer-client.ts'
 
-/** What of a member its channel is found by. */
+/** The fields of a member that locate its peer channel. */
 export type PeerMember = Pick<Member, 'id' | 'addr' | 'tags' | 'refused'>
 
 /**
- * Where a member's channel is: at its address, at the port of its tag `peer_port`. Undefined for
- * plain Serf agents, which have none, and for members whose fields may not enter.
+ * A member's peer channel is at its gossip address and the port in its `peer_port` tag. Returns
+ * undefined for plain Serf agents, which have none, and for refused members.
  */
 export const findPeerAddress = ({
   id,

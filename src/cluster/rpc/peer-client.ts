@@ -2,20 +2,21 @@ import { once } from 'node:events'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import type { Duplex } from 'node:stream'
-import type { TimeoutSignal } from '../../lib/async.ts'
-import { createTimeoutSignal } from '../../lib/async.ts'
+import { createTimeoutSignal, type TimeoutSignal } from '../../lib/async.ts'
 import { PeerError, toPeerError } from './errors.ts'
-import type { PeerCredentials } from './tls.ts'
-import { clientTls } from './tls.ts'
+import { clientTls, type PeerCredentials } from './tls.ts'
 
-/** Where a channel is; `id` absent: any member of the cluster may answer there, as at a seed. */
+/** The response header in which a node states its member id. */
+export const MEMBER_HEADER = 'x-serfnode-member'
+
+/** The address of a peer channel. Without `id`, as for a seed, any member may answer there. */
 export type PeerAddress = { host: string; port: number; id?: string }
 
 export type PeerRequest = {
-  /** With its query. */
+  /** Includes the query string. */
   path: string
   headers?: Readonly<Record<string, string>>
-  /** How long the answer may take to begin, connecting and proving included. */
+  /** The time limit for the response headers, including the connection and the handshake. */
   answerMs: number
   signal: AbortSignal
 }
@@ -23,78 +24,87 @@ export type PeerRequest = {
 export type PeerResponse = {
   status: number
   headers: IncomingHttpHeaders
-  /** As it comes, no faster than it is read. */
+  /** Streamed with backpressure. */
   body: AsyncIterable<Buffer>
 }
 
-/** All calls to other nodes; each rejects with PeerError, or with the reason of an abort. */
+/** Sends requests to other nodes. Each rejects with PeerError, or with the abort reason. */
 export type PeerClient = {
-  /** GET; the body must be read, or the signal aborted. */
-  open(place: PeerAddress, call: PeerRequest): Promise<PeerResponse>
-  /** GET, with the whole body; `answerMs` is for all of it. */
+  /** GET. The caller must read the body or abort the signal. */
+  open(address: PeerAddress, options: PeerRequest): Promise<PeerResponse>
+  /** GET with a buffered body. The time limit covers the body too. */
   read(
-    place: PeerAddress,
-    call: PeerRequest & { maxBytes: number },
+    address: PeerAddress,
+    options: PeerRequest & { maxBytes: number },
   ): Promise<{ status: number; headers: IncomingHttpHeaders; body: Buffer }>
-  /** CONNECT: a bare connection to what `path` names there. */
-  tunnel(place: PeerAddress, call: PeerRequest): Promise<Duplex>
+  /** CONNECT: opens a raw connection to the target that `path` names on that node. */
+  tunnel(address: PeerAddress, options: PeerRequest): Promise<Duplex>
   close(): void
 }
 
-/** A connection that says nothing is asked after so long whether its other end is still there. */
-const ALIVE_MS = 15_000
-const MOST_CONNECTIONS = 256
-/** Connections that were kept may all have ended meanwhile. */
-const TRIES = 3
+/** The idle time before a TCP keep-alive probe. */
+const KEEP_ALIVE_MS = 15_000
+const MAX_CONNECTIONS = 256
+/** Several pooled connections in a row may turn out to be closed. */
+const MAX_ATTEMPTS = 3
 
-/** Connections to the channels of other nodes, kept for a while and used again. */
+/** Creates a client that pools its connections to other nodes. */
 export const createPeerClient = (credentials: PeerCredentials): PeerClient => {
   const tls = clientTls(credentials)
   const agent = new Agent({
     ...tls,
     keepAlive: true,
-    keepAliveMsecs: ALIVE_MS,
+    keepAliveMsecs: KEEP_ALIVE_MS,
     maxFreeSockets: 1,
-    maxTotalSockets: MOST_CONNECTIONS,
+    maxTotalSockets: MAX_CONNECTIONS,
   })
 
-  const open = async (place: PeerAddress, call: PeerRequest): Promise<PeerResponse> => {
-    const until = createTimeoutSignal(call.signal, call.answerMs, () => timedOut(place, call))
-    const { signal } = until
+  const open = async (address: PeerAddress, options: PeerRequest): Promise<PeerResponse> => {
+    const timeout = createTimeoutSignal(options.signal, options.answerMs, () =>
+      timeoutError(address, options),
+    )
+    const { signal } = timeout
     try {
-      const answer = await openOnce(agent, place, { ...call, signal })
-      until.began()
-      return { ...answer, body: bodyOf(answer.body, place, until) }
+      const response = await openWithRetry(agent, address, { ...options, signal })
+      timeout.began()
+      return { ...response, body: streamBody(response.body, address, timeout) }
     } catch (error) {
-      until.end()
-      throw failureOf(place, error, signal)
+      timeout.end()
+      throw toFailure(address, error, signal)
     }
   }
   return {
     open,
-    read: async (place, { maxBytes, ...call }) => {
-      const until = createTimeoutSignal(call.signal, call.answerMs, () => timedOut(place, call))
-      try {
-        const { body, ...answer } = await open(place, { ...call, signal: until.signal })
-        return { ...answer, body: await gather(body, place, maxBytes) }
-      } finally {
-        until.end()
-      }
-    },
-    tunnel: async (place, call) => {
-      const { signal, end } = createTimeoutSignal(call.signal, call.answerMs, () =>
-        timedOut(place, call),
+    read: async (address, { maxBytes, ...options }) => {
+      const timeout = createTimeoutSignal(options.signal, options.answerMs, () =>
+        timeoutError(address, options),
       )
       try {
-        // Not on a kept connection, which may have ended.
-        const how = { agent: new Agent(tls), method: 'CONNECT', path: call.path, signal }
+        const { body, ...response } = await open(address, { ...options, signal: timeout.signal })
+        return { ...response, body: await bufferBody(body, address, maxBytes) }
+      } finally {
+        timeout.end()
+      }
+    },
+    tunnel: async (address, options) => {
+      const { signal, end } = createTimeoutSignal(options.signal, options.answerMs, () =>
+        timeoutError(address, options),
+      )
+      try {
+        // Use a new connection, because a pooled one may be closed.
+        const connectOptions = {
+          agent: new Agent(tls),
+          method: 'CONNECT',
+          path: options.path,
+          signal,
+        }
         const [, socket] = await once(
-          request({ ...how, host: place.host, port: place.port }).end(),
+          request({ ...connectOptions, host: address.host, port: address.port }).end(),
           'connect',
         )
-        return socket.setKeepAlive(true, ALIVE_MS)
+        return socket.setKeepAlive(true, KEEP_ALIVE_MS)
       } catch (error) {
-        throw failureOf(place, error, signal)
+        throw toFailure(address, error, signal)
       } finally {
         end()
       }
@@ -103,27 +113,38 @@ export const createPeerClient = (credentials: PeerCredentials): PeerClient => {
   }
 }
 
-type Opened = { status: number; headers: IncomingHttpHeaders; body: IncomingMessage }
+type OpenedResponse = { status: number; headers: IncomingHttpHeaders; body: IncomingMessage }
 
-const openOnce = async (agent: Agent, place: PeerAddress, call: PeerRequest): Promise<Opened> => {
-  for (let tries = 1; ; tries++) {
-    const { answer, wasKept } = ask(agent, place, call)
+const openWithRetry = async (
+  agent: Agent,
+  address: PeerAddress,
+  options: PeerRequest,
+): Promise<OpenedResponse> => {
+  for (let attempt = 1; ; attempt++) {
+    const { response, wasReused } = sendRequest(agent, address, options)
     try {
-      const body = await answer
+      const body = await response
       const { statusCode: status = 0, headers } = body
-      const answers = headers[MEMBER_HEADER]
-      if (place.id === undefined || answers === place.id) return { status, headers, body }
+      const responder = headers[MEMBER_HEADER]
+      if (address.id === undefined || responder === address.id) return { status, headers, body }
       body.destroy()
-      const who = typeof answers === 'string' ? answers.slice(0, 128) : 'no member'
-      throw new PeerError('peer-other', `${deed(place)}: ${who} is at that address now`)
+      const responderName = typeof responder === 'string' ? responder.slice(0, 128) : 'no member'
+      throw new PeerError(
+        'peer-other',
+        `${describeRequest(address)}: ${responderName} is at that address now`,
+      )
     } catch (error) {
-      if (call.signal.aborted || tries >= TRIES || !wasKept()) throw error
+      if (options.signal.aborted || attempt >= MAX_ATTEMPTS || !wasReused()) throw error
     }
   }
 }
 
-const ask = (agent: Agent, { host, port }: PeerAddress, { path, headers, signal }: PeerRequest) => {
-  const asked = request({
+const sendRequest = (
+  agent: Agent,
+  { host, port }: PeerAddress,
+  { path, headers, signal }: PeerRequest,
+) => {
+  const outgoing = request({
     agent,
     host,
     port,
@@ -132,61 +153,61 @@ const ask = (agent: Agent, { host, port }: PeerAddress, { path, headers, signal 
     maxHeaderSize: 8 * 1024,
     headers: { accept: 'application/json', ...headers },
   })
-  const answer = new Promise<IncomingMessage>((resolve, reject) => {
-    asked.once('response', resolve)
-    // After the answer has begun, the body tells what breaks it off.
-    asked.on('error', reject)
+  const response = new Promise<IncomingMessage>((resolve, reject) => {
+    outgoing.once('response', resolve)
+    // Once the response has begun, errors surface through its body.
+    outgoing.on('error', reject)
   })
-  asked.end()
-  return { answer, wasKept: () => asked.reusedSocket }
+  outgoing.end()
+  return { response, wasReused: () => outgoing.reusedSocket }
 }
 
-/** What breaks it off is told as ours. */
-async function* bodyOf(
+/** Streams the body, converting errors to PeerError. */
+async function* streamBody(
   body: IncomingMessage,
-  place: PeerAddress,
+  address: PeerAddress,
   { signal, end }: TimeoutSignal,
 ): AsyncGenerator<Buffer, void, undefined> {
   try {
     yield* body as AsyncIterable<Buffer>
   } catch (error) {
-    throw failureOf(place, error, signal)
+    throw toFailure(address, error, signal)
   } finally {
     if (!body.complete) body.destroy()
     end()
   }
 }
 
-const gather = async (
+const bufferBody = async (
   body: AsyncIterable<Buffer>,
-  place: PeerAddress,
+  address: PeerAddress,
   maxBytes: number,
 ): Promise<Buffer> => {
-  const pieces: Buffer[] = []
+  const chunks: Buffer[] = []
   let bytes = 0
-  for await (const piece of body) {
-    bytes += piece.length
+  for await (const chunk of body) {
+    bytes += chunk.length
     if (bytes > maxBytes) {
-      const why = `it sends more than ${maxBytes} bytes`
-      throw new PeerError('peer-answer', `${deed(place)}: ${why}`)
+      const reason = `it sends more than ${maxBytes} bytes`
+      throw new PeerError('peer-answer', `${describeRequest(address)}: ${reason}`)
     }
-    pieces.push(piece)
+    chunks.push(chunk)
   }
-  return Buffer.concat(pieces)
+  return Buffer.concat(chunks)
 }
 
-const deed = ({ host, port, id }: PeerAddress): string => {
-  const address = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
-  return id === undefined ? `ask the node at ${address}` : `ask ${id} at ${address}`
+const describeRequest = ({ host, port, id }: PeerAddress): string => {
+  const hostPort = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+  return `request to ${id ?? 'the node'} at ${hostPort}`
 }
 
-const timedOut = (place: PeerAddress, { answerMs }: Pick<PeerRequest, 'answerMs'>): PeerError =>
-  new PeerError('peer-timeout', `${deed(place)}: no answer within ${answerMs} ms`, {
+const timeoutError = (
+  address: PeerAddress,
+  { answerMs }: Pick<PeerRequest, 'answerMs'>,
+): PeerError =>
+  new PeerError('peer-timeout', `${describeRequest(address)}: no answer within ${answerMs} ms`, {
     retryable: true,
   })
 
-const failureOf = (place: PeerAddress, error: unknown, signal: AbortSignal): unknown =>
-  signal.aborted ? signal.reason : toPeerError(deed(place), error)
-
-/** Whoever answers on the peer channel says its member id by this header. */
-export const MEMBER_HEADER = 'x-serfnode-member'
+const toFailure = (address: PeerAddress, error: unknown, signal: AbortSignal): unknown =>
+  signal.aborted ? signal.reason : toPeerError(describeRequest(address), error)

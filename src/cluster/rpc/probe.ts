@@ -1,33 +1,32 @@
 import { findPeerAddress, type PeerMember } from './peer-address.ts'
 import type { PeerClient } from './peer-client.ts'
 
-/** How long a member may take to answer. */
-const PROBE_MS = 1_000
-const MOST_BYTES = 4_096
+const TIMEOUT_MS = 1_000
+const MAX_BYTES = 4_096
 
-/** Asks a member whether its agent answers; never rejects. Undefined: there is no channel to it. */
+/** Checks whether a member's agent answers. Never rejects. Returns undefined without a channel. */
 export type Probe = (member: PeerMember, signal: AbortSignal) => Promise<boolean> | undefined
 
-/** What time it is at a member, in unix ms, to the second. */
+/** Receives a member's clock in unix ms, with a resolution of one second. */
 export type PeerTimeListener = (id: string, time: number) => void
 
 /**
- * Asks the channel of a member for `/healthz`, within a second. `dial` gives undefined as long as the
- * secret is not known, and in a cluster that has none.
+ * Requests `/healthz` over the peer channel, with a timeout of one second. `getClient` returns
+ * undefined until the secret is known, and always in a cluster without one.
  */
 export const createProbe =
-  (dial: () => PeerClient | undefined, onTime: PeerTimeListener = () => {}): Probe =>
+  (getClient: () => PeerClient | undefined, onTime: PeerTimeListener = () => {}): Probe =>
   (member, signal) => {
-    const [place, by] = [findPeerAddress(member), dial()]
-    if (place === undefined || by === undefined) return undefined
-    const call = { path: '/healthz', answerMs: PROBE_MS, maxBytes: MOST_BYTES, signal }
-    return by.read(place, call).then(
+    const [address, client] = [findPeerAddress(member), getClient()]
+    if (address === undefined || client === undefined) return undefined
+    const request = { path: '/healthz', answerMs: TIMEOUT_MS, maxBytes: MAX_BYTES, signal }
+    return client.read(address, request).then(
       ({ status, headers }) => {
         const time = Date.parse(headers.date ?? '')
         if (!Number.isNaN(time)) onTime(member.id, time)
         return status === 200
       },
-      // Why it does not answer is told to whoever asks it for something.
+      // The reason is dropped here. A real request to that member reports it.
       () => false,
     )
   }

@@ -1,40 +1,38 @@
-import { createFeed } from '../../lib/feed.ts'
+import { createNotifier } from '../../lib/feed.ts'
 import { monotonicNow, pause } from '../../lib/time.ts'
 
-/** A member as probing needs it. */
 export type ProbeTarget = { id: string }
 
-/** Whether one member was reached lately, on the peer channel or at the port of its gossip. */
+/** Whether a member has recently answered on its peer channel or its gossip port. */
 export type ProbeState = {
-  /** `none`: it has no channel, as a plain Serf agent; `unknown`: it was not asked yet. */
+  /** `none`: it has no peer channel, like a plain Serf agent. `unknown`: not probed yet. */
   channel: 'ok' | 'unreachable' | 'none' | 'unknown'
-  /** On either way; a lost packet makes nobody unreachable, several in a row do. */
+  /** On either port. It takes several misses in a row to become unreachable. */
   reach: 'reachable' | 'unreachable' | 'unknown'
-  /** When it last answered, unix ms; when it was first asked, if it never did. */
+  /** When it last answered or, if it never has, when it was first probed. Unix ms. */
   answeredAt: number
   hasAnswered: boolean
-  /** How often in a row it has answered on neither way. */
+  /** The number of consecutive probes that it answered on neither port. */
   misses: number
 }
 
-/** What the probes tell the rest of the node. */
 export type ProbeResults = {
   of(id: string): ProbeState
   /**
-   * Since when this node has reached less than half of those it asked (unix ms); undefined while it
-   * reaches more, and until it is so in three rounds in a row.
+   * Since when (unix ms) this node has reached less than half of the members that it probed.
+   * Undefined unless that has been so for three rounds in a row.
    */
   isolatedSince(): number | undefined
-  /** An item after each round that changed something; ends when the signal aborts. */
+  /** Yields after each round that changed something, until the signal aborts. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
 }
 
 export type ProberOptions<Member extends ProbeTarget> = {
-  /** Whom to ask: all others that are there or missing. */
+  /** The members to probe: all others, including missing ones. */
   members(): readonly Member[]
-  /** Whether its channel answers; undefined when it has none. */
+  /** Whether the member's peer channel answers. Returns undefined if it has none. */
   channel(member: Member, signal: AbortSignal): Promise<boolean> | undefined
-  /** Whether somebody answers at the port of its gossip. */
+  /** Whether the member's gossip port accepts a connection. */
   gossip(member: Member, signal: AbortSignal): Promise<boolean>
   signal: AbortSignal
   now?: () => number
@@ -43,12 +41,12 @@ export type ProberOptions<Member extends ProbeTarget> = {
 }
 
 const ROUND_MS = 2_000
-const AT_ONCE = 5
-/** So many misses in a row are no lost packet. */
-const MISSES = 2
-/** So many bad rounds in a row are no pause of this process, in which all that it waited for timed out. */
-const LONELY_ROUNDS = 3
-/** Where there are more than one round asks, several rounds are one sample, of 25 members at most. */
+const BATCH_SIZE = 5
+/** This many misses in a row are not just a lost packet. */
+const MIN_MISSES = 2
+/** One bad round may be a pause of this process, during which all of its probes timed out. */
+const ISOLATION_ROUNDS = 3
+/** In a cluster too large for one round, a sample spans several rounds, up to 25 members. */
 const SAMPLE_ROUNDS = 5
 const UNKNOWN: ProbeState = {
   channel: 'unknown',
@@ -59,117 +57,120 @@ const UNKNOWN: ProbeState = {
 }
 
 /**
- * Asks the others in turn, some every two seconds: Serf takes up to 40 s to find out that it is
- * itself cut off, and never says so. Who does not answer on the channel is tried at the port of
- * its gossip, so that a closed port is not taken for a cut.
+ * Probes the other members round-robin, a few every two seconds. Serf takes up to 40 s to notice
+ * that it is isolated, and never reports it. A member whose peer channel does not answer is tried
+ * on its gossip port, so that one blocked port is not mistaken for a partition.
  */
 export const createProber = <Member extends ProbeTarget>(options: ProberOptions<Member>) => {
   const { members, channel, gossip, signal } = options
   const { now = monotonicNow, random = Math.random, wait = pause } = options
   const states = new Map<string, ProbeState & { channelMisses: number }>()
-  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
-  let turn: string[] = []
+  const { notify, changes } = createNotifier()
+  let rotation: string[] = []
   let sample: { reached: number; asked: number }[] = []
-  let goodRound: number | undefined
-  let lastGood: number | undefined
+  let lastGoodRoundAt: number | undefined
+  let isolatedAt: number | undefined
   let badRounds = 0
 
-  /** The next few in turn, each once a round; in no order, since who has one role may die together. */
-  const choose = (): Member[] => {
-    const all = new Map(members().map((member) => [member.id, member]))
-    for (const id of states.keys()) if (!all.has(id)) states.delete(id)
-    const known = new Set(turn)
-    turn = turn.filter((id) => all.has(id))
-    for (const id of all.keys()) {
-      if (!known.has(id)) turn.splice(Math.floor(random() * (turn.length + 1)), 0, id)
+  /** Picks the next batch. The rotation is shuffled, because members of one role may die together. */
+  const nextBatch = (): Member[] => {
+    const byId = new Map(members().map((member) => [member.id, member]))
+    for (const id of states.keys()) if (!byId.has(id)) states.delete(id)
+    const known = new Set(rotation)
+    rotation = rotation.filter((id) => byId.has(id))
+    for (const id of byId.keys()) {
+      if (!known.has(id)) rotation.splice(Math.floor(random() * (rotation.length + 1)), 0, id)
     }
-    const chosen = turn.slice(0, AT_ONCE)
-    turn = [...turn.slice(AT_ONCE), ...chosen]
-    return chosen.flatMap((id) => all.get(id) ?? [])
+    const batch = rotation.slice(0, BATCH_SIZE)
+    rotation = [...rotation.slice(BATCH_SIZE), ...batch]
+    return batch.flatMap((id) => byId.get(id) ?? [])
   }
 
-  const ask = async (member: Member): Promise<boolean> => {
+  const probe = async (member: Member): Promise<boolean> => {
     const { id } = member
-    const askedAt = now()
-    const asked = channel(member, signal)
-    const isOk = (await asked?.catch(() => false)) ?? false
-    const answers = isOk || (await gossip(member, signal).catch(() => false))
-    if (signal.aborted) return answers
+    const probedAt = now()
+    const channelProbe = channel(member, signal)
+    const channelAnswered = (await channelProbe?.catch(() => false)) ?? false
+    const answered = channelAnswered || (await gossip(member, signal).catch(() => false))
+    if (signal.aborted) return answered
     const before = states.get(id)
-    const misses = answers ? 0 : (before?.misses ?? 0) + 1
-    const channelMisses = isOk ? 0 : (before?.channelMisses ?? 0) + 1
+    const misses = answered ? 0 : (before?.misses ?? 0) + 1
+    const channelMisses = channelAnswered ? 0 : (before?.channelMisses ?? 0) + 1
     const next = {
-      channel: asked ? verdict(isOk, channelMisses, before?.channel) : ('none' as const),
-      reach: reachOf(answers, misses, before?.reach),
-      answeredAt: answers ? now() : (before?.answeredAt ?? askedAt),
-      hasAnswered: answers || (before?.hasAnswered ?? false),
+      channel: channelProbe
+        ? nextChannelState(channelAnswered, channelMisses, before?.channel)
+        : ('none' as const),
+      reach: nextReachState(answered, misses, before?.reach),
+      answeredAt: answered ? now() : (before?.answeredAt ?? probedAt),
+      hasAnswered: answered || (before?.hasAnswered ?? false),
       misses,
       channelMisses,
     }
     states.set(id, next)
-    return answers
+    return answered
   }
 
-  const round = async (): Promise<void> => {
-    const began = now()
-    const chosen = choose()
-    const before = new Map(chosen.map(({ id }) => [id, states.get(id)]))
-    const answers = await Promise.all(chosen.map(ask))
+  const runRound = async (): Promise<void> => {
+    const startedAt = now()
+    const batch = nextBatch()
+    const before = new Map(batch.map(({ id }) => [id, states.get(id)]))
+    const answers = await Promise.all(batch.map(probe))
     if (signal.aborted) return
-    const wasLonely = isLonely()
+    const wasIsolated = isIsolated()
     const reached = answers.filter(Boolean).length
-    const isLost = (some: number, of: number): boolean => of - some > some
-    if (!isLost(reached, answers.length)) goodRound = began
-    goodRound ??= began
-    const rounds = Math.min(SAMPLE_ROUNDS, Math.ceil(turn.length / AT_ONCE))
+    if (!isMinority(reached, answers.length)) lastGoodRoundAt = startedAt
+    lastGoodRoundAt ??= startedAt
+    const rounds = Math.min(SAMPLE_ROUNDS, Math.ceil(rotation.length / BATCH_SIZE))
     sample = [...sample, { reached, asked: answers.length }].slice(-Math.max(1, rounds))
-    const sum = (of: (one: (typeof sample)[number]) => number) =>
-      sample.reduce((all, one) => all + of(one), 0)
-    const isBad = isLost(
-      sum((one) => one.reached),
-      sum((one) => one.asked),
+    const isBad = isMinority(
+      sample.reduce((sum, entry) => sum + entry.reached, 0),
+      sample.reduce((sum, entry) => sum + entry.asked, 0),
     )
     badRounds = isBad ? badRounds + 1 : 0
-    if (!isBad || badRounds === 1) lastGood = goodRound
-    const isNews = chosen.some(({ id }) => differs(before.get(id), states.get(id)))
-    if (isNews || wasLonely !== isLonely()) feed.publish(['news'])
+    if (!isBad || badRounds === 1) isolatedAt = lastGoodRoundAt
+    const hasChanged = batch.some(({ id }) => hasVerdictChanged(before.get(id), states.get(id)))
+    if (hasChanged || wasIsolated !== isIsolated()) notify()
   }
-  const isLonely = (): boolean => badRounds >= LONELY_ROUNDS
+  const isIsolated = (): boolean => badRounds >= ISOLATION_ROUNDS
 
   return {
     of: (id: string): ProbeState => states.get(id) ?? UNKNOWN,
-    isolatedSince: () => (isLonely() ? lastGood : undefined),
-    changes: (until: AbortSignal) => feed.read(until),
-    /** Asks until the signal aborts. */
+    isolatedSince: () => (isIsolated() ? isolatedAt : undefined),
+    changes,
+    /** Probes until the signal aborts. */
     run: async (): Promise<void> => {
       while (!signal.aborted) {
         const start = now()
-        await round()
-        // From beginning to beginning, or silent members would slow the asking down.
+        await runRound()
+        // Measured from start to start, so that silent members do not slow the probing down.
         await wait(Math.max(0, ROUND_MS - (now() - start)), signal)
       }
     },
   } satisfies ProbeResults & { run(): Promise<void> }
 }
 
-const verdict = (
-  isOk: boolean,
+const isMinority = (reached: number, total: number): boolean => total - reached > reached
+
+const nextChannelState = (
+  channelAnswered: boolean,
   misses: number,
   before: ProbeState['channel'] = 'unknown',
 ): ProbeState['channel'] => {
-  if (isOk) return 'ok'
-  return misses >= MISSES ? 'unreachable' : before === 'none' ? 'unknown' : before
+  if (channelAnswered) return 'ok'
+  return misses >= MIN_MISSES ? 'unreachable' : before === 'none' ? 'unknown' : before
 }
 
-const reachOf = (
-  answers: boolean,
+const nextReachState = (
+  answered: boolean,
   misses: number,
   before: ProbeState['reach'] = 'unknown',
 ): ProbeState['reach'] => {
-  if (answers) return 'reachable'
-  return misses >= MISSES ? 'unreachable' : before
+  if (answered) return 'reachable'
+  return misses >= MIN_MISSES ? 'unreachable' : before
 }
 
-/** What others may have to act upon: not each answer. */
-const differs = (before: ProbeState | undefined, after: ProbeState | undefined): boolean =>
-  before?.channel !== after?.channel || before?.reach !== after?.reach
+/** Only a change of verdict is worth a notification, not every answer. */
+const hasVerdictChanged = (
+  before: ProbeState | undefined,
+  after: ProbeState | undefined,
+): boolean => before?.channel !== after?.channel || before?.reach !== after?.reach

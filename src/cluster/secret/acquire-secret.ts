@@ -5,29 +5,29 @@ import { type ClusterSecret, newSecret, toKeyEpochs } from './secret.ts'
 import { type SavedSecret, SECRET_FILE, STATE_DIR } from './secret-file.ts'
 import { decodeToken } from './token.ts'
 
-/** What acquiring needs of the engine; absent when the node has no Docker socket. */
+/** Access to the other nodes on the engine. A node without a Docker socket has none. */
 export type SecretEngine = {
   /**
-   * Secrets of the other nodes of this cluster on the engine, running ones first, oldest first; that
-   * of the first alone when it has one.
+   * Reads the secrets of this cluster's other nodes on the engine, running and oldest first. If the
+   * first node has a secret, only that one is returned.
    */
   secretsOfOthers(): Promise<SavedSecret[]>
-  /** Runs `found` while no other node on the engine may; false when another one has the turn. */
-  alone(found: () => Promise<void>): Promise<boolean>
+  /** Runs `run` under an engine-wide lock. Returns false if another node holds the lock. */
+  alone(run: () => Promise<void>): Promise<boolean>
 }
 
 export type AcquireSecretOptions = {
   cluster: string
-  /** Tokens given by the user, the first one counts. */
+  /** The configured tokens. Only the first is used. */
   tokens: readonly string[]
-  /** Whether the user named peers: then a cluster is awaited, never founded. */
+  /** Whether peers are configured. If so, the node waits for a cluster and never founds one. */
   hasPeer: boolean
-  /** Of the node's own state; where that is damaged, a cluster is awaited, never founded. */
+  /** The secret that this node has saved. If it is damaged, the node never founds a cluster. */
   own: SavedSecret | 'damaged' | undefined
   engine: SecretEngine | undefined
   save(secret: SavedSecret): Promise<void>
   log: Logger
-  /** Called once when there is nothing to do but wait, with what would help. */
+  /** Called once when the node can only wait, with a message that says what would help. */
   onWaiting(message: string): void
   signal: AbortSignal
   retryMs?: number
@@ -35,10 +35,10 @@ export type AcquireSecretOptions = {
 
 export type AcquiredSecret = ClusterSecret & { from: 'token' | 'state' | 'engine' | 'founded' }
 
-const SOON_TRIES = 20
+const FAST_ATTEMPTS = 20
 
-/** A new cluster here would be a second one, and overwrite the only copy of the secret. */
-const DAMAGED = `the saved secret of the cluster in ${STATE_DIR}/${SECRET_FILE} is damaged, so this node cannot join yet: waiting; start another node of the cluster here, or give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN (print it on any node with: serfnode token), or remove the file to start a new cluster`
+/** Founding now would create a second cluster and overwrite the only copy of the secret. */
+const DAMAGED_SECRET_MESSAGE = `the saved secret of the cluster in ${STATE_DIR}/${SECRET_FILE} is damaged, so this node cannot join yet: waiting; start another node of the cluster here, or give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN (print it on any node with: serfnode token), or remove the file to start a new cluster`
 
 const waitingMessage = (hasEngine: boolean): string =>
   hasEngine
@@ -46,55 +46,55 @@ const waitingMessage = (hasEngine: boolean): string =>
     : 'PEER is set, but there is neither a token nor a Docker socket to get the secret of the cluster: add -v /var/run/docker.sock:/var/run/docker.sock, or give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN (print it on any node with: serfnode token)'
 
 /**
- * Finds the cluster's secret: a token, the own state, another node on the engine, in this order;
- * else founds a cluster, unless a peer was named or the own state is damaged. Retries for ever; rejects only with the
- * signal's reason or for a token that is not one.
+ * Gets the cluster secret from a token, the saved state or another node on the engine, in that
+ * order. Otherwise founds a cluster, unless a peer is configured or the saved state is damaged.
+ * Retries forever. Rejects only for an invalid token or with the signal's reason.
  */
 export const acquireSecret = async (options: AcquireSecretOptions): Promise<AcquiredSecret> => {
   const { cluster, tokens, engine, log, signal } = options
-  const own = options.own === 'damaged' ? undefined : options.own
+  const saved = options.own === 'damaged' ? undefined : options.own
   if (tokens[0] !== undefined) {
     const { secret, epoch } = decodeToken(tokens[0])
-    const isOwn = own?.secret.equals(secret) ?? false
-    if (own && !isOwn) {
+    const isSameCluster = saved?.secret.equals(secret) ?? false
+    if (saved && !isSameCluster) {
       log.warn(
         { cluster },
         'this node was in another cluster before: it now joins the cluster of the token',
       )
     }
-    // The newer of the two, since either may be out of date.
-    const known = own && isOwn ? own : toKeyEpochs(epoch)
-    const ring = toKeyEpochs(Math.max(epoch, known.epoch), [...known.epochs, epoch])
-    await keep({ cluster, secret, ...ring }, options)
-    return { secret, ...ring, from: 'token' }
+    // Use the newer key epoch, because the token or the saved state may be out of date.
+    const known = saved && isSameCluster ? saved : toKeyEpochs(epoch)
+    const keyring = toKeyEpochs(Math.max(epoch, known.epoch), [...known.epochs, epoch])
+    await saveOrWarn({ cluster, secret, ...keyring }, options)
+    return { secret, ...keyring, from: 'token' }
   }
-  if (own?.cluster === cluster) return { ...own, from: 'state' }
+  if (saved?.cluster === cluster) return { ...saved, from: 'state' }
 
-  let said = false
-  let problem = ''
-  for (let [failures, tries] = [0, 0]; ; tries++) {
+  let hasReportedWaiting = false
+  let lastError = ''
+  for (let [failures, attempts] = [0, 0]; ; attempts++) {
     try {
-      const found = await tryOnce(options)
-      if (found) return found
+      const acquired = await adoptOrFound(options)
+      if (acquired) return acquired
       failures = 0
     } catch (error) {
       failures++
-      const text = describeError(error)
-      if (text !== problem)
-        log.warn({ error: text }, 'could not get the secret of the cluster yet, trying again')
-      problem = text
+      const message = describeError(error)
+      if (message !== lastError)
+        log.warn({ error: message }, 'could not get the secret of the cluster yet, trying again')
+      lastError = message
     }
-    if (!said && !mayFound(options)) {
-      said = true
+    if (!hasReportedWaiting && !mayFound(options)) {
+      hasReportedWaiting = true
       const isDamaged = options.own === 'damaged'
-      options.onWaiting(isDamaged ? DAMAGED : waitingMessage(engine !== undefined))
+      options.onWaiting(isDamaged ? DAMAGED_SECRET_MESSAGE : waitingMessage(engine !== undefined))
     }
     const firstMs = options.retryMs ?? 300
-    // Each look may start a process in every node of the engine: soon at first, then seldom.
+    // Each attempt may start a process in every node on the engine, so slow down after a while.
     const ms =
       failures > 0
         ? backoffMs(failures, { firstMs, maxMs: 10_000 })
-        : backoffMs(Math.max(0, tries - SOON_TRIES), { firstMs, maxMs: 10 * firstMs })
+        : backoffMs(Math.max(0, attempts - FAST_ATTEMPTS), { firstMs, maxMs: 10 * firstMs })
     await pause(ms, signal)
     signal.throwIfAborted()
   }
@@ -103,8 +103,8 @@ export const acquireSecret = async (options: AcquireSecretOptions): Promise<Acqu
 const mayFound = ({ hasPeer, own }: Pick<AcquireSecretOptions, 'hasPeer' | 'own'>): boolean =>
   !hasPeer && own !== 'damaged'
 
-/** A secret that others hold too is good without a disk: it is found again at the next start. */
-const keep = async (
+/** A failure to save is not fatal if others hold the secret: the next start fetches it again. */
+const saveOrWarn = async (
   secret: SavedSecret,
   { save, log }: Pick<AcquireSecretOptions, 'save' | 'log'>,
 ): Promise<void> => {
@@ -116,7 +116,7 @@ const keep = async (
   })
 }
 
-const tryOnce = async (options: AcquireSecretOptions): Promise<AcquiredSecret | undefined> => {
+const adoptOrFound = async (options: AcquireSecretOptions): Promise<AcquiredSecret | undefined> => {
   const { cluster, engine, save, log } = options
   const adopt = async (): Promise<AcquiredSecret | undefined> => {
     const [first, ...rest] = (await engine?.secretsOfOthers()) ?? []
@@ -127,11 +127,11 @@ const tryOnce = async (options: AcquireSecretOptions): Promise<AcquiredSecret | 
         'nodes on this Docker engine belong to different clusters of the same name: joining the cluster of the oldest node',
       )
     }
-    await keep({ ...first, cluster }, options)
+    await saveOrWarn({ ...first, cluster }, options)
     const { secret, epoch, epochs } = first
     return { secret, epoch, epochs, from: 'engine' }
   }
-  const found = async (): Promise<AcquiredSecret> => {
+  const foundCluster = async (): Promise<AcquiredSecret> => {
     const fresh = newSecret()
     await save({ ...fresh, cluster })
     return { ...fresh, from: 'founded' }
@@ -139,11 +139,11 @@ const tryOnce = async (options: AcquireSecretOptions): Promise<AcquiredSecret | 
 
   const adopted = await adopt()
   if (adopted || !mayFound(options)) return adopted
-  if (!engine) return found()
+  if (!engine) return foundCluster()
   let result: AcquiredSecret | undefined
-  // Another node may have founded between our look and our turn: look again inside it.
+  // Check again under the lock, because another node may have founded in the meantime.
   await engine.alone(async () => {
-    result = (await adopt()) ?? (await found())
+    result = (await adopt()) ?? (await foundCluster())
   })
   return result
 }

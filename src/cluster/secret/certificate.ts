@@ -2,16 +2,17 @@ import { createPrivateKey } from 'node:crypto'
 import { createSelfSignedPem } from '../../lib/x509.ts'
 import { proxyKeySeed } from './secret.ts'
 
-const PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')
+/** The DER prefix of an Ed25519 private key in PKCS #8. The 32-byte seed follows it. */
+const ED25519_PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 /**
- * The certificate by which forwarders know each other, with its key. All nodes make the same one of the
- * cluster's secret, so nobody has to issue any: whoever shows it has the secret.
+ * Creates the certificate and key (PEM) with which proxies authenticate each other. Every node derives
+ * the same pair from the cluster secret, so there is no issuer: presenting it proves membership.
  */
 export const createProxyCertificate = (secret: Buffer): string => {
   const seed = proxyKeySeed(secret)
   const key = createPrivateKey({
-    key: Buffer.concat([PKCS8, seed]),
+    key: Buffer.concat([ED25519_PKCS8_PREFIX, seed]),
     format: 'der',
     type: 'pkcs8',
   })

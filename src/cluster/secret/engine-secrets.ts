@@ -5,41 +5,41 @@ import { parseSecret, type SavedSecret } from './secret-file.ts'
 
 export type EngineSecretsOptions = {
   cluster: string
-  /** The other nodes of the engine, oldest first. */
+  /** The other nodes on the engine, oldest first. */
   nodes(): Promise<readonly EngineNode[]>
-  /** The text of the file in which a node keeps its secret; undefined when there is none. */
+  /** Reads a node's secret file. Returns undefined if it has none. */
   readSecret(id: string): Promise<string | undefined>
   log: Logger
 }
 
 /**
- * Secrets of the other nodes of this cluster on the engine, running nodes first, oldest first. When the
- * first of them has one, it is the only one read.
+ * Reads the secrets of this cluster's other nodes on the engine, running and oldest first. If the
+ * first node has a secret, the others are not read.
  */
 export const readEngineSecrets = async (options: EngineSecretsOptions): Promise<SavedSecret[]> => {
   const nodes = await options.nodes()
   const running = nodes.filter(({ isRunning }) => isRunning)
   const [first, ...rest] = [...running, ...nodes.filter(({ isRunning }) => !isRunning)]
-  // Usually the oldest has it, and on a full engine each further look is felt.
-  const its = first && (await secretOf(first, options))
-  if (its) return [its]
-  const secrets = await Promise.all(rest.map((node) => secretOf(node, options)))
-  return secrets.filter((kept) => kept !== undefined)
+  // The oldest node usually has it, and each further read is costly on a busy engine.
+  const firstSecret = first && (await readNodeSecret(first, options))
+  if (firstSecret) return [firstSecret]
+  const secrets = await Promise.all(rest.map((node) => readNodeSecret(node, options)))
+  return secrets.filter((saved) => saved !== undefined)
 }
 
-const secretOf = async (
+const readNodeSecret = async (
   { id, isRunning }: EngineNode,
   { cluster, readSecret, log }: EngineSecretsOptions,
 ): Promise<SavedSecret | undefined> => {
   try {
     const text = await readSecret(id)
-    const kept = text === undefined ? undefined : parseSecret(text, id.slice(0, 12))
-    return kept?.cluster === cluster ? kept : undefined
+    const saved = text === undefined ? undefined : parseSecret(text, id.slice(0, 12))
+    return saved?.cluster === cluster ? saved : undefined
   } catch (error) {
-    // A secret that cannot be read now may still be there: to go on without it would found a second
-    // cluster. But a stopped node may stay unreadable, and a damaged file must not stop this node.
-    const isPassing = error instanceof SerfnodeError && error.retryable
-    if (isPassing && (isRunning || error.code !== 'server')) throw error
+    // Retry on a transient error: ignoring a secret that exists would found a second cluster. But a
+    // stopped node may stay unreadable, and a damaged file must not block this node.
+    const isTransient = error instanceof SerfnodeError && error.retryable
+    if (isTransient && (isRunning || error.code !== 'server')) throw error
     log.debug(
       { container: id.slice(0, 12), error: String(error) },
       'could not read the secret of another node',

@@ -7,9 +7,9 @@ import { backUpDamagedSecret, readSecret, saveSecret } from './secret-file.ts'
 
 export type LoadSecretOptions = {
   settings: PeerSettings & { cluster: string; insecure: boolean }
-  /** Where this node is reached, and where it listens. */
+  /** This node's advertise address and listening port. */
   own: { serf_ip: string; serf_port: number; bind_port: number }
-  /** The addresses of this node's network. */
+  /** The IP addresses of this node's interfaces. */
   ownAddresses(): readonly string[]
   engine: SecretEngine | undefined
   onWaiting(message: string): void
@@ -17,7 +17,7 @@ export type LoadSecretOptions = {
   signal: AbortSignal
 }
 
-/** The cluster's secret, however long it takes; undefined when gossip is not to be encrypted. */
+/** Waits for the cluster secret, however long it takes. Returns undefined in insecure mode. */
 export const loadSecret = async (
   options: LoadSecretOptions,
 ): Promise<AcquiredSecret | undefined> => {
@@ -26,7 +26,7 @@ export const loadSecret = async (
     log.warn({}, 'SERFNODE_INSECURE=1: gossip is not encrypted, and anybody can join')
     return undefined
   }
-  const kept = await readSecret().catch((error: unknown) => {
+  const saved = await readSecret().catch((error: unknown) => {
     log.error(
       { error: describeError(error) },
       'the saved secret of the cluster cannot be read, looking for it elsewhere',
@@ -37,14 +37,15 @@ export const loadSecret = async (
     cluster: settings.cluster,
     tokens: configuredTokens(settings),
     hasPeer: addressPeers(settings).length > 0,
-    own: kept,
+    own: saved,
     engine,
-    save: async (found) => {
-      if (kept === 'damaged') await backUpDamagedSecret()
-      await saveSecret(found)
+    save: async (acquired) => {
+      if (saved === 'damaged') await backUpDamagedSecret()
+      await saveSecret(acquired)
     },
     log,
-    onWaiting: (message) => onWaiting((kept !== 'damaged' && describeSelfPeer(options)) || message),
+    onWaiting: (message) =>
+      onWaiting((saved !== 'damaged' && describeSelfPeer(options)) || message),
     signal,
   })
   log.info(
@@ -54,7 +55,7 @@ export const loadSecret = async (
   return secret
 }
 
-/** What to tell a user who named only this node itself as its peer: it would wait for ever. */
+/** Returns a hint if all configured peers are this node itself, which would wait forever. */
 export const describeSelfPeer = ({
   settings,
   own,
@@ -63,8 +64,8 @@ export const describeSelfPeer = ({
   const hosts = new Set(['localhost', '127.0.0.1', own.serf_ip, ...ownAddresses()])
   const ports = [own.serf_port, own.bind_port]
   const peers = addressPeers(settings)
-  const isItself = peers.every(({ host, port }) => hosts.has(host) && ports.includes(port))
-  if (!isItself) return undefined
+  const isOnlySelf = peers.every(({ host, port }) => hosts.has(host) && ports.includes(port))
+  if (!isOnlySelf) return undefined
   const names = peers.map(({ host, port }) => joinHostPort(host, port)).join(', ')
   return `PEER ${names} is this node itself: name another node of the cluster, or leave out PEER to start a new cluster`
 }

@@ -1,33 +1,45 @@
 import { mkdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
+import * as v from 'valibot'
 import { readFileIfExists, writeDurable } from '../../lib/files.ts'
 import { ClusterError } from '../membership/cluster-error.ts'
-import { type ClusterSecret, isKeyEpoch, SECRET_BYTES, toKeyEpochs } from './secret.ts'
+import { type ClusterSecret, KeyEpochSchema, SECRET_BYTES, toKeyEpochs } from './secret.ts'
 
-/** The folder of a node's own state: 0700, in the container's layer or a volume mounted there. */
+/** A node's persistent state, with mode 0700. It is in the container's layer or in a volume. */
 export const STATE_DIR = '/var/lib/serfnode'
 export const SECRET_FILE = 'secret.json'
 
-/** A secret as a node keeps it: with the cluster's name, so that others on the engine find theirs. */
+/** The file includes the cluster name, so that other nodes on the engine can find their own. */
 export type SavedSecret = ClusterSecret & { cluster: string }
 
 export const serializeSecret = ({ cluster, secret, epoch, epochs }: SavedSecret): string =>
   `${JSON.stringify({ cluster, secret: secret.toString('base64'), epoch, epochs })}\n`
 
-/** Reads what `serializeSecret` wrote. Throws ClusterError `state` without repeating the text. */
-export const parseSecret = (text: string, where: string): SavedSecret => {
-  try {
-    // A file of before there were several epochs has one alone.
-    const { cluster, secret, epoch, epochs = [] } = JSON.parse(text)
-    const bytes = Buffer.from(String(secret), 'base64')
-    const isRing = isKeyEpoch(epoch) && Array.isArray(epochs) && epochs.every(isKeyEpoch)
-    if (typeof cluster === 'string' && bytes.length === SECRET_BYTES && isRing) {
-      return { cluster, secret: bytes, ...toKeyEpochs(epoch, epochs) }
-    }
-  } catch {
-    // The parser's message would quote the file, secret included.
+const SecretFileSchema = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({
+    cluster: v.string(),
+    secret: v.pipe(
+      v.string(),
+      v.transform((base64) => Buffer.from(base64, 'base64')),
+      v.check((bytes) => bytes.length === SECRET_BYTES),
+    ),
+    epoch: KeyEpochSchema,
+    // Files from before key rotation have only `epoch`.
+    epochs: v.optional(v.array(KeyEpochSchema)),
+  }),
+)
+
+/** Parses the output of `serializeSecret`. Throws the ClusterError `state` if it is damaged. */
+export const parseSecret = (text: string, source: string): SavedSecret => {
+  const result = v.safeParse(SecretFileSchema, text)
+  if (result.success) {
+    const { cluster, secret, epoch, epochs } = result.output
+    return { cluster, secret, ...toKeyEpochs(epoch, epochs) }
   }
-  throw new ClusterError('state', `read the secret of ${where}: the file is damaged`, {
+  // The parser's issues are not passed on, because they quote the file and so the secret.
+  throw new ClusterError('state', `read the secret of ${source}: the file is damaged`, {
     facts: { file: SECRET_FILE },
   })
 }
@@ -37,7 +49,7 @@ export const readSecret = async (dir = STATE_DIR): Promise<SavedSecret | undefin
   return text === undefined ? undefined : parseSecret(text, dir)
 }
 
-/** Keeps what cannot be read beside its place: somebody may yet mend it. */
+/** Renames a damaged secret file instead of overwriting it, so that it can still be repaired. */
 export const backUpDamagedSecret = async (dir = STATE_DIR): Promise<void> => {
   const path = join(dir, SECRET_FILE)
   await rename(path, `${path}.damaged`).catch((error: NodeJS.ErrnoException) => {
@@ -45,10 +57,10 @@ export const backUpDamagedSecret = async (dir = STATE_DIR): Promise<void> => {
   })
 }
 
-export const saveSecret = async (kept: SavedSecret, dir = STATE_DIR): Promise<void> => {
+export const saveSecret = async (saved: SavedSecret, dir = STATE_DIR): Promise<void> => {
   await mkdir(dir, { recursive: true, mode: 0o700 })
-  await writeDurable(join(dir, SECRET_FILE), serializeSecret(kept), 0o600)
+  await writeDurable(join(dir, SECRET_FILE), serializeSecret(saved), 0o600)
 }
 
-/** There in the node of a host that other hosts are to reach. */
+/** Exists in a host's node if other hosts should be able to reach it. */
 export const OPEN_TO_HOSTS_FILE = `${STATE_DIR}/open`

@@ -1,16 +1,19 @@
+// The cluster secret is 32 random bytes. Every key and the cluster id are derived from it with HKDF.
+// The gossip key also depends on a key epoch, which a rotation increments.
+
 import { hkdfSync, randomBytes } from 'node:crypto'
+import * as v from 'valibot'
 
 /**
- * The epochs whose gossip keys a node holds: `epoch` is the one it speaks with, `epochs` are all it
- * understands, ascending, `epoch` among them.
+ * The key epochs of a node's keyring. `epoch` is that of the primary key, which encrypts. `epochs`
+ * are those of all keys that it can decrypt with, in ascending order and including `epoch`.
  */
 export type KeyEpochs = { epoch: number; epochs: readonly number[] }
 
-/** What makes a cluster: 32 random bytes, from which every key is derived, and where its epochs are. */
 export type ClusterSecret = KeyEpochs & { secret: Buffer }
 
 export const SECRET_BYTES = 32
-/** More than so many keys make Serf's own answers to `list-keys` too long. */
+/** With more keys, Serf's answers to `list-keys` become too long. */
 export const MAX_KEYRING_SIZE = 4
 export const MAX_KEY_EPOCH = 999_999
 
@@ -20,10 +23,16 @@ export const newSecret = (): ClusterSecret => ({
   epochs: [0],
 })
 
-export const isKeyEpoch = (value: unknown): value is number =>
-  Number.isInteger(value) && Number(value) >= 0 && Number(value) <= MAX_KEY_EPOCH
+export const KeyEpochSchema = v.pipe(
+  v.number(),
+  v.integer(),
+  v.minValue(0),
+  v.maxValue(MAX_KEY_EPOCH),
+)
 
-/** Epochs in order, the newest ones when there are too many; `epoch` is always among them. */
+export const isKeyEpoch = (value: unknown): value is number => v.is(KeyEpochSchema, value)
+
+/** Sorts the key epochs and keeps the newest if there are too many. Always keeps `epoch`. */
 export const toKeyEpochs = (epoch: number, others: readonly number[] = []): KeyEpochs => {
   const known = [...new Set([...others, epoch])].sort((a, b) => a - b)
   const epochs = known.slice(-MAX_KEYRING_SIZE)
@@ -33,21 +42,21 @@ export const toKeyEpochs = (epoch: number, others: readonly number[] = []): KeyE
 const derive = (secret: Buffer, info: string, bytes: number): Buffer =>
   Buffer.from(hkdfSync('sha256', secret, 'serfnode', info, bytes))
 
-/** Serf's gossip key (AES-256) of one epoch, base64 as Serf wants it. */
+/** Serf's AES-256 gossip key for one key epoch, in base64 as Serf expects. */
 export const gossipKey = ({ secret, epoch }: { secret: Buffer; epoch: number }): string =>
   derive(secret, `gossip/${epoch}`, 32).toString('base64')
 
-/** The keys of Serf's keyring, the one in use first. */
+/** The keys for Serf's keyring, the primary first. */
 export const gossipKeys = ({ secret, epoch, epochs }: ClusterSecret): string[] =>
-  [epoch, ...epochs.filter((other) => other !== epoch)].map((one) =>
-    gossipKey({ secret, epoch: one }),
+  [epoch, ...epochs.filter((other) => other !== epoch)].map((keyEpoch) =>
+    gossipKey({ secret, epoch: keyEpoch }),
   )
 
-/** The key by which both ends of the peer channel prove themselves; the same in every epoch. */
+/** The pre-shared key of the peer channel. It does not depend on the key epoch. */
 export const channelKey = (secret: Buffer): Buffer => derive(secret, 'channel/v1', 32)
 
-/** Of the key by which forwarders prove themselves; the same in every epoch. */
+/** The seed of the key that authenticates proxies. It does not depend on the key epoch. */
 export const proxyKeySeed = (secret: Buffer): Buffer => derive(secret, 'forward/v1', 32)
 
-/** The cluster's public identity, 16 hex digits: tells clusters apart and reveals nothing. */
+/** The public id of the cluster: 16 hex digits that reveal nothing about the secret. */
 export const clusterId = (secret: Buffer): string => derive(secret, 'id/v1', 8).toString('hex')

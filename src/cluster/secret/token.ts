@@ -3,66 +3,70 @@ import { ClusterError } from '../membership/cluster-error.ts'
 import { clusterId, SECRET_BYTES } from './secret.ts'
 import { splitToken, type TokenParts } from './token-parts.ts'
 
-/** Where a member gossips (`host:port`), and its peer port unless that is the usual one. */
+/** A member's gossip address (`host:port`), and its peer port unless that is the default. */
 export type Seed = { address: string; peer_port?: number }
 
-/** All that a node needs to join: the cluster's secret, its epoch, and where some members are. */
+/** Everything a node needs to join: the cluster secret, the key epoch and some seeds. */
 export type JoinToken = { secret: Buffer; epoch: number; seeds: Seed[] }
 
-// Against typing and cut-off pastes; the first 32 bits of SHA-256 are as good as a CRC.
+// Detects typos and truncated pastes. The first 32 bits of SHA-256 do that as well as a CRC.
 const checksum = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 8)
 
 /**
- * `SN1-<cluster id>-<secret>-<epoch>@<seeds>-<checksum>`: 16 hex digits; 43 characters of
- * base64url; epoch 0 is left out with its `@`; seeds `host:port` or `host:port~peerport`, separated
- * by `+` (a comma separates peers in PEER; there may be none); 8 hex digits over all that precedes.
+ * Encodes `SN1-<cluster id>-<secret>-<key epoch>@<seeds>-<checksum>`.
+ *
+ * - The cluster id is 16 hex digits, and the secret is 43 characters of base64url.
+ * - Key epoch 0 is omitted together with its `@`.
+ * - Seeds are `host:port` or `host:port~peerport`, and there may be none. They are separated by `+`
+ *   because a comma separates the entries of PEER.
+ * - The checksum is 8 hex digits over everything before it.
  */
 export const encodeToken = ({ secret, epoch, seeds }: JoinToken): string => {
-  const where = seeds.map(({ address, peer_port }) =>
+  const seedList = seeds.map(({ address, peer_port }) =>
     peer_port === undefined ? address : `${address}~${peer_port}`,
   )
-  const at = `${epoch === 0 ? '' : `${epoch}@`}${where.join('+')}`
-  const body = `SN1-${clusterId(secret)}-${secret.toString('base64url')}-${at}`
+  const location = `${epoch === 0 ? '' : `${epoch}@`}${seedList.join('+')}`
+  const body = `SN1-${clusterId(secret)}-${secret.toString('base64url')}-${location}`
   return `${body}-${checksum(body)}`
 }
 
-/** The token of a text. Throws ClusterError `token`, which says what is wrong and no secret. */
+/** Throws the ClusterError `token`, which says what is wrong without quoting the secret. */
 export const decodeToken = (text: string): JoinToken => {
   const parts = splitToken(text.trim())
-  if ('fault' in parts) throw bad(parts.fault)
+  if ('fault' in parts) throw invalidToken(parts.fault)
   const secret = Buffer.from(parts.secret, 'base64url')
-  const fault = faultOf(parts, secret)
-  if (fault !== undefined) throw bad(fault)
-  return { secret, epoch: Number(parts.epoch), seeds: parts.seeds.map(seedOf) }
+  const fault = findTypo(parts, secret)
+  if (fault !== undefined) throw invalidToken(fault)
+  return { secret, epoch: Number(parts.epoch), seeds: parts.seeds.map(parseSeed) }
 }
 
-const bad = (what: string): ClusterError =>
-  new ClusterError('token', `join token: ${what}; print a whole one with: serfnode token`)
+const invalidToken = (problem: string): ClusterError =>
+  new ClusterError('token', `join token: ${problem}; print a complete one with: serfnode token`)
 
-/** So many characters are a slip of the hand; of a wrong whole nearly all differ. */
-const SLIP = 2
+/** A typo in a hash changes at most this many characters. A wrong input changes nearly all. */
+const MAX_TYPO_CHARACTERS = 2
 
-/** The part that does not fit the others; the cluster id is a check of the secret alone. */
-const faultOf = ({ id, secret: text, body, sum }: TokenParts, secret: Buffer) => {
-  const isWhole = secret.length === SECRET_BYTES && secret.toString('base64url') === text
-  const expectedId = isWhole ? clusterId(secret) : ''
+/** Finds the mistyped part. The cluster id serves as a checksum of the secret alone. */
+const findTypo = ({ id, secret: text, body, sum }: TokenParts, secret: Buffer) => {
+  const isWellFormed = secret.length === SECRET_BYTES && secret.toString('base64url') === text
+  const expectedId = isWellFormed ? clusterId(secret) : ''
   if (id !== expectedId) {
-    return isWhole && differences(id, expectedId) <= SLIP
+    return isWellFormed && countDifferences(id, expectedId) <= MAX_TYPO_CHARACTERS
       ? 'its cluster id is mistyped'
       : 'its secret is mistyped'
   }
   const expected = checksum(body)
   if (sum === expected) return undefined
-  return differences(sum, expected) <= SLIP
+  return countDifferences(sum, expected) <= MAX_TYPO_CHARACTERS
     ? 'its checksum is mistyped'
     : 'its seeds are mistyped, or a part of them is missing'
 }
 
-const differences = (one: string, other: string): number =>
-  [...one].filter((character, at) => character !== other[at]).length
+const countDifferences = (a: string, b: string): number =>
+  [...a].filter((character, index) => character !== b[index]).length
 
-const seedOf = (text: string): Seed => {
+const parseSeed = (text: string): Seed => {
   const [address = '', port] = text.split('~')
   return port === undefined ? { address } : { address, peer_port: Number(port) }
 }

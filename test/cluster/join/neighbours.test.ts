@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, test } from 'node:test'
 import type { NeighbourBootRecord } from '../../../src/cluster/engine-node.ts'
-import { createNeighbourFinder } from '../../../src/cluster/join/neighbours.ts'
+import { createEngineSeeds } from '../../../src/cluster/join/neighbours.ts'
 
 type Listed = {
   id: string
@@ -26,7 +26,7 @@ describe('the other nodes on the engine', () => {
   let members: string[] = []
   let now = 0
   const open = () =>
-    createNeighbourFinder({
+    createEngineSeeds({
       cluster: 'c',
       started: 1_000,
       nodes: async () =>
