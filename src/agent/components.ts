@@ -30,8 +30,7 @@ import type { NodeProxy } from './network/proxy.ts'
 import type { NodeReachability } from './network/reachability.ts'
 import type { BootRecord } from './node/boot.ts'
 import { writeAgentUp, writeMe } from './node/legacy-files.ts'
-import type { LocalEngine } from './node/local-node.ts'
-import { describeLocalNode } from './node/local-node.ts'
+import { describeLocalNode, type LocalEngine } from './node/local-node.ts'
 import { DNS_DIR, HOSTS_FILE, SHARED_DIR } from './node/paths.ts'
 import type { StatusFile } from './node/status.ts'
 import type { NodeRole } from './role/role.ts'
@@ -60,13 +59,13 @@ export type ComponentsOptions = {
   services: NodeServices
   records: SharedTables
   status: StatusFile
-  /** Serf answers for the first time. */
+  /** Resolves when Serf first answers. */
   up: Promise<void>
   log: Logger
   signal: AbortSignal
 }
 
-/** What a node does all the time, by name; each returns on abort and may be run again. */
+/** The agent's long-running components, by name. Each returns on abort and may be restarted. */
 export const createComponents = (
   options: ComponentsOptions,
 ): Record<string, () => Promise<void>> => {
@@ -84,13 +83,13 @@ export const createComponents = (
     forward,
   } = options
   const self = describeLocalNode(settings, boot, engine)
-  const own = {
+  const hostsOptions = {
     aliases: settings.children.flatMap(({ links }) => links.map(({ alias }) => alias)),
     extra: extraHosts(settings.children, engine?.inspect),
     own: { name: boot.name, ip: self.address },
     onFirst: options.role.onNamed,
   }
-  const sight = waitForCatalog({ catalog, isAgentRestart: options.isAgentRestart, signal })
+  const catalogReady = waitForCatalog({ catalog, isAgentRestart: options.isAgentRestart, signal })
   const usage = createUsageSampler({ engine, isHost: settings.host, log, signal })
   return {
     serf: membership.parts.serf,
@@ -102,19 +101,19 @@ export const createComponents = (
     clock: options.clock.run,
     ...options.reach.parts,
     ...(engine && {
-      'left helpers': async () => {
+      'orphaned helpers': async () => {
         await removeOrphanedHelpers(engine.docker, { cluster: boot.cluster }, log)
         await untilAborted(signal)
       },
       deaths: () =>
         watchNodeDeaths({
           docker: engine.docker,
-          // One that was given may be shared with other hosts.
+          // A configured SERF_IP may be shared with other hosts.
           hostAddress:
             boot.ports_at === 'host' && settings.serf_ip === undefined ? boot.serf_ip : undefined,
-          onDeath: (places, until) => {
-            split.died(places, until)
-            catalog.markDead(places, until)
+          onDeath: (addresses, diedAt) => {
+            split.markDead(addresses, diedAt)
+            catalog.markDead(addresses, diedAt)
           },
           onTaskEnd: (task) =>
             void cleanUpAfterSwarmTask(engine.docker, { task, cluster: boot.cluster }, log),
@@ -140,16 +139,22 @@ export const createComponents = (
     'member events': events.parts.members,
     'supervisor events': events.parts.supervisor,
     hosts: async () => {
-      await Promise.all([sight.names, forward.ready])
-      await hostsOutput.run({ catalog: forward.names, signal, log, path: HOSTS_FILE, ...own })
+      await Promise.all([catalogReady.names, forward.ready])
+      await hostsOutput.run({
+        catalog: forward.names,
+        signal,
+        log,
+        path: HOSTS_FILE,
+        ...hostsOptions,
+      })
     },
-    forwarder: async () => {
-      await sight.names
+    proxy: async () => {
+      await catalogReady.names
       await forward.run()
     },
     ...(options.dns.isWanted && {
       'dns names': async () => {
-        await Promise.all([sight.names, forward.ready, options.dns.opened])
+        await Promise.all([catalogReady.names, forward.ready, options.dns.opened])
         await dnsOutput.run({ catalog: forward.names, signal, log, folder: DNS_DIR, own: self })
       },
       'dns watch': options.dns.parts.watch,
@@ -182,7 +187,7 @@ export const createComponents = (
     ...(engine &&
       options.dns.isWanted &&
       !settings.host && {
-        'services of the host': async () => {
+        'host services': async () => {
           await options.dns.opened
           await followHost({ engine, boot, log, signal })
         },
@@ -196,20 +201,19 @@ export const createComponents = (
         log,
         signal,
       }),
-    beat: () => status.beat(signal),
+    heartbeat: () => status.heartbeat(signal),
     templates: async () => {
-      await Promise.all([sight.names, forward.ready])
+      await Promise.all([catalogReady.names, forward.ready])
       await options.templates.run()
     },
     files: async () => {
-      await sight.ports
+      await catalogReady.ports
       await filesOutput.run({ catalog, signal, log })
     },
   }
 }
 
-/** Logs what happens in the cluster. */
-export const logMemberChanges = async (
+const logMemberChanges = async (
   catalog: Catalog,
   { log, signal }: { log: Logger; signal: AbortSignal },
 ): Promise<void> => {

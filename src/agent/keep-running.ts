@@ -3,25 +3,25 @@ import type { Logger } from '../lib/log.ts'
 import { backoffMs, pause } from '../lib/time.ts'
 
 /**
- * Runs one part of the agent until the signal aborts. A part that throws is started again after a
- * growing pause and the others go on: a full disk must not end supervision.
+ * Runs one component of the agent until the signal aborts. A component that throws is restarted
+ * with backoff while the others keep running: a full disk must not stop supervision.
  */
 export const keepRunning = async (
   name: string,
-  part: () => Promise<void>,
+  component: () => Promise<void>,
   { log, signal }: { log: Logger; signal: AbortSignal },
 ): Promise<void> => {
   for (let failures = 0; !signal.aborted; failures++) {
     const start = performance.now()
     try {
-      await part()
+      await component()
       if (signal.aborted) return
-      log.warn({ part: name }, 'a part of the agent ended, starting it again')
+      log.warn({ part: name }, 'a component of the agent exited, restarting it')
     } catch (error) {
       if (signal.aborted) return
       log.error(
         { part: name, error: describeError(error) },
-        'a part of the agent failed, starting it again',
+        'a component of the agent failed, restarting it',
       )
     }
     if (performance.now() - start > 60_000) failures = 0

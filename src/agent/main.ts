@@ -18,22 +18,22 @@ const readProjectText = async (): Promise<string | undefined> => {
     return await readTextFile(PROJECT_FILE)
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
-    // When the file that `-v` names is missing on the host, Docker makes a folder there.
+    // If the file that `-v` names does not exist on the host, Docker creates a directory in its place.
     const isFolder = code === 'EISDIR'
-    const why = isFolder
+    const reason = isFolder
       ? 'it is a folder; does the file that -v names exist on the host?'
       : message
-    throw new ConfigError([{ file: PROJECT_FILE, message: `cannot be read: ${why}` }])
+    throw new ConfigError([{ file: PROJECT_FILE, message: `cannot be read: ${reason}` }])
   }
 }
 
-const NO_HANDLERS =
+const LEGACY_HANDLER_WARNING =
   '/handler is ignored: replace the Python class of 2015 with a script in /handlers (docs/migrate/from-2015.md)'
 
-/** Exit codes: 2 wrong settings, 1 a failure after which the supervisor starts the agent again. */
+/** Exits with 2 for invalid settings, and with 1 for a failure after which s6 restarts the agent. */
 const main = async (): Promise<number> => {
   const text = await readProjectText()
-  // These may hold tokens, passwords and logins, so children do not get them.
+  // These files may hold tokens, passwords and registry credentials, so children do not get them.
   const privatePaths = [PROJECT_FILE, ...LOGIN_FILES.filter((path) => existsSync(path))]
   const loaded = await loadSettings({
     env: process.env,
@@ -49,20 +49,20 @@ const main = async (): Promise<number> => {
     isFile: async (path) => (await stat(path).catch(() => undefined))?.isFile() ?? false,
   })
   for (const token of configuredTokens(loaded.settings)) decodeToken(token)
-  if (existsSync('/handler')) loaded.warnings.push(NO_HANDLERS)
+  if (existsSync('/handler')) loaded.warnings.push(LEGACY_HANDLER_WARNING)
   if (loaded.settings.host && existsSync(OPEN_TO_HOSTS_FILE)) loaded.settings.reach ??= 'hosts'
   const log = createLog(loaded.settings.log_level)
-  const ended = new AbortController()
-  const stop = new AbortController()
-  // SIGTERM without that file ends the agent alone, as for an upgrade or a restart by hand.
-  process.on('SIGTERM', () => (existsSync(STOPPING_FILE) ? stop : ended).abort())
+  const exitAgent = new AbortController()
+  const stopNode = new AbortController()
+  // Without STOPPING_FILE, SIGTERM stops only the agent, as for an upgrade or a manual restart.
+  process.on('SIGTERM', () => (existsSync(STOPPING_FILE) ? stopNode : exitAgent).abort())
   await runNode({
     ...loaded,
     privatePaths,
     log,
-    signal: ended.signal,
-    stop: stop.signal,
-    restart: () => ended.abort(),
+    signal: exitAgent.signal,
+    stop: stopNode.signal,
+    restart: () => exitAgent.abort(),
   })
   return 0
 }
@@ -70,9 +70,9 @@ const main = async (): Promise<number> => {
 main().then(
   (code) => process.exit(code),
   (error: unknown) => {
-    const isWrongSetting =
+    const isInvalidSetting =
       error instanceof ConfigError || (error instanceof ClusterError && error.code === 'token')
-    process.stderr.write(`serfnode: ${isWrongSetting ? error.message : describeError(error)}\n`)
-    process.exit(isWrongSetting ? 2 : 1)
+    process.stderr.write(`serfnode: ${isInvalidSetting ? error.message : describeError(error)}\n`)
+    process.exit(isInvalidSetting ? 2 : 1)
   },
 )

@@ -17,15 +17,15 @@ export type OpenNodeOptions = {
   settings: Settings
   warnings: readonly string[]
   log: Logger
-  /** Ends the wait for an engine that does not answer. */
+  /** Aborts the wait for an engine that does not answer. */
   signal: AbortSignal
 }
 
-/** What a node knows about itself before anything runs: its engine, who it is, its status file. */
+/** The first step of startup: finds the engine, loads the node's identity and creates its status. */
 export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOptions) => {
   const containerId = await getSelfContainerId()
   const engine = await connectLocalEngine(settings, containerId, { log, signal })
-  const { boot, isAgentRestart, ...reached } = await loadBoot(settings, {
+  const { boot, isAgentRestart, ...advertised } = await loadBoot(settings, {
     now: Date.now,
     containerId: engine?.inspect.Id ?? containerId,
     labels: engine?.inspect.Config.Labels,
@@ -43,7 +43,7 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
   })
   const kept = await readSavedRole()
   const own = createLocalNodeState(settings, { ...boot, ...kept })
-  const needs = [...new Set(settings.children.flatMap((one) => [...one.needs, ...one.wants]))]
+  const needs = [...new Set(settings.children.flatMap((child) => [...child.needs, ...child.wants]))]
   const status = createStatusFile(
     {
       ...own.facts(),
@@ -60,9 +60,9 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
     },
     log,
   )
-  // These may be over while the node runs.
-  status.setWarning('networks', reached.warnings.join('; ') || undefined)
+  // Set by topic, because these warnings can be resolved while the node runs.
+  status.setWarning('networks', advertised.warnings.join('; ') || undefined)
   for (const warning of status.current().warnings) log.warn({}, warning)
   await mkdir(SHARED_DIR, { recursive: true })
-  return { engine, boot, kept, isAgentRestart, own, status, releasePorts: reached.releasePorts }
+  return { engine, boot, kept, isAgentRestart, own, status, releasePorts: advertised.releasePorts }
 }

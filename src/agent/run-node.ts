@@ -1,3 +1,7 @@
+// Wires the agent together. It creates every component, connects them by callbacks, and runs them
+// until the node or only its agent stops. The rules themselves live in the other top-level folders.
+// Components refer to each other in cycles, so many callbacks use a constant that is defined later.
+
 import { createCatalog } from '../cluster/catalog/catalog.ts'
 import type { NodeAdvertisement } from '../cluster/catalog/tags.ts'
 import { readPeers, savePeers } from '../cluster/partition/peers-file.ts'
@@ -36,21 +40,22 @@ import { createSerfLog } from './serf/serf-log.ts'
 import { stopNode } from './stop-node.ts'
 
 const SERF_DOWN = 'serf is not running: the list of members may be out of date'
+
 export type RunNodeOptions = {
   settings: Settings
   warnings: readonly string[]
-  /** Files of the node that no child may see. */
+  /** Files in the node that no child may see. */
   privatePaths: readonly string[]
   log: Logger
-  /** Ends the agent and leaves serf and the children as they are. */
+  /** Stops the agent, and leaves Serf and the children running. */
   signal: AbortSignal
-  /** Ends the node: its service is hidden and its children are stopped. */
+  /** Stops the node: hides its service and stops its children. */
   stop: AbortSignal
-  /** Ends the agent by `signal`; its supervisor then starts it again. */
+  /** Aborts `signal`, so that the agent exits and its supervisor restarts it. */
   restart(): void
 }
 
-/** Runs all parts of a node. Resolves when the node, or only its agent, has ended. */
+/** Resolves when the node, or only its agent, has stopped. */
 export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const { settings, log, signal, stop } = options
   const node = await openNode({
@@ -61,9 +66,10 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   })
   const { engine, boot, isAgentRestart, own, status, releasePorts } = node
   const catalog = createCatalog({ self: boot.id })
-  const onTime: PeerTimeListener = (id, time) => clock.heard(id, time)
+  const common = { settings, boot, engine, catalog, onProblem: status.setWarning, log, signal }
+  const onTime: PeerTimeListener = (id, time) => clock.recordPeerTime(id, time)
   const channel = createPeerChannel({ boot, onTime, log, signal })
-  const nodes = openEngineNodes(engine, { boot, catalog, log })
+  const engineNodes = openEngineNodes(engine, { boot, catalog, log })
   const up = deferred()
   const childControl = createChildControl({
     docker: engine?.docker,
@@ -83,7 +89,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
       restartChild: childControl.restart,
       lead: () => role.lead.take(),
     },
-    onHandled: (id, by) => events.onHandled(id, by),
+    onHandled: (id, result) => events.onHandled(id, result),
     status,
     log,
     signal,
@@ -101,8 +107,8 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     log,
     signal,
   })
-  // At this level serf itself prints everything.
-  const printSerf = settings.log_level === 'debug' ? undefined : createSerfLog(log)
+  // At debug level, Serf prints everything itself.
+  const logSerfLine = settings.log_level === 'debug' ? undefined : createSerfLog(log)
   const remembered = await readPeers()
   const split = createNodePartition({
     self: boot.id,
@@ -111,18 +117,16 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     catalog,
     probe: channel.probe,
     records: () => events.history.since(0),
-    tell: events.split,
-    show: (partition) => status.set({ partition }),
+    emit: events.split,
+    onChange: (partition) => status.set({ partition }),
     onAnswer: () => membership.joinNow(),
     save: savePeers,
     log,
     signal,
   })
   const membership = createMembership({
-    settings,
-    boot,
-    catalog,
-    engineNodes: nodes,
+    ...common,
+    engineNodes,
     facts: own.facts,
     isAgentRestart,
     remembered: isAgentRestart ? remembered.length : 0,
@@ -131,12 +135,12 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     onSecret: async (secret) => {
       releasePorts()
       channel.useSecret(secret?.secret)
-      own.update({ epoch: secret?.epoch ?? 0 })
+      own.update({ keyEpoch: secret?.epoch ?? 0 })
       keys.useSecret(secret)
       await forward.useSecret(secret?.secret)
-      const asked = clock.ask(membership.seeds())
-      // A serf that runs already goes on as it is, and its events must not wait for a seed that is gone.
-      if (!isAgentRestart) await asked
+      const clockSynced = clock.syncWithSeeds(membership.seeds())
+      // After an agent restart, Serf is already running and its events must not wait for a dead seed.
+      if (!isAgentRestart) await clockSynced
     },
     onWaiting: (message) => {
       log.warn({}, message)
@@ -153,47 +157,34 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     onPeerProblem: (peer, problem) => status.setWarning(`peer ${peer}`, problem),
     onPortsProblem: (problem) => status.setWarning('ports', problem),
     onSerfLine: (line, isOld) => {
-      printSerf?.(line)
-      // Counted and logged before; it may be long over.
+      logSerfLine?.(line)
+      // A replayed line was counted and logged before, and its problem may be long resolved.
       if (isOld) return
       keys.onSerfLine(line)
       split.line(line)
       reach.line(line)
     },
     answer: (name, payload) => answerBuiltinQuery(name, payload, own.answer()),
-    onMessage: (message) => reach.take(message) || events.message(message),
-    log,
-    signal,
+    onMessage: (message) => reach.handleMessage(message) || events.message(message),
   })
 
   let wakeChildren = (): void => {}
   const reach = createNodeReachability({
-    settings,
-    boot,
-    engine,
-    catalog,
+    ...common,
     session: () => membership.session,
-    onProblem: (topic, problem) => status.setWarning(topic, problem),
     onPublished: () => wakeChildren(),
     restart: options.restart,
-    log,
-    signal,
   })
-  const republish = (facts: NodeAdvertisement): Promise<void> => {
-    status.setAdvertised(facts)
-    return membership.republish(facts)
+  const republish = (advertisement: NodeAdvertisement): Promise<void> => {
+    status.setAdvertised(advertisement)
+    return membership.republish(advertisement)
   }
   const role = createNodeRole({
-    settings,
-    boot,
-    engine,
-    catalog,
+    ...common,
     own,
     remembered,
     status,
     republish,
-    log,
-    signal,
     raise: events.raise,
     records: () => events.history.since(0),
     childControl,
@@ -216,13 +207,13 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     membership,
     split,
     dial: channel.dial,
-    onEpoch: (epoch) => republish(own.update({ epoch })),
+    onEpoch: (keyEpoch) => republish(own.update({ keyEpoch })),
     onKept: (message) => status.setWarning('keys', message),
     log,
     signal,
   })
   const dns = createNodeDns({
-    // A host has no children of its own, and a DNS for its services.
+    // A host's node has no children, and runs a separate DNS server for its services.
     settings: { ...settings, dns: settings.dns && !settings.host },
     isAgentRestart,
     catalog,
@@ -231,11 +222,10 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     log,
     signal,
   })
-  const opened = dns.open().catch((error: unknown) => {
+  const dnsOpened = dns.open().catch((error: unknown) => {
     log.error({ error: describeError(error) }, 'DNS could not be started, trying again')
   })
 
-  const common = { settings, boot, engine, catalog, onProblem: status.setWarning, log, signal }
   const forward = createNodeProxy(common)
   const records = await createSharedTables({
     ...common,
@@ -253,7 +243,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     stop,
     onChildren: children.setReplicas,
   })
-  const running = createComponents({
+  const components = createComponents({
     ...common,
     isAgentRestart,
     childControl,
@@ -274,12 +264,12 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     status,
     up: up.promise,
   })
-  const parts = Object.entries(running).map(([name, run]) =>
+  const running = Object.entries(components).map(([name, run]) =>
     keepRunning(name, run, { log, signal }),
   )
 
-  // DNS first: children with an older libc read resolv.conf only once.
-  await opened
+  // Start DNS first, because children with an older libc read resolv.conf only once.
+  await dnsOpened
   const supervision = await startChildSupervision({
     engine,
     settings,
@@ -297,14 +287,14 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
 
   wakeChildren = supervision.wake
 
-  // A bug in the supervision ends the agent; its own supervisor then starts it again.
-  const defect = supervision.done.then(() => untilAborted(signal))
-  await Promise.race([untilAborted(AbortSignal.any([signal, stop])), defect])
+  // A bug in child supervision crashes the agent, and s6 then restarts it.
+  const crash = supervision.done.then(() => untilAborted(signal))
+  await Promise.race([untilAborted(AbortSignal.any([signal, stop])), crash])
   if (stop.aborted) {
     const drainMs = role.drainMs()
     await stopNode({ events, handlers, membership, own, status, supervision, drainMs, log })
   }
   await status.flushed()
-  if (signal.aborted) await Promise.all(parts)
+  if (signal.aborted) await Promise.all(running)
   await waitForHelpers()
 }

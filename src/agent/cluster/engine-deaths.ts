@@ -7,61 +7,61 @@ import { createNodeAddressCache } from '../../network/advertise/container-addres
 import { LABEL } from '../../runtime/labels.ts'
 import { isSwarmTask } from '../../runtime/swarm-task.ts'
 
-/** A stream that lasted this long counts as working, so the next pause is short again. */
-const GOOD_MS = 5_000
+/** A stream that lasted this long counts as healthy and resets the backoff. */
+const HEALTHY_STREAM_MS = 5_000
 
 export type NodeDeathsOptions = {
   docker: Pick<Docker, 'events' | 'listContainers' | 'inspectContainer'>
-  /** Where others reach what is published on this host; absent when that is not certain. */
+  /** The address of this host's published ports, if it is known for certain. */
   hostAddress?: string | undefined
   /**
-   * A node's container died at this unix second. `places` is where the node was reached: the addresses
-   * of its container, and `address:port` of the host.
+   * Called when a node's container dies, at `diedAt` in unix seconds. `addresses` are the IPs of its
+   * container and the `ip:port` of its published ports.
    */
-  onDeath(places: readonly string[], at: number): void
-  /** A task of Docker Swarm has ended and will never be started again; by its container's id. */
+  onDeath(addresses: readonly string[], diedAt: number): void
+  /** Called with the container id of a Docker Swarm task that has exited and will never restart. */
   onTaskEnd(id: string): void
   log: Logger
   signal: AbortSignal
 }
 
 /**
- * Reports each node of this engine that dies, at once: Serf needs seconds to notice. Runs until `signal`
- * aborts. What dies while the engine does not answer is left to Serf.
+ * Reports the death of any node on this engine at once, whereas Serf needs seconds to detect it.
+ * Deaths while the engine is unavailable are left to Serf. Runs until `signal` aborts.
  */
 export const watchNodeDeaths = async (options: NodeDeathsOptions): Promise<void> => {
   const { docker, onDeath, onTaskEnd, log, signal } = options
   const filters = { type: ['container'], label: [LABEL.image], event: ['start', 'die'] }
-  const places = createNodeAddressCache(options.hostAddress)
+  const addressCache = createNodeAddressCache(options.hostAddress)
   const listen = async (until: AbortSignal): Promise<void> => {
     const stream = docker.events({ filters, signal: until })
     await stream.opened
-    places.list(await docker.listContainers({ labels: [LABEL.image] }))
+    addressCache.list(await docker.listContainers({ labels: [LABEL.image] }))
     for await (const { Action, Actor, timeNano } of stream) {
       if (Action === 'start') {
-        const found = await inspectIfExists(docker, Actor.ID)
-        if (found) places.add(Actor.ID, found)
+        const container = await inspectIfExists(docker, Actor.ID)
+        if (container) addressCache.add(Actor.ID, container)
         continue
       }
-      onDeath(places.remove(Actor.ID), timeNano / 1e9)
+      onDeath(addressCache.remove(Actor.ID), timeNano / 1e9)
       if (isSwarmTask(Actor.Attributes)) onTaskEnd(Actor.ID)
     }
   }
   for (let failures = 0; !signal.aborted; failures++) {
-    const began = performance.now()
+    const startedAt = performance.now()
     const attempt = new AbortController()
     try {
       await listen(AbortSignal.any([signal, attempt.signal]))
     } catch (error) {
       log.debug(
         { error: describeError(error) },
-        'the Docker events about other nodes broke off, trying again',
+        'lost the Docker event stream about other nodes, trying again',
       )
     } finally {
-      // A stream that nobody reads would stay open.
+      // Close the stream, which would otherwise stay open without a reader.
       attempt.abort()
     }
-    if (performance.now() - began > GOOD_MS) failures = 0
+    if (performance.now() - startedAt > HEALTHY_STREAM_MS) failures = 0
     await pause(backoffMs(failures, { firstMs: 500, maxMs: 10_000 }), signal)
   }
 }

@@ -18,10 +18,10 @@ import { getTaskId, LABEL } from '../../runtime/labels.ts'
 import { type BootRecord, readContainerBoot } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
-/** If creating the cluster takes longer than this, the node that began it is gone. */
-const FOUNDING_MS = 30_000
+/** If founding the cluster takes longer than this, the lock holder is assumed to be dead. */
+const FOUNDING_LOCK_MS = 30_000
 
-/** The other nodes on the own engine; undefined where there is none. */
+/** Gives access to the other nodes on the local engine, if there is an engine. */
 export const openEngineNodes = (
   engine: LocalEngine | undefined,
   { boot, catalog, log }: { boot: BootRecord; catalog: Pick<Catalog, 'snapshot'>; log: Logger },
@@ -33,31 +33,31 @@ export const openEngineNodes = (
     imageId: engine.inspect.Image,
     cluster: boot.cluster,
     started: Number(boot.timestamp),
-    isMember: (place) =>
+    isMember: (address) =>
       catalog
         .snapshot()
-        .members.some((one) => one.status === 'alive' && matchesAddress([place], one)),
+        .members.some((member) => member.status === 'alive' && matchesAddress([address], member)),
     log,
     now: Date.now,
   })
 
 export type EngineNodesOptions = {
   docker: Docker
-  /** The own container and its image. */
+  /** The container and image of this node. */
   containerId: string
   imageId: string
   cluster: string
-  /** When this node started, unix seconds. */
+  /** The start time of this node in unix seconds. */
   started: number
-  /** Whether a live member of the cluster is at this address, or `address:port`. */
-  isMember(place: string): boolean
+  /** Whether a live member is at this IP or `ip:port`. */
+  isMember(address: string): boolean
   log: Logger
   now: () => number
 }
 
 /**
- * What `cluster/` learns from the engine about the other nodes on it. A node with the socket is root on
- * the host, so reading a neighbour's secret through it reveals nothing new.
+ * The seeds and secrets that the other nodes on the engine provide. A node with the Docker socket is
+ * root on the host, so reading a neighbour's secret through it reveals nothing new.
  */
 export type EngineNodes = SecretEngine & SeedEngine
 
@@ -65,27 +65,30 @@ export const createEngineNodes = (options: EngineNodesOptions): EngineNodes => {
   const { docker, containerId, cluster, log, now } = options
   const { isInOtherCluster, keepOnly } = createClusterFilter(docker, cluster)
   const nodes = async (): Promise<EngineNode[]> => {
-    const all = await docker.listContainers({ all: true, labels: [LABEL.image] })
-    keepOnly(all.map(({ Id }) => Id))
-    const readable = all
+    const containers = await docker.listContainers({ all: true, labels: [LABEL.image] })
+    keepOnly(containers.map(({ Id }) => Id))
+    const readable = containers
       .filter(({ Id, Labels }) => Id !== containerId && isNodeContainer(Labels))
-      // Reading a file mounts the container's layer, and that can make its removal fail.
+      // Reading a file mounts the container's layer, which can make its removal fail.
       .filter(({ State }) => State !== 'removing' && State !== 'dead')
       .sort((a, b) => a.Created - b.Created || (a.Id < b.Id ? -1 : 1))
-    const others = await Promise.all(readable.map(({ Id }) => isInOtherCluster(Id)))
-    return readable.filter((_, at) => !others[at]).map(engineNode)
+    const isForeign = await Promise.all(readable.map(({ Id }) => isInOtherCluster(Id)))
+    return readable.filter((_, index) => !isForeign[index]).map(toEngineNode)
   }
   const readSecret = (id: string) => docker.readText(id, `${STATE_DIR}/${SECRET_FILE}`)
-  const founding = createHash('sha256').update(cluster).digest('hex').slice(0, 12)
+  const clusterHash = createHash('sha256').update(cluster).digest('hex').slice(0, 12)
   const lock = {
-    name: `serfnode-founding-${founding}`,
+    name: `serfnode-founding-${clusterHash}`,
     image: options.imageId,
     labels: { [LABEL.helper]: 'founding', [LABEL.cluster]: cluster },
     holder: { label: LABEL.owner, id: containerId },
-    mostMs: FOUNDING_MS,
+    mostMs: FOUNDING_LOCK_MS,
     now,
     onLeftOver: (error: unknown) =>
-      log.warn({ error: describeError(error) }, 'release the lock for creating the cluster'),
+      log.warn(
+        { error: describeError(error) },
+        'could not release the lock for creating the cluster',
+      ),
   }
   return {
     ...createEngineSeeds({
@@ -94,48 +97,48 @@ export const createEngineNodes = (options: EngineNodesOptions): EngineNodes => {
       readNote: (id) => readContainerBoot(docker, id),
     }),
     secretsOfOthers: () => readEngineSecrets({ cluster, nodes, readSecret, log }),
-    alone: (found) => withNameLock(docker, lock, found),
+    alone: (run) => withNameLock(docker, lock, run),
   }
 }
 
 /**
- * Knows the nodes whose variables name another cluster. Reading a file of a node starts a process in it.
- * With many nodes of other clusters on the engine, all of them looking at each other would keep it busy.
+ * Recognises nodes whose environment names another cluster, so that their files are not read. Each
+ * read starts a process in the node, and many nodes inspecting each other would overload the engine.
  */
 export const createClusterFilter = (docker: Docker, cluster: string) => {
-  const ofOthers = new Map<string, boolean>()
+  const cache = new Map<string, boolean>()
   return {
     isInOtherCluster: async (id: string): Promise<boolean> => {
-      const known = ofOthers.get(id)
-      if (known !== undefined) return known
-      const found = await inspectIfExists(docker, id)
-      const isOther = namesOtherCluster(cluster, found?.Config.Env ?? [])
-      ofOthers.set(id, isOther)
+      const cached = cache.get(id)
+      if (cached !== undefined) return cached
+      const container = await inspectIfExists(docker, id)
+      const isOther = namesOtherCluster(cluster, container?.Config.Env ?? [])
+      cache.set(id, isOther)
       return isOther
     },
-    /** Forgets all other containers. */
+    /** Evicts all other containers from the cache. */
     keepOnly: (ids: readonly string[]): void => {
-      const there = new Set(ids)
-      for (const id of ofOthers.keys()) if (!there.has(id)) ofOthers.delete(id)
+      const current = new Set(ids)
+      for (const id of cache.keys()) if (!current.has(id)) cache.delete(id)
     },
   }
 }
 
-/** Whether a container of our image is a node, and not a child or a helper. */
+/** Whether a container of our image is a node rather than a child or a helper. */
 export const isNodeContainer = (labels: Record<string, string>): boolean =>
   getTaskId(labels) === undefined && labels[LABEL.helper] === undefined
 
-const engineNode = (found: ContainerSummary): EngineNode => ({
-  id: found.Id,
-  names: found.Names.map((name) => name.replace(/^\//, '')),
-  isRunning: found.State === 'running',
-  addresses: containerAddresses(found),
-  // An endpoint is new at each start.
+const toEngineNode = (container: ContainerSummary): EngineNode => ({
+  id: container.Id,
+  names: container.Names.map((name) => name.replace(/^\//, '')),
+  isRunning: container.State === 'running',
+  addresses: containerAddresses(container),
+  // The endpoint id changes at each start.
   key: [
-    found.Id,
-    ...Object.values(found.NetworkSettings.Networks).flatMap((one) => [
-      one.IPAddress,
-      one.EndpointID,
+    container.Id,
+    ...Object.values(container.NetworkSettings.Networks).flatMap((network) => [
+      network.IPAddress,
+      network.EndpointID,
     ]),
   ].join(' '),
 })

@@ -16,40 +16,40 @@ export type JoinerOptions = {
   settings: Pick<Settings, 'peers' | 'token'>
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
   engine: SeedEngine | undefined
-  /** Resolves when serf answers. */
+  /** Resolves when Serf answers. */
   up: Promise<void>
-  /** Has serf join these addresses. */
+  /** Asks Serf to join these addresses. */
   join(addresses: string[]): Promise<number>
-  /** Members that were there and are not, and did not leave. */
+  /** Members that disappeared without leaving. */
   lost(): readonly LostMember[]
-  /** A peer that cannot be joined, and undefined when it can again. */
+  /** Called when a peer cannot be joined, and with undefined once it can. */
   onProblem(peer: string, problem: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
 
-/** Connects what keeps the node joined with the places where other nodes are found. */
+/** Connects the join loop to its sources of seeds: tokens, PEER, DNS and the engine. */
 export const createJoiner = (options: JoinerOptions) => {
   const { settings, catalog, engine } = options
   const wake = createWaker()
   const tokenSeeds = configuredTokens(settings).flatMap((token) => decodeToken(token).seeds)
   let seeds: readonly Seed[] = tokenSeeds
   return {
-    /** Where other nodes may be, as far as it is known; the token's seeds come first. */
+    /** The latest known seeds, those of the tokens first. */
     seeds: (): readonly Seed[] => seeds,
-    /** Joins again now, because a member that was missing may be there. */
+    /** Triggers an immediate join, for example because a missing member has answered. */
     now: wake.now,
     /** Runs until the signal aborts. */
     run: async (): Promise<void> => {
-      // The engine takes its time to find a first neighbour, so it is asked while serf starts.
-      let early = engine?.neighbours().catch(() => [])
+      // The first neighbour lookup is slow, so it runs while Serf starts.
+      let prefetched = engine?.neighbours().catch(() => [])
       const neighbours = async (): Promise<string[]> => {
-        const found = await early
-        early = undefined
-        return found?.length ? found : ((await engine?.neighbours()) ?? [])
+        const addresses = await prefetched
+        prefetched = undefined
+        return addresses?.length ? addresses : ((await engine?.neighbours()) ?? [])
       }
       await options.up
-      const lookUp = createCachedLookup({
+      const cachedLookup = createCachedLookup({
         resolve: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
       })
       await stayJoined({
@@ -57,14 +57,14 @@ export const createJoiner = (options: JoinerOptions) => {
         members: () => catalog.snapshot().members,
         changes: (until) => catalog.changes(until),
         seeds: async () => {
-          const found = await findSeeds({
+          const resolved = await findSeeds({
             peers: addressPeers(settings),
             remembered: tokenSeeds.map(({ address }) => address),
             engine: engine && { ...engine, neighbours },
-            lookup: lookUp,
+            lookup: cachedLookup,
           })
-          seeds = [...tokenSeeds, ...found.addresses.map((address) => ({ address }))]
-          return found
+          seeds = [...tokenSeeds, ...resolved.addresses.map((address) => ({ address }))]
+          return resolved
         },
         hasPeer: hasExplicitPeer(settings),
         wait: (ms, until) => wake.next(ms, until),

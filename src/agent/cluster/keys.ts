@@ -28,94 +28,94 @@ export type NodeKeysOptions = {
   membership: Pick<Membership, 'session' | 'seeds' | 'useKeys' | 'joinNow'>
   split: Pick<NodePartition, 'known' | 'probes'>
   dial(): PeerClient | undefined
-  /** Tells others the epoch of the key that is in use. */
+  /** Advertises the key epoch of the primary key. */
   onEpoch(epoch: number): Promise<void>
-  /** Why older keys are kept; undefined when none are. */
+  /** Called with a warning while old keys are kept for absent members, else with undefined. */
   onKept(message: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
 
-const IN_THE_CLEAR = 'gossip is not encrypted (SERFNODE_INSECURE=1), so there is no key'
-const NOT_YET = 'this node does not have the secret of its cluster yet'
+const INSECURE_MESSAGE = 'gossip is not encrypted (SERFNODE_INSECURE=1), so there is no key'
+const NO_SECRET_MESSAGE = 'this node does not have the secret of its cluster yet'
 
-/** The gossip keys of this node, and what Serf logs about senders that have none of them. */
+/** Wires up key rotation, and reports senders that Serf refuses for lack of a valid key. */
 export const createNodeKeys = (options: NodeKeysOptions) => {
   const { boot, catalog, membership, log, signal } = options
   const refusals = createRefusalTracker(() => performance.now())
   const acquired = deferred<ClusterSecret | undefined>()
-  let keys: KeyManager | undefined
-  let none = new ClusterError('keys', NOT_YET, { retryable: true })
-  const known = (): KeyManager => {
-    if (keys) return keys
-    throw none
+  let manager: KeyManager | undefined
+  let unavailableError = new ClusterError('keys', NO_SECRET_MESSAGE, { retryable: true })
+  const requireManager = (): KeyManager => {
+    if (manager) return manager
+    throw unavailableError
   }
 
   const alive = (): Member[] =>
     catalog.snapshot().members.filter(({ status }) => status === 'alive')
-  const away = () => ({
+  const absenceInput = () => ({
     known: options.split.known(),
     placeOf: findPeerAddress,
     now: monotonicNow(),
   })
-  const useEpochs = async ({ secret }: ClusterSecret, epochs: KeyEpochs): Promise<void> => {
-    // Each is tried even when another fails: a full disk must not keep a node from following its cluster.
-    const done = await Promise.allSettled([
+  const applyKeyEpochs = async ({ secret }: ClusterSecret, epochs: KeyEpochs): Promise<void> => {
+    // Try every step even if one fails: a full disk must not stop the node from following its cluster.
+    const results = await Promise.allSettled([
       saveSecret({ cluster: boot.cluster, secret, ...epochs }),
       membership.useKeys(gossipKeys({ secret, ...epochs })),
       options.onEpoch(epochs.epoch),
     ])
-    // All members change their tag at once, which leaves no room for events in gossip's packets. A join
-    // exchanges the whole state, and brings what was lost.
+    // All members change their tag at once, which crowds events out of the gossip packets. A join
+    // exchanges the full state and so recovers them.
     membership.joinNow()
-    for (const one of done) if (one.status === 'rejected') throw one.reason
+    for (const result of results) if (result.status === 'rejected') throw result.reason
   }
 
   return {
-    /** The cluster's secret, or that there is none; only the first call counts. */
+    /** Provides the cluster secret, or undefined in insecure mode. Only the first call counts. */
     useSecret: acquired.resolve,
-    /** A line of Serf's log. */
     onSerfLine: (line: SerfLogLine): void => {
-      const said = refusals.line(line)
-      if (said) log.warn({ from: said.from }, said.message)
+      const refusal = refusals.line(line)
+      if (refusal) log.warn({ from: refusal.from }, refusal.message)
     },
-    keys: () => known().shown(),
-    rotate: (until: AbortSignal) => known().rotate(until),
+    keys: () => requireManager().status(),
+    rotate: (until: AbortSignal) => requireManager().rotate(until),
     refused: refusals.counts,
     /** Runs until the signal aborts. */
     run: async (): Promise<void> => {
       const secret = await Promise.race([acquired.promise, untilAborted(signal)])
       if (signal.aborted) return
       if (!secret) {
-        none = new ClusterError('conflict', IN_THE_CLEAR)
+        unavailableError = new ClusterError('conflict', INSECURE_MESSAGE)
         return untilAborted(signal)
       }
-      keys ??= createKeyManager({
+      manager ??= createKeyManager({
         self: boot.id,
         secret: secret.secret,
         epochs: { epoch: secret.epoch, epochs: secret.epochs },
-        serf: () => keySerf(membership.session.apart),
+        serf: () => toKeySerf(membership.session.apart),
         reaches: (id) => options.split.probes.of(id).channel === 'ok',
         readKeys: async () => parseKeyring(await readFileIfExists(SERF_KEYRING_FILE)),
         members: alive,
-        absent: () => listAbsentNodes(away()),
-        seeds: () => listFallbackPeers(away(), { alive: alive(), seeds: membership.seeds() }),
-        ask: (place, until) => fetchKeyEpochs(options.dial(), place, { log, signal: until }),
-        onEpochs: (epochs) => useEpochs(secret, epochs),
+        absent: () => listAbsentNodes(absenceInput()),
+        seeds: () =>
+          listFallbackPeers(absenceInput(), { alive: alive(), seeds: membership.seeds() }),
+        ask: (address, until) => fetchKeyEpochs(options.dial(), address, { log, signal: until }),
+        onEpochs: (epochs) => applyKeyEpochs(secret, epochs),
         onKept: options.onKept,
         joinNow: membership.joinNow,
         log,
         signal,
       })
-      await keys.run()
+      await manager.run()
     },
   } satisfies NodeApi['trust'] & Record<string, unknown>
 }
 
 export type NodeKeys = ReturnType<typeof createNodeKeys>
 
-/** On a connection of its own: a key command would wait for joins, which take long with a dead host. */
-const keySerf = (apart: SerfSession['apart']): KeySerf => ({
+/** Uses dedicated connections, so that key commands do not wait for slow joins of a dead host. */
+const toKeySerf = (apart: SerfSession['apart']): KeySerf => ({
   listKeys: () => apart((serf) => serf.listKeys()),
   installKey: (key) => apart((serf) => serf.installKey(key)),
   useKey: (key) => apart((serf) => serf.useKey(key)),

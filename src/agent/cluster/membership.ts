@@ -32,46 +32,46 @@ export type MembershipOptions = {
   boot: BootRecord
   catalog: Catalog
   engineNodes: EngineNodes | undefined
-  /** What serf is started with, unless it runs already. */
+  /** The advertisement that Serf starts with, unless it is already running. */
   facts(): NodeAdvertisement
   isAgentRestart: boolean
-  /** How many members the agent before this one knew; 0 when the node has just started. */
+  /** How many members the previous agent knew, or 0 if the node has just started. */
   remembered: number
-  /** A member as it is to be shown. */
+  /** Adjusts a listed member before it enters the catalog. */
   seen(listed: ListedMember): ListedMember
-  /** Members that were there and are not, and did not leave. */
+  /** Members that disappeared without leaving. */
   lost(): readonly LostMember[]
-  /** The cluster's secret, as soon as it is known; undefined where gossip is in the clear. */
+  /** Called with the cluster secret as soon as it is known, or with undefined in insecure mode. */
   onSecret(secret: ClusterSecret | undefined): Promise<void>
   onWaiting(message: string): void
-  /** A peer that cannot be joined, and undefined when it can again. */
+  /** Called when a peer cannot be joined, and with undefined once it can. */
   onPeerProblem(peer: string, problem: string | undefined): void
-  /** This node's own answer to a query. */
+  /** Answers a query locally. */
   answer(name: string, payload: string): string | undefined
-  /** Members whose ports are not all known, and undefined when there is none any more. */
+  /** Called when some members' ports cannot be fetched, and with undefined once they can. */
   onPortsProblem(problem: string | undefined): void
-  /** Serf answers, for the first time or again. */
+  /** Called whenever Serf starts to answer. */
   onUp(): void
-  /** Serf does not answer any more. */
+  /** Called when Serf stops answering. */
   onDown(): void
   onMessage(message: SerfMessage): void
-  /** Every line of Serf's log; `isOld` when it was written before this agent connected. */
+  /** Receives each line of Serf's log. `isOld` marks lines from before this agent connected. */
   onSerfLine(line: SerfLogLine, isOld: boolean): void
   log: Logger
   signal: AbortSignal
 }
 
-/** Connects serf with what makes this node a member: the secret, joining, its tags and ports. */
+/** Makes this node a member: gets the secret, starts Serf, joins, and publishes tags and ports. */
 export const createMembership = (options: MembershipOptions) => {
   const { settings, boot, catalog, engineNodes, log, signal } = options
   let keys: readonly string[] | undefined
   let isFounder = false
   const up = deferred()
 
-  // One at a time, because all of them write the same temporary file.
-  const writing = createSerialQueue()
+  // Serialised, because all writes use the same temporary file.
+  const serializeWrite = createSerialQueue()
 
-  const writeNow = async (tags: Record<string, string>): Promise<void> => {
+  const writeConfig = async (tags: Record<string, string>): Promise<void> => {
     if (!keys) return
     const log_level = settings.log_level === 'debug' ? 'DEBUG' : 'WARN'
     await writeSerfFiles({
@@ -82,7 +82,7 @@ export const createMembership = (options: MembershipOptions) => {
       log_level,
     })
   }
-  const write = (tags: Record<string, string>) => writing(() => writeNow(tags))
+  const write = (tags: Record<string, string>) => serializeWrite(() => writeConfig(tags))
   const session = createSerfSession({
     port: boot.rpc_port,
     authKey: boot.rpcAuth,
@@ -91,15 +91,15 @@ export const createMembership = (options: MembershipOptions) => {
     started: () => Number(options.facts().timestamp),
     apply: (members) => catalog.apply(members.map(options.seen)),
     update: (names, members) => catalog.update(names, members.map(options.seen)),
-    // A new agent knows no members yet, while serf may have died together with the agent before it.
+    // A restarted agent knows no members yet, and Serf may have died along with the previous agent.
     othersAlive: () =>
-      catalog.snapshot().version === 0 ? options.remembered : othersAlive(catalog, boot.id),
-    joinNow: () => joining.now(),
+      catalog.snapshot().version === 0 ? options.remembered : countOtherAlive(catalog, boot.id),
+    joinNow: () => joiner.now(),
     onConnected: async () => {
-      // Before the tags, which take serf up to a second: until serf has joined it hears nothing new.
-      joining.now()
+      // Join before sending the tags, which can take a second: Serf receives nothing until it has joined.
+      joiner.now()
       up.resolve()
-      await teller.again()
+      await tagPublisher.flush()
       options.onUp()
     },
     onMessage: options.onMessage,
@@ -114,12 +114,12 @@ export const createMembership = (options: MembershipOptions) => {
     log,
     signal,
   })
-  const teller = createTagPublisher({
+  const tagPublisher = createTagPublisher({
     write,
     send: (change) => session.tags(change),
     log,
   })
-  const joining = createJoiner({
+  const joiner = createJoiner({
     self: boot.id,
     engine: engineNodes,
     settings,
@@ -134,7 +134,7 @@ export const createMembership = (options: MembershipOptions) => {
   const fetchAllPorts = (): Promise<void> =>
     fetchPorts({
       self: boot.id,
-      // While serf is away no member can be asked, and none is to blame.
+      // While Serf is down, no member can be queried and none should be blamed.
       wanted: () => (catalog.snapshot().stale ? [] : catalog.snapshot().incomplete),
       changes: (until) => catalog.changes(until),
       ask: async (id, payload, until) => {
@@ -144,7 +144,7 @@ export const createMembership = (options: MembershipOptions) => {
         const answer = options.answer('ports', payload)
         return answer === undefined ? undefined : Buffer.from(answer)
       },
-      learn: catalog.learn,
+      completePorts: catalog.completePorts,
       members: () => catalog.snapshot().counts.alive,
       onProblem: options.onPortsProblem,
       log,
@@ -153,17 +153,17 @@ export const createMembership = (options: MembershipOptions) => {
 
   return {
     session,
-    publish: teller.publish,
-    /** As `tell`, but does nothing before the first `tell`. */
-    republish: teller.republish,
-    seeds: joining.seeds,
-    /** Writes the keys that serf starts with when it is restarted. */
+    publish: tagPublisher.publish,
+    /** Like `publish`, but does nothing before the first `publish`. */
+    republish: tagPublisher.republish,
+    seeds: joiner.seeds,
+    /** Sets the keys that Serf will start with after a restart. */
     useKeys: (next: readonly string[]): Promise<void> => {
       keys = next
-      return writing(() => writeKeys(next))
+      return serializeWrite(() => writeKeys(next))
     },
-    joinNow: joining.now,
-    /** Each runs until the signal aborts, and may be run again when it fails. */
+    joinNow: joiner.now,
+    /** Each runs until the signal aborts, and may be restarted after a failure. */
     parts: {
       serf: async (): Promise<void> => {
         const secret = await loadSecret({
@@ -178,13 +178,13 @@ export const createMembership = (options: MembershipOptions) => {
         await options.onSecret(secret)
         isFounder = secret?.from === 'founded'
         keys = secret ? gossipKeys(secret) : []
-        // A serf that is already running keeps its tags until this agent knows whether the children run.
+        // A running Serf keeps its tags until this agent knows whether the children are up.
         if (!options.isAgentRestart || !hasSerfFiles())
           await write(encodeTags(options.facts()).tags)
         await startSerf()
         await session.run()
       },
-      join: joining.run,
+      join: joiner.run,
       ports: fetchAllPorts,
     },
   }
@@ -192,5 +192,5 @@ export const createMembership = (options: MembershipOptions) => {
 
 export type Membership = ReturnType<typeof createMembership>
 
-const othersAlive = (catalog: Catalog, self: string): number =>
+const countOtherAlive = (catalog: Catalog, self: string): number =>
   catalog.snapshot().members.filter(({ id, status }) => id !== self && status === 'alive').length

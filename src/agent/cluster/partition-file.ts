@@ -5,22 +5,28 @@ import { createFileChangeGuard, replaceFile } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
 import { SHARED_DIR } from '../node/paths.ts'
 
-const PATH = `${SHARED_DIR}/partition.json`
+const PARTITION_FILE = `${SHARED_DIR}/partition.json`
 
-/** Writes the file that children read, when it differs. A failure is logged, not thrown. */
-export const createPartitionFile = ({ log, path = PATH }: { log: Logger; path?: string }) => {
-  const untouched = createFileChangeGuard([path])
+/** Writes partition.json for the children if its content differs. Logs failures and never throws. */
+export const createPartitionFile = ({
+  log,
+  path = PARTITION_FILE,
+}: {
+  log: Logger
+  path?: string
+}) => {
+  const changeGuard = createFileChangeGuard([path])
   let last: Partition | undefined
   return async (partition: Partition): Promise<void> => {
     const isNew = partition !== last
     last = partition
-    const look = async (): Promise<boolean> => {
+    const ensureContent = async (): Promise<boolean> => {
       const text = Buffer.from(`${JSON.stringify(partition, null, 2)}\n`)
-      const isRight = await hasContent(path, text)
-      if (!isRight) await replaceFile(path, text)
-      return isRight
+      const isCurrent = await hasContent(path, text)
+      if (!isCurrent) await replaceFile(path, text)
+      return isCurrent
     }
-    await untouched.unless(look, { isNew }).catch((error: unknown) => {
+    await changeGuard.unless(ensureContent, { isNew }).catch((error: unknown) => {
       log.debug(
         { path, error: describeError(error) },
         'could not write partition.json, trying again',

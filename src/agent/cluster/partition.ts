@@ -18,19 +18,19 @@ export type NodePartitionOptions = {
   /** The member name of this node. */
   self: string
   isAgentRestart: boolean
-  /** Members that were known when the node was stopped, or its agent was. */
+  /** The members that were known when the node or its agent last stopped. */
   remembered: readonly KnownMember[]
-  catalog: Pick<Catalog, 'snapshot' | 'changes' | 'doubt'>
-  /** Asks the peer channel of a member. */
+  catalog: Pick<Catalog, 'snapshot' | 'changes' | 'setSuspected'>
+  /** Probes a member's peer channel. */
   probe: Probe
-  /** Which members answer; absent: those that answer `probe`, or at the port of their gossip. */
+  /** Replaces the default prober, which uses `probe` and the gossip port. */
   probes?: ReturnType<typeof createProber>
-  /** The events of this node so far. */
+  /** This node's event history. */
   records(): readonly EventRecord[]
-  /** Takes an event for the handlers. */
-  tell(event: PartitionEvent): void
-  show(partition: Partition): void
-  /** A member that was missing answers: now is the time to join. */
+  /** Emits an event to the handlers. */
+  emit(event: PartitionEvent): void
+  onChange(partition: Partition): void
+  /** Called when a missing member answers a probe, which is the moment to join it. */
   onAnswer(): void
   save(text: string): Promise<void>
   log: Logger
@@ -38,54 +38,54 @@ export type NodePartitionOptions = {
   path?: string
 }
 
-const GOSSIP_MS = 1_000
+const GOSSIP_PROBE_TIMEOUT_MS = 1_000
 
-/** Connects what sees that members are missing with everything that has to know it. */
+/** Wires partition detection to the catalog, the status, partition.json and the event bus. */
 export const createNodePartition = (options: NodePartitionOptions) => {
   const { catalog, log, signal, path } = options
-  const memory = createMemberTracker(options)
+  const tracker = createMemberTracker(options)
   const probes =
     options.probes ??
     createProber<KnownMember>({
-      members: memory.counted,
+      members: tracker.counted,
       channel: options.probe,
-      gossip: ({ addr, port }, until) => canConnectTcp(joinHostPort(addr, port), GOSSIP_MS, until),
+      gossip: ({ addr, port }, until) =>
+        canConnectTcp(joinHostPort(addr, port), GOSSIP_PROBE_TIMEOUT_MS, until),
       signal,
     })
-  const watch = createPartitionWatcher({
+  const watcher = createPartitionWatcher({
     catalog,
-    memory,
+    tracker,
     probes,
     log,
     signal,
-    show: options.show,
+    onChange: options.onChange,
     write: createPartitionFile({ log, ...(path && { path }) }),
-    report: createPartitionReporter({ ...options, report: options.tell }),
+    report: createPartitionReporter({ ...options, report: options.emit }),
     onAnswer: options.onAnswer,
   })
-  const statusOf = (name: string) =>
+  const getStatus = (name: string) =>
     catalog.snapshot().members.find(({ id }) => id === name)?.status
   return {
     probes,
-    /** A member that Serf lists, as it is to be shown. */
+    /** Keeps a flapping member failed before it enters the catalog. */
     seen: createFlapFilter({
-      hasFailed: (name) => statusOf(name) === 'failed',
+      hasFailed: (name) => getStatus(name) === 'failed',
       probes,
       now: monotonicNow,
     }),
-    /** Members that are there, or were and did not leave. */
-    known: (): Iterable<KnownMember> => memory.known().values(),
-    /** Members that were there and are not, and did not leave. */
-    lost: (): LostMember[] => memory.lost(),
-    /** A line of Serf's log. */
-    line: watch.line,
-    /** As `bury` of the catalog: the engine has seen the nodes at these places end. */
-    died: (places: readonly string[], until: number): void => {
-      memory.died(places, until)
-      watch.wake()
+    /** Current members, and those that disappeared without leaving. */
+    known: (): Iterable<KnownMember> => tracker.known().values(),
+    /** Members that disappeared without leaving. */
+    lost: (): LostMember[] => tracker.lost(),
+    line: watcher.line,
+    /** Like the catalog's `markDead`: the local engine saw the nodes at these addresses exit. */
+    markDead: (addresses: readonly string[], diedAt: number): void => {
+      tracker.markDead(addresses, diedAt)
+      watcher.wake()
     },
-    /** Each runs until the signal aborts, and may be run again when it fails. */
-    parts: { probes: probes.run, split: watch.run, peers: memory.keepSaved },
+    /** Each runs until the signal aborts, and may be restarted after a failure. */
+    parts: { probes: probes.run, partition: watcher.run, peers: tracker.persist },
   }
 }
 

@@ -7,18 +7,18 @@ import type { BootRecord } from '../node/boot.ts'
 
 export type PeerChannelOptions = {
   boot: Pick<BootRecord, 'id'>
-  /** A member was asked whether it answers. */
+  /** Receives a member's clock whenever it answers a probe. */
   onTime?: PeerTimeListener
   log: Logger
   signal: AbortSignal
 }
 
-/** The peer channel of this node, which proves itself by the cluster's secret. */
+/** The peer channel of this node, with credentials derived from the cluster secret. */
 export const createPeerChannel = ({ boot, onTime, log, signal }: PeerChannelOptions) => {
   const { use, ...channel } = createChannel({ onTime, log, signal })
   return {
     ...channel,
-    /** The cluster's secret; undefined where gossip is in the clear. Only the first call counts. */
+    /** Provides the cluster secret, or undefined in insecure mode. Only the first call counts. */
     useSecret: (secret: Buffer | undefined): void =>
       use(
         secret && {

@@ -19,23 +19,23 @@ export type AgentEventsOptions = {
   isAgentRestart: boolean
   catalog: Catalog
   own: LocalNodeState
-  /** The file of the history, which is kept as long as the container runs. */
+  /** The event history file, which lasts as long as the container runs. */
   path: string
-  /** The folder of large payloads. */
+  /** The directory for large payloads. */
   bodies: string
-  /** A function, because the session is made later: serf's messages come here. */
+  /** A function, because the session is created later: it delivers its messages here. */
   session(): { commands(): EventBusSerf } & Pick<
     EventBusOptions,
     'respond' | 'isSettled' | 'mayReplayOldEvents'
   >
   handlers: EventHandlers
-  /** Carries the payloads that are too large for gossip. */
+  /** Transfers payloads that are too large for gossip. */
   channel: Pick<PeerChannel, 'fetch' | 'isOpen'>
   log: Logger
   signal: AbortSignal
 }
 
-/** The node's events; the event `start` is raised when serf is up and all children run. */
+/** Wires up the event bus. Emits `start` once Serf is up and all children are running. */
 export const createAgentEvents = (options: AgentEventsOptions) => {
   const { boot, isAgentRestart, catalog, own, session, handlers, log, signal } = options
   const events = createEventBus({
@@ -54,10 +54,10 @@ export const createAgentEvents = (options: AgentEventsOptions) => {
     signal,
   })
   const up = deferred()
-  let serfIsUp = false
-  let childrenRun = false
+  let isSerfUp = false
+  let areChildrenUp = false
   const startWhenUp = (): void => {
-    if (serfIsUp && childrenRun) events.start()
+    if (isSerfUp && areChildrenUp) events.start()
   }
   return {
     ...events,
@@ -71,11 +71,11 @@ export const createAgentEvents = (options: AgentEventsOptions) => {
       },
     },
     serfUp: (): void => {
-      serfIsUp = true
+      isSerfUp = true
       up.resolve()
       startWhenUp()
     },
-    /** Takes the children as the engine shows them. */
+    /** Takes the children's latest observed state. */
     updateChildren: ({
       processes,
       up,
@@ -84,7 +84,7 @@ export const createAgentEvents = (options: AgentEventsOptions) => {
       up: boolean
     }): void => {
       events.children(processes)
-      childrenRun = up
+      areChildrenUp = up
       startWhenUp()
     },
   }

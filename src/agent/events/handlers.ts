@@ -20,11 +20,11 @@ export type NodeHandlersOptions = {
   settings: Settings
   boot: BootRecord
   own: LocalNodeState
-  /** The engine's socket, for handlers that want it. */
+  /** The Docker socket, for handlers that request it. */
   socketPath: string | undefined
-  /** What handler modules can call; not used before the first event. */
+  /** The API that handler modules can call. Not used before the first event. */
   client: ModuleClient
-  /** Shows what cannot be run. */
+  /** Receives warnings about handlers that cannot run. */
   status: StatusFile
   onHandled(eventId: string, handled: HandlerResult): void
   log: Logger
@@ -34,14 +34,17 @@ export type NodeHandlersOptions = {
 export type NodeHandlers = EventHandlers & {
   report(): HandlerReport[]
   settle(ms: number): Promise<void>
-  /** Runs until the signal aborts, and resolves when all processes of handlers have ended. */
+  /** Runs until the signal aborts, and resolves when all handler processes have exited. */
   run(): Promise<void>
 }
 
-/** The node's handlers: those of /handlers and of serfnode.yml, each in a cell of its own. */
+/** Loads the handlers in /handlers and in serfnode.yml, each with a sandbox of its own. */
 export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<NodeHandlers> => {
   const { settings, boot, own, socketPath, client, status, onHandled, log, signal } = options
-  const { specs, warnings } = await findHandlers(HANDLERS_DIR, settings.handlers.map(written))
+  const { specs, warnings } = await findHandlers(
+    HANDLERS_DIR,
+    settings.handlers.map(toDeclaredHandler),
+  )
   if (socketPath === undefined && specs.some(({ dockerSocket }) => dockerSocket)) {
     warnings.push('some handlers need the Docker socket, but this node has none')
   }
@@ -74,11 +77,11 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
   }
 }
 
-const written = (one: HandlerSettings): DeclaredHandler => ({
-  name: one.name,
-  file: one.file,
-  events: one.events,
-  ...(one.timeout !== undefined && { timeoutMs: one.timeout }),
-  ...(one.concurrency !== undefined && { concurrency: one.concurrency }),
-  ...(one.docker_socket !== undefined && { dockerSocket: one.docker_socket }),
+const toDeclaredHandler = (handler: HandlerSettings): DeclaredHandler => ({
+  name: handler.name,
+  file: handler.file,
+  events: handler.events,
+  ...(handler.timeout !== undefined && { timeoutMs: handler.timeout }),
+  ...(handler.concurrency !== undefined && { concurrency: handler.concurrency }),
+  ...(handler.docker_socket !== undefined && { dockerSocket: handler.docker_socket }),
 })

@@ -2,12 +2,9 @@ import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { Kv } from '../../cluster/store/kv.ts'
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { untilJoined } from '../../events/bus/until-joined.ts'
-import {
-  createTemplates,
-  type ChildTemplate as Template,
-} from '../../events/templates/templates.ts'
+import { type ChildTemplate, createTemplates } from '../../events/templates/templates.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
-import { createFeed } from '../../lib/feed.ts'
+import { createNotifier } from '../../lib/feed.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { inspectChildren } from '../../runtime/children/observe-children.ts'
@@ -17,13 +14,13 @@ import type { NodeProxy } from '../network/proxy.ts'
 import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
-/** `check`: the new file was refused; `command`: it is in use, but the command after it failed. */
+/** `check`: the new file was rejected. `command`: it is installed, but the command after it failed. */
 class TemplateError extends SerfnodeError<'check' | 'command'> {}
 
-const COMMAND_MS = 30_000
-const SHOWN = 300
+const COMMAND_TIMEOUT_MS = 30_000
+const MAX_OUTPUT_LENGTH = 300
 
-type ChildTemplate = TemplateSettings & Template
+type ConfiguredTemplate = TemplateSettings & ChildTemplate
 
 export type NodeTemplatesOptions = {
   settings: Settings
@@ -32,67 +29,73 @@ export type NodeTemplatesOptions = {
   catalog: Catalog
   kv: Kv
   forward: Pick<NodeProxy, 'names' | 'ips' | 'led'>
-  /** What is wrong about `topic`; undefined: nothing any more. */
+  /** Called with undefined when the problem with `topic` is resolved. */
   onProblem(topic: string, problem: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
 
-/** The files of the children that are made from templates. */
+/** Renders the children's templates, and installs the files in their containers. */
 export const createNodeTemplates = (options: NodeTemplatesOptions) => {
   const { settings, boot, engine, catalog, kv, forward, onProblem, log, signal } = options
   const templates = settings.children.flatMap(({ name, templates }) =>
-    templates.map((one): ChildTemplate => ({ ...one, child: name })),
+    templates.map((template): ConfiguredTemplate => ({ ...template, child: name })),
   )
 
-  const run = async (id: string, cmd: readonly string[]): Promise<string | undefined> => {
+  /** Runs a command in a container. Returns a description of its failure, if it fails. */
+  const exec = async (id: string, cmd: readonly string[]): Promise<string | undefined> => {
     if (!engine) return undefined
-    const ran = await engine.docker.exec(id, { cmd: [...cmd], timeoutMs: COMMAND_MS, signal })
-    if (ran.exitCode === 0) return undefined
-    const last = `${ran.stdout}${ran.stderr}`.trim().split('\n').slice(-3).join(' ')
-    return `${cmd[0]} exited with code ${ran.exitCode}: ${last.slice(0, SHOWN)}`
+    const result = await engine.docker.exec(id, {
+      cmd: [...cmd],
+      timeoutMs: COMMAND_TIMEOUT_MS,
+      signal,
+    })
+    if (result.exitCode === 0) return undefined
+    const lastLines = `${result.stdout}${result.stderr}`.trim().split('\n').slice(-3).join(' ')
+    return `${cmd[0]} exited with code ${result.exitCode}: ${lastLines.slice(0, MAX_OUTPUT_LENGTH)}`
   }
 
-  const write = async (id: string, template: ChildTemplate, text: string): Promise<void> => {
+  const write = async (id: string, template: ConfiguredTemplate, text: string): Promise<void> => {
     const { path, check } = template
-    const fresh = `${path}.serfnode-new`
-    await engine?.docker.writeFiles(id, '/', [fileOf(template, text, fresh)])
+    const tempPath = `${path}.serfnode-new`
+    await engine?.docker.writeFiles(id, '/', [toFile(template, text, tempPath)])
     if (check) {
-      const refusal = await run(
+      const failure = await exec(
         id,
-        check.map((word) => word.replaceAll('{file}', fresh)),
+        check.map((arg) => arg.replaceAll('{file}', tempPath)),
       )
-      if (refusal !== undefined) {
-        throw new TemplateError('check', `${path} stays as it was: ${refusal}`)
+      if (failure !== undefined) {
+        throw new TemplateError('check', `${path} was not updated: ${failure}`)
       }
     }
-    // By that no reader sees half of it. An image without the program gets it written in place.
-    const isMoved = (await run(id, ['mv', '-f', fresh, path])) === undefined
-    if (!isMoved) await engine?.docker.writeFiles(id, '/', [fileOf(template, text, path)])
+    // Rename, so that no reader sees a partial file. In an image without `mv`, write in place.
+    const isMoved = (await exec(id, ['mv', '-f', tempPath, path])) === undefined
+    if (!isMoved) await engine?.docker.writeFiles(id, '/', [toFile(template, text, path)])
   }
 
-  const runningOf = async (child: string): Promise<string | undefined> => {
+  const findRunningContainer = async (child: string): Promise<string | undefined> => {
     if (!engine) return undefined
-    const all = await inspectChildren(engine.docker, engine.inspect.Id)
-    return all.find(({ State, Config }) => State.Running && Config.Labels[LABEL.child] === child)
-      ?.Id
+    const containers = await inspectChildren(engine.docker, engine.inspect.Id)
+    return containers.find(
+      ({ State, Config }) => State.Running && Config.Labels[LABEL.child] === child,
+    )?.Id
   }
 
-  const read = async ({ child, path }: ChildTemplate): Promise<string | undefined> => {
-    const id = await runningOf(child)
-    // What cannot be read, such as in an image without programs, is written anew.
+  const read = async ({ child, path }: ConfiguredTemplate): Promise<string | undefined> => {
+    const id = await findRunningContainer(child)
+    // A file that cannot be read, as in an image without binaries, is written again.
     return id && ((await engine?.docker.readText(id, path).catch(() => '')) ?? '')
   }
 
-  const deliver = async (template: ChildTemplate, text: string): Promise<boolean> => {
-    const { child, path, command, signal: sent } = template
-    const id = await runningOf(child)
+  const deliver = async (template: ConfiguredTemplate, text: string): Promise<boolean> => {
+    const { child, path, command, signal: reloadSignal } = template
+    const id = await findRunningContainer(child)
     if (!id || !engine) return false
-    const topic = topicOf(template)
+    const topic = toTopic(template)
     try {
       await write(id, template, text)
-      if (sent) await engine.docker.killContainer(id, sent)
-      const failure = command && (await run(id, command))
+      if (reloadSignal) await engine.docker.killContainer(id, reloadSignal)
+      const failure = command && (await exec(id, command))
       if (failure) throw new TemplateError('command', `${path} was updated, but ${failure}`)
       log.info({ child, path }, `child ${child}: ${path} was rewritten`)
       onProblem(topic, undefined)
@@ -109,60 +112,63 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
     address: settings.service_ip ?? boot.serf_ip,
     host: boot.host ?? '',
   }
-  // A node that has just started knows nobody yet, and some programs do not start with an empty list.
+  // A node that has just started knows no members, and some programs reject an empty list.
   const joined = templates.length > 0 ? untilJoined(catalog, signal) : undefined
-  const news = createFeed<'news'>({ limit: 1, instead: 'news' })
-  const follow = async (changes: AsyncIterable<unknown>): Promise<void> => {
-    for await (const _ of changes) news.publish(['news'])
+  const { notify, changes } = createNotifier()
+  const follow = async (source: AsyncIterable<unknown>): Promise<void> => {
+    for await (const _ of source) notify()
   }
-  /** A member that has just come has no address that works before the forwarder knows it. */
-  const reached = () => {
-    const led = new Set(forward.led().map(({ id }) => id))
-    return catalog.snapshot().services.filter(({ id }) => led.has(id))
+  /** A new member has no working address until the proxy has been configured for it. */
+  const routedServices = () => {
+    const routedIds = new Set(forward.led().map(({ id }) => id))
+    return catalog.snapshot().services.filter(({ id }) => routedIds.has(id))
   }
-  const untilReached = async (): Promise<void> => {
-    const until = performance.now() + COMMAND_MS
-    while (reached().length < catalog.snapshot().services.length && performance.now() < until)
+  const waitUntilRouted = async (): Promise<void> => {
+    const deadline = performance.now() + COMMAND_TIMEOUT_MS
+    while (
+      routedServices().length < catalog.snapshot().services.length &&
+      performance.now() < deadline
+    )
       await pause(50)
   }
-  const known = {
+  const templateData = {
     snapshot: () => ({
       ...catalog.snapshot(),
-      services: reached(),
+      services: routedServices(),
       ips: forward.ips(),
       kv: kv.list(),
     }),
-    changes: news.read,
+    changes,
   }
   const files = createTemplates({
     templates,
     self,
-    catalog: known,
+    catalog: templateData,
     read,
     deliver,
     log,
     signal,
-    onRecovered: (template) => onProblem(topicOf(template), undefined),
+    onRecovered: (template) => onProblem(toTopic(template), undefined),
   })
   return {
-    /** What a child gets before it starts. */
+    /** The files that a child gets before it starts. */
     filesOf: async (child: string): Promise<FileToWrite[]> => {
-      await joined?.then(untilReached)
+      await joined?.then(waitUntilRouted)
       return (await files.filesOf(child)).map(({ template, text }) =>
-        fileOf(template, text, template.path),
+        toFile(template, text, template.path),
       )
     },
     run: async (): Promise<void> => {
       if (templates.length === 0) return untilAborted(signal)
-      const others = [catalog, forward.names, kv].map((one) => follow(one.changes(signal)))
-      await Promise.all([files.run(), ...others])
+      const following = [catalog, forward.names, kv].map((source) => follow(source.changes(signal)))
+      await Promise.all([files.run(), ...following])
     },
   }
 }
 
-const topicOf = ({ child, path }: Template): string => `template ${child} ${path}`
+const toTopic = ({ child, path }: ChildTemplate): string => `template ${child} ${path}`
 
-const fileOf = (
+const toFile = (
   { uid, gid, mode }: TemplateSettings,
   content: string,
   path: string,

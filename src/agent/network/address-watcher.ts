@@ -18,7 +18,7 @@ import { type LocalEngine, refreshLocalEngine } from '../node/local-node.ts'
 import { SERF_CONFIG_FILE } from '../node/paths.ts'
 import { stopSerf } from '../serf/serf-service.ts'
 import {
-  createEngineNeighbourFinder,
+  createEngineNeighborFinder,
   findRemoteAddresses,
   toAdvertiseOptions,
   toHelperEngine,
@@ -28,32 +28,32 @@ export type AddressWatcherOptions = {
   settings: Settings
   boot: BootRecord
   engine: LocalEngine | undefined
-  /** How many members are alive. */
+  /** The number of live members. */
   members(): number
-  /** Whether somebody takes a TCP connection at this `address:port`. */
+  /** Whether a TCP connection to this `ip:port` succeeds. */
   answers(address: string): Promise<boolean>
   onProblem(problem: string): void
-  /** Why others may not reach the node on its networks, and undefined when they do. */
+  /** Called when others may be unable to reach the node on its networks, else with undefined. */
   onWarning(warning: string | undefined): void
-  /** Ends the agent, for its supervisor to start it again. */
+  /** Exits the agent, so that its supervisor restarts it. */
   restart(): void
   log: Logger
   signal: AbortSignal
 }
 
-/** Has the node leave and join again when it is reached at another address; until the signal aborts. */
+/** Makes the node leave and rejoin when its advertise address changes. Runs until the signal aborts. */
 export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Promise<void> => {
   const { settings, boot, engine, answers, onProblem, onWarning, restart, log, signal } = options
-  const neighbors = engine && createEngineNeighbourFinder(engine, settings.cluster)
-  const parts = async () => {
-    const now = engine && (await refreshLocalEngine(engine))
-    const isOnHost = now?.inspect.HostConfig.NetworkMode === 'host'
-    const kept = { ...settings, ...(isOnHost && portsOf(boot)) }
+  const neighbors = engine && createEngineNeighborFinder(engine, settings.cluster)
+  const advertiseOptions = async () => {
+    const currentEngine = engine && (await refreshLocalEngine(engine))
+    const isOnHostNetwork = currentEngine?.inspect.HostConfig.NetworkMode === 'host'
+    const pinnedSettings = { ...settings, ...(isOnHostNetwork && pinCurrentPorts(boot)) }
     const { name, serf_ip, problem } = boot
     const advertised = problem === undefined ? serf_ip : undefined
     return toAdvertiseOptions({
-      settings: kept,
-      engine: now,
+      settings: pinnedSettings,
+      engine: currentEngine,
       name,
       neighbors,
       advertised,
@@ -61,10 +61,10 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
       signal,
     })
   }
-  const reach = async () => (await makeReachable(await parts())).own
-  const alone = createSerialQueue()
-  const moveOn = () =>
-    alone(
+  const resolveAddress = async () => (await makeReachable(await advertiseOptions())).own
+  const serialize = createSerialQueue()
+  const rejoinIfMoved = () =>
+    serialize(
       async () =>
         !signal.aborted &&
         rejoin({
@@ -74,15 +74,21 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
           stopSerf,
           removeConfig: () => rm(SERF_CONFIG_FILE, { force: true }),
           save: (next) => saveBoot(withNewAddress(boot, next)),
-          reach,
+          reach: resolveAddress,
           restart,
           log,
         }),
     )
   if (boot.problem !== undefined) {
-    return retryUntilReachable({ problem: boot.problem, tryAgain: moveOn, onProblem, log, signal })
+    return retryUntilReachable({
+      problem: boot.problem,
+      tryAgain: rejoinIfMoved,
+      onProblem,
+      log,
+      signal,
+    })
   }
-  // An address that the user gave, or published the ports at, is the user's to change.
+  // If the user chose the address, by SERF_IP or by publishing ports at it, only the user changes it.
   if (
     settings.serf_ip !== undefined ||
     isGossipBoundToAddress(boot, engine?.inspect.NetworkSettings.Ports)
@@ -90,12 +96,12 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
     return untilAborted(signal)
   }
   const wake = createWaker()
-  const following = engine &&
+  const reachabilityWatchers = engine &&
     boot.reach === 'engine' && [
       watchReachability({
         advertised: boot,
-        decide: async () => decideReachability(await (await parts()).facts()),
-        onChanged: moveOn,
+        decide: async () => decideReachability(await (await advertiseOptions()).facts()),
+        onChanged: rejoinIfMoved,
         onWarning,
         wake,
         log,
@@ -106,7 +112,7 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
       watchLocalAddresses(wake.now, signal),
     ]
   await Promise.all([
-    ...(following || []),
+    ...(reachabilityWatchers || []),
     watchAdvertiseAddress({
       advertised: { ...boot, at: boot.ports_at },
       hostAddress: async () => {
@@ -114,7 +120,7 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
         const towards = await findRemoteAddresses(settings, engine)
         return probeHostAddressWithRetry(toHelperEngine(engine, boot), { towards, signal })
       },
-      onMoved: moveOn,
+      onMoved: rejoinIfMoved,
       localAddresses,
       answers,
       log,
@@ -123,8 +129,8 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
   ])
 }
 
-/** The node's present ports, as if the user had given them: on the host's network they look taken. */
-const portsOf = ({ bind_port, rpc_port, peer_bind }: BootRecord) => ({
+/** Pins the node's current ports as if configured. On the host network they would look taken. */
+const pinCurrentPorts = ({ bind_port, rpc_port, peer_bind }: BootRecord) => ({
   serf_port: bind_port,
   rpc_port,
   peer_port: peer_bind,

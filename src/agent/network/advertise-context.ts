@@ -14,7 +14,7 @@ import { createClusterFilter, isNodeContainer } from '../cluster/engine-nodes.ts
 import { readContainerBoot } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
-/** The engine as `reach/` uses it: the containers that it starts carry the labels of this node. */
+/** The engine as the network code uses it: its helper containers get the labels of this node. */
 export const toHelperEngine = (
   { docker, inspect }: LocalEngine,
   { name, cluster }: { name: string; cluster: string },
@@ -39,43 +39,43 @@ export const toHelperEngine = (
 }
 
 /**
- * Addresses of others in the cluster that this node has to reach, and they it: those that the user named,
- * except containers of this engine, and the members it knew last, except those on bridges of this engine.
+ * The addresses of remote nodes that this node must reach and be reached from. These are the seeds
+ * and the last known members, except for containers on this engine and its bridges.
  */
 export const findRemoteAddresses = async (
   settings: Pick<Settings, 'peers' | 'token'>,
   engine: LocalEngine | undefined,
 ): Promise<string[]> => {
-  const named = await resolveSeedAddresses(settings, async (name) => {
-    const found = await engine?.docker.listContainers({ names: [name] }).catch(() => [])
-    return found !== undefined && found.length > 0
+  const seeds = await resolveSeedAddresses(settings, async (name) => {
+    const containers = await engine?.docker.listContainers({ names: [name] }).catch(() => [])
+    return containers !== undefined && containers.length > 0
   })
   const known = (await readPeers()).filter(({ status }) => status === 'alive')
-  if (!engine || known.length === 0) return named
+  if (!engine || known.length === 0) return seeds
   const networks = await engine.docker.listNetworks()
   const members = known.map(({ addr }) => addr)
-  return [...named, ...addressesOutsideBridges(networks, members)]
+  return [...seeds, ...addressesOutsideBridges(networks, members)]
 }
 
 export type AdvertiseContext = {
   settings: Settings
   engine: LocalEngine | undefined
-  /** The node's human name. */
+  /** The node name. */
   name: string
-  /** Finds the nodes of the cluster on this engine; remembers what it has read in them. */
-  neighbors?: EngineNeighbourFinder | undefined
-  /** The address that the node tells now. */
+  /** Finds the cluster's nodes on this engine, and caches what it reads from them. */
+  neighbors?: EngineNeighborFinder | undefined
+  /** The address that the node currently advertises. */
   advertised?: string | undefined
   log: Logger
   signal: AbortSignal
 }
 
-/** What `reach/` needs to find out how this node is reached. */
+/** Builds the options with which network/advertise determines how this node is reached. */
 export const toAdvertiseOptions = ({
   settings,
   engine,
   name,
-  neighbors = engine && createEngineNeighbourFinder(engine, settings.cluster),
+  neighbors = engine && createEngineNeighborFinder(engine, settings.cluster),
   advertised,
   log,
   signal,
@@ -85,10 +85,10 @@ export const toAdvertiseOptions = ({
       settings,
       engine,
       ports: settings.children.flatMap(({ ports }) => ports),
-      // The services of a host may have any port.
+      // A host's services may use any port.
       exposed: async () => (settings.host ? undefined : exposedPorts(settings.children, engine)),
       seeds: () => findRemoteAddresses(settings, engine),
-      // A node that cannot be looked at now is found when this one joins, which then reports the problem.
+      // A node that cannot be inspected now is found during the join, which then reports the problem.
       neighbors: async (networks) => (await neighbors?.(networks).catch(() => [])) ?? [],
       advertised,
     }),
@@ -102,28 +102,28 @@ const exposedPorts = async (
   engine: LocalEngine | undefined,
 ): Promise<Pick<ChildPort, 'container' | 'protocol'>[] | undefined> => {
   const images = [...new Set(children.map(({ image }) => image))]
-  // One that cannot be looked at is as one that is not there yet.
-  const found = await Promise.all(
+  // An image that cannot be inspected is treated like one that has not been pulled yet.
+  const inspected = await Promise.all(
     images.map((image) => engine?.docker.inspectImage(image).catch(() => undefined)),
   )
-  if (found.includes(undefined)) return undefined
-  const ofImages = found.flatMap((image) => Object.keys(image?.Config.ExposedPorts ?? {}))
+  if (inspected.includes(undefined)) return undefined
+  const imagePorts = inspected.flatMap((image) => Object.keys(image?.Config.ExposedPorts ?? {}))
   return [
     ...children.flatMap(({ expose }) => expose),
-    ...ofImages.map((name) => {
+    ...imagePorts.map((name) => {
       const [port, protocol = 'tcp'] = name.split('/')
       return { container: Number(port), protocol: protocol as ChildPort['protocol'] }
     }),
   ]
 }
 
-export type EngineNeighbourFinder = ReturnType<typeof createNeighborFinder>
+export type EngineNeighborFinder = ReturnType<typeof createNeighborFinder>
 
-/** Finds the nodes of the cluster on the engine that matter for where this one is to be reached. */
-export const createEngineNeighbourFinder = (
+/** Finds the cluster's nodes on this engine, which affect the choice of the advertise address. */
+export const createEngineNeighborFinder = (
   { docker, inspect }: LocalEngine,
   cluster: string,
-): EngineNeighbourFinder => {
+): EngineNeighborFinder => {
   const { isInOtherCluster, keepOnly } = createClusterFilter(docker, cluster)
   return createNeighborFinder({
     self: inspect.Id,
@@ -131,10 +131,10 @@ export const createEngineNeighbourFinder = (
     containers: async () => {
       const running = await docker.listContainers({ labels: [LABEL.image] })
       keepOnly(running.map(({ Id }) => Id))
-      return running.map((one) => ({
-        ...one,
-        cluster: one.Labels[LABEL.cluster],
-        isNode: isNodeContainer(one.Labels),
+      return running.map((container) => ({
+        ...container,
+        cluster: container.Labels[LABEL.cluster],
+        isNode: isNodeContainer(container.Labels),
       }))
     },
     isInOtherCluster,

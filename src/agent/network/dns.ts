@@ -3,8 +3,7 @@ import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { Logger } from '../../lib/log.ts'
 import { untilAborted } from '../../lib/time.ts'
 import { createLiveZone } from '../../network/dns/live-zone.ts'
-import type { LocalDnsNode } from '../../network/dns/local-names.ts'
-import { writeLocalNames } from '../../network/dns/local-names.ts'
+import { type LocalDnsNode, writeLocalNames } from '../../network/dns/local-names.ts'
 import { createResolvConf } from '../../network/dns/resolv-conf.ts'
 import { runResponder } from '../../network/dns/responder.ts'
 import {
@@ -22,18 +21,22 @@ import type { Settings } from '../../spec/types.ts'
 import { DNS_DIR, RESOLV_CONF, STOPPING_FILE } from '../node/paths.ts'
 import { controlService, readServiceState } from '../node/s6.ts'
 
+/** The s6 services of the two dnsmasq processes. */
+const DNS_SERVICE = 'dns'
+const ZONE_SERVICE = 'dns-zone'
+
 export type NodeDnsOptions = {
   settings: Pick<Settings, 'dns' | 'children'>
   isAgentRestart: boolean
   catalog: Pick<Catalog, 'snapshot'>
   self: LocalDnsNode
-  /** What is wrong with DNS; undefined when nothing is. */
+  /** Called with undefined when the problem is resolved. */
   onProblem: (problem: string | undefined) => void
   log: Logger
   signal: AbortSignal
 }
 
-/** The node's DNS: its two dnsmasq, and the part of the zone that the agent answers itself. */
+/** Runs the node's DNS: two dnsmasq processes, and the part of the zone that the agent answers. */
 export const createNodeDns = (options: NodeDnsOptions) => {
   const { settings, log, signal } = options
   const resolvConf = createResolvConf({
@@ -70,7 +73,7 @@ export const createNodeDns = (options: NodeDnsOptions) => {
       watch,
       upstream: upstream.watch,
       zone: async (): Promise<void> => {
-        // Not before DNS works: on the host's network another server may have these addresses.
+        // Wait until DNS works: on the host network, another server may be using these addresses.
         await Promise.race([answered, untilAborted(signal)])
         if (signal.aborted) return
         const { catalog, self: own, isAgentRestart } = options
@@ -83,19 +86,19 @@ export const createNodeDns = (options: NodeDnsOptions) => {
 
 export type NodeDns = ReturnType<typeof createNodeDns>
 
-const [DNS, ZONE] = ['dns', 'dns-zone']
+/** Whether s6 wants the services up. A restarted agent may find them running. */
+const isDnsStarted = async (): Promise<boolean> =>
+  (await readServiceState(DNS_SERVICE, 'wantedup')) === 'true'
 
-/** Whether the services are wanted up, as an agent that is restarted may find them. */
-export const isDnsStarted = async (): Promise<boolean> =>
-  (await readServiceState(DNS, 'wantedup')) === 'true'
-
-export const startDns = async (): Promise<void> => {
-  await Promise.all([ZONE, DNS].map((service) => controlService(service, ['-u'])))
+const startDns = async (): Promise<void> => {
+  await Promise.all([ZONE_SERVICE, DNS_SERVICE].map((service) => controlService(service, ['-u'])))
 }
 
-/** Resolves when both have ended, or after 2 s. */
-export const stopDns = async (): Promise<void> => {
+/** Resolves when both have exited, or after 2 s. */
+const stopDns = async (): Promise<void> => {
   await Promise.all(
-    [DNS, ZONE].map((service) => controlService(service, ['-wD', '-T', '2000', '-d'])),
+    [DNS_SERVICE, ZONE_SERVICE].map((service) =>
+      controlService(service, ['-wD', '-T', '2000', '-d']),
+    ),
   )
 }

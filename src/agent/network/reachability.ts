@@ -16,32 +16,32 @@ export type NodeReachabilityOptions = {
   boot: BootRecord
   engine: LocalEngine | undefined
   catalog: Catalog
-  /** A function, because the session is made later: serf's messages come here. */
+  /** A function, because the session is created later: it delivers its messages here. */
   session(): {
     commands(): SerfQuerier
     respond(queryId: number, payload: Uint8Array): Promise<void>
   }
   onProblem(topic: string, problem: string | undefined): void
-  /** What the relay publishes for the children has changed. */
+  /** Called when the ports that the relay publishes for the children change. */
   onPublished(): void
-  /** Ends the agent, for its supervisor to start it again. */
+  /** Exits the agent, so that its supervisor restarts it. */
   restart(): void
   log: Logger
   signal: AbortSignal
 }
 
-const ANSWER_MS = 1_000
+const CONNECT_TIMEOUT_MS = 1_000
 
-/** Keeps the node reachable while it runs, and checks with other nodes that it is. */
+/** Keeps the node reachable while it runs, and verifies that with other nodes. */
 export const createNodeReachability = (options: NodeReachabilityOptions) => {
   const { boot, catalog, session, onProblem, log, signal } = options
-  const answers = (address: string) => canConnectTcp(address, ANSWER_MS, signal)
+  const answers = (address: string) => canConnectTcp(address, CONNECT_TIMEOUT_MS, signal)
   const members = () => catalog.snapshot().members
   const relay = createNodeRelay({
     ...options,
     onProblem: (problem) => onProblem('relay', problem),
   })
-  const take = createReachabilityResponder({
+  const handleMessage = createReachabilityResponder({
     members,
     respond: (id, payload) => session().respond(id, payload),
     answers,
@@ -55,11 +55,10 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
     },
   })
   return {
-    /** Whether a message is for this part alone. */
-    take,
-    /** A line of Serf's log. */
+    /** Answers a reachability query. Returns false for any other message. */
+    handleMessage,
     line: udp.line,
-    /** What the node's relay publishes for its children. */
+    /** The ports that the node's relay publishes for its children. */
     published: relay.published,
     parts: {
       address: () =>
@@ -70,7 +69,7 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
           onProblem: (problem) => onProblem('address', problem),
           onWarning: (warning) => onProblem('networks', warning),
         }),
-      'reach check': () =>
+      'reachability check': () =>
         checkReachability({
           self: boot.id,
           reach: boot.reach,

@@ -14,41 +14,45 @@ export type NodeRelayOptions = {
   boot: BootRecord
   engine: LocalEngine | undefined
   onProblem(problem: string | undefined): void
-  /** What the relay publishes for the children has changed. */
+  /** Called when the ports that the relay publishes for the children change. */
   onPublished(): void
   log: Logger
   signal: AbortSignal
 }
 
-/** Keeps the relay running that publishes this node's ports on its host, when it has one. */
+/** Supervises the relay that publishes this node's ports on its host, if the node has one. */
 export const createNodeRelay = (options: NodeRelayOptions) => {
   const { boot, engine, onProblem, log, signal } = options
   const wake = createWaker()
   let published: PortMap = {}
 
-  /** The relay forwards to the node's address on the network that both are on, which may change. */
-  const spec = async (own: LocalEngine): Promise<RelaySpec | undefined> => {
+  /** The relay forwards to the node's address on their shared network, which may change. */
+  const spec = async (localEngine: LocalEngine): Promise<RelaySpec | undefined> => {
     const { relay } = boot
-    const { inspect } = await refreshLocalEngine(own)
+    const { inspect } = await refreshLocalEngine(localEngine)
     const target = relay && inspect.NetworkSettings.Networks[relay.network]?.IPAddress
     if (!relay || !target) return undefined
-    const { node, labels } = toHelperEngine(own, boot)
+    const { node, labels } = toHelperEngine(localEngine, boot)
     return { node, labels: labels.relay, ...relay, target }
   }
   const onRelay = (ports: PortMap): void => {
     const { bind_port, peer_bind } = boot
     const gossip = [`${bind_port}/tcp`, `${bind_port}/udp`]
-    const own = new Set([...gossip, `${peer_bind}/tcp`, `${options.settings.forwarder_port}/tcp`])
-    const ofChildren = Object.entries(ports).filter(([port]) => !own.has(port))
-    if (JSON.stringify(ofChildren) === JSON.stringify(Object.entries(published))) return
-    published = Object.fromEntries(ofChildren)
+    const nodePorts = new Set([
+      ...gossip,
+      `${peer_bind}/tcp`,
+      `${options.settings.forwarder_port}/tcp`,
+    ])
+    const childPorts = Object.entries(ports).filter(([port]) => !nodePorts.has(port))
+    if (JSON.stringify(childPorts) === JSON.stringify(Object.entries(published))) return
+    published = Object.fromEntries(childPorts)
     options.onPublished()
   }
-  const keep = (own: LocalEngine): Promise<void> =>
+  const supervise = (localEngine: LocalEngine): Promise<void> =>
     superviseRelay({
-      docker: own.docker,
-      nodeId: own.inspect.Id,
-      spec: () => spec(own),
+      docker: localEngine.docker,
+      nodeId: localEngine.inspect.Id,
+      spec: () => spec(localEngine),
       onRelay,
       onProblem,
       wake,
@@ -56,11 +60,11 @@ export const createNodeRelay = (options: NodeRelayOptions) => {
       signal,
     })
   return {
-    /** What the relay publishes for the children. */
+    /** The ports that the relay publishes for the children. */
     published: (): PortMap => published,
     parts: engine &&
       boot.relay && {
-        relay: () => keep(engine),
+        relay: () => supervise(engine),
         'relay target': () => watchLocalAddresses(wake.now, signal),
       },
   }

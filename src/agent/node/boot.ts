@@ -7,8 +7,8 @@ import type { Advertisement } from '../../network/advertise/advertisement.ts'
 import { BOOT_FILE } from './paths.ts'
 
 /**
- * Who this node is for the life of its container. It is made at the start, and read again by an agent
- * that was restarted. Other nodes on the engine read it to find this one.
+ * The identity of this node until its container stops, saved as boot.json. A restarted agent reads it
+ * back, and other nodes on the engine read it to find this one.
  */
 export type BootRecord = Advertisement & {
   /** The member name: `<name>.<6 hex>`. */
@@ -17,13 +17,13 @@ export type BootRecord = Advertisement & {
   cluster: string
   role: string
   rpcAuth: string
-  /** Unix seconds of the container's start, as text. */
+  /** The start time of the container in unix seconds. */
   timestamp: string
-  /** How long the host was up then, in seconds: the clock may be set later. */
+  /** The host's uptime at that moment, in seconds. It stays valid if the clock is set later. */
   hostUp: number
-  /** The name of its host, as the engine tells it. */
+  /** The host name that the engine reports. */
   host?: string
-  /** It had another id before, which its children were given. */
+  /** Whether the node had another member name before, which its children still have. */
   isRenamed?: boolean
 }
 
@@ -32,7 +32,7 @@ export const readBoot = async (): Promise<BootRecord | undefined> => {
   return text === undefined ? undefined : (JSON.parse(text) as BootRecord)
 }
 
-/** What the node in another container has noted; rejects when that cannot be read now. */
+/** Reads the boot record of the node in another container. Rejects if it cannot be read now. */
 export const readContainerBoot = async (
   docker: Pick<Docker, 'readText'>,
   containerId: string,
@@ -42,11 +42,11 @@ export const readContainerBoot = async (
 }
 
 export const createBoot = (
-  facts: Omit<BootRecord, 'id' | 'rpcAuth' | 'timestamp' | 'hostUp'>,
+  fields: Omit<BootRecord, 'id' | 'rpcAuth' | 'timestamp' | 'hostUp'>,
   startedAtMs: number,
 ): BootRecord => ({
-  ...facts,
-  id: newMemberId(facts.name),
+  ...fields,
+  id: newMemberId(fields.name),
   rpcAuth: randomBytes(24).toString('base64url'),
   timestamp: formatTimestamp(startedAtMs),
   hostUp: uptime(),
@@ -54,10 +54,10 @@ export const createBoot = (
 
 export const formatTimestamp = (unixMs: number): string => (unixMs / 1000).toFixed(3)
 
-/** The same node after it has moved: a new member that is reached in another way. */
+/** The boot record after an address change: the same node as a new member. */
 export const withNewAddress = (
-  { relay: _, problem: __, ...same }: BootRecord,
+  { relay: _, problem: __, ...unchanged }: BootRecord,
   next: Advertisement & Pick<BootRecord, 'id'>,
-): BootRecord => ({ ...same, ...next, isRenamed: true })
+): BootRecord => ({ ...unchanged, ...next, isRenamed: true })
 
 export const saveBoot = (boot: BootRecord): Promise<void> => saveJson(BOOT_FILE, boot)

@@ -6,18 +6,18 @@ import type { ChildrenView } from '../../runtime/children/children-view.ts'
 import type { BootRecord } from './boot.ts'
 import { RUN_DIR, SHARED_DIR } from './paths.ts'
 
-/** What the executable /me prints once /agent_up is there. */
+/** Writes the address that the executable /me prints once /agent_up exists. */
 export const writeMe = async ({ serf_ip, serf_port }: BootRecord): Promise<void> =>
   writeAtomic(`${RUN_DIR}/me`, `${joinHostPort(serf_ip, serf_port)}\n`)
 
 export const writeAgentUp = async (): Promise<void> => writeAtomic('/agent_up', 'serf up\n')
 
-/** Keeps the files of 2015 about this node and its children up to date. */
+/** Maintains the JSON files that the 2015 version provided about a node and its children. */
 export const createLegacyFiles = (log: Logger) => {
   const written = new Map<string, string>()
-  let turn: Promise<void> = Promise.resolve()
+  let queue: Promise<void> = Promise.resolve()
 
-  const put = async (path: string, value: object): Promise<void> => {
+  const writeIfChanged = async (path: string, value: object): Promise<void> => {
     const text = `${JSON.stringify(value)}\n`
     if (written.get(path) === text) return
     try {
@@ -32,10 +32,10 @@ export const createLegacyFiles = (log: Logger) => {
   }
   return {
     show: ({ me, childrenByName }: Pick<ChildrenView, 'me' | 'childrenByName'>): void => {
-      turn = turn.then(async () => {
-        await put('/me.json', me)
-        await put(`${SHARED_DIR}/parent.json`, me)
-        await put('/children_by_name.json', childrenByName)
+      queue = queue.then(async () => {
+        await writeIfChanged('/me.json', me)
+        await writeIfChanged(`${SHARED_DIR}/parent.json`, me)
+        await writeIfChanged('/children_by_name.json', childrenByName)
       })
     },
   }

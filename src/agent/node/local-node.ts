@@ -19,14 +19,14 @@ import { LOGIN_FILES, OWN_INSPECT_FILE } from './paths.ts'
 
 export class NodeError extends SerfnodeError<'no-address' | 'setting'> {}
 
-/** The engine and the own container on it. */
+/** The local Docker engine, and this node's container on it. */
 export type LocalEngine = { docker: Docker; socketPath: string; inspect: ContainerInspect }
 
 export const NO_SOCKET =
   'no Docker socket: this node can join a cluster, but cannot run children or find other nodes on this Docker engine; add -v /var/run/docker.sock:/var/run/docker.sock (or, as in 2015, -v /:/host)'
 
-/** The first socket that is there, undefined when there is none. */
-export const findSocket = async (paths: readonly string[]): Promise<string | undefined> => {
+/** Returns the first of `paths` that is readable and writable. */
+const findSocket = async (paths: readonly string[]): Promise<string | undefined> => {
   for (const path of paths) {
     const usable = await access(path, constants.R_OK | constants.W_OK).then(
       () => true,
@@ -38,9 +38,9 @@ export const findSocket = async (paths: readonly string[]): Promise<string | und
 }
 
 /**
- * The engine, and the own container on it; retries while the engine does not answer. An agent that was
- * only restarted then goes on with what its predecessor saw, because serf and the names must not wait
- * for the engine. Undefined when this container is not one of that engine.
+ * Connects to the engine and inspects this node's container, retrying while the engine is down. A
+ * restarted agent uses its predecessor's result instead, because Serf and name resolution must not
+ * wait for the engine. Returns undefined if this container does not belong to that engine.
  */
 export const connectLocalEngine = async (
   settings: Settings,
@@ -50,7 +50,7 @@ export const connectLocalEngine = async (
   const socketPath = await findSocket(settings.docker_sockets)
   if (socketPath === undefined || containerId === undefined) return undefined
   const docker = connectDocker({ socketPath, logins: createCredentialStore(LOGIN_FILES) })
-  for (let said = false; ; said = true) {
+  for (let hasWarned = false; ; hasWarned = true) {
     try {
       const inspect = await inspectWithoutEnv(
         docker,
@@ -60,7 +60,7 @@ export const connectLocalEngine = async (
         (error: unknown) => {
           log.warn(
             { error: describeError(error) },
-            'could not save the description of the own container',
+            'could not save the description of this container',
           )
         },
       )
@@ -73,28 +73,28 @@ export const connectLocalEngine = async (
         )
         return undefined
       }
-      if (!said)
+      if (!hasWarned)
         log.warn({ error: describeError(error) }, 'the Docker engine does not answer, trying again')
-      const noted = await readFileIfExists(OWN_INSPECT_FILE)
-      if (noted !== undefined) return { docker, socketPath, inspect: JSON.parse(noted) }
+      const saved = await readFileIfExists(OWN_INSPECT_FILE)
+      if (saved !== undefined) return { docker, socketPath, inspect: JSON.parse(saved) }
       await pause(1_000, signal)
       signal.throwIfAborted()
     }
   }
 }
 
-/** Without the environment, which may hold secrets. */
+/** Drops the environment, which may hold secrets. */
 const inspectWithoutEnv = async (docker: Docker, id: string): Promise<ContainerInspect> => {
   const { Config, ...rest } = await inspectWithNetwork(docker, id)
   return { ...rest, Config: { ...Config, Env: [] } }
 }
 
-/** Where the own container is for itself; undefined on the host's network. */
+/** The IP address of this node's container. Undefined on the host network. */
 export const containerAddress = (engine: LocalEngine | undefined): string | undefined =>
   Object.values(engine?.inspect.NetworkSettings.Networks ?? {}).find(({ IPAddress }) => IPAddress)
     ?.IPAddress
 
-/** This node as its programs know it: by its own name they reach, and listen at, the container itself. */
+/** Inside a node, its own name resolves to the container, so that programs can also bind to it. */
 export const describeLocalNode = (
   { service_ip }: Pick<Settings, 'service_ip'>,
   { id, name, serf_ip }: BootRecord,
@@ -105,34 +105,34 @@ export const describeLocalNode = (
   return { id, name, address }
 }
 
-/** How the engine logs a container that says nothing about it, but no file of it grows for ever. */
+/** The engine's default log configuration, with rotation added so that no file grows forever. */
 export const defaultLogConfig = ({ HostConfig }: ContainerInspect): HostConfig['LogConfig'] => {
   const { Type = '', Config } = HostConfig.LogConfig ?? {}
   if (Type !== 'json-file') return undefined
   return { Type, Config: { 'max-size': '10m', 'max-file': '3', ...Config } }
 }
 
-/** The own container as it is now. */
+/** Inspects this node's container again. */
 export const refreshLocalEngine = async (engine: LocalEngine): Promise<LocalEngine> => ({
   ...engine,
   inspect: await inspectWithoutEnv(engine.docker, engine.inspect.Id),
 })
 
-const NO_HOST =
+const UNKNOWN_HOST_WARNING =
   'this node gets a new name in each new container: only the Docker engine knows the {host} in NODE_NAME'
 
 export type LoadBootOptions = {
   now: () => number
   containerId: string | undefined
-  /** The name of the host; undefined: there is no engine to tell it. */
+  /** Returns the host name, or undefined if there is no engine to ask. */
   host(): Promise<string | undefined>
-  /** The labels of the own container. */
+  /** The labels of this node's container. */
   labels?: Readonly<Record<string, string>> | undefined
-  /** Finds out how a node of this name is reached; called only when the node is new. */
+  /** Determines the advertise address for a node of this name. Called only for a new node. */
   reach(name: string): Promise<AdvertiseResult>
 }
 
-/** Who this node is: the same as before when only the agent was restarted, otherwise new. */
+/** Loads this node's identity after an agent restart, and creates a new one otherwise. */
 export const loadBoot = async (
   settings: Pick<Settings, 'node_name' | 'role' | 'cluster'>,
   { now, containerId, labels = {}, host, reach }: LoadBootOptions,
@@ -140,17 +140,18 @@ export const loadBoot = async (
   boot: BootRecord
   isAgentRestart: boolean
   warnings: string[]
-  /** Frees the ports of serf and the peer channel, which are kept until both listen there. */
+  /** Releases the ports that are reserved for Serf and the peer channel until they listen. */
   releasePorts(): void
 }> => {
-  const before = await readBoot()
-  if (before) return { boot: before, isAgentRestart: true, warnings: [], releasePorts: () => {} }
+  const existing = await readBoot()
+  if (existing)
+    return { boot: existing, isAgentRestart: true, warnings: [], releasePorts: () => {} }
   const startedAt = now()
   const hostName = await host()
-  const { node_name, role: of } = settings
+  const { node_name, cluster, role } = settings
   const name = node_name
     ? expandHostPlaceholder(node_name, hostName ?? containerId?.slice(0, 6) ?? 'node')
-    : defaultNodeName(of, containerId, swarmTaskSlot(labels))
+    : defaultNodeName(role, containerId, swarmTaskSlot(labels))
   const { own, warnings, release } = await reach(name)
   const { serf_ip } = own
   if (serf_ip === undefined) {
@@ -159,11 +160,10 @@ export const loadBoot = async (
       'this container has no network: connect it to one, or set SERF_IP',
     )
   }
-  const { cluster, role } = settings
-  const known = { ...own, name, cluster, role, serf_ip, ...(hostName && { host: hostName }) }
-  const boot = createBoot(known, startedAt)
+  const fields = { ...own, name, cluster, role, serf_ip, ...(hostName && { host: hostName }) }
+  const boot = createBoot(fields, startedAt)
   await saveBoot(boot)
-  const isUnknown = hostName === undefined && node_name?.includes('{host}')
-  const all = isUnknown ? [...warnings, NO_HOST] : warnings
-  return { boot, isAgentRestart: false, warnings: all, releasePorts: release }
+  const isHostUnknown = hostName === undefined && node_name?.includes('{host}')
+  const allWarnings = isHostUnknown ? [...warnings, UNKNOWN_HOST_WARNING] : warnings
+  return { boot, isAgentRestart: false, warnings: allWarnings, releasePorts: release }
 }

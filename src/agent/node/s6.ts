@@ -3,23 +3,23 @@ import { promisify } from 'node:util'
 import { S6_SERVICES_DIR } from './paths.ts'
 
 const run = promisify(execFile)
-const ANSWER_MS = 5_000
+const TIMEOUT_MS = 5_000
 
-/** Tells the supervisor of a service what to do, in the words of s6-svc; some of them wait. */
+/** Runs s6-svc with `args` on a service. Some of its options wait for the result. */
 export const controlService = async (
   service: string,
   args: readonly string[],
-  withinMs = ANSWER_MS,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<void> => {
-  await run('s6-svc', [...args, `${S6_SERVICES_DIR}/${service}`], { timeout: withinMs })
+  await run('s6-svc', [...args, `${S6_SERVICES_DIR}/${service}`], { timeout: timeoutMs })
 }
 
-/** What the supervisor of a service knows of it: `up`, `wantedup` or `pid`, as text. */
+/** Reads one field of a service's state from s6-svstat. */
 export const readServiceState = async (
   service: string,
   field: 'up' | 'wantedup' | 'pid',
 ): Promise<string> => {
-  const line = ['-o', field, `${S6_SERVICES_DIR}/${service}`]
-  const { stdout } = await run('s6-svstat', line, { timeout: ANSWER_MS })
+  const args = ['-o', field, `${S6_SERVICES_DIR}/${service}`]
+  const { stdout } = await run('s6-svstat', args, { timeout: TIMEOUT_MS })
   return stdout.trim()
 }

@@ -2,15 +2,15 @@ import { createSerialQueue } from '../../lib/async.ts'
 import { readFileIfExists, saveJson } from '../../lib/files.ts'
 import { ROLE_FILE } from './paths.ts'
 
-/** What of a node's place in its role outlives a restart of its container, and of the host. */
+/** The role state that survives a restart of the container or the host. */
 export type SavedRole = {
-  /** It was taken out of use by `serfnode drain`: whoever works on the host decides when that ends. */
+  /** Set by `serfnode drain`. It persists, because the operator decides when the drain ends. */
   isDrained?: boolean
-  /** The epoch with which it claims to lead its role. Whoever has claimed that meanwhile has a newer one. */
+  /** The leader epoch of this node's claim. A node that has taken over since has a greater one. */
   lead?: number
 }
 
-/** What cannot be read counts as nothing. */
+/** An unreadable file or an invalid field counts as absent. */
 export const readSavedRole = async (path = ROLE_FILE): Promise<SavedRole> => {
   try {
     const { isDrained, lead } = JSON.parse((await readFileIfExists(path)) ?? '{}')
@@ -23,9 +23,10 @@ export const readSavedRole = async (path = ROLE_FILE): Promise<SavedRole> => {
   }
 }
 
-const turn = createSerialQueue()
+const serialize = createSerialQueue()
 
 export const saveRole = (
   change: { [Key in keyof SavedRole]: SavedRole[Key] | undefined },
   path = ROLE_FILE,
-): Promise<void> => turn(async () => saveJson(path, { ...(await readSavedRole(path)), ...change }))
+): Promise<void> =>
+  serialize(async () => saveJson(path, { ...(await readSavedRole(path)), ...change }))

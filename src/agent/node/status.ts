@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { NodeAdvertisement } from '../../cluster/catalog/tags.ts'
 import type { Partition } from '../../cluster/partition/partition.ts'
 import { describeError } from '../../lib/errors.ts'
-import { createFeed } from '../../lib/feed.ts'
+import { createNotifier } from '../../lib/feed.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
@@ -11,42 +11,42 @@ import type { Reachability } from '../../network/advertise/decide-reachability.t
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { STATUS_FILE } from './paths.ts'
 
-/** The file is touched this often, so that an agent that hangs is told from one with no news. */
-const BEAT_MS = 10_000
+/** The file is touched this often, which distinguishes an idle agent from one that hangs. */
+const HEARTBEAT_MS = 10_000
 
 /**
- * What `serfnode ps` and `status` show of a node; in status.json. Of what is told to others the
- * names are those of NodeInfo; no `service_ip`: the service is hidden.
+ * The content of status.json, which `serfnode ps` and `status` show. The advertised fields are named
+ * as in NodeInfo. Without `service_ip`, the service is hidden.
  */
 export type NodeStatus = NodeAdvertisement & {
   id: string
-  /** Of the service, also while that is hidden. */
+  /** The address of the service, even while it is hidden. */
   address: string
   cluster: string
   version: string
   reach: Reachability
-  /** The name of the container that publishes what the node has not published itself. */
+  /** The name of the relay container, which publishes ports that the node has not published. */
   relay?: string
-  /** `waiting`: for the cluster's secret; `joining`: serf is not up yet; `drained`: up, but out of use. */
+  /** `waiting`: for the cluster secret. `joining`: Serf is not up yet. `drained`: up, but out of use. */
   phase: 'waiting' | 'joining' | 'up' | 'drained' | 'stopping'
-  /** The roles that its children need or want; absent: none. */
+  /** The roles that its children need or want. */
   needs?: readonly string[]
   warnings: string[]
-  /** Absent until the node has looked. */
+  /** Absent until the first partition check. */
   partition?: Partition
   children: TaskStatus[]
 }
 
-/** Keeps status.json equal to what was last set; a burst of changes is one write. */
-export const createStatusFile = (first: NodeStatus, log: Logger, path = STATUS_FILE) => {
-  const topics = new Map<string, string>()
-  let current = first
+/** Keeps status.json equal to the latest status. A burst of changes results in one write. */
+export const createStatusFile = (initial: NodeStatus, log: Logger, path = STATUS_FILE) => {
+  const warningsByTopic = new Map<string, string>()
+  let current = initial
   let written = ''
   let isWriting = false
   let writing: Promise<void> = Promise.resolve()
 
   const write = async (): Promise<void> => {
-    // A write that is under way checks for newer content before it ends.
+    // A write in progress checks for newer content before it finishes.
     if (isWriting) return
     isWriting = true
     try {
@@ -57,18 +57,18 @@ export const createStatusFile = (first: NodeStatus, log: Logger, path = STATUS_F
         written = text
       }
     } catch (error) {
-      // A full disk must not stop the node; the next change tries again.
+      // A full disk must not stop the node. The next change tries again.
       log.warn({ path, error: describeError(error) }, 'could not write the status file')
     } finally {
       isWriting = false
     }
   }
-  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const { notify, changes } = createNotifier()
   const update = (next: NodeStatus): void => {
-    // The same object as long as nothing changes, which is all that watchers compare.
+    // Keep the same object while nothing changes, because watchers compare by identity.
     if (isDeepStrictEqual(next, current)) return
     current = next
-    feed.publish(['news'])
+    notify()
   }
   const set = (change: Partial<NodeStatus>): void => {
     update({ ...current, ...change })
@@ -76,34 +76,34 @@ export const createStatusFile = (first: NodeStatus, log: Logger, path = STATUS_F
   }
   return {
     current: (): NodeStatus => current,
-    /** An item whenever it has changed, until `signal` aborts. */
-    changes: (signal: AbortSignal) => feed.read(signal),
+    /** Yields on each change, until the signal aborts. */
+    changes,
     set,
-    /** What is wrong about `topic` now; undefined: nothing any more. */
+    /** Sets the warning about `topic`, or clears it with undefined. */
     setWarning: (topic: string, warning: string | undefined): void => {
-      if (warning === undefined) topics.delete(topic)
-      else topics.set(topic, warning)
-      set({ warnings: [...first.warnings, ...new Set(topics.values())] })
+      if (warning === undefined) warningsByTopic.delete(topic)
+      else warningsByTopic.set(topic, warning)
+      set({ warnings: [...initial.warnings, ...new Set(warningsByTopic.values())] })
     },
-    /** What is told to others now. */
+    /** Records what the node currently advertises. */
     setAdvertised: ({
       tables: _tables,
       stopping: _stopping,
-      ...facts
+      ...advertised
     }: NodeAdvertisement): void => {
       const { service_ip: _, ...rest } = current
-      update({ ...rest, ...facts })
+      update({ ...rest, ...advertised })
       set({})
     },
-    /** Resolves when all is written. */
+    /** Resolves when all changes are written. */
     flushed: (): Promise<void> => writing,
-    /** Shows that the agent lives, until `signal` aborts. */
-    beat: async (signal: AbortSignal): Promise<void> => {
+    /** Touches the file periodically to show that the agent is alive, until `signal` aborts. */
+    heartbeat: async (signal: AbortSignal): Promise<void> => {
       while (!signal.aborted) {
-        await pause(BEAT_MS, signal)
+        await pause(HEARTBEAT_MS, signal)
         const now = new Date()
         await utimes(path, now, now).catch(() => {
-          // Not written yet: a failure is logged by the write.
+          // The file is not written yet. The write logs its own failures.
         })
       }
     },

@@ -17,102 +17,103 @@ import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import { SHARED_DIR } from '../node/paths.ts'
 
-const FILE = `${SHARED_DIR}/founding`
+const FOUNDING_FILE = `${SHARED_DIR}/founding`
 
 export type NodeFoundingOptions = {
   settings: Pick<Settings, 'founders' | 'dns'>
   boot: BootRecord
   engine: LocalEngine | undefined
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
-  /** Members that were there before this start. */
+  /** The members that were known before this start. */
   remembered: readonly KnownMember[]
-  /** Has others know that this node founds, or has joined. */
+  /** Marks this node as one that founds the role's cluster or has joined it. */
   update(): NodeAdvertisement
-  republish(facts: NodeAdvertisement): Promise<void>
-  /** What this node has founded is up. */
+  republish(advertisement: NodeAdvertisement): Promise<void>
+  /** Called when the cluster that this node has founded is up. */
   onFounded(): Promise<unknown>
-  /** The decision has changed: the children may start. */
+  /** Called when the decision changes, so that the children may start. */
   onChange(): void
   log: Logger
   signal: AbortSignal
 }
 
-/** Whether the program in the children founds a cluster of its own, or whom it joins. */
+/** Decides whether the application in the children founds its own cluster, or whom it joins. */
 export const createNodeFounding = (options: NodeFoundingOptions) => {
   const { settings, boot, engine, catalog, remembered, log, signal } = options
-  // Without it the children do not ask.
+  // Without `founders`, founding is not in use.
   const { founders, dns: hasNames } = settings
   const { role, cluster, id, name } = boot
-  const whose = { cluster, role, home: engine ? nodeVolumeScope(engine.inspect) : '' }
-  let note: FoundingProgress | undefined
+  const markerScope = { cluster, role, home: engine ? nodeVolumeScope(engine.inspect) : '' }
+  let progress: FoundingProgress | undefined
   let decision: FoundingDecision | undefined
   let isUp = false
 
-  const keep = async (next: FoundingProgress): Promise<void> => {
-    if (engine) await writeFoundingMarker(engine.docker, whose, next)
-    note = next
+  const saveProgress = async (next: FoundingProgress): Promise<void> => {
+    if (engine) await writeFoundingMarker(engine.docker, markerScope, next)
+    progress = next
     await options.republish(options.update())
   }
 
   const decide = (): FoundingDecision => {
     const { members, services } = catalog.snapshot()
-    const isOfRole = (one: { id: string; role: string }) => one.role === role && one.id !== id
+    const isRolePeer = (member: { id: string; role: string }) =>
+      member.role === role && member.id !== id
     return decideFounding({
       self: { id, name },
       founders: founders ?? 1,
-      note,
-      others: members.filter((one) => isOfRole(one) && one.status === 'alive'),
+      progress,
+      others: members.filter((member) => isRolePeer(member) && member.status === 'alive'),
       serving: new Set(services.map((service) => service.id)),
-      remembered: remembered.filter(isOfRole),
+      remembered: remembered.filter(isRolePeer),
       hasNames,
     })
   }
 
-  /** The children read it, in a shell with `. /serfnode/founding`. */
-  const show = async (next: FoundingDecision): Promise<void> => {
+  /** The children read this file, in a shell with `. /serfnode/founding`. */
+  const writeDecision = async (next: FoundingDecision): Promise<void> => {
     const founds = next.type === 'found' ? '1' : ''
     const join = next.type === 'join' ? next.join.join(',') : ''
-    await writeAtomic(FILE, `SERFNODE_FOUNDS=${founds}\nSERFNODE_JOIN=${join}\n`)
+    await writeAtomic(FOUNDING_FILE, `SERFNODE_FOUNDS=${founds}\nSERFNODE_JOIN=${join}\n`)
   }
 
-  const look = async (): Promise<void> => {
-    // From here on nobody founds any more.
-    if (isUp && note !== 'done') {
-      const isFounder = note === 'begun'
-      await keep('done')
+  const reconcile = async (): Promise<void> => {
+    // Once the service has been up, this node never founds again.
+    if (isUp && progress !== 'done') {
+      const isFounder = progress === 'begun'
+      await saveProgress('done')
       if (isFounder) await options.onFounded()
     }
     const next = decide()
     if (JSON.stringify(next) === JSON.stringify(decision)) return
-    if (next.type === 'found' && note === undefined) {
-      await keep('begun')
+    if (next.type === 'found' && progress === undefined) {
+      await saveProgress('begun')
       log.info({ role }, `this node founds ${role}; the others join it`)
     }
-    if (next.type !== 'wait') await show(next)
+    if (next.type !== 'wait') await writeDecision(next)
     decision = next
     options.onChange()
   }
 
   return {
-    /** What the children wait for; undefined: nothing. */
+    /** What the children are waiting for, if anything. */
     waitsFor: (): string | undefined => {
       if (founders === undefined || decision?.type === 'found' || decision?.type === 'join') return
       return decision?.for ?? 'the other founders'
     },
-    /** The service is up; others see that, too, by which this node looks again. */
+    /** Records that the service is up. The resulting catalog change triggers the next reconcile. */
     up: (): void => {
       isUp = true
     },
     run: async (): Promise<void> => {
       if (founders === undefined) return untilAborted(signal)
-      const known = engine && (await readFoundingMarker(engine.docker, whose))
-      if (known?.note === 'begun' || known?.note === 'done') note = known.note
-      if (note === 'done') {
-        const how = `to found it again without the old data, remove the volume ${known?.name} on each host`
-        log.info({ role }, `${role} was founded before, and this node joins it; ${how}`)
+      const marker = engine && (await readFoundingMarker(engine.docker, markerScope))
+      if (marker?.note === 'begun' || marker?.note === 'done') progress = marker.note
+      if (progress === 'done') {
+        const hint = `to found it again without the old data, remove the volume ${marker?.name} on each host`
+        log.info({ role }, `${role} was founded before, and this node joins it; ${hint}`)
       }
-      if (note) await options.republish(options.update())
-      await runOnEachChange(catalog.changes(signal), look)
+      if (progress) await options.republish(options.update())
+      await runOnEachChange(catalog.changes(signal), reconcile)
     },
   }
 }

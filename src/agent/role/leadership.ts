@@ -9,74 +9,77 @@ import { pause } from '../../lib/time.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { type SavedRole, saveRole } from '../node/saved-role.ts'
 
-/** Tells everybody who leads a role, those too who have lost it. */
-const EVENT = 'leader'
-/** In this time whoever claims to lead has told so, unless that was on the other side of a cut. */
-const TOLD_MS = 2_000
+/** Announces a role's leader to all members, including the one that has lost the lead. */
+const LEADER_EVENT = 'leader'
+/** A new leader's event arrives within this time, unless it was sent during a partition. */
+const ANNOUNCEMENT_WAIT_MS = 2_000
 
 export type LeadershipOptions = {
   boot: BootRecord
   kept: SavedRole
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
-  /** Has this node claim to lead with this epoch; undefined: not any more. */
+  /** Sets the leader epoch of this node's claim, or withdraws the claim with undefined. */
   update(epoch: number | undefined): NodeAdvertisement
-  republish(facts: NodeAdvertisement): Promise<void>
+  republish(advertisement: NodeAdvertisement): Promise<void>
   raise: EmitEvent
   records(): readonly EventRecord[]
   log: Logger
   signal: AbortSignal
 }
 
-/** The claim of this node to lead its role, which ends when somebody has a newer one. */
+/** Manages this node's claim to lead its role, which ends when another node has a newer one. */
 export const createLeadership = (options: LeadershipOptions) => {
   const { boot, kept, catalog, update, republish, raise, records, log, signal } = options
   const { id, name, role } = boot
-  let own = kept.lead
+  let claimedEpoch = kept.lead
 
   const claim = async (epoch: number | undefined): Promise<void> => {
-    own = epoch
+    claimedEpoch = epoch
     await saveRole({ lead: epoch }).catch((error: unknown) => {
-      log.warn({ error: describeError(error) }, 'a restart of this node will forget who leads')
+      log.warn(
+        { error: describeError(error) },
+        'could not save the leader claim: a restart of this node will forget it',
+      )
     })
     await republish(update(epoch))
   }
 
-  const tell = (leader: { id: string; name: string; epoch: number }): Promise<void> =>
-    raise(EVENT, Buffer.from(JSON.stringify({ role, ...leader })), { origin: 'lead' })
+  const announce = (leader: { id: string; name: string; epoch: number }): Promise<void> =>
+    raise(LEADER_EVENT, Buffer.from(JSON.stringify({ role, ...leader })), { origin: 'lead' })
 
-  const isTold = (epoch: number): boolean =>
+  const wasAnnounced = (epoch: number): boolean =>
     records().some(
       (record) =>
         record.type === 'user' &&
-        record.name === EVENT &&
+        record.name === LEADER_EVENT &&
         record.payload?.includes(`"epoch":${epoch}}`),
     )
 
-  const giveWay = async (): Promise<void> => {
-    if (own === undefined) return
-    const newer = findNewerLeader({ id, role, epoch: own }, catalog.snapshot().members)
+  const yieldToNewerLeader = async (): Promise<void> => {
+    if (claimedEpoch === undefined) return
+    const newer = findNewerLeader({ id, role, epoch: claimedEpoch }, catalog.snapshot().members)
     if (!newer) return
     const { member, epoch } = newer
     log.info({ role, epoch }, `${member.name} leads ${role} now, and this node does not any more`)
     await claim(undefined)
-    await pause(TOLD_MS, signal)
-    if (signal.aborted || isTold(epoch)) return
-    // After a cut neither has heard of the other's claim.
-    await tell({ id: member.id, name: member.name, epoch }).catch((error: unknown) => {
+    await pause(ANNOUNCEMENT_WAIT_MS, signal)
+    if (signal.aborted || wasAnnounced(epoch)) return
+    // After a partition, neither side has received the other's event.
+    await announce({ id: member.id, name: member.name, epoch }).catch((error: unknown) => {
       log.warn({ error: describeError(error) }, 'could not send the event "leader"')
     })
   }
 
   return {
-    /** Resolves when the other members are told. */
+    /** Takes the lead, and resolves when that has been announced. */
     take: async (): Promise<{ role: string; epoch: number }> => {
       const epoch = nextLeaderEpoch(catalog.snapshot().members, Date.now())
       await claim(epoch)
       log.info({ role, epoch }, `this node leads ${role}`)
-      await tell({ id, name, epoch })
+      await announce({ id, name, epoch })
       return { role, epoch }
     },
-    run: (): Promise<void> => runOnEachChange(catalog.changes(signal), giveWay),
+    run: (): Promise<void> => runOnEachChange(catalog.changes(signal), yieldToNewerLeader),
   }
 }
 

@@ -22,26 +22,29 @@ export type NodeRoleOptions = {
   catalog: Catalog
   own: LocalNodeState
   remembered: readonly KnownMember[]
-  republish(facts: NodeAdvertisement): Promise<void>
+  republish(advertisement: NodeAdvertisement): Promise<void>
   raise: EmitEvent
-  /** The events that this node has heard of. */
+  /** This node's event history. */
   records(): readonly EventRecord[]
   childControl: ChildControl
   status: StatusFile
-  /** The children may start, or have other files. */
+  /** Called when the children may be able to start, or their files have changed. */
   onChange(): void
   log: Logger
   signal: AbortSignal
 }
 
-/** What this node is among those of its role: whether it leads, and whether it founds. */
+/** Combines this node's state within its role: leadership, founding and draining. */
 export const createNodeRole = (options: NodeRoleOptions) => {
   const { settings, boot, catalog, own } = options
-  const lead = createLeadership({ ...options, update: (epoch = 0) => own.update({ lead: epoch }) })
+  const lead = createLeadership({
+    ...options,
+    update: (leaderEpoch = 0) => own.update({ leaderEpoch }),
+  })
   const founding = createNodeFounding({
     ...options,
     update: () => own.update({ isFounded: true }),
-    // Until somebody knows better.
+    // The founder leads until another node claims the role.
     onFounded: lead.take,
   })
   const drain = createNodeDrain({
@@ -49,28 +52,28 @@ export const createNodeRole = (options: NodeRoleOptions) => {
     drainMs: settings.drain,
     update: (isDrained) => own.update({ isDrained }),
   })
-  let isNamed = false
+  let isInHostsFile = false
   return {
     lead,
     founding,
     drain,
     isDrained: drain.isDrained,
-    /** How long others may go on using the service when its names are gone. */
+    /** How long clients may keep using the service after its names are removed. */
     drainMs: (): number => {
       const { members } = catalog.snapshot()
-      const isShown = own.facts().service_ip !== undefined
+      const isAdvertised = own.facts().service_ip !== undefined
       const isAlone = !members.some(({ id, status }) => id !== boot.id && status === 'alive')
-      return isShown && !isAlone ? settings.drain : 0
+      return isAdvertised && !isAlone ? settings.drain : 0
     },
-    /** The node's own name is in the hosts file. */
+    /** Records that the node's own name is in the hosts file. */
     onNamed: (): void => {
-      isNamed = true
+      isInHostsFile = true
       options.onChange()
     },
-    /** For what the children wait before their first start; undefined: for nothing. */
+    /** What the children must wait for before their first start, if anything. */
     waitsFor: (): string | undefined => {
       if (drain.isDrained()) return 'serfnode undrain'
-      return isNamed ? founding.waitsFor() : 'the hosts file'
+      return isInHostsFile ? founding.waitsFor() : 'the hosts file'
     },
   }
 }

@@ -1,41 +1,41 @@
 import type { SerfConnection, SerfMember } from '../../drivers/serf/client.ts'
 import { joinHostPort } from '../../lib/net.ts'
 
-/** Who has run for so many seconds when this node starts may have events that are older than it. */
-const OLDER_S = 5
-/** Serf tries them in turn, and one that does not answer takes 10 s. */
-const MOST_JOINED = 2
+/** A member that has run this long when this node starts may hold events from before that. */
+const MIN_AGE_S = 5
+/** Serf joins addresses one by one, and each that does not answer takes 10 s. */
+const MAX_JOIN_ADDRESSES = 2
 
-type AskedSerf = Pick<SerfConnection, 'members' | 'stats'>
+type ReplayGuardSerf = Pick<SerfConnection, 'members' | 'stats'>
 
 /**
- * Tells which events are older than a new node, so that it does not take them for news. Each Serf remembers
- * the last 512 events and sends them to every member that joins. A join can ask for new events only. But what
- * counts as new is decided by the member that is joined, and one that is new itself does not know it. So the
- * new node also has to join an older member. How long that takes depends on the load of the machine.
+ * Keeps a new node from handling events that predate it. Every Serf remembers the last 512 events and
+ * replays them to each member that joins. A join can ask for new events only, but the joined member
+ * decides what is new, and one that is new itself cannot know. So the new node must also join an
+ * older member. How long that takes depends on the load of the machine.
  */
 export const createReplayGuard = ({ started }: { started(): number }) => {
   let isNew = true
   let since = 0
-  let asking: Promise<string[]> | undefined
+  let pending: Promise<string[]> | undefined
 
-  const olderOf = (members: readonly SerfMember[]): string[] =>
+  const olderAddresses = (members: readonly SerfMember[]): string[] =>
     members
       .filter(({ status, tags }) => {
-        return status === 'alive' && Number(tags['timestamp']) < started() - OLDER_S
+        return status === 'alive' && Number(tags['timestamp']) < started() - MIN_AGE_S
       })
-      .map(addressOf)
+      .map(toAddress)
 
-  /** Where older members are. */
-  const older = async (serf: AskedSerf): Promise<string[]> => {
-    // A burst of events asks once.
-    asking ??= serf
+  /** The addresses of a few older members. */
+  const older = async (serf: ReplayGuardSerf): Promise<string[]> => {
+    // A burst of events shares one request.
+    pending ??= serf
       .members()
-      .then(olderOf, () => [])
+      .then(olderAddresses, () => [])
       .finally(() => {
-        asking = undefined
+        pending = undefined
       })
-    return (await asking).slice(0, MOST_JOINED)
+    return (await pending).slice(0, MAX_JOIN_ADDRESSES)
   }
 
   return {
@@ -47,27 +47,30 @@ export const createReplayGuard = ({ started }: { started(): number }) => {
     end: (): void => {
       isNew = false
     },
-    /** The Lamport time of the first event that was not there before this node joined. */
+    /** The Lamport time of the first event that is newer than this node's join. */
     since: (): number => since,
     older,
-    /** Whether these can be joined without having old events left out; called right before. */
-    mayReplay: async (serf: AskedSerf, addresses: readonly string[]): Promise<boolean> => {
+    /** Whether these addresses can be joined without suppressing old events. Call it right before. */
+    mayReplay: async (serf: ReplayGuardSerf, addresses: readonly string[]): Promise<boolean> => {
       if (!isNew) return true
       const members = await serf.members()
-      const known = members.map(addressOf)
-      if (olderOf(members).length === 0 && addresses.every((one) => known.includes(one)))
+      const known = members.map(toAddress)
+      if (
+        olderAddresses(members).length === 0 &&
+        addresses.every((address) => known.includes(address))
+      )
         return true
-      // What others have brought may be read from the stream only after the join.
+      // Events that other members have replayed may be read from the stream only after the join.
       since = Math.max(since, Number((await serf.stats())['serf']?.['event_time']) || 0)
       return false
     },
-    /** These were joined, and old events left out. */
-    joined: async (serf: AskedSerf, addresses: readonly string[]): Promise<void> => {
-      // The join has succeeded even if serf ends here.
+    /** Records that these addresses were joined with old events suppressed. */
+    joined: async (serf: ReplayGuardSerf, addresses: readonly string[]): Promise<void> => {
+      // The join has succeeded even if Serf exits now.
       const members = isNew ? await serf.members().catch(() => []) : []
-      if (olderOf(members).some((one) => addresses.includes(one))) isNew = false
+      if (olderAddresses(members).some((address) => addresses.includes(address))) isNew = false
     },
   }
 }
 
-const addressOf = ({ addr, port }: SerfMember): string => joinHostPort(addr, port)
+const toAddress = ({ addr, port }: SerfMember): string => joinHostPort(addr, port)

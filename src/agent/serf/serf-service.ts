@@ -20,77 +20,78 @@ import {
 import { controlService, readServiceState } from '../node/s6.ts'
 
 const run = promisify(execFile)
-const SERF = 'serf'
+const S6_SERVICE = 'serf'
 
 /**
- * Writes everything that serf reads at its start. Its supervisor restarts serf with the last version of
- * these files, so tags and keys survive serf. Serf's uid can read them but not change them; of the keys
- * (base64, the one in use first) it gets a copy. Without keys, gossip is not encrypted.
+ * Writes all files that Serf reads when it starts. s6 restarts Serf with their latest version, so
+ * tags and keys survive a crash. Serf's uid can read them but not change them, and gets a copy of the
+ * keys (base64, the primary first). Without keys, gossip is not encrypted.
  */
 export const writeSerfFiles = async (
-  facts: Omit<SerfConfigInput, 'keyring_file'> & { keys: readonly string[] },
+  input: Omit<SerfConfigInput, 'keyring_file'> & { keys: readonly string[] },
 ): Promise<void> => {
   const folder = dirname(SERF_CONFIG_FILE)
   await mkdir(folder, { recursive: true })
-  // serf has to pass through the folder above, where each file is closed to it by its own mode.
+  // Serf must traverse the parent directory, where each file's own mode keeps it out.
   await chmod(RUN_DIR, 0o711)
   await chmod(folder, 0o750)
   await chown(folder, 0, SERF_UID)
-  await writeAtomic(RPC_AUTH_FILE, facts.rpcAuth, 0o600)
-  const { keys, ...rest } = facts
-  const ring = keys.length === 0 ? {} : { keyring_file: SERF_KEYRING_FILE }
+  await writeAtomic(RPC_AUTH_FILE, input.rpcAuth, 0o600)
+  const { keys, ...rest } = input
+  const keyring = keys.length === 0 ? {} : { keyring_file: SERF_KEYRING_FILE }
   if (keys.length > 0) await writeKeys(keys)
   else await rm(KEYRING_FILE, { force: true })
-  await writeAtomic(SERF_CONFIG_FILE, renderSerfConfig({ ...rest, ...ring }), 0o640, SERF_UID)
+  await writeAtomic(SERF_CONFIG_FILE, renderSerfConfig({ ...rest, ...keyring }), 0o640, SERF_UID)
 }
 
-/** Whether serf's files are there; they are removed when the node's address has changed. */
+/** The files are removed when the node's address changes. */
 export const hasSerfFiles = (): boolean => existsSync(SERF_CONFIG_FILE)
 
-/** Writes the keys that serf starts with the next time. */
+/** Writes the keys for Serf's next start. */
 export const writeKeys = async (keys: readonly string[]): Promise<void> => {
   await writeAtomic(KEYRING_FILE, renderKeyring(keys), 0o600)
 }
 
-/** Starts serf under its supervisor; nothing happens when it runs. */
+/** Starts Serf under s6. Does nothing if it is running. */
 export const startSerf = async (): Promise<void> => {
-  await controlService(SERF, ['-u'])
+  await controlService(S6_SERVICE, ['-u'])
 }
 
-/** Lets serf leave the cluster, and keeps it down until it is started. */
+/** Makes Serf leave the cluster, and keeps it down until it is started again. */
 export const stopSerf = async (): Promise<void> => {
-  await controlService(SERF, ['-wD', '-T', '5000', '-d'], 8_000)
+  await controlService(S6_SERVICE, ['-wD', '-T', '5000', '-d'], 8_000)
 }
 
-/** Ends a serf that does not answer; its supervisor starts it again. */
+/** Kills a Serf that hangs. s6 then restarts it. */
 export const killSerf = async (): Promise<void> => {
-  await controlService(SERF, ['-k'])
+  await controlService(S6_SERVICE, ['-k'])
 }
 
 /**
- * Who listens on loopback at `port`: the serf of this node, nobody, or another program. Children share
- * the network, and one that took the port while serf was down would be given the key of the RPC. Linux
- * shows the open files of a process only to its own uid, so the look is made with serf's uid.
+ * Identifies what listens on loopback at `port`. Children share the network, and one that took the
+ * port while Serf was down would be sent the RPC key. Linux shows a process's open files only to
+ * its own uid, so they are listed with Serf's uid.
  */
 export const identifyListener = async (port: number): Promise<'serf' | 'nobody' | 'other'> => {
   const inode = findListenerInode(await readFile('/proc/net/tcp', 'utf8'), port)
   if (inode === undefined) return 'nobody'
-  const pid = await readServiceState(SERF, 'pid')
+  const pid = await readServiceState(S6_SERVICE, 'pid')
   if (!/^\d+$/.test(pid)) return 'other'
-  const as = ['-u', `${SERF_UID}`, '-g', `${SERF_UID}`, '-G', '']
-  const open = await run('s6-applyuidgid', [...as, 'ls', '-l', `/proc/${pid}/fd`], {
+  const asSerfUser = ['-u', `${SERF_UID}`, '-g', `${SERF_UID}`, '-G', '']
+  const openFiles = await run('s6-applyuidgid', [...asSerfUser, 'ls', '-l', `/proc/${pid}/fd`], {
     timeout: 5_000,
   })
-  return open.stdout.includes(`socket:[${inode}]`) ? 'serf' : 'other'
+  return openFiles.stdout.includes(`socket:[${inode}]`) ? 'serf' : 'other'
 }
 
-/** The inode of the socket that listens at `port` of 127.0.0.1; `text` is /proc/net/tcp. */
+/** Finds the inode of the socket that listens on 127.0.0.1 at `port`. `text` is /proc/net/tcp. */
 export const findListenerInode = (text: string, port: number): string | undefined => {
   const hex = port.toString(16).toUpperCase().padStart(4, '0')
   const listening = text
     .split('\n')
     .map((line) => line.trim().split(/\s+/))
     .filter(([, , , state]) => state === '0A')
-  const at = (address: string) => listening.find(([, local]) => local === `${address}:${hex}`)?.[9]
-  return at('0100007F') ?? at('00000000')
+  const inodeAt = (address: string) =>
+    listening.find(([, local]) => local === `${address}:${hex}`)?.[9]
+  return inodeAt('0100007F') ?? inodeAt('00000000')
 }

@@ -17,25 +17,25 @@ import { createReplayGuard } from './replay-guard.ts'
 import { hasOtherMembers, waitForRejoin } from './wait-for-rejoin.ts'
 
 const RETRY_MS = 100
-/** Between attempts while serf starts; later attempts are `RETRY_MS` apart. */
-const STARTING_MS = 20
-const START_TAKES_MS = 2_000
-/** A serf on a busy machine may take seconds. The events that arrive while a connection is renewed are lost. */
-const ANSWER_MS = 5_000
+/** The retry interval while Serf is starting. Later attempts are `RETRY_MS` apart. */
+const STARTUP_RETRY_MS = 20
+const STARTUP_MS = 2_000
+/** Generous, because Serf can be slow on a busy machine and a reconnect loses events. */
+const RPC_TIMEOUT_MS = 5_000
 
-/** If a serf has joined no node by then, it may be the first of its cluster. */
+/** A Serf that has joined no node by then may be the first of its cluster. */
 const SETTLED_MS = 3_000
-/** After so long a serf is not new any more, even if it has met nobody who is older. */
+/** After this long a Serf no longer counts as new, even if it has met no older member. */
 const NEW_MS = 60_000
 
-/** A serf that answers nothing for this long is killed, and its supervisor starts it again. */
+/** A Serf that does not answer for this long is killed, and s6 restarts it. */
 const HUNG_MS = 15_000
 /** More queries than one connection ever receives. */
-const IDS_EACH = 2 ** 32
+const IDS_PER_CONNECTION = 2 ** 32
 
 class SerfDown extends SerfnodeError<'serf-down' | 'port-taken' | 'asker-gone'> {}
 
-const down = () =>
+const notRunningError = () =>
   new SerfDown('serf-down', 'serf is not running at the moment', { retryable: true })
 
 export type SerfSessionOptions = {
@@ -43,35 +43,35 @@ export type SerfSessionOptions = {
   authKey: string
   /** Whether serf may have been started before this agent. */
   isAgentRestart: boolean
-  /** Whether this node founded the cluster: then no event can be older than the node. */
+  /** Whether this node founded the cluster, in which case no event can predate it. */
   isFounder(): boolean
-  /** When this node started, unix seconds. */
+  /** The start time of this node in unix seconds. */
   started(): number
   newMs?: number
-  /** Called before the first list is read, to give Serf the tags of this node. */
+  /** Called before the first member list is read, to send this node's tags. */
   onConnected(serf: SerfConnection): Promise<void>
-  /** How many other members are alive in the catalog. */
+  /** The number of other live members in the catalog. */
   othersAlive(): number
   /** Joins peers at once instead of at the next round. */
   joinNow(): void
   apply(members: readonly SerfMember[]): void
   update(names: readonly string[], members: readonly SerfMember[]): void
   onMessage(message: SerfMessage): void
-  /** Called for each line of Serf's log; old ones were written before this connection. */
+  /** Receives each line of Serf's log. `isOld` marks lines from before this connection. */
   onLogLine(line: SerfLogLine, isOld: boolean): void
   onLost(): void
   whoListens(port: number): Promise<'serf' | 'nobody' | 'other'>
   killSerf(): Promise<void>
-  /** Whether the node stops: then serf ends before the agent. */
+  /** Whether the node is stopping, in which case Serf exits before the agent. */
   isLeaving?(): boolean
   log: Logger
   signal: AbortSignal
 }
 
 /**
- * Keeps this node connected to the RPC of its serf. There are four connections, since Serf handles one
- * command at a time on each: one for streams, one for commands, one for `join`, which may block for 10 s, and
- * one for `tags`, which may block for 5 s.
+ * Keeps the agent connected to Serf's RPC. Serf handles one command at a time per connection, so
+ * there are four: for streams, for commands, for `join` (which may block for 10 s) and for `tags`
+ * (which may block for 5 s).
  */
 export const createSerfSession = (options: SerfSessionOptions) => {
   let streaming: SerfConnection | undefined
@@ -79,42 +79,44 @@ export const createSerfSession = (options: SerfSessionOptions) => {
   let joining: SerfConnection | undefined
   let tagging: SerfConnection | undefined
   let opened: SerfConnection[] = []
-  let streams = 0
+  let generation = 0
   let hasJoined = false
   let isSettled = false
-  /** Joins under way by which serf takes no old events. */
-  let joins = 0
-  const newcomer = createReplayGuard(options)
-  let ageing: NodeJS.Timeout[] = []
-  const up = (serf: SerfConnection | undefined): SerfConnection => {
-    if (!serf) throw down()
+  /** The number of joins in progress that suppress old events. */
+  let suppressingJoins = 0
+  const replayGuard = createReplayGuard(options)
+  let timers: NodeJS.Timeout[] = []
+  const requireUp = (serf: SerfConnection | undefined): SerfConnection => {
+    if (!serf) throw notRunningError()
     return serf
   }
 
-  const joined = (): void => {
+  const markJoined = (): void => {
     hasJoined = true
     isSettled = true
   }
-  /** The first nodes of a cluster join no other node; they are joined by later ones. */
-  const joinedByOthers = (): void => {
-    if (isSettled && options.othersAlive() > 0) joined()
+  /** The first nodes of a cluster never join another node: later ones join them. */
+  const checkJoinedByOthers = (): void => {
+    if (isSettled && options.othersAlive() > 0) markJoined()
   }
-  /** Serf numbers the queries of each connection from 1; this makes their ids unique. */
-  const numbered = (message: SerfMessage): SerfMessage =>
-    message.type === 'query' ? { ...message, id: streams * IDS_EACH + message.id } : message
+  /** Serf numbers the queries of each connection from 1. This makes their ids unique. */
+  const withUniqueId = (message: SerfMessage): SerfMessage =>
+    message.type === 'query'
+      ? { ...message, id: generation * IDS_PER_CONNECTION + message.id }
+      : message
 
-  const once = async (): Promise<void> => {
+  const runConnection = async (): Promise<void> => {
     const { port, authKey, signal, log } = options
-    const who = await options.whoListens(port)
-    if (who === 'nobody') throw down()
-    if (who === 'other') throw new SerfDown('port-taken', takenMessage(port))
+    const listener = await options.whoListens(port)
+    if (listener === 'nobody') throw notRunningError()
+    if (listener === 'other') throw new SerfDown('port-taken', describeTakenPort(port))
     const open = async (): Promise<SerfConnection> => {
-      const connection = await connectSerf({ port, authKey, timeoutMs: ANSWER_MS, signal })
+      const connection = await connectSerf({ port, authKey, timeoutMs: RPC_TIMEOUT_MS, signal })
       opened.push(connection)
       return connection
     }
     streaming = await open()
-    streams++
+    generation++
     const serf = await open()
     const forJoins = await open()
     const forTags = await open()
@@ -122,25 +124,25 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     const events = stream.stream('*', signal)
     const isOld = createReplayedLineFilter(Date.now())
     await events.ready
-    // Only now, since this node would not hear an event that it raised before the stream was ready.
+    // Only now, because this node would miss an event that it emitted before the stream was ready.
     commands = serf
     joining = forJoins
     tagging = forTags
-    // Only the serf of a former agent can be taken as joined because it knows others: a new serf may just
-    // have been joined by them.
-    const isFirst = streams === 1
-    const hasMet = isFirst && options.isAgentRestart && hasOtherMembers(await serf.members())
-    if (hasMet || (isFirst && options.isFounder())) {
-      newcomer.end()
-      joined()
+    // Knowing other members proves a completed join only for the previous agent's Serf. A new Serf
+    // may just have been joined by them.
+    const isFirst = generation === 1
+    const wasJoined = isFirst && options.isAgentRestart && hasOtherMembers(await serf.members())
+    if (wasJoined || (isFirst && options.isFounder())) {
+      replayGuard.end()
+      markJoined()
     }
     const { newMs = NEW_MS } = options
     const settle = () => {
       isSettled = true
     }
-    ageing = [
+    timers = [
       setTimeout(settle, Math.min(newMs, SETTLED_MS)).unref(),
-      setTimeout(newcomer.end, newMs).unref(),
+      setTimeout(replayGuard.end, newMs).unref(),
     ]
     const prepare = async (): Promise<void> => {
       await options.onConnected(serf)
@@ -148,8 +150,8 @@ export const createSerfSession = (options: SerfSessionOptions) => {
       log.info({}, 'serf is up')
     }
     const prepared = prepare()
-    // Events and queries are handled during the preparation: a node that sees our tags may ask at once,
-    // and old events that others send to a serf before it has joined must not seem to come later.
+    // Handle events and queries during the preparation. A node that sees our tags may query at once,
+    // and old events that arrive before the join must not appear to have come after it.
     const following = followSerf({
       prepared,
       serf: {
@@ -160,13 +162,13 @@ export const createSerfSession = (options: SerfSessionOptions) => {
       },
       apply: (members) => {
         options.apply(members)
-        joinedByOthers()
+        checkJoinedByOthers()
       },
       update: (names, members) => {
         options.update(names, members)
-        joinedByOthers()
+        checkJoinedByOthers()
       },
-      onMessage: (message) => options.onMessage(numbered(message)),
+      onMessage: (message) => options.onMessage(withUniqueId(message)),
       onLogLine: (line) => options.onLogLine(line, isOld(line)),
       signal,
     })
@@ -174,103 +176,105 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     await following
   }
 
-  // Serf joins one after the other, and the time-out of a join must not run while it waits for its turn.
-  const takeTurn = createSerialQueue()
-  const joinNow = async (addresses: string[]): Promise<number> => {
-    const serf = up(joining)
-    const replay = (await newcomer.mayReplay(serf, addresses)) && hasJoined
-    joins += replay ? 0 : 1
+  // Serf runs joins one at a time, and a join's timeout must not run while it is queued.
+  const serializeJoin = createSerialQueue()
+  const join = async (addresses: string[]): Promise<number> => {
+    const serf = requireUp(joining)
+    const replay = (await replayGuard.mayReplay(serf, addresses)) && hasJoined
+    suppressingJoins += replay ? 0 : 1
     try {
-      const answered = await serf.join(addresses, { replay, timeoutMs: 15_000 })
-      joined()
-      if (!replay) await newcomer.joined(serf, addresses)
-      if (newcomer.isNew()) void meetOlder()
-      return answered
+      const joinedCount = await serf.join(addresses, { replay, timeoutMs: 15_000 })
+      markJoined()
+      if (!replay) await replayGuard.joined(serf, addresses)
+      if (replayGuard.isNew()) void joinOlderMembers()
+      return joinedCount
     } finally {
-      joins -= replay ? 0 : 1
+      suppressingJoins -= replay ? 0 : 1
     }
   }
-  /** Has Serf leave out the events of before; whether there is anybody who may bring them. */
-  const meetOlder = async (): Promise<boolean> => {
-    const older = newcomer.isNew() && commands ? await newcomer.older(commands) : []
+  /** Joins older members so that Serf suppresses old events. Returns whether there are any. */
+  const joinOlderMembers = async (): Promise<boolean> => {
+    const older = replayGuard.isNew() && commands ? await replayGuard.older(commands) : []
     if (older.length === 0) return false
-    takeTurn(async () => void (newcomer.isNew() && (await joinNow(older)))).catch(() => {
-      // The next join, or the next event, tries again.
+    serializeJoin(async () => void (replayGuard.isNew() && (await join(older)))).catch(() => {
+      // The next join or event tries again.
     })
     return true
   }
 
   return {
     /** The connection for commands. Throws SerfDown. */
-    commands: () => up(commands),
-    /** Changes this node's tags; resolves when Serf has gossiped them. Rejects with SerfDown or SerfError. */
-    tags: async (change: TagsRequest): Promise<void> => up(tagging).tags(change),
+    commands: () => requireUp(commands),
+    /** Changes this node's tags and resolves when they are gossiped. Rejects with SerfDown or SerfError. */
+    tags: async (change: TagsRequest): Promise<void> => requireUp(tagging).tags(change),
     /**
-     * Runs `act` with a connection of its own, for commands that take long or must not wait for joins.
-     * Rejects with SerfDown, or as `act` does.
+     * Runs `action` on a dedicated connection, for commands that are slow or must not wait for joins.
+     * Rejects with SerfDown or with the error of `action`.
      */
-    apart: async <T>(act: (serf: SerfConnection) => Promise<T>): Promise<T> => {
-      up(commands)
+    apart: async <T>(action: (serf: SerfConnection) => Promise<T>): Promise<T> => {
+      requireUp(commands)
       const { port, authKey, signal } = options
       using serf = await connectSerf({ port, authKey, signal })
-      return await act(serf)
+      return await action(serf)
     },
-    /** Answers a query. Serf takes the answer only on the connection that brought the query. */
+    /** Answers a query. Serf accepts the answer only on the connection that delivered the query. */
     respond: async (id: number, payload: Uint8Array): Promise<void> => {
-      if (Math.floor(id / IDS_EACH) !== streams) {
-        throw new SerfDown('asker-gone', 'the connection that brought the query has ended')
+      if (Math.floor(id / IDS_PER_CONNECTION) !== generation) {
+        throw new SerfDown('asker-gone', 'the connection that delivered the query has closed')
       }
-      await up(streaming).respond(id % IDS_EACH, payload)
+      await requireUp(streaming).respond(id % IDS_PER_CONNECTION, payload)
     },
     /**
-     * Joins these addresses. A new serf ignores the old events of the nodes that it joins. Later joins
-     * accept them, since Serf would otherwise drop events that are still on their way to this node.
+     * Joins these addresses. A new Serf ignores the old events of the nodes that it joins. Later joins
+     * accept them, because Serf would otherwise drop events that are still on their way to this node.
      */
-    join: (addresses: string[]): Promise<number> => takeTurn(() => joinNow(addresses)),
+    join: (addresses: string[]): Promise<number> => serializeJoin(() => join(addresses)),
     /**
-     * Whether events that arrive are new. Before this serf has joined a cluster, nodes that join it may
-     * send it old events; while it joins, serf itself drops those.
+     * Whether arriving events are new. Until this Serf has joined a cluster, nodes that join it may
+     * replay old events to it. During its own join, Serf drops those itself.
      */
     isSettled: (ltime = Number.POSITIVE_INFINITY): boolean =>
-      (isSettled || joins > 0) && ltime >= newcomer.since(),
-    /** Whether an event may be older than this node, although serf has joined; undefined: certainly not. */
+      (isSettled || suppressingJoins > 0) && ltime >= replayGuard.since(),
+    /** Whether an event may predate this node even though Serf has joined. Undefined: certainly not. */
     mayReplayOldEvents: (): Promise<boolean> | undefined =>
-      newcomer.isNew() && joins === 0 ? meetOlder() : undefined,
+      replayGuard.isNew() && suppressingJoins === 0 ? joinOlderMembers() : undefined,
     run: async (): Promise<void> => {
       const { signal, log } = options
-      let said = ''
-      let answered = performance.now()
+      let lastWarning = ''
+      let lastAnswerAt = performance.now()
       let downSince = performance.now()
       while (!signal.aborted) {
         let retryMs = RETRY_MS
         try {
-          await once()
+          await runConnection()
         } catch (error) {
           if (signal.aborted) return
           const wasUp = commands !== undefined
           if (wasUp) downSince = performance.now()
-          const isStarting = performance.now() - downSince < START_TAKES_MS
-          if (isStarting && isCode(error, 'serf-down')) retryMs = STARTING_MS
-          const text = describeError(error)
+          const isStarting = performance.now() - downSince < STARTUP_MS
+          if (isStarting && hasCode(error, 'serf-down')) retryMs = STARTUP_RETRY_MS
+          const message = describeError(error)
           const isHung = error instanceof SerfError && error.code === 'timeout'
-          if (wasUp || !isHung) answered = performance.now()
-          // A serf that is only starting is not worth a warning.
-          const isNew =
-            text !== said && !options.isLeaving?.() && (wasUp || !isCode(error, 'serf-down'))
-          if (isNew) log.warn({ error: text }, 'serf does not answer, trying again')
-          if (wasUp || isNew) said = wasUp ? '' : text
-          if (isHung && performance.now() - answered > HUNG_MS) {
+          if (wasUp || !isHung) lastAnswerAt = performance.now()
+          // Do not warn about a Serf that is merely starting.
+          const shouldWarn =
+            message !== lastWarning &&
+            !options.isLeaving?.() &&
+            (wasUp || !hasCode(error, 'serf-down'))
+          if (shouldWarn) log.warn({ error: message }, 'serf does not answer, trying again')
+          if (wasUp || shouldWarn) lastWarning = wasUp ? '' : message
+          if (isHung && performance.now() - lastAnswerAt > HUNG_MS) {
             log.error({}, 'serf hangs: restarting it')
             await options
               .killSerf()
-              .catch((failure) => log.error({ error: `${failure}` }, 'end serf'))
-            answered = performance.now()
+              .catch((failure) => log.error({ error: 'could not kill serf' }, 'end serf'))
+            lastAnswerAt = performance.now()
           }
         } finally {
-          for (const timer of ageing) clearTimeout(timer)
+          for (const timer of timers) clearTimeout(timer)
           hasJoined = false
           isSettled = false
-          newcomer.begin()
+          replayGuard.begin()
           if (commands) options.onLost()
           for (const connection of opened) connection.close()
           opened = []
@@ -287,8 +291,8 @@ export const createSerfSession = (options: SerfSessionOptions) => {
 
 export type SerfSession = ReturnType<typeof createSerfSession>
 
-const isCode = (error: unknown, code: string): boolean =>
+const hasCode = (error: unknown, code: string): boolean =>
   error instanceof SerfnodeError && error.code === code
 
-const takenMessage = (port: number): string =>
+const describeTakenPort = (port: number): string =>
   `port ${port} on loopback is used by another program, probably in a child, so serf cannot use it: free the port, or set another RPC_PORT`
