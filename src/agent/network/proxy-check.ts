@@ -4,67 +4,73 @@ import type { ProxyRoute } from '../../network/endpoints/endpoint.ts'
 import type { EndpointView } from '../../network/endpoints/endpoint-view.ts'
 import { closeDeadSessions } from './proxy-service.ts'
 
-const CHECK_MS = 10_000
-const ANSWER_MS = 3_000
+const CHECK_INTERVAL_MS = 10_000
+const CONNECT_TIMEOUT_MS = 3_000
 
 export type ProxyCheckOptions = {
   names: { snapshot(): EndpointView }
-  /** Of Compose files. */
+  /** The routes of Compose services. */
   services(): readonly ProxyRoute[]
-  /** Forwarders that do not answer; called when they are others. */
-  onSilent(places: ReadonlySet<string>): void
+  /** Called when the set of unreachable proxies changes. */
+  onUnreachable(addresses: ReadonlySet<string>): void
   onProblem(topic: string, problem: string | undefined): void
   signal: AbortSignal
 }
 
-/** Finds forwarders of live members that do not answer, and ends connections to those of the dead. */
+/** Reports unreachable proxies of live members, and closes connections to those of dead ones. */
 export const checkRemoteProxies = async (options: ProxyCheckOptions): Promise<void> => {
-  const { names, onSilent, onProblem, signal } = options
-  const answers = (place: string) => canConnectTcp(place, ANSWER_MS, signal)
-  let silent: ReadonlySet<string> = new Set()
+  const { names, onUnreachable, onProblem, signal } = options
+  const canConnect = (address: string) => canConnectTcp(address, CONNECT_TIMEOUT_MS, signal)
+  let previous: ReadonlySet<string> = new Set()
   while (!signal.aborted) {
-    await pause(alignedDelayMs(CHECK_MS), signal)
-    const places = placesOf(names.snapshot(), options.services())
-    const found = await Promise.all(
-      [...places.keys()].map(async (at) => ((await answers(at)) ? [] : at)),
+    await pause(alignedDelayMs(CHECK_INTERVAL_MS), signal)
+    const proxies = listRemoteProxies(names.snapshot(), options.services())
+    const failed = await Promise.all(
+      [...proxies.keys()].map(async (address) => ((await canConnect(address)) ? [] : address)),
     )
     if (signal.aborted) return
-    const now = new Set(found.flat())
-    for (const place of new Set([...silent, ...now])) {
+    const unreachable = new Set(failed.flat())
+    for (const address of new Set([...previous, ...unreachable])) {
       onProblem(
-        `forwarder ${place}`,
-        now.has(place) ? problemOf(place, places.get(place)) : undefined,
+        `proxy ${address}`,
+        unreachable.has(address)
+          ? describeUnreachableProxy(address, proxies.get(address))
+          : undefined,
       )
     }
-    if (now.size !== silent.size || [...now].some((place) => !silent.has(place))) onSilent(now)
-    silent = now
-    await closeDeadSessions((place) => places.has(place), answers).catch(() => {
-      // A forwarder that does not run at the moment is asked next time.
+    if (
+      unreachable.size !== previous.size ||
+      [...unreachable].some((address) => !previous.has(address))
+    )
+      onUnreachable(unreachable)
+    previous = unreachable
+    await closeDeadSessions((address) => proxies.has(address), canConnect).catch(() => {
+      // The local proxy is not running. The next check tries again.
     })
   }
 }
 
-const problemOf = (place: string, names: readonly string[] = []): string => {
-  const port = place.slice(place.lastIndexOf(':') + 1)
-  return `${names.join(', ')} may lead nowhere: ${place} does not answer; let TCP port ${port} through to that host`
+const describeUnreachableProxy = (address: string, names: readonly string[] = []): string => {
+  const port = address.slice(address.lastIndexOf(':') + 1)
+  return `cannot reach the proxy at ${address}, so ${names.join(', ')} on that host may be unreachable; open TCP port ${port}`
 }
 
-/** Where forwarders of other nodes are, with the names that lead there. */
-const placesOf = (
+/** Maps the address of each remote proxy to the names that are routed through it. */
+const listRemoteProxies = (
   { endpoints }: EndpointView,
   services: readonly ProxyRoute[],
 ): ReadonlyMap<string, readonly string[]> => {
-  const places = new Map<string, string[]>()
+  const proxies = new Map<string, string[]>()
   for (const { name, isProxied, backends } of endpoints?.values() ?? []) {
     for (const { ip, port = 0, isRemoteProxy } of isProxied ? backends : []) {
-      const place = joinHostPort(ip, port)
-      if (isRemoteProxy) places.set(place, [...(places.get(place) ?? []), name])
+      const address = joinHostPort(ip, port)
+      if (isRemoteProxy) proxies.set(address, [...(proxies.get(address) ?? []), name])
     }
   }
   for (const { ip, port = 0, isRemoteProxy } of services.flatMap(({ backends, service }) =>
     service ? backends : [],
   )) {
-    if (isRemoteProxy) places.set(joinHostPort(ip, port), ['the names of services'])
+    if (isRemoteProxy) proxies.set(joinHostPort(ip, port), ['services'])
   }
-  return places
+  return proxies
 }

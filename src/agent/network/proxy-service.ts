@@ -1,3 +1,6 @@
+// Controls the node's HAProxy process. Changes go through its runtime API where possible, and
+// through a reload by s6 otherwise.
+
 import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { connect } from 'node:net'
@@ -17,81 +20,80 @@ import {
 import { PROXY_DIR } from '../node/paths.ts'
 import { controlService, readServiceState } from '../node/s6.ts'
 
-const SERVICE = 'forward'
-const CONFIG = `${PROXY_DIR}/haproxy.cfg`
-const CONTROL = `${PROXY_DIR}/control.sock`
-const MASTER = `${PROXY_DIR}/master.sock`
-const READY_MS = 10_000
-/** One that is just starting, or reading its configuration, does not hear that there is a newer one. */
-const TELL_AGAIN_MS = 500
+const S6_SERVICE = 'forward'
+const CONFIG_FILE = `${PROXY_DIR}/haproxy.cfg`
+const RUNTIME_SOCKET = `${PROXY_DIR}/control.sock`
+const MASTER_SOCKET = `${PROXY_DIR}/master.sock`
+const READY_TIMEOUT_MS = 10_000
+/** HAProxy misses a reload signal while it is starting or reading its configuration. */
+const RESIGNAL_MS = 500
 /** HAProxy reads a line of at most 16 KiB. */
-const COMMANDS_AT_ONCE = 20
+const COMMANDS_PER_LINE = 20
 
-/** Whether it runs, if perhaps with what was right before. */
+/** Whether HAProxy is running, possibly with an outdated configuration. */
 export const isProxyRunning = async (): Promise<boolean> =>
-  (await readServiceState(SERVICE, 'up')) === 'true'
+  (await readServiceState(S6_SERVICE, 'up')) === 'true'
 
-/** What HAProxy answers to commands on one of its sockets. */
-const ask = async (commands: readonly string[], path = CONTROL): Promise<string> => {
+/** Sends commands to one of HAProxy's sockets and returns the response. */
+const sendCommands = async (
+  commands: readonly string[],
+  path = RUNTIME_SOCKET,
+): Promise<string> => {
   const socket = connect(path)
   socket.setTimeout(2_000, () => socket.destroy(new Error('HAProxy does not answer')))
-  // Its master goes on listening for commands as long as there may be more.
+  // Half-close the socket, because the master keeps waiting for more commands otherwise.
   socket.end(`${commands.join(';')}\n`)
   return text(socket)
 }
 
-/** What is missing in the forwarder that runs; undefined: it has to read its configuration. */
-const missing = async (backends: readonly HaproxyBackend[]): Promise<string[] | undefined> =>
-  planRuntimeCommands(backends, parseServerState(await ask(['show servers state'])))
+/** The runtime commands that the running proxy still needs. Undefined if it needs a reload. */
+const pendingCommands = async (
+  backends: readonly HaproxyBackend[],
+): Promise<string[] | undefined> =>
+  planRuntimeCommands(backends, parseServerState(await sendCommands(['show servers state'])))
 
-/**
- * Has the forwarder do this. Open connections go on with what was before. Resolves when new ones find
- * their way.
- */
-export const applyProxyConfig = async (
-  forwarding: ProxySpec,
-  signal: AbortSignal,
-): Promise<void> => {
+/** Applies `spec` and resolves when new connections use it. Open connections are not affected. */
+export const applyProxyConfig = async (spec: ProxySpec, signal: AbortSignal): Promise<void> => {
   await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
-  const { fixed, names, backends } = renderHaproxyConfig(forwarding, CONTROL)
-  const before = await readFileIfExists(CONFIG)
-  if (before !== fixed + names) await writeAtomic(CONFIG, fixed + names, 0o600)
-  const runs = await isProxyRunning()
-  if (runs && before?.startsWith(fixed) && (await changeServers(backends))) return
-  await controlService(SERVICE, [runs ? '-2' : '-u'])
-  await untilReady(backends, signal)
+  const { fixed, names, backends } = renderHaproxyConfig(spec, RUNTIME_SOCKET)
+  const previous = await readFileIfExists(CONFIG_FILE)
+  if (previous !== fixed + names) await writeAtomic(CONFIG_FILE, fixed + names, 0o600)
+  const isRunning = await isProxyRunning()
+  if (isRunning && previous?.startsWith(fixed) && (await updateServers(backends))) return
+  await controlService(S6_SERVICE, [isRunning ? '-2' : '-u'])
+  await waitUntilApplied(backends, signal)
 }
 
-/** Without a reload, where that is enough. */
-const changeServers = async (backends: readonly HaproxyBackend[]): Promise<boolean> => {
-  const commands = await missing(backends)
+/** Updates the servers without a reload. Returns false if that is not enough. */
+const updateServers = async (backends: readonly HaproxyBackend[]): Promise<boolean> => {
+  const commands = await pendingCommands(backends)
   if (!commands) return false
-  for (const some of inParts(commands)) await ask(some)
-  return isDone(await missing(backends))
+  for (const batch of toBatches(commands)) await sendCommands(batch)
+  return isApplied(await pendingCommands(backends))
 }
 
-/** What remains to be removed has open connections. */
-const isDone = (commands: readonly string[] | undefined): boolean =>
-  commands?.every((one) => one.startsWith('del ')) ?? false
+/** Servers that are only waiting to be deleted still have open connections. */
+const isApplied = (commands: readonly string[] | undefined): boolean =>
+  commands?.every((command) => command.startsWith('del ')) ?? false
 
-const inParts = (commands: readonly string[]): string[][] =>
-  Array.from({ length: Math.ceil(commands.length / COMMANDS_AT_ONCE) }, (_, at) =>
-    commands.slice(at * COMMANDS_AT_ONCE, (at + 1) * COMMANDS_AT_ONCE),
+const toBatches = (commands: readonly string[]): string[][] =>
+  Array.from({ length: Math.ceil(commands.length / COMMANDS_PER_LINE) }, (_, index) =>
+    commands.slice(index * COMMANDS_PER_LINE, (index + 1) * COMMANDS_PER_LINE),
   )
 
-const untilReady = async (
+const waitUntilApplied = async (
   backends: readonly HaproxyBackend[],
   signal: AbortSignal,
 ): Promise<void> => {
-  const until = performance.now() + READY_MS
-  let tellAt = performance.now() + TELL_AGAIN_MS
+  const deadline = performance.now() + READY_TIMEOUT_MS
+  let resignalAt = performance.now() + RESIGNAL_MS
   for (;;) {
-    if (isDone(await missing(backends).catch(() => undefined))) return
+    if (isApplied(await pendingCommands(backends).catch(() => undefined))) return
     const now = performance.now()
-    if (now > until) throw new Error('HAProxy does not take its configuration')
-    if (now > tellAt) {
-      await controlService(SERVICE, ['-2'])
-      tellAt = now + TELL_AGAIN_MS
+    if (now > deadline) throw new Error('HAProxy did not load its new configuration')
+    if (now > resignalAt) {
+      await controlService(S6_SERVICE, ['-2'])
+      resignalAt = now + RESIGNAL_MS
     }
     await pause(20, signal)
     signal.throwIfAborted()
@@ -99,47 +101,53 @@ const untilReady = async (
 }
 
 /**
- * Ends open connections to places that do not answer any more: the host is gone, and whoever waits for an
- * answer would wait for a quarter of an hour. `isAlive`: the cluster still has somebody there.
+ * Closes open connections to backends whose host is gone, on which a client would otherwise wait for
+ * 15 minutes. `isAlive` says whether the cluster still has a member at the address.
  */
 export const closeDeadSessions = async (
-  isAlive: (place: string) => boolean,
-  answers: (place: string) => Promise<boolean>,
+  isAlive: (address: string) => boolean,
+  canConnect: (address: string) => Promise<boolean>,
 ): Promise<void> => {
-  // It has never run; asking its supervisor would start a program.
-  if (!existsSync(MASTER)) return
-  const dead = new Map<string, Promise<boolean>>()
-  const isDead = (place: string): Promise<boolean> => {
-    const found = dead.get(place) ?? answers(place).then((is) => !is)
-    dead.set(place, found)
-    return found
+  // HAProxy has never run. Checking the socket is cheaper than asking s6, which starts a process.
+  if (!existsSync(MASTER_SOCKET)) return
+  const verdicts = new Map<string, Promise<boolean>>()
+  const isDead = (address: string): Promise<boolean> => {
+    const verdict = verdicts.get(address) ?? canConnect(address).then((isReachable) => !isReachable)
+    verdicts.set(address, verdict)
+    return verdict
   }
-  for (const worker of parseWorkerPids(await ask(['show proc'], MASTER))) {
-    const tell = (command: string) => ask([`@!${worker} ${command}`], MASTER)
-    const servers = parseServerState(await tell('show servers state'))
-    const open = async () =>
-      parseSessions(await tell('show sess')).flatMap(({ id, backend, server }) => {
-        const place = servers.get(backend)?.get(server)?.address
-        // With port 0 it is a container of this engine, whose end the kernel reports.
-        return place === undefined || place.endsWith(':0') || isAlive(place) ? [] : { id, place }
+  for (const worker of parseWorkerPids(await sendCommands(['show proc'], MASTER_SOCKET))) {
+    const sendToWorker = (command: string) =>
+      sendCommands([`@!${worker} ${command}`], MASTER_SOCKET)
+    const servers = parseServerState(await sendToWorker('show servers state'))
+    const listSuspectSessions = async () =>
+      parseSessions(await sendToWorker('show sess')).flatMap(({ id, backend, server }) => {
+        const address = servers.get(backend)?.get(server)?.address
+        // Port 0 marks a container on this engine. The kernel reports when that one exits.
+        return address === undefined || address.endsWith(':0') || isAlive(address)
+          ? []
+          : { id, address }
       })
-    for (const place of new Set((await open()).map((one) => one.place))) {
-      if (!(await isDead(place))) continue
-      // Listed again: that took seconds, and the id of a connection that has ended goes to the next one.
-      for (const one of await open())
-        if (one.place === place) await tell(`shutdown session ${one.id}`)
+    for (const address of new Set(
+      (await listSuspectSessions()).map((session) => session.address),
+    )) {
+      if (!(await isDead(address))) continue
+      // List the sessions again: the check took seconds, and HAProxy reuses session ids.
+      for (const session of await listSuspectSessions()) {
+        if (session.address === address) await sendToWorker(`shutdown session ${session.id}`)
+      }
     }
   }
 }
 
-/** A forwarder that does not answer has none. */
-const servers = (): Promise<string> => ask(['show stat -1 4 -1']).catch(() => '')
+/** Returns no statistics if the proxy does not answer. */
+const readServerStats = (): Promise<string> => sendCommands(['show stat -1 4 -1']).catch(() => '')
 
 export const readUsedAddresses = async (): Promise<Set<string>> =>
-  parseActiveAddresses(await servers())
+  parseActiveAddresses(await readServerStats())
 
-export const readConnectionCounts = async () => parseConnectionCounts(await servers())
+export const readConnectionCounts = async () => parseConnectionCounts(await readServerStats())
 
 export const stopProxy = async (): Promise<void> => {
-  if (await isProxyRunning()) await controlService(SERVICE, ['-d'])
+  if (await isProxyRunning()) await controlService(S6_SERVICE, ['-d'])
 }

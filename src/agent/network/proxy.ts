@@ -7,11 +7,10 @@ import { wildcardAddress } from '../../cluster/membership/serf-config.ts'
 import { createProxyCertificate } from '../../cluster/secret/certificate.ts'
 import { createWaker, deferred } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
-import { createFeed } from '../../lib/feed.ts'
+import { createNotifier } from '../../lib/feed.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
-import type { Endpoint, ProxyRoute } from '../../network/endpoints/endpoint.ts'
-import { nodeAddresses } from '../../network/endpoints/endpoint.ts'
+import { type Endpoint, nodeAddresses, type ProxyRoute } from '../../network/endpoints/endpoint.ts'
 import type { EndpointSource } from '../../network/endpoints/endpoint-view.ts'
 import {
   endpointsUntilProxyUpdate,
@@ -37,205 +36,214 @@ export type NodeProxyOptions = {
   engine: LocalEngine | undefined
   catalog: Catalog
   settings: Pick<Settings, 'children' | 'handlers' | 'forwarder_port' | 'names_port' | 'host'>
-  /** What is wrong about `topic`; undefined: nothing any more. */
+  /** Called with undefined when the problem with `topic` is resolved. */
   onProblem(topic: string, problem: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
 
-const CHECK_MS = 30_000
-const AGAIN_MS = 2_000
-/** Programs keep addresses for a while, also that of a name which needs the forwarder no more. */
-const KEPT_MS = 600_000
-/** There as long as the network of the node, which is new at each start of its container. */
-const REDIRECTED = `${PROXY_DIR}/redirected`
-const CERTIFICATE = `${PROXY_DIR}/cluster.pem`
+const RESYNC_MS = 30_000
+const RETRY_MS = 2_000
+/** The proxy keeps running this long after its last use, because programs cache addresses. */
+const LINGER_MS = 600_000
+/** Marks that the redirect rule is installed. Both are gone when the container restarts. */
+const REDIRECT_MARKER_FILE = `${PROXY_DIR}/redirected`
+const CERTIFICATE_FILE = `${PROXY_DIR}/cluster.pem`
 
-type ForServices = { address: string; endpoints: readonly ProxyRoute[] }
-type Shown = { services: readonly NodeInfo[]; endpoints: ReadonlyMap<string, Endpoint> }
+type HostServiceRoutes = { address: string; endpoints: readonly ProxyRoute[] }
+type PublishedNames = { services: readonly NodeInfo[]; endpoints: ReadonlyMap<string, Endpoint> }
 
 /**
- * Finds where each name leads from this node, and runs the forwarder for those that need it. `names` is the
- * catalog for what shows names: a name is in it when it leads to its service.
+ * Resolves each name to an endpoint as seen from this node, and runs the proxy for those that need
+ * it. `names` feeds the hosts file and DNS, and contains a name only once it reaches its service.
  */
 export const createNodeProxy = (options: NodeProxyOptions) => {
   const { boot, engine, catalog, settings, onProblem, log, signal } = options
   const { children, handlers, names_port, forwarder_port } = settings
-  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const { notify, changes } = createNotifier()
   const wake = createWaker()
-  const [findPlaces, findWays] = [createMemberLocator(), createEndpointResolver()]
-  const first = deferred()
+  const [locateMembers, resolveEndpoints] = [createMemberLocator(), createEndpointResolver()]
+  const firstPublish = deferred()
   const address = containerAddress(engine)
   const usesNodeNames = children.some(({ templates }) => templates.length > 0)
-  const isUser = children.length + handlers.length > 0
-  // On the host's network all of loopback is the host's.
-  const own = address && (isUser || settings.host) ? engine : undefined
-  const near = own && createNearbyMembers({ own, boot, log, signal })
-  let shown: Shown = { services: [], endpoints: new Map() }
-  let led: readonly NodeInfo[] = []
-  let served: readonly number[] = []
-  let ofHost: ForServices | undefined
+  const hasLocalClients = children.length + handlers.length > 0
+  // On the host network, loopback belongs to the host, so the proxy cannot use virtual addresses.
+  const proxyEngine = address && (hasLocalClients || settings.host) ? engine : undefined
+  const nearbyMembers =
+    proxyEngine && createNearbyMembers({ engine: proxyEngine, boot, log, signal })
+  let published: PublishedNames = { services: [], endpoints: new Map() }
+  let routedServices: readonly NodeInfo[] = []
+  let servedPorts: readonly number[] = []
+  let hostRoutes: HostServiceRoutes | undefined
   let hasCertificate = false
   let unreachable: ReadonlySet<string> = new Set()
-  let done: unknown[] = []
-  let neededAt = Number.NEGATIVE_INFINITY
-  let lost: ReadonlyMap<string, string> = new Map()
+  let appliedInputs: unknown[] = []
+  let lastNeededAt = Number.NEGATIVE_INFINITY
+  let portProblems: ReadonlyMap<string, string> = new Map()
 
   const publish = (services: readonly NodeInfo[], next: readonly Endpoint[]): void => {
     const isSame =
-      next.length === shown.endpoints.size &&
-      next.every((way) => shown.endpoints.get(way.name) === way)
-    if (isSame && services === shown.services) return
-    // The same object as long as nothing changes.
-    shown = {
+      next.length === published.endpoints.size &&
+      next.every((endpoint) => published.endpoints.get(endpoint.name) === endpoint)
+    if (isSame && services === published.services) return
+    // Keep the same map while the endpoints are unchanged, because readers compare by identity.
+    published = {
       services,
-      endpoints: isSame ? shown.endpoints : new Map(next.map((way) => [way.name, way])),
+      endpoints: isSame
+        ? published.endpoints
+        : new Map(next.map((endpoint) => [endpoint.name, endpoint])),
     }
-    feed.publish(['news'])
+    notify()
   }
 
-  const openWay = async (engine: LocalEngine): Promise<void> => {
-    if (existsSync(REDIRECTED)) return
+  const installRedirect = async (engine: LocalEngine): Promise<void> => {
+    if (existsSync(REDIRECT_MARKER_FILE)) return
     const { node, labels } = toHelperEngine(engine, boot)
     const helper = { docker: engine.docker, node, labels: labels.redirect, signal }
     await redirectToProxy(helper, { net: VIRTUAL_SUBNET, port: names_port })
-    await writeFile(REDIRECTED, '')
+    await writeFile(REDIRECT_MARKER_FILE, '')
   }
 
-  const forwarding = (endpoints: readonly Endpoint[]): ProxySpec => ({
+  const toProxySpec = (endpoints: readonly Endpoint[]): ProxySpec => ({
     port: names_port,
-    // Nobody here uses the node's own names, and a new one would take a reload.
-    endpoints: [...(isUser ? endpoints : []), ...(ofHost?.endpoints ?? [])],
-    ...(ofHost && { serviceAddress: ofHost.address }),
+    // Without local clients, skip the node's own endpoints: each new one would cost a reload.
+    endpoints: [...(hasLocalClients ? endpoints : []), ...(hostRoutes?.endpoints ?? [])],
+    ...(hostRoutes && { serviceAddress: hostRoutes.address }),
     unreachable,
-    ...(hasCertificate && { certificate: CERTIFICATE }),
+    ...(hasCertificate && { certificate: CERTIFICATE_FILE }),
     ...(boot.forwarder_port !== undefined &&
       address && {
         served: {
           host: wildcardAddress(boot.serf_ip),
           port: forwarder_port,
           address,
-          ports: served,
+          ports: servedPorts,
         },
       }),
   })
 
-  const isForwarderWanted = (endpoints: readonly Endpoint[]): boolean => {
-    if (endpoints.some(({ isProxied }) => isProxied)) neededAt = performance.now()
-    const isServing = boot.forwarder_port !== undefined && served.length > 0
-    return isServing || ofHost !== undefined || performance.now() - neededAt < KEPT_MS
+  const isProxyNeeded = (endpoints: readonly Endpoint[]): boolean => {
+    if (endpoints.some(({ isProxied }) => isProxied)) lastNeededAt = performance.now()
+    const isServing = boot.forwarder_port !== undefined && servedPorts.length > 0
+    return isServing || hostRoutes !== undefined || performance.now() - lastNeededAt < LINGER_MS
   }
 
-  /** Whether names may lead to the forwarder. */
-  const forward = async (endpoints: readonly Endpoint[], isWanted: boolean): Promise<boolean> => {
-    if (!own) return false
-    // One that an agent before this one has started goes on until the services are known.
-    if (settings.host && !ofHost) return true
-    if (!isWanted) {
+  /** Starts, updates or stops the proxy. Returns whether names may resolve to it. */
+  const syncProxy = async (endpoints: readonly Endpoint[], isNeeded: boolean): Promise<boolean> => {
+    if (!proxyEngine) return false
+    // Leave the previous agent's proxy running until the host's services are known.
+    if (settings.host && !hostRoutes) return true
+    if (!isNeeded) {
       await stopProxy()
       return true
     }
     try {
-      await applyProxyConfig(forwarding(endpoints), signal)
-      if (isUser && neededAt > Number.NEGATIVE_INFINITY) await openWay(own)
-      onProblem('forwarder', undefined)
+      await applyProxyConfig(toProxySpec(endpoints), signal)
+      if (hasLocalClients && lastNeededAt > Number.NEGATIVE_INFINITY)
+        await installRedirect(proxyEngine)
+      onProblem('proxy', undefined)
       return true
     } catch (error) {
       if (signal.aborted) throw error
-      onProblem('forwarder', `the forwarder does not run: ${describeError(error)}`)
+      onProblem('proxy', `the proxy is not running: ${describeError(error)}`)
       return false
     }
   }
 
-  const show = async (): Promise<void> => {
+  const reconcile = async (): Promise<void> => {
     const { services, members } = catalog.snapshot()
-    const found = (await near?.find(members)) ?? new Map()
-    const places = findPlaces(members, found, { self: boot.id, usesNodeNames, hasCertificate })
-    const endpoints = findWays(services, places)
-    const isWanted = isForwarderWanted(endpoints)
-    const next = [endpoints, served, ofHost, unreachable, hasCertificate, isWanted]
-    const isDone = next.every((one, at) => one === done[at])
-    // Names that need no change of the forwarder do not wait for it: one of the dead must go at once.
-    if (!isDone) publish(services, endpointsUntilProxyUpdate(endpoints, shown.endpoints, services))
-    const isUsable = isDone || (await forward(endpoints, isWanted))
-    done = isUsable ? next : []
-    // One that is only slow goes on with the names that it has.
-    const isLate = !isUsable && own !== undefined && (await isProxyRunning())
-    const others = isLate
-      ? endpointsUntilProxyUpdate(endpoints, shown.endpoints, services)
+    const nearby = (await nearbyMembers?.find(members)) ?? new Map()
+    const locations = locateMembers(members, nearby, {
+      self: boot.id,
+      usesNodeNames,
+      hasCertificate,
+    })
+    const endpoints = resolveEndpoints(services, locations)
+    const isNeeded = isProxyNeeded(endpoints)
+    const inputs = [endpoints, servedPorts, hostRoutes, unreachable, hasCertificate, isNeeded]
+    const isApplied = inputs.every((input, index) => input === appliedInputs[index])
+    // Publish what needs no proxy change first, so that a dead member's name disappears at once.
+    if (!isApplied)
+      publish(services, endpointsUntilProxyUpdate(endpoints, published.endpoints, services))
+    const isUsable = isApplied || (await syncProxy(endpoints, isNeeded))
+    appliedInputs = isUsable ? inputs : []
+    // If the proxy is running but slow to update, keep the names that it already serves.
+    const isLagging = !isUsable && proxyEngine !== undefined && (await isProxyRunning())
+    const fallback = isLagging
+      ? endpointsUntilProxyUpdate(endpoints, published.endpoints, services)
       : endpointsWithoutProxy(services, endpoints)
-    const usable = isUsable ? endpoints : others
+    const usable = isUsable ? endpoints : fallback
     publish(services, usable)
-    if (usesNodeNames && led !== services) feed.publish(['news'])
-    led = services
-    if (isUser) report(findUnreachablePorts(services, usable, places))
-    first.resolve()
+    if (usesNodeNames && routedServices !== services) notify()
+    routedServices = services
+    if (hasLocalClients) reportPortProblems(findUnreachablePorts(services, usable, locations))
+    firstPublish.resolve()
   }
 
-  const report = (now: ReadonlyMap<string, string>): void => {
-    for (const name of new Set([...lost.keys(), ...now.keys()])) {
-      onProblem(`name ${name}`, now.get(name))
+  const reportPortProblems = (problems: ReadonlyMap<string, string>): void => {
+    for (const name of new Set([...portProblems.keys(), ...problems.keys()])) {
+      onProblem(`name ${name}`, problems.get(name))
     }
-    lost = now
+    portProblems = problems
   }
 
-  const follow = async (): Promise<void> => {
+  const wakeOnCatalogChange = async (): Promise<void> => {
     for await (const _ of catalog.changes(signal)) wake.now()
   }
 
-  const repeat = async (): Promise<void> => {
+  const reconcileLoop = async (): Promise<void> => {
     while (!signal.aborted) {
-      await show()
-      await wake.next(done.length > 0 || !own ? CHECK_MS : AGAIN_MS, signal)
+      await reconcile()
+      await wake.next(appliedInputs.length > 0 || !proxyEngine ? RESYNC_MS : RETRY_MS, signal)
     }
   }
 
-  const names: EndpointSource = { snapshot: () => shown, changes: feed.read }
+  const names: EndpointSource = { snapshot: () => published, changes }
   return {
     names,
-    /** Where each port of a node, by member name, has its own number; for nodes that are called by name. */
+    /** For each member name, the address at which that node's ports have their own numbers. */
     ips: (): ReadonlyMap<string, string> =>
-      nodeAddresses(shown.endpoints).set(boot.id, address || boot.serf_ip),
-    /** The services to which the forwarder has been given a way, where they need one. */
-    led: (): readonly NodeInfo[] => led,
-    /** Resolves when `names` is known. */
-    ready: first.promise,
-    /** Ports of this node that other hosts reach by the forwarder alone. */
+      nodeAddresses(published.endpoints).set(boot.id, address || boot.serf_ip),
+    /** The services for which the proxy has been configured, as far as they need it. */
+    led: (): readonly NodeInfo[] => routedServices,
+    /** Resolves when `names` is first available. */
+    ready: firstPublish.promise,
+    /** Sets the ports of this node that other hosts can reach only through its proxy. */
     serve: (ports: readonly number[]): void => {
-      if (`${ports}` === `${served}`) return
-      served = ports
+      if (`${ports}` === `${servedPorts}`) return
+      servedPorts = ports
       wake.now()
     },
-    /** Services of this host; other containers reach them through the forwarder as well. */
-    serveServices: (next: ForServices): void => {
-      if (isDeepStrictEqual(next, ofHost)) return
-      ofHost = next
+    /** Sets the routes of this host's services, which other containers also reach through the proxy. */
+    serveServices: (next: HostServiceRoutes): void => {
+      if (isDeepStrictEqual(next, hostRoutes)) return
+      hostRoutes = next
       wake.now()
     },
-    /** The cluster's secret is known; undefined: it has none, and other forwarders cannot be trusted. */
+    /** Provides the cluster secret. Without one, other proxies cannot be authenticated. */
     useSecret: async (secret: Buffer | undefined): Promise<void> => {
       if (secret) {
         await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
-        await writeAtomic(CERTIFICATE, createProxyCertificate(secret), 0o600)
+        await writeAtomic(CERTIFICATE_FILE, createProxyCertificate(secret), 0o600)
       }
       hasCertificate = secret !== undefined
       wake.now()
     },
     run: async (): Promise<void> => {
-      const onSilent = (places: ReadonlySet<string>): void => {
-        unreachable = places
+      const onUnreachable = (addresses: ReadonlySet<string>): void => {
+        unreachable = addresses
         wake.now()
       }
       const checking =
-        own &&
+        proxyEngine &&
         checkRemoteProxies({
           names,
-          services: () => ofHost?.endpoints ?? [],
-          onSilent,
+          services: () => hostRoutes?.endpoints ?? [],
+          onUnreachable,
           onProblem,
           signal,
         })
-      await Promise.all([follow(), repeat(), checking])
+      await Promise.all([wakeOnCatalogChange(), reconcileLoop(), checking])
     },
   }
 }

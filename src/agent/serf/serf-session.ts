@@ -267,7 +267,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
             log.error({}, 'serf hangs: restarting it')
             await options
               .killSerf()
-              .catch((failure) => log.error({ error: 'could not kill serf' }, 'end serf'))
+              .catch((failure) => log.error({ error: `${failure}` }, 'could not kill serf'))
             lastAnswerAt = performance.now()
           }
         } finally {
