@@ -87,7 +87,7 @@ export const createComponents = (
     aliases: settings.children.flatMap(({ links }) => links.map(({ alias }) => alias)),
     extra: extraHosts(settings.children, engine?.inspect),
     own: { name: boot.name, ip: self.address },
-    onFirst: options.role.onNamed,
+    onFirst: options.role.onHostsFileWritten,
   }
   const catalogReady = waitForCatalog({ catalog, isAgentRestart: options.isAgentRestart, signal })
   const usage = createUsageSampler({ engine, isHost: settings.host, log, signal })

@@ -46,7 +46,7 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
   const needs = [...new Set(settings.children.flatMap((child) => [...child.needs, ...child.wants]))]
   const status = createStatusFile(
     {
-      ...own.facts(),
+      ...own.advertisement(),
       id: boot.id,
       address: own.answer().service_ip,
       cluster: boot.cluster,

@@ -127,10 +127,10 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const membership = createMembership({
     ...common,
     engineNodes,
-    facts: own.facts,
+    advertisement: own.advertisement,
     isAgentRestart,
     remembered: isAgentRestart ? remembered.length : 0,
-    seen: split.seen,
+    filterMember: split.filterMember,
     lost: split.lost,
     onSecret: async (secret) => {
       releasePorts()
@@ -151,7 +151,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
       for (const topic of ['secret', 'serf']) status.setWarning(topic, undefined)
       status.set({ phase: role.isDrained() ? 'drained' : 'up' })
       up.resolve()
-      events.serfUp()
+      events.onSerfUp()
     },
     onDown: () => status.setWarning('serf', SERF_DOWN),
     onPeerProblem: (peer, problem) => status.setWarning(`peer ${peer}`, problem),
@@ -195,7 +195,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     boot,
     catalog,
     probe: channel.probe,
-    dial: channel.dial,
+    getClient: channel.getClient,
     onTimestamp: (timestamp) => void republish(own.update({ timestamp })),
     onProblem: (problem) => status.setWarning('clock', problem),
     log,
@@ -206,9 +206,9 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     catalog,
     membership,
     split,
-    dial: channel.dial,
-    onEpoch: (keyEpoch) => republish(own.update({ keyEpoch })),
-    onKept: (message) => status.setWarning('keys', message),
+    getClient: channel.getClient,
+    onKeyEpoch: (keyEpoch) => republish(own.update({ keyEpoch })),
+    onOldKeysKept: (message) => status.setWarning('keys', message),
     log,
     signal,
   })

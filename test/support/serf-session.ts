@@ -18,7 +18,7 @@ export const createTestSession = (
     onMessage: () => {},
     onLogLine: () => {},
     onLost: () => {},
-    whoListens: async () => 'serf',
+    identifyListener: async () => 'serf',
     killSerf: async () => {},
     log: recordingLogger(),
     ...part,

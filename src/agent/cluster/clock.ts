@@ -17,7 +17,7 @@ export type NodeClockOptions = {
   boot: Pick<BootRecord, 'id' | 'timestamp' | 'hostUp'>
   catalog: Catalog
   probe: Probe
-  dial(): PeerClient | undefined
+  getClient(): PeerClient | undefined
   /** Called with a corrected value for the `timestamp` tag. */
   onTimestamp(timestamp: string): void
   onProblem(problem: string | undefined): void
@@ -26,21 +26,27 @@ export type NodeClockOptions = {
 }
 
 /** Keeps this node's advertised start time correct even if its clock is wrong or gets set. */
-export const createNodeClock = ({ boot, catalog, probe, dial, ...options }: NodeClockOptions) => {
+export const createNodeClock = ({
+  boot,
+  catalog,
+  probe,
+  getClient,
+  ...options
+}: NodeClockOptions) => {
   const others = () =>
     catalog.snapshot().members.filter(({ id, status }) => id !== boot.id && status === 'alive')
   const clock = createClusterClock({
     ...options,
-    started: { advertised: 1000 * Number(boot.timestamp), steady: 1000 * boot.hostUp },
+    started: { advertised: 1000 * Number(boot.timestamp), monotonic: 1000 * boot.hostUp },
     now: Date.now,
-    steady: () => 1000 * uptime(),
+    monotonic: () => 1000 * uptime(),
     others: () => others().map(({ id }) => id),
     changes: (until) => catalog.changes(until),
-    ask: (id, until) => {
+    probe: (id, until) => {
       const member = others().find((other) => other.id === id)
       return member && probe(member, until)
     },
-    onStart: (startedAt) => {
+    onStartTime: (startedAt) => {
       const timestamp = formatTimestamp(startedAt)
       // Other nodes would refuse this node for an invalid timestamp.
       if (FIELD_VALIDATORS.timestamp(timestamp)) options.onTimestamp(timestamp)
@@ -48,7 +54,7 @@ export const createNodeClock = ({ boot, catalog, probe, dial, ...options }: Node
   })
   const fetchSeedTime = async (seed: Seed): Promise<number> => {
     const request = { path: '/healthz', answerMs: SEED_TIMEOUT_MS, maxBytes: MAX_BYTES }
-    const response = await dial()?.read(seedPeerAddress(seed), {
+    const response = await getClient()?.read(seedPeerAddress(seed), {
       ...request,
       signal: options.signal,
     })
@@ -61,7 +67,7 @@ export const createNodeClock = ({ boot, catalog, probe, dial, ...options }: Node
     /** Gets the cluster's time before joining, so that a wrong clock never takes an older node's role. */
     syncWithSeeds: async (seeds: readonly Seed[]): Promise<void> => {
       const time = await Promise.any(seeds.slice(0, 3).map(fetchSeedTime)).catch(() => undefined)
-      if (time !== undefined) clock.begin(time)
+      if (time !== undefined) clock.setSeedTime(time)
     },
   }
 }

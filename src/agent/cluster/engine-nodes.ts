@@ -94,10 +94,10 @@ export const createEngineNodes = (options: EngineNodesOptions): EngineNodes => {
     ...createEngineSeeds({
       ...options,
       nodes,
-      readNote: (id) => readContainerBoot(docker, id),
+      readBoot: (id) => readContainerBoot(docker, id),
     }),
-    secretsOfOthers: () => readEngineSecrets({ cluster, nodes, readSecret, log }),
-    alone: (run) => withNameLock(docker, lock, run),
+    readNeighbourSecrets: () => readEngineSecrets({ cluster, nodes, readSecret, log }),
+    withFoundingLock: (run) => withNameLock(docker, lock, run),
   }
 }
 

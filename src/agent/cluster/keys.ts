@@ -27,11 +27,11 @@ export type NodeKeysOptions = {
   catalog: Pick<Catalog, 'snapshot'>
   membership: Pick<Membership, 'session' | 'seeds' | 'useKeys' | 'joinNow'>
   split: Pick<NodePartition, 'known' | 'probes'>
-  dial(): PeerClient | undefined
+  getClient(): PeerClient | undefined
   /** Advertises the key epoch of the primary key. */
-  onEpoch(epoch: number): Promise<void>
+  onKeyEpoch(epoch: number): Promise<void>
   /** Called with a warning while old keys are kept for absent members, else with undefined. */
-  onKept(message: string | undefined): void
+  onOldKeysKept(message: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
@@ -55,7 +55,7 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
     catalog.snapshot().members.filter(({ status }) => status === 'alive')
   const absenceInput = () => ({
     known: options.split.known(),
-    placeOf: findPeerAddress,
+    findAddress: findPeerAddress,
     now: monotonicNow(),
   })
   const applyKeyEpochs = async ({ secret }: ClusterSecret, epochs: KeyEpochs): Promise<void> => {
@@ -63,7 +63,7 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
     const results = await Promise.allSettled([
       saveSecret({ cluster: boot.cluster, secret, ...epochs }),
       membership.useKeys(gossipKeys({ secret, ...epochs })),
-      options.onEpoch(epochs.epoch),
+      options.onKeyEpoch(epochs.epoch),
     ])
     // All members change their tag at once, which crowds events out of the gossip packets. A join
     // exchanges the full state and so recovers them.
@@ -93,16 +93,17 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
         self: boot.id,
         secret: secret.secret,
         epochs: { epoch: secret.epoch, epochs: secret.epochs },
-        serf: () => toKeySerf(membership.session.apart),
-        reaches: (id) => options.split.probes.of(id).channel === 'ok',
+        serf: () => toKeySerf(membership.session.withConnection),
+        isReachable: (id) => options.split.probes.of(id).channel === 'ok',
         readKeys: async () => parseKeyring(await readFileIfExists(SERF_KEYRING_FILE)),
         members: alive,
         absent: () => listAbsentNodes(absenceInput()),
         seeds: () =>
           listFallbackPeers(absenceInput(), { alive: alive(), seeds: membership.seeds() }),
-        ask: (address, until) => fetchKeyEpochs(options.dial(), address, { log, signal: until }),
-        onEpochs: (epochs) => applyKeyEpochs(secret, epochs),
-        onKept: options.onKept,
+        fetchEpochs: (address, until) =>
+          fetchKeyEpochs(options.getClient(), address, { log, signal: until }),
+        onKeyEpochs: (epochs) => applyKeyEpochs(secret, epochs),
+        onOldKeysKept: options.onOldKeysKept,
         joinNow: membership.joinNow,
         log,
         signal,
@@ -115,9 +116,9 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
 export type NodeKeys = ReturnType<typeof createNodeKeys>
 
 /** Uses dedicated connections, so that key commands do not wait for slow joins of a dead host. */
-const toKeySerf = (apart: SerfSession['apart']): KeySerf => ({
-  listKeys: () => apart((serf) => serf.listKeys()),
-  installKey: (key) => apart((serf) => serf.installKey(key)),
-  useKey: (key) => apart((serf) => serf.useKey(key)),
-  removeKey: (key) => apart((serf) => serf.removeKey(key)),
+const toKeySerf = (withConnection: SerfSession['withConnection']): KeySerf => ({
+  listKeys: () => withConnection((serf) => serf.listKeys()),
+  installKey: (key) => withConnection((serf) => serf.installKey(key)),
+  useKey: (key) => withConnection((serf) => serf.useKey(key)),
+  removeKey: (key) => withConnection((serf) => serf.removeKey(key)),
 })

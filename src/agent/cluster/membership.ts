@@ -33,12 +33,12 @@ export type MembershipOptions = {
   catalog: Catalog
   engineNodes: EngineNodes | undefined
   /** The advertisement that Serf starts with, unless it is already running. */
-  facts(): NodeAdvertisement
+  advertisement(): NodeAdvertisement
   isAgentRestart: boolean
   /** How many members the previous agent knew, or 0 if the node has just started. */
   remembered: number
   /** Adjusts a listed member before it enters the catalog. */
-  seen(listed: ListedMember): ListedMember
+  filterMember(listed: ListedMember): ListedMember
   /** Members that disappeared without leaving. */
   lost(): readonly LostMember[]
   /** Called with the cluster secret as soon as it is known, or with undefined in insecure mode. */
@@ -88,9 +88,9 @@ export const createMembership = (options: MembershipOptions) => {
     authKey: boot.rpcAuth,
     isAgentRestart: options.isAgentRestart,
     isFounder: () => isFounder,
-    started: () => Number(options.facts().timestamp),
-    apply: (members) => catalog.apply(members.map(options.seen)),
-    update: (names, members) => catalog.update(names, members.map(options.seen)),
+    started: () => Number(options.advertisement().timestamp),
+    apply: (members) => catalog.apply(members.map(options.filterMember)),
+    update: (names, members) => catalog.update(names, members.map(options.filterMember)),
     // A restarted agent knows no members yet, and Serf may have died along with the previous agent.
     othersAlive: () =>
       catalog.snapshot().version === 0 ? options.remembered : countOtherAlive(catalog, boot.id),
@@ -108,7 +108,7 @@ export const createMembership = (options: MembershipOptions) => {
       catalog.markStale()
       options.onDown()
     },
-    whoListens: identifyListener,
+    identifyListener,
     killSerf,
     isLeaving: () => existsSync(STOPPING_FILE),
     log,
@@ -135,16 +135,16 @@ export const createMembership = (options: MembershipOptions) => {
     fetchPorts({
       self: boot.id,
       // While Serf is down, no member can be queried and none should be blamed.
-      wanted: () => (catalog.snapshot().stale ? [] : catalog.snapshot().incomplete),
+      listIncomplete: () => (catalog.snapshot().stale ? [] : catalog.snapshot().incomplete),
       changes: (until) => catalog.changes(until),
-      ask: async (id, payload, until) => {
+      query: async (id, payload, until) => {
         if (id !== boot.id) {
           return queryMember(session.commands(), { id, name: 'ports', payload }, until)
         }
         const answer = options.answer('ports', payload)
         return answer === undefined ? undefined : Buffer.from(answer)
       },
-      completePorts: catalog.completePorts,
+      learn: catalog.learn,
       members: () => catalog.snapshot().counts.alive,
       onProblem: options.onPortsProblem,
       log,
@@ -169,7 +169,7 @@ export const createMembership = (options: MembershipOptions) => {
         const secret = await loadSecret({
           settings,
           own: boot,
-          ownAddresses: localAddresses,
+          localAddresses,
           engine: engineNodes,
           onWaiting: options.onWaiting,
           log,
@@ -180,7 +180,7 @@ export const createMembership = (options: MembershipOptions) => {
         keys = secret ? gossipKeys(secret) : []
         // A running Serf keeps its tags until this agent knows whether the children are up.
         if (!options.isAgentRestart || !hasSerfFiles())
-          await write(encodeTags(options.facts()).tags)
+          await write(encodeTags(options.advertisement()).tags)
         await startSerf()
         await session.run()
       },

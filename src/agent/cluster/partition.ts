@@ -69,7 +69,7 @@ export const createNodePartition = (options: NodePartitionOptions) => {
   return {
     probes,
     /** Keeps a flapping member failed before it enters the catalog. */
-    seen: createFlapFilter({
+    filterMember: createFlapFilter({
       hasFailed: (name) => getStatus(name) === 'failed',
       probes,
       now: monotonicNow,

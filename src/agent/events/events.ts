@@ -70,7 +70,7 @@ export const createAgentEvents = (options: AgentEventsOptions) => {
         await events.parts.supervisor()
       },
     },
-    serfUp: (): void => {
+    onSerfUp: (): void => {
       isSerfUp = true
       up.resolve()
       startWhenUp()

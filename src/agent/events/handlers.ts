@@ -58,7 +58,7 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
       id: boot.id,
       name: boot.name,
       role: boot.role,
-      tags: encodeTags(own.facts()).tags,
+      tags: encodeTags(own.advertisement()).tags,
     }),
     client,
     sandboxes: await allocateSandboxes({ specs, dir: HANDLER_DIRS, socketPath }),

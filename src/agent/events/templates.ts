@@ -28,7 +28,7 @@ export type NodeTemplatesOptions = {
   engine: LocalEngine | undefined
   catalog: Catalog
   kv: Kv
-  forward: Pick<NodeProxy, 'names' | 'ips' | 'led'>
+  forward: Pick<NodeProxy, 'names' | 'ips' | 'routedServices'>
   /** Called with undefined when the problem with `topic` is resolved. */
   onProblem(topic: string, problem: string | undefined): void
   log: Logger
@@ -120,7 +120,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
   }
   /** A new member has no working address until the proxy has been configured for it. */
   const routedServices = () => {
-    const routedIds = new Set(forward.led().map(({ id }) => id))
+    const routedIds = new Set(forward.routedServices().map(({ id }) => id))
     return catalog.snapshot().services.filter(({ id }) => routedIds.has(id))
   }
   const waitUntilRouted = async (): Promise<void> => {

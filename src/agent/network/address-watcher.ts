@@ -74,7 +74,7 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
           stopSerf,
           removeConfig: () => rm(SERF_CONFIG_FILE, { force: true }),
           save: (next) => saveBoot(withNewAddress(boot, next)),
-          reach: resolveAddress,
+          resolveAddress,
           restart,
           log,
         }),

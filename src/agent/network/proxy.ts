@@ -205,7 +205,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     ips: (): ReadonlyMap<string, string> =>
       nodeAddresses(published.endpoints).set(boot.id, address || boot.serf_ip),
     /** The services for which the proxy has been configured, as far as they need it. */
-    led: (): readonly NodeInfo[] => routedServices,
+    routedServices: (): readonly NodeInfo[] => routedServices,
     /** Resolves when `names` is first available. */
     ready: firstPublish.promise,
     /** Sets the ports of this node that other hosts can reach only through its proxy. */

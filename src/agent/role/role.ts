@@ -61,12 +61,12 @@ export const createNodeRole = (options: NodeRoleOptions) => {
     /** How long clients may keep using the service after its names are removed. */
     drainMs: (): number => {
       const { members } = catalog.snapshot()
-      const isAdvertised = own.facts().service_ip !== undefined
+      const isAdvertised = own.advertisement().service_ip !== undefined
       const isAlone = !members.some(({ id, status }) => id !== boot.id && status === 'alive')
       return isAdvertised && !isAlone ? settings.drain : 0
     },
     /** Records that the node's own name is in the hosts file. */
-    onNamed: (): void => {
+    onHostsFileWritten: (): void => {
       isInHostsFile = true
       options.onChange()
     },

@@ -60,7 +60,7 @@ export type SerfSessionOptions = {
   /** Receives each line of Serf's log. `isOld` marks lines from before this connection. */
   onLogLine(line: SerfLogLine, isOld: boolean): void
   onLost(): void
-  whoListens(port: number): Promise<'serf' | 'nobody' | 'other'>
+  identifyListener(port: number): Promise<'serf' | 'nobody' | 'other'>
   killSerf(): Promise<void>
   /** Whether the node is stopping, in which case Serf exits before the agent. */
   isLeaving?(): boolean
@@ -107,7 +107,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
 
   const runConnection = async (): Promise<void> => {
     const { port, authKey, signal, log } = options
-    const listener = await options.whoListens(port)
+    const listener = await options.identifyListener(port)
     if (listener === 'nobody') throw notRunningError()
     if (listener === 'other') throw new SerfDown('port-taken', describeTakenPort(port))
     const open = async (): Promise<SerfConnection> => {
@@ -211,7 +211,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
      * Runs `action` on a dedicated connection, for commands that are slow or must not wait for joins.
      * Rejects with SerfDown or with the error of `action`.
      */
-    apart: async <T>(action: (serf: SerfConnection) => Promise<T>): Promise<T> => {
+    withConnection: async <T>(action: (serf: SerfConnection) => Promise<T>): Promise<T> => {
       requireUp(commands)
       const { port, authKey, signal } = options
       using serf = await connectSerf({ port, authKey, signal })

@@ -60,9 +60,9 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
     ...(keyEpoch === 0 ? {} : { epoch: `${keyEpoch}` }),
     ...(isServing ? { service_ip } : {}),
   })
-  const facts = (): NodeAdvertisement => toAdvertisement(up && !isDrained)
+  const advertisement = (): NodeAdvertisement => toAdvertisement(up && !isDrained)
   return {
-    facts,
+    advertisement,
     update: (change: {
       up?: boolean
       ports?: NodeInfo['ports']
@@ -91,7 +91,7 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
       isStopping = change.isStopping ?? isStopping
       isDrained = change.isDrained ?? isDrained
       leaderEpoch = change.leaderEpoch === undefined ? leaderEpoch : change.leaderEpoch || undefined
-      return facts()
+      return advertisement()
     },
     /** The answer to the queries `where` and `ports`. Includes ports that do not fit into the tags. */
     answer: () => ({

@@ -41,9 +41,9 @@ export type NodeAdvertisement = Omit<NodeInfo, 'id' | 'service_ip'> & {
 export type EncodedTags = {
   tags: Record<string, string>
   /** Ports that do not fit into the tags. Others see the `more_ports` tag and fetch them. */
-  leftOut: Ports
+  omitted: Ports
   /** Ports that are not advertised at all: SCTP ports, and those beyond the size limit. */
-  untold: Ports
+  unadvertised: Ports
 }
 
 /** A member's identity, and its service if it has one. */
@@ -58,16 +58,17 @@ export const encodeTags = (node: NodeAdvertisement): EncodedTags => {
   assertFit(tags, node)
   const servicePorts = node.service_ip === undefined ? {} : node.ports
   const advertised = advertisablePorts(servicePorts)
-  const untold = without(servicePorts, advertised)
+  const unadvertised = without(servicePorts, advertised)
   const ports = encodePorts(advertised)
   const completeTags = ports === '' ? tags : { ...tags, ports }
-  if (tagsSize(completeTags) <= MAX_TAGS_BYTES) return { tags: completeTags, leftOut: {}, untold }
+  if (tagsSize(completeTags) <= MAX_TAGS_BYTES)
+    return { tags: completeTags, omitted: {}, unadvertised }
   // The number of omitted ports is not known yet, so reserve room for four digits.
   const fitted = fitPorts({ ...tags, more_ports: encodeMorePorts(9_999, advertised) }, advertised)
   const inTags = decodePorts(fitted['ports'] ?? '') ?? {}
-  const leftOut = without(advertised, inTags)
-  const more_ports = encodeMorePorts(Object.keys(leftOut).length, advertised)
-  return { tags: { ...fitted, more_ports }, leftOut, untold }
+  const omitted = without(advertised, inTags)
+  const more_ports = encodeMorePorts(Object.keys(omitted).length, advertised)
+  return { tags: { ...fitted, more_ports }, omitted, unadvertised }
 }
 
 const assertFit = (tags: Record<string, string>, { name, role }: NodeAdvertisement): void => {

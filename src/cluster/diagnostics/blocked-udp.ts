@@ -15,14 +15,14 @@ export type BlockedUdpOptions = {
   /** Called with undefined when the problem with the member `id` is resolved. */
   onProblem(id: string, problem: string | undefined): void
   /** For tests. */
-  overMs?: number
+  quietMs?: number
 }
 
 /**
  * Reports members for which Serf falls back to TCP because UDP is blocked in either direction. The
  * cluster still works, but events and failures spread more slowly.
  */
-export const createBlockedUdpDetector = ({ members, onProblem, overMs }: BlockedUdpOptions) => {
+export const createBlockedUdpDetector = ({ members, onProblem, quietMs }: BlockedUdpOptions) => {
   const tracked = new Map<string, { failures: number; timer: NodeJS.Timeout }>()
   return {
     line: (line: SerfLogLine): void => {
@@ -40,7 +40,7 @@ export const createBlockedUdpDetector = ({ members, onProblem, overMs }: Blocked
       }
       tracked.set(id, {
         failures,
-        timer: setTimeout(resolve, overMs ?? quietPeriodMs(allMembers)).unref(),
+        timer: setTimeout(resolve, quietMs ?? quietPeriodMs(allMembers)).unref(),
       })
       if (failures === MIN_FAILURES) onProblem(id, describeBlockedUdp(member))
     },

@@ -14,7 +14,7 @@ export type DuplicateNamesOptions = {
   onProblem(problem: string | undefined): void
   log: Logger
   signal: AbortSignal
-  holdMs?: number
+  graceMs?: number
 }
 
 /** A killed node and its replacement may both be listed as alive for this long. */
@@ -28,7 +28,7 @@ const MAX_LISTED = 3
  * the signal aborts.
  */
 export const watchDuplicateNames = async (options: DuplicateNamesOptions): Promise<void> => {
-  const { self, catalog, onProblem, log, signal, holdMs = GRACE_MS } = options
+  const { self, catalog, onProblem, log, signal, graceMs = GRACE_MS } = options
   const wake = createWaker()
   const watching = (async () => {
     for await (const _ of catalog.changes(signal)) wake.now()
@@ -43,7 +43,7 @@ export const watchDuplicateNames = async (options: DuplicateNamesOptions): Promi
     for (const id of firstSeenAt.keys())
       if (!duplicates.some((member) => member.id === id)) firstSeenAt.delete(id)
     for (const { id } of duplicates) if (!firstSeenAt.has(id)) firstSeenAt.set(id, now)
-    const graceLeftMs = ({ id }: Member): number => (firstSeenAt.get(id) ?? now) + holdMs - now
+    const graceLeftMs = ({ id }: Member): number => (firstSeenAt.get(id) ?? now) + graceMs - now
     const problem =
       local &&
       describeDuplicates(

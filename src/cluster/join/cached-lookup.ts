@@ -3,7 +3,7 @@ import { pause } from '../../lib/time.ts'
 export type CachedLookupOptions = {
   /** A DNS lookup. Rejects if the name does not exist. */
   resolve(host: string): Promise<string[]>
-  withinMs?: number
+  timeoutMs?: number
 }
 
 /** Codes for a name that does not exist. Any other error means that the server is unavailable. */
@@ -14,7 +14,7 @@ const MAX_CACHED_NAMES = 64
  * Resolves a name on every call, because addresses change. While the server does not answer, as in
  * a partition, the last result is used, so that rejoining a known peer does not depend on DNS.
  */
-export const createCachedLookup = ({ resolve, withinMs = 2_000 }: CachedLookupOptions) => {
+export const createCachedLookup = ({ resolve, timeoutMs = 2_000 }: CachedLookupOptions) => {
   const cache = new Map<string, string[]>()
   const inFlight = new Map<string, Promise<string[]>>()
 
@@ -37,7 +37,7 @@ export const createCachedLookup = ({ resolve, withinMs = 2_000 }: CachedLookupOp
     try {
       return await Promise.race([
         answer,
-        pause(withinMs, timer.signal).then(() => cache.get(host) ?? []),
+        pause(timeoutMs, timer.signal).then(() => cache.get(host) ?? []),
       ])
     } finally {
       timer.abort()

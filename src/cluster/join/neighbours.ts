@@ -24,7 +24,7 @@ export type EngineSeedsOptions = {
   /** The other nodes on the engine, oldest first. */
   nodes(): Promise<readonly EngineNode[]>
   /** Reads a node's boot.json. Returns undefined if it is not written yet, and rejects on errors. */
-  readNote(id: string): Promise<NeighbourBootRecord | undefined>
+  readBoot(id: string): Promise<NeighbourBootRecord | undefined>
   /** Whether a live member is at this IP or `ip:port`. */
   isMember(address: string): boolean
   now(): number
@@ -44,7 +44,7 @@ export const createEngineSeeds = (options: EngineSeedsOptions): SeedEngine => {
   const inspect = async ({ id, key, addresses }: EngineNode): Promise<Neighbour | undefined> => {
     const cached = cache.get(key)
     if (cached && now() < cached.until) return cached.neighbour
-    const boot = await options.readNote(id)
+    const boot = await options.readBoot(id)
     if (boot === undefined) return undefined
     const neighbour = toNeighbour(boot, options.cluster)
     const usesContainerAddress = addresses.includes(boot.serf_ip ?? '')
@@ -66,7 +66,7 @@ export const createEngineSeeds = (options: EngineSeedsOptions): SeedEngine => {
     started > options.started && now() - 1000 * started < SELF_JOIN_GRACE_MS
 
   return {
-    addressOf: async (name) => {
+    findContainerAddress: async (name) => {
       const node = (await nodes()).find(({ names }) => names.includes(name))
       return node?.isRunning ? (await inspect(node))?.address : undefined
     },

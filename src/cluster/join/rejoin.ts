@@ -13,7 +13,7 @@ export type RejoinOptions<Address extends SerfAddress> = {
   /** Whether the node is known to be unreachable at that address. */
   hasProblem: boolean
   /** Makes the node reachable and returns its current address. Rejects if that fails. */
-  reach(): Promise<Address>
+  resolveAddress(): Promise<Address>
   /** Makes Serf leave the cluster. */
   stopSerf(): Promise<void>
   /** Removes Serf's configuration, so that the next agent writes a new one. */
@@ -35,7 +35,7 @@ export const rejoin = async <Address extends SerfAddress>(
 ): Promise<boolean> => {
   const { name, advertised, log } = options
   // Leave only once the node is known to be reachable at the new address.
-  const current = await options.reach()
+  const current = await options.resolveAddress()
   const { serf_ip } = current
   const isSame = serf_ip === advertised.serf_ip && current.serf_port === advertised.serf_port
   if (serf_ip === undefined || (isSame && !options.hasProblem)) return false

@@ -5,7 +5,7 @@ import { pause } from '../../lib/time.ts'
 /** Finds seeds among the containers of the local Docker engine. */
 export type SeedEngine = {
   /** The `ip:port` of the node in this container, or undefined if it is not a running node. */
-  addressOf(containerName: string): Promise<string | undefined>
+  findContainerAddress(containerName: string): Promise<string | undefined>
   /**
    * The `ip:port` of running nodes of this cluster that are not members yet. Includes at least one
    * that was not returned before, if there is one.
@@ -44,7 +44,10 @@ export const findSeeds = async (
   const configured = await Promise.all(
     sources.peers.map(async ({ host, port }) => {
       if (isIP(host)) return [joinHostPort(host, port)]
-      const onEngine = await resultWithin(engineTimeoutMs, sources.engine?.addressOf(host))
+      const onEngine = await resultWithin(
+        engineTimeoutMs,
+        sources.engine?.findContainerAddress(host),
+      )
       if (onEngine !== undefined) return [onEngine]
       const resolved = await sources.lookup(host).catch(() => [])
       if (resolved.length === 0) unknown.push(host)

@@ -27,7 +27,7 @@ export type StayJoinedOptions = {
   random?: () => number
   now?: () => number
   reachable?: (address: string) => Promise<boolean>
-  rest?: (ms: number, signal: AbortSignal) => Promise<void>
+  sleep?: (ms: number, signal: AbortSignal) => Promise<void>
 }
 
 /** The interval during the first `STARTUP_ROUNDS` rounds, while the node is alone. */
@@ -167,7 +167,7 @@ const joinAddress = async (
   options: StayJoinedOptions,
   report: (peer: string, problem: string | undefined) => void,
 ): Promise<boolean> => {
-  const { join, members, lost, log, signal, reachable = canConnect, rest = pause } = options
+  const { join, members, lost, log, signal, reachable = canConnect, sleep = pause } = options
   // Serf would block its RPC connection for 10 s on an address that drops packets.
   if (!(await reachable(address))) {
     const isAlive = members().some(
@@ -183,7 +183,7 @@ const joinAddress = async (
       report(address, undefined)
       const isBack = !lost().some((member) => gossipAddress(member) === address)
       if (isBack || joins >= MAX_JOINS_AFTER_PARTITION) return true
-      await rest(REJOIN_DELAY_MS, signal)
+      await sleep(REJOIN_DELAY_MS, signal)
     }
   } catch (error) {
     report(address, describeJoinFailure(address, error))

@@ -10,16 +10,16 @@ export type AbsentNodesInput = {
   /** Current members, and those that disappeared without leaving. */
   known: Iterable<KnownMember>
   /** Returns undefined for a member without a peer channel. */
-  placeOf(member: KnownMember): PeerAddress | undefined
+  findAddress(member: KnownMember): PeerAddress | undefined
   now: number
 }
 
 /** Members that disappeared recently without leaving. Old gossip keys are kept for them. */
-export const listAbsentNodes = ({ known, placeOf, now }: AbsentNodesInput) =>
+export const listAbsentNodes = ({ known, findAddress, now }: AbsentNodesInput) =>
   keepLost(known)
     .filter((member) => countsAsMember(member, now))
     .map((member) => {
-      const address = placeOf(member)
+      const address = findAddress(member)
       return { name: member.name, ...(address && { address }) }
     })
 
@@ -28,7 +28,7 @@ export const listAbsentNodes = ({ known, placeOf, now }: AbsentNodesInput) =>
  * have left while this node was down.
  */
 export const listFallbackPeers = (
-  { known, placeOf, now }: AbsentNodesInput,
+  { known, findAddress, now }: AbsentNodesInput,
   { alive, seeds }: { alive: readonly Pick<Member, 'addr' | 'port'>[]; seeds: readonly Seed[] },
 ): PeerAddress[] => {
   const aliveAddresses = new Set(alive.map(({ addr, port }) => joinHostPort(addr, port)))
@@ -36,7 +36,7 @@ export const listFallbackPeers = (
   const formerMembers = keepLost(known).filter((member) => !countsAsMember(member, now))
   return [
     ...unjoinedSeeds.map(seedPeerAddress),
-    ...formerMembers.flatMap((member) => placeOf(member) ?? []),
+    ...formerMembers.flatMap((member) => findAddress(member) ?? []),
   ]
 }
 

@@ -9,12 +9,12 @@ import type { KeyMember } from './keyring.ts'
 export const isOldest = (
   self: string,
   members: readonly KeyMember[],
-  reaches: (id: string) => boolean,
+  isReachable: (id: string) => boolean,
 ): boolean => {
   const [oldest] = members
     .flatMap(({ id, tags }) => {
       const started = tags['timestamp'] ?? ''
-      const isEligible = FIELD_VALIDATORS.timestamp(started) && (id === self || reaches(id))
+      const isEligible = FIELD_VALIDATORS.timestamp(started) && (id === self || isReachable(id))
       return isEligible ? [{ id, started: Number(started) }] : []
     })
     .sort((a, b) => a.started - b.started || (a.id < b.id ? -1 : 1))

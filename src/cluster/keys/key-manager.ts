@@ -21,15 +21,15 @@ export type KeyManagerOptions = KeyringTrackerOptions & {
   self: string
   serf(): KeySerf
   /** Whether the peer channel of this member answers. */
-  reaches(id: string): boolean
+  isReachable(id: string): boolean
   /** Members that disappeared recently without leaving. */
   absent(): readonly AbsentNode[]
   /** Nodes that should be in the cluster but are not members here. */
   seeds(): readonly PeerAddress[]
   /** Fetches a node's key epochs over the peer channel. Returns undefined if that fails. */
-  ask(address: PeerAddress, signal: AbortSignal): Promise<KeyEpochs | undefined>
+  fetchEpochs(address: PeerAddress, signal: AbortSignal): Promise<KeyEpochs | undefined>
   /** Called with a warning while old keys are kept for absent members, else with undefined. */
-  onKept(message: string | undefined): void
+  onOldKeysKept(message: string | undefined): void
   joinNow(): void
   signal: AbortSignal
   pollMs?: number
@@ -97,7 +97,7 @@ export const createKeyManager = (options: KeyManagerOptions) => {
       PEERS_PER_ROUND,
     )
     peersAsked += chosen.length
-    const replies = await Promise.all(chosen.map((address) => options.ask(address, signal)))
+    const replies = await Promise.all(chosen.map((address) => options.fetchEpochs(address, signal)))
     const [latest] = replies.flatMap((reply) => reply ?? []).sort((a, b) => b.epoch - a.epoch)
     if (!latest || latest.epoch <= keyring().epoch) return
     addCandidates(latest.epochs)
@@ -151,7 +151,7 @@ export const createKeyManager = (options: KeyManagerOptions) => {
         try {
           await serialize(refresh)
           await catchUp()
-          const isCoordinator = isOldest(options.self, options.members(), options.reaches)
+          const isCoordinator = isOldest(options.self, options.members(), options.isReachable)
           roundsAsOldest = isCoordinator ? roundsAsOldest + 1 : 0
           // Skip the first round: a node that has reached no other yet would consider itself the oldest.
           if (roundsAsOldest > 1 || isUnfinished) await converge()
@@ -163,7 +163,7 @@ export const createKeyManager = (options: KeyManagerOptions) => {
             log.warn({ error: message }, 'could not update the gossip keys, trying again')
           lastError = message
         }
-        options.onKept(describeRetainedKeys(status()))
+        options.onOldKeysKept(describeRetainedKeys(status()))
         await wake.next(options.pollMs ?? 3_000, signal)
       }
     },

@@ -12,7 +12,7 @@ export type KeyringTrackerOptions = {
   /** All live members, this node included. */
   members(): readonly KeyMember[]
   /** Saves and advertises the key epochs, and makes a restarted Serf begin with them. */
-  onEpochs(epochs: KeyEpochs): Promise<void>
+  onKeyEpochs(epochs: KeyEpochs): Promise<void>
   log: Logger
 }
 
@@ -35,7 +35,7 @@ export const createKeyringTracker = (options: KeyringTrackerOptions) => {
   const save = async (epochs: KeyEpochs): Promise<void> => {
     savedJson = ''
     try {
-      await options.onEpochs(epochs)
+      await options.onKeyEpochs(epochs)
       savedJson = JSON.stringify(epochs)
       lastError = ''
     } catch (error) {

@@ -4,19 +4,19 @@ import { alignedDelayMs } from '../../lib/time.ts'
 
 export type ClusterClockOptions = {
   /** The start time of this node: as advertised (unix ms), and on the monotonic clock. */
-  started: { advertised: number; steady: number }
+  started: { advertised: number; monotonic: number }
   /** The wall clock of this host in unix ms, which may be set at any time. */
   now(): number
   /** A monotonic clock of this host, in ms. */
-  steady(): number
+  monotonic(): number
   /** The ids of the other live members. */
   others(): readonly string[]
   /** Yields whenever the members may have changed. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
   /** Sends any request to a member. The time in its response arrives through `recordPeerTime`. */
-  ask(id: string, signal: AbortSignal): Promise<unknown> | undefined
+  probe(id: string, signal: AbortSignal): Promise<unknown> | undefined
   /** Called with a corrected start time to advertise, in unix ms. */
-  onStart(startedAt: number): void
+  onStartTime(startedAt: number): void
   onProblem(problem: string | undefined): void
   log: Logger
   signal: AbortSignal
@@ -33,7 +33,7 @@ const INITIAL_SAMPLE_SIZE = 3
  * cluster's clock is the median of the members' clocks; of two, it is the later one.
  */
 export const createClusterClock = (options: ClusterClockOptions) => {
-  const { now, steady, others, onStart, onProblem, log, signal } = options
+  const { now, monotonic, others, onStartTime, onProblem, log, signal } = options
   // Each clock's value when the monotonic clock was 0, which is unaffected by setting our wall clock.
   const origins = new Map<string, number>()
   const wake = createWaker()
@@ -46,15 +46,15 @@ export const createClusterClock = (options: ClusterClockOptions) => {
   const check = (): void => {
     const alive = new Set(others())
     for (const id of origins.keys()) if (!alive.has(id)) origins.delete(id)
-    const localOrigin = now() - steady()
+    const localOrigin = now() - monotonic()
     const clusterOrigin = upperMedian([
       localOrigin,
       ...(hasSampled ? origins.values() : seedOrigins),
     ])
-    const started = options.started.steady + clusterOrigin
+    const started = options.started.monotonic + clusterOrigin
     if (Math.abs(started - advertisedStart) > MAX_SKEW_MS) {
       advertisedStart = started
-      onStart(started)
+      onStartTime(started)
     }
     reportSkew(localOrigin - clusterOrigin)
   }
@@ -70,12 +70,12 @@ export const createClusterClock = (options: ClusterClockOptions) => {
   check()
   return {
     /** Sets the time (unix ms) of the cluster that this node is about to join. */
-    begin: (time: number): void => {
-      seedOrigins = [time - steady()]
+    setSeedTime: (time: number): void => {
+      seedOrigins = [time - monotonic()]
       check()
     },
     /** Records the current time (unix ms) of a member. */
-    recordPeerTime: (id: string, time: number): void => void origins.set(id, time - steady()),
+    recordPeerTime: (id: string, time: number): void => void origins.set(id, time - monotonic()),
     /** Runs until the signal aborts. */
     run: async (): Promise<void> => {
       const watching = (async () => {
@@ -84,7 +84,7 @@ export const createClusterClock = (options: ClusterClockOptions) => {
       while (!signal.aborted) {
         // Check right after joining, since a wrong start time may take a role from an older node.
         const sample = hasSampled ? [] : others().slice(0, INITIAL_SAMPLE_SIZE)
-        await Promise.all(sample.map((id) => options.ask(id, signal)))
+        await Promise.all(sample.map((id) => options.probe(id, signal)))
         hasSampled ||= sample.length > 0
         check()
         await wake.next(alignedDelayMs(CHECK_INTERVAL_MS), signal)

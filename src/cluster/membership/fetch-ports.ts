@@ -8,12 +8,12 @@ import { encodeChunkRequest, parsePortChunk } from '../catalog/port-chunks.ts'
 export type FetchPortsOptions = {
   self: string
   /** The services of current members whose ports are not all known. */
-  wanted(): readonly IncompletePorts[]
+  listIncomplete(): readonly IncompletePorts[]
   /** Yields at least once for each change of those, until the signal aborts. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
   /** Sends the query `ports` to one member. Returns undefined if it does not answer in time. */
-  ask(id: string, payload: string, signal: AbortSignal): Promise<Uint8Array | undefined>
-  completePorts(incomplete: IncompletePorts, ports: Ports): void
+  query(id: string, payload: string, signal: AbortSignal): Promise<Uint8Array | undefined>
+  learn(incomplete: IncompletePorts, ports: Ports): void
   /** The number of nodes that may be querying at the same time. */
   members(): number
   /** Called when ports cannot be fetched, and with undefined once none are missing. */
@@ -49,7 +49,9 @@ export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
   const tasks = new Map<string, { digest: string; stop: AbortController }>()
 
   const update = (): void => {
-    const pending = new Map(options.wanted().map((incomplete) => [incomplete.id, incomplete]))
+    const pending = new Map(
+      options.listIncomplete().map((incomplete) => [incomplete.id, incomplete]),
+    )
     for (const [id, { digest, stop }] of tasks) {
       if (pending.get(id)?.digest === digest) continue
       stop.abort()
@@ -80,7 +82,7 @@ export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
       })
       if (until.aborted) return
       if ('ports' in result) {
-        options.completePorts(incomplete, result.ports)
+        options.learn(incomplete, result.ports)
         const fields = { id, ports: count, ms: Math.round(performance.now() - startedAt) }
         return id === self ? undefined : log.info(fields, 'received the ports of a member')
       }
@@ -109,7 +111,7 @@ export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
   }
 }
 
-type ChunkFetchContext = Pick<FetchPortsOptions, 'self' | 'ask' | 'signal'> & {
+type ChunkFetchContext = Pick<FetchPortsOptions, 'self' | 'query' | 'signal'> & {
   waitTurn(signal: AbortSignal): Promise<void>
 }
 
@@ -120,14 +122,14 @@ type ChunkFetchContext = Pick<FetchPortsOptions, 'self' | 'ask' | 'signal'> & {
 const fetchRemainingChunks = async (
   incomplete: IncompletePorts,
   progress: { code: string; from: number },
-  { self, ask, waitTurn, signal }: ChunkFetchContext,
+  { self, query, waitTurn, signal }: ChunkFetchContext,
 ): Promise<{ ports: Ports } | { problem: string }> => {
   try {
     for (;;) {
       if (incomplete.id !== self) await waitTurn(signal)
       if (signal.aborted) return { problem: NO_ANSWER }
       const payload = encodeChunkRequest({ digest: incomplete.digest, from: progress.from })
-      const answer = await ask(incomplete.id, payload, signal)
+      const answer = await query(incomplete.id, payload, signal)
       if (!answer) return { problem: NO_ANSWER }
       const chunk = parsePortChunk(answer, progress.from)
       if (chunk) progress.code += chunk.code

@@ -46,7 +46,7 @@ export const createTagPublisher = ({ write, send, log }: TagPublisherOptions) =>
 
   const publishLatest = async (): Promise<void> => {
     if (!desired) return
-    const { tags, leftOut, untold } = encodeTags(desired)
+    const { tags, omitted, unadvertised } = encodeTags(desired)
     const json = JSON.stringify(tags)
     if (json === publishedJson) return
     const isFirst = publishedJson === ''
@@ -57,8 +57,8 @@ export const createTagPublisher = ({ write, send, log }: TagPublisherOptions) =>
     const failed = results.find((result) => result.status === 'rejected')
     if (failed) throw failed.reason
     publishedJson = json
-    warnAboutPorts(OMITTED_PORTS_WARNING, leftOut)
-    warnAboutPorts(UNADVERTISED_PORTS_WARNING, untold)
+    warnAboutPorts(OMITTED_PORTS_WARNING, omitted)
+    warnAboutPorts(UNADVERTISED_PORTS_WARNING, unadvertised)
     // The service was never visible, so there is nothing to log.
     if (isFirst && service_ip === undefined) return
     const message =

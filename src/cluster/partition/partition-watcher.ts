@@ -57,7 +57,7 @@ export const createPartitionWatcher = (options: PartitionWatcherOptions) => {
       known,
       probes,
       now: monotonicNow(),
-      ahead: wallClockOffsetMs(),
+      wallClockOffset: wallClockOffsetMs(),
     })
     if (!isDeepStrictEqual(assessment.partition, partition)) {
       const { isolated, seen, known: total } = assessment.partition
@@ -68,7 +68,7 @@ export const createPartitionWatcher = (options: PartitionWatcherOptions) => {
     // Write the file before emitting the event, because handlers of the event read it.
     await options.write(partition ?? assessment.partition)
     if (tracker.isSynced()) options.report(assessment.partition, tracker.known())
-    return Math.min(assessment.lookAgainMs ?? CHECK_INTERVAL_MS, alignedDelayMs(CHECK_INTERVAL_MS))
+    return Math.min(assessment.recheckMs ?? CHECK_INTERVAL_MS, alignedDelayMs(CHECK_INTERVAL_MS))
   }
 
   const detectReturningMembers = (): void => {

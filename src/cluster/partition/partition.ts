@@ -36,11 +36,11 @@ export type PartitionInput = {
   /** Unix ms on the monotonic clock, like all times in the input. */
   now: number
   /** How many ms the wall clock is ahead of the monotonic one. */
-  ahead?: number
+  wallClockOffset?: number
 }
 
 /** A partition, and the delay after which it may change even without new input. */
-export type PartitionAssessment = { partition: Partition; lookAgainMs: number | undefined }
+export type PartitionAssessment = { partition: Partition; recheckMs: number | undefined }
 
 /** A member that answers no probe for this long is missing, whatever gossip says. */
 const SILENT_MS = 10_000
@@ -62,7 +62,7 @@ export const assessPartition = ({
   known,
   probes,
   now,
-  ahead = 0,
+  wallClockOffset = 0,
 }: PartitionInput): PartitionAssessment => {
   const others = [...known.values()].filter((member) => countsAsMember(member, now))
   const isolatedSince = probes.isolatedSince()
@@ -70,7 +70,8 @@ export const assessPartition = ({
   const isolated = mayBeIsolated && now - isolatedSince >= SILENT_MS
   const missing = others
     .flatMap(
-      (member) => toMissingMember(member, probes.of(member.id), { now, ahead, isolated }) ?? [],
+      (member) =>
+        toMissingMember(member, probes.of(member.id), { now, wallClockOffset, isolated }) ?? [],
     )
     .sort((a, b) => (a.since === b.since ? compare(a.id, b.id) : compare(a.since, b.since)))
   const hasUnreachable = others.some(
@@ -84,7 +85,7 @@ export const assessPartition = ({
       known: 1 + others.length,
       missing: missing.slice(0, MAX_LISTED_MISSING),
     },
-    lookAgainMs:
+    recheckMs:
       mayBeIsolated || hasUnreachable
         ? FAST_RECHECK_MS
         : missing.length > 0
@@ -96,18 +97,22 @@ export const assessPartition = ({
 const toMissingMember = (
   { id, name, role, status, firstSeen, lostAt }: KnownMember,
   { reach, answeredAt, misses }: ProbeState,
-  { now, ahead, isolated }: { now: number; ahead: number; isolated: boolean },
+  { now, wallClockOffset, isolated }: { now: number; wallClockOffset: number; isolated: boolean },
 ): MissingMember | undefined => {
   const identity = { id, name, role }
   if (lostAt !== undefined) {
     const state = reach === 'reachable' ? 'no gossip' : 'cut or dead'
     // Prefer the time of the last answer, which is earlier than Serf's verdict.
     const usesLostAt = misses === 0 || answeredAt < firstSeen || answeredAt > lostAt
-    return { ...identity, state, since: toIsoTime((usesLostAt ? lostAt : answeredAt) + ahead) }
+    return {
+      ...identity,
+      state,
+      since: toIsoTime((usesLostAt ? lostAt : answeredAt) + wallClockOffset),
+    }
   }
   const isSilent = misses >= SILENT_MISSES && now - answeredAt >= SILENT_MS
   if (status !== 'alive' || !(isSilent || (isolated && reach === 'unreachable'))) return undefined
-  return { ...identity, state: 'not reached', since: toIsoTime(answeredAt + ahead) }
+  return { ...identity, state: 'not reached', since: toIsoTime(answeredAt + wallClockOffset) }
 }
 
 const toIsoTime = (ms: number): string => new Date(ms).toISOString()

@@ -83,7 +83,7 @@ export const createChannel = ({
     /** Resolves to the listener's TLS settings, or to undefined if the channel is disabled. */
     secure: waitForListenerTls(),
     /** The client for requests to other nodes. Undefined while there is no secret. */
-    dial: (): PeerClient | undefined => peerClient,
+    getClient: (): PeerClient | undefined => peerClient,
     isOpen: (): boolean => peerClient !== undefined,
     probe: createProbe(() => peerClient, onTime),
     /** Rejects with PeerError. */

@@ -11,9 +11,9 @@ export type SecretEngine = {
    * Reads the secrets of this cluster's other nodes on the engine, running and oldest first. If the
    * first node has a secret, only that one is returned.
    */
-  secretsOfOthers(): Promise<SavedSecret[]>
+  readNeighbourSecrets(): Promise<SavedSecret[]>
   /** Runs `run` under an engine-wide lock. Returns false if another node holds the lock. */
-  alone(run: () => Promise<void>): Promise<boolean>
+  withFoundingLock(run: () => Promise<void>): Promise<boolean>
 }
 
 export type AcquireSecretOptions = {
@@ -23,7 +23,7 @@ export type AcquireSecretOptions = {
   /** Whether peers are configured. If so, the node waits for a cluster and never founds one. */
   hasPeer: boolean
   /** The secret that this node has saved. If it is damaged, the node never founds a cluster. */
-  own: SavedSecret | 'damaged' | undefined
+  saved: SavedSecret | 'damaged' | undefined
   engine: SecretEngine | undefined
   save(secret: SavedSecret): Promise<void>
   log: Logger
@@ -52,7 +52,7 @@ const waitingMessage = (hasEngine: boolean): string =>
  */
 export const acquireSecret = async (options: AcquireSecretOptions): Promise<AcquiredSecret> => {
   const { cluster, tokens, engine, log, signal } = options
-  const saved = options.own === 'damaged' ? undefined : options.own
+  const saved = options.saved === 'damaged' ? undefined : options.saved
   if (tokens[0] !== undefined) {
     const { secret, epoch } = decodeToken(tokens[0])
     const isSameCluster = saved?.secret.equals(secret) ?? false
@@ -86,7 +86,7 @@ export const acquireSecret = async (options: AcquireSecretOptions): Promise<Acqu
     }
     if (!hasReportedWaiting && !mayFound(options)) {
       hasReportedWaiting = true
-      const isDamaged = options.own === 'damaged'
+      const isDamaged = options.saved === 'damaged'
       options.onWaiting(isDamaged ? DAMAGED_SECRET_MESSAGE : waitingMessage(engine !== undefined))
     }
     const firstMs = options.retryMs ?? 300
@@ -100,8 +100,8 @@ export const acquireSecret = async (options: AcquireSecretOptions): Promise<Acqu
   }
 }
 
-const mayFound = ({ hasPeer, own }: Pick<AcquireSecretOptions, 'hasPeer' | 'own'>): boolean =>
-  !hasPeer && own !== 'damaged'
+const mayFound = ({ hasPeer, saved }: Pick<AcquireSecretOptions, 'hasPeer' | 'saved'>): boolean =>
+  !hasPeer && saved !== 'damaged'
 
 /** A failure to save is not fatal if others hold the secret: the next start fetches it again. */
 const saveOrWarn = async (
@@ -119,7 +119,7 @@ const saveOrWarn = async (
 const adoptOrFound = async (options: AcquireSecretOptions): Promise<AcquiredSecret | undefined> => {
   const { cluster, engine, save, log } = options
   const adopt = async (): Promise<AcquiredSecret | undefined> => {
-    const [first, ...rest] = (await engine?.secretsOfOthers()) ?? []
+    const [first, ...rest] = (await engine?.readNeighbourSecrets()) ?? []
     if (!first) return undefined
     if (rest.some((other) => !other.secret.equals(first.secret))) {
       log.warn(
@@ -142,7 +142,7 @@ const adoptOrFound = async (options: AcquireSecretOptions): Promise<AcquiredSecr
   if (!engine) return foundCluster()
   let result: AcquiredSecret | undefined
   // Check again under the lock, because another node may have founded in the meantime.
-  await engine.alone(async () => {
+  await engine.withFoundingLock(async () => {
     result = (await adopt()) ?? (await foundCluster())
   })
   return result

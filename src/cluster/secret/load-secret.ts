@@ -10,7 +10,7 @@ export type LoadSecretOptions = {
   /** This node's advertise address and listening port. */
   own: { serf_ip: string; serf_port: number; bind_port: number }
   /** The IP addresses of this node's interfaces. */
-  ownAddresses(): readonly string[]
+  localAddresses(): readonly string[]
   engine: SecretEngine | undefined
   onWaiting(message: string): void
   log: Logger
@@ -37,7 +37,7 @@ export const loadSecret = async (
     cluster: settings.cluster,
     tokens: configuredTokens(settings),
     hasPeer: addressPeers(settings).length > 0,
-    own: saved,
+    saved,
     engine,
     save: async (acquired) => {
       if (saved === 'damaged') await backUpDamagedSecret()
@@ -59,9 +59,9 @@ export const loadSecret = async (
 export const describeSelfPeer = ({
   settings,
   own,
-  ownAddresses,
-}: Pick<LoadSecretOptions, 'settings' | 'own' | 'ownAddresses'>): string | undefined => {
-  const hosts = new Set(['localhost', '127.0.0.1', own.serf_ip, ...ownAddresses()])
+  localAddresses,
+}: Pick<LoadSecretOptions, 'settings' | 'own' | 'localAddresses'>): string | undefined => {
+  const hosts = new Set(['localhost', '127.0.0.1', own.serf_ip, ...localAddresses()])
   const ports = [own.serf_port, own.bind_port]
   const peers = addressPeers(settings)
   const isOnlySelf = peers.every(({ host, port }) => hosts.has(host) && ports.includes(port))

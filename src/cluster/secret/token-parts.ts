@@ -17,33 +17,33 @@ const SEEDS_PATTERN = /^(?:(\d{1,6})@)?([A-Za-z0-9.:+[\]_~-]*)$/
  * Splits a token, or describes its syntax error without quoting the secret. The secret and the seeds
  * may contain dashes, so the parts are found by their lengths.
  */
-export const splitToken = (text: string): TokenParts | { fault: string } => {
+export const splitToken = (text: string): TokenParts | { problem: string } => {
   if (!text.startsWith('SN1-')) {
     const isOtherVersion = /^SN\d+-/i.test(text)
     return {
-      fault: isOtherVersion
+      problem: isOtherVersion
         ? 'only tokens that begin with SN1- are supported'
         : 'its beginning, SN1-, is missing',
     }
   }
   const [id = '', ...afterIdParts] = text.slice(4).split('-')
   const afterId = afterIdParts.join('-')
-  if (!/^[0-9a-f]{16}$/.test(id)) return { fault: describeBadId(id, afterIdParts.length > 0) }
-  if (afterId === '') return { fault: describeTruncation('cluster id', ID_LENGTH, ID_LENGTH) }
+  if (!/^[0-9a-f]{16}$/.test(id)) return { problem: describeBadId(id, afterIdParts.length > 0) }
+  if (afterId === '') return { problem: describeTruncation('cluster id', ID_LENGTH, ID_LENGTH) }
   const secret = afterId.slice(0, SECRET_LENGTH)
   if (afterId.length <= SECRET_LENGTH)
-    return { fault: describeTruncation('secret', secret.length, SECRET_LENGTH) }
-  if (!/^[\w-]+$/.test(secret)) return { fault: 'its secret has an invalid character' }
+    return { problem: describeTruncation('secret', secret.length, SECRET_LENGTH) }
+  if (!/^[\w-]+$/.test(secret)) return { problem: 'its secret has an invalid character' }
   if (afterId[SECRET_LENGTH] !== '-')
-    return { fault: `its secret does not have ${SECRET_LENGTH} characters` }
+    return { problem: `its secret does not have ${SECRET_LENGTH} characters` }
 
   const rest = afterId.slice(SECRET_LENGTH + 1)
   const lastDash = rest.lastIndexOf('-')
   const sum = rest.slice(lastDash + 1)
   if (lastDash < 0 || !/^[0-9a-f]{8}$/.test(sum))
-    return { fault: describeBadChecksum(lastDash < 0 ? undefined : sum) }
+    return { problem: describeBadChecksum(lastDash < 0 ? undefined : sum) }
   const [, epoch = '0', seedList] = SEEDS_PATTERN.exec(rest.slice(0, lastDash)) ?? []
-  if (seedList === undefined) return { fault: 'its seeds have an invalid character' }
+  if (seedList === undefined) return { problem: 'its seeds have an invalid character' }
   const seeds = seedList.split('+').filter((seed) => seed !== '')
   return { id, secret, epoch, seeds, body: text.slice(0, -CHECKSUM_LENGTH - 1), sum }
 }

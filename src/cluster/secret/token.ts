@@ -34,10 +34,10 @@ export const encodeToken = ({ secret, epoch, seeds }: JoinToken): string => {
 /** Throws the ClusterError `token`, which says what is wrong without quoting the secret. */
 export const decodeToken = (text: string): JoinToken => {
   const parts = splitToken(text.trim())
-  if ('fault' in parts) throw invalidToken(parts.fault)
+  if ('problem' in parts) throw invalidToken(parts.problem)
   const secret = Buffer.from(parts.secret, 'base64url')
-  const fault = findTypo(parts, secret)
-  if (fault !== undefined) throw invalidToken(fault)
+  const typo = findTypo(parts, secret)
+  if (typo !== undefined) throw invalidToken(typo)
   return { secret, epoch: Number(parts.epoch), seeds: parts.seeds.map(parseSeed) }
 }
 

@@ -12,23 +12,23 @@ test('a node whose clock is behind asks for the time before it joins, and tells 
     response.setHeader('date', new Date(Date.now() + 5 * hour).toUTCString())
     response.end('{}')
   })
-  using dial = createTestClient()
+  using getClient = createTestClient()
   const told: string[] = []
   const started = Date.now()
   const clock = createNodeClock({
     boot: { id: 'web-1.00000c', timestamp: `${started / 1000}`, hostUp: uptime() },
     catalog: createCatalog({ self: 'web-1.00000c' }),
     probe: () => undefined,
-    dial: () => dial,
+    getClient: () => getClient,
     onTimestamp: (timestamp) => told.push(timestamp),
     onProblem: () => {},
     log: recordingLogger(),
     signal: new AbortController().signal,
   })
   const nobody = { address: '127.0.0.1:7946', peer_port: 1 }
-  await clock.ask([nobody])
+  await clock.syncWithSeeds([nobody])
   assert.deepEqual(told, [])
-  await clock.ask([nobody, { address: '127.0.0.1:7946', peer_port: seed.place.port }])
+  await clock.syncWithSeeds([nobody, { address: '127.0.0.1:7946', peer_port: seed.place.port }])
   const late = 1000 * Number(told[0]) - started - 5 * hour
   assert.ok(Math.abs(late) < 60_000, `${late} ms off`)
 })

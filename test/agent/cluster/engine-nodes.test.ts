@@ -59,8 +59,8 @@ describe('the nodes that the engine shows', () => {
       { Id: 'good', ip: '172.17.0.6' },
     )
     assert.deepEqual(await nodes.neighbours(), ['172.17.0.6:7946'])
-    assert.equal(await nodes.addressOf('good'), '172.17.0.6:7946')
-    assert.equal(await nodes.addressOf('child'), undefined)
+    assert.equal(await nodes.findContainerAddress('good'), '172.17.0.6:7946')
+    assert.equal(await nodes.findContainerAddress('child'), undefined)
   })
 
   test('are not read when their variables name another cluster', async () => {
@@ -72,6 +72,6 @@ describe('the nodes that the engine shows', () => {
     await nodes.neighbours()
     await nodes.neighbours()
     assert.deepEqual([...new Set(nodes.read)], ['empty', 'same'])
-    assert.equal(await nodes.addressOf('other'), undefined)
+    assert.equal(await nodes.findContainerAddress('other'), undefined)
   })
 })

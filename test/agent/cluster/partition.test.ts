@@ -42,8 +42,8 @@ describe('a node that may be cut off', () => {
       catalog,
       probe: () => undefined,
       records: () => [],
-      tell: (event) => told.push(event),
-      show: (partition) => shown.push(partition),
+      emit: (event) => told.push(event),
+      onChange: (partition) => shown.push(partition),
       onAnswer: () => {},
       save: (text) => savePeers(text, join(dir, name)),
       log,
@@ -51,7 +51,7 @@ describe('a node that may be cut off', () => {
       path,
       ...change,
     })
-    const parts = Promise.all([split.parts.split(), split.parts.peers()])
+    const parts = Promise.all([split.parts.partition(), split.parts.peers()])
     return {
       catalog,
       split,
@@ -169,7 +169,7 @@ describe('a node that may be cut off', () => {
     await using node = running('dead')
     node.see('alive', 'alive')
     await node.untilKnown(3)
-    node.split.died(['172.17.0.3'], 1_800_000_000)
+    node.split.markDead(['172.17.0.3'], 1_800_000_000)
     node.see('alive', 'failed')
     await node.untilKnown(2)
     assert.deepEqual([node.news(), node.split.lost()], [[], []])

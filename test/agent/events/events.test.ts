@@ -75,7 +75,7 @@ describe('the events of a node', () => {
   test('begin with `start` when serf is up and the children run, whichever is first', () => {
     for (const isChildrenFirst of [true, false]) {
       const { events, heard } = node()
-      const both = [events.serfUp, () => events.updateChildren(running)]
+      const both = [events.onSerfUp, () => events.updateChildren(running)]
       events.updateChildren(waiting)
       for (const each of isChildrenFirst ? both.reverse() : both) {
         assert.deepEqual(heard, [])
@@ -83,17 +83,17 @@ describe('the events of a node', () => {
       }
       events.updateChildren(waiting)
       events.updateChildren(running)
-      events.serfUp()
+      events.onSerfUp()
       assert.deepEqual(heard, ['start-1'])
     }
   })
 
   test('have no second `start` when only the agent was restarted', () => {
     const first = node()
-    first.events.serfUp()
+    first.events.onSerfUp()
     first.events.updateChildren(running)
     const second = node({ path: first.path, isAgentRestart: true })
-    second.events.serfUp()
+    second.events.onSerfUp()
     second.events.updateChildren(running)
     assert.deepEqual([first.heard, second.heard], [['start-1'], []])
   })
@@ -121,7 +121,7 @@ describe('the events of a node', () => {
     const done = events.parts.supervisor()
     events.updateChildren(running)
     catalog.apply([listed('web-1')])
-    events.serfUp()
+    events.onSerfUp()
     await new Promise((next) => setImmediate(next))
     assert.deepEqual(raised, [])
     catalog.apply([listed('web-1'), listed('web-2')])

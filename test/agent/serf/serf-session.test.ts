@@ -153,7 +153,7 @@ test('what stands apart does not wait for the join of a host that accepts and sa
           isJoining = false
         })
       await eventually(() => assert.equal(sockets.length > before, true))
-      const members = await session.apart((one) => one.members())
+      const members = await session.withConnection((one) => one.members())
       const wasJoining = isJoining
       for (const socket of sockets) socket.destroy()
       assert.equal(await joining, 0)

@@ -70,14 +70,14 @@ describe('a member that is known to be dead before Serf finds out', () => {
 describe('a member that answers nobody while Serf is not sure yet', () => {
   test('has no service until it is doubted no more, and is a member all the time', async () => {
     const catalog = open(listedMember(1), listedMember(2))
-    catalog.doubt(new Set([listedMember(1).name]))
+    catalog.setSuspected(new Set([listedMember(1).name]))
     assert.deepEqual(catalog.alive(), ['web-2'])
     catalog.apply([listedMember(1), listedMember(2)])
     assert.deepEqual([catalog.alive(), catalog.snapshot().counts.alive], [['web-2'], 2])
     const { version } = catalog.snapshot()
-    catalog.doubt(new Set([listedMember(1).name]))
+    catalog.setSuspected(new Set([listedMember(1).name]))
     assert.equal(catalog.snapshot().version, version)
-    catalog.doubt(new Set())
+    catalog.setSuspected(new Set())
     assert.deepEqual(catalog.alive(), ['web-1', 'web-2'])
   })
 })

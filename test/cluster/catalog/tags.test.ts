@@ -52,9 +52,9 @@ describe('tags', () => {
 
   test('say nothing of a service before there is one', () => {
     const { service_ip: _, ...early } = FACTS
-    const { tags, leftOut } = encodeTags(early)
+    const { tags, omitted } = encodeTags(early)
     assert.deepEqual(Object.keys(tags), ['name', 'role', 'ip', 'serf_port', 'timestamp'])
-    assert.deepEqual(leftOut, {})
+    assert.deepEqual(omitted, {})
     assert.deepEqual(parseTags(asMember(tags)), { name: 'mysql-1', role: 'mysql' })
   })
 
@@ -78,14 +78,14 @@ describe('tags', () => {
         role: 'r'.repeat(1 + chance.below(100)),
         ports: randomPorts(chance, 60),
       }
-      const { tags, leftOut, untold } = encodeTags(facts)
+      const { tags, omitted, unadvertised } = encodeTags(facts)
       assert.ok(tagsSize(tags) <= MAX_TAGS_BYTES, `${tagsSize(tags)} bytes`)
       const read = parseTags(asMember(tags))
       assert.ok('service' in read && read.service)
-      assert.deepEqual({ ...read.service.ports, ...leftOut }, facts.ports)
-      assert.deepEqual(untold, {})
-      assert.equal(countMorePorts(tags), Object.keys(leftOut).length)
-      left += Object.keys(leftOut).length
+      assert.deepEqual({ ...read.service.ports, ...omitted }, facts.ports)
+      assert.deepEqual(unadvertised, {})
+      assert.equal(countMorePorts(tags), Object.keys(omitted).length)
+      left += Object.keys(omitted).length
     }
     assert.ok(left > 100, 'the property met long lists')
   })
@@ -101,7 +101,7 @@ describe('tags', () => {
       )
     const exact = encodeTags({ ...FACTS, role: role(20), ports: ports(20) })
     assert.equal(tagsSize(exact.tags), MAX_TAGS_BYTES)
-    assert.deepEqual([exact.leftOut, exact.tags['more_ports']], [{}, undefined])
+    assert.deepEqual([exact.omitted, exact.tags['more_ports']], [{}, undefined])
     const over = encodeTags({ ...FACTS, role: `${role(20)}r`, ports: ports(20) })
     assert.match(over.tags['more_ports'] ?? '', /^3\./)
     assert.ok(tagsSize(over.tags) <= MAX_TAGS_BYTES)
@@ -110,7 +110,7 @@ describe('tags', () => {
   test('change when only ports do that have no room in them', () => {
     const ports = randomPorts(createRandom(8), 500)
     const before = encodeTags({ ...FACTS, ports })
-    const [last = ''] = Object.keys(before.leftOut).slice(-1)
+    const [last = ''] = Object.keys(before.omitted).slice(-1)
     const after = encodeTags({ ...FACTS, ports: { ...ports, [last]: ['1'] } })
     assert.equal(after.tags['ports'], before.tags['ports'])
     assert.notEqual(after.tags['more_ports'], before.tags['more_ports'])
@@ -118,16 +118,16 @@ describe('tags', () => {
 
   test('do not promise ports that nobody can be told', () => {
     const few = encodeTags({ ...FACTS, ports: { '80/sctp': ['80'], '81/tcp': ['81'] } })
-    assert.deepEqual(few.untold, { '80/sctp': ['80'] })
+    assert.deepEqual(few.unadvertised, { '80/sctp': ['80'] })
     assert.deepEqual([few.tags['ports'], few.tags['more_ports']], ['81t81', undefined])
     const ports = Object.fromEntries(
       Array.from({ length: 9_999 }, (_, at) => [`${50_000 + at}/udp`, [`${50_000 + at}`]]),
     )
     const many = encodeTags({ ...FACTS, ports })
     const told = decodePorts(many.tags['ports'] ?? '')
-    assert.deepEqual({ ...told, ...many.leftOut, ...many.untold }, ports)
-    assert.equal(countMorePorts(many.tags), Object.keys(many.leftOut).length)
-    assert.ok(Object.keys(many.untold).length > 8_000)
+    assert.deepEqual({ ...told, ...many.omitted, ...many.unadvertised }, ports)
+    assert.equal(countMorePorts(many.tags), Object.keys(many.omitted).length)
+    assert.ok(Object.keys(many.unadvertised).length > 8_000)
   })
 
   test('have room for the longest names without ports', () => {

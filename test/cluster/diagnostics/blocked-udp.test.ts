@@ -18,7 +18,7 @@ test('the fallback of Serf to TCP is said at its third time, and its end when Se
   const notice = createBlockedUdpDetector({
     members: () => catalog.snapshot().members,
     onProblem: (id, problem) => told.push([id, problem]),
-    overMs: 30,
+    quietMs: 30,
   })
   for (const one of [
     parseLogLine('memberlist: Suspect db-1.bbbbbb has failed'),

@@ -16,7 +16,7 @@ const member = (id: string, addr: string, status: MemberStatus = 'alive') => ({
 const own = member('web.aaaaaa', '10.0.0.1')
 
 /** Runs it beside the members of each step; `told` is what stands in the status. */
-const noticing = (holdMs: number) => {
+const noticing = (graceMs: number) => {
   const catalog = createCatalog({ self: own.name })
   catalog.apply([own])
   const told: (string | undefined)[] = []
@@ -28,7 +28,7 @@ const noticing = (holdMs: number) => {
     onProblem: (problem) => told.push(problem),
     log,
     signal: ended.signal,
-    holdMs,
+    graceMs,
   })
   return {
     catalog,

@@ -13,7 +13,7 @@ describe('looking up the name of a peer', () => {
 
   test('gives what it gave last while DNS does not answer', async () => {
     let answer: () => Promise<string[]> = async () => ['10.0.0.1']
-    const lookUp = createCachedLookup({ resolve: () => answer(), withinMs: 20 })
+    const lookUp = createCachedLookup({ resolve: () => answer(), timeoutMs: 20 })
     assert.deepEqual(await lookUp('db'), ['10.0.0.1'])
     answer = async () => {
       throw failure('EAI_AGAIN')
@@ -44,7 +44,7 @@ describe('looking up the name of a peer', () => {
         asked++
         return new Promise(() => {})
       },
-      withinMs: 5,
+      timeoutMs: 5,
     })
     await lookUp('db')
     await Promise.all([lookUp('db'), lookUp('db')])

@@ -37,7 +37,7 @@ describe('the other nodes on the engine', () => {
           addresses: [ip],
           key: `${id} ${ip} ${endpoint}`,
         })),
-      readNote: async (id) => {
+      readBoot: async (id) => {
         looks.push(id)
         if (hung.includes(id)) throw new Error('no answer in time')
         return listed.find((each) => each.id === id)?.note
@@ -103,8 +103,8 @@ describe('the other nodes on the engine', () => {
       { id: 'good', ip: '172.17.0.6', note: note('172.17.0.6') },
     ]
     assert.deepEqual(await open().neighbours(), ['172.17.0.6:7946'])
-    assert.equal(await open().addressOf('good'), '172.17.0.6:7946')
-    assert.equal(await open().addressOf('stopped'), undefined)
+    assert.equal(await open().findContainerAddress('good'), '172.17.0.6:7946')
+    assert.equal(await open().findContainerAddress('stopped'), undefined)
   })
 
   const three = ['172.17.0.5', '172.17.0.6', '172.17.0.7'].map((ip) => ({

@@ -21,7 +21,7 @@ const rejoined = async (
     name: 'web',
     advertised: AT,
     hasProblem,
-    reach: async () => {
+    resolveAddress: async () => {
       steps.push('reach')
       if (now instanceof Error) throw now
       return { ...AT, ...now }

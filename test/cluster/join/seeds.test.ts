@@ -14,7 +14,7 @@ describe('seeds', () => {
         { host: 'db.example.org', port: 2 },
       ],
       engine: {
-        addressOf: async (name) => (name === 'mysql' ? '172.17.0.5:7000' : undefined),
+        findContainerAddress: async (name) => (name === 'mysql' ? '172.17.0.5:7000' : undefined),
         neighbours: async () => ['172.17.0.5:7000', '172.17.0.6:7946'],
       },
       lookup: async () => ['192.0.2.1', '2001:db8::1'],
@@ -38,7 +38,7 @@ describe('seeds', () => {
       ...none,
       peers: [{ host: 'nobody', port: 7946 }],
       remembered: ['10.0.0.7:7946'],
-      engine: { addressOf: fail, neighbours: fail },
+      engine: { findContainerAddress: fail, neighbours: fail },
     })
     assert.deepEqual(found, {
       addresses: [],

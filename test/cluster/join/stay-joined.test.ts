@@ -38,7 +38,7 @@ const rounds = async (
     hasPeer: true,
     lost: () => [],
     now: () => now,
-    rest: async () => {},
+    sleep: async () => {},
     wait: async (ms) => {
       waits.push(ms)
       now += ms

@@ -22,11 +22,11 @@ const known = (n: number, awayMs?: number): KnownMember => ({
 test('keys are kept for members that went lately; others, and seeds, are only asked', () => {
   const away = {
     known: [known(1), known(2, HOUR_MS), known(3, 30 * HOUR_MS)],
-    placeOf: ({ id, addr }: KnownMember) => ({ id, host: addr, port: 7947 }),
+    findAddress: ({ id, addr }: KnownMember) => ({ id, host: addr, port: 7947 }),
     now: NOW,
   }
-  const place = { id: 'n2.2', host: '10.0.0.2', port: 7947 }
-  assert.deepEqual(listAbsentNodes(away), [{ name: 'n2', place }])
+  const address = { id: 'n2.2', host: '10.0.0.2', port: 7947 }
+  assert.deepEqual(listAbsentNodes(away), [{ name: 'n2', address }])
   const seeds = [{ address: '10.0.0.1:7946' }, { address: '10.0.0.9:7946', peer_port: 7950 }]
   assert.deepEqual(listFallbackPeers(away, { alive: [known(1)], seeds }), [
     { host: '10.0.0.9', port: 7950 },

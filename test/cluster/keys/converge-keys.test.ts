@@ -35,7 +35,7 @@ describe('a rotation that was begun', () => {
       { id: 'a', tags: { timestamp: '5' } },
       { id: 'b', tags: { timestamp: '1' } },
     ]
-    start(serfs, { members, reaches: () => false })
+    start(serfs, { members, isReachable: () => false })
     await eventually(() =>
       assert.deepEqual(serfs.rings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] }),
     )
@@ -116,9 +116,9 @@ describe('a later epoch that is learned over the channel', () => {
     const stop = new AbortController()
     const serfs = fakeSerfs({ a: keyringAt(0), b: keyringAt(0), c: keyringAt(0) })
     const { keys, joins } = createTestKeyManager(serfs, stop.signal, {
-      absent: () => [{ ...DB, place: { host: '10.0.0.9', port: 7947 } }],
-      ask: async () => ({ epoch: 40, epochs: [40] }),
-      reaches: () => true,
+      absent: () => [{ ...DB, address: { host: '10.0.0.9', port: 7947 } }],
+      fetchEpochs: async () => ({ epoch: 40, epochs: [40] }),
+      isReachable: () => true,
       members: () => ['b', 'a', 'c'].map((id, at) => ({ id, tags: { timestamp: `${at + 1}` } })),
       random: () => 0.5,
     })
@@ -128,7 +128,7 @@ describe('a later epoch that is learned over the channel', () => {
       assert.deepEqual(serfs.done, [])
       for (const ring of Object.values(serfs.rings)) ring.splice(0, 1, keyForEpoch(40))
       await eventually(() => assert.equal(joins() > 0, true))
-      assert.equal(keys.shown().epoch, 40)
+      assert.equal(keys.status().epoch, 40)
       assert.deepEqual(serfs.done, [])
     } finally {
       stop.abort()

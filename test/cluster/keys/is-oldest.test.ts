@@ -19,8 +19,8 @@ describe('the oldest member', () => {
 
   test('is none whose channel does not answer, as a plain Serf agent or a node that hangs', () => {
     const members = [member('desk', '1'), member('hung', '2'), member('a', '3'), member('b', '4')]
-    const reaches = (id: string) => id === 'b'
-    assert.equal(isOldest('a', members, reaches), true)
+    const isReachable = (id: string) => id === 'b'
+    assert.equal(isOldest('a', members, isReachable), true)
     assert.equal(
       isOldest('b', members, (id) => id === 'a'),
       false,

@@ -5,7 +5,7 @@ import { eventually } from '../../support/eventually.ts'
 import { createTestKeyManager, fakeSerfs, keyForEpoch, keyringAt } from './fake-keyring.ts'
 
 const PLACE = { host: '10.0.0.9', port: 7947, id: 'db.1' }
-const DB = { name: 'db', place: PLACE }
+const DB = { name: 'db', address: PLACE }
 
 describe('the gossip keys of a cluster', () => {
   let stop: AbortController
@@ -48,7 +48,7 @@ describe('the gossip keys of a cluster', () => {
       )
     })
     assert.ok(!serfs.done.includes('remove 0'))
-    assert.deepEqual(keys.shown(), { epoch: 1, epochs: [0, 1], members: 2, kept_for: ['db'] })
+    assert.deepEqual(keys.status(), { epoch: 1, epochs: [0, 1], members: 2, kept_for: ['db'] })
     absent = []
     await eventually(() => assert.deepEqual(serfs.rings['b'], [keyForEpoch(1)]))
     await eventually(() => assert.equal(kept.at(-1), undefined))
@@ -77,7 +77,7 @@ describe('the gossip keys of a cluster', () => {
     const { keys, told } = createTestKeyManager(serfs, stop.signal, { members: younger })
     running = keys.run()
     await eventually(() => assert.deepEqual(told, [{ epoch: 1, epochs: [0, 1] }]))
-    await eventually(() => assert.equal(keys.shown().epoch, 1))
+    await eventually(() => assert.equal(keys.status().epoch, 1))
     assert.deepEqual(serfs.done, [])
   })
 
@@ -99,13 +99,13 @@ describe('the gossip keys of a cluster', () => {
     const asked: string[] = []
     const { keys, told, joins } = createTestKeyManager(serfs, stop.signal, {
       seeds: () => [{ host: '10.0.0.1', port: 7947 }, PLACE],
-      ask: async ({ host }) => {
+      fetchEpochs: async ({ host }) => {
         asked.push(host)
         return host === PLACE.host ? { epoch: 3, epochs: [2, 3] } : undefined
       },
     })
     running = keys.run()
-    await eventually(() => assert.equal(keys.shown().epoch, 3))
+    await eventually(() => assert.equal(keys.status().epoch, 3))
     assert.ok(serfs.done.indexOf('install 2') < serfs.done.indexOf('use 3'))
     // Saved before it was used.
     assert.deepEqual(told[0], { epoch: 0, epochs: [0, 2, 3] })
@@ -119,7 +119,7 @@ describe('the gossip keys of a cluster', () => {
     const { keys, joins } = createTestKeyManager(serfs, stop.signal, {
       epochs: { epoch: 2, epochs: [2] },
       absent: () => [DB],
-      ask: async () => {
+      fetchEpochs: async () => {
         asked++
         return { epoch: 1, epochs: [1] }
       },

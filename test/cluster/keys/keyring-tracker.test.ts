@@ -17,45 +17,45 @@ const follow = ({
   const done: KeyEpochs[] = []
   const log = recordingLogger()
   let left = fails
-  const ring = createKeyringTracker({
+  const keyring = createKeyringTracker({
     secret: SECRET,
     epochs: toKeyEpochs(0),
     readKeys: async () => keys,
     members: () => told.map((epoch, at) => ({ id: `${at}`, tags: { epoch } })),
-    onEpochs: async (epochs) => {
+    onKeyEpochs: async (epochs) => {
       if (left-- > 0) throw new Error('ENOSPC')
       done.push(epochs)
     },
     log,
   })
   const said = (): string[] => log.lines.map(({ message }) => message)
-  return { ...ring, done, said }
+  return { ...keyring, done, said }
 }
 
 describe("the epochs of the node's serf", () => {
   test('that cannot be kept are followed, said once, and tried again until they are', async () => {
-    const { look, ring, done, said } = follow({ keys: keyringAt(1, [0]), fails: 2 })
-    await look()
-    assert.deepEqual([ring().epoch, done, said().length], [1, [], 1])
-    await look()
+    const { refresh, keyring, done, said } = follow({ keys: keyringAt(1, [0]), fails: 2 })
+    await refresh()
+    assert.deepEqual([keyring().epoch, done, said().length], [1, [], 1])
+    await refresh()
     assert.deepEqual([done, said().length], [[], 1])
-    for (let again = 0; again < 3; again++) await look()
+    for (let again = 0; again < 3; again++) await refresh()
     assert.deepEqual(done, [{ epoch: 1, epochs: [0, 1] }])
   })
 
   test('are known when they were learned, however far from the own ones', async () => {
-    const { look, learn, ring, said } = follow({ keys: keyringAt(40) })
-    learn([39, 40])
-    await look()
-    assert.deepEqual([ring().epoch, said()], [40, []])
+    const { refresh, addCandidates, keyring, said } = follow({ keys: keyringAt(40) })
+    addCandidates([39, 40])
+    await refresh()
+    assert.deepEqual([keyring().epoch, said()], [40, []])
   })
 
   test('are looked for where members say, when nothing else explains the key in use', async () => {
-    const { look, ring } = follow({ keys: keyringAt(40), told: ['7', '40'] })
-    await look()
-    assert.equal(ring().epoch, 40)
+    const { refresh, keyring } = follow({ keys: keyringAt(40), told: ['7', '40'] })
+    await refresh()
+    assert.equal(keyring().epoch, 40)
     const foreign = follow({ keys: keyringAt(40), told: ['999999'] })
-    await foreign.look()
+    await foreign.refresh()
     assert.match(foreign.said()[0] ?? '', /set by hand/)
   })
 })

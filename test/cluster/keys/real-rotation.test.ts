@@ -27,7 +27,7 @@ type NodeOptions = {
   started: number
   absent?: () => AbsentNode[]
   seeds?: () => PeerAddress[]
-  ask?: () => Promise<KeyEpochs | undefined>
+  fetchEpochs?: () => Promise<KeyEpochs | undefined>
 }
 
 /** A real serf with a keyring and our keys beside it, as in a node. */
@@ -64,12 +64,12 @@ const startNode = async (name: string, options: NodeOptions) => {
       members
         .filter(({ status }) => status === 'alive')
         .map(({ name: id, tags }) => ({ id, tags })),
-    reaches: () => true,
+    isReachable: () => true,
     absent: options.absent ?? (() => []),
     seeds: options.seeds ?? (() => []),
-    ask: options.ask ?? (async () => undefined),
-    onEpochs: async ({ epoch }) => rpc.tags({ set: { epoch: `${epoch}` } }),
-    onKept: () => {},
+    fetchEpochs: options.fetchEpochs ?? (async () => undefined),
+    onKeyEpochs: async ({ epoch }) => rpc.tags({ set: { epoch: `${epoch}` } }),
+    onOldKeysKept: () => {},
     joinNow: () => {},
     log,
     signal: stop.signal,
@@ -129,7 +129,7 @@ describe('a cluster of real serfs', () => {
     const rotated = await b.keys.rotate(AbortSignal.timeout(300_000))
     assert.equal(rotated.epoch, 1)
     await is([1, 1, 1], () => Promise.all([a, b, c].map((one) => one.held())))
-    await is([1, 1, 1], () => [a, b, c].map((one) => one.keys.shown().epoch))
+    await is([1, 1, 1], () => [a, b, c].map((one) => one.keys.status().epoch))
     const until = sent + 10
     await eventually(() => assert.equal(sent >= until, true))
     enough.abort()
@@ -160,16 +160,16 @@ describe('a cluster of real serfs', () => {
     away = [{ name: 'gone' }]
     const { epoch, kept_for } = await a.keys.rotate(AbortSignal.timeout(300_000))
     assert.deepEqual([epoch, kept_for], [1, ['gone']])
-    await is([1, 1], () => [a, b].map((one) => one.keys.shown().epoch))
+    await is([1, 1], () => [a, b].map((one) => one.keys.status().epoch))
     assert.equal(await a.held(), 2)
 
     // With the key that it had: it asks one that it does not see, as over the peer channel.
     await using back = await startNode('back', {
       started: 4,
       seeds: () => [{ host: '127.0.0.1', port: 1 }],
-      ask: async () => a.keys.shown(),
+      fetchEpochs: async () => a.keys.status(),
     })
-    await is(1, () => back.keys.shown().epoch)
+    await is(1, () => back.keys.status().epoch)
     await back.rpc.join([a.serf.address])
     await is(3, () => a.alive())
     away = []

@@ -8,34 +8,35 @@ const NOON = Date.UTC(2026, 0, 1, 12)
 
 /** A node that started at noon, on a host that was up for 10 s and whose clock was `behind`. */
 const clockOf = (behind: number, others: string[] = []) => {
-  const host = { behind, steady: 10_000 }
+  const host = { behind, monotonic: 10_000 }
   const starts: number[] = []
   const problems: (string | undefined)[] = []
   const asked: string[] = []
   const ended = new AbortController()
   const log = recordingLogger()
-  const now = () => NOON + host.steady - 10_000 - host.behind
+  const now = () => NOON + host.monotonic - 10_000 - host.behind
   const clock = createClusterClock({
-    started: { told: now(), steady: host.steady },
+    started: { advertised: now(), monotonic: host.monotonic },
     now,
-    steady: () => host.steady,
+    monotonic: () => host.monotonic,
     others: () => others,
     changes: async function* () {},
-    ask: async (id) => void asked.push(id),
-    onStart: (at) => starts.push(at - NOON),
+    probe: async (id) => void asked.push(id),
+    onStartTime: (at) => starts.push(at - NOON),
     onProblem: (problem) => problems.push(problem),
     log,
     signal: ended.signal,
   })
   /** It is the right time at a member, or `off`. */
-  const hear = (id: string, off = 0) => clock.heard(id, NOON + host.steady - 10_000 + off)
+  const hear = (id: string, off = 0) =>
+    clock.recordPeerTime(id, NOON + host.monotonic - 10_000 + off)
   /** Looks once, as it does every two seconds. */
   const look = async (): Promise<void> => {
     const run = clock.run()
     ended.abort()
     await run
   }
-  return { begin: clock.begin, host, starts, problems, asked, hear, look, log }
+  return { setSeedTime: clock.setSeedTime, host, starts, problems, asked, hear, look, log }
 }
 
 describe('the start that a node tells', () => {
@@ -43,7 +44,7 @@ describe('the start that a node tells', () => {
     const { host, starts, look } = clockOf(5 * HOUR)
     assert.deepEqual(starts, [])
     host.behind = 0
-    host.steady += 20_000
+    host.monotonic += 20_000
     await look()
     assert.deepEqual(starts, [0])
   })
@@ -58,7 +59,7 @@ describe('the start that a node tells', () => {
       /^the clock of this host is 5 h behind those of other nodes/,
     )
     const joining = clockOf(5 * HOUR)
-    joining.begin(NOON)
+    joining.setSeedTime(NOON)
     assert.deepEqual(joining.starts, [0])
     const right = clockOf(0, ['late'])
     right.hear('late', -5 * HOUR)

@@ -43,7 +43,7 @@ const start = (members: Record<string, Answer>, part: Partial<FetchPortsOptions>
   let wake = () => {}
   const done = fetchPorts({
     self: 'self.000000',
-    wanted: () => wanted,
+    listIncomplete: () => wanted,
     changes: async function* (signal) {
       while (!signal.aborted) {
         await new Promise<void>((resolve) => {
@@ -53,7 +53,7 @@ const start = (members: Record<string, Answer>, part: Partial<FetchPortsOptions>
         yield 'changed'
       }
     },
-    ask: async (id, payload) => {
+    query: async (id, payload) => {
       asked.push(id)
       return members[id]?.(payload)
     },
@@ -210,12 +210,12 @@ describe('fetching ports', () => {
   test('asks anew at once when the ports change, and drops the late answer', async () => {
     const [before, after] = [ports(20), ports(30)]
     const answers: (() => void)[] = []
-    const ask = (_id: string, payload: string) =>
+    const query = (_id: string, payload: string) =>
       new Promise<Uint8Array | undefined>((resolve) => {
         const now = answers.length === 0 ? before : after
         answers.push(() => resolve(honest(now)(payload)))
       })
-    const fetcher = start({}, { ask })
+    const fetcher = start({}, { query })
     fetcher.become([want('a', before)])
     await eventually(() => assert.equal(answers.length, 1))
     fetcher.become([want('a', after)])

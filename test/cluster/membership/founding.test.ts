@@ -2,15 +2,15 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { decideFounding, type FoundingProgress } from '../../../src/cluster/membership/founding.ts'
 
-type Node = { id: string; note?: FoundingProgress; isUp?: boolean; lead?: string }
+type Node = { id: string; progress?: FoundingProgress; isUp?: boolean; lead?: string }
 type Known = { founders?: number; remembered?: readonly Node[]; hasNames?: boolean }
 
-const memberOf = ({ id, note, isUp, lead }: Node) => ({
+const memberOf = ({ id, progress, isUp, lead }: Node) => ({
   id,
   name: id,
   addr: `ip-${id}`,
   tags: {
-    ...(note && { founded: '1' }),
+    ...(progress && { founded: '1' }),
     ...(isUp && { service: `service-${id}` }),
     ...(lead && { lead }),
   },
@@ -26,7 +26,7 @@ const decide = (
     const decision = decideFounding({
       self: memberOf(self),
       founders,
-      note: self.note,
+      progress: self.progress,
       hasNames,
       remembered: remembered.map(memberOf),
       others: others.map(memberOf),
@@ -54,12 +54,12 @@ describe('of the nodes that found together', () => {
   })
 
   test('the others join it once it is up, and so does whoever comes later', () => {
-    const founder: Node = { id: 'b', note: 'begun' }
+    const founder: Node = { id: 'b', progress: 'begun' }
     assert.deepEqual(decide([founder, { id: 'a' }]), [
       'found',
       'wait: b, which is founding the role',
     ])
-    const up: Node = { id: 'b', note: 'done', isUp: true }
+    const up: Node = { id: 'b', progress: 'done', isUp: true }
     assert.deepEqual(decide([up, { id: 'a' }, { id: 'c' }, { id: 'd' }]).slice(1), [
       'join service-b',
       'join service-b',
@@ -68,31 +68,31 @@ describe('of the nodes that found together', () => {
   })
 
   test('the one that leads is named first, since some programs can join that one alone', () => {
-    const up = { note: 'done', isUp: true } as const
+    const up = { progress: 'done', isUp: true } as const
     const nodes = [{ id: 'a' }, { id: 'b', ...up }, { id: 'c', ...up, lead: '7' }]
     assert.equal(decide(nodes)[0], 'join service-c,service-b')
   })
 
   test('none founds anew after all were off, not even the first one that is back', () => {
     const all: Node[] = [
-      { id: 'a', note: 'done' },
-      { id: 'b', note: 'done' },
+      { id: 'a', progress: 'done' },
+      { id: 'b', progress: 'done' },
     ]
     const remembered = [{ id: 'b' }, { id: 'c' }]
-    assert.deepEqual(decide([{ id: 'a', note: 'done' }], { remembered }), ['join ip-b,ip-c'])
+    assert.deepEqual(decide([{ id: 'a', progress: 'done' }], { remembered }), ['join ip-b,ip-c'])
     assert.deepEqual(decide(all), ['join ip-b', 'join ip-a'])
   })
 
   test('none starts alone when it knows nobody any more: some programs would found anew', () => {
-    const alone: Node[] = [{ id: 'a', note: 'done' }]
+    const alone: Node[] = [{ id: 'a', progress: 'done' }]
     assert.deepEqual(decide(alone), ['wait: another member of its role'])
     assert.deepEqual(decide(alone, { founders: 1 }), ['join '])
   })
 
   test('are called by the names of their nodes, which stay when addresses change', () => {
     const nodes: Node[] = [
-      { id: 'a', note: 'done', isUp: true },
-      { id: 'b', note: 'done', isUp: true },
+      { id: 'a', progress: 'done', isUp: true },
+      { id: 'b', progress: 'done', isUp: true },
     ]
     const remembered = [{ id: 'a' }, { id: 'b' }, { id: 'no name!' }]
     assert.deepEqual(decide(nodes, { remembered, hasNames: true }), [
@@ -102,6 +102,6 @@ describe('of the nodes that found together', () => {
   })
 
   test('the one that was chosen goes on with it after a crash', () => {
-    assert.deepEqual(decide([{ id: 'b', note: 'begun' }, { id: 'a' }, { id: 'c' }])[0], 'found')
+    assert.deepEqual(decide([{ id: 'b', progress: 'begun' }, { id: 'a' }, { id: 'c' }])[0], 'found')
   })
 })

@@ -69,7 +69,7 @@ describe('three real serfs, of which one has more ports than its tags tell', () 
       }
     }
   }
-  const ask = async (payload: string): Promise<Uint8Array> => {
+  const query = async (payload: string): Promise<Uint8Array> => {
     const answer = await queryMember(
       connections[0]!,
       { id: ID, name: 'ports', payload },
@@ -83,7 +83,7 @@ describe('three real serfs, of which one has more ports than its tags tell', () 
     const digest = digestPorts(ALL)
     let code = ''
     for (let from: number | undefined = 0; from !== undefined; ) {
-      const part = parsePortChunk(await ask(encodeChunkRequest({ digest, from })), from)
+      const part = parsePortChunk(await query(encodeChunkRequest({ digest, from })), from)
       assert.ok(part)
       code += part.code
       from = part.next
@@ -96,7 +96,7 @@ describe('three real serfs, of which one has more ports than its tags tell', () 
   })
 
   test('its plain answers of 2015 fit too', async () => {
-    const { ports, more_ports } = JSON.parse(Buffer.from(await ask('{"role":"db"}')).toString())
+    const { ports, more_ports } = JSON.parse(Buffer.from(await query('{"role":"db"}')).toString())
     assert.equal(Object.keys(ports).length + more_ports, Object.keys(ALL).length)
   })
 

@@ -128,8 +128,8 @@ describe('telling tags', () => {
     await tags.publish(facts('80'))
     assert.deepEqual(sent, [])
     isUp = true
-    await tags.again()
-    await tags.again()
+    await tags.flush()
+    await tags.flush()
     assert.deepEqual(sent, ['80t80'])
   })
 })

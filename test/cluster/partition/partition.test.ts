@@ -61,9 +61,9 @@ const see = (
 describe('how much of the cluster a node sees', () => {
   test('is all of it while nobody is missing', () => {
     assert.deepEqual(see([]).partition, WHOLE)
-    const { partition, lookAgainMs } = see([known(2), known(3)])
+    const { partition, recheckMs } = see([known(2), known(3)])
     assert.deepEqual(partition, { ...WHOLE, seen: 3, known: 3 })
-    assert.equal(lookAgainMs, undefined)
+    assert.equal(recheckMs, undefined)
   })
 
   test('is less when some have failed, with the last sign of each', () => {
@@ -94,7 +94,7 @@ describe('how much of the cluster a node sees', () => {
     const stateAfter = (seconds: number, misses?: number) =>
       see([known(2), known(3)], { 'n3.3': silent(seconds, misses) })
     assert.equal(stateAfter(8).partition.split, false)
-    assert.ok((stateAfter(8).lookAgainMs ?? 60_000) <= 1_000)
+    assert.ok((stateAfter(8).recheckMs ?? 60_000) <= 1_000)
     assert.equal(stateAfter(10).partition.missing[0]?.state, 'not reached')
     // An agent that was stopped itself for a while has asked once only.
     assert.equal(stateAfter(60, 1).partition.split, false)

@@ -21,7 +21,7 @@ const acquire = (options: Partial<AcquireSecretOptions>) => {
     cluster: 'default',
     tokens: [],
     hasPeer: false,
-    own: undefined,
+    saved: undefined,
     engine: undefined,
     save: async (secret) => void saved.push(secret),
     log: recordingLogger(),
@@ -34,8 +34,8 @@ const acquire = (options: Partial<AcquireSecretOptions>) => {
 }
 
 const engineWith = (secrets: SavedSecret[]): SecretEngine => ({
-  secretsOfOthers: async () => secrets,
-  alone: async (found) => {
+  readNeighbourSecrets: async () => secrets,
+  withFoundingLock: async (found) => {
     await found()
     return true
   },
@@ -46,7 +46,7 @@ describe('the cluster secret', () => {
     const mine = newSecret()
     const { result, saved } = acquire({
       tokens: [encodeToken({ ...mine, seeds: [] })],
-      own: kept(),
+      saved: kept(),
       engine: engineWith([kept()]),
     })
     const { secret, from } = await result
@@ -59,7 +59,7 @@ describe('the cluster secret', () => {
     const secrets: SavedSecret[] = []
     for (const engine of [undefined, engineWith([])]) {
       const stop = new AbortController()
-      const { result, saved, waiting } = acquire({ own: 'damaged', engine, signal: stop.signal })
+      const { result, saved, waiting } = acquire({ saved: 'damaged', engine, signal: stop.signal })
       await eventually(() =>
         assert.match(waiting[0] ?? '', /secret\.json is damaged.*token.*remove/),
       )
@@ -67,28 +67,28 @@ describe('the cluster secret', () => {
       stop.abort()
       await assert.rejects(result)
     }
-    const { result, waiting } = acquire({ own: 'damaged', engine: engineWith(secrets) })
+    const { result, waiting } = acquire({ saved: 'damaged', engine: engineWith(secrets) })
     await eventually(() => assert.equal(waiting.length, 1))
     secrets.push(kept())
     assert.equal((await result).from, 'engine')
   })
 
   test('of a token and of the own state is the younger one of the two, with the older keys', async () => {
-    const own = { ...kept(), ...toKeyEpochs(2, [1]) }
-    const tokenOf = (epoch: number) => [encodeToken({ secret: own.secret, epoch, seeds: [] })]
-    const old = acquire({ tokens: tokenOf(0), own })
+    const saved = { ...kept(), ...toKeyEpochs(2, [1]) }
+    const tokenOf = (epoch: number) => [encodeToken({ secret: saved.secret, epoch, seeds: [] })]
+    const old = acquire({ tokens: tokenOf(0), saved })
     const { epoch, epochs } = await old.result
     assert.deepEqual({ epoch, epochs }, { epoch: 2, epochs: [0, 1, 2] })
     assert.deepEqual(old.saved[0]?.epochs, [0, 1, 2])
-    const fresh = await acquire({ tokens: tokenOf(3), own }).result
+    const fresh = await acquire({ tokens: tokenOf(3), saved }).result
     assert.equal(fresh.epoch, 3)
     assert.deepEqual((await acquire({ tokens: tokenOf(5) }).result).epochs, [5])
   })
 
   test('is the kept one after a restart, unless it is of another cluster name', async () => {
-    const own = kept()
-    assert.deepEqual((await acquire({ own }).result).secret, own.secret)
-    const other = await acquire({ own: kept('elsewhere') }).result
+    const saved = kept()
+    assert.deepEqual((await acquire({ saved }).result).secret, saved.secret)
+    const other = await acquire({ saved: kept('elsewhere') }).result
     assert.equal(other.from, 'founded')
   })
 
@@ -122,11 +122,11 @@ describe('the cluster secret', () => {
     const disks: SavedSecret[] = []
     let held = false
     const engine: SecretEngine = {
-      secretsOfOthers: async () => {
+      readNeighbourSecrets: async () => {
         await pause(Math.random() * 4)
         return [...disks]
       },
-      alone: async (found) => {
+      withFoundingLock: async (found) => {
         if (held) return false
         held = true
         await found().finally(() => {
@@ -150,7 +150,7 @@ describe('the cluster secret', () => {
     let calls = 0
     const engine: SecretEngine = {
       ...engineWith([]),
-      secretsOfOthers: async () => {
+      readNeighbourSecrets: async () => {
         if (calls++ < 3) throw new Error('500')
         return []
       },

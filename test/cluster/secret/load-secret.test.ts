@@ -12,7 +12,7 @@ test('a node that waits for nobody but itself says so', () => {
         insecure: false,
       },
       own,
-      ownAddresses: () => ['172.17.0.2'],
+      localAddresses: () => ['172.17.0.2'],
     })
   assert.match(message('localhost', '172.17.0.2', '10.0.0.5') ?? '', /is this node itself/)
   assert.equal(message('172.17.0.2', '172.17.0.3'), undefined)
