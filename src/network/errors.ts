@@ -1,10 +1,10 @@
 import { SerfnodeError } from '../lib/errors.ts'
 
 /**
- * - `host-address`: the host's address could not be found out
- * - `relay`: what other hosts should reach could not be published
- * - `redirect`: the kernel does not hand over connections to the forwarder
- * - `no-port`: no port of the host's network is free
+ * - `host-address`: the host's address could not be determined
+ * - `relay`: ports could not be published for other hosts
+ * - `redirect`: the kernel rule that redirects connections to the proxy could not be added
+ * - `no-port`: no port is free on the host's network
  */
 export type NetworkErrorCode = 'host-address' | 'relay' | 'redirect' | 'no-port'
 

@@ -1,3 +1,8 @@
+/*
+ * A node has no NET_ADMIN capability and cannot see its host's network. For what needs either, it
+ * runs a short-lived helper container from its own image.
+ */
+
 import type { Docker } from '../drivers/docker/client.ts'
 import type { ContainerCreate } from '../drivers/docker/container-types.ts'
 import { isDockerError } from '../drivers/docker/errors.ts'
@@ -16,33 +21,33 @@ export type HelperContext = {
   signal: AbortSignal
 }
 
-const WITHIN_MS = 10_000
-const AGAIN = { firstMs: 1_000, maxMs: 30_000 }
+const TIMEOUT_MS = 10_000
+const REMOVE_BACKOFF = { firstMs: 1_000, maxMs: 30_000 }
 
-const underWay = new Set<Promise<unknown>>()
+const activeHelpers = new Set<Promise<unknown>>()
 
-/** Resolves when this process has no helper. If it ended before, the helper's container would stay. */
+/** Resolves when no helper runs. A process that exits earlier leaves the helper's container behind. */
 export const waitForHelpers = async (): Promise<void> => {
-  while (underWay.size > 0) await Promise.allSettled(underWay)
+  while (activeHelpers.size > 0) await Promise.allSettled(activeHelpers)
 }
 
 /**
- * Runs a short-lived container of the node's image as root and without capabilities, unless `body` adds
- * some; gives the first line that it prints. `what` is a part of its name.
+ * Runs a helper as root, with only the capabilities that its `HostConfig` adds, and returns the
+ * first line that it prints. `purpose` becomes part of the container's name.
  */
 export const runHelper: typeof runOnce = (...args) => {
-  const running = runOnce(...args).finally(() => underWay.delete(running))
-  underWay.add(running)
+  const running = runOnce(...args).finally(() => activeHelpers.delete(running))
+  activeHelpers.add(running)
   return running
 }
 
 const runOnce = async (
   { docker, node, labels, signal }: HelperContext,
-  what: string,
+  purpose: string,
   { HostConfig, ...body }: Pick<ContainerCreate, 'Entrypoint' | 'Cmd' | 'HostConfig'>,
 ): Promise<string | undefined> => {
-  const name = `serfnode-${what}-${node.id.slice(0, 12)}`
-  const whole = {
+  const name = `serfnode-${purpose}-${node.id.slice(0, 12)}`
+  const config = {
     Image: node.image,
     User: '0:0',
     ...body,
@@ -56,10 +61,10 @@ const runOnce = async (
     },
   }
   const remove = (id: string) => docker.removeContainer(id, { force: true, volumes: true })
-  const create = async (): Promise<string> => (await docker.createContainer(name, whole)).Id
+  const create = async (): Promise<string> => (await docker.createContainer(name, config)).Id
   const id = await create().catch(async (error) => {
     if (!isDockerError(error, 'conflict')) throw error
-    // Of an agent that was killed meanwhile.
+    // Left behind by an agent that was killed.
     await remove(name)
     return create()
   })
@@ -68,21 +73,21 @@ const runOnce = async (
     return await readFirstLogLine(
       docker,
       id,
-      AbortSignal.any([signal, AbortSignal.timeout(WITHIN_MS)]),
+      AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
     )
   } finally {
     await remove(id).catch((error) => {
       if (!isDockerError(error)) throw error
-      // The caller does not wait for an engine that is away. By its id: the next helper has the same name.
+      // Do not make the caller wait for the engine. Remove by id: the next helper reuses the name.
       if (error.retryable) void removeLater(() => remove(id), signal)
     })
   }
 }
 
-/** Tries for as long as that may help. Never rejects. */
+/** Retries while the error is retryable. Never rejects. */
 const removeLater = async (remove: () => Promise<unknown>, signal: AbortSignal): Promise<void> => {
   for (let attempt = 0; ; attempt += 1) {
-    await pause(backoffMs(attempt, AGAIN), signal)
+    await pause(backoffMs(attempt, REMOVE_BACKOFF), signal)
     if (signal.aborted) return
     try {
       await remove()
@@ -93,26 +98,26 @@ const removeLater = async (remove: () => Promise<unknown>, signal: AbortSignal):
   }
 }
 
-const LONGEST = 4_096
+const MAX_LINE_LENGTH = 4_096
 
 /**
- * The first line that a container prints, on either stream; undefined when it ends without one or
- * when the signal aborts.
+ * The first line that a container prints on either stream. Undefined if it exits without one, or
+ * if the signal aborts.
  */
 export const readFirstLogLine = async (
   docker: Pick<Docker, 'logs'>,
   id: string,
   signal: AbortSignal,
 ): Promise<string | undefined> => {
-  const enough = new AbortController()
+  const stop = new AbortController()
   let text = ''
-  const either = AbortSignal.any([signal, enough.signal])
-  for await (const { data } of docker.logs(id, { follow: true, signal: either })) {
+  const following = AbortSignal.any([signal, stop.signal])
+  for await (const { data } of docker.logs(id, { follow: true, signal: following })) {
     text += data.toString()
-    if (!text.includes('\n') && text.length < LONGEST) continue
-    enough.abort()
+    if (!text.includes('\n') && text.length < MAX_LINE_LENGTH) continue
+    stop.abort()
     break
   }
   const [line = ''] = text.split('\n')
-  return line.trim() === '' ? undefined : line.slice(0, LONGEST).trim()
+  return line.trim() === '' ? undefined : line.slice(0, MAX_LINE_LENGTH).trim()
 }

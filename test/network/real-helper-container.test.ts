@@ -37,19 +37,19 @@ describe('a helper container', () => {
       'greeting',
       { Entrypoint: ['echo'], Cmd: ['hello'], HostConfig: { NetworkMode: 'none' } },
     )
-  const left = () => docker('ps', '-aq', '--filter', `label=${TEST_LABEL}=${cluster}`)
+  const remaining = () => docker('ps', '-aq', '--filter', `label=${TEST_LABEL}=${cluster}`)
 
-  test('is gone when it has given its line', async () => {
+  test('is removed after it has printed its line', async () => {
     assert.equal(await greet(), 'hello')
-    assert.equal(await left(), '')
+    assert.equal(await remaining(), '')
   })
 
-  test('gives its line while the engine cannot remove it, and goes when the engine can', async () => {
+  test('returns its line while the engine cannot remove it, and is removed later', async () => {
     proxy.fault({ method: 'DELETE', path: /./, fault: { type: 'drop' } })
     assert.equal(await greet(), 'hello')
-    assert.notEqual(await left(), '')
+    assert.notEqual(await remaining(), '')
     proxy.heal()
     proxy.fault({ method: 'DELETE', path: /./, fault: { type: 'status', status: 500 }, times: 1 })
-    await untilEqual(left, '')
+    await untilEqual(remaining, '')
   })
 })

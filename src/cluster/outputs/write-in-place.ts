@@ -2,31 +2,31 @@ import { constants } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { OutputError } from './output.ts'
 
-/** More than any hosts file or resolv.conf; a bigger one is a mistake that we do not make worse. */
+/** Larger than any real hosts file or resolv.conf. A larger file is left untouched. */
 const MAX_BYTES = 16 * 1024 * 1024
 
 /**
- * Brings the file at `path` to `wanted(text)` where it stands: /etc/hosts in a container is a bind
- * mount, so nothing can be renamed over it, and it is read at every moment, so it is never cut
- * first. Only the bytes that differ are written, in one piece. Texts are latin1: what is not ours
- * comes back byte for byte. Throws when the file is no plain file, cannot be written, or kept
- * changing under our hands.
+ * Changes the file at `path` to `transform(text)` in place. /etc/hosts in a container is a bind
+ * mount, so it cannot be replaced by a rename, and it may be read at any moment, so it is never
+ * truncated first. Only the differing bytes are written, in one write. Text is latin1, so foreign
+ * content survives byte for byte. Throws if the file is not a regular file, cannot be written, or
+ * keeps changing.
  */
 export const writeInPlace = async (
   path: string,
-  wanted: (text: string) => string,
+  transform: (text: string) => string,
 ): Promise<void> => {
-  // O_NONBLOCK: a FIFO in this place must not hold us.
+  // O_NONBLOCK: a FIFO at this path must not block the agent.
   const { O_RDWR, O_NOFOLLOW, O_NONBLOCK } = constants
   const file = await open(path, O_RDWR | O_NOFOLLOW | O_NONBLOCK)
   try {
     for (let attempt = 0; attempt < 3; attempt++) {
-      const before = await stateOf(file, path)
+      const before = await statChecked(file, path)
       const current = await readAll(file, Number(before.size))
-      const next = wanted(current)
+      const next = transform(current)
       if (next === current) return
-      const now = await stateOf(file, path)
-      if (now.mtimeNs !== before.mtimeNs || now.size !== before.size) continue
+      const after = await statChecked(file, path)
+      if (after.mtimeNs !== before.mtimeNs || after.size !== before.size) continue
       await replace(file, current, next)
       if ((await readAll(file, next.length)) === next) return
     }
@@ -38,16 +38,16 @@ export const writeInPlace = async (
   }
 }
 
-const stateOf = async (file: FileHandle, path: string) => {
-  const state = await file.stat({ bigint: true })
-  if (state.isFile() && state.size <= MAX_BYTES) return state
-  const why = state.isFile() ? `${state.size} bytes are too many` : 'not a plain file'
-  throw new OutputError('not-written', `write ${path}: ${why}`, { retryable: true })
+const statChecked = async (file: FileHandle, path: string) => {
+  const stats = await file.stat({ bigint: true })
+  if (stats.isFile() && stats.size <= MAX_BYTES) return stats
+  const reason = stats.isFile() ? `too large (${stats.size} bytes)` : 'not a plain file'
+  throw new OutputError('not-written', `write ${path}: ${reason}`, { retryable: true })
 }
 
 const replace = async (file: FileHandle, current: string, next: string): Promise<void> => {
   const length = Math.max(current.length, next.length)
-  // Room first, as blank lines: on a full disk this fails while the old text is still whole.
+  // Grow the file first, with blank lines: on a full disk this fails while the old text is intact.
   if (next.length > current.length) {
     await writeAt(file, '\n'.repeat(next.length - current.length), current.length).catch(
       async (error) => {
@@ -56,15 +56,15 @@ const replace = async (file: FileHandle, current: string, next: string): Promise
       },
     )
   }
-  const [was, will] = [current.padEnd(length, '\n'), next.padEnd(length, '\n')]
-  const from = most(length, (n) => was.startsWith(will.slice(0, n)))
-  const to = length - most(length - from, (n) => was.endsWith(will.slice(length - n)))
-  await writeAt(file, will.slice(from, to), from)
+  const [oldText, newText] = [current.padEnd(length, '\n'), next.padEnd(length, '\n')]
+  const from = findLargest(length, (n) => oldText.startsWith(newText.slice(0, n)))
+  const to = length - findLargest(length - from, (n) => oldText.endsWith(newText.slice(length - n)))
+  await writeAt(file, newText.slice(from, to), from)
   if (next.length < length) await file.truncate(next.length)
 }
 
-/** The largest number up to `limit` that holds, when all smaller ones do. */
-const most = (limit: number, holds: (n: number) => boolean): number => {
+/** Binary search for the largest n up to `limit` that satisfies a monotonic predicate. */
+const findLargest = (limit: number, holds: (n: number) => boolean): number => {
   let [low, high] = [0, limit]
   while (low < high) {
     const middle = Math.ceil((low + high) / 2)
@@ -81,7 +81,7 @@ const writeAt = async (file: FileHandle, text: string, position: number): Promis
   }
 }
 
-// One byte more than expected, so that a file that grew is seen to differ.
+// Reads one byte more than expected, to notice a file that has grown.
 const readAll = async (file: FileHandle, size: number): Promise<string> => {
   const bytes = Buffer.alloc(size + 1)
   let done = 0

@@ -5,7 +5,7 @@ import type { Docker } from './client.ts'
 
 export type WakeOnDockerEventOptions = {
   docker: Pick<Docker, 'events'>
-  /** Of containers with `label`; `volume`: one is made or removed. */
+  /** `start`, `die`: of containers that have `label`. `volume`: any volume is created or removed. */
   event: 'start' | 'die' | 'volume'
   label?: string
   wake: { now(): void }
@@ -13,7 +13,7 @@ export type WakeOnDockerEventOptions = {
   signal: AbortSignal
 }
 
-/** Rings at each such event of the engine, until the signal aborts. */
+/** Wakes `wake` on each matching Docker event, and resubscribes until the signal aborts. */
 export const wakeOnDockerEvent = async (options: WakeOnDockerEventOptions): Promise<void> => {
   const { docker, event, label = '', wake, log, signal } = options
   const filters: Record<string, string[]> =
@@ -29,7 +29,7 @@ export const wakeOnDockerEvent = async (options: WakeOnDockerEventOptions): Prom
     } catch (error) {
       log.debug(
         { label, error: describeError(error) },
-        'the Docker events about containers beside this node broke off, trying again',
+        'the Docker event stream broke off, trying again',
       )
     }
     await pause(backoffMs(failures, { firstMs: 500, maxMs: 10_000 }), signal)

@@ -4,24 +4,24 @@ import type { Reachability, ReachabilityDecision } from './decide-reachability.t
 import { findGossipBinding, findHostBindings } from './published-ports.ts'
 import type { RelayPort } from './relay/relay-ports.ts'
 
-/** How this node is reached, and what it advertises about that; it holds as long as its address. */
+/** The addresses and ports that this node advertises. Saved on disk, so the field names are fixed. */
 export type Advertisement = {
   reach: Reachability
-  /** Where others reach serf; it listens at `bind_port` in the node. */
+  /** Where others reach Serf, which listens on `bind_port` inside the node. */
   serf_ip: string
   serf_port: number
   bind_port: number
   rpc_port: number
-  /** Where others reach the peer channel; it listens at `peer_bind` in the node. */
+  /** Where others reach the peer channel, which listens on `peer_bind` inside the node. */
   peer_port: number
   peer_bind: number
-  /** Where others reach the forwarder; absent: it serves nobody else. */
+  /** Where other nodes reach the proxy; absent if it serves only this node. */
   forwarder_port?: number
-  /** Whose ports are advertised: the node's own, or those of its host. */
+  /** Whether the advertised ports are those of the container or those published on its host. */
   ports_at: 'own' | 'host'
-  /** What its relay publishes, and on which network. */
+  /** The ports that the node's relay publishes, and the relay's network. */
   relay?: { network: string; ports: RelayPort[] }
-  /** Why it is not reached as it should be; the node keeps trying. */
+  /** Why the node is less reachable than it should be. It keeps retrying. */
   problem?: string
 }
 
@@ -29,11 +29,11 @@ export type Advertisement = {
 export type AdvertiseResult = {
   own: Omit<Advertisement, 'serf_ip'> & { serf_ip?: string }
   warnings: string[]
-  /** Frees the node's ports, for serf and the peer channel to listen there. */
+  /** Frees the reserved ports, so that Serf and the peer channel can listen on them. */
   release(): void
 }
 
-/** What the node advertises after a decision; `published` is what its relay publishes by now. */
+/** Completes a decision with the probed host address and the ports that the relay got. */
 export const toAdvertisement = (
   { listen, rpc_port, release }: LocalNetworkFacts,
   { reach, at, relay, warnings, ...decided }: ReachabilityDecision,
@@ -46,8 +46,8 @@ export const toAdvertisement = (
   const peer_port =
     decided.peer_port ?? findHostBindings(published, `${peer_bind}/tcp`)[0]?.port ?? peer_bind
   const forwarder_port =
-    decided.forwarder_port ?? findHostBindings(published, `${listen.forwarder}/tcp`)[0]?.port
-  // A relay that replaces this one has to publish the same ports, because others know them.
+    decided.forwarder_port ?? findHostBindings(published, `${listen.proxy}/tcp`)[0]?.port
+  // A replacement relay must publish the same ports, because other nodes already know them.
   const fixed = { gossip: serf_port, peer: peer_port, forwarder: forwarder_port }
   const ports = (relay?.ports ?? []).map((port): RelayPort => {
     const host = port.use === 'service' ? undefined : fixed[port.use]

@@ -11,26 +11,26 @@ import type { Neighbor } from './neighbors.ts'
 import { inspectAttachedNetworks } from './networks.ts'
 import { needsProxyPort, type RequestedPort } from './relay/relay-ports.ts'
 
-/** The facts of a decision, and where the node's own RPC listens. */
+/** The inputs of `decideReachability`, and the ports that were reserved while collecting them. */
 export type LocalNetworkFacts = ReachabilityFacts & {
   rpc_port: number
-  /** Frees the ports, right before serf and the peer channel listen there. */
+  /** Frees the ports. Call it right before Serf and the peer channel listen on them. */
   release(): void
-  /** On the host's network: `address` is just any of it, because none leads to other hosts now. */
-  isUnsure: boolean
+  /** The node is on the host's network, which has no route out, so `address` is only a guess. */
+  hasNoRoute: boolean
 }
 
 export type CollectFactsOptions = {
   settings: ListenPortSettings & {
     reach?: Reachability
     serf_ip?: string
-    /** Gossip in the clear: there is no peer channel. */
+    /** Gossip is unencrypted, and there is no peer channel. */
     insecure: boolean
     forwarder_port: number
   }
   /** The ports that the children publish. */
   ports: readonly RequestedPort[]
-  /** What else the children or their images name; undefined: an image is not there yet. */
+  /** Other ports that the children or their images expose; undefined while an image is missing. */
   exposed(): Promise<Pick<RequestedPort, 'container' | 'protocol'>[] | undefined>
   /** The engine and the node's own container on it. */
   engine:
@@ -39,15 +39,15 @@ export type CollectFactsOptions = {
         inspect: Pick<ContainerInspect, 'NetworkSettings'>
       }
     | undefined
-  /** IP addresses at which others of the cluster are or may be. */
+  /** IP addresses at which other members are or may be. */
   seeds(): Promise<string[]>
-  /** The nodes of the cluster on this engine that matter to one on these networks. */
+  /** The cluster's nodes on this engine that matter to a node on these networks. */
   neighbors(networks: readonly string[]): Promise<Neighbor[]>
-  /** The address that the node tells now; it stays while it is right. */
+  /** The currently advertised address, which is kept while it is still valid. */
   advertised?: string | undefined
 }
 
-/** Collects everything that the decision about this node's reach depends on. */
+/** Inspects the node's container and network for the inputs of `decideReachability`. */
 export const collectNetworkFacts = async (
   options: CollectFactsOptions,
 ): Promise<LocalNetworkFacts> => {
@@ -56,34 +56,36 @@ export const collectNetworkFacts = async (
   const isOnHost = networks?.some(({ driver }) => driver === 'host') ?? false
   const { rpc_port, release, ...listen } = await reserveListenPorts(settings, isOnHost)
   const seeds = await options.seeds()
-  const ofHost = isOnHost ? await findHostAddress(seeds) : undefined
-  const isToldStill = options.advertised !== undefined && isLocalAddress(options.advertised)
-  const address = isToldStill ? options.advertised : (ofHost ?? (await findLocalAddress()))
-  const isDirect = networks?.some(({ driver }) => MULTI_HOST_DRIVERS.has(driver)) ?? true
+  const hostAddress = isOnHost ? await findHostAddress(seeds) : undefined
+  const isAdvertisedValid = options.advertised !== undefined && isLocalAddress(options.advertised)
+  const address = isAdvertisedValid
+    ? options.advertised
+    : (hostAddress ?? (await findLocalAddress()))
+  const isMultiHost = networks?.some(({ driver }) => MULTI_HOST_DRIVERS.has(driver)) ?? true
   const container = engine &&
     networks && { networks, published: engine.inspect.NetworkSettings.Ports }
   const exposed = await options.exposed()
-  const hasHidden =
+  const needsProxy =
     container !== undefined &&
     (exposed === undefined || needsProxyPort([...ports, ...exposed], container.published))
   return {
-    given: {
+    configured: {
       ...(settings.reach !== undefined && { reach: settings.reach }),
       ...(settings.serf_ip !== undefined && { serf_ip: settings.serf_ip }),
       ...(settings.given_ports.includes('serf_port') && { serf_port: settings.serf_port }),
     },
     listen: settings.insecure
       ? { gossip: listen.gossip }
-      : { ...listen, ...(hasHidden && { forwarder: settings.forwarder_port }) },
+      : { ...listen, ...(needsProxy && { proxy: settings.forwarder_port }) },
     rpc_port,
     release,
     ...(container && { container }),
     ...(address !== undefined && { address }),
-    isUnsure: isOnHost && ofHost === undefined,
+    hasNoRoute: isOnHost && hostAddress === undefined,
     seeds,
-    isToldElsewhere: settings.serf_ip !== undefined && !isLocalAddress(settings.serf_ip),
+    hasForeignSerfIp: settings.serf_ip !== undefined && !isLocalAddress(settings.serf_ip),
     neighbors:
-      isDirect || settings.reach === 'hosts'
+      isMultiHost || settings.reach === 'hosts'
         ? []
         : await options.neighbors((networks ?? []).map(({ name }) => name)),
     ports,

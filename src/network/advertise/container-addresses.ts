@@ -2,15 +2,15 @@ import type { ContainerInspect, ContainerSummary } from '../../drivers/docker/co
 import { RELAY_OF } from './relay/relay-container.ts'
 
 /**
- * Remembers where the nodes of this engine are reached: a container that has died shows no address any
- * more. `hostAddress` is where others reach what this host publishes; undefined when that is not certain.
+ * Caches the addresses of this engine's nodes, because Docker reports none for a dead container.
+ * `hostAddress` is where others reach this host's published ports, if that is known for certain.
  */
 export const createNodeAddressCache = (hostAddress: string | undefined) => {
   const addresses = new Map<string, string[]>()
-  // Published ports, by the node that they lead to: a relay dies at the same moment as its node.
+  // Published port to node id. It must be cached too: a relay dies together with its node.
   const ports = new Map<number, string>()
   return {
-    /** Starts anew from all containers that run. */
+    /** Resets the cache from the list of running containers. */
     list: (running: readonly ContainerSummary[]): void => {
       addresses.clear()
       ports.clear()
@@ -23,67 +23,66 @@ export const createNodeAddressCache = (hostAddress: string | undefined) => {
         }
       }
     },
-    /** A container has started. */
-    add: (id: string, found: ContainerInspect): void => {
-      addresses.set(id, containerAddresses(found))
-      for (const port of udpPorts(found)) ports.set(port, found.Config.Labels?.[RELAY_OF] ?? id)
+    /** Records a container that has started. */
+    add: (id: string, container: ContainerInspect): void => {
+      addresses.set(id, containerAddresses(container))
+      for (const port of udpPorts(container))
+        ports.set(port, container.Config.Labels?.[RELAY_OF] ?? id)
     },
-    /**
-     * A container has died: gives where it was reached, as the addresses of the container and
-     * `address:port` of the host.
-     */
+    /** Forgets a dead container. Returns its IP addresses, and its `address:port` pairs on the host. */
     remove: (id: string): string[] => {
-      const own = addresses.get(id) ?? []
+      const ips = addresses.get(id) ?? []
       addresses.delete(id)
-      const onHost = [...ports].flatMap(([port, of]) => {
-        if (of !== id || hostAddress === undefined) return []
+      const onHost = [...ports].flatMap(([port, nodeId]) => {
+        if (nodeId !== id || hostAddress === undefined) return []
         ports.delete(port)
         return [`${hostAddress}:${port}`]
       })
-      return [...own, ...onHost]
+      return [...ips, ...onHost]
     },
   }
 }
 
-/** The addresses of a container; it has none on the host's network. */
+/** The IP addresses of a container; none on the host's network. */
 export const containerAddresses = ({
   NetworkSettings,
 }: Pick<ContainerSummary, 'NetworkSettings'>): string[] =>
   Object.values(NetworkSettings.Networks).flatMap(({ IPAddress }) => IPAddress || [])
 
-/** What is published over UDP, which is usually gossip alone. */
+/** The published UDP ports, which are usually only those of gossip. */
 const udpPorts = ({ NetworkSettings }: Pick<ContainerInspect, 'NetworkSettings'>): number[] =>
-  Object.entries(NetworkSettings.Ports ?? {}).flatMap(([name, bound]) =>
-    name.endsWith('/udp') ? (bound ?? []).map(({ HostPort }) => Number(HostPort)) : [],
+  Object.entries(NetworkSettings.Ports ?? {}).flatMap(([name, bindings]) =>
+    name.endsWith('/udp') ? (bindings ?? []).map(({ HostPort }) => Number(HostPort)) : [],
   )
 
 /**
- * Finds nodes of this engine by the address that they advertise, and gives their address on a network that
- * this node is on, too: there each port is itself. `self` is the container of this node, `hostAddress` where
- * others reach what this host publishes.
+ * Maps the advertised address of a node on this engine to its address on a network shared with this
+ * node, where no port is remapped. `self` is this node's container id, and `hostAddress` is where
+ * others reach this host's published ports.
  */
 export const createLocalAddressLookup = (
   running: readonly ContainerSummary[],
   self: string,
   hostAddress: string | undefined,
 ) => {
-  const byId = new Map(running.map((one) => [one.Id, one]))
-  const own = byId.get(self)?.NetworkSettings.Networks ?? {}
+  const byId = new Map(running.map((container) => [container.Id, container]))
+  const localNetworks = byId.get(self)?.NetworkSettings.Networks ?? {}
   const ids = new Map<string, string>()
-  for (const one of running) {
-    const id = one.Labels[RELAY_OF] ?? one.Id
-    if (id === one.Id) for (const address of containerAddresses(one)) ids.set(address, id)
-    for (const { Type, PublicPort } of one.Ports) {
+  for (const container of running) {
+    const id = container.Labels[RELAY_OF] ?? container.Id
+    if (id === container.Id)
+      for (const address of containerAddresses(container)) ids.set(address, id)
+    for (const { Type, PublicPort } of container.Ports) {
       if (Type === 'udp' && PublicPort !== undefined && hostAddress !== undefined) {
         ids.set(`${hostAddress}:${PublicPort}`, id)
       }
     }
   }
   return ({ addr, port }: { addr: string; port: number }): string | undefined => {
-    const found = byId.get(ids.get(`${addr}:${port}`) ?? ids.get(addr) ?? '')
-    const networks = found?.NetworkSettings.Networks ?? {}
-    const shared = Object.keys(own).find(
-      (name) => own[name]?.IPAddress && networks[name]?.IPAddress,
+    const container = byId.get(ids.get(`${addr}:${port}`) ?? ids.get(addr) ?? '')
+    const networks = container?.NetworkSettings.Networks ?? {}
+    const shared = Object.keys(localNetworks).find(
+      (name) => localNetworks[name]?.IPAddress && networks[name]?.IPAddress,
     )
     return shared === undefined ? undefined : networks[shared]?.IPAddress
   }

@@ -1,30 +1,32 @@
+/*
+ * Decides which address and ports a node advertises: those of its container, which work only on this
+ * engine or on a multi-host network, or those of its host, for which a relay container publishes the
+ * missing ports. There is no I/O here: `make-reachable.ts` carries the decision out.
+ */
+
 import type { PortMap } from '../../drivers/docker/container-types.ts'
 import { chooseSharedNetwork, type Neighbor, type SharedNetwork } from './neighbors.ts'
 import { type AttachedNetwork, isOutside } from './networks.ts'
 import { findGossipBinding, findHostBindings } from './published-ports.ts'
 import { findUnpublishedPorts, type RelayPort, type RequestedPort } from './relay/relay-ports.ts'
 
-/** From where a node can be reached: its own engine, or every host of the cluster. */
+/** From where a node is reachable: only its own engine, or every host of the cluster. */
 export type Reachability = 'engine' | 'hosts'
 
-/** All that the decision depends on. */
 export type ReachabilityFacts = {
-  /** What the user said; it wins. */
-  given: { reach?: Reachability; serf_ip?: string; serf_port?: number }
-  /**
-   * Where serf, the peer channel and the forwarder listen in the node; no `peer`: there is no channel, no
-   * `forwarder`: it has nothing to serve.
-   */
-  listen: { gossip: number; peer?: number; forwarder?: number }
-  /** The own container; undefined when there is no engine to ask. */
+  /** The user's settings, which take precedence. */
+  configured: { reach?: Reachability; serf_ip?: string; serf_port?: number }
+  /** The ports inside the node. `peer` is absent without a channel, `proxy` with nothing to serve. */
+  listen: { gossip: number; peer?: number; proxy?: number }
+  /** The node's container; absent without a Docker socket. */
   container?: { networks: readonly AttachedNetwork[]; published: PortMap }
-  /** The container's own address: of the interface that the default route leaves by. */
+  /** The container's address on the interface of the default route. */
   address?: string
-  /** IP addresses at which others of the cluster are or may be. */
+  /** IP addresses at which other members are or may be. */
   seeds: readonly string[]
-  /** Whether `given.serf_ip` is not an address of this container. */
-  isToldElsewhere: boolean
-  /** Nodes of the cluster on this engine, as far as it matters where they are. */
+  /** Whether `configured.serf_ip` is not an address of this container. */
+  hasForeignSerfIp: boolean
+  /** The cluster's nodes on this engine that affect the decision. */
   neighbors: readonly Neighbor[]
   /** `ports` of the children. */
   ports: readonly RequestedPort[]
@@ -32,25 +34,22 @@ export type ReachabilityFacts = {
 
 export type ReachabilityDecision = {
   reach: Reachability
-  /** For the log. */
+  /** The reason, for the log. */
   why: string
-  /**
-   * Whose address is told: the container's `own`, at which each port is itself, or one of the
-   * `host`, at which it is what is published there.
-   */
+  /** Whether to advertise the container's `own` address and ports, or those of its `host`. */
   at: 'own' | 'host'
-  /** undefined: an address of the host, or there is none. */
+  /** Absent if the host's address must still be probed, or if there is no address. */
   serf_ip?: string
-  /** undefined: what the relay gets. */
+  /** Each port is absent if the relay will choose it. */
   serf_port?: number
   peer_port?: number
   forwarder_port?: number
-  /** What nothing publishes yet, and the network of the node that the relay has to be on. */
+  /** The ports that a relay must publish, and the node's network that it must join. */
   relay?: { network: string; ports: RelayPort[] }
   warnings: string[]
 }
 
-/** Networks that lead to other hosts by themselves. */
+/** Drivers whose networks reach other hosts without published ports. */
 export const MULTI_HOST_DRIVERS: ReadonlySet<string> = new Set([
   'host',
   'overlay',
@@ -58,122 +57,142 @@ export const MULTI_HOST_DRIVERS: ReadonlySet<string> = new Set([
   'ipvlan',
 ])
 
-const NO_ENGINE =
-  'without a Docker socket, this node cannot find out the address of its host; for other hosts to reach it, set SERF_IP and publish its ports'
+const NO_SOCKET_WARNING =
+  'without a Docker socket, this node cannot determine the address of its host; for other hosts to reach it, set SERF_IP and publish its ports'
 
-/**
- * From where the node is to be reached and what it tells of itself. `hosts` when it was asked for, when
- * gossip is published, when somebody of the cluster is elsewhere, and on networks that span hosts.
- */
 export const decideReachability = (facts: ReachabilityFacts): ReachabilityDecision => {
-  const { given, container, neighbors, address } = facts
-  const direct = container?.networks.find(({ driver }) => MULTI_HOST_DRIVERS.has(driver))
-  if (direct) {
-    const why = `the network ${direct.name} (${direct.driver}) leads to other hosts`
-    return atOwn(facts, { reach: given.reach ?? 'hosts', why }, direct.ip || facts.address)
+  const { configured, container, neighbors, address } = facts
+  const multiHost = container?.networks.find(({ driver }) => MULTI_HOST_DRIVERS.has(driver))
+  if (multiHost) {
+    const why = `the network ${multiHost.name} (${multiHost.driver}) reaches other hosts`
+    return advertiseContainer(
+      facts,
+      { reach: configured.reach ?? 'hosts', why },
+      multiHost.ip || facts.address,
+    )
   }
-  const { ip, apart } = chooseSharedNetwork(container?.networks ?? [], neighbors, address)
-  if (given.reach === 'engine') {
-    const found = atOwn(facts, { reach: 'engine', why: 'it was asked for' }, ip)
-    const cure = `${CONNECT}, or leave out SERFNODE_REACH=engine`
-    return apart ? { ...found, warnings: [`${isApart(apart)}: ${cure}`] } : found
+  const { ip, isolated } = chooseSharedNetwork(container?.networks ?? [], neighbors, address)
+  if (configured.reach === 'engine') {
+    const decision = advertiseContainer(facts, { reach: 'engine', why: 'set by the user' }, ip)
+    const hint = `${CONNECT_HINT}, or leave out SERFNODE_REACH=engine`
+    return isolated
+      ? { ...decision, warnings: [`${describeIsolation(isolated)}: ${hint}`] }
+      : decision
   }
-  const why = whyHosts(facts, apart)
+  const why = findMultiHostReason(facts, isolated)
   if (why === undefined) {
-    return atOwn(facts, { reach: 'engine', why: 'nothing leads to other hosts' }, ip)
+    return advertiseContainer(facts, { reach: 'engine', why: 'no other host is involved' }, ip)
   }
   if (container)
-    return atHost({ ...facts, ...(ip !== undefined && { address: ip }) }, why, container)
-  const warnings = given.serf_ip === undefined ? [NO_ENGINE] : []
-  return { ...atOwn(facts, { reach: 'engine', why: 'there is no Docker socket' }), warnings }
+    return advertiseHost({ ...facts, ...(ip !== undefined && { address: ip }) }, why, container)
+  const warnings = configured.serf_ip === undefined ? [NO_SOCKET_WARNING] : []
+  return {
+    ...advertiseContainer(facts, { reach: 'engine', why: 'there is no Docker socket' }),
+    warnings,
+  }
 }
 
 const LOOPBACK = { ip: '127.0.0.0', prefix: 8 }
 
-const CONNECT = 'connect both nodes to one network with: docker network connect'
+const CONNECT_HINT = 'connect both nodes to one network with: docker network connect'
 
-const isApart = ({ name }: Neighbor): string =>
+const describeIsolation = ({ name }: Neighbor): string =>
   `${name} is on another Docker network and cannot reach this node`
 
-/** Why the node has to be reached from other hosts; undefined when nothing says so. */
-const whyHosts = (facts: ReachabilityFacts, apart: SharedNetwork['apart']): string | undefined => {
-  const { given, listen, container, seeds, neighbors } = facts
-  if (given.reach === 'hosts') return 'it was asked for'
+/** Why the node must be reachable from other hosts; undefined if there is no reason. */
+const findMultiHostReason = (
+  facts: ReachabilityFacts,
+  isolated: SharedNetwork['isolated'],
+): string | undefined => {
+  const { configured, listen, container, seeds, neighbors } = facts
+  if (configured.reach === 'hosts') return 'set by the user'
   const published = container?.published ?? {}
-  const [gossip] = ['tcp', 'udp'].flatMap((each) =>
-    findHostBindings(published, `${listen.gossip}/${each}`),
+  const [gossip] = ['tcp', 'udp'].flatMap((protocol) =>
+    findHostBindings(published, `${listen.gossip}/${protocol}`),
   )
   if (gossip) return `gossip is published at port ${gossip.port}`
-  if (facts.isToldElsewhere) return `SERF_IP ${given.serf_ip} is not an address of this container`
+  if (facts.hasForeignSerfIp)
+    return `SERF_IP ${configured.serf_ip} is not an address of this container`
   const outside = seeds.find(isOutside([LOOPBACK, ...(container?.networks ?? [])]))
   if (container && outside !== undefined) return `${outside} is outside of this node's networks`
   if (neighbors.some(({ reach }) => reach === 'hosts')) {
     return 'another node on this engine is reachable from other hosts'
   }
-  return apart && `${apart.name} is on another Docker network`
+  return isolated && `${isolated.name} is on another Docker network`
 }
 
-const atOwn = (
-  { given, listen, address }: ReachabilityFacts,
-  what: Pick<ReachabilityDecision, 'reach' | 'why'>,
-  own = address,
+const advertiseContainer = (
+  { configured, listen, address }: ReachabilityFacts,
+  outcome: Pick<ReachabilityDecision, 'reach' | 'why'>,
+  ip = address,
 ): ReachabilityDecision => ({
-  ...what,
+  ...outcome,
   at: 'own',
-  ...tellIp(given.serf_ip ?? own),
-  serf_port: given.serf_port ?? listen.gossip,
+  ...optionalSerfIp(configured.serf_ip ?? ip),
+  serf_port: configured.serf_port ?? listen.gossip,
   ...(listen.peer !== undefined && { peer_port: listen.peer }),
   warnings: [],
 })
 
-const atHost = (
+const advertiseHost = (
   facts: ReachabilityFacts,
   why: string,
   { networks, published }: NonNullable<ReachabilityFacts['container']>,
 ): ReachabilityDecision => {
-  const { given, listen } = facts
+  const { configured, listen } = facts
   const gossip = findGossipBinding(published, listen.gossip)
   const peer =
     listen.peer === undefined ? undefined : findHostBindings(published, `${listen.peer}/tcp`)[0]
-  const forwarder =
-    listen.forwarder === undefined
-      ? undefined
-      : findHostBindings(published, `${listen.forwarder}/tcp`)[0]
-  const missing = findUnpublishedPorts(facts, { gossip, peer, forwarder, published })
-  const network = networks.find((one) => one.driver === 'bridge' && !one.internal && one.ip !== '')
-  const warnings = halfPublished(published, listen.gossip, gossip !== undefined)
+  const proxy =
+    listen.proxy === undefined ? undefined : findHostBindings(published, `${listen.proxy}/tcp`)[0]
+  const missing = findUnpublishedPorts(facts, { gossip, peer, proxy, published })
+  const network = networks.find(
+    ({ driver, internal, ip }) => driver === 'bridge' && !internal && ip !== '',
+  )
+  const warnings = warnOfPartialGossipPort(published, listen.gossip, gossip !== undefined)
   if (missing.length > 0 && !network) {
-    const text = `${missing.map(nameOf).join(', ')} cannot be published for other hosts, because this node is not on a Docker bridge network that leads out of this host: connect it to one with: docker network connect (needed because ${why})`
-    // Gossip that nobody can reach would only make others believe that this node is dead.
-    if (!gossip) return { ...atOwn(facts, { reach: 'engine', why }), warnings: [...warnings, text] }
-    warnings.push(text)
+    const warning = `${missing.map(formatPort).join(', ')} cannot be published for other hosts, because this node is not on a Docker bridge network that leads out of this host: connect it to one with: docker network connect (needed because ${why})`
+    // Advertising a gossip port that nobody reaches would make others mark this node as failed.
+    if (!gossip)
+      return {
+        ...advertiseContainer(facts, { reach: 'engine', why }),
+        warnings: [...warnings, warning],
+      }
+    warnings.push(warning)
   }
-  const serf_port = given.serf_port ?? gossip?.port
+  const serf_port = configured.serf_port ?? gossip?.port
   const peer_port = peer?.port ?? (network ? undefined : listen.peer)
   return {
     reach: 'hosts',
     why,
     at: 'host',
-    ...tellIp(given.serf_ip ?? gossip?.ip),
+    ...optionalSerfIp(configured.serf_ip ?? gossip?.ip),
     ...(serf_port !== undefined && { serf_port }),
     ...(peer_port !== undefined && { peer_port }),
-    ...(forwarder && { forwarder_port: forwarder.port }),
+    ...(proxy && { forwarder_port: proxy.port }),
     ...(network && missing.length > 0 && { relay: { network: network.name, ports: missing } }),
     warnings,
   }
 }
 
-const tellIp = (serf_ip: string | undefined): { serf_ip?: string } =>
+const optionalSerfIp = (serf_ip: string | undefined): { serf_ip?: string } =>
   serf_ip === undefined ? {} : { serf_ip }
 
-const nameOf = ({ container, protocol }: RelayPort): string => `${container}/${protocol}`
+const formatPort = ({ container, protocol }: RelayPort): string => `${container}/${protocol}`
 
-const halfPublished = (published: PortMap, port: number, isWhole: boolean): string[] => {
-  const found = ['tcp', 'udp'].flatMap((protocol) =>
-    findHostBindings(published, `${port}/${protocol}`).map((place) => `${place.port}/${protocol}`),
+/** Warns when gossip is published, but not under one number for both TCP and UDP. */
+const warnOfPartialGossipPort = (
+  published: PortMap,
+  port: number,
+  isComplete: boolean,
+): string[] => {
+  const bindings = ['tcp', 'udp'].flatMap((protocol) =>
+    findHostBindings(published, `${port}/${protocol}`).map(
+      (binding) => `${binding.port}/${protocol}`,
+    ),
   )
-  if (isWhole || found.length === 0) return []
+  if (isComplete || bindings.length === 0) return []
   return [
-    `gossip is published at ${[...new Set(found)].join(' and ')} only: gossip needs the same port for TCP and UDP, so a relay container publishes it again; to avoid the relay, use -p ${port}:${port} -p ${port}:${port}/udp`,
+    `gossip is published at ${[...new Set(bindings)].join(' and ')} only: gossip needs the same port for TCP and UDP, so a relay container publishes it again; to avoid the relay, use -p ${port}:${port} -p ${port}:${port}/udp`,
   ]
 }

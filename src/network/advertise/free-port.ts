@@ -2,40 +2,39 @@ import { createSocket } from 'node:dgram'
 import { createServer } from 'node:net'
 import { NetworkError } from '../errors.ts'
 
-/** So many ports are tried. */
-const MOST = 1_000
+const MAX_ATTEMPTS = 1_000
 
 export type FreePortOptions = {
-  /** Also over UDP. */
+  /** The port must be free for UDP, too. */
   udp?: boolean
   host?: string
-  /** Given away already. */
-  not?: readonly number[]
+  /** Ports that are already assigned. */
+  exclude?: readonly number[]
 }
 
-/** A port that nobody else on this network gets until it is released. */
+/** A port that is reserved by listening on it, until it is released. */
 export type HeldPort = { port: number; release(): void }
 
 /**
- * Takes the first port from `first` on at which nobody listens: two that look at one moment do not
- * find the same. Throws ReachError `no-port`.
+ * Reserves the first free port from `first` on, so that concurrent callers get different ports.
+ * Throws NetworkError `no-port`.
  */
 export const holdPort = async (
   first: number,
-  { udp = false, host = '0.0.0.0', not = [] }: FreePortOptions = {},
+  { udp = false, host = '0.0.0.0', exclude = [] }: FreePortOptions = {},
 ): Promise<HeldPort> => {
-  for (let port = first; port < Math.min(first + MOST, 65_536); port++) {
-    const held = not.includes(port) ? undefined : await hold(port, host)
+  for (let port = first; port < Math.min(first + MAX_ATTEMPTS, 65_536); port++) {
+    const held = exclude.includes(port) ? undefined : await tryListen(port, host)
     if (!held) continue
-    if (!udp || (await canBind(port, host))) return held
+    if (!udp || (await canBindUdp(port, host))) return held
     held.release()
   }
   throw new NetworkError('no-port', `find a free port: there is none from ${first} on`)
 }
 
-const hold = (port: number, host: string): Promise<HeldPort | undefined> =>
+const tryListen = (port: number, host: string): Promise<HeldPort | undefined> =>
   new Promise((resolve) => {
-    // Whoever calls too early should hear that nobody is here.
+    // A client that connects too early must not take this for the real server.
     const server = createServer((socket) => socket.destroy()).unref()
     server.once('error', () => resolve(undefined))
     server.listen({ port, host, exclusive: true }, () =>
@@ -43,7 +42,7 @@ const hold = (port: number, host: string): Promise<HeldPort | undefined> =>
     )
   })
 
-const canBind = (port: number, host: string): Promise<boolean> =>
+const canBindUdp = (port: number, host: string): Promise<boolean> =>
   new Promise((resolve) => {
     const socket = createSocket('udp4')
     socket.once('error', () => {

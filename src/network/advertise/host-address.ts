@@ -3,13 +3,13 @@ import { NetworkError } from '../errors.ts'
 import { type HelperContext, runHelper } from '../helper-container.ts'
 
 export type HostAddressOptions = HelperContext & {
-  /** Addresses of other hosts: the address is wanted by which this one reaches them. */
+  /** Addresses of other hosts. The result is the source address of the route to them. */
   towards: readonly string[]
 }
 
 /**
- * The IPv4 address of the engine's host, as a short-lived container on the host's own network sees
- * it. Throws ReachError `host-address`, or what the engine said.
+ * The IPv4 address of the engine's host, as seen by a helper container on the host's network.
+ * Throws NetworkError `host-address`, or the engine's error.
  */
 export const probeHostAddress = async (options: HostAddressOptions): Promise<string> => {
   const line = await runHelper(options, 'host-address', {
@@ -18,11 +18,11 @@ export const probeHostAddress = async (options: HostAddressOptions): Promise<str
     HostConfig: { NetworkMode: 'host' },
   })
   if (line !== undefined && isIPv4(line) && !line.startsWith('127.')) return line
-  const what =
+  const reason =
     line === undefined
       ? 'the helper container printed nothing'
       : `"${line.slice(0, 80)}" is not an address`
-  throw new NetworkError('host-address', `find out the address of the host: ${what}`, {
+  throw new NetworkError('host-address', `determine the address of the host: ${reason}`, {
     retryable: true,
   })
 }

@@ -1,36 +1,38 @@
 import { type FreePortOptions, type HeldPort, holdPort } from './free-port.ts'
 
-/** Where serf, its RPC and the peer channel listen in the node. */
+/** The ports on which Serf, its RPC and the peer channel listen inside the node. */
 export type ListenPorts = {
   gossip: number
   rpc_port: number
   peer: number
-  /** To be called right before somebody listens there: until then no other node gets these ports. */
+  /** Call it right before listening. Until then no other node can take these ports. */
   release(): void
 }
 
-type Name = 'serf_port' | 'rpc_port' | 'peer_port'
+type PortSetting = 'serf_port' | 'rpc_port' | 'peer_port'
 
-/** The ports of the settings, and which of them the user chose. */
-export type ListenPortSettings = Readonly<Record<Name, number>> & { given_ports: readonly Name[] }
+/** The configured ports, and which of them the user set explicitly. */
+export type ListenPortSettings = Readonly<Record<PortSetting, number>> & {
+  given_ports: readonly PortSetting[]
+}
 
 /**
- * The ports of the settings. On the host's network other nodes may have taken them: a port that the
- * user did not choose is then replaced by the next free one.
+ * Returns the configured ports. On the host's network other nodes may hold them, so each port that
+ * the user did not set is replaced by the next free one.
  */
 export const reserveListenPorts = async (
   settings: ListenPortSettings,
   isOnHost: boolean,
 ): Promise<ListenPorts> => {
   const { given_ports } = settings
-  const not: number[] = given_ports.map((name) => settings[name])
+  const exclude: number[] = given_ports.map((name) => settings[name])
   const held: HeldPort[] = []
-  const pick = async (name: Name, options: FreePortOptions = {}): Promise<number> => {
+  const pick = async (name: PortSetting, options: FreePortOptions = {}): Promise<number> => {
     if (!isOnHost || given_ports.includes(name)) return settings[name]
-    const one = await holdPort(settings[name], { ...options, not })
-    held.push(one)
-    not.push(one.port)
-    return one.port
+    const reservation = await holdPort(settings[name], { ...options, exclude })
+    held.push(reservation)
+    exclude.push(reservation.port)
+    return reservation.port
   }
   const gossip = await pick('serf_port', { udp: true })
   const peer = await pick('peer_port')
@@ -40,7 +42,7 @@ export const reserveListenPorts = async (
     peer,
     rpc_port,
     release: () => {
-      for (const one of held.splice(0)) one.release()
+      for (const reservation of held.splice(0)) reservation.release()
     },
   }
 }

@@ -2,123 +2,132 @@ import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import type { AttachedNetwork } from './networks.ts'
 import { RELAY_OF } from './relay/relay-container.ts'
 
-/** A running container on this engine that was made of our image. */
+/** Another node of the cluster on this engine. */
+export type Neighbor = {
+  /** The name of its container. */
+  name: string
+  /** The names of its Docker networks. */
+  networks: readonly string[]
+  /** Absent until the node has saved its decision. */
+  reach?: 'engine' | 'hosts'
+}
+
+/** A running container of the Serfnode image on this engine. */
 export type NeighborContainer = Pick<
   ContainerSummary,
   'Id' | 'Names' | 'Labels' | 'Ports' | 'HostConfig' | 'NetworkSettings'
 > & {
   cluster: string | undefined
-  /** Whether it is a node, and not a child or a helper. */
+  /** False for a child or a helper. */
   isNode: boolean
 }
 
-/** What a node has noted about itself. */
-type Note = { cluster?: string; reach?: Neighbor['reach'] }
+/** The part of a node's saved state that matters here. */
+type NeighborState = { cluster?: string; reach?: Neighbor['reach'] }
 
 export type NeighborFinderOptions = {
-  /** Id of this node's container. */
+  /** The id of this node's container. */
   self: string
   cluster: string
   containers(): Promise<readonly NeighborContainer[]>
-  /** Whether this container is certainly of another cluster. */
+  /** True only if the container certainly belongs to another cluster. */
   isInOtherCluster(id: string): Promise<boolean>
-  /** The note of the node in this container; undefined when there is none yet, or it cannot be read. */
-  readNote(id: string): Promise<Note | undefined>
+  /** The saved state of the node in a container; undefined if it is missing or unreadable. */
+  readNote(id: string): Promise<NeighborState | undefined>
 }
 
-/** Each look starts a process in another container. */
-const MOST_LOOKS = 4
+/** Each read starts a process in another container. */
+const MAX_READS = 4
 
 /**
- * Finds the nodes of the cluster on this engine that matter for where this one is to be reached: those
- * that other hosts reach, and those that are not on all of its networks. Ends with the first that decides.
+ * Finds the neighbors that affect this node's reachability: those that other hosts reach, and those
+ * that are not on all of this node's networks. The search stops at the first decisive one.
  */
 export const createNeighborFinder = (options: NeighborFinderOptions) => {
   const { self, cluster, containers, isInOtherCluster, readNote } = options
-  const notes = new Map<string, Note>()
-  const silent = new Set<string>()
+  const states = new Map<string, NeighborState>()
+  const unreadable = new Set<string>()
 
-  const noteOf = async (one: NeighborContainer, mayLook: boolean): Promise<Note | undefined> => {
-    const known = notes.get(keyOf(one))
-    if (known || !mayLook) return known
-    const note = await readNote(one.Id)
-    if (note) notes.set(keyOf(one), note)
-    else silent.add(keyOf(one))
-    return note
+  const getState = async (
+    container: NeighborContainer,
+    mayRead: boolean,
+  ): Promise<NeighborState | undefined> => {
+    const cached = states.get(cacheKey(container))
+    if (cached || !mayRead) return cached
+    const state = await readNote(container.Id)
+    if (state) states.set(cacheKey(container), state)
+    else unreadable.add(cacheKey(container))
+    return state
   }
 
-  /** `own`: the names of this node's networks. */
-  return async (own: readonly string[]): Promise<Neighbor[]> => {
+  return async (localNetworks: readonly string[]): Promise<Neighbor[]> => {
     const others = (await containers()).filter(
       ({ Id, Labels }) => Id !== self && Labels[RELAY_OF] !== self,
     )
     const relay = others.find(
-      (one) => one.Labels[RELAY_OF] !== undefined && one.cluster === cluster,
+      (container) => container.Labels[RELAY_OF] !== undefined && container.cluster === cluster,
     )
-    if (relay) return [{ ...besideOf(relay), reach: 'hosts' }]
-    const there = new Set(others.map(keyOf))
-    for (const key of notes.keys()) if (!there.has(key)) notes.delete(key)
-    for (const key of silent) if (!there.has(key)) silent.delete(key)
+    if (relay) return [{ ...toNeighbor(relay), reach: 'hosts' }]
+    const runningKeys = new Set(others.map(cacheKey))
+    for (const key of states.keys()) if (!runningKeys.has(key)) states.delete(key)
+    for (const key of unreadable) if (!runningKeys.has(key)) unreadable.delete(key)
 
-    const found: Neighbor[] = []
-    const isOnAll = (one: NeighborContainer) => own.every((name) => networksOf(one).includes(name))
-    const matters = others.filter((one) => one.isNode && (mayBeOnHosts(one) || !isOnAll(one)))
-    let looks = 0
-    // One that cannot be read must not keep the others from being read.
-    for (const one of matters.sort((a, b) => +silent.has(keyOf(a)) - +silent.has(keyOf(b)))) {
-      if (await isInOtherCluster(one.Id)) continue
-      const isKnown = notes.has(keyOf(one))
-      const note = await noteOf(one, looks < MOST_LOOKS)
-      if (!isKnown) looks++
-      if (note && note.cluster !== cluster) continue
-      const neighbors = { ...besideOf(one), ...(note?.reach && { reach: note.reach }) }
-      // The host itself reaches every network, and one that uses another container's shows none.
-      const isEverywhere = HOST.has(neighbors.networks[0])
-      if (isEverywhere && note?.reach !== 'hosts') continue
-      found.push(neighbors)
-      const isApart = !neighbors.networks.some((name) => own.includes(name))
-      if (note?.reach === 'hosts' || (note?.reach && isApart)) break
+    const relevant: Neighbor[] = []
+    const isOnAllNetworks = (container: NeighborContainer) =>
+      localNetworks.every((name) => networkNames(container).includes(name))
+    const candidates = others.filter(
+      (container) =>
+        container.isNode && (mayReachOtherHosts(container) || !isOnAllNetworks(container)),
+    )
+    let reads = 0
+    // Unreadable nodes go last, so that they do not use up the reads.
+    for (const container of candidates.sort(
+      (a, b) => +unreadable.has(cacheKey(a)) - +unreadable.has(cacheKey(b)),
+    )) {
+      if (await isInOtherCluster(container.Id)) continue
+      const isCached = states.has(cacheKey(container))
+      const state = await getState(container, reads < MAX_READS)
+      if (!isCached) reads++
+      if (state && state.cluster !== cluster) continue
+      const neighbor = { ...toNeighbor(container), ...(state?.reach && { reach: state.reach }) }
+      // A node on the host's network reaches every network; one in another's namespace lists none.
+      const reachesAllNetworks = HOST_OR_NO_NETWORK.has(neighbor.networks[0])
+      if (reachesAllNetworks && state?.reach !== 'hosts') continue
+      relevant.push(neighbor)
+      const isIsolated = !neighbor.networks.some((name) => localNetworks.includes(name))
+      if (state?.reach === 'hosts' || (state?.reach && isIsolated)) break
     }
-    return found
+    return relevant
   }
 }
 
-const HOST = new Set([undefined, 'host'])
+const HOST_OR_NO_NETWORK = new Set([undefined, 'host'])
 
-const networksOf = ({ NetworkSettings }: NeighborContainer) => Object.keys(NetworkSettings.Networks)
+const networkNames = ({ NetworkSettings }: NeighborContainer) =>
+  Object.keys(NetworkSettings.Networks)
 
-const besideOf = (one: NeighborContainer): Neighbor => ({
-  name: (one.Names[0] ?? one.Id.slice(0, 12)).replace(/^\//, ''),
-  networks: networksOf(one),
+const toNeighbor = (container: NeighborContainer): Neighbor => ({
+  name: (container.Names[0] ?? container.Id.slice(0, 12)).replace(/^\//, ''),
+  networks: networkNames(container),
 })
 
-/** Another one after each start: an endpoint is new then. */
-const keyOf = ({ Id, NetworkSettings }: NeighborContainer): string =>
+/** Changes at each start of the container, because its endpoint ids do. */
+const cacheKey = ({ Id, NetworkSettings }: NeighborContainer): string =>
   [Id, ...Object.values(NetworkSettings.Networks).map(({ EndpointID }) => EndpointID)].join(' ')
 
-/** A node usually publishes nothing but gossip over UDP; and a host's own network leads everywhere. */
-const mayBeOnHosts = ({ Ports, HostConfig }: NeighborContainer): boolean =>
+/** The only UDP port that a node usually publishes is gossip. */
+const mayReachOtherHosts = ({ Ports, HostConfig }: NeighborContainer): boolean =>
   HostConfig.NetworkMode === 'host' ||
   Ports.some(({ Type, PublicPort }) => Type === 'udp' && PublicPort !== undefined)
 
-/** Another node of the cluster on this engine. */
-export type Neighbor = {
-  /** Of its container. */
-  name: string
-  /** The names of its Docker networks. */
-  networks: readonly string[]
-  /** From where it is reached; undefined as long as it does not say. */
-  reach?: 'engine' | 'hosts'
-}
-
 export type SharedNetwork = {
-  /** This node's address on the network on which most of them are. */
+  /** This node's address on the network that has the most neighbors. */
   ip?: string
-  /** One that is on another network, and so cannot reach this node there. */
-  apart?: Neighbor
+  /** A neighbor that is not on that network, and so cannot reach this node. */
+  isolated?: Neighbor
 }
 
-/** Where the nodes beside this one reach it; `address` counts when it makes no difference to them. */
+/** Chooses the network on which neighbors reach this node. `address` wins a tie. */
 export const chooseSharedNetwork = (
   networks: readonly AttachedNetwork[],
   neighbors: readonly Neighbor[],
@@ -126,10 +135,14 @@ export const chooseSharedNetwork = (
 ): SharedNetwork => {
   const [best] = networks
     .filter(({ ip }) => ip !== '')
-    .map(({ name, ip }) => ({ ip, there: neighbors.filter((one) => one.networks.includes(name)) }))
-    .sort((a, b) => b.there.length - a.there.length || +(b.ip === address) - +(a.ip === address))
-  const ip = best && best.there.length > 0 ? best.ip : address
-  // One that says nothing yet may be of another cluster, and one that other hosts reach is not met here.
-  const apart = best && neighbors.find((one) => one.reach === 'engine' && !best.there.includes(one))
-  return { ...(ip !== undefined && { ip }), ...(apart && { apart }) }
+    .map(({ name, ip }) => ({
+      ip,
+      peers: neighbors.filter((other) => other.networks.includes(name)),
+    }))
+    .sort((a, b) => b.peers.length - a.peers.length || +(b.ip === address) - +(a.ip === address))
+  const ip = best && best.peers.length > 0 ? best.ip : address
+  // An undecided neighbor may belong to another cluster, and one with `hosts` needs no shared network.
+  const isolated =
+    best && neighbors.find((other) => other.reach === 'engine' && !best.peers.includes(other))
+  return { ...(ip !== undefined && { ip }), ...(isolated && { isolated }) }
 }

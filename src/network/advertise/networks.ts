@@ -3,45 +3,50 @@ import type { DockerNetwork } from '../../drivers/docker/api/networks.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 
-/** A network that the node's container is on. */
+/** A Docker network that the node's container is attached to. */
 export type AttachedNetwork = {
   name: string
   /** `bridge`, `host`, `overlay`, `macvlan`, `ipvlan`, ... */
   driver: string
-  /** No way out of the engine. */
+  /** The network has no route out of the engine. */
   internal: boolean
-  /** The container's IPv4 address there; empty on the host's own network. */
+  /** The container's IPv4 address on it; empty on the host's network. */
   ip: string
   prefix: number
 }
 
-type Asked = { inspectNetwork(id: string): Promise<DockerNetwork> }
+type NetworkInspector = { inspectNetwork(id: string): Promise<DockerNetwork> }
 
 /**
- * The networks of a container, as the engine tells of them; one that is just removed is left out. That
- * of Docker Swarm's published ports comes last: of other nodes only those that publish are on it.
+ * The networks of a container, without any that is being removed. Swarm's ingress network comes
+ * last, because only nodes that publish ports are on it.
  */
 export const inspectAttachedNetworks = async (
-  docker: Asked,
+  docker: NetworkInspector,
   { NetworkSettings }: Pick<ContainerInspect, 'NetworkSettings'>,
 ): Promise<AttachedNetwork[]> => {
-  const found = await Promise.all(
+  const inspected = await Promise.all(
     Object.entries(NetworkSettings.Networks).map(async ([name, endpoint]) => {
       const network = await docker.inspectNetwork(endpoint.NetworkID || name).catch((error) => {
-        // A node that took a busy engine for one without networks would be reached from nowhere.
+        // Mistaking a busy engine for one without networks would make the node unreachable.
         if (isDockerError(error) && error.retryable && error.code !== 'server') throw error
         return undefined
       })
-      return network && { own: ownNetwork(name, endpoint, network), isLast: network.Ingress }
+      return (
+        network && {
+          attached: toAttachedNetwork(name, endpoint, network),
+          isIngress: network.Ingress,
+        }
+      )
     }),
   )
-  return found
-    .filter((one) => one !== undefined)
-    .sort((a, b) => Number(a.isLast ?? false) - Number(b.isLast ?? false))
-    .map(({ own }) => own)
+  return inspected
+    .filter((entry) => entry !== undefined)
+    .sort((a, b) => Number(a.isIngress ?? false) - Number(b.isIngress ?? false))
+    .map(({ attached }) => attached)
 }
 
-const ownNetwork = (
+const toAttachedNetwork = (
   name: string,
   { IPAddress = '', IPPrefixLen = 0 }: { IPAddress?: string; IPPrefixLen?: number },
   { Driver, Internal }: DockerNetwork,
@@ -53,14 +58,14 @@ const ownNetwork = (
   prefix: IPPrefixLen,
 })
 
-/** Tells IPv4 addresses that are in none of these networks. */
+/** Returns a predicate for IPv4 addresses that are in none of these networks. */
 export const isOutside = (networks: readonly Pick<AttachedNetwork, 'ip' | 'prefix'>[]) => {
   const inside = new BlockList()
   for (const { ip, prefix } of networks) if (isIPv4(ip)) inside.addSubnet(ip, prefix)
   return (address: string): boolean => isIPv4(address) && !inside.check(address)
 }
 
-/** Those of the addresses that are on none of the bridges of an engine with these networks. */
+/** The addresses that are in none of the engine's bridge networks. */
 export const addressesOutsideBridges = (
   networks: readonly Pick<DockerNetwork, 'Driver' | 'IPAM'>[],
   addresses: readonly string[],

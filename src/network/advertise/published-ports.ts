@@ -1,21 +1,21 @@
 import type { PortMap } from '../../drivers/docker/container-types.ts'
 import { findReachableBindings } from '../../drivers/docker/port-bindings.ts'
 
-/** Where a port of the container is found on its host; `ip` absent: at every address of it. */
+/** Where a container port is published on the host. Without `ip`, on all addresses. */
 export type HostBinding = { port: number; ip?: string }
 
-const EVERYWHERE = new Set(['', '0.0.0.0', '::'])
+const WILDCARD_ADDRESSES = new Set(['', '0.0.0.0', '::'])
 
 /**
- * Where other hosts find the port `key`, such as `80/tcp`; none when it is on loopback only. By IPv6 only
- * when it is not published for IPv4, as the address of a host is one of IPv4 unless the user says otherwise.
+ * Where other hosts reach the port `key`, such as `80/tcp`; nowhere if it is bound to loopback only.
+ * IPv6 bindings count only if there is no IPv4 one, since a host advertises IPv4 by default.
  */
 export const findHostBindings = (published: PortMap, key: string): HostBinding[] => {
-  const ofIPv4 = findReachableBindings(published[key], '0.0.0.0')
-  const bindings = ofIPv4.length > 0 ? ofIPv4 : findReachableBindings(published[key], '::')
+  const ipv4 = findReachableBindings(published[key], '0.0.0.0')
+  const bindings = ipv4.length > 0 ? ipv4 : findReachableBindings(published[key], '::')
   return bindings.map(({ HostIp = '', HostPort }) => ({
     port: Number(HostPort),
-    ...(EVERYWHERE.has(HostIp) ? {} : { ip: HostIp }),
+    ...(WILDCARD_ADDRESSES.has(HostIp) ? {} : { ip: HostIp }),
   }))
 }
 
@@ -23,18 +23,15 @@ export const findHostBindings = (published: PortMap, key: string): HostBinding[]
 export const boundPorts = (ports: PortMap): PortMap =>
   Object.fromEntries(Object.entries(ports).filter(([, bindings]) => (bindings ?? []).length > 0))
 
-/**
- * Where other hosts find gossip, which is at `port` in the container: the same number over TCP and
- * UDP, as Serf tells only one.
- */
+/** Where other hosts reach gossip. Serf advertises one port, so TCP and UDP must share the number. */
 export const findGossipBinding = (published: PortMap, port: number): HostBinding | undefined => {
   const udp = findHostBindings(published, `${port}/udp`)
   return findHostBindings(published, `${port}/tcp`).find((tcp) =>
-    udp.some((each) => each.port === tcp.port && each.ip === tcp.ip),
+    udp.some((binding) => binding.port === tcp.port && binding.ip === tcp.ip),
   )
 }
 
-/** Whether gossip is published at one address of the host, and that is told. */
+/** Whether gossip is published on one specific host address, which is the advertised one. */
 export const isGossipBoundToAddress = (
   { bind_port, serf_ip }: { bind_port: number; serf_ip: string },
   published: PortMap = {},

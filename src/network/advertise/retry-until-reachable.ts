@@ -3,9 +3,9 @@ import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause, untilAborted } from '../../lib/time.ts'
 
 export type RetryUntilReachableOptions = {
-  /** Why the node is not reached as it should be. */
+  /** Why the node is not reachable. */
   problem: string
-  /** Tries once more; true: it is reached now, and the agent is started again. */
+  /** Resolves to true if the node is reachable now, in which case the agent restarts. */
   tryAgain(): Promise<boolean>
   onProblem(problem: string): void
   log: Logger
@@ -13,14 +13,14 @@ export type RetryUntilReachableOptions = {
   waitMs?: (failures: number) => number
 }
 
-const WAIT_MS = (failures: number) => backoffMs(failures, { firstMs: 2_000, maxMs: 60_000 })
+const defaultWaitMs = (failures: number) => backoffMs(failures, { firstMs: 2_000, maxMs: 60_000 })
 
 /**
- * For a node that other hosts could not reach when it started, because its engine was busy or its host
- * had no address yet: tries again until they can, or until the signal aborts.
+ * Retries until other hosts can reach the node, or until the signal aborts. Used when that failed at
+ * startup, because the engine was busy or the host had no address yet.
  */
 export const retryUntilReachable = async (options: RetryUntilReachableOptions): Promise<void> => {
-  const { problem, tryAgain, log, signal, waitMs = WAIT_MS } = options
+  const { problem, tryAgain, log, signal, waitMs = defaultWaitMs } = options
   log.warn({}, problem)
   options.onProblem(problem)
   for (let failures = 0; !signal.aborted; failures++) {

@@ -1,12 +1,12 @@
 import { NetworkError } from '../errors.ts'
 import { type HelperContext, runHelper } from '../helper-container.ts'
 
-/** Neither what Docker publishes at random ports nor what nodes publish. */
-const PORTS = '32768-49151'
+/** A range that neither Docker's random ports nor the nodes' published ports use. */
+const SOURCE_PORTS = '32768-49151'
 
-/** Some kernels have only one of the two. */
+/** Tries nft and legacy iptables, since some kernels have only one of them. */
 const SCRIPT = `
-rule="POSTROUTING -p udp --sport $1 ! -o lo -j MASQUERADE --to-ports ${PORTS}"
+rule="POSTROUTING -p udp --sport $1 ! -o lo -j MASQUERADE --to-ports ${SOURCE_PORTS}"
 for kind in nft legacy; do
   iptables-$kind -w 2 -t nat -C $rule 2>/dev/null && echo ready && exit
   problem=$(iptables-$kind -w 2 -t nat -A $rule 2>&1) && echo ready && exit
@@ -14,9 +14,9 @@ done
 echo "$problem" | tr '\\n' ' '`
 
 /**
- * Has gossip leave the node from another port than the one at which it is published. Otherwise the host
- * takes what comes in there for answers to it, and leads that to the address which this node had before a
- * restart, or to another node on the host. The rule is in the node's own network and ends with that.
+ * Makes outgoing gossip use a source port other than the published one. Otherwise the host's
+ * connection tracking treats incoming packets as replies, and sends them to this node's address from
+ * before a restart, or to another node on the host. The rule lives in the node's network namespace.
  */
 export const changeSourcePort = async (helper: HelperContext, port: number): Promise<void> => {
   const line = await runHelper(helper, 'source-port', {
@@ -25,8 +25,8 @@ export const changeSourcePort = async (helper: HelperContext, port: number): Pro
     HostConfig: { NetworkMode: `container:${helper.node.id}`, CapAdd: ['NET_ADMIN', 'NET_RAW'] },
   })
   if (line === 'ready') return
-  const what = line ?? 'the helper container printed nothing'
-  throw new NetworkError('relay', `change the source port of gossip: ${what}`, {
+  const reason = line ?? 'the helper container printed nothing'
+  throw new NetworkError('relay', `change the source port of gossip: ${reason}`, {
     retryable: line === undefined,
   })
 }

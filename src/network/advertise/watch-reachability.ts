@@ -5,68 +5,68 @@ import { backoffMs, pause, untilAborted } from '../../lib/time.ts'
 import type { ReachabilityDecision } from './decide-reachability.ts'
 
 export type WatchReachabilityOptions = {
-  /** What is told to others. */
   advertised: { reach: ReachabilityDecision['reach']; serf_ip: string }
-  /** What would be decided now. */
+  /** Decides again, from current facts. */
   decide(): Promise<ReachabilityDecision>
-  /** The node is to be reached in another way from now on. False, and a rejection: nothing came of it. */
+  /** Called when the decision has changed. If it rejects or resolves to false, watching continues. */
   onChanged(): Promise<boolean>
-  /** Why others may not reach the node, and undefined when they do. */
+  /** Receives the reason why others may not reach the node, or undefined if they can. */
   onWarning(warning: string | undefined): void
-  /** Rings when a node has started on this engine, or this one has another network. */
+  /** Woken when a node starts on this engine, or when this node's networks change. */
   wake: ReturnType<typeof createWaker>
-  /** How many nodes may look at the same engine. */
+  /** The number of nodes that may be polling the same engine. */
   members(): number
   log: Logger
   signal: AbortSignal
-  waitMs?: (looks: number) => number
+  waitMs?: (checks: number) => number
 }
 
-/** A node that has just started notes within seconds how it is reached. */
+/** A wait that ends this much early was cut short by `wake`. */
 const EARLY_MS = 20
-const WAIT_MS = (looks: number) => backoffMs(looks, { firstMs: 1_000, maxMs: 60_000 })
-/** The looks of all members together take a tenth of the time at most, if all are on one engine. */
-const REST = 10
-const MOST_REST_MS = 30_000
+/** Checks are frequent at first: a node that has just started saves its decision within seconds. */
+const defaultWaitMs = (checks: number) => backoffMs(checks, { firstMs: 1_000, maxMs: 60_000 })
+/** Even if all members share one engine, their checks use at most a tenth of its time. */
+const IDLE_FACTOR = 10
+const MAX_IDLE_MS = 30_000
 
 /**
- * For a node that is reached on its engine only: decides anew whenever something starts there, until
- * others have to reach it in another way or the signal aborts.
+ * For a node that is reachable only on its engine: decides again whenever a node starts there, until
+ * the decision changes or the signal aborts.
  */
 export const watchReachability = async (options: WatchReachabilityOptions): Promise<void> => {
-  const { advertised, wake, signal, waitMs = WAIT_MS } = options
-  let said: string | undefined
-  const say = (warning: string | undefined): void => {
-    if (warning !== undefined && warning !== said) options.log.warn({}, warning)
-    said = warning
+  const { advertised, wake, signal, waitMs = defaultWaitMs } = options
+  let lastWarning: string | undefined
+  const report = (warning: string | undefined): void => {
+    if (warning !== undefined && warning !== lastWarning) options.log.warn({}, warning)
+    lastWarning = warning
     options.onWarning(warning)
   }
-  const changed = () =>
+  const applyChange = () =>
     options.onChanged().catch((error: unknown) => {
-      if (!signal.aborted) say(`some nodes cannot reach this one yet: ${describeError(error)}`)
+      if (!signal.aborted) report(`some nodes cannot reach this one yet: ${describeError(error)}`)
       return false
     })
-  for (let looks = 0; !signal.aborted; looks++) {
-    const ms = waitMs(looks)
-    const began = performance.now()
+  for (let checks = 0; !signal.aborted; checks++) {
+    const ms = waitMs(checks)
+    const waitStart = performance.now()
     await wake.next(ms, signal)
-    if (performance.now() - began < ms - EARLY_MS) {
-      looks = 0
-      // Whoever has started needs a moment to note where it is.
+    if (performance.now() - waitStart < ms - EARLY_MS) {
+      checks = 0
+      // A node that has just started needs a moment to save its decision.
       await pause(waitMs(0), signal)
     }
     if (signal.aborted) return
-    const start = performance.now()
-    // An engine that does not answer is asked again.
-    const decided = await options.decide().catch(() => undefined)
+    const checkStart = performance.now()
+    // If the engine does not answer, the next check retries.
+    const decision = await options.decide().catch(() => undefined)
     if (signal.aborted) return
-    if (decided) {
-      const { reach, at, serf_ip, warnings } = decided
+    if (decision) {
+      const { reach, at, serf_ip, warnings } = decision
       const isSame = reach === advertised.reach && at === 'own' && serf_ip === advertised.serf_ip
-      say(reach === 'engine' && warnings.length > 0 ? warnings.join('; ') : undefined)
-      if (!isSame && (await changed())) return untilAborted(signal)
+      report(reach === 'engine' && warnings.length > 0 ? warnings.join('; ') : undefined)
+      if (!isSame && (await applyChange())) return untilAborted(signal)
     }
-    const tookMs = performance.now() - start
-    await pause(Math.min(REST * options.members() * tookMs, MOST_REST_MS), signal)
+    const tookMs = performance.now() - checkStart
+    await pause(Math.min(IDLE_FACTOR * options.members() * tookMs, MAX_IDLE_MS), signal)
   }
 }

@@ -7,19 +7,16 @@ export type DnsServer = { host: string; port: number; timeoutMs: number }
 
 export type AddressQuery = DnsServer & { name: string; type: 'A' | 'AAAA' }
 
-/**
- * The addresses that a server tells for a name. Throws when it tells an error, says nothing in
- * time, or is not there.
- */
-export const queryAddresses = async (wanted: AddressQuery): Promise<string[]> => {
-  const { name, type } = wanted
-  const message = await exchange(wanted, { name, type })
+/** Resolves a name at one server. Throws on an error response, a timeout or a closed port. */
+export const queryAddresses = async (query: AddressQuery): Promise<string[]> => {
+  const { name, type } = query
+  const message = await exchange(query, { name, type })
   const { answers = [], rcode } = decode(message) as ReturnType<typeof decode> & { rcode: string }
   if (rcode !== 'NOERROR') throw new Error(`${name}: ${rcode}`)
-  return answers.flatMap((each) => (each.type === type ? each.data : []))
+  return answers.flatMap((answer) => (answer.type === type ? answer.data : []))
 }
 
-/** Whether a server answers, be it with an error. It is asked for what every resolver knows. */
+/** Whether a server responds at all, even with an error. Every resolver knows the root's NS. */
 export const isResponsive = (server: DnsServer): Promise<boolean> =>
   exchange(server, { name: '.', type: 'NS' }).then(
     () => true,
@@ -33,7 +30,7 @@ const exchange = async (
   const socket = createSocket(isIPv4(host) ? 'udp4' : 'udp6')
   try {
     const signal = AbortSignal.timeout(timeoutMs)
-    // Connected, so that nobody there is known at once, and nobody else can answer.
+    // A connected socket reports a closed port at once, and ignores packets from other senders.
     socket.connect(port, host)
     await once(socket, 'connect', { signal })
     const id = Math.floor(Math.random() * 0x10000)

@@ -6,22 +6,19 @@ import { buildZone, type Zone } from './zone.ts'
 export type LiveZoneOptions = {
   catalog: Pick<Catalog, 'snapshot'>
   own: LocalDnsNode
-  /** It knows no members at first, and must not deny what its predecessor has told. */
+  /** A restarted agent knows no members at first, and must not deny names that existed before. */
   isAgentRestart: boolean
 }
 
-/**
- * The zone of the catalog as it is now; made again only when it is asked after a change. Undefined: it
- * is not known yet.
- */
+/** Returns the current zone, rebuilt lazily after a change; undefined until it is known. */
 export const createLiveZone = ({ catalog, own, isAgentRestart }: LiveZoneOptions) => {
-  let made: { zone: Zone; serial: number } | undefined
+  let cached: { zone: Zone; serial: number } | undefined
   return (): { zone: Zone; serial: number } | undefined => {
     const { services, members, version } = catalog.snapshot()
     if (isAgentRestart && version === 0) return undefined
-    if (made?.serial !== version) {
-      made = { zone: buildZone(nameServices(services), members, own), serial: version }
+    if (cached?.serial !== version) {
+      cached = { zone: buildZone(nameServices(services), members, own), serial: version }
     }
-    return made
+    return cached
   }
 }

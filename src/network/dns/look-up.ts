@@ -3,19 +3,19 @@ import { ZONE } from '../../cluster/catalog/node-names.ts'
 import type { DnsQuestion } from './question.ts'
 import type { Zone, ZoneRecords } from './zone.ts'
 
-/** Of SRV records: all alike, and not 0, with which HAProxy sends a server nothing. */
-const WEIGHT = 1
+/** The weight of every SRV record. Not 0, because HAProxy sends such a server nothing. */
+const SRV_WEIGHT = 1
 
-/** The most seconds for which anybody may keep an answer, a negative one too. */
+/** Applies to negative answers, too. */
 const TTL_S = 1
 
 const [NXDOMAIN, NOTIMP, REFUSED] = [3, 4, 5] as const
 
 export type LookupContext = {
   zone: Zone
-  /** Grows with each change of the zone. */
+  /** Increases with each change of the zone. */
   serial: number
-  /** In [0, 1); answers come in another order each time. */
+  /** Returns a number in [0, 1), to shuffle the answers. */
   random: () => number
 }
 
@@ -26,23 +26,23 @@ export type LookupResult = {
   glue: Answer[]
 }
 
-/** What the zone has for a question: NXDOMAIN for no such name, no answers for none of the type. */
+/** Answers a question from the zone: NXDOMAIN for an unknown name, no answers for a missing type. */
 export const lookUp = (
   question: DnsQuestion,
   { zone, serial, random }: LookupContext,
 ): LookupResult => {
   const name = question.name.toLowerCase()
-  const isOurs = name === ZONE || name.endsWith(`.${ZONE}`)
+  const isInZone = name === ZONE || name.endsWith(`.${ZONE}`)
   const isTransfer = question.type === 'AXFR' || question.type === 'IXFR'
-  // A refusal makes dnsmasq look for another server, and its asker wait; so only where it is due.
+  // REFUSED makes dnsmasq try another server while its client waits, so only foreign names get it.
   if (isTransfer || question.class !== 'IN') return negative(NOTIMP)
-  if (!isOurs) return negative(REFUSED)
+  if (!isInZone) return negative(REFUSED)
   const records = zone.get(name)
   if (records === undefined) return negative(NXDOMAIN, soa(ZONE, serial))
-  const answers = answersOf(question, records, random)
+  const answers = toAnswers(question, records, random)
   if (name === ZONE && /^(SOA|ANY)$/.test(question.type)) answers.push(soa(question.name, serial))
   if (answers.length === 0) return negative(0, soa(ZONE, serial))
-  return { rcode: 0, answers, authorities: [], glue: glueOf(answers, zone) }
+  return { rcode: 0, answers, authorities: [], glue: glueRecords(answers, zone) }
 }
 
 const negative = (rcode: number, ...authorities: Answer[]): LookupResult => ({
@@ -52,40 +52,42 @@ const negative = (rcode: number, ...authorities: Answer[]): LookupResult => ({
   glue: [],
 })
 
-const answersOf = (
+const toAnswers = (
   { name, type }: DnsQuestion,
   { a, aaaa, srv, txt }: ZoneRecords,
   random: () => number,
 ): Answer[] => {
   const common = { name, ttl: TTL_S }
-  const wants = (each: string) => type === each || type === 'ANY'
+  const wants = (recordType: string) => type === recordType || type === 'ANY'
   return [
-    ...(wants('A') ? addresses('A', common, shuffled(a, random)) : []),
-    ...(wants('AAAA') ? addresses('AAAA', common, shuffled(aaaa, random)) : []),
+    ...(wants('A') ? addressRecords('A', common, shuffled(a, random)) : []),
+    ...(wants('AAAA') ? addressRecords('AAAA', common, shuffled(aaaa, random)) : []),
     ...(wants('SRV') ? shuffled(srv, random) : []).map(
       (data): Answer => ({
         ...common,
         type: 'SRV',
-        data: { priority: 0, weight: WEIGHT, ...data },
+        data: { priority: 0, weight: SRV_WEIGHT, ...data },
       }),
     ),
     ...(wants('TXT') ? txt : []).map((data): Answer => ({ ...common, type: 'TXT', data })),
   ]
 }
 
-const addresses = (
+const addressRecords = (
   type: 'A' | 'AAAA',
   common: { name: string; ttl: number },
   list: readonly string[],
 ): Answer[] => list.map((data) => ({ ...common, type, data }))
 
-/** The addresses of the targets, so that nobody has to ask again. */
-const glueOf = (answers: readonly Answer[], zone: Zone): Answer[] => {
-  const targets = new Set(answers.flatMap((each) => (each.type === 'SRV' ? each.data.target : [])))
+/** The addresses of the SRV targets, which save the client a second query. */
+const glueRecords = (answers: readonly Answer[], zone: Zone): Answer[] => {
+  const targets = new Set(
+    answers.flatMap((answer) => (answer.type === 'SRV' ? answer.data.target : [])),
+  )
   return [...targets].flatMap((name) => {
     const { a = [], aaaa = [] } = zone.get(name) ?? {}
     const common = { name, ttl: TTL_S }
-    return [...addresses('A', common, a), ...addresses('AAAA', common, aaaa)]
+    return [...addressRecords('A', common, a), ...addressRecords('AAAA', common, aaaa)]
   })
 }
 
@@ -105,12 +107,12 @@ const soa = (name: string, serial: number): Answer => ({
 })
 
 const shuffled = <T>(list: readonly T[], random: () => number): T[] => {
-  const mixed = [...list]
-  for (let at = mixed.length - 1; at > 0; at--) {
-    const other = Math.floor(random() * (at + 1))
-    const [one, two] = [mixed[at] as T, mixed[other] as T]
-    mixed[at] = two
-    mixed[other] = one
+  const result = [...list]
+  for (let i = result.length - 1; i > 0; i--) {
+    const j = Math.floor(random() * (i + 1))
+    const [first, second] = [result[i] as T, result[j] as T]
+    result[i] = second
+    result[j] = first
   }
-  return mixed
+  return result
 }

@@ -3,65 +3,68 @@ import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import { nodeDnsName, nodeDnsNames, ZONE } from '../../cluster/catalog/node-names.ts'
 import { groupByRole } from '../../cluster/catalog/oldest.ts'
 
-/** A node whose name is no DNS name. */
+/** A node whose name is not valid in DNS. */
 export type OmittedDnsName = { name: string; reason: 'not a DNS name' }
 
-/** A service and the names that lead to it, all of them lower case and without the end dot. */
+/** A service with its DNS names, all in lower case and without the trailing dot. */
 export type NamedService = {
   service: NodeInfo
-  /** The role's own name, `web.serf`; absent when the role is no DNS name. */
+  /** The name of its role, such as `web.serf`; absent if the role is not valid in DNS. */
   role?: string
-  /** What leads to this service only: what its address is called, and where SRV records point. */
-  own?: string
-  /** The names of the node itself, below `node.serf`. */
+  /** The name of this service alone, used for reverse lookups and as the target of SRV records. */
+  canonical?: string
+  /** The names of the node itself, under `node.serf`. */
   node: readonly string[]
-  /** Every name at this address, the own one first. */
+  /** All names at this address, the canonical one first. */
   names: readonly string[]
 }
 
 /**
- * The zone's names, each role's services oldest first, and the nodes' names that it cannot have. A
- * role that it cannot have is not in the hosts file either, which has the same rules and says so.
+ * The zone's names, with each role's services oldest first. `omitted` lists only nodes: the hosts file
+ * has the same rules for roles, and already warns about them.
  */
-export type ZoneNames = { services: readonly NamedService[]; leftOut: readonly OmittedDnsName[] }
+export type ZoneNames = { services: readonly NamedService[]; omitted: readonly OmittedDnsName[] }
 
 /**
- * Names for services: `<role>.serf` is at all of a role. `oldest.<role>.serf` is at one, and so is
- * `leader.<role>.serf`, unless another one leads. `<node>.node.serf` is at the nodes of that name; where two have it, each is at its member name too.
+ * Names the services. `<role>.serf` covers all members of a role. `oldest.<role>.serf` is one member,
+ * and so is `leader.<role>.serf`, unless an endpoint overrides it. `<node>.node.serf` covers the
+ * nodes of that name; if there are two, each also gets a name from its member id.
  */
 export const nameServices = (services: readonly NodeInfo[]): ZoneNames => {
   const nodes = nodeDnsNames(services)
-  const ofNodes = new Set([...nodes.values()].flat())
+  const nodeNames = new Set([...nodes.values()].flat())
   const taken = new Set<string>()
-  const named = rolesByAge(services).flatMap(([role, list]) => {
+  const named = rolesByAge(services).flatMap(([role, members]) => {
     const label = role.toLowerCase()
     const roleName = isHostName(role) && !taken.has(label) ? `${label}.${ZONE}` : undefined
     taken.add(label)
-    // The node called `oldest` keeps its name from the role called `node`.
-    const ofOldest = [`oldest.${roleName}`, `leader.${roleName}`].filter(
-      (name) => !ofNodes.has(name),
+    // A node named `oldest` takes precedence over `oldest.` of a role named `node`.
+    const oldestNames = [`oldest.${roleName}`, `leader.${roleName}`].filter(
+      (name) => !nodeNames.has(name),
     )
-    return list.map((service, age): NamedService => {
+    return members.map((service, age): NamedService => {
       const node = nodes.get(service) ?? []
-      const [own] = node
-      const ofRole = roleName === undefined ? [] : [roleName, ...(age === 0 ? ofOldest : [])]
+      const [canonical] = node
+      const roleNames = roleName === undefined ? [] : [roleName, ...(age === 0 ? oldestNames : [])]
       return {
         service,
         ...(roleName === undefined ? {} : { role: roleName }),
-        ...(own === undefined ? {} : { own }),
+        ...(canonical === undefined ? {} : { canonical }),
         node,
-        names: [...node, ...ofRole],
+        names: [...node, ...roleNames],
       }
     })
   })
-  const odd = services.filter(({ name }) => nodeDnsName(name) === undefined).map(({ name }) => name)
-  const leftOut = [...new Set(odd)].map(
+  const invalid = services
+    .filter(({ name }) => nodeDnsName(name) === undefined)
+    .map(({ name }) => name)
+  const omitted = [...new Set(invalid)].map(
     (name): OmittedDnsName => ({ name, reason: 'not a DNS name' }),
   )
-  return { services: named, leftOut }
+  return { services: named, omitted }
 }
 
-// Where two roles differ only in case, who came first keeps the name, as in the hosts file.
+// Of two roles that differ only in case, the older keeps the name, as in the hosts file.
 const rolesByAge = (services: readonly NodeInfo[]): [string, readonly NodeInfo[]][] =>
   [...groupByRole(services)].sort(
     ([, [a]], [, [b]]) => Number(a?.timestamp ?? 0) - Number(b?.timestamp ?? 0),

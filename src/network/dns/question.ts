@@ -1,12 +1,12 @@
 import { decode } from 'dns-packet'
 
 export const HEADER_BYTES = 12
-/** The longest datagram that travels whole everywhere; dnsmasq takes no longer one either. */
+/** The largest datagram that is never fragmented, and also dnsmasq's limit. */
 export const MAX_UDP_BYTES = 1232
 
 export type DnsQuestion = { name: string; type: string; class?: string | undefined }
 
-/** The only question of a packet, its bytes, and what its asker takes; undefined: malformed. */
+/** Parses a packet's single question, with its bytes and the client's UDP limit; undefined if malformed. */
 export const parseQuestion = (packet: Buffer) => {
   const end = questionEnd(packet)
   if (end === undefined) return undefined
@@ -14,7 +14,7 @@ export const parseQuestion = (packet: Buffer) => {
     const { questions, additionals = [] } = decode(packet)
     const question: DnsQuestion | undefined = questions?.[0]
     if (question === undefined) return undefined
-    const opt = additionals.find((each) => each.type === 'OPT')
+    const opt = additionals.find((record) => record.type === 'OPT')
     return {
       question,
       bytes: packet.subarray(HEADER_BYTES, end),
@@ -22,24 +22,24 @@ export const parseQuestion = (packet: Buffer) => {
       udpMax: Math.max(512, Math.min(MAX_UDP_BYTES, opt?.udpPayloadSize ?? 0)),
     }
   } catch {
-    // Whatever the library could not read is a malformed packet.
+    // Whatever the library cannot decode is malformed.
     return undefined
   }
 }
 
-/** Where the only question ends; undefined unless there is one, alone and spelled out. */
+/** The offset after the question; undefined unless it is the only record and uncompressed. */
 const questionEnd = (packet: Buffer): number | undefined => {
-  const [questions, answers, authorities, additionals] = [4, 6, 8, 10].map((at) =>
-    packet.readUInt16BE(at),
+  const [questions, answers, authorities, additionals] = [4, 6, 8, 10].map((offset) =>
+    packet.readUInt16BE(offset),
   )
   if (questions !== 1 || answers !== 0 || authorities !== 0 || (additionals ?? 0) > 1)
     return undefined
-  for (let at = HEADER_BYTES; at < packet.length; ) {
-    const length = packet[at] ?? 0
-    if (length === 0) return at + 5 <= packet.length ? at + 5 : undefined
-    // A pointer: there is nothing before the question that it could lead to.
+  for (let offset = HEADER_BYTES; offset < packet.length; ) {
+    const length = packet[offset] ?? 0
+    if (length === 0) return offset + 5 <= packet.length ? offset + 5 : undefined
+    // A compression pointer, although nothing precedes the question for it to point to.
     if (length > 63) return undefined
-    at += length + 1
+    offset += length + 1
   }
   return undefined
 }

@@ -4,73 +4,77 @@ import { hasEndpoint } from '../endpoints/endpoint-view.ts'
 import type { LocalDnsNode } from './local-names.ts'
 import type { NamedService } from './names.ts'
 
-const [ALL, LEADER] = [allMembersName(''), leaderName('')]
+const [ALL_PREFIX, LEADER_PREFIX] = [allMembersName(''), leaderName('')]
 
-/** How many files share the services: of a thousand, each has some sixteen. */
-const FILES = 64
+/** With a thousand services, each file holds about sixteen. */
+const FILE_COUNT = 64
 
 /**
- * The hosts folder's files: one line a service with all its names. dnsmasq reads a file whole when it
- * changes, and in many small ones a change among a thousand services is read in 2 ms and not in 20 to
- * 50. It calls an address by the first name that it meets for it.
+ * Renders the files of dnsmasq's hosts folder, with one line per service. dnsmasq rereads a changed
+ * file as a whole: with many small files, a change among a thousand services takes 2 ms instead of
+ * 20 to 50. A reverse lookup returns the first name of an address.
  *
- * All services of one address are in one file: of a name that two files have at one address, dnsmasq
- * keeps only the first, and loses it with that file though the other has it still.
+ * All services at one address share a file. If two files have the same name and address, dnsmasq
+ * keeps only the first entry, and loses the name when that file drops it.
  */
 export const renderDnsmasqHosts = (
   services: readonly NamedService[],
-  /** Where names lead; absent: each to the address of its service. One that is not in it leads nowhere yet. */
+  /** See `EndpointView`. */
   endpoints?: ReadonlyMap<string, Endpoint>,
-  /** Its own name is elsewhere. */
-  own?: LocalDnsNode,
+  /** The local node, whose own name is in the file `self`. */
+  localNode?: LocalDnsNode,
 ): Map<string, string> => {
   const files = new Map<string, string>()
   const add = (address: string, names: readonly string[]): void => {
     if (names.length === 0) return
-    const file = fileOf(address)
+    const file = fileForAddress(address)
     files.set(file, `${files.get(file) ?? ''}${address} ${names.join(' ')}\n`)
   }
-  const ofNodes = new Set(services.flatMap(({ node }) => node))
-  const moved = new Map(
-    [...(endpoints?.values() ?? [])].flatMap((way) =>
-      isNodeDnsName(way.name)
-        ? nodeOfWay(way)
-        : namesOfWay(way).filter(([name]) => !ofNodes.has(name)),
+  const nodeNames = new Set(services.flatMap(({ node }) => node))
+  const overrides = new Map(
+    [...(endpoints?.values() ?? [])].flatMap((endpoint) =>
+      isNodeDnsName(endpoint.name)
+        ? nodeOverrides(endpoint)
+        : roleOverrides(endpoint).filter(([name]) => !nodeNames.has(name)),
     ),
   )
   for (const { service, node, names } of services) {
-    const shown = hasEndpoint(endpoints, service.role) ? names : node
-    const ownName = own && service.id === own.id ? nodeDnsName(own.name) : undefined
+    const resolvable = hasEndpoint(endpoints, service.role) ? names : node
+    const localName =
+      localNode && service.id === localNode.id ? nodeDnsName(localNode.name) : undefined
     add(
       service.service_ip,
-      shown.filter((name) => !moved.has(name) && name !== ownName),
+      resolvable.filter((name) => !overrides.has(name) && name !== localName),
     )
   }
-  for (const [name, ip] of moved) add(ip, [name])
+  for (const [name, ip] of overrides) add(ip, [name])
   return files
 }
 
-const nodeOfWay = ({ name, ip, isAtServiceIp }: Endpoint): [string, string][] =>
+const nodeOverrides = ({ name, ip, isAtServiceIp }: Endpoint): [string, string][] =>
   isAtServiceIp ? [] : [[name, ip]]
 
 /**
- * `all.web.serf` is where the hosts file has `all.web`, and `leader.web.serf` is at the member that leads. Some port
- * of a role may not be at the address of its service, where perhaps another service is: then `web.serf` and
- * `oldest.web.serf` lead as the hosts file does.
+ * The DNS names that follow an endpoint instead of `service_ip`. `all.web.serf` and `leader.web.serf`
+ * always do. `web.serf` and `oldest.web.serf` do if a port of the role is not at `service_ip`, where
+ * another service might answer on it.
  */
-const namesOfWay = ({ name, ip, isAtServiceIp }: Endpoint): [string, string][] => {
-  const full = `${name.toLowerCase()}.${ZONE}`
-  if (name.startsWith(LEADER)) return [[full, ip]]
-  const ofOldest: [string, string][] = [
-    [`oldest.${full}`, ip],
-    [`${LEADER}${full}`, ip],
+const roleOverrides = ({ name, ip, isAtServiceIp }: Endpoint): [string, string][] => {
+  const fqdn = `${name.toLowerCase()}.${ZONE}`
+  if (name.startsWith(LEADER_PREFIX)) return [[fqdn, ip]]
+  const oldestOverrides: [string, string][] = [
+    [`oldest.${fqdn}`, ip],
+    [`${LEADER_PREFIX}${fqdn}`, ip],
   ]
-  if (!name.startsWith(ALL)) return isAtServiceIp ? [] : ofOldest
-  return [[full, ip], ...(isAtServiceIp ? [] : [[full.slice(ALL.length), ip] as [string, string]])]
+  if (!name.startsWith(ALL_PREFIX)) return isAtServiceIp ? [] : oldestOverrides
+  return [
+    [fqdn, ip],
+    ...(isAtServiceIp ? [] : [[fqdn.slice(ALL_PREFIX.length), ip] as [string, string]]),
+  ]
 }
 
-const fileOf = (address: string): string => {
-  let sum = 0
-  for (let at = 0; at < address.length; at++) sum = (31 * sum + address.charCodeAt(at)) % 65_521
-  return `names-${sum % FILES}`
+const fileForAddress = (address: string): string => {
+  let hash = 0
+  for (let i = 0; i < address.length; i++) hash = (31 * hash + address.charCodeAt(i)) % 65_521
+  return `names-${hash % FILE_COUNT}`
 }

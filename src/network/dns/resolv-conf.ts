@@ -6,91 +6,91 @@ import { writeInPlace } from '../../cluster/outputs/write-in-place.ts'
 import { createSerialQueue } from '../../lib/async.ts'
 import { createFileChangeGuard, readFileIfExists } from '../../lib/files.ts'
 
-/** Far more than any resolv.conf. */
-const BYTES_MAX = 64 * 1024
+/** Far larger than any real resolv.conf. */
+const MAX_BYTES = 64 * 1024
 
 export type ResolvConfOptions = {
   /** The node's resolv.conf, which its children share. */
   path: string
-  /** Where the text of before is kept as `resolv.conf`, and its servers as `upstream`. */
+  /** Holds the original file as `resolv.conf`, and its servers as `upstream`. */
   folder: string
-  /** Where our DNS listens. */
+  /** The address of the node's DNS server. */
   address: string
-  /** All addresses of ours: asked for something else, they would ask themselves. */
+  /** All addresses of the node's DNS servers. As upstreams they would loop. */
   own: readonly string[]
-  /** Servers to ask in place of those in the file. */
+  /** Upstream servers to use instead of those in the file. */
   overrides?: readonly string[]
 }
 
-/** The node's resolv.conf, led to our DNS and back. */
+/** Points the node's resolv.conf at the node's DNS server, and restores it. */
 export const createResolvConf = (options: ResolvConfOptions) => {
   const { path, folder, address, own, overrides = [] } = options
-  const kept = join(folder, 'resolv.conf')
-  const upstream = join(folder, 'upstream')
+  const originalPath = join(folder, 'resolv.conf')
+  const upstreamPath = join(folder, 'upstream')
   let wasEmpty = false
-  let last: ReadonlySet<string> = new Set()
-  // Each file is written beside its place first, and two writers would share that.
-  const takeTurn = createSerialQueue()
+  let demoted: ReadonlySet<string> = new Set()
+  // Two concurrent writers would share a temporary file.
+  const serialized = createSerialQueue()
 
   const serversIn = (original: string): string[] =>
     overrides.length > 0 ? [...overrides] : upstreamServers(original, own)
 
-  const keep = (original: string): Promise<void> =>
-    takeTurn(async () => {
-      await replace(upstream, renderUpstream(serversIn(original), last))
-      await replace(kept, original)
+  const save = (original: string): Promise<void> =>
+    serialized(async () => {
+      await replaceAtomically(upstreamPath, renderUpstream(serversIn(original), demoted))
+      await replaceAtomically(originalPath, original)
     })
   const servers = async (): Promise<string[]> =>
-    serversIn((await readFileIfExists(kept, 'latin1')) ?? '')
+    serversIn((await readFileIfExists(originalPath, 'latin1')) ?? '')
 
-  const untouched = createFileChangeGuard([path, kept])
+  const guard = createFileChangeGuard([path, originalPath])
 
-  /** Whether it led to us already. */
-  const point = async (): Promise<boolean> => {
-    const text = await readSome(path)
-    // Somebody may be between his truncate and his write.
+  /** Resolves to true if the file was already right. */
+  const applyManaged = async (): Promise<boolean> => {
+    const text = await readLimited(path)
+    // An empty file may be between another program's truncate and write, so wait one check.
     const isEmpty = text.trim() === ''
     const wait = isEmpty && !wasEmpty
     wasEmpty = isEmpty
     if (wait) return false
-    if (!isManaged(text) && !isEmpty) await keep(text)
-    const original = await readFileIfExists(kept, 'latin1')
+    if (!isManaged(text) && !isEmpty) await save(text)
+    const original = await readFileIfExists(originalPath, 'latin1')
     if (original === undefined) return false
-    const wanted = renderManaged(original, address)
-    if (text === wanted) return true
-    await writeInPlace(path, (now) => (now === text ? wanted : now))
+    const desired = renderManaged(original, address)
+    if (text === desired) return true
+    await writeInPlace(path, (current) => (current === text ? desired : current))
     return false
   }
 
   return {
-    /** Why it cannot be led to us: somebody may have mounted his own; undefined: it can. */
-    whyNot: async (): Promise<string | undefined> =>
+    /** Why the file cannot be changed, such as a read-only mount; undefined if it can. */
+    findWriteProblem: async (): Promise<string | undefined> =>
       access(path, constants.W_OK).then(
         () => undefined,
         (error: unknown) => `${path} cannot be written: ${(error as NodeJS.ErrnoException).code}`,
       ),
-    /** Notes what Docker made of it, so that dnsmasq knows whom to ask. */
-    note: async (): Promise<void> => {
-      const text = await readSome(path)
-      if (!isManaged(text)) await keep(text)
-      // A node that was killed led it here: a container whose network we share has it still.
-      else if ((await readFileIfExists(kept)) === undefined) await keep(recoverOriginal(text))
+    /** Saves the original file, from which dnsmasq gets its upstream servers. */
+    saveOriginal: async (): Promise<void> => {
+      const text = await readLimited(path)
+      if (!isManaged(text)) await save(text)
+      // A killed node left it managed. The file survives if it belongs to another container's network.
+      else if ((await readFileIfExists(originalPath)) === undefined)
+        await save(recoverOriginal(text))
     },
-    /** The servers that dnsmasq asks for all else, in the order of resolv.conf. */
+    /** The upstream servers, in the order of the original file. */
     upstream: servers,
-    /** Has dnsmasq ask these behind the others, until it is told otherwise. */
-    askLast: (some: readonly string[]): Promise<void> =>
-      takeTurn(async () => {
-        last = new Set(some)
-        const wanted = renderUpstream(await servers(), last)
-        const text = await readFileIfExists(upstream)
-        if (text !== undefined && text !== wanted) await replace(upstream, wanted)
+    /** Moves these servers to the end of dnsmasq's list, until the next call. */
+    demote: (slowServers: readonly string[]): Promise<void> =>
+      serialized(async () => {
+        demoted = new Set(slowServers)
+        const desired = renderUpstream(await servers(), demoted)
+        const text = await readFileIfExists(upstreamPath)
+        if (text !== undefined && text !== desired) await replaceAtomically(upstreamPath, desired)
       }),
-    /** Leads to our DNS, whoever has written the file since. */
-    point: (): Promise<void> => untouched.unless(point, { isNew: false }),
-    /** Makes it again what it was before. */
-    back: async (): Promise<void> => {
-      const original = await readFileIfExists(kept, 'latin1')
+    /** Points the file at the node's DNS server, even if another program has rewritten it. */
+    takeOver: (): Promise<void> => guard.unless(applyManaged, { isNew: false }),
+    restore: async (): Promise<void> => {
+      const original = await readFileIfExists(originalPath, 'latin1')
       if (original === undefined) return
       await writeInPlace(path, (text) => (isManaged(text) ? original : text))
     },
@@ -99,69 +99,74 @@ export const createResolvConf = (options: ResolvConfOptions) => {
 
 export type ResolvConf = ReturnType<typeof createResolvConf>
 
-// Children may write into it, as much as they like.
-const readSome = async (path: string): Promise<string> => {
+// The read is limited because children can write to the file.
+const readLimited = async (path: string): Promise<string> => {
   const file = await open(path, 'r')
   try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(BYTES_MAX + 1), 0, BYTES_MAX + 1, 0)
-    if (bytesRead <= BYTES_MAX) return buffer.toString('latin1', 0, bytesRead)
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(MAX_BYTES + 1), 0, MAX_BYTES + 1, 0)
+    if (bytesRead <= MAX_BYTES) return buffer.toString('latin1', 0, bytesRead)
   } finally {
     await file.close()
   }
-  const message = `read ${path}: more than ${BYTES_MAX} bytes`
+  const message = `read ${path}: more than ${MAX_BYTES} bytes`
   throw new OutputError('not-written', message, { retryable: true })
 }
 
-// dnsmasq follows `upstream` and must never see half of it.
-const replace = async (path: string, text: string): Promise<void> => {
+// dnsmasq watches `upstream`, and must never see a partial file.
+const replaceAtomically = async (path: string, text: string): Promise<void> => {
   await writeFile(`${path}.new`, text, { encoding: 'latin1', mode: 0o644 })
   await rename(`${path}.new`, path)
 }
 
 const MARK = '# kept by serfnode'
 
-/** Whether a resolv.conf is one of ours. */
 export const isManaged = (text: string): boolean => text.startsWith(MARK)
 
 /**
- * The resolv.conf that leads to our DNS: search domains and options as they were, and only one
- * server. A second one would be asked for our names too: musl asks all and believes the first.
+ * The original with our DNS as its only server; search domains and options are kept. A second server
+ * would get the cluster's names too: musl queries all servers and accepts the first answer.
  */
 export const renderManaged = (original: string, address: string): string => {
-  const rest = original.split('\n').filter((line) => !SERVER.test(line))
-  const before = serversOf(original).join(' ') || 'none'
-  return [`${MARK}; servers before: ${before}`, `nameserver ${address}`, ...rest].join('\n')
+  const rest = original.split('\n').filter((line) => !NAMESERVER_LINE.test(line))
+  const originalServers = parseServers(original).join(' ') || 'none'
+  return [`${MARK}; servers before: ${originalServers}`, `nameserver ${address}`, ...rest].join(
+    '\n',
+  )
 }
 
-/** What `ours` was made of, as far as it tells: its own servers are noted in its first line. */
-export const recoverOriginal = (ours: string): string => {
-  const [mark = '', ...rest] = ours.split('\n')
-  const servers = (mark.split('servers before: ')[1] ?? '').split(' ').filter(isServer)
+/** Reconstructs the original from a managed file, whose first line lists the original servers. */
+export const recoverOriginal = (managed: string): string => {
+  const [mark = '', ...rest] = managed.split('\n')
+  const servers = (mark.split('servers before: ')[1] ?? '').split(' ').filter(isServerAddress)
   return [
     ...servers.map((server) => `nameserver ${server}`),
-    ...rest.filter((line) => !SERVER.test(line)),
+    ...rest.filter((line) => !NAMESERVER_LINE.test(line)),
   ].join('\n')
 }
 
-/** The servers to ask for all else; `own` are addresses of ours. */
-export const upstreamServers = (original: string, own: readonly string[]): string[] =>
-  serversOf(original).filter((server) => server !== '0.0.0.0' && !own.includes(server))
+export const upstreamServers = (original: string, localAddresses: readonly string[]): string[] =>
+  parseServers(original).filter(
+    (server) => server !== '0.0.0.0' && !localAddresses.includes(server),
+  )
 
-/** A resolv.conf of `servers`, with those in `last` behind the others. */
-export const renderUpstream = (servers: readonly string[], last: ReadonlySet<string>): string =>
-  [...servers.filter((one) => !last.has(one)), ...servers.filter((one) => last.has(one))]
+/** A resolv.conf with `servers`, those in `demoted` last. */
+export const renderUpstream = (servers: readonly string[], demoted: ReadonlySet<string>): string =>
+  [
+    ...servers.filter((server) => !demoted.has(server)),
+    ...servers.filter((server) => demoted.has(server)),
+  ]
     .map((server) => `nameserver ${server}\n`)
     .join('')
 
-const SERVER = /^\s*nameserver\s+(\S+)/
-/** What resolvers take; the rest of them was never asked. */
-const SERVERS_MAX = 3
+const NAMESERVER_LINE = /^\s*nameserver\s+(\S+)/
+/** Resolvers ignore any further servers. */
+const MAX_SERVERS = 3
 
-const serversOf = (text: string): string[] =>
+const parseServers = (text: string): string[] =>
   text
     .split('\n')
-    .flatMap((line) => SERVER.exec(line)?.[1] ?? [])
-    .filter(isServer)
-    .slice(0, SERVERS_MAX)
+    .flatMap((line) => NAMESERVER_LINE.exec(line)?.[1] ?? [])
+    .filter(isServerAddress)
+    .slice(0, MAX_SERVERS)
 
-const isServer = (text: string): boolean => isIP(text.replace(/%\w+$/, '')) !== 0
+const isServerAddress = (text: string): boolean => isIP(text.replace(/%\w+$/, '')) !== 0

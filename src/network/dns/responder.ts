@@ -7,49 +7,47 @@ import { answerPacket, type DnsRequestContext } from './answer-packet.ts'
 export type ResponderOptions = {
   host: string
   port: number
-  /** The zone as it is at this moment; while it is undefined nothing is answered. */
+  /** The current zone. While it is undefined, nothing is answered. */
   zone: () => Pick<DnsRequestContext, 'zone' | 'serial'> | undefined
-  /** A connection that is silent for so long is closed. */
+  /** How long an idle TCP connection stays open. */
   idleMs?: number
   signal: AbortSignal
 }
 
-/** A question of ours is far shorter; more is no question. */
-const QUESTION_MAX = 1_024
-const CONNECTIONS_MAX = 20
+/** Real queries for the zone are far shorter. */
+const MAX_QUERY_BYTES = 1_024
+const MAX_CONNECTIONS = 20
 const IDLE_MS = 5_000
-const CONNECTION_MS = 60_000
-/** Answers that nobody fetches. */
-const WAITING_MAX = 256 * 1024
+const MAX_CONNECTION_MS = 60_000
+/** Limits the responses that are buffered for a client that does not read. */
+const MAX_UNSENT_BYTES = 256 * 1024
 
-/**
- * Answers for the zone over UDP and TCP until `signal` aborts. Throws when it cannot listen.
- */
+/** Serves the zone over UDP and TCP until `signal` aborts. Throws if it cannot listen. */
 export const runResponder = async (options: ResponderOptions): Promise<void> => {
   const { host, port, zone, idleMs = IDLE_MS, signal } = options
   const answer = (
     packet: Buffer,
     transport: DnsRequestContext['transport'],
   ): Buffer | undefined => {
-    const shown = packet.length > QUESTION_MAX ? undefined : zone()
-    return shown && answerPacket(packet, { ...shown, transport, random: Math.random })
+    const current = packet.length > MAX_QUERY_BYTES ? undefined : zone()
+    return current && answerPacket(packet, { ...current, transport, random: Math.random })
   }
 
   const udp = createSocket('udp4')
-  const tcp = createServer((socket) => serve(socket, idleMs, (packet) => answer(packet, 'tcp')))
-  tcp.maxConnections = CONNECTIONS_MAX
-  const open = new Set<Socket>()
+  const tcp = createServer((socket) => serveTcp(socket, idleMs, (packet) => answer(packet, 'tcp')))
+  tcp.maxConnections = MAX_CONNECTIONS
+  const sockets = new Set<Socket>()
   tcp.on('connection', (socket) => {
-    open.add(socket)
-    socket.once('close', () => open.delete(socket))
+    sockets.add(socket)
+    socket.once('close', () => sockets.delete(socket))
   })
   try {
     udp.on('message', (packet, from) => {
-      const found = answer(packet, 'udp')
-      // An answer that cannot be sent is as good as lost: whoever asked asks again.
-      if (found) udp.send(found, from.port, from.address, () => {})
+      const response = answer(packet, 'udp')
+      // A failed send is like a lost packet: the client retries.
+      if (response) udp.send(response, from.port, from.address, () => {})
     })
-    const failed = Promise.race([fails(udp), fails(tcp)])
+    const failed = Promise.race([rejectOnError(udp), rejectOnError(tcp)])
     udp.bind(port, host)
     await Promise.race([once(udp, 'listening'), failed])
     tcp.listen(port, host)
@@ -58,39 +56,40 @@ export const runResponder = async (options: ResponderOptions): Promise<void> => 
   } finally {
     udp.close()
     tcp.close()
-    for (const socket of open) socket.destroy()
+    for (const socket of sockets) socket.destroy()
   }
 }
 
-const fails = async (emitter: NodeJS.EventEmitter): Promise<never> => {
+const rejectOnError = async (emitter: NodeJS.EventEmitter): Promise<never> => {
   const [error] = await once(emitter, 'error')
   throw error
 }
 
-/** Questions over TCP: each with its length in front, one after the other. */
-const serve = (
+/** DNS over TCP: a sequence of messages, each with a two-byte length prefix. */
+const serveTcp = (
   socket: Socket,
   idleMs: number,
   answer: (packet: Buffer) => Buffer | undefined,
 ): void => {
-  let rest = Buffer.alloc(0)
+  let buffered = Buffer.alloc(0)
   socket.setTimeout(idleMs, () => socket.destroy())
-  const end = setTimeout(() => socket.destroy(), CONNECTION_MS)
-  socket.once('close', () => clearTimeout(end))
-  // A client that is gone, or resets the connection, is no news.
+  const lifetime = setTimeout(() => socket.destroy(), MAX_CONNECTION_MS)
+  socket.once('close', () => clearTimeout(lifetime))
+  // A client that disconnects or resets is not worth a log line.
   socket.on('error', () => socket.destroy())
   socket.on('data', (data) => {
-    rest = Buffer.concat([rest, data])
-    while (rest.length >= 2) {
-      const length = rest.readUInt16BE(0)
-      if (length > QUESTION_MAX || socket.writableLength > WAITING_MAX) return void socket.destroy()
-      if (rest.length < 2 + length) return
-      const found = answer(rest.subarray(2, 2 + length))
-      rest = rest.subarray(2 + length)
-      if (!found) return void socket.destroy()
+    buffered = Buffer.concat([buffered, data])
+    while (buffered.length >= 2) {
+      const length = buffered.readUInt16BE(0)
+      if (length > MAX_QUERY_BYTES || socket.writableLength > MAX_UNSENT_BYTES)
+        return void socket.destroy()
+      if (buffered.length < 2 + length) return
+      const response = answer(buffered.subarray(2, 2 + length))
+      buffered = buffered.subarray(2 + length)
+      if (!response) return void socket.destroy()
       const size = Buffer.alloc(2)
-      size.writeUInt16BE(found.length)
-      socket.write(Buffer.concat([size, found]))
+      size.writeUInt16BE(response.length)
+      socket.write(Buffer.concat([size, response]))
     }
   })
 }

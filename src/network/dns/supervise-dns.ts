@@ -3,141 +3,141 @@ import type { Logger } from '../../lib/log.ts'
 import { alignedDelayMs, pause } from '../../lib/time.ts'
 import type { ResolvConf } from './resolv-conf.ts'
 
-/** The name servers that a supervisor runs for the node. */
+/** The node's dnsmasq processes, which s6 runs. */
 export type DnsServers = {
-  /** Whether a former agent has started them. */
+  /** Whether a previous agent started them. */
   isStarted(): Promise<boolean>
-  /** Makes what they read; resolves to a name that only they know. */
+  /** Writes their input files, and resolves to a probe name that only they know. */
   prepare(): Promise<string>
   start(): Promise<void>
   stop(): Promise<void>
-  /** Whether they answer for that name. */
+  /** Whether they answer for the probe name. */
   answer(name: string, timeoutMs: number): Promise<boolean>
-  /** Why they could not listen; undefined when they could. Only asked while they are down. */
+  /** Why they could not listen; undefined if they could. Called only while they are down. */
   findPortProblem(): Promise<string | undefined>
 }
 
 export type DnsSupervisorOptions = {
   servers: DnsServers
-  resolvConf: Pick<ResolvConf, 'whyNot' | 'note' | 'point' | 'back'>
+  resolvConf: Pick<ResolvConf, 'findWriteProblem' | 'saveOriginal' | 'takeOver' | 'restore'>
   isWanted: boolean
   isAgentRestart: boolean
   /** Whether the node is being stopped. */
   isStopping(): boolean
-  /** What is wrong with DNS; undefined when nothing is. */
+  /** Receives the current problem, or undefined on recovery. */
   onProblem(problem: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
 
-/** The most that the start of the children waits for DNS. */
-const START_MS = 2_000
+/** The longest that the start of the children waits for DNS. */
+const START_TIMEOUT_MS = 2_000
 const CHECK_MS = 1_000
-/** resolv.conf is looked at with every check, the servers only so often while they answer. */
-const ASK_MS = 5_000
-/** Checks that fail before DNS counts as broken: a killed dnsmasq is back within a second. */
-const FAILS_MAX = 5
-/** How often to try again when it is broken. */
+/** Every check verifies resolv.conf, but healthy servers are probed only this often. */
+const PROBE_INTERVAL_MS = 5_000
+/** Failed checks before DNS counts as broken. A killed dnsmasq is back within a second. */
+const MAX_FAILURES = 5
+/** The check interval while DNS is broken. */
 const RETRY_MS = 5_000
 
-const off = (why: string): string =>
-  `DNS is off: ${why}; names of the cluster are in the hosts file only`
+const formatDnsOff = (reason: string): string =>
+  `DNS is off: ${reason}; names of the cluster are in the hosts file only`
 
-/** Runs the node's name servers, and has resolv.conf name them for as long as they answer. */
+/** Runs the node's name servers, and points resolv.conf at them for as long as they answer. */
 export const createDnsSupervisor = (options: DnsSupervisorOptions) => {
   const { servers, resolvConf, onProblem, log, signal } = options
   const opened = deferred()
   const answered = deferred()
-  let name = ''
+  let probeName = ''
   let isStarted = false
-  let fails = 0
+  let failures = 0
   let answeredAt = Number.NEGATIVE_INFINITY
   let problem: string | undefined
 
-  const report = (now: string | undefined): void => {
-    if (now === problem) return
-    problem = now
-    if (now) log.warn({}, now)
+  const report = (next: string | undefined): void => {
+    if (next === problem) return
+    problem = next
+    if (next) log.warn({}, next)
     else log.info({}, 'DNS works again')
-    onProblem(now)
+    onProblem(next)
   }
 
-  const turnOff = async (why: string): Promise<void> => {
-    // First, so that nobody asks servers that are gone.
-    await resolvConf.back()
-    report(off(why))
+  const turnOff = async (reason: string): Promise<void> => {
+    // Restore first, so that no query goes to a stopped server.
+    await resolvConf.restore()
+    report(formatDnsOff(reason))
     await servers.stop()
     isStarted = false
   }
 
-  const whyNot = async (): Promise<string | undefined> => {
-    const why = await resolvConf.whyNot()
-    if (why !== undefined) return why
-    await resolvConf.note()
+  const findStartProblem = async (): Promise<string | undefined> => {
+    const reason = await resolvConf.findWriteProblem()
+    if (reason !== undefined) return reason
+    await resolvConf.saveOriginal()
     return await servers.findPortProblem()
   }
 
-  /** Starts the servers if they can listen; true when they answer. */
+  /** Starts the servers if they can listen, and resolves to whether they answer. */
   const start = async (): Promise<boolean> => {
-    const why = await whyNot()
-    if (why !== undefined) {
-      await turnOff(why)
+    const reason = await findStartProblem()
+    if (reason !== undefined) {
+      await turnOff(reason)
       return false
     }
     await servers.start()
     isStarted = true
-    const end = performance.now() + START_MS
-    while (performance.now() < end && !signal.aborted) {
-      if (await servers.answer(name, 200)) return true
+    const deadline = performance.now() + START_TIMEOUT_MS
+    while (performance.now() < deadline && !signal.aborted) {
+      if (await servers.answer(probeName, 200)) return true
       await pause(20, signal)
     }
     return false
   }
 
-  /** Also true when they answered a moment ago. */
-  const stillAnswer = async (): Promise<boolean> => {
-    if (fails === 0 && performance.now() - answeredAt < ASK_MS) return true
-    const answers = await servers.answer(name, CHECK_MS)
-    if (answers) answeredAt = performance.now()
-    return answers
+  /** Skips the probe if the servers answered recently. */
+  const isStillHealthy = async (): Promise<boolean> => {
+    if (failures === 0 && performance.now() - answeredAt < PROBE_INTERVAL_MS) return true
+    const isHealthy = await servers.answer(probeName, CHECK_MS)
+    if (isHealthy) answeredAt = performance.now()
+    return isHealthy
   }
 
-  const look = async (): Promise<void> => {
-    name ||= await servers.prepare()
-    const answers = isStarted ? await stillAnswer() : await start()
+  const check = async (): Promise<void> => {
+    probeName ||= await servers.prepare()
+    const isHealthy = isStarted ? await isStillHealthy() : await start()
     if (signal.aborted) return
-    fails = answers ? 0 : fails + 1
-    if (answers) {
-      await resolvConf.point()
+    failures = isHealthy ? 0 : failures + 1
+    if (isHealthy) {
+      await resolvConf.takeOver()
       answered.resolve()
       report(undefined)
-    } else if (isStarted && (fails >= FAILS_MAX || problem !== undefined)) {
+    } else if (isStarted && (failures >= MAX_FAILURES || problem !== undefined)) {
       await turnOff('dnsmasq does not answer')
     }
   }
 
   return {
-    /** Called once; resolves when the children may start: DNS answers, or is off. */
+    /** Call once. Resolves when the children may start, because DNS answers or is off. */
     open: async (): Promise<void> => {
       try {
         isStarted = options.isAgentRestart && (await servers.isStarted())
-        if (options.isWanted) await look()
+        if (options.isWanted) await check()
       } finally {
         opened.resolve()
       }
     },
-    /** Resolves when `open` has ended, whether it worked or not. */
+    /** Resolves when `open` has finished, successfully or not. */
     opened: opened.promise,
     /** Resolves when DNS answers for the first time. */
     answered: answered.promise,
     /** Runs until the signal aborts. */
     watch: async (): Promise<void> => {
-      // `open` and this one would be in each other's way.
+      // A check must not run concurrently with `open`.
       await opened.promise
       while (!signal.aborted) {
         await pause(alignedDelayMs(problem === undefined ? CHECK_MS : RETRY_MS), signal)
-        // While the node stops, its supervisor restores resolv.conf, whether this agent ends or hangs.
-        if (!signal.aborted && !options.isStopping()) await look()
+        // While the node stops, s6 restores resolv.conf, whether this agent exits or hangs.
+        if (!signal.aborted && !options.isStopping()) await check()
       }
     },
   }

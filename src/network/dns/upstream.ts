@@ -3,58 +3,59 @@ import { pause } from '../../lib/time.ts'
 import type { ResolvConf } from './resolv-conf.ts'
 
 export type UpstreamMonitorOptions = {
-  resolvConf: Pick<ResolvConf, 'upstream' | 'askLast'>
-  /** Whether a server says anything at all. */
+  resolvConf: Pick<ResolvConf, 'upstream' | 'demote'>
+  /** Whether a server responds at all. */
   answers(server: string): Promise<boolean>
   log: Logger
   signal: AbortSignal
-  lookMs?: number
+  intervalMs?: number
 }
 
-/** One lost packet is no silence. */
-const TRIES = 2
+/** One lost packet does not make a server dead. */
+const PROBE_ATTEMPTS = 2
 
 /**
- * Keeps silent servers behind the others that the container had. dnsmasq asks the first one alone until
- * the resolver of a child asks again, which takes seconds. It could ask all at once, but then the
- * quickest is believed: the one that fails, or that does not know the names of a private network.
+ * Moves dead upstream servers to the end of dnsmasq's list. dnsmasq queries only the first one until a
+ * child's resolver retries, which takes seconds. It could query all at once, but then the fastest
+ * answer wins, which may be a failure, or come from a server that lacks a private network's names.
  */
 export const createUpstreamMonitor = (options: UpstreamMonitorOptions) => {
-  const { resolvConf, answers, log, signal, lookMs = 5_000 } = options
-  let said = ''
+  const { resolvConf, answers, log, signal, intervalMs = 5_000 } = options
+  let reported = ''
 
-  const isSilent = async (server: string): Promise<boolean> => {
-    for (let tries = 0; tries < TRIES; tries++) if (await answers(server)) return false
+  const isDead = async (server: string): Promise<boolean> => {
+    for (let attempt = 0; attempt < PROBE_ATTEMPTS; attempt++)
+      if (await answers(server)) return false
     return true
   }
 
-  const say = (last: readonly string[]): void => {
-    const text = last.join(', ')
-    if (text === said) return
-    said = text
+  const report = (demoted: readonly string[]): void => {
+    const text = demoted.join(', ')
+    if (text === reported) return
+    reported = text
     if (text === '') log.info({}, 'the name servers of this container answer again')
-    else log.warn({}, `the name server ${text} does not answer: others are asked first`)
+    else log.warn({}, `the name server ${text} does not answer: others are queried first`)
   }
 
   const order = async (): Promise<void> => {
     const servers = await resolvConf.upstream()
-    // There is nothing to choose.
-    if (servers.length < 2) return say([])
-    const silent = await Promise.all(servers.map(isSilent))
-    // The network is away, and no order is better than the present one.
-    if (!silent.includes(false)) return
-    const last = servers.filter((_, at) => silent[at])
-    await resolvConf.askLast(last)
-    say(last)
+    // With one server there is nothing to reorder.
+    if (servers.length < 2) return report([])
+    const dead = await Promise.all(servers.map(isDead))
+    // If none answers, the network is down, and no order is better than the current one.
+    if (!dead.includes(false)) return
+    const demoted = servers.filter((_, i) => dead[i])
+    await resolvConf.demote(demoted)
+    report(demoted)
   }
 
   return {
-    /** Looks once. */
+    /** Probes and reorders once. */
     order,
-    /** Looks again and again until the signal aborts. */
+    /** Repeats `order` until the signal aborts. */
     watch: async (): Promise<void> => {
       while (!signal.aborted) {
-        await pause(lookMs, signal)
+        await pause(intervalMs, signal)
         if (!signal.aborted) await order()
       }
     },

@@ -6,78 +6,78 @@ import type { NamedService, ZoneNames } from './names.ts'
 
 export type SrvRecord = { port: number; target: string }
 
-/** What is at one name; a name above others exists with nothing of its own. */
+/** The records of one name. The parent of a name exists too, without records. */
 export type ZoneRecords = { a: string[]; aaaa: string[]; srv: SrvRecord[]; txt: string[][] }
 
-/** Every name that exists, lower case and without the end dot. */
+/** Every name that exists, in lower case and without the trailing dot. */
 export type Zone = ReadonlyMap<string, ZoneRecords>
 
-/** A member's tags are at the names of its node. */
+/** A member's tags become TXT records of its node's names. */
 export type TaggedMember = Pick<Member, 'id' | 'tags'>
 
 /**
- * All records of the zone: addresses, SRV at `_<port>._tcp.<role>.serf`, TXT of tags. The `own` node is
- * there by its name before it serves.
+ * Builds all records: addresses, SRV at `_<port>._tcp.<role>.serf`, and TXT from tags. The local
+ * node's name exists even before it has a service.
  */
 export const buildZone = (
   { services }: ZoneNames,
   members: readonly TaggedMember[],
-  own?: LocalDnsNode,
+  localNode?: LocalDnsNode,
 ): Zone => {
   const zone = new Map<string, ZoneRecords>()
-  at(zone, ZONE)
+  ensureName(zone, ZONE)
   const tags = new Map(members.map((member) => [member.id, member.tags]))
-  const ownName = own && nodeDnsName(own.name)
+  const localName = localNode && nodeDnsName(localNode.name)
   for (const named of services) {
-    const isOwn = named.service.id === own?.id
-    const names = isOwn ? named.names.filter((name) => name !== ownName) : named.names
+    const isLocal = named.service.id === localNode?.id
+    const names = isLocal ? named.names.filter((name) => name !== localName) : named.names
     addAddress(zone, names, named.service.service_ip)
-    addPorts(zone, named, isOwn)
-    const texts = tagTexts(tags.get(named.service.id) ?? {})
-    for (const name of named.node) at(zone, name).txt.push(...texts)
+    addSrvRecords(zone, named, isLocal)
+    const txtRecords = toTxtRecords(tags.get(named.service.id) ?? {})
+    for (const name of named.node) ensureName(zone, name).txt.push(...txtRecords)
   }
-  if (own && ownName) addAddress(zone, [ownName], own.address)
+  if (localNode && localName) addAddress(zone, [localName], localNode.address)
   return zone
 }
 
-const at = (zone: Map<string, ZoneRecords>, name: string): ZoneRecords => {
-  const found = zone.get(name)
-  if (found) return found
-  const made: ZoneRecords = { a: [], aaaa: [], srv: [], txt: [] }
-  zone.set(name, made)
+const ensureName = (zone: Map<string, ZoneRecords>, name: string): ZoneRecords => {
+  const existing = zone.get(name)
+  if (existing) return existing
+  const records: ZoneRecords = { a: [], aaaa: [], srv: [], txt: [] }
+  zone.set(name, records)
   const dot = name.indexOf('.')
-  if (dot > 0) at(zone, name.slice(dot + 1))
-  return made
+  if (dot > 0) ensureName(zone, name.slice(dot + 1))
+  return records
 }
 
 const addAddress = (zone: Map<string, ZoneRecords>, names: readonly string[], ip: string): void => {
   const type = isIPv6(ip) ? 'aaaa' : 'a'
   for (const name of names) {
-    const list = at(zone, name)[type]
+    const addresses = ensureName(zone, name)[type]
     // Nodes may share the address of their host.
-    if (!list.includes(ip)) list.push(ip)
+    if (!addresses.includes(ip)) addresses.push(ip)
   }
 }
 
-const addPorts = (
+const addSrvRecords = (
   zone: Map<string, ZoneRecords>,
-  { service, role, own }: NamedService,
-  isOwn: boolean,
+  { service, role, canonical }: NamedService,
+  isLocal: boolean,
 ): void => {
-  if (role === undefined || own === undefined) return
-  for (const [key, outside] of Object.entries(service.ports)) {
-    const [inside, protocol] = key.split('/')
-    const { srv } = at(zone, `_${inside}._${protocol}.${role}`)
-    const ports = isOwn ? [inside] : outside
-    srv.push(...ports.map((port) => ({ port: Number(port), target: own })))
+  if (role === undefined || canonical === undefined) return
+  for (const [key, published] of Object.entries(service.ports)) {
+    const [containerPort, protocol] = key.split('/')
+    const { srv } = ensureName(zone, `_${containerPort}._${protocol}.${role}`)
+    const ports = isLocal ? [containerPort] : published
+    srv.push(...ports.map((port) => ({ port: Number(port), target: canonical })))
   }
 }
 
-/** One record a tag; its strings, 255 bytes at most each, are to be put together. */
-const tagTexts = (tags: Readonly<Record<string, string>>): string[][] =>
-  Object.entries(tags).map(([key, value]) => pieces(`${key}=${value}`))
+/** One record per tag, split into strings of at most 255 bytes, which readers concatenate. */
+const toTxtRecords = (tags: Readonly<Record<string, string>>): string[][] =>
+  Object.entries(tags).map(([key, value]) => splitTxt(`${key}=${value}`))
 
-const pieces = (text: string): string[] => {
+const splitTxt = (text: string): string[] => {
   const ascii = text.replace(/[^ -~]/g, '?')
   return ascii.match(/.{1,255}/g) ?? ['']
 }

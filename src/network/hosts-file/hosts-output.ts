@@ -9,69 +9,61 @@ import { type EndpointView, isSameView } from '../endpoints/endpoint-view.ts'
 import { type HostsEntry, type OmittedHostName, renderHosts } from './render-hosts.ts'
 
 export type HostsOutputOptions = {
-  /** Aliases of the own children's `links`, for the own node. */
+  /** The aliases in the children's `links`, which resolve to this node. */
   aliases?: readonly string[]
-  /** Names that the user gave an address. */
+  /** The user's `extra_hosts`. */
   extra?: readonly HostsEntry[]
-  /** The node itself; anything else of its name wins. */
+  /** The node itself. Any other entry of that name takes precedence. */
   own?: HostsEntry
-  /** The file was written for the first time, or cannot be. */
+  /** Called after the first attempt to write the file, successful or not. */
   onFirst?: () => void
   path?: string
-  /** How often the file is looked at for what others did to it. */
+  /** How often to check the file for changes by other programs. */
   checkMs?: number
 }
 
-/** Roles as host names: the hosts file of the node, which its children share. */
+/** Writes roles as host names to the node's hosts file, which its children share. */
 export const hostsOutput: CatalogOutput<HostsOutputOptions, EndpointView> = {
   name: 'hosts',
   run: async ({ path = '/etc/hosts', checkMs = 1_000, ...context }) => {
     const { aliases = [], extra = [], own, onFirst = () => {} } = context
     const { catalog, log } = context
     let wasEmpty = false
-    let right: { text: string; shown: EndpointView } | undefined
+    let written: { text: string; view: EndpointView } | undefined
 
     const warn = createOmittedNamesWarning('hosts', log)
-    const untouched = createFileChangeGuard([path])
+    const guard = createFileChangeGuard([path])
 
-    const show = (): Promise<void> => {
-      const isNew = !right || !isSameView(catalog.snapshot(), right.shown)
-      return untouched.unless(look, { isNew })
-    }
-
-    /** Whether the file was right. */
-    const look = async (): Promise<boolean> => {
-      const shown = catalog.snapshot()
-      let isRight = false
-      let leftOut: OmittedHostName[] | undefined
+    /** Resolves to true if the file was already up to date. */
+    const sync = async (): Promise<boolean> => {
+      const view = catalog.snapshot()
+      let isCurrent = false
+      let omitted: OmittedHostName[] | undefined
       await writeInPlace(path, (text) => {
-        isRight = text === right?.text && isSameView(shown, right.shown)
-        if (isRight) return text
-        // Somebody may be between his truncate and his write: what we put in now would meet it.
-        const empty = text.trim() === ''
-        const wait = empty && !wasEmpty
-        wasEmpty = empty
-        if (wait) return text
-        const rendered = renderHosts(text, {
-          ...shown,
-          aliases,
-          extra,
-          ...(own && { own }),
-        })
-        leftOut = rendered.leftOut
-        right = { text: rendered.text, shown }
+        isCurrent = text === written?.text && isSameView(view, written.view)
+        if (isCurrent) return text
+        // An empty file may be between another program's truncate and write, so wait one check.
+        const isEmpty = text.trim() === ''
+        const mustWait = isEmpty && !wasEmpty
+        wasEmpty = isEmpty
+        if (mustWait) return text
+        const rendered = renderHosts(text, { ...view, aliases, extra, ...(own && { own }) })
+        omitted = rendered.omitted
+        written = { text: rendered.text, view }
         return rendered.text
       })
-      if (leftOut) warn(leftOut)
-      return isRight
+      if (omitted) warn(omitted)
+      return isCurrent
     }
 
-    let onShown = onFirst
-    const showAndTell = () =>
-      show().finally(() => {
-        onShown()
-        onShown = () => {}
+    let afterUpdate = onFirst
+    const update = (): Promise<void> => {
+      const isNew = !written || !isSameView(catalog.snapshot(), written.view)
+      return guard.unless(sync, { isNew }).finally(() => {
+        afterUpdate()
+        afterUpdate = () => {}
       })
-    await runOutputLoop(context, { name: 'hosts', checkMs, update: showAndTell })
+    }
+    await runOutputLoop(context, { name: 'hosts', checkMs, update })
   },
 }

@@ -2,56 +2,55 @@ import { ZONE } from '../../cluster/catalog/node-names.ts'
 import { VIRTUAL_PREFIX } from '../endpoints/virtual-addresses.ts'
 
 /*
- * Our lines in a hosts file. Readers come at any moment, between two of their own reads too, so
- * - each of our lines fills a slot of 64 bytes (or 128), aligned in the file: a copy that is cut
- *   in the middle is cut between lines as a rule, since memory is copied in such pieces;
- * - a name keeps its slot as long as it has the same length of line, a slot that became free stays
- *   as a hole for the next name: no change moves the line of another name;
- * - each of our lines ends with a mark, so that the rests of a broken write or of somebody else's
- *   rewriting are known for ours wherever they lie, and nothing else is ever taken for ours.
- * Podman writes the file anew without comments whenever a child starts or goes. Then our lines are known by
- * the name of a node before that of its role, or by an address of the forwarder.
+ * The layout of Serfnode's block in a hosts file. The file may change between two reads of one
+ * reader, so:
+ * - Each line fills an aligned slot of 64 or 128 bytes. Memory is copied in such units, so a torn
+ *   read is usually torn between lines.
+ * - A name keeps its slot while its line has the same size, and a freed slot stays as a hole for the
+ *   next name. No change moves the line of another name.
+ * - Each line ends with a mark, so the remains of an interrupted write or of another program's
+ *   rewrite are recognized anywhere, and no foreign line is mistaken for ours.
+ * Podman rewrites the file without comments whenever a child starts or is removed. Our lines are then
+ * recognized by a node name before the role, or by a virtual address.
  */
 const MARK = '# kept by serfnode'
 const BEGIN = '# begin: names of the cluster'
 const END = '# end'
-const WITHOUT_MARK = new RegExp(
+const UNMARKED_LINE = new RegExp(
   `^(\\S+\\t\\S+\\.node\\.${ZONE} |${VIRTUAL_PREFIX.replaceAll('.', '\\.')}\\S+\\t)\\S+$`,
 )
-const SLOT = 64
-/**
- * Free slots that stay at the end: to shorten a file under a reader may show it zero bytes, so that is
- * left for when many names went.
- */
-const ROOM = 16
+const SLOT_BYTES = 64
+/** Free slots kept at the end. Truncating may show a reader zero bytes, so it should be rare. */
+const SPARE_SLOTS = 16
 
-/** A hosts file taken apart: foreign lines as they are, and the names of our slots in order. */
+/** A parsed hosts file: the foreign lines verbatim, and our slots in order. */
 export type ParsedHosts = { foreign: string; slots: { name: string; size: number }[] }
 
 /**
- * Splits a hosts file; every line that is not ours is foreign, wherever it stands. `text` has one
- * character for each byte (latin1). `own`: lines of ours that Podman would write without their marks.
+ * Every line that is not ours is foreign, wherever it stands. `text` is latin1. `unmarkedLines` are
+ * further lines of ours, in the form in which Podman would write them.
  */
-export const parseHosts = (text: string, own: readonly string[] = []): ParsedHosts => {
-  const withoutMarks = new Set(own)
+export const parseHosts = (text: string, unmarkedLines: readonly string[] = []): ParsedHosts => {
+  const unmarked = new Set(unmarkedLines)
   const lines = text.split('\n')
-  const unended = lines.pop() ?? ''
+  const unterminated = lines.pop() ?? ''
   const foreign: string[] = []
   const slots: ParsedHosts['slots'] = []
   let previous = ''
   for (const line of lines) {
-    // Blank lines after ours are ours: a shrinking write pads with them before it cuts.
-    if (line === '' && isOurs(previous)) continue
+    // Blank lines after ours are ours: a shrinking write pads with them before it truncates.
+    if (line === '' && isManagedLine(previous)) continue
     previous = line
-    if (WITHOUT_MARK.test(line) || withoutMarks.has(line)) continue
-    if (!isOurs(line)) foreign.push(line)
-    else if (!line.startsWith('#') && (line.length + 1) % SLOT === 0) {
-      slots.push({ name: nameIn(line), size: line.length + 1 })
+    if (UNMARKED_LINE.test(line) || unmarked.has(line)) continue
+    if (!isManagedLine(line)) foreign.push(line)
+    else if (!line.startsWith('#') && (line.length + 1) % SLOT_BYTES === 0) {
+      slots.push({ name: slotName(line), size: line.length + 1 })
     }
   }
-  // A last line without its end, within our block, is the rest of a write that was cut.
-  const cut = isOurs(unended) || (isOurs(previous) && !previous.startsWith(END))
-  if (unended !== '' && !cut) foreign.push(unended)
+  // An unterminated last line inside our block is left over from an interrupted write.
+  const isLeftover =
+    isManagedLine(unterminated) || (isManagedLine(previous) && !previous.startsWith(END))
+  if (unterminated !== '' && !isLeftover) foreign.push(unterminated)
   return { foreign: foreign.map((line) => `${line}\n`).join(''), slots }
 }
 
@@ -64,45 +63,45 @@ export const foreignNames = (foreign: string): Set<string> =>
       .map((name) => name.toLowerCase()),
   )
 
-/** Foreign lines first, then our block: `names` maps a name to its line, which ends with the name. */
+/** Renders the foreign lines, then our block. `names` maps a name to its line, which ends with it. */
 export const layOut = (
   { foreign, slots }: ParsedHosts,
   names: ReadonlyMap<string, string>,
 ): string => {
   if (names.size === 0) return foreign
-  const waiting = new Map([...names].map(([name, line]) => [name, slot(line)]))
+  const unplaced = new Map([...names].map(([name, line]) => [name, toSlot(line)]))
   const placed = slots.map(({ name, size }) => {
-    const line = waiting.get(name)
+    const line = unplaced.get(name)
     if (line?.length !== size) return { line: '', size }
-    waiting.delete(name)
+    unplaced.delete(name)
     return { line, size }
   })
-  for (const line of waiting.values()) {
-    const hole = placed.find((place) => place.line === '' && place.size === line.length)
+  for (const line of unplaced.values()) {
+    const hole = placed.find((candidate) => candidate.line === '' && candidate.size === line.length)
     if (hole) hole.line = line
     else placed.push({ line, size: line.length })
   }
-  placed.splice(placed.findLastIndex(({ line }) => line !== '') + 1 + ROOM)
-  const lines = placed.map(({ line, size }) => line || fill('', size))
-  return [foreign, begin(foreign.length), ...lines, slot(END)].join('')
+  placed.splice(placed.findLastIndex(({ line }) => line !== '') + 1 + SPARE_SLOTS)
+  const lines = placed.map(({ line, size }) => line || padLine('', size))
+  return [foreign, beginLine(foreign.length), ...lines, toSlot(END)].join('')
 }
 
-// The end of a line whose beginning was written over may be the end of the mark alone.
-const isOurs = (line: string): boolean =>
+// A line whose start was overwritten may consist of only the end of the mark.
+const isManagedLine = (line: string): boolean =>
   line.endsWith(MARK) || (line !== '' && MARK.endsWith(line))
 
 // A hole begins with a space, and so has no name.
-const nameIn = (line: string): string =>
+const slotName = (line: string): string =>
   line.startsWith(' ') ? '' : (line.slice(0, -MARK.length).trim().split(' ').at(-1) ?? '')
 
-const fill = (text: string, size: number): string =>
+const padLine = (text: string, size: number): string =>
   `${text.padEnd(size - MARK.length - 1)}${MARK}\n`
 
-const slot = (text: string): string =>
-  fill(text, SLOT * Math.ceil((text.length + 1 + MARK.length + 1) / SLOT))
+const toSlot = (text: string): string =>
+  padLine(text, SLOT_BYTES * Math.ceil((text.length + 1 + MARK.length + 1) / SLOT_BYTES))
 
-// The first line takes what the foreign lines leave of their last 64 bytes.
-const begin = (offset: number): string => {
-  const least = BEGIN.length + 1 + MARK.length + 1
-  return fill(BEGIN, least + ((SLOT - ((offset + least) % SLOT)) % SLOT))
+// The first line is padded so that the slots after it are aligned.
+const beginLine = (offset: number): string => {
+  const minSize = BEGIN.length + 1 + MARK.length + 1
+  return padLine(BEGIN, minSize + ((SLOT_BYTES - ((offset + minSize) % SLOT_BYTES)) % SLOT_BYTES))
 }

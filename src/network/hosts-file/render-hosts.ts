@@ -20,29 +20,29 @@ export type HostsEntry = { name: string; ip: string }
 
 export type DesiredHosts = {
   services: readonly NodeInfo[]
-  /** Names for the own node; they win over a role of that name. */
+  /** Names for this node. They take precedence over a role of the same name. */
   aliases: readonly string[]
-  /** Names that the user gave an address; they win over roles, too. */
+  /** The user's `extra_hosts`, which also take precedence over roles. */
   extra?: readonly HostsEntry[]
-  /** The node itself, unless something else has its name. */
+  /** The node itself, unless another entry has its name. */
   own?: HostsEntry
-  /** Where names lead from here; absent: each to the address of its service. */
+  /** See `EndpointView`. */
   endpoints?: ReadonlyMap<string, Endpoint>
 }
 
-const SAME = 'another role differs only in case'
+const CASE_CONFLICT = 'another role differs only in case'
 
 /**
- * The hosts file as it should be, made from what it is: foreign lines untouched and first, then
- * one line a name. A role is at its oldest live member, whose own name comes first: by that the address
- * is called. With `ways`, `all.ROLE` is at all of a role. Both texts are latin1.
+ * Renders the hosts file from its current text: the foreign lines first and untouched, then one line
+ * per name. A role resolves to its oldest live member, whose node name comes first for the sake of
+ * reverse lookups. With endpoints there is also `all.ROLE`. Both texts are latin1.
  */
 export const renderHosts = (
   current: string,
-  wish: DesiredHosts,
-): { text: string; leftOut: OmittedHostName[] } => {
-  const { aliases, extra = [] } = wish
-  const own = wish.own ? [wish.own] : []
+  desired: DesiredHosts,
+): { text: string; omitted: OmittedHostName[] } => {
+  const { aliases, extra = [] } = desired
+  const own = desired.own ? [desired.own] : []
   const fixed = [...aliases.map((name) => ({ name, ip: '127.0.0.1' })), ...extra, ...own]
   const parsed = parseHosts(
     current,
@@ -53,14 +53,14 @@ export const renderHosts = (
   const taken = new Map<string, OmissionReason>(
     [...foreign].map((name) => [name, 'defined by a line that is not ours']),
   )
-  const leftOut: OmittedHostName[] = []
-  const add = (name: string, before: string, now: OmissionReason): void => {
+  const omitted: OmittedHostName[] = []
+  const add = (name: string, prefix: string, conflictReason: OmissionReason): void => {
     const reason = isHostName(name) ? taken.get(name.toLowerCase()) : 'not a host name'
-    if (reason) leftOut.push({ name, reason })
-    else names.set(name, `${before} ${name}`)
-    if (!reason) taken.set(name.toLowerCase(), now)
+    if (reason) omitted.push({ name, reason })
+    else names.set(name, `${prefix} ${name}`)
+    if (!reason) taken.set(name.toLowerCase(), conflictReason)
   }
-  for (const alias of [...new Set(wish.aliases)].sort()) {
+  for (const alias of [...new Set(desired.aliases)].sort()) {
     add(alias, '127.0.0.1', 'an alias of this node')
   }
   for (const { name, ip } of extra) {
@@ -68,20 +68,20 @@ export const renderHosts = (
     names.set(name, `${ip} ${name}`)
     taken.set(name.toLowerCase(), 'given an address by extra_hosts')
   }
-  const nodes = nodeDnsNames(wish.services)
-  for (const [role, service] of rolesByAge(wish.services)) {
-    // Where the name would lead now may be another service.
-    if (!hasEndpoint(wish.endpoints, role)) continue
+  const nodes = nodeDnsNames(desired.services)
+  for (const [role, service] of rolesByAge(desired.services)) {
+    // Without an endpoint, the name might reach another service.
+    if (!hasEndpoint(desired.endpoints, role)) continue
     const [node] = nodes.get(service) ?? []
-    const before = (way: Endpoint | undefined): string => {
-      const ip = way?.ip ?? service.service_ip
-      return way?.isProxied || node === undefined || foreign.has(node) ? ip : `${ip} ${node}`
+    const linePrefix = (endpoint: Endpoint | undefined): string => {
+      const ip = endpoint?.ip ?? service.service_ip
+      return endpoint?.isProxied || node === undefined || foreign.has(node) ? ip : `${ip} ${node}`
     }
-    add(role, before(wish.endpoints?.get(role)), SAME)
-    const all = wish.endpoints?.get(allMembersName(role))
-    if (!all || taken.has(all.name.toLowerCase())) continue
-    names.set(all.name, `${before(all)} ${all.name}`)
-    taken.set(all.name.toLowerCase(), SAME)
+    add(role, linePrefix(desired.endpoints?.get(role)), CASE_CONFLICT)
+    const allMembers = desired.endpoints?.get(allMembersName(role))
+    if (!allMembers || taken.has(allMembers.name.toLowerCase())) continue
+    names.set(allMembers.name, `${linePrefix(allMembers)} ${allMembers.name}`)
+    taken.set(allMembers.name.toLowerCase(), CASE_CONFLICT)
   }
   for (const { name, ip } of own) {
     const node = nodeDnsName(name)
@@ -91,10 +91,10 @@ export const renderHosts = (
       node === undefined || foreign.has(node) ? `${ip} ${name}` : `${ip} ${node} ${name}`,
     )
   }
-  return { text: layOut(parsed, names), leftOut }
+  return { text: layOut(parsed, names), omitted }
 }
 
-// Where two roles differ only in case, who came first keeps the name.
+// Of two roles that differ only in case, the older keeps the name.
 const rolesByAge = (services: readonly NodeInfo[]): [string, NodeInfo][] =>
   [...groupByRole(services)]
     .flatMap(([role, [first]]): [string, NodeInfo][] => (first ? [[role, first]] : []))

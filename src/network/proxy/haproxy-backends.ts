@@ -2,48 +2,47 @@ import { createHash } from 'node:crypto'
 import { joinHostPort } from '../../lib/net.ts'
 import type { Backend, ProxyRoute } from '../endpoints/endpoint.ts'
 
-/** What the forwarder of a node does. */
+/** The desired behaviour of a node's proxy. */
 export type ProxySpec = {
-  /** Where the kernel hands over what children send to `FORWARD_NET`. */
+  /** The port to which the kernel redirects connections to `VIRTUAL_SUBNET`. */
   port: number
-  /** Where what is sent to an address goes on to. */
   endpoints: readonly ProxyRoute[]
-  /** An address of this node at which other containers reach `port`, too. */
+  /** An address of this node at which other containers also reach `port`. */
   serviceAddress?: string
-  /** Ports of this node for forwarders of other nodes, which nobody else can reach there. */
+  /** Unpublished ports of this node, served to the proxies of other nodes. */
   served?: {
-    /** All addresses, by IPv4 alone or with IPv6. */
+    /** The wildcard address to bind: IPv4 only, or dual-stack. */
     host: string
     port: number
-    /** Where the ports are. */
+    /** The address on which `ports` listen. */
     address: string
     ports: readonly number[]
   }
-  /** The certificate of the cluster with its key; absent: no other forwarder is reached, or reaches this one. */
+  /** The path of the cluster's certificate and key. Without it there is no traffic between proxies. */
   certificate?: string
-  /** Forwarders that do not answer, as `address:port`; they get no connections that others can take. */
+  /** Remote proxies that do not answer, as `address:port`. They are used only as a last resort. */
   unreachable?: ReadonlySet<string>
 }
 
-/** Where connections of one kind go. Its servers change while the forwarder runs, the rest does not. */
+/** A `backend` section. Only its servers can change without a reload. */
 export type HaproxyBackend = {
   name: string
-  /** It gets the connections to this address, and port; absent: those from other hosts. */
+  /** The destination that selects it; absent if it serves connections from other hosts. */
   to?: { ip: string; port?: number }
-  /** Connections wait for a container that is being replaced. `near`: all that may answer do so at once. */
-  waits?: 'near' | 'far'
-  /** What HAProxy is told of each server, by a name that is made of that. */
+  /** Connections wait for a container that is being replaced. `local` servers answer at once. */
+  waits?: 'local' | 'remote'
+  /** The arguments of each `server` line, by a name that is derived from them. */
   servers: ReadonlyMap<string, string>
 }
 
-/** Ends the name by which a forwarder asks another one for a port. */
+/** The suffix of the SNI by which a proxy requests a port from another. */
 export const SNI_SUFFIX = '.port.serfnode'
 
-/** Between forwarders: both sides show the certificate of the cluster. */
+/** Mutual TLS between proxies: both present the cluster's certificate. */
 export const tlsOptions = (certificate: string): string =>
   `ssl crt ${certificate} ca-file ${certificate} verify required`
 
-/** A backend for each name, and before it one for each port that has targets of its own. */
+/** One backend per name, preceded by one for each port that has its own backends. */
 export const toHaproxyBackends = ({
   endpoints,
   certificate,
@@ -51,17 +50,17 @@ export const toHaproxyBackends = ({
   served,
 }: ProxySpec): HaproxyBackend[] =>
   endpoints.flatMap(({ virtualAddress, backends, ports, service }) => [
-    ...[...ports].map(([port, moved]) => ({
+    ...[...ports].map(([port, portBackends]) => ({
       name: `${virtualAddress}_${port}`,
       to: { ip: virtualAddress, port },
-      servers: serversOf(audible(moved, unreachable), certificate),
+      servers: toServers(preferReachable(portBackends, unreachable), certificate),
     })),
     {
       name: virtualAddress,
       to: { ip: virtualAddress },
-      ...(service && { waits: served ? ('far' as const) : ('near' as const) }),
-      servers: serversOf(
-        audible(backends, unreachable),
+      ...(service && { waits: served ? ('remote' as const) : ('local' as const) }),
+      servers: toServers(
+        preferReachable(backends, unreachable),
         certificate,
         service ? `-${service.id}` : '',
       ),
@@ -70,41 +69,41 @@ export const toHaproxyBackends = ({
       ? [
           {
             name: `here-${service.id}`,
-            waits: 'near' as const,
-            servers: serversOf(service.localBackends, certificate),
+            waits: 'local' as const,
+            servers: toServers(service.localBackends, certificate),
           },
         ]
       : []),
   ])
 
-const audible = (
+const preferReachable = (
   backends: readonly Backend[],
   unreachable: ReadonlySet<string> = new Set(),
 ): readonly Backend[] => {
-  const found = backends.filter(({ ip, port = 0 }) => !unreachable.has(joinHostPort(ip, port)))
-  return found.length > 0 ? found : backends
+  const reachable = backends.filter(({ ip, port = 0 }) => !unreachable.has(joinHostPort(ip, port)))
+  return reachable.length > 0 ? reachable : backends
 }
 
-const MOST_WEIGHT = 256
+const MAX_WEIGHT = 256
 
-const serversOf = (
+const toServers = (
   backends: readonly Backend[],
   certificate: string | undefined,
-  service = '',
+  sniInfix = '',
 ): ReadonlyMap<string, string> =>
   new Map(
     backends.flatMap(({ ip, port, isRemoteProxy, weight = 1 }): [string, string][] => {
       const host = ip.includes(':') ? `[${ip}]` : ip
-      const place = port === undefined ? host : `${host}:${port}`
-      if (!isRemoteProxy) return [named(place)]
+      const address = port === undefined ? host : `${host}:${port}`
+      if (!isRemoteProxy) return [withServerName(address)]
       const tls =
-        certificate && `${tlsOptions(certificate)} sni dst_port,concat(${service}${SNI_SUFFIX})`
-      const share = weight > 1 ? ` weight ${Math.min(weight, MOST_WEIGHT)}` : ''
-      return tls ? [named(`${place} ${tls}${share}`)] : []
+        certificate && `${tlsOptions(certificate)} sni dst_port,concat(${sniInfix}${SNI_SUFFIX})`
+      const weightOption = weight > 1 ? ` weight ${Math.min(weight, MAX_WEIGHT)}` : ''
+      return tls ? [withServerName(`${address} ${tls}${weightOption}`)] : []
     }),
   )
 
-const named = (server: string): [string, string] => [
+const withServerName = (server: string): [string, string] => [
   `s${createHash('sha256').update(server).digest('hex').slice(0, 12)}`,
   server,
 ]

@@ -1,3 +1,8 @@
+/*
+ * Renders the configuration of the node's proxy, HAProxy. The frontend `names` takes connections to
+ * virtual addresses, and the frontend `hosts` takes TLS connections from the proxies of other nodes.
+ */
+
 import {
   type HaproxyBackend,
   type ProxySpec,
@@ -6,9 +11,8 @@ import {
   toHaproxyBackends,
 } from './haproxy-backends.ts'
 
-// A connection that says nothing for days is a right one: the ends decide, as without a forwarder. One whose
-// other end is gone is found by the kernel.
-const HEAD = `defaults
+// Idle connections stay open for days, as they would without a proxy. TCP keepalive finds dead peers.
+const DEFAULTS_SECTION = `defaults
   mode tcp
   timeout connect 1s
   timeout client 24d
@@ -24,21 +28,16 @@ const HEAD = `defaults
   balance roundrobin
 `
 
-/** The configuration of HAProxy: what can only be changed by a reload, and the names, which come after it. */
+/** The file is `fixed` + `names`. A change in `fixed` always needs a reload. */
 export type HaproxyConfig = { fixed: string; names: string; backends: readonly HaproxyBackend[] }
 
-/**
- * A connection that meets a dead member waits for a second and goes to the next one. `control` is the path
- * of HAProxy's own socket.
- */
-export const renderHaproxyConfig = (forwarding: ProxySpec, control: string): HaproxyConfig => {
-  const backends = toHaproxyBackends(forwarding)
+/** A connection to a dead member moves on after a second. `controlSocket` is HAProxy's admin socket. */
+export const renderHaproxyConfig = (spec: ProxySpec, controlSocket: string): HaproxyConfig => {
+  const backends = toHaproxyBackends(spec)
   const names = [
     'frontend names',
-    `  bind 127.0.0.1:${forwarding.port}`,
-    ...(forwarding.serviceAddress
-      ? [`  bind ${forwarding.serviceAddress}:${forwarding.port}`]
-      : []),
+    `  bind 127.0.0.1:${spec.port}`,
+    ...(spec.serviceAddress ? [`  bind ${spec.serviceAddress}:${spec.port}`] : []),
     ...backends.flatMap(({ name, to }) => {
       if (!to) return []
       const port = to.port === undefined ? '' : ` { dst_port ${to.port} }`
@@ -52,41 +51,43 @@ export const renderHaproxyConfig = (forwarding: ProxySpec, control: string): Hap
   fd-hard-limit 20000
   tune.bufsize 32768
   ssl-default-bind-ciphersuites TLS_AES_128_GCM_SHA256
-  stats socket ${control} mode 600 level admin
+  stats socket ${controlSocket} mode 600 level admin
 `
   return {
-    fixed: `${global}${HEAD}${lines(servedLines(forwarding))}`,
-    names: lines(names),
+    fixed: `${global}${DEFAULTS_SECTION}${joinLines(hostsFrontendLines(spec))}`,
+    names: joinLines(names),
     backends,
   }
 }
 
-const lines = (all: readonly string[]): string => all.map((line) => `${line}\n`).join('')
+const joinLines = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('')
 
-/** Ten seconds in all. */
-const PATIENCE = { near: ['  timeout connect 250ms', '  retries 40'], far: ['  retries 10'] }
+/** Both add up to ten seconds. */
+const RETRY_LINES = { local: ['  timeout connect 250ms', '  retries 40'], remote: ['  retries 10'] }
 
 const backendLines = ({ name, servers, waits }: HaproxyBackend): string[] => [
   `backend ${name}`,
-  ...(waits ? PATIENCE[waits] : []),
+  ...(waits ? RETRY_LINES[waits] : []),
   ...[...servers].map(([id, server]) => `  server ${id} ${server}`),
 ]
 
-/** Another host asks for `PORT-SERVICE.port.serfnode`. */
-const FOR_SERVICES = [
+/** Other hosts request a Compose service with the SNI `PORT-SERVICE.port.serfnode`. */
+const SERVICE_ROUTING_LINES = [
   '  tcp-request session set-dst-port ssl_fc_sni,field(1,-.)',
   '  use_backend here-%[ssl_fc_sni,field(2,-.)]',
 ]
 
-const servedLines = ({ served, certificate, serviceAddress }: ProxySpec): string[] => {
+const hostsFrontendLines = ({ served, certificate, serviceAddress }: ProxySpec): string[] => {
   if (!served || !certificate || (served.ports.length === 0 && !serviceAddress)) return []
   const { host, port, address, ports } = served
-  const place = host.includes(':') ? `${host}:${port} v4v6` : `${host}:${port}`
+  const bind = host.includes(':') ? `${host}:${port} v4v6` : `${host}:${port}`
   return [
     'frontend hosts',
-    `  bind ${place} ${tlsOptions(certificate)} ssl-min-ver TLSv1.3`,
-    ...ports.map((one) => `  use_backend own_${one} if { ssl_fc_sni ${one}${SNI_SUFFIX} }`),
-    ...(serviceAddress ? FOR_SERVICES : []),
-    ...ports.flatMap((one) => [`backend own_${one}`, `  server s ${address}:${one}`]),
+    `  bind ${bind} ${tlsOptions(certificate)} ssl-min-ver TLSv1.3`,
+    ...ports.map(
+      (target) => `  use_backend own_${target} if { ssl_fc_sni ${target}${SNI_SUFFIX} }`,
+    ),
+    ...(serviceAddress ? SERVICE_ROUTING_LINES : []),
+    ...ports.flatMap((target) => [`backend own_${target}`, `  server s ${address}:${target}`]),
   ]
 }

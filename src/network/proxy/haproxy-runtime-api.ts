@@ -1,99 +1,105 @@
+/* Parses the responses of HAProxy's runtime API, and plans the commands that avoid a reload. */
+
 import { joinHostPort } from '../../lib/net.ts'
 import type { HaproxyBackend } from './haproxy-backends.ts'
 
-/** `isEnabled`: it gets connections; `address`: its `address:port`, with port 0 where each port is itself. */
+/** `address` is `ip:port`, with port 0 if the server keeps the client's destination port. */
 export type RunningServer = { isEnabled: boolean; address: string }
 
-/** Servers of the running forwarder by backend. */
+/** The servers of the running proxy, by backend and name. */
 export type RunningBackends = ReadonlyMap<string, ReadonlyMap<string, RunningServer>>
 
-/** The field of a server's port. */
-const PORT = 18
+/** The column of a server's port in `show servers state`. */
+const PORT_COLUMN = 18
 
-/** Reads what HAProxy answers to `show servers state`; backends without servers are not in it. */
-export const parseServerState = (answer: string): RunningBackends => {
+/** Parses `show servers state`, which omits backends without servers. */
+export const parseServerState = (response: string): RunningBackends => {
   const running = new Map<string, Map<string, RunningServer>>()
-  for (const line of answer.split('\n')) {
+  for (const line of response.split('\n')) {
     const fields = line.split(' ')
     const [, backend, , server, ip = '', , admin] = fields
     if (line.startsWith('#') || !backend || !server) continue
     const servers = running.get(backend) ?? new Map<string, RunningServer>()
-    const address = joinHostPort(ip, Number(fields[PORT]))
+    const address = joinHostPort(ip, Number(fields[PORT_COLUMN]))
     running.set(backend, servers.set(server, { isEnabled: admin === '0', address }))
   }
   return running
 }
 
-/** Reads the process ids in what HAProxy's master answers to `show proc`: the present worker, then old ones. */
-export const parseWorkerPids = (answer: string): string[] =>
-  answer.split('\n').flatMap((line) => /^(\d+)\s+worker\b/.exec(line)?.[1] ?? [])
+/** Parses the master's `show proc`: the current worker first, then the old ones. */
+export const parseWorkerPids = (response: string): string[] =>
+  response.split('\n').flatMap((line) => /^(\d+)\s+worker\b/.exec(line)?.[1] ?? [])
 
-/** The servers in what HAProxy answers to `show stat`. */
-const readServers = (answer: string) => {
-  const [titles = [], ...rows] = answer
+/** Parses the CSV of `show stat`. */
+const parseStats = (response: string) => {
+  const [columns = [], ...rows] = response
     .trim()
     .split('\n')
     .map((line) => line.split(','))
   return rows.map((row) => {
-    const field = (title: string): string => row[titles.indexOf(title)] ?? ''
+    const field = (column: string): string => row[columns.indexOf(column)] ?? ''
     return { field, ip: field('addr').replace(/:\d+$/, '') }
   })
 }
 
-/** Of those, the addresses that have connections, or got one in the last second. */
-export const parseActiveAddresses = (answer: string): Set<string> => {
-  const used = readServers(answer).filter(
+/** From `show stat`, the addresses that have a connection, or got one in the last second. */
+export const parseActiveAddresses = (response: string): Set<string> => {
+  const active = parseStats(response).filter(
     ({ field }) => Number(field('scur')) > 0 || ['0', '1'].includes(field('lastsess')),
   )
-  return new Set(used.map(({ ip }) => ip))
+  return new Set(active.map(({ ip }) => ip))
 }
 
-/** How many connections each of them has had. */
+/** From `show stat`, the total number of connections of each server. */
 export const parseConnectionCounts = (
-  answer: string,
+  response: string,
 ): { counter: string; ip: string; count: number }[] =>
-  readServers(answer).map(({ field, ip }) => ({
+  parseStats(response).map(({ field, ip }) => ({
     counter: `${field('# pxname')}/${field('svname')}`,
     ip,
     count: Number(field('stot')),
   }))
 
-/** States of the side of the server before it is connected; such a connection goes on to another server by itself. */
+/** Server-side states before the connection is established. HAProxy redispatches these itself. */
 const CONNECTING = /\bscb=\[[0-7],/
 
-/** Reads the established connections in what HAProxy answers to `show sess`. */
-export const parseSessions = (answer: string): { id: string; backend: string; server: string }[] =>
-  answer.split('\n').flatMap((line) => {
+/** Parses the established connections in `show sess`. */
+export const parseSessions = (
+  response: string,
+): { id: string; backend: string; server: string }[] =>
+  response.split('\n').flatMap((line) => {
     const [, id, backend, server] = /^(0x[0-9a-f]+): .*\bbe=(\S+) srv=(\S+)/.exec(line) ?? []
     return id && backend && server && !CONNECTING.test(line) ? [{ id, backend, server }] : []
   })
 
 /**
- * The commands by which a running forwarder gets other servers. No connection notices them, and no second
- * process stays for the old ones. Undefined: it needs its new configuration.
+ * The commands that change the servers of a running proxy. Unlike a reload, they leave no old process
+ * behind, and they affect no connection. Undefined if a reload is needed.
  */
 export const planRuntimeCommands = (
   backends: readonly HaproxyBackend[],
   running: RunningBackends,
 ): string[] | undefined => {
-  const wanted = new Map(backends.map((one) => [one.name, one.servers]))
+  const desired = new Map(backends.map((backend) => [backend.name, backend.servers]))
   if (backends.some(({ name, servers }) => servers.size > 0 && !running.has(name))) return undefined
   const names = [...running.keys()].filter((name) => !name.startsWith('own_'))
-  // It would still take connections that are now meant for the name's other targets.
-  if (names.some((name) => name.includes('_') && !wanted.has(name))) return undefined
+  // An obsolete per-port backend would still take connections that are meant for the name's default.
+  if (names.some((name) => name.includes('_') && !desired.has(name))) return undefined
   return names.flatMap((name) => {
-    const servers = wanted.get(name) ?? new Map<string, string>()
-    const known = running.get(name) ?? new Map<string, RunningServer>()
-    const gone = [...known].filter(([id]) => !servers.has(id))
+    const servers = desired.get(name) ?? new Map<string, string>()
+    const current = running.get(name) ?? new Map<string, RunningServer>()
+    const obsolete = [...current].filter(([id]) => !servers.has(id))
     return [
       ...[...servers].flatMap(([id, server]) => {
-        if (known.get(id)?.isEnabled) return []
-        const add = known.has(id) ? [] : [`add server ${name}/${id} ${server}`]
+        if (current.get(id)?.isEnabled) return []
+        const add = current.has(id) ? [] : [`add server ${name}/${id} ${server}`]
         return [...add, `enable server ${name}/${id}`]
       }),
-      // One with open connections cannot be removed, and gets no new ones.
-      ...gone.flatMap(([id, { isEnabled }]) => (isEnabled ? [`disable server ${name}/${id}`] : [])),
-      ...gone.map(([id]) => `del server ${name}/${id}`),
+      // A server with open connections cannot be deleted, so disable it to stop new ones.
+      ...obsolete.flatMap(([id, { isEnabled }]) =>
+        isEnabled ? [`disable server ${name}/${id}`] : [],
+      ),
+      ...obsolete.map(([id]) => `del server ${name}/${id}`),
     ]
   })
 }

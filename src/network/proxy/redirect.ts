@@ -2,33 +2,37 @@ import { NetworkError } from '../errors.ts'
 import { type HelperContext, runHelper } from '../helper-container.ts'
 
 /**
- * Has the kernel hand over connections, in the network of the node alone, until its container ends: what is
- * sent to `net` by TCP comes to `port` of the node's loopback. A node has no right to do that, but a
- * container that is started for a moment has. Throws ReachError `redirect`, or what the engine said.
+ * Redirects TCP connections to `net` to `port` on the node's loopback. The rule applies only in the
+ * node's network namespace, until its container exits. A helper adds it, because the node lacks the
+ * capability. Throws NetworkError `redirect`, or the engine's error.
  */
 export const redirectToProxy = (
   helper: HelperContext,
   { net, port }: { net: string; port: number },
-): Promise<void> => change(helper, 'redirect', [net, String(port)])
+): Promise<void> => runNetworkScript(helper, 'redirect', [net, String(port)])
 
 /**
- * The same for what comes from other containers: the node has all addresses of `net` from then on, one of which,
- * `address`, is its own and keeps its ports.
+ * Like `redirectToProxy`, for connections from other containers: the node takes all addresses of
+ * `net`. Its own one, `address`, keeps its ports.
  */
 export const claimServiceSubnet = (
   helper: HelperContext,
   { net, address, port }: { net: string; address: string; port: number },
-): Promise<void> => change(helper, 'take-services', [net, address, String(port)])
+): Promise<void> => runNetworkScript(helper, 'take-services', [net, address, String(port)])
 
-/** Programs of the node reach the addresses of `net` by another container, at `via`. */
+/** Routes the node's traffic for `net` through the container at `via`. */
 export const routeServiceSubnet = (
   helper: HelperContext,
   { net, via }: { net: string; via: string },
-): Promise<void> => change(helper, 'route-services', [net, via])
+): Promise<void> => runNetworkScript(helper, 'route-services', [net, via])
 
-const change = async (helper: HelperContext, what: string, args: string[]): Promise<void> => {
-  const line = await runHelper(helper, what, {
-    Entrypoint: [`/usr/lib/serfnode/${what}`],
+const runNetworkScript = async (
+  helper: HelperContext,
+  script: string,
+  args: string[],
+): Promise<void> => {
+  const line = await runHelper(helper, script, {
+    Entrypoint: [`/usr/lib/serfnode/${script}`],
     Cmd: args,
     HostConfig: {
       NetworkMode: `container:${helper.node.id}`,
@@ -37,7 +41,7 @@ const change = async (helper: HelperContext, what: string, args: string[]): Prom
     },
   })
   if (line === 'ready') return
-  throw new NetworkError('redirect', `set up the forwarder: ${line ?? 'it printed nothing'}`, {
+  throw new NetworkError('redirect', `set up the proxy: ${line ?? 'it printed nothing'}`, {
     retryable: line === undefined,
   })
 }

@@ -21,8 +21,8 @@ const BASE = '127.0.0.1 localhost\n'
 
 type Entry = { id: string; service_ip: string; timestamp: string }
 
-describe('all surfaces', () => {
-  test('say the same of every snapshot, whatever members come, go and send', () => {
+describe('the catalog outputs', () => {
+  test('agree on every snapshot, whatever the members do or send', () => {
     const { below, pick, times } = createRandom(9)
     const catalog = createCatalog({ self: 'web-1.000001' })
     let hostsText = BASE
@@ -55,30 +55,32 @@ describe('all surfaces', () => {
       const expected = byRole
         .filter(([role]) => isHostName(role))
         .map(([role, [first]]) => `${first?.service_ip} ${role}`)
-      // Without the name of the node in between.
-      const shown = lines.map((line) => line.replace(/ .*\.node\.serf /, ' '))
-      assert.deepEqual(shown.filter(Boolean).sort(), [...expected, BASE.trim()].sort())
+      // Drop the node name between address and role.
+      const roleLines = lines.map((line) => line.replace(/ .*\.node\.serf /, ' '))
+      assert.deepEqual(roleLines.filter(Boolean).sort(), [...expected, BASE.trim()].sort())
 
       const files = renderDnsmasqHosts(nameServices(services).services)
-      const named = [...files.values()].join('').split('\n')
+      const dnsLines = [...files.values()].join('').split('\n')
       for (const [role, list] of byRole.filter(([role]) => isHostName(role))) {
-        const addressesOf = (name: string) =>
-          named.filter((line) => line.split(' ').includes(name)).map((line) => line.split(' ')[0])
+        const addressesFor = (name: string) =>
+          dnsLines
+            .filter((line) => line.split(' ').includes(name))
+            .map((line) => line.split(' ')[0])
         const addresses = list.map(({ service_ip }) => service_ip)
-        assert.deepEqual(addressesOf(`${role.toLowerCase()}.serf`).sort(), [...addresses].sort())
-        assert.deepEqual(addressesOf(`oldest.${role.toLowerCase()}.serf`), addresses.slice(0, 1))
+        assert.deepEqual(addressesFor(`${role.toLowerCase()}.serf`).sort(), [...addresses].sort())
+        assert.deepEqual(addressesFor(`oldest.${role.toLowerCase()}.serf`), addresses.slice(0, 1))
       }
     }
   })
 
-  test('lose a dead member together, and show it again together', async (t) => {
-    const folder = await mkdtemp(join(tmpdir(), 'sntest-surfaces-'))
+  test('all drop a dead member, and all list it again when it returns', async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), 'sntest-outputs-'))
     const path = join(folder, 'hosts')
     writeFileSync(path, BASE)
     const catalog = createCatalog({ self: 'web-1.000001' })
     const stop = new AbortController()
     const { log } = recordingLog()
-    // Nobody looks at the files by the clock here: one change must be enough for all.
+    // The periodic check is out of reach, so one change notification must update all outputs.
     const context = { catalog, signal: stop.signal, log, checkMs: 60_000 }
     await mkdir(join(folder, 'dns', 'hosts'), { recursive: true })
     const running = [
@@ -91,20 +93,23 @@ describe('all surfaces', () => {
       await Promise.all(running)
       await rm(folder, { recursive: true })
     })
-    const named = () => readdirSync(join(folder, 'dns/hosts')).map((name) => `dns/hosts/${name}`)
+    const dnsFiles = () => readdirSync(join(folder, 'dns/hosts')).map((name) => `dns/hosts/${name}`)
     const has = (name: string) => /\bmysql\b/.test(readFileSync(join(folder, name), 'utf8'))
-    const seen = () => [
+    const observed = () => [
       ...['hosts', 'serfnodes_by_id.json', 'serfnodes_by_role.json'].map(has),
-      named().some(has),
+      dnsFiles().some(has),
     ]
     const member = (status: ListedMember['status']) =>
       listedMember(1, { status, tags: { role: 'mysql' } })
     for (const status of ['alive', 'failed', 'alive', 'left'] as const) {
       catalog.apply([member(status), listedMember(2)])
-      const shown = status === 'alive'
-      await eventually(() => assert.deepEqual(seen(), [shown, shown, shown, shown]), {
-        every: 5,
-      })
+      const isListed = status === 'alive'
+      await eventually(
+        () => assert.deepEqual(observed(), [isListed, isListed, isListed, isListed]),
+        {
+          every: 5,
+        },
+      )
     }
   })
 })

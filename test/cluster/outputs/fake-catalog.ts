@@ -7,15 +7,15 @@ import { listedMember } from '../catalog/random.ts'
 export const service = (number: number, tags: Record<string, string> = {}): NodeInfo =>
   parseMember(listedMember(number, { tags })).service as NodeInfo
 
-/** A catalog that shows the services of one list after another; ends when told to. */
+/** A catalog whose services the test sets, and whose change stream the test can end. */
 export const fakeCatalog = (services: readonly NodeInfo[] = []) => {
   let current = services
   let wake = () => {}
   let ended = false
-  let sights = 0
+  let reads = 0
   const catalog: CatalogSource = {
     snapshot: () => {
-      sights++
+      reads++
       return { services: current }
     },
     changes: async function* (signal) {
@@ -30,9 +30,9 @@ export const fakeCatalog = (services: readonly NodeInfo[] = []) => {
   }
   return {
     catalog,
-    /** How often the snapshot was looked at. */
-    sights: () => sights,
-    become: (next: readonly NodeInfo[]) => {
+    /** How often the snapshot was read. */
+    snapshotReads: () => reads,
+    setServices: (next: readonly NodeInfo[]) => {
       current = next
       wake()
     },
@@ -43,17 +43,17 @@ export const fakeCatalog = (services: readonly NodeInfo[] = []) => {
   }
 }
 
-/** A log that keeps what it was told: `level message`, facts beside. */
+/** A logger that records each call as `level message`, with its fields. */
 export const recordingLog = () => {
   const lines: { line: string; facts: object }[] = []
-  const keep = (level: string) => (facts: object, message: string) => {
+  const record = (level: string) => (facts: object, message: string) => {
     lines.push({ line: `${level} ${message}`, facts })
   }
   const log: Logger = {
-    debug: keep('debug'),
-    info: keep('info'),
-    warn: keep('warn'),
-    error: keep('error'),
+    debug: record('debug'),
+    info: record('info'),
+    warn: record('warn'),
+    error: record('error'),
   }
   return { log, lines }
 }

@@ -5,7 +5,7 @@ import { type Deferred, deferred } from '../../../src/lib/async.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fakeCatalog, recordingLog } from './fake-catalog.ts'
 
-/** A surface whose writes last until the test lets them end. */
+/** Starts an output loop whose updates last until the test settles them. */
 const start = () => {
   const fake = fakeCatalog()
   const stop = new AbortController()
@@ -26,52 +26,52 @@ const start = () => {
   ).finally(() => {
     returned = true
   })
-  const begun = (count: number) =>
+  const untilStarted = (count: number) =>
     eventually(() => assert.equal(updates.length, count), { every: 1 })
-  return { ...fake, stop, updates, lines, done, begun, returned: () => returned }
+  return { ...fake, stop, updates, lines, done, untilStarted, returned: () => returned }
 }
-const turn = () => new Promise((resolve) => setTimeout(resolve, 5))
+const tick = () => new Promise((resolve) => setTimeout(resolve, 5))
 
-describe('keeping a surface shown', () => {
-  test('shows again after a change that came while it was showing, one at a time', async () => {
-    const { updates, become, begun, stop, done } = start()
-    await begun(1)
-    become([])
-    become([])
-    await turn()
+describe('the output loop', () => {
+  test('runs one more update for the changes that arrive during an update', async () => {
+    const { updates, setServices, untilStarted, stop, done } = start()
+    await untilStarted(1)
+    setServices([])
+    setServices([])
+    await tick()
     assert.equal(updates.length, 1)
     updates[0]?.resolve()
-    await begun(2)
+    await untilStarted(2)
     updates[1]?.resolve()
     stop.abort()
     await done
     assert.equal(updates.length, 2)
   })
 
-  test('returns only after a write that had begun is over', async () => {
-    const { updates, begun, stop, done, returned } = start()
-    await begun(1)
+  test('returns only after the running update has finished', async () => {
+    const { updates, untilStarted, stop, done, returned } = start()
+    await untilStarted(1)
     stop.abort()
-    await turn()
+    await tick()
     assert.equal(returned(), false)
     updates[0]?.resolve()
     await done
   })
 
-  test('says an error once, another error once more, and the end of it', async () => {
-    const { updates, lines, become, begun, stop, done } = start()
-    const fail = async (at: number, message: string | undefined) => {
-      await begun(at + 1)
-      if (message) updates[at]?.reject(new Error(message))
-      else updates[at]?.resolve()
-      await turn()
-      become([])
+  test('logs each distinct error once, and the recovery', async () => {
+    const { updates, lines, setServices, untilStarted, stop, done } = start()
+    const settle = async (index: number, message: string | undefined) => {
+      await untilStarted(index + 1)
+      if (message) updates[index]?.reject(new Error(message))
+      else updates[index]?.resolve()
+      await tick()
+      setServices([])
     }
     const full = 'ENOSPC: no space left on device, write'
-    for (const [at, message] of [full, full, 'EROFS', 'EROFS', undefined, undefined].entries()) {
-      await fail(at, message)
+    for (const [index, message] of [full, full, 'EROFS', 'EROFS', undefined, undefined].entries()) {
+      await settle(index, message)
     }
-    await begun(7)
+    await untilStarted(7)
     updates[6]?.resolve()
     stop.abort()
     await done
@@ -85,10 +85,10 @@ describe('keeping a surface shown', () => {
     )
   })
 
-  test('returns at once when it was told to stop before it began', async () => {
+  test('returns at once if the signal is already aborted', async () => {
     const stop = new AbortController()
     stop.abort()
-    const update = async () => assert.fail('shown')
+    const update = async () => assert.fail('unexpected update')
     const { log } = recordingLog()
     await runOutputLoop(
       { catalog: fakeCatalog().catalog, signal: stop.signal, log },

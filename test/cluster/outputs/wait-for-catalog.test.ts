@@ -7,46 +7,46 @@ import { encodeMorePorts } from '../../../src/cluster/catalog/more-ports.ts'
 import { waitForCatalog } from '../../../src/cluster/outputs/wait-for-catalog.ts'
 import { listedMember } from '../catalog/random.ts'
 
-const ALL = { '80/tcp': ['80'], '81/tcp': ['81'] }
-const crowded = listedMember(1, { tags: { more_ports: encodeMorePorts(1, ALL) } })
+const ALL_PORTS = { '80/tcp': ['80'], '81/tcp': ['81'] }
+const memberWithMorePorts = listedMember(1, { tags: { more_ports: encodeMorePorts(1, ALL_PORTS) } })
 
-/** What may be shown already, after all that can happen at once has happened. */
-const seen = async (sight: ReturnType<typeof waitForCatalog>): Promise<string[]> => {
+/** Which of the two promises have resolved after a short wait. */
+const resolved = async (ready: ReturnType<typeof waitForCatalog>): Promise<string[]> => {
   const names: string[] = []
-  void sight.names.then(() => names.push('names'))
-  void sight.ports.then(() => names.push('ports'))
+  void ready.names.then(() => names.push('names'))
+  void ready.ports.then(() => names.push('ports'))
   await new Promise((resolve) => setTimeout(resolve, 5))
   return names
 }
 
-describe('the first sight of the cluster', () => {
-  test('is at once in a node that has just started', async () => {
+describe('waiting for the catalog', () => {
+  test('ends at once in a node that has just started', async () => {
     const { signal } = new AbortController()
     const catalog = createCatalog({ self: 'web-9.000009' })
-    assert.deepEqual(await seen(waitForCatalog({ catalog, isAgentRestart: false, signal })), [
+    assert.deepEqual(await resolved(waitForCatalog({ catalog, isAgentRestart: false, signal })), [
       'names',
       'ports',
     ])
   })
 
-  test('waits in a restarted agent for the list, and for ports that are to be fetched', async () => {
-    const ended = new AbortController()
+  test('lasts in a restarted agent until it has the members, and then the fetched ports', async () => {
+    const stop = new AbortController()
     const catalog = createCatalog({ self: 'web-9.000009' })
-    const sight = waitForCatalog({ catalog, isAgentRestart: true, signal: ended.signal })
-    assert.deepEqual(await seen(sight), [])
-    catalog.apply([crowded, listedMember(2)])
-    assert.deepEqual(await seen(sight), ['names'])
-    catalog.learn(catalog.snapshot().incomplete[0]!, ALL)
-    assert.deepEqual(await seen(sight), ['names', 'ports'])
-    ended.abort()
+    const ready = waitForCatalog({ catalog, isAgentRestart: true, signal: stop.signal })
+    assert.deepEqual(await resolved(ready), [])
+    catalog.apply([memberWithMorePorts, listedMember(2)])
+    assert.deepEqual(await resolved(ready), ['names'])
+    catalog.learn(catalog.snapshot().incomplete[0]!, ALL_PORTS)
+    assert.deepEqual(await resolved(ready), ['names', 'ports'])
+    stop.abort()
   })
 
-  test('does not wait for a member that is silent for longer than a few seconds', async () => {
-    const ended = new AbortController()
+  test('gives up on the ports of a silent member after a few seconds', async () => {
+    const stop = new AbortController()
     const catalog = createCatalog({ self: 'web-9.000009' })
-    const sight = waitForCatalog({ catalog, isAgentRestart: true, signal: ended.signal })
-    catalog.apply([crowded])
-    await sight.ports
-    ended.abort()
+    const ready = waitForCatalog({ catalog, isAgentRestart: true, signal: stop.signal })
+    catalog.apply([memberWithMorePorts])
+    await ready.ports
+    stop.abort()
   })
 })

@@ -97,20 +97,20 @@ describe('the files surface', () => {
   }
 
   test('writes both files into each folder, at once and after each change', async (t) => {
-    const { show, become } = await start(t)
+    const { show, setServices } = await start(t)
     await show(old)
-    become([web, young])
+    setServices([web, young])
     await show(web, young)
-    become([])
+    setServices([])
     await show()
   })
 
   test('writes nothing while nothing changes', async (t) => {
-    const { show, shared, sights } = await start(t)
+    const { show, shared, snapshotReads } = await start(t)
     await show(old)
     const { mtimeNs } = statSync(shared, { bigint: true })
-    const before = sights()
-    await eventually(() => assert.equal(sights() > before + 3, true), { every: 5 })
+    const before = snapshotReads()
+    await eventually(() => assert.equal(snapshotReads() > before + 3, true), { every: 5 })
     assert.equal(statSync(shared, { bigint: true }).mtimeNs, mtimeNs)
   })
 
@@ -152,20 +152,20 @@ describe('the files surface', () => {
   })
 
   test('lets a folder that is not there hinder no other, and says so once', async (t) => {
-    const { show, become, lines } = await start(t, [join(tmpdir(), 'sntest-not-there')])
+    const { show, setServices, lines } = await start(t, [join(tmpdir(), 'sntest-not-there')])
     await show(old)
-    become([web])
+    setServices([web])
     await show(web)
     assert.equal(lines.length, 1)
     assert.match(JSON.stringify(lines), /could not write it.*sntest-not-there.*by_id.*ENOENT/)
   })
 
   test('returns when it is told to stop', async (t) => {
-    const { show, stop, done, become, shared } = await start(t)
+    const { show, stop, done, setServices, shared } = await start(t)
     await show(old)
     stop.abort()
     await done
-    become([web])
+    setServices([web])
     assert.equal(readFileSync(shared, 'utf8'), renderById([old]))
   })
 })

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { reserveListenPorts } from '../../../src/network/advertise/listen-ports.ts'
 import { firstFree, freePort } from '../../support/free-port.ts'
 
-test('a port is free when nobody listens there, over TCP and, if asked for, UDP', async () => {
+test('a port is free when nothing listens on it over TCP and, on request, UDP', async () => {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as { port: number }
@@ -18,14 +18,14 @@ test('a port is free when nobody listens there, over TCP and, if asked for, UDP'
     assert.notEqual(await firstFree(port, { host }), port)
     assert.equal(await firstFree(udp, { host }), udp)
     assert.notEqual(await firstFree(udp, { host, udp: true }), udp)
-    assert.notEqual(await firstFree(udp, { host, not: [udp] }), udp)
+    assert.notEqual(await firstFree(udp, { host, exclude: [udp] }), udp)
   } finally {
     server.close()
     socket.close()
   }
 })
 
-test('a node leaves the ports of its settings only on the network of the host', async () => {
+test('a node moves away from its configured ports only on the network of the host', async () => {
   const server = createServer().listen(0, '0.0.0.0')
   await once(server, 'listening')
   const { port } = server.address() as { port: number }
@@ -33,9 +33,9 @@ test('a node leaves the ports of its settings only on the network of the host', 
     const settings = { serf_port: port, peer_port: port, rpc_port: port, given_ports: [] }
     const { release: _, ...same } = await reserveListenPorts(settings, false)
     assert.deepEqual(same, { gossip: port, peer: port, rpc_port: port })
-    const { release, ...found } = await reserveListenPorts(settings, true)
+    const { release, ...reserved } = await reserveListenPorts(settings, true)
     release()
-    assert.equal(new Set([port, ...Object.values(found)]).size, 4)
+    assert.equal(new Set([port, ...Object.values(reserved)]).size, 4)
     const chosen = await reserveListenPorts({ ...settings, given_ports: ['serf_port'] }, true)
     chosen.release()
     assert.equal(chosen.gossip, port)
@@ -44,14 +44,14 @@ test('a node leaves the ports of its settings only on the network of the host', 
   }
 })
 
-test('nodes that start at one moment on the network of the host get ports of their own', async () => {
+test('nodes that start concurrently on the network of the host get distinct ports', async () => {
   const port = await freePort()
   const settings = { serf_port: port, peer_port: port + 1, rpc_port: port + 2, given_ports: [] }
-  const found = await Promise.all(
+  const reserved = await Promise.all(
     Array.from({ length: 4 }, () => reserveListenPorts(settings, true)),
   )
-  for (const { release } of found) release()
-  const ports = found.flatMap(({ gossip, peer, rpc_port }) => [gossip, peer, rpc_port])
+  for (const { release } of reserved) release()
+  const ports = reserved.flatMap(({ gossip, peer, rpc_port }) => [gossip, peer, rpc_port])
   assert.equal(new Set(ports).size, 12)
   const again = await reserveListenPorts(settings, true)
   again.release()

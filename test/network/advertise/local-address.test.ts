@@ -7,14 +7,14 @@ import {
   sourceAddressFor,
 } from '../../../src/network/advertise/local-address.ts'
 
-describe('the own address', () => {
-  const face = (address: string, internal = false) => [
+describe('the local address', () => {
+  const interfaceAt = (address: string, internal = false) => [
     { address, internal, family: 'IPv4' as const, netmask: '', mac: '', cidr: null },
   ]
   const interfaces = {
-    lo: face('127.0.0.1', true),
-    eth0: face('172.17.0.2'),
-    eth1: face('10.1.0.2'),
+    lo: interfaceAt('127.0.0.1', true),
+    eth0: interfaceAt('172.17.0.2'),
+    eth1: interfaceAt('10.1.0.2'),
   }
 
   const routes = [
@@ -23,22 +23,22 @@ describe('the own address', () => {
     'eth1\t00000000\t0100010A\t0003\t0\t0\t0\t00000000',
   ].join('\n')
 
-  test('is that of the interface which the default route leaves by', () => {
+  test('is that of the interface of the default route', () => {
     assert.equal(chooseLocalAddress(interfaces, routes), '10.1.0.2')
   })
 
-  test('is the first that is not loopback when there is no default route, else unknown', () => {
+  test('is the first non-loopback address without a default route, and unknown without any', () => {
     assert.equal(chooseLocalAddress(interfaces, ''), '172.17.0.2')
-    assert.equal(chooseLocalAddress({ lo: face('127.0.0.1', true) }, ''), undefined)
+    assert.equal(chooseLocalAddress({ lo: interfaceAt('127.0.0.1', true) }, ''), undefined)
   })
 
-  test('of a host is none of Docker, and unknown without a way to other hosts', () => {
+  test('of a host is never that of a Docker bridge, and is unknown without a route to other hosts', () => {
     const host = {
       ...interfaces,
-      docker0: face('172.18.0.1'),
-      'br-0123456789ab': face('172.19.0.1'),
-      // Of the host's own making.
-      br0: face('10.2.0.2'),
+      docker0: interfaceAt('172.18.0.1'),
+      'br-0123456789ab': interfaceAt('172.19.0.1'),
+      // A bridge that is not Docker's.
+      br0: interfaceAt('10.2.0.2'),
     }
     assert.equal(chooseHostAddress(host, routes, []), '10.1.0.2')
     assert.equal(chooseHostAddress(host, routes, ['172.18.0.1', undefined, '10.2.0.2']), '10.2.0.2')
@@ -47,11 +47,11 @@ describe('the own address', () => {
     assert.equal(chooseHostAddress(host, '', ['172.17.0.2']), '172.17.0.2')
   })
 
-  test('are all that are not of loopback, for whoever watches them', () => {
+  test('list contains every address except loopback', () => {
     assert.deepEqual(localAddresses(interfaces), ['172.17.0.2', '10.1.0.2'])
   })
 
-  test('towards nowhere, or towards this machine by loopback, is none', async () => {
+  test('is unknown for a target that is loopback or not IPv4', async () => {
     for (const target of ['db', '::1', '127.0.0.1', '']) {
       assert.equal(await sourceAddressFor(target), undefined, target)
     }

@@ -9,7 +9,7 @@ import {
 import type { RelayDocker } from '../../../src/network/advertise/relay/relay.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-/** A node on an engine that starts nothing, and what the node finds out about itself there. */
+/** The options of a node whose engine fails to create any container. */
 const onBadEngine = (published: PortMap = {}) => {
   const docker = {
     listContainers: async () => [],
@@ -20,14 +20,14 @@ const onBadEngine = (published: PortMap = {}) => {
   const bridge = { name: 'bridge', driver: 'bridge', internal: false, ip: '172.17.0.2', prefix: 16 }
   return {
     facts: async () => ({
-      given: { reach: 'hosts' as const },
+      configured: { reach: 'hosts' as const },
       listen: { gossip: 7946, peer: 7947 },
       container: { networks: [bridge], published },
       seeds: [],
       ports: [],
       neighbors: [],
-      isToldElsewhere: false,
-      isUnsure: false,
+      hasForeignSerfIp: false,
+      hasNoRoute: false,
       rpc_port: 7373,
       release: () => {},
     }),
@@ -41,22 +41,22 @@ const onBadEngine = (published: PortMap = {}) => {
   }
 }
 
-describe('what other hosts should reach and the engine does not make', () => {
-  test('leaves a node that starts on its own engine, and it knows why', async () => {
+describe('when the engine cannot start the relay or the helpers', () => {
+  test('a starting node is reachable on its engine only, and reports why', async () => {
     const { own, warnings } = await makeReachableAtStartup(onBadEngine())
     assert.deepEqual([own.reach, own.ports_at, own.relay], ['engine', 'own', undefined])
     assert.equal(own.problem, 'other hosts cannot reach this node: create a container: no room')
     assert.deepEqual(warnings, [])
   })
 
-  test('changes nothing for a node that runs', async () => {
+  test('the attempt of a running node rejects', async () => {
     await assert.rejects(makeReachable(onBadEngine()), /no room/)
   })
 
-  test('is no lasting warning where gossip passes: the relay is tried again', async () => {
-    const at = [{ HostIp: '10.0.0.5', HostPort: '7946' }]
+  test('a node whose gossip is published has no lasting problem, since the relay is retried', async () => {
+    const bindings = [{ HostIp: '10.0.0.5', HostPort: '7946' }]
     const { own, warnings } = await makeReachableAtStartup(
-      onBadEngine({ '7946/tcp': at, '7946/udp': at }),
+      onBadEngine({ '7946/tcp': bindings, '7946/udp': bindings }),
     )
     assert.deepEqual([own.reach, own.serf_ip, own.problem], ['hosts', '10.0.0.5', undefined])
     assert.deepEqual(own.relay?.ports, [

@@ -8,43 +8,43 @@ import {
   inspectAttachedNetworks,
 } from '../../../src/network/advertise/networks.ts'
 
-test('a network that is gone is left out, and a busy engine is none without networks', async () => {
+test('a removed network is skipped, but a busy engine is an error', async () => {
   const NetworkSettings = {
     Networks: { gone: {}, net: { IPAddress: '10.0.0.2', IPPrefixLen: 24 } },
   }
-  const own = { NetworkSettings } as unknown as ContainerInspect
-  const asked = (error: Error) => ({
+  const container = { NetworkSettings } as unknown as ContainerInspect
+  const failingWith = (error: Error) => ({
     inspectNetwork: async (id: string) => {
       if (id === 'gone') throw error
       return { Driver: 'bridge', Internal: false } as DockerNetwork
     },
   })
-  const found = await inspectAttachedNetworks(
-    asked(new DockerError('not-found', 'inspect: gone')),
-    own,
+  const result = await inspectAttachedNetworks(
+    failingWith(new DockerError('not-found', 'inspect: gone')),
+    container,
   )
-  assert.deepEqual(found, [
+  assert.deepEqual(result, [
     { name: 'net', driver: 'bridge', internal: false, ip: '10.0.0.2', prefix: 24 },
   ])
   const busy = new DockerError('timeout', 'inspect: no answer', { retryable: true })
-  await assert.rejects(inspectAttachedNetworks(asked(busy), own), /no answer/)
+  await assert.rejects(inspectAttachedNetworks(failingWith(busy), container), /no answer/)
 })
 
-test("the network of Docker Swarm's published ports comes after those that nodes share", async () => {
+test("Swarm's ingress network comes after the networks that nodes share", async () => {
   const Networks = { ingress: { IPAddress: '10.0.0.5' }, net: { IPAddress: '10.0.1.2' } }
-  const own = { NetworkSettings: { Networks } } as unknown as ContainerInspect
+  const container = { NetworkSettings: { Networks } } as unknown as ContainerInspect
   const inspectNetwork = async (id: string) =>
     ({ Driver: 'overlay', Internal: false, Ingress: id === 'ingress' }) as DockerNetwork
-  const found = await inspectAttachedNetworks({ inspectNetwork }, own)
+  const result = await inspectAttachedNetworks({ inspectNetwork }, container)
   assert.deepEqual(
-    found.map(({ ip }) => ip),
+    result.map(({ ip }) => ip),
     ['10.0.1.2', '10.0.0.5'],
   )
 })
 
-test('an address on a bridge of the engine is not outside of it, one on an overlay is', () => {
+test('an address on an overlay is outside of the engine, and one on a bridge is not', () => {
   const network = (Driver: string, Subnet: string) => ({ Driver, IPAM: { Config: [{ Subnet }] } })
   const networks = [network('bridge', '172.17.0.0/16'), network('overlay', '10.0.1.0/24')]
-  const found = addressesOutsideBridges(networks, ['172.17.0.9', '10.0.1.9', '10.0.0.5'])
-  assert.deepEqual(found, ['10.0.1.9', '10.0.0.5'])
+  const result = addressesOutsideBridges(networks, ['172.17.0.9', '10.0.1.9', '10.0.0.5'])
+  assert.deepEqual(result, ['10.0.1.9', '10.0.0.5'])
 })

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { retryUntilReachable } from '../../../src/network/advertise/retry-until-reachable.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-test('a node that could not be reached at its start says so, and tries until it is', async () => {
+test('a node that was unreachable at startup reports it, and retries until it is reachable', async () => {
   const stop = new AbortController()
   const problems: string[] = []
   const waits: number[] = []

@@ -10,32 +10,39 @@ const net = (name: string, ip: string) => ({
   prefix: 16,
 })
 const BOTH = [net('back', '172.18.0.2'), net('front', '172.19.0.2')]
-const on = (name: string, ...networks: string[]) => ({ name, networks, reach: 'engine' as const })
+const neighbor = (name: string, ...networks: string[]) => ({
+  name,
+  networks,
+  reach: 'engine' as const,
+})
 
 describe('a node on several networks', () => {
-  test('is met on the one on which the others are, whichever has the default route', () => {
-    const found = chooseSharedNetwork(BOTH, [on('proxy', 'front')], '172.18.0.2')
-    assert.deepEqual(found, { ip: '172.19.0.2' })
+  test('uses the one that its neighbors are on, whichever has the default route', () => {
+    const shared = chooseSharedNetwork(BOTH, [neighbor('proxy', 'front')], '172.18.0.2')
+    assert.deepEqual(shared, { ip: '172.19.0.2' })
   })
 
-  test('keeps its address when that makes no difference to the others', () => {
+  test('keeps its address when that makes no difference to its neighbors', () => {
     assert.deepEqual(chooseSharedNetwork(BOTH, [], '172.19.0.2'), { ip: '172.19.0.2' })
-    assert.deepEqual(chooseSharedNetwork(BOTH, [on('all', 'front', 'back')], '172.19.0.2'), {
+    assert.deepEqual(chooseSharedNetwork(BOTH, [neighbor('all', 'front', 'back')], '172.19.0.2'), {
       ip: '172.19.0.2',
     })
   })
 
-  test('is not met by all when some are on one network and some on another', () => {
-    const db = on('db', 'back')
-    const { apart } = chooseSharedNetwork(BOTH, [on('proxy', 'front'), db], '172.19.0.2')
-    assert.equal(apart, db)
+  test('reports an isolated neighbor when its neighbors are on different networks', () => {
+    const db = neighbor('db', 'back')
+    const { isolated } = chooseSharedNetwork(BOTH, [neighbor('proxy', 'front'), db], '172.19.0.2')
+    assert.equal(isolated, db)
   })
 })
 
-describe('a node that shares no network with this one', () => {
-  test('is apart as soon as it says that it is of the cluster', () => {
-    const { reach: _, ...unknown } = on('shop', 'shop')
+describe('a neighbor that shares no network with this node', () => {
+  test('counts as isolated once its state shows that it is in the cluster', () => {
+    const { reach: _, ...unknown } = neighbor('shop', 'shop')
     assert.deepEqual(chooseSharedNetwork(BOTH, [unknown], '172.18.0.2'), { ip: '172.18.0.2' })
-    assert.equal(chooseSharedNetwork(BOTH, [on('shop', 'shop')], '172.18.0.2').apart?.name, 'shop')
+    assert.equal(
+      chooseSharedNetwork(BOTH, [neighbor('shop', 'shop')], '172.18.0.2').isolated?.name,
+      'shop',
+    )
   })
 })

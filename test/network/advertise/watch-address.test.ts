@@ -6,24 +6,24 @@ import {
 } from '../../../src/network/advertise/watch-address.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-const TOLD = { serf_ip: '10.0.0.5', serf_port: 7946 }
+const ADVERTISED = { serf_ip: '10.0.0.5', serf_port: 7946 }
 
-/** Follows until it has moved, or until the script of what is seen is at its end. */
-const follow = async (at: 'own' | 'host', options: Partial<WatchAddressOptions>) => {
+/** Watches until the address moves or the script ends, and returns the reported addresses. */
+const watch = async (at: 'own' | 'host', options: Partial<WatchAddressOptions>) => {
   const stop = new AbortController()
   const moved: string[] = []
   await watchAdvertiseAddress({
-    advertised: { ...TOLD, at },
-    hostAddress: async () => TOLD.serf_ip,
+    advertised: { ...ADVERTISED, at },
+    hostAddress: async () => ADVERTISED.serf_ip,
     log: recordingLogger(),
     everyMs: 1,
     waitMs: () => 1,
     ...options,
     signal: stop.signal,
     ...scripted(options, stop),
-    onMoved: async (now) => {
-      moved.push(now)
-      const isMoved = (await options.onMoved?.(now)) ?? true
+    onMoved: async (address) => {
+      moved.push(address)
+      const isMoved = (await options.onMoved?.(address)) ?? true
       if (isMoved) stop.abort()
       return isMoved
     },
@@ -31,11 +31,11 @@ const follow = async (at: 'own' | 'host', options: Partial<WatchAddressOptions>)
   return moved
 }
 
-/** Ends after fifty looks. */
+/** Aborts after fifty checks. */
 const scripted = (options: Partial<WatchAddressOptions>, stop: AbortController) => {
-  let left = 50
+  let remaining = 50
   const count = () => {
-    if (--left === 0) stop.abort()
+    if (--remaining === 0) stop.abort()
   }
   return {
     localAddresses: () => {
@@ -49,51 +49,56 @@ const scripted = (options: Partial<WatchAddressOptions>, stop: AbortController) 
   }
 }
 
-describe('the address that a node tells', () => {
-  test('of its own is left when it is gone and another one is there, at the second look', async () => {
-    const seen = [[TOLD.serf_ip], [], ['10.0.0.6'], [TOLD.serf_ip], ['10.0.0.7'], ['10.0.0.7']]
-    assert.deepEqual(await follow('own', { localAddresses: () => seen.shift() ?? [] }), [
+describe('watching the advertised address', () => {
+  test('reports a move when the container has another address at the second miss', async () => {
+    const script = [
+      [ADVERTISED.serf_ip],
+      [],
+      ['10.0.0.6'],
+      [ADVERTISED.serf_ip],
+      ['10.0.0.7'],
+      ['10.0.0.7'],
+    ]
+    assert.deepEqual(await watch('own', { localAddresses: () => script.shift() ?? [] }), [
       '10.0.0.6',
     ])
-    const stable = await follow('own', { localAddresses: () => ['10.0.0.9', TOLD.serf_ip] })
+    const stable = await watch('own', { localAddresses: () => ['10.0.0.9', ADVERTISED.serf_ip] })
     assert.deepEqual(stable, [])
   })
 
-  test('of its own is kept while there is none at all', async () => {
-    assert.deepEqual(await follow('own', { localAddresses: () => [] }), [])
+  test('reports nothing while the container has no address at all', async () => {
+    assert.deepEqual(await watch('own', { localAddresses: () => [] }), [])
   })
 
-  test('of the host is asked for only when nobody answers there twice in a row', async () => {
-    let asked = 0
+  test('probes the host only after two failed connections in a row', async () => {
+    let probes = 0
     const hostAddress = async () => {
-      asked++
+      probes++
       return '10.0.0.6'
     }
     const flaky = [true, false, true, false, true]
     const answers = async () => flaky.shift() ?? true
-    assert.deepEqual(await follow('host', { answers, hostAddress }), [])
-    assert.equal(asked, 0)
-    assert.deepEqual(await follow('host', { answers: async () => false, hostAddress }), [
-      '10.0.0.6',
-    ])
-    assert.equal(asked, 1)
+    assert.deepEqual(await watch('host', { answers, hostAddress }), [])
+    assert.equal(probes, 0)
+    assert.deepEqual(await watch('host', { answers: async () => false, hostAddress }), ['10.0.0.6'])
+    assert.equal(probes, 1)
   })
 
-  test('of the host is kept, and not asked for again and again, when it is the same', async () => {
-    let asked = 0
+  test('does not probe the host repeatedly when its address is unchanged', async () => {
+    let probes = 0
     const hostAddress = async () => {
-      asked++
-      return TOLD.serf_ip
+      probes++
+      return ADVERTISED.serf_ip
     }
-    assert.deepEqual(await follow('host', { answers: async () => false, hostAddress }), [])
-    assert.equal(asked, 1)
+    assert.deepEqual(await watch('host', { answers: async () => false, hostAddress }), [])
+    assert.equal(probes, 1)
   })
 
-  test('is left only after more and more time when nothing comes of it, and said once', async () => {
+  test('backs off while a move has no effect, and logs the failure once', async () => {
     const waits: number[] = []
     const log = recordingLogger()
-    const moved = await follow('own', {
-      // As where the engine names one address and the interface has another.
+    const moved = await watch('own', {
+      // As when the engine reports one address and the interface has another.
       localAddresses: () => ['10.0.0.9'],
       onMoved: async () => {
         if (waits.length > 2) throw new Error('the engine is busy')
@@ -113,8 +118,8 @@ describe('the address that a node tells', () => {
     )
   })
 
-  test('of the host is kept when the engine cannot be asked', async () => {
+  test('keeps the host address when the engine is unavailable', async () => {
     const hostAddress = () => Promise.reject(new Error('no engine'))
-    assert.deepEqual(await follow('host', { answers: async () => false, hostAddress }), [])
+    assert.deepEqual(await watch('host', { answers: async () => false, hostAddress }), [])
   })
 })

@@ -15,74 +15,79 @@ const ENGINE: ReachabilityDecision = {
 }
 const HOSTS: ReachabilityDecision = { reach: 'hosts', why: '', at: 'host', warnings: [] }
 
-/** A node on its engine, for which `next` is decided at each look. */
-const follow = (changed: () => Promise<boolean> = async () => true) => {
+/** Watches a node with reachability `engine`. Each check decides `observed.next`. */
+const watch = (changed: () => Promise<boolean> = async () => true) => {
   const stop = new AbortController()
   const wake = createWaker()
-  const seen = { next: ENGINE, looks: 0, changes: 0, warnings: [] as (string | undefined)[] }
+  const observed = { next: ENGINE, checks: 0, changes: 0, warnings: [] as (string | undefined)[] }
   const done = watchReachability({
     advertised: { reach: 'engine', serf_ip: '172.17.0.2' },
     decide: async () => {
-      seen.looks++
-      return seen.next
+      observed.checks++
+      return observed.next
     },
     onChanged: () => {
-      seen.changes++
+      observed.changes++
       return changed()
     },
-    onWarning: (warning) => seen.warnings.push(warning),
+    onWarning: (warning) => observed.warnings.push(warning),
     wake,
     log: recordingLogger(),
     signal: stop.signal,
     members: () => 1,
-    waitMs: (looks) => (looks === 0 ? 1 : 60_000),
+    waitMs: (checks) => (checks === 0 ? 1 : 60_000),
   })
-  const until = (isSo: () => boolean) =>
+  const until = (condition: () => boolean) =>
     eventually(() => {
-      if (!isSo()) throw new Error(JSON.stringify(seen))
+      if (!condition()) throw new Error(JSON.stringify(observed))
     })
   const end = async () => {
     stop.abort()
     await done
   }
-  return { seen, wake, until, end }
+  return { seen: observed, wake, until, end }
 }
 
-describe('a node that is reached on its engine only', () => {
-  test('becomes one of the hosts when something that starts there demands it', async () => {
-    const { seen, wake, until, end } = follow()
-    await until(() => seen.looks === 1)
-    assert.equal(seen.changes, 0)
-    seen.next = HOSTS
+describe('a node that is reachable on its engine only', () => {
+  test('switches to `hosts` when a node that starts there requires it', async () => {
+    const { seen: observed, wake, until, end } = watch()
+    await until(() => observed.checks === 1)
+    assert.equal(observed.changes, 0)
+    observed.next = HOSTS
     wake.now()
-    await until(() => seen.changes === 1)
+    await until(() => observed.changes === 1)
     await end()
-    assert.equal(seen.changes, 1)
+    assert.equal(observed.changes, 1)
   })
 
-  test('tells another of its own addresses when the others are on that network', async () => {
-    const { seen, wake, until, end } = follow()
-    seen.next = { ...ENGINE, serf_ip: '172.18.0.2' }
+  test('switches to another of its addresses when its neighbors are on that network', async () => {
+    const { seen: observed, wake, until, end } = watch()
+    observed.next = { ...ENGINE, serf_ip: '172.18.0.2' }
     wake.now()
-    await until(() => seen.changes === 1)
+    await until(() => observed.changes === 1)
     await end()
   })
 
-  test('says why it cannot change, tries again, and says when all is well', async () => {
-    const { seen, wake, until, end } = follow(async () => {
+  test('reports why it cannot switch, retries, and clears the warning afterwards', async () => {
+    const {
+      seen: observed,
+      wake,
+      until,
+      end,
+    } = watch(async () => {
       throw new Error('the name is taken')
     })
-    seen.next = HOSTS
+    observed.next = HOSTS
     wake.now()
-    await until(() => seen.warnings.some((one) => one?.includes('the name is taken')))
+    await until(() => observed.warnings.some((warning) => warning?.includes('the name is taken')))
     wake.now()
-    await until(() => seen.changes > 1)
-    seen.next = { ...ENGINE, warnings: ['db is on another Docker network'] }
+    await until(() => observed.changes > 1)
+    observed.next = { ...ENGINE, warnings: ['db is on another Docker network'] }
     wake.now()
-    await until(() => seen.warnings.at(-1) === 'db is on another Docker network')
-    seen.next = ENGINE
+    await until(() => observed.warnings.at(-1) === 'db is on another Docker network')
+    observed.next = ENGINE
     wake.now()
-    await until(() => seen.warnings.at(-1) === undefined)
+    await until(() => observed.warnings.at(-1) === undefined)
     await end()
   })
 })

@@ -7,12 +7,12 @@ import { isResponsive } from '../../../src/network/dns/client.ts'
 
 const REFUSED = 5
 
-test('a server that refuses says something, one that is silent or gone does not', async () => {
+test('a server that refuses counts as responsive, and a silent or closed one does not', async () => {
   const host = '127.0.0.1'
   const server = createSocket('udp4').bind(0, host)
   await once(server, 'listening')
   const { port } = server.address()
-  // Never answered: any time is long enough.
+  // No answer ever comes, so any timeout will do.
   assert.equal(await isResponsive({ host, port, timeoutMs: 50 }), false)
   server.on('message', (packet, from) => {
     const { id = 0, questions = [] } = decode(packet)

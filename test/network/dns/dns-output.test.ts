@@ -12,9 +12,9 @@ const web = service(1, { service: '172.17.0.3' })
 const db = service(2, { role: 'db', service: '172.17.0.4' })
 
 const start = async (t: TestContext, folder?: string) => {
-  const at = folder ?? (await mkdtemp(join(tmpdir(), 'sntest-dns-')))
-  if (!folder) t.after(() => rm(at, { recursive: true }))
-  mkdirSync(join(at, 'hosts'), { recursive: true })
+  const root = folder ?? (await mkdtemp(join(tmpdir(), 'sntest-dns-')))
+  if (!folder) t.after(() => rm(root, { recursive: true }))
+  mkdirSync(join(root, 'hosts'), { recursive: true })
   const fake = fakeCatalog([web])
   const stop = new AbortController()
   const { log, lines } = recordingLog()
@@ -22,100 +22,100 @@ const start = async (t: TestContext, folder?: string) => {
     catalog: fake.catalog,
     signal: stop.signal,
     log,
-    folder: at,
+    folder: root,
     checkMs: 20,
   })
   t.after(() => {
     stop.abort()
     return done
   })
-  const hosts = join(at, 'hosts')
+  const hosts = join(root, 'hosts')
   const files = () => readdirSync(hosts).map((file) => join(hosts, file))
   const text = () =>
     files()
       .map((file) => readFileSync(file, 'utf8'))
       .join('')
-  const shows = (...lines: string[]) =>
+  const untilLines = (...lines: string[]) =>
     eventually(() => assert.deepEqual(text().split('\n').filter(Boolean).sort(), lines.sort()), {
       every: 5,
     })
-  return { ...fake, lines, folder: at, files, text, shows, stop, done }
+  return { ...fake, lines, folder: root, files, text, untilLines, stop, done }
 }
 
 const WEB = '172.17.0.3 web-1.node.serf web.serf oldest.web.serf leader.web.serf'
 const DB = '172.17.0.4 web-2.node.serf db.serf oldest.db.serf leader.db.serf'
 
-describe('the hosts folder', () => {
-  test('has what the catalog has, at once and after each change', async (t) => {
-    const { become, shows } = await start(t)
-    await shows(WEB)
-    become([db, web])
-    await shows(WEB, DB)
-    become([db])
-    await shows(DB)
+describe('the DNS output', () => {
+  test('writes the catalog at once, and after each change', async (t) => {
+    const { setServices, untilLines } = await start(t)
+    await untilLines(WEB)
+    setServices([db, web])
+    await untilLines(WEB, DB)
+    setServices([db])
+    await untilLines(DB)
   })
 
-  test('has nothing but the files of names: dnsmasq would read another too', async (t) => {
-    const { become, shows, files } = await start(t)
-    await shows(WEB)
-    become([db])
-    await shows(DB)
+  test('leaves only name files in the hosts folder, since dnsmasq reads every file there', async (t) => {
+    const { setServices, untilLines, files } = await start(t)
+    await untilLines(WEB)
+    setServices([db])
+    await untilLines(DB)
     for (const file of files()) assert.match(file, /\/names-\d+$/)
   })
 
-  test('is not written again by an agent that shows the same', async (t) => {
+  test('does not rewrite unchanged files after an agent restart', async (t) => {
     const first = await start(t)
-    await first.shows(WEB)
+    await first.untilLines(WEB)
     first.stop.abort()
     await first.done
     const inodes = () => first.files().map((file) => statSync(file).ino)
     const before = inodes()
     const second = await start(t, first.folder)
-    await eventually(() => assert.equal(second.sights() > 3, true))
+    await eventually(() => assert.equal(second.snapshotReads() > 3, true))
     assert.deepEqual(inodes(), before)
   })
 
-  test('loses the names that only a former agent knew', async (t) => {
+  test('removes names that only a previous agent knew', async (t) => {
     const first = await start(t)
-    first.become([web, db])
-    await first.shows(WEB, DB)
+    first.setServices([web, db])
+    await first.untilLines(WEB, DB)
     first.stop.abort()
     await first.done
     const second = await start(t, first.folder)
-    await second.shows(WEB)
+    await second.untilLines(WEB)
   })
 
-  test('of a thousand services has one small file written anew when one changes', async (t) => {
-    const { become, files, text } = await start(t)
-    const many = Array.from({ length: 1_000 }, (_, at) =>
-      service(at + 1, { service: `10.0.${at >> 8}.${at & 255}` }),
+  test('rewrites one small file when one of a thousand services changes', async (t) => {
+    const { setServices, files, text } = await start(t)
+    const many = Array.from({ length: 1_000 }, (_, i) =>
+      service(i + 1, { service: `10.0.${i >> 8}.${i & 255}` }),
     )
     const began = performance.now()
-    become(many)
+    setServices(many)
     await eventually(() => assert.equal(text().trim().split('\n').length, 1_000))
     const inodes = () => new Map(files().map((file) => [file, statSync(file).ino]))
     const before = inodes()
-    become([...many.slice(0, -1), { ...many.at(-1)!, name: 'another' }])
+    setServices([...many.slice(0, -1), { ...many.at(-1)!, name: 'another' }])
     await eventually(() => assert.match(text(), / another\.node\.serf /))
     const changed = [...inodes()].filter(([file, ino]) => before.get(file) !== ino)
     assert.equal(changed.length, 1)
     assert.ok(statSync(changed[0]![0]).size < 100 * 40)
-    // dnsmasq had time to read the thousand before.
+    // The output paused for dnsmasq to read the first thousand.
     assert.ok(performance.now() - began >= 190)
   })
 
-  test('leaves out what is no DNS name, with one warning for a node and none for a role', async (t) => {
-    const { become, lines, shows } = await start(t)
-    const from = service(3, { role: 'my role', service: '172.17.0.5' })
-    const odd = { ...from, name: 'a..b', id: 'web-3' }
-    const ODD = '172.17.0.5 web-3.node.serf'
-    become([web, odd])
-    await shows(WEB, ODD)
-    become([db, odd])
-    await shows(DB, ODD)
+  test('omits invalid DNS names, with one warning for a node and none for a role', async (t) => {
+    const { setServices, lines, untilLines } = await start(t)
+    const base = service(3, { role: 'my role', service: '172.17.0.5' })
+    const invalid = { ...base, name: 'a..b', id: 'web-3' }
+    const INVALID = '172.17.0.5 web-3.node.serf'
+    setServices([web, invalid])
+    await untilLines(WEB, INVALID)
+    setServices([db, invalid])
+    await untilLines(DB, INVALID)
     assert.deepEqual(
       lines.map(({ line }) => line),
-      ['warn show dns: a name is left out'],
+      ['warn update dns: a name is left out'],
     )
   })
 })

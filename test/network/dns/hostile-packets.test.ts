@@ -33,8 +33,8 @@ const SEEDS = [
   }),
 ]
 
-/** Throws when an answer is not one to this packet, or is none where one is due. */
-const judge = (packet: Buffer): number | undefined => {
+/** Asserts that a query, and only a query, gets a matching response. Returns its rcode. */
+const checkResponse = (packet: Buffer): number | undefined => {
   const transport = packet.length % 2 === 0 ? 'udp' : 'tcp'
   const answer = answerPacket(packet, requestContext(zone, { transport }))
   const isQuestion = packet.length >= 12 && (packet.readUInt16BE(2) & 0x8000) === 0
@@ -47,7 +47,7 @@ const judge = (packet: Buffer): number | undefined => {
 }
 
 describe('hostile packets', () => {
-  test('100,000 mutated ones are answered or passed over, and nothing throws', () => {
+  test('100,000 mutated packets are answered or ignored, and none throws', () => {
     const { below, pick, times } = createRandom(53)
     const rcodes = new Set<number | undefined>()
     for (let round = 0; round < 100_000; round++) {
@@ -55,34 +55,34 @@ describe('hostile packets', () => {
       for (let change = below(4); change >= 0; change--) {
         packet[below(packet.length)] = pick([below(256), 0, 0xc0, 0xff, 63, 64, 12])
       }
-      const cut = below(5) === 0 ? packet.subarray(0, below(packet.length + 1)) : packet
-      const more = below(10) === 0 ? Buffer.from(times(40, () => below(256))) : Buffer.alloc(0)
-      rcodes.add(judge(Buffer.concat([cut, more])))
+      const truncated = below(5) === 0 ? packet.subarray(0, below(packet.length + 1)) : packet
+      const suffix = below(10) === 0 ? Buffer.from(times(40, () => below(256))) : Buffer.alloc(0)
+      rcodes.add(checkResponse(Buffer.concat([truncated, suffix])))
     }
-    // Good, malformed, not there, not done, refused, and no question: all were met.
+    // NOERROR, FORMERR, NXDOMAIN, NOTIMP, REFUSED and no response all occurred.
     assert.deepEqual([...rcodes].sort(), [0, 1, 3, 4, 5, undefined])
   })
 
-  test('50,000 random ones too, with counts and types of every kind', () => {
+  test('50,000 random packets with arbitrary counts and types are answered or ignored', () => {
     const { below, pick, times } = createRandom(54)
     for (let round = 0; round < 50_000; round++) {
       const packet = Buffer.from(times(90, () => below(256)))
       if (packet.length >= 12 && below(2) === 0) {
         packet.writeUInt16BE(0x0100, 2)
-        for (const at of [4, 6, 8, 10]) packet.writeUInt16BE(pick([0, 0, 1, 2, 65_535]), at)
+        for (const offset of [4, 6, 8, 10]) packet.writeUInt16BE(pick([0, 0, 1, 2, 65_535]), offset)
       }
-      judge(packet)
+      checkResponse(packet)
     }
   })
 
-  test('names that lead to themselves end', () => {
+  test('a compression loop in a name terminates', () => {
     const header = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0]
     for (const name of [[0xc0, 12], [1, 97, 0xc0, 12], [0xc0, 0xff], [63], [64, 1]]) {
-      judge(Buffer.from([...header, ...name, 0, 1, 0, 1]))
+      checkResponse(Buffer.from([...header, ...name, 0, 1, 0, 1]))
     }
   })
 
-  test('a packet as long as TCP allows is judged in little time', () => {
+  test('a packet of the maximum TCP size is handled quickly', () => {
     const header = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 1]
     const packet = Buffer.concat([
       Buffer.from(header),

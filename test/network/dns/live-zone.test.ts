@@ -4,11 +4,11 @@ import { createCatalog } from '../../../src/cluster/catalog/catalog.ts'
 import { createLiveZone } from '../../../src/network/dns/live-zone.ts'
 import { listedMember } from '../../cluster/catalog/random.ts'
 
-test('a restarted agent says nothing of the zone before it has read the members', () => {
+test('a restarted agent has no zone until it has read the members', () => {
   const catalog = createCatalog({ self: 'web-1.000001' })
   const own = { name: 'web-1', address: '10.0.0.1' }
   const restarted = createLiveZone({ catalog, own, isAgentRestart: true })
-  // Nobody has asked a new one for anything that it could deny.
+  // A new node has no earlier answers to contradict.
   assert.ok(createLiveZone({ catalog, own, isAgentRestart: false })())
   assert.equal(restarted(), undefined)
   catalog.apply([listedMember(1)])

@@ -11,24 +11,24 @@ import { nameServices } from '../../../src/network/dns/names.ts'
 import { renderDnsmasqHosts } from '../../../src/network/dns/render-dnsmasq-hosts.ts'
 import { resolveRecords } from './zone.ts'
 
-const OWN = { name: 'Rabbit-h1', address: '172.17.0.3' }
+const LOCAL_NODE = { name: 'Rabbit-h1', address: '172.17.0.3' }
 
-describe('the own name of a node', () => {
+describe('the name of the local node', () => {
   test('is in the hosts folder before the catalog has any service', async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'sntest-own-'))
     t.after(() => rm(folder, { recursive: true }))
     const text = () => readFileSync(join(folder, 'hosts/self'), 'utf8')
-    const here = await writeLocalNames(folder, OWN)
-    assert.equal(text(), `127.0.0.2 ${here}\n172.17.0.3 rabbit-h1.node.serf\n`)
-    // An agent that was restarted asks for the same name, at an address that may be another.
-    assert.equal(await writeLocalNames(folder, { ...OWN, address: '172.17.0.9' }), here)
-    assert.equal(text(), `127.0.0.2 ${here}\n172.17.0.9 rabbit-h1.node.serf\n`)
-    assert.equal(await writeLocalNames(folder, { ...OWN, name: 'a..b' }), here)
-    assert.equal(text(), `127.0.0.2 ${here}\n`)
+    const probeName = await writeLocalNames(folder, LOCAL_NODE)
+    assert.equal(text(), `127.0.0.2 ${probeName}\n172.17.0.3 rabbit-h1.node.serf\n`)
+    // A restarted agent keeps the probe name, although the address may have changed.
+    assert.equal(await writeLocalNames(folder, { ...LOCAL_NODE, address: '172.17.0.9' }), probeName)
+    assert.equal(text(), `127.0.0.2 ${probeName}\n172.17.0.9 rabbit-h1.node.serf\n`)
+    assert.equal(await writeLocalNames(folder, { ...LOCAL_NODE, name: 'a..b' }), probeName)
+    assert.equal(text(), `127.0.0.2 ${probeName}\n`)
     assert.deepEqual(readdirSync(join(folder, 'hosts')), ['self'])
   })
 
-  test('leads its own programs to the container, where each port has its own number', () => {
+  test('resolves to the container for local programs, with unmapped ports', () => {
     const catalog = createCatalog({ self: 'rabbit-h1.000001' })
     const tags = {
       name: 'rabbit-h1',
@@ -40,7 +40,7 @@ describe('the own name of a node', () => {
     catalog.apply([
       { name: 'rabbit-h1.000001', addr: '10.0.0.5', port: 7946, status: 'alive', tags },
     ])
-    const own = { ...OWN, id: 'rabbit-h1.000001' }
+    const own = { ...LOCAL_NODE, id: 'rabbit-h1.000001' }
     const zone = createLiveZone({ catalog, own, isAgentRestart: false })()?.zone ?? new Map()
     assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
     assert.deepEqual(resolveRecords(zone, '_80._tcp.mq.serf', 'SRV'), [
@@ -52,10 +52,10 @@ describe('the own name of a node', () => {
     assert.deepEqual(lines, ['10.0.0.5 mq.serf oldest.mq.serf leader.mq.serf\n'])
   })
 
-  test('is in the zone too, so that no other question for it is told that there is no such name', () => {
+  test('is also in the zone, so that other record types do not get NXDOMAIN', () => {
     const catalog = createCatalog({ self: 'rabbit-h1.000001' })
-    const shown = createLiveZone({ catalog, own: OWN, isAgentRestart: false })()
-    const zone = shown?.zone ?? new Map()
+    const current = createLiveZone({ catalog, own: LOCAL_NODE, isAgentRestart: false })()
+    const zone = current?.zone ?? new Map()
     assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
     assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'TXT'), ['NOERROR'])
     assert.deepEqual(resolveRecords(zone, 'other.node.serf', 'A'), ['NXDOMAIN'])

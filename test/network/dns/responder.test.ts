@@ -12,9 +12,7 @@ import { freePort } from '../../support/free-port.ts'
 import { question, testZone } from './zone.ts'
 
 const zone = testZone(
-  Array.from({ length: 300 }, (_, at) =>
-    service(at + 1, { service: `10.0.${at >> 8}.${at & 255}` }),
-  ),
+  Array.from({ length: 300 }, (_, i) => service(i + 1, { service: `10.0.${i >> 8}.${i & 255}` })),
 )
 
 const start = async (t: TestContext, idleMs = PATIENCE_MS) => {
@@ -27,10 +25,10 @@ const start = async (t: TestContext, idleMs = PATIENCE_MS) => {
     stop.abort()
     return done
   })
-  const ask = (name: string, type: 'A' | 'AAAA' = 'A', timeoutMs = 60_000) =>
+  const query = (name: string, type: 'A' | 'AAAA' = 'A', timeoutMs = 60_000) =>
     queryAddresses({ host, port, name, type, timeoutMs })
-  await eventually(() => ask('web-1.node.serf', 'A', 2_000))
-  return { stop, done, host, port, ask, options }
+  await eventually(() => query('web-1.node.serf', 'A', 2_000))
+  return { stop, done, host, port, query, options }
 }
 
 const open = async (t: TestContext, port: number): Promise<Socket> => {
@@ -57,13 +55,13 @@ const nextAnswer = async (socket: Socket) => {
 
 describe('the responder', () => {
   test('answers over UDP', async (t) => {
-    const { ask } = await start(t)
-    assert.deepEqual(await ask('web-5.node.serf'), ['10.0.0.4'])
-    assert.deepEqual(await ask('web-5.node.serf', 'AAAA'), [])
-    await assert.rejects(ask('nobody.serf'), /NXDOMAIN/)
+    const { query } = await start(t)
+    assert.deepEqual(await query('web-5.node.serf'), ['10.0.0.4'])
+    assert.deepEqual(await query('web-5.node.serf', 'AAAA'), [])
+    await assert.rejects(query('nobody.serf'), /NXDOMAIN/)
   })
 
-  test('answers over TCP what is too long for a datagram, cut in pieces or many at once', async (t) => {
+  test('answers over TCP, for fragmented and for pipelined queries', async (t) => {
     const { port } = await start(t)
     const socket = await open(t, port)
     const packet = framed(question('web.serf', 'A'))
@@ -75,7 +73,7 @@ describe('the responder', () => {
     assert.equal((await nextAnswer(socket)).answers?.length, 300)
   })
 
-  test('ends a connection that asks nothing, or too much', async (t) => {
+  test('closes a connection that sends an invalid or oversized query', async (t) => {
     const { port } = await start(t)
     for (const bytes of [
       framed(Buffer.alloc(11)),
@@ -88,38 +86,38 @@ describe('the responder', () => {
     }
   })
 
-  test('ends a connection that stays silent', async (t) => {
+  test('closes an idle connection', async (t) => {
     const { port } = await start(t, 50)
     const signal = AbortSignal.timeout(PATIENCE_MS)
-    // Or the limit on a connection's age would end it too.
+    // Otherwise the limit on a connection's age could close it, too.
     t.mock.timers.enable({ apis: ['setTimeout'] })
     await once(await open(t, port), 'close', { signal })
   })
 
-  test('has twenty connections at most, and answers over UDP meanwhile', async (t) => {
-    const { port, ask } = await start(t)
+  test('accepts at most twenty connections, and still answers over UDP', async (t) => {
+    const { port, query } = await start(t)
     const sockets: Socket[] = []
     for (let count = 0; count < 25; count++) sockets.push(await open(t, port))
-    await eventually(() => assert.equal(sockets.filter((each) => each.closed).length, 5))
-    assert.deepEqual(await ask('web-1.node.serf'), ['10.0.0.0'])
+    await eventually(() => assert.equal(sockets.filter((socket) => socket.closed).length, 5))
+    assert.deepEqual(await query('web-1.node.serf'), ['10.0.0.0'])
   })
 
-  test('passes over datagrams that are no question', async (t) => {
-    const { port, ask } = await start(t)
+  test('ignores datagrams that are not queries', async (t) => {
+    const { port, query } = await start(t)
     const socket = createSocket('udp4')
     t.after(() => socket.close())
     for (const bytes of [Buffer.alloc(0), Buffer.alloc(11), Buffer.alloc(40, 0xff)]) {
       socket.send(bytes, port, '127.0.0.1')
     }
     socket.send(Buffer.alloc(5_000), port, '127.0.0.1')
-    assert.deepEqual(await ask('web-1.node.serf'), ['10.0.0.0'])
+    assert.deepEqual(await query('web-1.node.serf'), ['10.0.0.0'])
   })
 
-  test('throws when somebody else listens there, and closes all when it is told to stop', async (t) => {
+  test('throws when the port is in use, and closes its connections on abort', async (t) => {
     const { stop, done, options, port } = await start(t)
     await assert.rejects(runResponder(options), { code: 'EADDRINUSE' })
     const socket = await open(t, port)
-    // Once it has answered it has surely taken the connection.
+    // An answer proves that the connection was accepted.
     socket.write(framed(question('web-1.node.serf', 'A')))
     await nextAnswer(socket)
     const closed = once(socket, 'close')

@@ -6,8 +6,8 @@ import { createDnsSupervisor } from '../../../src/network/dns/supervise-dns.ts'
 import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-/** DNS that is kept over servers of which `state` tells what they do; `steps` is what was done. */
-const keeping = (change: { isAgentRestart?: boolean; isWanted?: boolean } = {}) => {
+/** A supervisor of fake servers that behave as `state` says. `steps` records its actions. */
+const supervised = (change: { isAgentRestart?: boolean; isWanted?: boolean } = {}) => {
   const stop = new AbortController()
   const steps: string[] = []
   const problems: (string | undefined)[] = []
@@ -23,10 +23,10 @@ const keeping = (change: { isAgentRestart?: boolean; isWanted?: boolean } = {}) 
       findPortProblem: async () => state.port,
     },
     resolvConf: {
-      whyNot: async () => undefined,
-      note: step('note'),
-      point: step('point'),
-      back: step('back'),
+      findWriteProblem: async () => undefined,
+      saveOriginal: step('save'),
+      takeOver: step('take over'),
+      restore: step('restore'),
     },
     isWanted: true,
     isAgentRestart: false,
@@ -40,32 +40,32 @@ const keeping = (change: { isAgentRestart?: boolean; isWanted?: boolean } = {}) 
 }
 
 describe('the DNS of a node', () => {
-  test('is named in resolv.conf once it answers', async () => {
-    using node = keeping()
+  test('takes over resolv.conf once it answers', async () => {
+    using node = supervised()
     await node.dns.open()
-    assert.deepEqual(node.steps, ['note', 'start', 'point'])
+    assert.deepEqual(node.steps, ['save', 'start', 'take over'])
     await node.dns.answered
   })
 
   test('is off while its port is taken, and back when it is free', async () => {
-    using node = keeping()
-    node.state.port = 'somebody else listens on port 53'
+    using node = supervised()
+    node.state.port = 'another program listens on port 53'
     await node.dns.open()
-    assert.deepEqual(node.steps, ['note', 'back', 'stop'])
-    assert.match(node.problems[0] ?? '', /^DNS is off: somebody else listens/)
+    assert.deepEqual(node.steps, ['save', 'restore', 'stop'])
+    assert.match(node.problems[0] ?? '', /^DNS is off: another program listens/)
     node.state.port = undefined
     void node.dns.watch()
-    const back = () => assert.deepEqual(node.problems.slice(1), [undefined])
-    await eventually(back)
-    assert.equal(node.steps.at(-1), 'point')
+    const isRecovered = () => assert.deepEqual(node.problems.slice(1), [undefined])
+    await eventually(isRecovered)
+    assert.equal(node.steps.at(-1), 'take over')
   })
 
-  test('goes on where a former agent has started it, and does nothing when it is not wanted', async () => {
-    using again = keeping({ isAgentRestart: true })
-    await again.dns.open()
-    assert.deepEqual(again.steps, ['point'])
-    using unwanted = keeping({ isWanted: false })
-    await unwanted.dns.open()
-    assert.deepEqual(unwanted.steps, [])
+  test('adopts the servers of a previous agent, and does nothing when it is disabled', async () => {
+    using restarted = supervised({ isAgentRestart: true })
+    await restarted.dns.open()
+    assert.deepEqual(restarted.steps, ['take over'])
+    using disabled = supervised({ isWanted: false })
+    await disabled.dns.open()
+    assert.deepEqual(disabled.steps, [])
   })
 })

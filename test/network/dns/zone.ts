@@ -10,10 +10,10 @@ export const testZone = (
 ): Zone =>
   buildZone(
     nameServices(services),
-    Object.entries(tags).map(([id, each]) => ({ id, tags: each })),
+    Object.entries(tags).map(([id, memberTags]) => ({ id, tags: memberTags })),
   )
 
-/** The types of the library leave one out. */
+/** The library's types lack ANY. */
 type AnyType = RecordType | 'ANY'
 
 export const question = (name: string, type: AnyType, packet: Packet = {}): Buffer =>
@@ -37,18 +37,18 @@ export const requestContext = (
 
 export type Reply = ReturnType<typeof decode> & { rcode: string; bytes: number }
 
-export const reply = (packet: Buffer, wish: DnsRequestContext): Reply | undefined => {
-  const answer = answerPacket(packet, wish)
+export const reply = (packet: Buffer, context: DnsRequestContext): Reply | undefined => {
+  const answer = answerPacket(packet, context)
   return answer && { ...(decode(answer) as Reply), bytes: answer.length }
 }
 
-/** What is answered, as `dig +short` would show it, and how: status, then records. */
+/** The rcode, then the sorted records as `dig +short` prints them. */
 export const resolveRecords = (zone: Zone, name: string, type: RecordType): string[] => {
   const { rcode, answers = [] } = reply(question(name, type), requestContext(zone)) as Reply
-  const texts = answers.map((each) => {
-    if (each.type === 'SRV') return `${each.data.port} ${each.data.target}`
-    if (each.type === 'TXT') return String(each.data)
-    return 'data' in each && typeof each.data === 'string' ? each.data : each.type
+  const texts = answers.map((record) => {
+    if (record.type === 'SRV') return `${record.data.port} ${record.data.target}`
+    if (record.type === 'TXT') return String(record.data)
+    return 'data' in record && typeof record.data === 'string' ? record.data : record.type
   })
   return [rcode, ...texts.sort()]
 }

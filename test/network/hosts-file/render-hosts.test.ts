@@ -19,17 +19,17 @@ const entries = (text: string): string[] =>
     .split('\n')
     .map((line) => line.replace(/#.*/, '').trim().replace(/\s+/g, ' '))
     .filter(Boolean)
-const ours = (text: string): string[] => entries(text).slice(entries(DOCKER).length)
+const managedEntries = (text: string): string[] => entries(text).slice(entries(DOCKER).length)
 
 const mysql = service(1, { role: 'mysql', service: '172.17.0.3' })
 const web = service(2, { role: 'web', service: '172.17.0.4' })
 
 describe('the hosts file', () => {
-  test('has one line a role, after the lines of others', () => {
+  test('has one line per role, after the foreign lines', () => {
     const text = render(DOCKER, mysql, web)
     assert.ok(text.startsWith(DOCKER))
     assert.match(text.slice(DOCKER.length), /^# begin.*\n(?:172.*\n){2}# end.*\n$/)
-    assert.deepEqual(ours(text), [
+    assert.deepEqual(managedEntries(text), [
       '172.17.0.3 web-1.node.serf mysql',
       '172.17.0.4 web-2.node.serf web',
     ])
@@ -39,104 +39,114 @@ describe('the hosts file', () => {
   test('gives a role the address of its oldest member', () => {
     const young = service(3, { role: 'mysql', service: '172.17.0.5', timestamp: '1000' })
     const old = service(4, { role: 'mysql', service: '172.17.0.6', timestamp: '999' })
-    assert.deepEqual(ours(render(DOCKER, young, old)), ['172.17.0.6 web-4.node.serf mysql'])
+    assert.deepEqual(managedEntries(render(DOCKER, young, old)), [
+      '172.17.0.6 web-4.node.serf mysql',
+    ])
   })
 
-  test('calls an address as its node: programs take the first name of a line for that of the host', () => {
+  test('puts the node name first, since programs take the first name for that of the host', () => {
     const twins = [mysql, { ...web, name: mysql.name }]
-    assert.deepEqual(ours(render(DOCKER, ...twins)), [
+    assert.deepEqual(managedEntries(render(DOCKER, ...twins)), [
       '172.17.0.3 web-1.000001.node.serf mysql',
       '172.17.0.4 web-2.000002.node.serf web',
     ])
-    const odd = { ...web, name: 'a..b', id: 'a..b' }
-    assert.deepEqual(ours(render(DOCKER, odd)), ['172.17.0.4 web'])
+    const invalid = { ...web, name: 'a..b', id: 'a..b' }
+    assert.deepEqual(managedEntries(render(DOCKER, invalid)), ['172.17.0.4 web'])
     const taken = `${DOCKER}10.0.0.1 web-2.node.serf\n`
-    assert.deepEqual(ours(render(taken, web)).slice(1), ['172.17.0.4 web'])
+    assert.deepEqual(managedEntries(render(taken, web)).slice(1), ['172.17.0.4 web'])
   })
 
-  test('leads to where the ways of this node lead, and has all members of a role beside', () => {
+  test('follows the endpoints, and adds `all.ROLE`', () => {
     const young = service(3, { role: 'mysql', service: '172.17.0.5', timestamp: '1000' })
     const services = [mysql, young, { ...web, ports: { '80/tcp': ['8080'] } }]
     const endpoints = new Map(
-      createEndpointResolver()(services, new Map()).map((way) => [way.name, way]),
+      createEndpointResolver()(services, new Map()).map((endpoint) => [endpoint.name, endpoint]),
     )
     const { text } = renderHosts(DOCKER, { services, aliases: [], endpoints })
-    assert.deepEqual(ours(text).sort(), [
+    assert.deepEqual(managedEntries(text).sort(), [
       '127.77.137.255 all.web',
       '127.77.171.125 web',
       '127.77.179.118 all.mysql',
       '172.17.0.5 web-3.node.serf mysql',
     ])
-    // Podman takes the marks away.
+    // Podman strips the marks.
     const bare = entries(text).map((line) => `${line.replace(' ', '\t')}\n`)
-    assert.deepEqual(ours(renderHosts(bare.join(''), { services: [], aliases: [] }).text), [])
+    assert.deepEqual(
+      managedEntries(renderHosts(bare.join(''), { services: [], aliases: [] }).text),
+      [],
+    )
     endpoints.delete('web')
     assert.doesNotMatch(renderHosts(DOCKER, { services, aliases: [], endpoints }).text, / web /)
   })
 
-  test('forgets a role without a member, and is as Docker made it when none is left', () => {
+  test("drops a role without members, and returns to Docker's text when none is left", () => {
     const text = render(DOCKER, mysql, web)
-    assert.deepEqual(ours(render(text, web)), ['172.17.0.4 web-2.node.serf web'])
+    assert.deepEqual(managedEntries(render(text, web)), ['172.17.0.4 web-2.node.serf web'])
     assert.equal(render(text), DOCKER)
     assert.equal(render(DOCKER), DOCKER)
   })
 
-  test('is not changed by rendering it again', () => {
+  test('is unchanged by a second render', () => {
     const text = render(DOCKER, mysql, web)
     assert.equal(render(text, web, mysql), text)
   })
 
-  test('has addresses of both kinds', () => {
+  test('supports IPv4 and IPv6 addresses', () => {
     const ip = 'fd00:1111:2222:3333:4444:5555:6666:7777'
-    const far = service(5, { role: 'r'.repeat(63), service: ip })
-    const text = render(DOCKER, far, web)
+    const ipv6 = service(5, { role: 'r'.repeat(63), service: ip })
+    const text = render(DOCKER, ipv6, web)
     assert.ok(entries(text).includes(`${ip} web-5.node.serf ${'r'.repeat(63)}`))
-    assert.equal(render(text, far, web), text)
+    assert.equal(render(text, ipv6, web), text)
   })
 
-  test('points aliases of links at the node itself, even when a role has the name', () => {
-    const { text, leftOut } = renderHosts(DOCKER, { services: [mysql], aliases: ['mysql', 'db'] })
-    assert.deepEqual(ours(text), ['127.0.0.1 db', '127.0.0.1 mysql'])
-    assert.deepEqual(leftOut, [{ name: 'mysql', reason: 'an alias of this node' }])
+  test('points link aliases at the node itself, even when a role has the name', () => {
+    const { text, omitted } = renderHosts(DOCKER, { services: [mysql], aliases: ['mysql', 'db'] })
+    assert.deepEqual(managedEntries(text), ['127.0.0.1 db', '127.0.0.1 mysql'])
+    assert.deepEqual(omitted, [{ name: 'mysql', reason: 'an alias of this node' }])
   })
 
-  test('leaves out a role that is no host name, but keeps no_role', () => {
+  test('omits a role that is not a valid host name, but keeps no_role', () => {
     const roles = ['my role', 'bank.com', '10', 'no_role', 'C++']
-    const services = roles.map((role, at) => service(10 + at, { role }))
-    const { text, leftOut } = renderHosts(DOCKER, { services, aliases: [] })
+    const services = roles.map((role, i) => service(10 + i, { role }))
+    const { text, omitted } = renderHosts(DOCKER, { services, aliases: [] })
     assert.deepEqual(
-      ours(text).map((line) => line.split(' ').at(-1)),
+      managedEntries(text).map((line) => line.split(' ').at(-1)),
       ['no_role'],
     )
-    assert.deepEqual(leftOut.map(({ name }) => name).sort(), ['10', 'C++', 'bank.com', 'my role'])
-    assert.ok(leftOut.every(({ reason }) => reason === 'not a host name'))
+    assert.deepEqual(omitted.map(({ name }) => name).sort(), ['10', 'C++', 'bank.com', 'my role'])
+    assert.ok(omitted.every(({ reason }) => reason === 'not a host name'))
   })
 
-  test('never defines what another line defines already, in any case', () => {
+  test('never redefines a name from a foreign line, in any letter case', () => {
     const current = `${DOCKER}10.0.0.1 Proxy other # web\n`
     const services = [service(1, { role: 'proxy' }), service(3, { role: '0123456789AB' }), web]
-    const { text, leftOut } = renderHosts(current, { services, aliases: ['other'] })
-    assert.deepEqual(ours(text), ['10.0.0.1 Proxy other', '172.17.0.4 web-2.node.serf web'])
-    assert.deepEqual(leftOut.map(({ name }) => name).sort(), ['0123456789AB', 'other', 'proxy'])
+    const { text, omitted } = renderHosts(current, { services, aliases: ['other'] })
+    assert.deepEqual(managedEntries(text), [
+      '10.0.0.1 Proxy other',
+      '172.17.0.4 web-2.node.serf web',
+    ])
+    assert.deepEqual(omitted.map(({ name }) => name).sort(), ['0123456789AB', 'other', 'proxy'])
   })
 
   test('gives a name to the older of two roles that differ only in case', () => {
     const late = service(1, { role: 'WEB', service: '172.17.0.7', timestamp: '2000' })
     const early = service(2, { role: 'web', service: '172.17.0.8', timestamp: '300' })
-    assert.deepEqual(ours(render(DOCKER, late, early)), ['172.17.0.8 web-2.node.serf web'])
+    assert.deepEqual(managedEntries(render(DOCKER, late, early)), [
+      '172.17.0.8 web-2.node.serf web',
+    ])
   })
 
-  test('takes no name and no address that could break a line, even past the catalog', () => {
+  test('accepts no name that could break a line, even if the catalog let it through', () => {
     for (const role of HOSTILE) {
       const services = [{ ...web, role }]
       const { text } = renderHosts(DOCKER, { services, aliases: [role] })
-      for (const line of ours(text)) {
+      for (const line of managedEntries(text)) {
         assert.match(line, /^(127\.0\.0\.1|172\.17\.0\.4 web-2\.node\.serf) [\w-]+$/)
       }
     }
   })
 
-  test('keeps what others wrote byte for byte, wherever they wrote it', () => {
+  test('keeps foreign lines byte for byte, wherever they stand', () => {
     const text = render(DOCKER, mysql, web)
     const later = '# a comment\r\n\n10.9.9.9\tm\xfcller  x\n'
     const moved = render(`${text}${later}`, mysql, web)
@@ -154,25 +164,23 @@ describe('the hosts file', () => {
     assert.ok(entries(render(`${text}10.1.1.1 z`, web)).includes('10.1.1.1 z'))
   })
 
-  test('knows its lines again when Podman has rewritten them without their marks', () => {
-    const wish = { services: [mysql, web], aliases: ['db'] }
-    const before = renderHosts(DOCKER, wish).text
+  test('recognizes its lines after Podman has rewritten them without marks', () => {
+    const desired = { services: [mysql, web], aliases: ['db'] }
+    const before = renderHosts(DOCKER, desired).text
     const byPodman = entries(before).map((line) => `${line.replace(' ', '\t')}\n`)
     assert.ok(byPodman.includes('172.17.0.3\tweb-1.node.serf mysql\n'))
-    const after = renderHosts(byPodman.join(''), { ...wish, services: [web] })
-    assert.deepEqual(after.leftOut, [])
-    assert.deepEqual(ours(after.text), ['127.0.0.1 db', '172.17.0.4 web-2.node.serf web'])
+    const after = renderHosts(byPodman.join(''), { ...desired, services: [web] })
+    assert.deepEqual(after.omitted, [])
+    assert.deepEqual(managedEntries(after.text), ['127.0.0.1 db', '172.17.0.4 web-2.node.serf web'])
   })
 
-  test('moves no line of another name when one comes, goes or changes', () => {
-    const chance = createRandom(6)
+  test('moves no other line when a name is added, removed or changed', () => {
+    const random = createRandom(6)
     let text = DOCKER
     for (let round = 0; round < 400; round++) {
-      const services = Array.from({ length: 12 }, (_, at) => at)
-        .filter(() => chance.below(3) > 0)
-        .map((at) =>
-          service(at + 1, { role: `role-${at}`, service: `10.0.${chance.below(2)}.${at}` }),
-        )
+      const services = Array.from({ length: 12 }, (_, i) => i)
+        .filter(() => random.below(3) > 0)
+        .map((i) => service(i + 1, { role: `role-${i}`, service: `10.0.${random.below(2)}.${i}` }))
       const next = render(text, ...services)
       for (const line of text.slice(DOCKER.length).split('\n')) {
         const [, , name] = line.split(' ')
@@ -180,22 +188,22 @@ describe('the hosts file', () => {
         assert.equal(next.indexOf(` ${name} `) >> 6, text.indexOf(` ${name} `) >> 6, name)
       }
       assert.equal(next, render(next, ...services))
-      assert.equal(ours(next).length, services.length)
+      assert.equal(managedEntries(next).length, services.length)
       text = next
     }
-    assert.ok(text.length < DOCKER.length + 64 * 20, 'holes are used again')
+    assert.ok(text.length < DOCKER.length + 64 * 20, 'holes are reused')
   })
 
-  test('stays as long when a few names go, and becomes shorter when many do', () => {
-    const many = Array.from({ length: 60 }, (_, at) => service(at + 1, { role: `role-${at}` }))
+  test('keeps its length when a few names are removed, and shrinks when many are', () => {
+    const many = Array.from({ length: 60 }, (_, i) => service(i + 1, { role: `role-${i}` }))
     const text = render(DOCKER, ...many)
     const fewer = render(text, ...many.slice(0, 50))
     assert.equal(fewer.length, text.length)
-    assert.equal(ours(fewer).length, 50)
+    assert.equal(managedEntries(fewer).length, 50)
     assert.equal(render(fewer, ...many.slice(0, 10)).length, text.length - 64 * (60 - 10 - 16))
   })
 
-  test('has its lines at multiples of 64 bytes, so that no cut read splits one', () => {
+  test('aligns its lines to 64 bytes, so that a torn read does not split one', () => {
     for (let size = 0; size < 70; size++) {
       const text = render(`${DOCKER}#${'x'.repeat(size)}\n`, mysql, web)
       assert.equal(text.indexOf('172.17.0.3 web-1.node.serf mysql') % 64, 0)
@@ -205,48 +213,48 @@ describe('the hosts file', () => {
 })
 
 describe('a damaged block', () => {
-  const whole = render(DOCKER, mysql, web)
-  const block = whole.slice(DOCKER.length)
+  const intact = render(DOCKER, mysql, web)
+  const block = intact.slice(DOCKER.length)
 
-  test('that was cut anywhere is made whole, and nothing else is lost', () => {
-    for (let cut = DOCKER.length; cut < whole.length; cut++) {
-      const text = render(whole.slice(0, cut), web)
+  test('is repaired wherever it was truncated, and nothing else is lost', () => {
+    for (let cut = DOCKER.length; cut < intact.length; cut++) {
+      const text = render(intact.slice(0, cut), web)
       const rest = entries(text).filter((line) => !entries(DOCKER).includes(line))
-      // A cut within its first line leaves a comment that nobody can know for ours.
+      // A cut in its first line leaves a comment that cannot be recognized as ours.
       assert.deepEqual(rest, ['172.17.0.4 web-2.node.serf web'], `cut at ${cut}`)
       assert.ok(text.startsWith(DOCKER))
     }
   })
 
-  test('whose beginning was written over is made whole', () => {
+  test('is repaired when its start was overwritten', () => {
     for (let cut = 1; cut < block.length; cut++) {
       const text = render(`${DOCKER}${block.slice(cut)}`, web)
-      assert.deepEqual(ours(text), ['172.17.0.4 web-2.node.serf web'], `from ${cut}`)
+      assert.deepEqual(managedEntries(text), ['172.17.0.4 web-2.node.serf web'], `from ${cut}`)
     }
   })
 
-  test('that is there twice, or twice begun, is there once', () => {
-    for (const text of [`${whole}${block}`, `${DOCKER}${block.slice(0, 130)}${block}`]) {
-      assert.deepEqual(ours(render(text, web)), ['172.17.0.4 web-2.node.serf web'])
+  test('is deduplicated when it occurs or begins twice', () => {
+    for (const text of [`${intact}${block}`, `${DOCKER}${block.slice(0, 130)}${block}`]) {
+      assert.deepEqual(managedEntries(render(text, web)), ['172.17.0.4 web-2.node.serf web'])
       assert.equal(render(text, web).match(/^# begin/gm)?.length, 1)
     }
   })
 
-  test('with the padding of a write that was not finished loses it', () => {
-    assert.equal(render(`${whole}${'\n'.repeat(128)}`, mysql, web), whole)
-    assert.equal(render(`${whole}\n\n10.1.1.1 z\n`, mysql, web).match(/\n\n/), null)
+  test('loses the padding of an unfinished write', () => {
+    assert.equal(render(`${intact}${'\n'.repeat(128)}`, mysql, web), intact)
+    assert.equal(render(`${intact}\n\n10.1.1.1 z\n`, mysql, web).match(/\n\n/), null)
   })
 
-  test('of any shape leaves foreign lines alone and becomes right in one step', () => {
-    const chance = createRandom(7)
+  test('is repaired in one step whatever its shape, and foreign lines are kept', () => {
+    const random = createRandom(7)
     const pieces = [
-      ...whole.split('\n').map((line) => `${line}\n`),
+      ...intact.split('\n').map((line) => `${line}\n`),
       '10.7.7.7 other\n',
       '\n',
       ' \n',
     ]
     for (let round = 0; round < 2_000; round++) {
-      const mess = chance.times(12, () => chance.pick(pieces)).join('')
+      const mess = random.times(12, () => random.pick(pieces)).join('')
       const text = render(`${DOCKER}${mess}`, web, mysql)
       assert.deepEqual(entries(text).slice(-2).sort(), [
         '172.17.0.3 web-1.node.serf mysql',

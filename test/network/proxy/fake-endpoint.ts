@@ -1,7 +1,7 @@
 import type { Endpoint } from '../../../src/network/endpoints/endpoint.ts'
 
-/** A way that needs the forwarder. */
-export const fakeEndpoint = (change: Partial<Endpoint> = {}): Endpoint => ({
+/** An endpoint that goes through the proxy. */
+export const fakeEndpoint = (overrides: Partial<Endpoint> = {}): Endpoint => ({
   name: 'db',
   members: ['a'],
   ip: '127.77.0.5',
@@ -10,5 +10,5 @@ export const fakeEndpoint = (change: Partial<Endpoint> = {}): Endpoint => ({
   virtualAddress: '127.77.0.5',
   backends: [{ id: 'a', ip: '10.0.0.1', isRemoteProxy: false }],
   ports: new Map(),
-  ...change,
+  ...overrides,
 })

@@ -4,18 +4,15 @@ import type { ProxySpec } from '../../../src/network/proxy/haproxy-backends.ts'
 import { renderHaproxyConfig } from '../../../src/network/proxy/haproxy-config.ts'
 import { fakeEndpoint } from './fake-endpoint.ts'
 
-const textOf = (forwarding: Partial<ProxySpec>): string => {
-  const { fixed, names } = renderHaproxyConfig(
-    { port: 7841, endpoints: [], ...forwarding },
-    '/c.sock',
-  )
+const render = (spec: Partial<ProxySpec>): string => {
+  const { fixed, names } = renderHaproxyConfig({ port: 7841, endpoints: [], ...spec }, '/c.sock')
   return fixed + names
 }
 
-describe('the configuration of the forwarder', () => {
-  test('tells names by the address that was asked for, and a moved port before the others', () => {
-    const moved = [{ id: 'a', ip: '10.0.0.1', port: 32770, isRemoteProxy: false }]
-    const text = textOf({ endpoints: [fakeEndpoint({ ports: new Map([[5432, moved]]) })] })
+describe('the HAProxy configuration', () => {
+  test('selects a backend by destination address, with remapped ports first', () => {
+    const remapped = [{ id: 'a', ip: '10.0.0.1', port: 32770, isRemoteProxy: false }]
+    const text = render({ endpoints: [fakeEndpoint({ ports: new Map([[5432, remapped]]) })] })
     const rules = text.split('\n').filter((line) => /use_backend|server s[0-9a-f]/.test(line))
     assert.deepEqual(
       rules.map((line) => line.replace(/ s[0-9a-f]{12} /, ' ID ')),
@@ -28,16 +25,16 @@ describe('the configuration of the forwarder', () => {
     )
   })
 
-  test('reaches other forwarders with the certificate of the cluster alone', () => {
+  test('connects to other proxies only with the certificate of the cluster', () => {
     const endpoints = [
       fakeEndpoint({ backends: [{ id: 'a', ip: '10.0.0.1', port: 7840, isRemoteProxy: true }] }),
     ]
-    assert.doesNotMatch(textOf({ endpoints }), /10\.0\.0\.1/)
-    const text = textOf({ endpoints, certificate: '/c.pem' })
+    assert.doesNotMatch(render({ endpoints }), /10\.0\.0\.1/)
+    const text = render({ endpoints, certificate: '/c.pem' })
     assert.match(text, /10\.0\.0\.1:7840 .*ssl crt \/c\.pem ca-file \/c\.pem verify required/)
   })
 
-  test('leaves out a forwarder that does not answer, as long as there is another one', () => {
+  test('omits an unreachable proxy as long as there is another one', () => {
     const [a, b] = ['10.0.0.1', '10.0.0.2'].map((ip) => ({
       id: ip,
       ip,
@@ -46,18 +43,18 @@ describe('the configuration of the forwarder', () => {
     }))
     assert.ok(a && b)
     const unreachable = new Set(['10.0.0.1:7840'])
-    const textWith = (...backends: (typeof a)[]) =>
-      textOf({ endpoints: [fakeEndpoint({ backends })], certificate: '/c.pem', unreachable })
-    assert.doesNotMatch(textWith(a, b), /10\.0\.0\.1/)
-    assert.match(textWith(a), /10\.0\.0\.1/)
+    const renderWith = (...backends: (typeof a)[]) =>
+      render({ endpoints: [fakeEndpoint({ backends })], certificate: '/c.pem', unreachable })
+    assert.doesNotMatch(renderWith(a, b), /10\.0\.0\.1/)
+    assert.match(renderWith(a), /10\.0\.0\.1/)
   })
 
-  test('serves the named ports of its node, and no other', () => {
+  test('serves the listed ports of its node, and no other', () => {
     const served = { host: '::', port: 7840, address: '172.17.0.2', ports: [5432] }
-    const text = textOf({ served, certificate: '/c.pem' })
+    const text = render({ served, certificate: '/c.pem' })
     assert.match(text, /bind :::7840 v4v6 ssl .*verify required ssl-min-ver TLSv1\.3/)
     assert.equal(text.match(/use_backend/g)?.length, 1)
     assert.match(text, /server s 172\.17\.0\.2:5432/)
-    assert.doesNotMatch(textOf({ served }), /7840/)
+    assert.doesNotMatch(render({ served }), /7840/)
   })
 })

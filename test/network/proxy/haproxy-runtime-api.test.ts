@@ -10,23 +10,23 @@ import {
 } from '../../../src/network/proxy/haproxy-runtime-api.ts'
 import { fakeEndpoint } from './fake-endpoint.ts'
 
-const backendsOf = (...endpoints: Endpoint[]) => toHaproxyBackends({ port: 7841, endpoints })
-const target = (ip: string) => ({ id: ip, ip, isRemoteProxy: false })
-const [a, b] = [target('10.0.0.1'), target('10.0.0.2')]
-/** As HAProxy answers when it runs with these ways. */
+const haproxyBackends = (...endpoints: Endpoint[]) => toHaproxyBackends({ port: 7841, endpoints })
+const backend = (ip: string) => ({ id: ip, ip, isRemoteProxy: false })
+const [a, b] = [backend('10.0.0.1'), backend('10.0.0.2')]
+/** The parsed server state of a HAProxy that runs with these endpoints. */
 const runningWith = (...endpoints: Endpoint[]) => {
-  const lines = backendsOf(...endpoints).flatMap(({ name, servers }) =>
+  const lines = haproxyBackends(...endpoints).flatMap(({ name, servers }) =>
     [...servers.keys()].map(
       (id) => `5 ${name} 1 ${id} 10.0.0.1 2 0 1 1 0 1 0 0 0 0 0 0 - 7840 - 1 0 - - 0`,
     ),
   )
   return parseServerState(['1', '# be_id be_name srv_id', ...lines, ''].join('\n'))
 }
-const idOf = (one: typeof a) =>
-  [...(backendsOf(fakeEndpoint({ backends: [one] }))[0]?.servers.keys() ?? [])][0]
+const serverName = (server: typeof a) =>
+  [...(haproxyBackends(fakeEndpoint({ backends: [server] }))[0]?.servers.keys() ?? [])][0]
 
-describe('a running forwarder', () => {
-  test('is read with the place of each server', () => {
+describe('the HAProxy runtime API', () => {
+  test('yields the address of each server', () => {
     const [servers] = runningWith(fakeEndpoint()).values()
     assert.deepEqual(
       [...(servers?.values() ?? [])],
@@ -34,8 +34,8 @@ describe('a running forwarder', () => {
     )
   })
 
-  test('is found among the processes, before those that still have old connections', () => {
-    const answer = `#<PID>          <type>          <reloads>       <uptime>        <version>
+  test('lists the current worker before the old ones', () => {
+    const response = `#<PID>          <type>          <reloads>       <uptime>        <version>
 154             master          1 [failed: 0]   0d00h01m28s     3.0.11
 # workers
 219             worker          0               0d00h00m08s     3.0.11
@@ -44,21 +44,21 @@ describe('a running forwarder', () => {
 # programs
 
 `
-    assert.deepEqual(parseWorkerPids(answer), ['219', '165'])
+    assert.deepEqual(parseWorkerPids(response), ['219', '165'])
   })
 
-  test('tells its connections and where they go', () => {
-    const answer = `0x5581: proto=tcpv4 src=127.0.0.1:4 fe=names be=127.77.0.5 srv=sab12 ts=00 epoch=0
+  test('yields each connection with its backend and server', () => {
+    const response = `0x5581: proto=tcpv4 src=127.0.0.1:4 fe=names be=127.77.0.5 srv=sab12 ts=00 epoch=0
 0x5582: proto=unix_stream src=unix:1 fe=GLOBAL be=<NONE> srv=<none> ts=00 epoch=0
 `
-    assert.deepEqual(parseSessions(answer)[0], {
+    assert.deepEqual(parseSessions(response)[0], {
       id: '0x5581',
       backend: '127.77.0.5',
       server: 'sab12',
     })
   })
 
-  test('leaves out connections that still look for a server', () => {
+  test('omits connections that are not established yet', () => {
     const line = (id: string, state: number) =>
       `${id}: proto=tcpv4 fe=names be=b srv=s ts=00 scf=[8,0h,fd=20] scb=[${state},1h,fd=15]\n`
     assert.deepEqual(
@@ -67,41 +67,44 @@ describe('a running forwarder', () => {
     )
   })
 
-  test('needs nothing when it has all servers', () => {
+  test('needs no command when all servers match', () => {
     assert.deepEqual(
-      planRuntimeCommands(backendsOf(fakeEndpoint()), runningWith(fakeEndpoint())),
+      planRuntimeCommands(haproxyBackends(fakeEndpoint()), runningWith(fakeEndpoint())),
       [],
     )
   })
 
-  test('gets a new member, and gives one that is gone no connections', () => {
-    const change = planRuntimeCommands(
-      backendsOf(fakeEndpoint({ backends: [b] })),
+  test('adds a new member, and disables and deletes one that is gone', () => {
+    const commands = planRuntimeCommands(
+      haproxyBackends(fakeEndpoint({ backends: [b] })),
       runningWith(fakeEndpoint({ backends: [a] })),
     )
-    assert.deepEqual(change, [
-      `add server 127.77.0.5/${idOf(b)} 10.0.0.2`,
-      `enable server 127.77.0.5/${idOf(b)}`,
-      `disable server 127.77.0.5/${idOf(a)}`,
-      `del server 127.77.0.5/${idOf(a)}`,
+    assert.deepEqual(commands, [
+      `add server 127.77.0.5/${serverName(b)} 10.0.0.2`,
+      `enable server 127.77.0.5/${serverName(b)}`,
+      `disable server 127.77.0.5/${serverName(a)}`,
+      `del server 127.77.0.5/${serverName(a)}`,
     ])
   })
 
-  test('keeps the place of a name that is gone, so that it can come back', () => {
-    const change = planRuntimeCommands([], runningWith(fakeEndpoint()))
+  test('keeps the backend of a removed name, so that the name can return', () => {
+    const commands = planRuntimeCommands([], runningWith(fakeEndpoint()))
     assert.deepEqual(
-      change?.map((one) => one.split(' ')[0]),
+      commands?.map((command) => command.split(' ')[0]),
       ['disable', 'del'],
     )
   })
 
-  test('reads its configuration for a new name, and when a port leads elsewhere no more', () => {
+  test('needs a reload for a new name, and when a port is no longer remapped', () => {
     const other = fakeEndpoint({ virtualAddress: '127.77.0.6' })
     assert.equal(
-      planRuntimeCommands(backendsOf(fakeEndpoint(), other), runningWith(fakeEndpoint())),
+      planRuntimeCommands(haproxyBackends(fakeEndpoint(), other), runningWith(fakeEndpoint())),
       undefined,
     )
-    const moved = fakeEndpoint({ ports: new Map([[80, [b]]]) })
-    assert.equal(planRuntimeCommands(backendsOf(fakeEndpoint()), runningWith(moved)), undefined)
+    const remapped = fakeEndpoint({ ports: new Map([[80, [b]]]) })
+    assert.equal(
+      planRuntimeCommands(haproxyBackends(fakeEndpoint()), runningWith(remapped)),
+      undefined,
+    )
   })
 })

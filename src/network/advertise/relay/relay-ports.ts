@@ -1,23 +1,23 @@
 import type { PortMap } from '../../../drivers/docker/container-types.ts'
 import { findHostBindings, type HostBinding } from '../published-ports.ts'
 
-/** A port of the node for other hosts; `host` absent: any free one of the host. */
+/** A port of the node to publish. Without `host`, any free host port will do. */
 export type RequestedPort = {
   container: number
   protocol: 'tcp' | 'udp'
   host?: number
-  /** The host's address to bind; absent: all. */
+  /** The host address to bind; all by default. */
   address?: string
 }
 
-/** A port that a relay publishes. */
+/** A port that a relay publishes. Saved on disk, where the proxy is called `forwarder`. */
 export type RelayPort = RequestedPort & {
   use: 'gossip' | 'peer' | 'forwarder' | 'service'
-  /** The user chose the host's port: no other will do. */
+  /** The host port must be exactly `host`. */
   fixed?: boolean
 }
 
-/** Whether a TCP port is not published under its own number, so that other hosts need the forwarder for it. */
+/** Whether any TCP port is not published under its own number, so that other hosts need the proxy. */
 export const needsProxyPort = (
   ports: readonly Pick<RequestedPort, 'container' | 'protocol'>[],
   published: PortMap,
@@ -28,27 +28,28 @@ export const needsProxyPort = (
       !findHostBindings(published, `${container}/tcp`).some(({ port }) => port === container),
   )
 
-/** What has to be reached from other hosts, and is published nowhere. */
+/** The ports that other hosts must reach, and that nothing publishes yet. */
 export const findUnpublishedPorts = (
   {
-    given,
+    configured,
     listen,
     ports,
   }: {
-    given: { serf_port?: number }
-    listen: { gossip: number; peer?: number; forwarder?: number }
+    configured: { serf_port?: number }
+    listen: { gossip: number; peer?: number; proxy?: number }
     ports: readonly RequestedPort[]
   },
   {
     gossip,
     peer,
-    forwarder,
+    proxy,
     published,
-  }: { [K in 'gossip' | 'peer' | 'forwarder']: HostBinding | undefined } & { published: PortMap },
+  }: { [K in 'gossip' | 'peer' | 'proxy']: HostBinding | undefined } & { published: PortMap },
 ): RelayPort[] => {
   const missing: RelayPort[] = []
   if (!gossip) {
-    const fixed = given.serf_port === undefined ? {} : { host: given.serf_port, fixed: true }
+    const fixed =
+      configured.serf_port === undefined ? {} : { host: configured.serf_port, fixed: true }
     for (const protocol of ['tcp', 'udp'] as const) {
       missing.push({ use: 'gossip', container: listen.gossip, protocol, ...fixed })
     }
@@ -56,39 +57,38 @@ export const findUnpublishedPorts = (
   if (!peer && listen.peer !== undefined) {
     missing.push({ use: 'peer', container: listen.peer, protocol: 'tcp' })
   }
-  if (!forwarder && listen.forwarder !== undefined) {
-    missing.push({ use: 'forwarder', container: listen.forwarder, protocol: 'tcp' })
+  if (!proxy && listen.proxy !== undefined) {
+    missing.push({ use: 'forwarder', container: listen.proxy, protocol: 'tcp' })
   }
-  const known = new Set<string>()
+  const seen = new Set<string>()
   for (const port of ports) {
     const key = `${port.container}/${port.protocol}`
-    // Whatever the user published it at, on loopback too, is what he wants.
-    if (known.has(key) || (published[key] ?? []).length > 0) continue
-    known.add(key)
+    // Respect any binding that the user chose, even one on loopback.
+    if (seen.has(key) || (published[key] ?? []).length > 0) continue
+    seen.add(key)
     missing.push({ use: 'service', ...port })
   }
   return missing
 }
 
 /**
- * The same ports with a number of the host for each that has to be told before it is published:
- * gossip and the channel get the first free one from their own on. What is `taken` is given to
- * nobody: a service then gets any free port of the host.
+ * Assigns a host port to each port that must be advertised before it is published: the first free
+ * number from its own upwards. A service whose requested port is `taken` gets any free port instead.
  */
 export const assignHostPorts = (
   ports: readonly RelayPort[],
   taken: ReadonlySet<number>,
 ): RelayPort[] => {
   const used = new Set(taken)
-  const isWish = ({ fixed, use, host }: RelayPort) => fixed || (use === 'service' && host)
-  for (const port of ports) if (isWish(port) && port.host !== undefined) used.add(port.host)
+  const isRequested = ({ fixed, use, host }: RelayPort) => fixed || (use === 'service' && host)
+  for (const port of ports) if (isRequested(port) && port.host !== undefined) used.add(port.host)
   const chosen = new Map<string, number>()
   return ports.map((port) => {
     if (port.fixed) return port
     if (port.use === 'service') {
       if (port.host === undefined || !taken.has(port.host)) return port
-      const { host: _, ...any } = port
-      return any
+      const { host: _, ...unassigned } = port
+      return unassigned
     }
     const host = chosen.get(port.use) ?? firstFree(port.container, used)
     chosen.set(port.use, host)

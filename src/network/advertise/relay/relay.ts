@@ -1,3 +1,8 @@
+/*
+ * Docker cannot publish a port of a running container. A relay is a small container that publishes
+ * the ports which a node lacks, and forwards them to the node in the kernel.
+ */
+
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { PortMap } from '../../../drivers/docker/container-types.ts'
 import { parsePortConflict } from '../../../drivers/docker/diagnose.ts'
@@ -25,16 +30,15 @@ export type RelayDocker = Pick<
   | 'logs'
 >
 
-/** A relay that runs, and what it publishes. */
 export type Relay = { id: string; published: PortMap }
 
-/** Ports that are tried when others take them at the same moment, or when the host has them. */
-const MOST_TRIES = 20
-const READY_MS = 10_000
+/** A port may turn out to be taken, by a concurrent start or by a process of the host. */
+const MAX_ATTEMPTS = 20
+const READY_TIMEOUT_MS = 10_000
 
 /**
- * Starts a relay on free ports of the host, in the place of one that is there; resolves when it
- * forwards. Throws ReachError `relay`, or what the engine said.
+ * Starts a relay on free host ports, replacing any existing one, and resolves when it forwards.
+ * Throws NetworkError `relay`, or the engine's error.
  */
 export const startRelay = async (
   docker: RelayDocker,
@@ -43,7 +47,7 @@ export const startRelay = async (
 ): Promise<Relay> => {
   await removeRelays(docker, spec.node.id)
   const taken = await takenPorts(docker)
-  for (let tries = 0; ; tries++) {
+  for (let attempt = 0; ; attempt++) {
     signal.throwIfAborted()
     const ports = assignHostPorts(spec.ports, taken)
     const id = await createRelay(docker, { ...spec, ports })
@@ -54,45 +58,48 @@ export const startRelay = async (
       return { id, published: boundPorts(NetworkSettings.Ports) }
     } catch (error) {
       await removeContainer(docker, id)
-      const found = parsePortConflict(error)
-      // An engine that does not say which port it is may mean any of those that can be others.
-      const free = ports.flatMap(({ fixed, host }) => (fixed || host === undefined ? [] : [host]))
-      const others = free.filter((host) => found?.port === undefined || host === found.port)
-      if (!found || others.length === 0 || tries >= MOST_TRIES) throw error
-      for (const host of others) taken.add(host)
+      const conflict = parsePortConflict(error)
+      // If the engine does not name the conflicting port, avoid every port that can be changed.
+      const changeable = ports.flatMap(({ fixed, host }) =>
+        fixed || host === undefined ? [] : [host],
+      )
+      const suspects = changeable.filter(
+        (host) => conflict?.port === undefined || host === conflict.port,
+      )
+      if (!conflict || suspects.length === 0 || attempt >= MAX_ATTEMPTS) throw error
+      for (const host of suspects) taken.add(host)
     }
   }
 }
 
-/** The node's relay when it runs as `spec` wants it, else a new one. */
+/** Returns the node's running relay if it matches `spec`, or else starts a new one. */
 export const ensureRelay = async (
   docker: RelayDocker,
   spec: RelaySpec,
   signal: AbortSignal,
 ): Promise<Relay> => (await findRelay(docker, spec)) ?? startRelay(docker, spec, signal)
 
-/** The node's relay as `spec` wants it, when it runs. */
+/** The node's relay, if it is running and matches `spec`. */
 export const findRelay = async (
   docker: RelayDocker,
   spec: RelaySpec,
 ): Promise<Relay | undefined> => {
-  const [found] = await relaysOf(docker, spec.node.id)
-  if (found?.State !== 'running' || !matchesRelaySpec(found.Labels, spec)) return undefined
-  const inspect = await inspectIfExists(docker, found.Id)
+  const [relay] = await listRelays(docker, spec.node.id)
+  if (relay?.State !== 'running' || !matchesRelaySpec(relay.Labels, spec)) return undefined
+  const inspect = await inspectIfExists(docker, relay.Id)
   return inspect?.State.Running
     ? { id: inspect.Id, published: boundPorts(inspect.NetworkSettings.Ports) }
     : undefined
 }
 
-/** Removes all relays of the node, whatever they do. */
 export const removeRelays = async (
   docker: Pick<RelayDocker, 'listContainers' | 'removeContainer'>,
   nodeId: string,
 ): Promise<void> => {
-  for (const { Id } of await relaysOf(docker, nodeId)) await removeContainer(docker, Id)
+  for (const { Id } of await listRelays(docker, nodeId)) await removeContainer(docker, Id)
 }
 
-const relaysOf = (docker: Pick<RelayDocker, 'listContainers'>, nodeId: string) =>
+const listRelays = (docker: Pick<RelayDocker, 'listContainers'>, nodeId: string) =>
   docker.listContainers({ all: true, labels: [`${RELAY_OF}=${nodeId}`] })
 
 const createRelay = async (docker: RelayDocker, spec: RelaySpec): Promise<string> => {
@@ -102,12 +109,12 @@ const createRelay = async (docker: RelayDocker, spec: RelaySpec): Promise<string
   } catch (error) {
     if (!isDockerError(error, 'conflict')) throw error
     const holder = await inspectIfExists(docker, name)
-    // Of a container of this name that is gone; or the engine is still removing our last one.
+    // The name is held by the relay of a removed node, or by our last one, which is being removed.
     const isRelay = holder?.Config.Labels[RELAY_OF] !== undefined
     if (holder && isRelay) await removeContainer(docker, holder.Id)
     if (holder && !isRelay) {
-      const why = `another container has the name ${name}; rename or remove it`
-      throw new NetworkError('relay', `start the relay: ${why}`, { cause: error })
+      const reason = `another container has the name ${name}; rename or remove it`
+      throw new NetworkError('relay', `start the relay: ${reason}`, { cause: error })
     }
     throw new NetworkError('relay', `start the relay: the name ${name} was still in use`, {
       cause: error,
@@ -116,7 +123,7 @@ const createRelay = async (docker: RelayDocker, spec: RelaySpec): Promise<string
   }
 }
 
-/** One that the engine is removing by itself is as good as gone. */
+/** A conflict means that the engine is already removing the container. */
 const removeContainer = async (
   docker: Pick<RelayDocker, 'removeContainer'>,
   id: string,
@@ -128,7 +135,7 @@ const removeContainer = async (
   }
 }
 
-/** Ports of the host that containers hold. */
+/** The host ports that running containers hold. */
 const takenPorts = async (docker: Pick<RelayDocker, 'listContainers'>): Promise<Set<number>> => {
   const running = await docker.listContainers()
   return new Set(
@@ -140,10 +147,10 @@ const untilReady = async (docker: RelayDocker, id: string, signal: AbortSignal):
   const line = await readFirstLogLine(
     docker,
     id,
-    AbortSignal.any([signal, AbortSignal.timeout(READY_MS)]),
+    AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)]),
   )
   if (line === 'ready') return
-  // A busy engine may be slow; rules that the kernel does not take stay so.
+  // Silence may only mean a busy engine. Rules that the kernel rejected would be rejected again.
   const retryable = line === undefined
   throw new NetworkError('relay', `start the relay: ${line ?? 'it printed nothing'}`, { retryable })
 }

@@ -11,44 +11,44 @@ import { RELAY_OF, type RelaySpec } from './relay-container.ts'
 export type SuperviseRelayOptions = {
   docker: RelayDocker & Pick<Docker, 'events'>
   nodeId: string
-  /** What is wanted now; undefined: nothing can be forwarded to at the moment. */
+  /** The desired relay; undefined while there is nothing to forward to. */
   spec(): Promise<RelaySpec | undefined>
-  /** What is published by a relay that runs. */
+  /** Receives the ports of the running relay. */
   onRelay(published: PortMap): void
-  /** Why there is none, and undefined when there is one again. */
+  /** Receives the reason why there is no relay, and undefined on recovery. */
   onProblem(problem: string | undefined): void
-  /** Rings when the node's address may have changed. */
+  /** Woken when the node's address may have changed. */
   wake: ReturnType<typeof createWaker>
   log: Logger
   signal: AbortSignal
 }
 
-const LOOK_MS = 30_000
+const CHECK_MS = 30_000
 
-/** Keeps the node's relay running and right; runs until the signal aborts, and leaves it then. */
+/** Keeps the node's relay running and up to date until the signal aborts. The relay stays then. */
 export const superviseRelay = async (options: SuperviseRelayOptions): Promise<void> => {
   const { docker, nodeId, wake, log, signal } = options
   // A relay that dies is replaced at once.
   const watching = wakeOnDockerEvent({ ...options, event: 'die', label: `${RELAY_OF}=${nodeId}` })
   let problem: string | undefined
-  const say = (text: string | undefined): void => {
-    if (text === problem) return
-    problem = text
-    options.onProblem(text)
-    if (text !== undefined) log.warn({}, text)
+  const report = (next: string | undefined): void => {
+    if (next === problem) return
+    problem = next
+    options.onProblem(next)
+    if (next !== undefined) log.warn({}, next)
     else log.info({}, 'the relay container runs again')
   }
   for (let failures = 0; !signal.aborted; ) {
-    let waitMs = LOOK_MS
+    let waitMs = CHECK_MS
     try {
       const spec = await options.spec()
       if (spec === undefined) await removeRelays(docker, nodeId)
       else options.onRelay((await ensureRelay(docker, spec, signal)).published)
       failures = 0
-      say(undefined)
+      report(undefined)
     } catch (error) {
       if (signal.aborted) break
-      say(`other hosts cannot reach some ports of this node: ${describeError(error)}`)
+      report(`other hosts cannot reach some ports of this node: ${describeError(error)}`)
       waitMs = backoffMs(failures++, { firstMs: 500, maxMs: 30_000 })
     }
     await wake.next(waitMs, signal)

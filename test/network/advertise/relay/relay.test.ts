@@ -27,8 +27,8 @@ const SPEC: RelaySpec = {
 }
 const never = new AbortController().signal
 
-/** An engine on whose host some ports are taken; what was created on it can be looked at. */
-const engine = ({
+/** A fake engine on whose host some ports are taken. It records created and removed containers. */
+const fakeEngine = ({
   taken = [] as number[],
   line = 'ready\n',
   known = [] as number[],
@@ -45,8 +45,8 @@ const engine = ({
     },
     startContainer: async () => {
       const bindings = Object.values(created.at(-1)?.body.HostConfig?.PortBindings ?? {})
-      const ports = bindings.flatMap((some) => some?.map(({ HostPort }) => Number(HostPort)) ?? [])
-      const port = ports.find((one) => taken.includes(one))
+      const ports = bindings.flatMap((list) => list?.map(({ HostPort }) => Number(HostPort)) ?? [])
+      const port = ports.find((candidate) => taken.includes(candidate))
       if (port === undefined) return
       const message = isNamed
         ? `Bind for 0.0.0.0:${port} failed: port is already allocated`
@@ -57,7 +57,7 @@ const engine = ({
     inspectContainer: async (Id: string) => ({
       Id,
       State: { Running: true },
-      // What its image exposes is there too, published nowhere.
+      // The inspect result also lists the ports that the image only exposes.
       NetworkSettings: {
         Ports: { '8443/tcp': null, '9/udp': [], ...created.at(-1)?.body.HostConfig?.PortBindings },
       },
@@ -70,7 +70,7 @@ const engine = ({
 }
 
 describe('a relay', () => {
-  test('lives in the process namespace of its node, on its network, with rights for that alone', () => {
+  test('shares the PID namespace of its node, joins its network, and drops other capabilities', () => {
     const { Cmd, Labels, HostConfig, ExposedPorts } = relayContainerConfig(SPEC)
     assert.deepEqual(Cmd, ['172.17.0.2', '7946/tcp', '7946/udp', '80/tcp'])
     assert.equal(Labels?.[RELAY_OF], NODE.id)
@@ -84,8 +84,8 @@ describe('a relay', () => {
     assert.deepEqual(Object.keys(ExposedPorts ?? {}), ['7946/tcp', '7946/udp', '80/tcp'])
   })
 
-  test('takes the next port when the host has the one it wanted, and leaves nothing behind', async () => {
-    const { docker, created, removed } = engine({ known: [7946], taken: [7947, 8080] })
+  test('tries the next port when one is taken, and removes the failed attempts', async () => {
+    const { docker, created, removed } = fakeEngine({ known: [7946], taken: [7947, 8080] })
     const { id, published } = await startRelay(docker, SPEC, never)
     assert.equal(id, 'relay-3')
     assert.deepEqual(removed, ['relay-1', 'relay-2'])
@@ -94,28 +94,28 @@ describe('a relay', () => {
     assert.deepEqual(new Set(created.map(({ name }) => name)), new Set(['web_relay']))
   })
 
-  test('takes other ports when the engine does not say which one is taken', async () => {
-    const { docker } = engine({ taken: [7946], isNamed: false })
+  test('tries other ports when the engine does not name the conflicting one', async () => {
+    const { docker } = fakeEngine({ taken: [7946], isNamed: false })
     const { published } = await startRelay(docker, SPEC, never)
     assert.deepEqual(published['7946/tcp'], [{ HostPort: '7947' }])
   })
 
-  test('fails when the user chose a port that is taken, and when its rules cannot be set', async () => {
+  test('fails when a port that the user chose is taken, and when its rules cannot be set', async () => {
     const [first, second] = SPEC.ports.map((port) => ({ ...port, host: 7946, fixed: true }))
     const fixed = { ...SPEC, ports: [first, second].filter((port) => port !== undefined) }
-    const busy = engine({ taken: [7946] })
+    const busy = fakeEngine({ taken: [7946] })
     await assert.rejects(startRelay(busy.docker, fixed, never), /already allocated/)
     assert.deepEqual(busy.removed, ['relay-1'])
 
-    const old = engine({ line: 'its rules cannot be set: no such table\n' })
+    const old = fakeEngine({ line: 'its rules cannot be set: no such table\n' })
     const call = startRelay(old.docker, SPEC, never)
     await assert.rejects(call, { code: 'relay', message: /rules cannot be set: no such table$/ })
     assert.deepEqual(old.removed, ['relay-1'])
   })
 
-  test('tells only what it publishes: what its image exposes may be published by the node', async () => {
+  test('reports only its published ports, not those that its image exposes', async () => {
     const published = ['7946/tcp', '7946/udp', '80/tcp']
-    const { docker } = engine()
+    const { docker } = fakeEngine()
     const started = await startRelay(docker, SPEC, never)
     assert.deepEqual(Object.keys(started.published), published)
     const running = {
@@ -124,24 +124,24 @@ describe('a relay', () => {
         { Id: 'r', State: 'running', Labels: relayContainerConfig(SPEC).Labels },
       ],
     }
-    const found = await findRelay(running as unknown as RelayDocker, SPEC)
-    assert.deepEqual(Object.keys(found?.published ?? {}), published)
+    const relay = await findRelay(running as unknown as RelayDocker, SPEC)
+    assert.deepEqual(Object.keys(relay?.published ?? {}), published)
   })
 
-  test('that runs is found while it forwards the same to the same address', async () => {
-    const { docker } = engine()
+  test('is reused while it runs and forwards the same ports to the same address', async () => {
+    const { docker } = fakeEngine()
     const running = (spec: RelaySpec, State = 'running') => ({
       ...docker,
       listContainers: async () => [{ Id: 'r', State, Labels: relayContainerConfig(spec).Labels }],
     })
-    const found = (spec: RelaySpec, State?: string) =>
+    const find = (spec: RelaySpec, State?: string) =>
       findRelay(running(spec, State) as unknown as RelayDocker, SPEC)
-    assert.equal((await found(SPEC))?.id, 'r')
-    assert.equal(await found(SPEC, 'exited'), undefined)
-    assert.equal(await found({ ...SPEC, target: '172.17.0.3' }), undefined)
-    assert.equal(await found({ ...SPEC, ports: SPEC.ports.slice(1) }), undefined)
-    // The same ports under other numbers of the host are the same.
+    assert.equal((await find(SPEC))?.id, 'r')
+    assert.equal(await find(SPEC, 'exited'), undefined)
+    assert.equal(await find({ ...SPEC, target: '172.17.0.3' }), undefined)
+    assert.equal(await find({ ...SPEC, ports: SPEC.ports.slice(1) }), undefined)
+    // Host port numbers are not part of the spec's hash.
     const ports = SPEC.ports.map((port) => ({ ...port, host: 9000 }))
-    assert.equal((await found({ ...SPEC, ports }))?.id, 'r')
+    assert.equal((await find({ ...SPEC, ports }))?.id, 'r')
   })
 })
