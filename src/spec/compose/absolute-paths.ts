@@ -3,36 +3,51 @@ import { asList, asString, type ComposeValue, isMapping } from './compose-value.
 import { toBuildMapping } from './merge.ts'
 import { isHostPath } from './mounts.ts'
 
-/** A service whose file is in `folder`, so that it means the same where another file takes it. */
+/** Resolves a service's relative paths against `folder`, so that a file elsewhere can extend or include it. */
 export const makePathsAbsolute = (service: ComposeValue, folder: string): ComposeValue => {
   if (!isMapping(service)) return service
   const { build, env_file, volumes } = service
-  const from = (path: string): string => (path.startsWith('~') ? path : resolve(folder, path))
-  const built = build === undefined ? undefined : toBuildMapping(build)
+  const resolvePath = (path: string): string =>
+    path.startsWith('~') ? path : resolve(folder, path)
+  const buildMapping = build === undefined ? undefined : toBuildMapping(build)
   return {
     ...service,
-    ...(isMapping(built) && {
-      build: { ...built, context: resolveBuildContext(asString(built['context']) || '.', from) },
+    ...(isMapping(buildMapping) && {
+      build: {
+        ...buildMapping,
+        context: resolveBuildContext(asString(buildMapping['context']) || '.', resolvePath),
+      },
     }),
     ...(env_file !== undefined && {
-      env_file: asList(env_file).map((one) =>
-        isMapping(one) ? { ...one, path: from(asString(one['path'])) } : from(asString(one)),
+      env_file: asList(env_file).map((entry) =>
+        isMapping(entry)
+          ? { ...entry, path: resolvePath(asString(entry['path'])) }
+          : resolvePath(asString(entry)),
       ),
     }),
-    ...(volumes !== undefined && { volumes: asList(volumes).map((one) => mountFrom(one, from)) }),
+    ...(volumes !== undefined && {
+      volumes: asList(volumes).map((entry) => resolveMountSource(entry, resolvePath)),
+    }),
   }
 }
 
 const REMOTE = /^[\w+.-]+:\/\/|^git@|^github\.com\//
 
-/** A place in the network stays as it is. */
-export const resolveBuildContext = (context: string, from: (path: string) => string): string =>
-  REMOTE.test(context) ? context : from(context)
+/** Resolves a local build context. URLs and Git references are left unchanged. */
+export const resolveBuildContext = (
+  context: string,
+  resolvePath: (path: string) => string,
+): string => (REMOTE.test(context) ? context : resolvePath(context))
 
-const mountFrom = (mount: ComposeValue, from: (path: string) => string): ComposeValue => {
+const resolveMountSource = (
+  mount: ComposeValue,
+  resolvePath: (path: string) => string,
+): ComposeValue => {
   if (isMapping(mount)) {
-    return mount['type'] === 'bind' ? { ...mount, source: from(asString(mount['source'])) } : mount
+    return mount['type'] === 'bind'
+      ? { ...mount, source: resolvePath(asString(mount['source'])) }
+      : mount
   }
   const [source = '', ...rest] = asString(mount).split(':')
-  return rest.length > 0 && isHostPath(source) ? [from(source), ...rest].join(':') : mount
+  return rest.length > 0 && isHostPath(source) ? [resolvePath(source), ...rest].join(':') : mount
 }

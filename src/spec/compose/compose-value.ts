@@ -1,4 +1,4 @@
-/** What a Compose file says, as plain data. */
+/** The content of a Compose file as plain data. */
 export type ComposeValue =
   | null
   | string
@@ -8,48 +8,63 @@ export type ComposeValue =
   | ComposeMapping
 export type ComposeMapping = { readonly [key: string]: ComposeValue }
 
-/** Where something is in a tree: `['services', 'web', 'ports', '0']`. */
+/** The path to a value, such as `['services', 'web', 'ports', '0']`. */
 export type KeyPath = readonly string[]
 
-export const isMapping = (tree: ComposeValue | undefined): tree is ComposeMapping =>
-  typeof tree === 'object' && tree !== null && !Array.isArray(tree)
+export const isMapping = (value: ComposeValue | undefined): value is ComposeMapping =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 
-export const isList = (tree: ComposeValue | undefined): tree is readonly ComposeValue[] =>
-  Array.isArray(tree)
+export const isList = (value: ComposeValue | undefined): value is readonly ComposeValue[] =>
+  Array.isArray(value)
 
-export const asEntries = (tree: ComposeValue | undefined): [string, ComposeValue][] =>
-  isMapping(tree) ? Object.entries(tree) : []
+export const asEntries = (value: ComposeValue | undefined): [string, ComposeValue][] =>
+  isMapping(value) ? Object.entries(value) : []
 
-/** One that is no list is a list of one. */
-export const asList = (tree: ComposeValue | undefined): readonly ComposeValue[] =>
-  isList(tree) ? tree : tree === undefined || tree === null ? [] : [tree]
+/** Wraps a single value in a list; null and undefined become an empty list. */
+export const asList = (value: ComposeValue | undefined): readonly ComposeValue[] =>
+  isList(value) ? value : value === undefined || value === null ? [] : [value]
 
-export const asString = (tree: ComposeValue | undefined): string =>
-  tree === undefined || tree === null ? '' : typeof tree === 'object' ? '' : String(tree)
+/** A scalar as a string; anything else becomes an empty string. */
+export const asString = (value: ComposeValue | undefined): string =>
+  value === undefined || typeof value === 'object' ? '' : String(value)
 
-/** The same tree without what is at `path`. */
-export const omitPath = (tree: ComposeValue, [key, ...rest]: KeyPath): ComposeValue => {
-  if (key === undefined || !isMapping(tree) || !(key in tree)) return tree
-  const { [key]: below, ...others } = tree
-  return rest.length === 0 ? others : { ...tree, [key]: omitPath(below ?? null, rest) }
+export const asNumber = (value: ComposeValue | undefined): number => Number(asString(value))
+
+export const asStrings = (value: ComposeValue | undefined): string[] => asList(value).map(asString)
+
+export const asMapping = (value: ComposeValue | undefined): ComposeMapping =>
+  isMapping(value) ? value : {}
+
+export const asStringMap = (value: ComposeValue | undefined): Record<string, string> =>
+  Object.fromEntries(asEntries(value).map(([name, entry]) => [name, asString(entry)]))
+
+/** Returns a copy without the value at `path`. */
+export const omitPath = (value: ComposeValue, [key, ...rest]: KeyPath): ComposeValue => {
+  if (key === undefined || !isMapping(value) || !(key in value)) return value
+  const { [key]: child, ...others } = value
+  return rest.length === 0 ? others : { ...value, [key]: omitPath(child ?? null, rest) }
 }
 
-/** Each value that is neither list nor map, changed by `change`. */
+/** Returns a copy in which every string, at any depth, is replaced by the result of `change`. */
 export const mapStrings = (
-  tree: ComposeValue,
+  value: ComposeValue,
   change: (text: string, path: KeyPath) => ComposeValue,
   path: KeyPath = [],
 ): ComposeValue => {
-  if (typeof tree === 'string') return change(tree, path)
-  if (isList(tree)) return tree.map((one, at) => mapStrings(one, change, [...path, `${at}`]))
-  if (!isMapping(tree)) return tree
+  if (typeof value === 'string') return change(value, path)
+  if (isList(value))
+    return value.map((item, index) => mapStrings(item, change, [...path, `${index}`]))
+  if (!isMapping(value)) return value
   return Object.fromEntries(
-    asEntries(tree).map(([key, below]) => [key, mapStrings(below, change, [...path, key])]),
+    asEntries(value).map(([key, child]) => [key, mapStrings(child, change, [...path, key])]),
   )
 }
 
-/** What is at `deploy.replicas`. */
-export const getPath = (tree: ComposeValue | undefined, key: string): ComposeValue | undefined =>
+/** Looks up a dotted key such as `deploy.replicas`. */
+export const getPath = (value: ComposeValue | undefined, key: string): ComposeValue | undefined =>
   key
     .split('.')
-    .reduce<ComposeValue | undefined>((at, part) => (isMapping(at) ? at[part] : undefined), tree)
+    .reduce<ComposeValue | undefined>(
+      (parent, part) => (isMapping(parent) ? parent[part] : undefined),
+      value,
+    )

@@ -12,25 +12,25 @@ import { type ComposeLoadOptions, loadFile } from './load-file.ts'
 import { mergeValues } from './merge.ts'
 import { type ComposeDocument, locationKey } from './parse-documents.ts'
 
-type Where = ComposeLoadOptions & {
+type ExtendsContext = ComposeLoadOptions & {
   file: string
-  /** From which the paths of the project are meant. */
+  /** The project directory, against which relative paths are resolved. */
   folder: string
 }
 
-/** The file with each service on top of the one that it extends, of this file or another. */
+/** Merges each service of a document onto the service that it `extends`, in this file or another. */
 export const applyExtends = async (
-  read: ComposeDocument,
-  where: Where,
+  document: ComposeDocument,
+  context: ExtendsContext,
 ): Promise<ComposeMapping> => {
-  const tree = isMapping(read.tree) ? read.tree : {}
+  const tree = isMapping(document.tree) ? document.tree : {}
   const { services } = tree
   if (!isMapping(services)) return tree
-  const done: [string, ComposeValue][] = []
+  const resolved: [string, ComposeValue][] = []
   for (const [name] of asEntries(services)) {
-    done.push([name, await extended(name, { ...read, tree }, where, [])])
+    resolved.push([name, await resolveService(name, { ...document, tree }, context, [])])
   }
-  return { ...tree, services: Object.fromEntries(done) }
+  return { ...tree, services: Object.fromEntries(resolved) }
 }
 
 const hasService = (tree: ComposeValue, name: string): boolean => {
@@ -38,39 +38,45 @@ const hasService = (tree: ComposeValue, name: string): boolean => {
   return isMapping(services) && services[name] !== undefined
 }
 
-const extended = async (
+const resolveService = async (
   name: string,
-  read: ComposeDocument,
-  where: Where,
-  above: readonly string[],
+  document: ComposeDocument,
+  context: ExtendsContext,
+  chain: readonly string[],
 ): Promise<ComposeValue> => {
-  const { services } = isMapping(read.tree) ? read.tree : {}
+  const { services } = isMapping(document.tree) ? document.tree : {}
   const service = isMapping(services) ? services[name] : undefined
   if (!isMapping(service) || service['extends'] === undefined) return service ?? null
-  const { extends: written, ...own } = service
-  const wanted = isMapping(written) ? written : { service: written ?? null }
-  const [base, file] = [asString(wanted['service']), asString(wanted['file'])]
+  const { extends: rawExtends, ...overrides } = service
+  const reference = isMapping(rawExtends) ? rawExtends : { service: rawExtends ?? null }
+  const [base, file] = [asString(reference['service']), asString(reference['file'])]
   const path = ['services', name, 'extends']
   const report = (message: string): ComposeValue => {
-    where.findings.problem({
-      ...(read.places.get(locationKey(path)) ?? { file: where.file }),
+    context.findings.problem({
+      ...(document.locations.get(locationKey(path)) ?? { file: context.file }),
       message,
     })
-    return own
+    return overrides
   }
-  const at = file === '' ? where.file : resolve(dirname(where.file), file)
-  const here = `${at} ${base}`
-  if (above.includes(here)) return report(`${path.join('.')}: ${base} extends itself`)
-  const all = file === '' ? [read] : await loadFile(at, where)
-  if (all.length === 0) return own
-  const other = all.find(({ tree }) => hasService(tree, base))
-  if (!other) {
-    return report(`${path.join('.')}: no service "${base}" in ${at}`)
+  const baseFile = file === '' ? context.file : resolve(dirname(context.file), file)
+  const baseId = `${baseFile} ${base}`
+  if (chain.includes(baseId)) return report(`${path.join('.')}: ${base} extends itself`)
+  const documents = file === '' ? [document] : await loadFile(baseFile, context)
+  if (documents.length === 0) return overrides
+  const baseDocument = documents.find(({ tree }) => hasService(tree, base))
+  if (!baseDocument) {
+    return report(`${path.join('.')}: no service "${base}" in ${baseFile}`)
   }
-  const found = await extended(base, other, { ...where, file: at }, [...above, here])
-  const moved = dirname(at) === where.folder ? found : makePathsAbsolute(found, dirname(at))
-  const kept = read.dropped
-    .filter(([top, one]) => top === 'services' && one === name)
-    .reduce((tree, [, , ...rest]) => omitPath(tree, rest), moved)
-  return mergeValues(kept, own, ['services', name])
+  const baseService = await resolveService(base, baseDocument, { ...context, file: baseFile }, [
+    ...chain,
+    baseId,
+  ])
+  const relocated =
+    dirname(baseFile) === context.folder
+      ? baseService
+      : makePathsAbsolute(baseService, dirname(baseFile))
+  const inherited = document.resetPaths
+    .filter(([section, serviceName]) => section === 'services' && serviceName === name)
+    .reduce((tree, [, , ...rest]) => omitPath(tree, rest), relocated)
+  return mergeValues(inherited, overrides, ['services', name])
 }

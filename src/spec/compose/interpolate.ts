@@ -1,92 +1,94 @@
-/** The value of a variable; undefined: it is not set. */
+/** Returns the value of a variable, or undefined if it is unset. */
 export type VariableLookup = (name: string) => string | undefined
 
 export type InterpolationResult = { text: string } | { problem: string }
 
 export type InterpolationOptions = {
   lookup: VariableLookup
-  /** A variable that is not set, and for which the text has nothing instead. */
+  /** Called for an unset variable that has no default. */
   onUnset?: (name: string) => void
 }
 
 const NAME = /[A-Za-z_][A-Za-z0-9_]*/y
 
 /**
- * The text with its variables replaced as Compose does it: `$A`, `${A}`, `${A:-b}`, `${A-b}`, `${A:?why}`,
- * `${A?why}`, `${A:+b}`, `${A+b}`, one in another, and `$$` for a dollar. Before anything else a dollar is one.
+ * Interpolates variables as Compose does: `$A`, `${A}`, `${A:-b}`, `${A-b}`, `${A:?why}`, `${A?why}`,
+ * `${A:+b}` and `${A+b}`, also nested. `$$` is a literal dollar sign, as is a `$` that starts none of these.
  */
 export const interpolate = (text: string, options: InterpolationOptions): InterpolationResult => {
-  let made = ''
-  for (let at = 0; at < text.length; ) {
-    const dollar = text.indexOf('$', at)
-    if (dollar < 0) return { text: made + text.slice(at) }
-    made += text.slice(at, dollar)
+  let output = ''
+  for (let offset = 0; offset < text.length; ) {
+    const dollar = text.indexOf('$', offset)
+    if (dollar < 0) return { text: output + text.slice(offset) }
+    output += text.slice(offset, dollar)
     const next = text[dollar + 1]
     if (next === '$') {
-      made += '$'
-      at = dollar + 2
+      output += '$'
+      offset = dollar + 2
       continue
     }
     if (next === undefined || !/[{A-Za-z_]/.test(next)) {
-      made += '$'
-      at = dollar + 1
+      output += '$'
+      offset = dollar + 1
       continue
     }
     const end = next === '{' ? closingBrace(text, dollar + 2) : undefined
     const bare = next === '{' ? undefined : nameAt(text, dollar + 1)
     if (bare !== undefined) {
-      made += valueNow(bare, options)
-      at = dollar + 1 + bare.length
+      output += lookUpOrEmpty(bare, options)
+      offset = dollar + 1 + bare.length
       continue
     }
-    const found = end === undefined ? undefined : inBraces(text.slice(dollar + 2, end), options)
-    if (end === undefined || found === undefined) return { problem: NOT_VALID }
-    if ('problem' in found) return found
-    made += found.text
-    at = end + 1
+    const expanded =
+      end === undefined ? undefined : expandBraced(text.slice(dollar + 2, end), options)
+    if (end === undefined || expanded === undefined) return { problem: MALFORMED_VARIABLE }
+    if ('problem' in expanded) return expanded
+    output += expanded.text
+    offset = end + 1
   }
-  return { text: made }
+  return { text: output }
 }
 
-const NOT_VALID = 'found ${ that does not start a valid variable; for the literal text write $${'
+const MALFORMED_VARIABLE =
+  'found ${ that does not start a valid variable; for the literal text write $${'
 
-const nameAt = (text: string, at: number): string | undefined => {
-  NAME.lastIndex = at
+const nameAt = (text: string, offset: number): string | undefined => {
+  NAME.lastIndex = offset
   return NAME.exec(text)?.[0]
 }
 
 const closingBrace = (text: string, from: number): number | undefined => {
   let depth = 1
-  for (let at = from; at < text.length; at++) {
-    if (text[at] === '{') depth++
-    if (text[at] === '}') depth--
-    if (depth === 0) return at
+  for (let offset = from; offset < text.length; offset++) {
+    if (text[offset] === '{') depth++
+    if (text[offset] === '}') depth--
+    if (depth === 0) return offset
   }
   return undefined
 }
 
-const valueNow = (name: string, { lookup, onUnset }: InterpolationOptions): string => {
+const lookUpOrEmpty = (name: string, { lookup, onUnset }: InterpolationOptions): string => {
   const value = lookup(name)
   if (value === undefined) onUnset?.(name)
   return value ?? ''
 }
 
-/** What stands between the braces; undefined: it is no variable. */
-const inBraces = (
+/** Expands the inside of `${...}`. Undefined if it is malformed. */
+const expandBraced = (
   inner: string,
   options: InterpolationOptions,
 ): InterpolationResult | undefined => {
   const name = nameAt(inner, 0)
   if (name === undefined) return undefined
-  if (name === inner) return { text: valueNow(name, options) }
-  const [, colon, sign, rest = ''] = /^(:?)([-?+])(.*)$/s.exec(inner.slice(name.length)) ?? []
-  if (sign === undefined) return undefined
+  if (name === inner) return { text: lookUpOrEmpty(name, options) }
+  const [, colon, operator, rest = ''] = /^(:?)([-?+])(.*)$/s.exec(inner.slice(name.length)) ?? []
+  if (operator === undefined) return undefined
   const value = options.lookup(name)
-  const isThere = value !== undefined && (colon === '' || value !== '')
-  if (sign === '+') return isThere ? interpolate(rest, options) : { text: '' }
-  if (isThere) return { text: value ?? '' }
-  if (sign === '-') return interpolate(rest, options)
-  const why = interpolate(rest, options)
-  const reason = 'text' in why && why.text !== '' ? `: ${why.text}` : ''
+  const isSet = value !== undefined && (colon === '' || value !== '')
+  if (operator === '+') return isSet ? interpolate(rest, options) : { text: '' }
+  if (isSet) return { text: value ?? '' }
+  if (operator === '-') return interpolate(rest, options)
+  const message = interpolate(rest, options)
+  const reason = 'text' in message && message.text !== '' ? `: ${message.text}` : ''
   return { problem: `the variable ${name} must be set${reason}` }
 }

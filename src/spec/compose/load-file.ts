@@ -5,12 +5,12 @@ import { type ComposeDocument, locationKey, parseDocuments } from './parse-docum
 
 export type ComposeLoadOptions = {
   lookup: VariableLookup
-  /** Undefined: there is no such file. */
+  /** Resolves to undefined if the file does not exist. */
   readFile(path: string): Promise<string | undefined>
   findings: Diagnostics
 }
 
-/** The documents of a file, as a rule one, with their variables replaced; none when it was reported why not. */
+/** Reads the documents of a file (usually one) and interpolates variables. Empty after a reported problem. */
 export const loadFile = async (
   file: string,
   { lookup, readFile, findings }: ComposeLoadOptions,
@@ -20,26 +20,29 @@ export const loadFile = async (
     findings.problem({ file, message: 'no such file' })
     return []
   }
-  const all = parseDocuments(file, text, findings) ?? []
-  if (all.some(({ tree }) => tree !== null && !isMapping(tree))) {
+  const documents = parseDocuments(file, text, findings) ?? []
+  if (documents.some(({ tree }) => tree !== null && !isMapping(tree))) {
     findings.problem({ file, message: 'expected a map with services' })
     return []
   }
   const unset = new Set<string>()
-  const replaceIn =
-    (read: ComposeDocument) =>
-    (written: string, path: KeyPath): ComposeValue => {
+  const interpolateIn =
+    (document: ComposeDocument) =>
+    (raw: string, path: KeyPath): ComposeValue => {
       const onUnset = (name: string) => {
         if (unset.has(name)) return
         unset.add(name)
-        const place = read.places.get(locationKey(path)) ?? { file }
-        findings.warning({ ...place, message: `${name} is not set; using an empty string` })
+        const location = document.locations.get(locationKey(path)) ?? { file }
+        findings.warning({ ...location, message: `${name} is not set; using an empty string` })
       }
-      const found = interpolate(written, { lookup, onUnset })
-      if ('text' in found) return found.text
-      const place = read.places.get(locationKey(path)) ?? { file }
-      findings.problem({ ...place, message: `${path.join('.')}: ${found.problem}` })
-      return written
+      const result = interpolate(raw, { lookup, onUnset })
+      if ('text' in result) return result.text
+      const location = document.locations.get(locationKey(path)) ?? { file }
+      findings.problem({ ...location, message: `${path.join('.')}: ${result.problem}` })
+      return raw
     }
-  return all.map((read) => ({ ...read, tree: mapStrings(read.tree ?? {}, replaceIn(read)) }))
+  return documents.map((document) => ({
+    ...document,
+    tree: mapStrings(document.tree ?? {}, interpolateIn(document)),
+  }))
 }

@@ -13,52 +13,56 @@ import { type ComposeLoadOptions, loadFile } from './load-file.ts'
 import { mergeValues } from './merge.ts'
 import type { LocationMap } from './parse-documents.ts'
 
-export type MergedFiles = { tree: ComposeMapping; places: LocationMap }
+export type MergedFiles = { tree: ComposeMapping; locations: LocationMap }
 
-/** The files on top of each other, with variables, `extends` and `include` put in. */
+/** Merges the files in order, with variables, `extends` and `include` resolved. */
 export const loadFiles = async (
   files: readonly string[],
   options: ComposeLoadOptions,
-  above: readonly string[] = [],
+  chain: readonly string[] = [],
 ): Promise<MergedFiles> => {
   let tree: ComposeValue = {}
-  const places: LocationMap = new Map()
+  const locations: LocationMap = new Map()
   for (const file of files) {
-    for (const read of await loadFile(file, options)) {
-      const own = await applyExtends(read, { file, folder: dirname(files[0] ?? file), ...options })
-      for (const path of read.dropped) tree = omitPath(tree, path)
-      const included = await include(own, file, options, [...above, ...files])
-      tree = mergeValues(mergeValues(tree, included, []), own, [])
-      for (const [key, place] of read.places) places.set(key, place)
+    for (const document of await loadFile(file, options)) {
+      const extended = await applyExtends(document, {
+        file,
+        folder: dirname(files[0] ?? file),
+        ...options,
+      })
+      for (const path of document.resetPaths) tree = omitPath(tree, path)
+      const included = await loadIncludes(extended, file, options, [...chain, ...files])
+      tree = mergeValues(mergeValues(tree, included, []), extended, [])
+      for (const [key, location] of document.locations) locations.set(key, location)
     }
   }
   const { include: _, ...rest } = isMapping(tree) ? tree : {}
-  return { tree: rest, places }
+  return { tree: rest, locations }
 }
 
-/** What other projects' files bring along, each read as a project of its own. */
-const include = async (
+/** Loads the files under `include:`, each entry as a project of its own. */
+const loadIncludes = async (
   tree: ComposeMapping,
   file: string,
   options: ComposeLoadOptions,
-  above: readonly string[],
+  chain: readonly string[],
 ): Promise<ComposeValue> => {
-  let found: ComposeValue = {}
-  for (const one of asList(tree['include'])) {
-    const paths = asList(isMapping(one) ? one['path'] : one).map(asString)
+  let merged: ComposeValue = {}
+  for (const entry of asList(tree['include'])) {
+    const paths = asList(isMapping(entry) ? entry['path'] : entry).map(asString)
     const files = paths.map((path) => resolve(dirname(file), path))
-    const circle = files.find((path) => above.includes(path))
-    if (circle !== undefined) {
-      options.findings.problem({ file, message: `include: ${circle} includes itself` })
+    const cycle = files.find((path) => chain.includes(path))
+    if (cycle !== undefined) {
+      options.findings.problem({ file, message: `include: ${cycle} includes itself` })
       continue
     }
-    const own = await loadFiles(files, options, above)
-    found = mergeValues(found, withAbsolutePaths(own.tree, dirname(files[0] ?? file)), [])
+    const project = await loadFiles(files, options, chain)
+    merged = mergeValues(merged, withAbsolutePaths(project.tree, dirname(files[0] ?? file)), [])
   }
-  return found
+  return merged
 }
 
-/** The services of another folder, which name their files from there. */
+/** An included project's paths are relative to its own directory. */
 const withAbsolutePaths = (tree: ComposeMapping, folder: string): ComposeMapping => {
   const services = tree['services']
   if (!isMapping(services)) return tree

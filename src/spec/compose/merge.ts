@@ -9,68 +9,71 @@ import {
   type KeyPath,
 } from './compose-value.ts'
 
-type Merge = (base: ComposeValue, over: ComposeValue, path: KeyPath) => ComposeValue
+type Merge = (base: ComposeValue, override: ComposeValue, path: KeyPath) => ComposeValue
 
 /**
- * What `over` makes of `base`, as Compose puts files on top of each other: maps are joined, lists are put one
- * behind the other, and of all else the later one counts.
+ * Merges `override` onto `base` by Compose's rules: maps are merged, lists are appended, and any other
+ * value is replaced. `MERGE_RULES` has the exceptions.
  */
-export const mergeValues: Merge = (base, over, path) => {
-  if (over === null) return base
-  if (base === null) return over
-  const special = SPECIAL[patternOf(path)]
-  if (special) return special(base, over, path)
-  if (isMapping(base) && isMapping(over)) return mergeBranches(base, over, path)
-  if (isList(base) && isList(over)) return [...base, ...over]
-  return over
+export const mergeValues: Merge = (base, override, path) => {
+  if (override === null) return base
+  if (base === null) return override
+  const rule = MERGE_RULES[toPattern(path)]
+  if (rule) return rule(base, override, path)
+  if (isMapping(base) && isMapping(override)) return mergeMappings(base, override, path)
+  if (isList(base) && isList(override)) return [...base, ...override]
+  return override
 }
 
-const mergeBranches: Merge = (base, over, path) => {
+const mergeMappings: Merge = (base, override, path) => {
   const merged = new Map(asEntries(base))
-  for (const [key, value] of asEntries(over)) {
-    const before = merged.get(key)
-    merged.set(key, before === undefined ? value : mergeValues(before, value, [...path, key]))
+  for (const [key, value] of asEntries(override)) {
+    const existing = merged.get(key)
+    merged.set(key, existing === undefined ? value : mergeValues(existing, value, [...path, key]))
   }
   return Object.fromEntries(merged)
 }
 
-/** The path with `*` for names that people choose. */
-const patternOf = (path: KeyPath): string =>
-  path.map((part, at) => (at === 1 || path[at - 1] === 'ulimits' ? '*' : part)).join('.')
+/** The path with `*` in place of user-chosen names, as a key of `MERGE_RULES`. */
+const toPattern = (path: KeyPath): string =>
+  path.map((part, index) => (index === 1 || path[index - 1] === 'ulimits' ? '*' : part)).join('.')
 
-const later: Merge = (_, over) => over
+const replace: Merge = (_, override) => override
 
-/** A map as the list that Compose also takes for it. */
-export const toSequence = (tree: ComposeValue): readonly ComposeValue[] =>
-  isMapping(tree)
-    ? asEntries(tree)
+/** Converts a map to the equivalent list of `key=value`. */
+export const toSequence = (input: ComposeValue): readonly ComposeValue[] =>
+  isMapping(input)
+    ? asEntries(input)
         .map(([key, value]) => (value === null ? key : `${key}=${asString(value)}`))
         .sort()
-    : asList(tree)
+    : asList(input)
 
-const sequence: Merge = (base, over) => [...toSequence(base), ...toSequence(over)]
+const appendAsLists: Merge = (base, override) => [...toSequence(base), ...toSequence(override)]
 
-/** A list of names as the map that Compose also takes for it. */
-export const namesToMapping = (tree: ComposeValue, each: ComposeValue): ComposeValue =>
-  isList(tree) ? Object.fromEntries(tree.map((name) => [asString(name), each])) : tree
+/** Converts a list of names to the equivalent map, with `entry` as each value. */
+export const namesToMapping = (input: ComposeValue, entry: ComposeValue): ComposeValue =>
+  isList(input) ? Object.fromEntries(input.map((name) => [asString(name), entry])) : input
 
 export const DEFAULT_DEPENDENCY: ComposeMapping = { condition: 'service_started', required: true }
 
-const branches =
-  (as: (tree: ComposeValue) => ComposeValue): Merge =>
-  (base, over, path) =>
-    mergeBranches(as(base), as(over), path)
+const mergeAsMappings =
+  (toMapping: (input: ComposeValue) => ComposeValue): Merge =>
+  (base, override, path) =>
+    mergeMappings(toMapping(base), toMapping(override), path)
 
-export const toBuildMapping = (tree: ComposeValue): ComposeValue =>
-  typeof tree === 'string' ? { context: tree } : tree
+export const toBuildMapping = (input: ComposeValue): ComposeValue =>
+  typeof input === 'string' ? { context: input } : input
 
-const logging: Merge = (base, over, path) => {
-  const [one, other] = [base, over].map((tree) => (isMapping(tree) ? tree['driver'] : undefined))
-  const isSame = one === undefined || other === undefined || one === other
-  return isSame ? mergeBranches(base, over, path) : over
+const mergeLogging: Merge = (base, override, path) => {
+  const [baseDriver, overrideDriver] = [base, override].map((input) =>
+    isMapping(input) ? input['driver'] : undefined,
+  )
+  const isSameDriver =
+    baseDriver === undefined || overrideDriver === undefined || baseDriver === overrideDriver
+  return isSameDriver ? mergeMappings(base, override, path) : override
 }
 
-const SEQUENCES = [
+const LIST_OR_MAP_KEYS = [
   'annotations',
   'build.args',
   'build.additional_contexts',
@@ -88,15 +91,15 @@ const SEQUENCES = [
   'tmpfs',
 ]
 
-const SPECIAL: Record<string, Merge> = {
-  ...Object.fromEntries(SEQUENCES.map((key) => [`services.*.${key}`, sequence])),
-  'services.*.build': branches(toBuildMapping),
-  'services.*.command': later,
-  'services.*.entrypoint': later,
-  'services.*.healthcheck.test': later,
-  'services.*.depends_on': branches((tree) => namesToMapping(tree, DEFAULT_DEPENDENCY)),
-  'services.*.networks': branches((tree) => namesToMapping(tree, null)),
-  'services.*.logging': logging,
-  'services.*.ulimits.*': (base, over, path) =>
-    isMapping(base) && isMapping(over) ? mergeBranches(base, over, path) : over,
+const MERGE_RULES: Record<string, Merge> = {
+  ...Object.fromEntries(LIST_OR_MAP_KEYS.map((key) => [`services.*.${key}`, appendAsLists])),
+  'services.*.build': mergeAsMappings(toBuildMapping),
+  'services.*.command': replace,
+  'services.*.entrypoint': replace,
+  'services.*.healthcheck.test': replace,
+  'services.*.depends_on': mergeAsMappings((input) => namesToMapping(input, DEFAULT_DEPENDENCY)),
+  'services.*.networks': mergeAsMappings((input) => namesToMapping(input, null)),
+  'services.*.logging': mergeLogging,
+  'services.*.ulimits.*': (base, override, path) =>
+    isMapping(base) && isMapping(override) ? mergeMappings(base, override, path) : override,
 }

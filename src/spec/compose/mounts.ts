@@ -10,28 +10,29 @@ import { parseBytes } from './units.ts'
 const PROPAGATION = /^r?(?:private|shared|slave)$/
 const CONSISTENCY = new Set(['consistent', 'cached', 'delegated'])
 
-/** Whether what stands before the colon is a place on the host, and no volume. */
+/** Whether the source of a short mount is a host path rather than a volume name. */
 export const isHostPath = (source: string): boolean => /^(?:[./~]|[a-z]:[\\/])/i.test(source)
 
-/** `./html:/html:ro` as a map. `resolve` makes a path of the host absolute. */
+/** Converts a mount such as `./html:/html:ro` to the long syntax. `resolve` makes a host path absolute. */
 export const normalizeMount = (
-  tree: ComposeValue,
+  mount: ComposeValue,
   resolve: (path: string) => string,
 ): ComposeMapping => {
-  if (isMapping(tree)) return longMount(tree, resolve)
-  const parts = partsOf(asString(tree))
-  if (parts.length === 1) return { type: 'volume', target: clean(parts[0] ?? ''), volume: {} }
+  if (isMapping(mount)) return normalizeLongMount(mount, resolve)
+  const parts = splitMount(asString(mount))
+  if (parts.length === 1)
+    return { type: 'volume', target: trimTrailingSlash(parts[0] ?? ''), volume: {} }
   const [source = '', target = '', options = ''] = parts
   const isBind = isHostPath(source)
-  const all = options.split(',').filter(Boolean)
-  const propagation = all.find((one) => PROPAGATION.test(one))
-  const selinux = all.find((one) => /^z$/i.test(one))
-  const consistency = all.find((one) => CONSISTENCY.has(one))
+  const flags = options.split(',').filter(Boolean)
+  const propagation = flags.find((flag) => PROPAGATION.test(flag))
+  const selinux = flags.find((flag) => /^z$/i.test(flag))
+  const consistency = flags.find((flag) => CONSISTENCY.has(flag))
   return {
     type: isBind ? 'bind' : 'volume',
     source: isBind ? resolve(source) : source,
-    target: clean(target),
-    ...(all.includes('ro') && { read_only: true }),
+    target: trimTrailingSlash(target),
+    ...(flags.includes('ro') && { read_only: true }),
     ...(consistency && { consistency }),
     ...(isBind
       ? {
@@ -41,28 +42,32 @@ export const normalizeMount = (
             create_host_path: true,
           },
         }
-      : { volume: all.includes('nocopy') ? { nocopy: true } : {} }),
+      : { volume: flags.includes('nocopy') ? { nocopy: true } : {} }),
   }
 }
 
-/** `c:/data` begins with a drive of Windows, as Compose sees it. */
-const partsOf = (text: string): string[] => {
+/** Splits at colons, except after a Windows drive letter as in `c:/data`, which Compose keeps too. */
+const splitMount = (text: string): string[] => {
   const [drive = ''] = /^[a-z]:(?=[\\/])/i.exec(text) ?? []
   const [first = '', ...rest] = text.slice(drive.length).split(':')
   return [drive + first, ...rest]
 }
 
-const clean = (path: string): string => (path.length > 1 ? path.replace(/\/+$/, '') : path)
+const trimTrailingSlash = (path: string): string =>
+  path.length > 1 ? path.replace(/\/+$/, '') : path
 
-const longMount = (tree: ComposeMapping, resolve: (path: string) => string): ComposeMapping => {
-  const { type, source, tmpfs, target, bind, ...rest } = tree
+const normalizeLongMount = (
+  mount: ComposeMapping,
+  resolve: (path: string) => string,
+): ComposeMapping => {
+  const { type, source, tmpfs, target, bind, ...rest } = mount
   const size = isMapping(tmpfs) ? tmpfs['size'] : undefined
   return {
     type: type ?? null,
     ...(source !== undefined && {
       source: type === 'bind' ? resolve(asString(source)) : source,
     }),
-    target: clean(asString(target)),
+    target: trimTrailingSlash(asString(target)),
     ...withoutFalse(rest),
     ...(bind !== undefined && { bind: withoutFalse(bind) }),
     ...(isMapping(tmpfs) && {
@@ -71,5 +76,5 @@ const longMount = (tree: ComposeMapping, resolve: (path: string) => string): Com
   }
 }
 
-const withoutFalse = (tree: ComposeValue): ComposeMapping =>
-  Object.fromEntries(asEntries(tree).filter(([, value]) => value !== false))
+const withoutFalse = (mount: ComposeValue): ComposeMapping =>
+  Object.fromEntries(asEntries(mount).filter(([, value]) => value !== false))

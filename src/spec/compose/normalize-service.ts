@@ -20,40 +20,44 @@ import {
 } from './normalizers.ts'
 import { normalizePort } from './ports.ts'
 
-const ports: Normalizer = (tree, path, { report }) => {
-  const found = asList(tree).flatMap(
-    (one, at) =>
-      normalizePort(one) ?? report([...path, `${at}`], 'expected a port such as 8080:80') ?? [],
+const ports: Normalizer = (input, path, { report }) => {
+  const normalized = asList(input).flatMap(
+    (entry, index) =>
+      normalizePort(entry) ??
+      report([...path, `${index}`], 'expected a port such as 8080:80') ??
+      [],
   )
-  // The same port of two files is one.
-  const all = [...new Map(found.map((one) => [JSON.stringify(one), one])).values()]
-  return all.length > 0 ? all : undefined
+  // Merged files may list the same port twice.
+  const unique = [...new Map(normalized.map((entry) => [JSON.stringify(entry), entry])).values()]
+  return unique.length > 0 ? unique : undefined
 }
 
-const volumes: Normalizer = (tree, _path, { resolve }) => {
-  const found = asList(tree).map((one) => normalizeMount(one, resolve))
-  const all = [...new Map(found.map((one) => [asString(one['target']), one])).values()]
-  return all.length > 0 ? all : undefined
+const volumes: Normalizer = (input, _path, { resolve }) => {
+  const normalized = asList(input).map((entry) => normalizeMount(entry, resolve))
+  const unique = [
+    ...new Map(normalized.map((entry) => [asString(entry['target']), entry])).values(),
+  ]
+  return unique.length > 0 ? unique : undefined
 }
 
-/** Of a config or secret; two at one place are one. */
-const files =
+/** A service's `configs` or `secrets`. Of two entries with the same target, the later one wins. */
+const fileReferences =
   (folder: string): Normalizer =>
-  (tree) => {
-    const found = asList(tree).map((one) => {
-      if (isMapping(one)) return one
-      return { source: one, ...(folder !== '' && { target: `${folder}${asString(one)}` }) }
+  (input) => {
+    const normalized = asList(input).map((entry) => {
+      if (isMapping(entry)) return entry
+      return { source: entry, ...(folder !== '' && { target: `${folder}${asString(entry)}` }) }
     })
-    const placeOf = (one: ComposeValue) =>
-      isMapping(one) ? asString(one['target'] ?? one['source']) : ''
-    const all = [...new Map(found.map((one) => [placeOf(one), one])).values()]
-    return all.length > 0 ? all : undefined
+    const targetPath = (entry: ComposeValue) =>
+      isMapping(entry) ? asString(entry['target'] ?? entry['source']) : ''
+    const unique = [...new Map(normalized.map((entry) => [targetPath(entry), entry])).values()]
+    return unique.length > 0 ? unique : undefined
   }
 
 const healthcheck = mapping({
-  test: (tree) => {
-    if (typeof tree === 'string') return ['CMD-SHELL', tree]
-    return asList(tree).map(asString)
+  test: (input) => {
+    if (typeof input === 'string') return ['CMD-SHELL', input]
+    return asList(input).map(asString)
   },
   timeout: duration,
   interval: duration,
@@ -70,7 +74,7 @@ const reservations = mapping({
   devices: unchanged,
   generic_resources: unchanged,
 })
-const update = mapping({
+const updateConfig = mapping({
   parallelism: number,
   delay: duration,
   monitor: duration,
@@ -79,14 +83,14 @@ const update = mapping({
   order: string,
 })
 
-const deploy: Normalizer = (tree, path, around) => {
-  const found = mapping({
+const deploy: Normalizer = (input, path, context) => {
+  const normalized = mapping({
     mode: string,
     replicas: number,
     labels,
     endpoint_mode: string,
-    update_config: update,
-    rollback_config: update,
+    update_config: updateConfig,
+    rollback_config: updateConfig,
     resources: mapping({ limits, reservations }),
     restart_policy: mapping({
       condition: string,
@@ -99,13 +103,13 @@ const deploy: Normalizer = (tree, path, around) => {
       preferences: unchanged,
       max_replicas_per_node: number,
     }),
-  })(tree, path, around)
-  return isMapping(found) ? { resources: {}, placement: {}, ...found } : found
+  })(input, path, context)
+  return isMapping(normalized) ? { resources: {}, placement: {}, ...normalized } : normalized
 }
 
-const build: Normalizer = (tree, path, around) => {
-  const found = mapping({
-    context: (context) => resolveBuildContext(asString(context) || '.', around.resolve),
+const build: Normalizer = (input, path, context) => {
+  const normalized = mapping({
+    context: (buildContext) => resolveBuildContext(asString(buildContext) || '.', context.resolve),
     dockerfile: string,
     dockerfile_inline: string,
     target: string,
@@ -116,7 +120,7 @@ const build: Normalizer = (tree, path, around) => {
     labels,
     cache_from: stringList,
     cache_to: stringList,
-    extra_hosts: hosts,
+    extra_hosts: extraHosts,
     tags: stringList,
     platforms: stringList,
     no_cache: trueOrOmitted,
@@ -124,56 +128,58 @@ const build: Normalizer = (tree, path, around) => {
     privileged: trueOrOmitted,
     shm_size: bytes,
     ssh: unchanged,
-    secrets: files(''),
+    secrets: fileReferences(''),
     ulimits: unchanged,
     entitlements: stringList,
-  })(toBuildMapping(tree), path, around)
-  if (!isMapping(found)) return found
-  const isInline = found['dockerfile_inline'] !== undefined
+  })(toBuildMapping(input), path, context)
+  if (!isMapping(normalized)) return normalized
+  const isInline = normalized['dockerfile_inline'] !== undefined
   return {
-    context: around.resolve('.'),
+    context: context.resolve('.'),
     ...(!isInline && { dockerfile: 'Dockerfile' }),
-    ...found,
+    ...normalized,
   }
 }
 
-const dependencies: Normalizer = (tree) => {
-  const all = asEntries(namesToMapping(tree, DEFAULT_DEPENDENCY)).map(([name, how]) => {
-    return [name, { ...DEFAULT_DEPENDENCY, ...(isMapping(how) ? how : {}) }] as const
+const dependencies: Normalizer = (input) => {
+  const entries = asEntries(namesToMapping(input, DEFAULT_DEPENDENCY)).map(([name, options]) => {
+    return [name, { ...DEFAULT_DEPENDENCY, ...(isMapping(options) ? options : {}) }] as const
   })
-  return all.length > 0 ? Object.fromEntries(all) : undefined
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined
 }
 
-/** `/dev/a:/dev/b:rw` as a map. */
-const device: Normalizer = (tree) => {
-  if (isMapping(tree)) return tree
-  const [source = '', target = source, permissions = 'rwm'] = asString(tree).split(':')
+/** Converts `/dev/a:/dev/b:rw` to the long syntax. */
+const device: Normalizer = (input) => {
+  if (isMapping(input)) return input
+  const [source = '', target = source, permissions = 'rwm'] = asString(input).split(':')
   return { source, target, permissions }
 }
 
-/** Those without a value have it from the environment, or are none. */
-const buildArgs: Normalizer = (tree, _path, { lookup }) =>
+/** An argument without a value is taken from the environment, or dropped if it is unset there. */
+const buildArgs: Normalizer = (input, _path, { lookup }) =>
   nonEmpty(
     Object.fromEntries(
-      Object.entries(toKeyValues(tree)).flatMap(([name, value]) => {
-        const found = value ?? lookup(name)
-        return found === undefined ? [] : [[name, found]]
+      Object.entries(toKeyValues(input)).flatMap(([name, value]) => {
+        const resolved = value ?? lookup(name)
+        return resolved === undefined ? [] : [[name, resolved]]
       }),
     ),
   )
 
-const nonEmpty = (tree: Record<string, string | null>): ComposeValue | undefined =>
-  Object.keys(tree).length > 0 ? tree : undefined
+const nonEmpty = (value: ComposeValue): ComposeValue | undefined =>
+  asEntries(value).length > 0 ? value : undefined
 
-/** `name=address`, in the order of their letters. */
-const hosts: Normalizer = (tree) => {
-  const all = isMapping(tree)
-    ? asEntries(tree).flatMap(([name, ip]) => asList(ip).map((one) => `${name}=${asString(one)}`))
-    : asList(tree).map((one) => asString(one).replace(/^([^:=]+)[:=]\[?(.*?)\]?$/, '$1=$2'))
-  return all.length > 0 ? [...new Set(all)].sort() : undefined
+/** Converts `extra_hosts` to a sorted list of `name=address`. */
+const extraHosts: Normalizer = (input) => {
+  const entries = isMapping(input)
+    ? asEntries(input).flatMap(([name, ip]) =>
+        asList(ip).map((entry) => `${name}=${asString(entry)}`),
+      )
+    : asList(input).map((entry) => asString(entry).replace(/^([^:=]+)[:=]\[?(.*?)\]?$/, '$1=$2'))
+  return entries.length > 0 ? [...new Set(entries)].sort() : undefined
 }
 
-/** The keys of a service, each with the form that Compose gives it. */
+/** The normalizer of every key of a service. */
 export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   'x-serfnode': unchanged,
   annotations: labels,
@@ -185,7 +191,7 @@ export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   cgroup: string,
   cgroup_parent: string,
   command: commandLine,
-  configs: files(''),
+  configs: fileReferences(''),
   container_name: string,
   cpu_count: number,
   cpu_percent: number,
@@ -200,7 +206,6 @@ export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   deploy,
   develop: unchanged,
   depends_on: dependencies,
-
   device_cgroup_rules: stringList,
   devices: listOf(device),
   dns: stringList,
@@ -210,9 +215,9 @@ export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   entrypoint: commandLine,
   expose: stringList,
   external_links: stringList,
-  environment: (tree) => nonEmpty(toKeyValues(tree)),
+  environment: (input) => nonEmpty(toKeyValues(input)),
   env_file: unchanged,
-  extra_hosts: hosts,
+  extra_hosts: extraHosts,
   group_add: stringList,
   healthcheck,
   hostname: string,
@@ -229,7 +234,7 @@ export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   mem_swappiness: bytes,
   memswap_limit: bytes,
   network_mode: string,
-  networks: (tree) => nonEmptyTree(namesToMapping(tree, null)),
+  networks: (input) => nonEmpty(namesToMapping(input, null)),
   oom_kill_disable: trueOrOmitted,
   oom_score_adj: number,
   pid: string,
@@ -239,12 +244,11 @@ export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   privileged: trueOrOmitted,
   profiles: stringList,
   pull_policy: string,
-
   read_only: trueOrOmitted,
   restart: string,
   runtime: string,
   scale: number,
-  secrets: files('/run/secrets/'),
+  secrets: fileReferences('/run/secrets/'),
   security_opt: stringList,
   shm_size: bytes,
   stdin_open: trueOrOmitted,
@@ -263,6 +267,3 @@ export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   volume_driver: string,
   working_dir: string,
 }
-
-const nonEmptyTree = (tree: ComposeValue): ComposeValue | undefined =>
-  asEntries(tree).length > 0 ? tree : undefined

@@ -1,3 +1,6 @@
+// Compose allows several spellings for most values. A normalizer converts one value to the canonical
+// form that `docker compose config` prints, so that the rest of the code handles one form only.
+
 import { splitCommand } from '../container/command.ts'
 import { formatGoDuration } from '../units.ts'
 import { suggest } from '../yaml/suggest.ts'
@@ -15,126 +18,129 @@ import type { VariableLookup } from './interpolate.ts'
 import { toSequence } from './merge.ts'
 import { parseBytes, parseDurationNs } from './units.ts'
 
-/** What else a form needs to know. */
 export type NormalizeContext = {
-  /** Makes a path of the host absolute. */
+  /** Makes a host path absolute. */
   resolve(path: string): string
   lookup: VariableLookup
   report(path: KeyPath, message: string): undefined
 }
 
-/** Brings a value into the one form that Compose has for it; undefined: it is not there. */
+/** Returns the canonical form of a value, or undefined to omit the key. */
 export type Normalizer = (
-  tree: ComposeValue,
+  input: ComposeValue,
   path: KeyPath,
-  around: NormalizeContext,
+  context: NormalizeContext,
 ) => ComposeValue | undefined
 
-export const string: Normalizer = (tree, path, { report }) => {
-  if (typeof tree === 'object' && tree !== null) return report(path, 'expected a text')
-  return asString(tree) || undefined
+export const string: Normalizer = (input, path, { report }) => {
+  if (typeof input === 'object' && input !== null) return report(path, 'expected a string')
+  return asString(input) || undefined
 }
 
-export const boolean: Normalizer = (tree, path, { report }) => {
-  const found = FLAGS.get(asString(tree).toLowerCase())
-  return found ?? report(path, `found "${asString(tree)}", expected true or false`)
+export const boolean: Normalizer = (input, path, { report }) => {
+  const result = BOOLEANS.get(asString(input).toLowerCase())
+  return result ?? report(path, `found "${asString(input)}", expected true or false`)
 }
 
-const FLAGS = new Map([
+const BOOLEANS = new Map([
   ...['true', 'yes', 'y', 'on', '1'].map((word) => [word, true] as const),
   ...['false', 'no', 'n', 'off', '0'].map((word) => [word, false] as const),
 ])
 
-/** As `flag`; false is the same as nothing. */
-export const trueOrOmitted: Normalizer = (...all) => boolean(...all) || undefined
+/** Like `boolean`, but omits the key if it is false. */
+export const trueOrOmitted: Normalizer = (...args) => boolean(...args) || undefined
 
-export const number: Normalizer = (tree, path, { report }) => {
-  const found = Number(asString(tree))
-  if (asString(tree) === '' || !Number.isFinite(found)) {
-    return report(path, `found "${asString(tree)}", expected a number`)
+export const number: Normalizer = (input, path, { report }) => {
+  const result = Number(asString(input))
+  if (asString(input) === '' || !Number.isFinite(result)) {
+    return report(path, `found "${asString(input)}", expected a number`)
   }
-  return found
+  return result
 }
 
-export const bytes: Normalizer = (tree, path, { report }) => {
-  const found = parseBytes(asString(tree))
-  if (found === undefined)
-    return report(path, `found "${asString(tree)}", expected a size such as 64m`)
-  return `${found}`
+export const bytes: Normalizer = (input, path, { report }) => {
+  const result = parseBytes(asString(input))
+  if (result === undefined)
+    return report(path, `found "${asString(input)}", expected a size such as 64m`)
+  return `${result}`
 }
 
-export const duration: Normalizer = (tree, path, { report }) => {
-  const found = parseDurationNs(asString(tree))
-  if (found === undefined)
-    return report(path, `found "${asString(tree)}", expected a time such as 30s`)
-  return formatGoDuration(found)
+export const duration: Normalizer = (input, path, { report }) => {
+  const result = parseDurationNs(asString(input))
+  if (result === undefined)
+    return report(path, `found "${asString(input)}", expected a duration such as 30s`)
+  return formatGoDuration(result)
 }
 
-/** A list of texts, of which none is there twice; one alone will do. */
-export const stringList: Normalizer = (tree) => {
-  const all = [...new Set(asList(tree).map(asString))]
-  return all.length > 0 ? all : undefined
+/** A list of strings without duplicates. A single string is accepted too. */
+export const stringList: Normalizer = (input) => {
+  const items = [...new Set(asList(input).map(asString))]
+  return items.length > 0 ? items : undefined
 }
 
-/** Words, or a text that is cut into words. */
-export const commandLine: Normalizer = (tree, path, { report }) => {
-  if (tree === null) return null
-  if (isList(tree)) return tree.map(asString)
-  const found = splitCommand(asString(tree))
-  return Array.isArray(found) ? found : report(path, found.text)
+/** A list of words, or a string that is split into words. */
+export const commandLine: Normalizer = (input, path, { report }) => {
+  if (input === null) return null
+  if (isList(input)) return input.map(asString)
+  const result = splitCommand(asString(input))
+  return Array.isArray(result) ? result : report(path, result.text)
 }
 
-/** `a=b` and maps as a map; what has no value is null. */
-export const toKeyValues = (tree: ComposeValue): Record<string, string | null> =>
+/** Converts a list of `a=b`, or a map, to a map. A name without a value maps to null. */
+export const toKeyValues = (input: ComposeValue): Record<string, string | null> =>
   Object.fromEntries(
-    toSequence(tree).map((one) => {
-      const [, name = '', value] = /^([^=]*)(?:=(.*))?$/s.exec(asString(one)) ?? []
+    toSequence(input).map((item) => {
+      const [, name = '', value] = /^([^=]*)(?:=(.*))?$/s.exec(asString(item)) ?? []
       return [name, value ?? null]
     }),
   )
 
-/** As `pairs`; what has no value is empty. */
-export const labels: Normalizer = (tree) => {
-  const all = Object.entries(toKeyValues(tree)).map(([name, value]) => [name, value ?? ''] as const)
-  return all.length > 0 ? Object.fromEntries(all) : undefined
+/** Like `toKeyValues`, but a name without a value maps to an empty string. */
+export const labels: Normalizer = (input) => {
+  const items = Object.entries(toKeyValues(input)).map(
+    ([name, value]) => [name, value ?? ''] as const,
+  )
+  return items.length > 0 ? Object.fromEntries(items) : undefined
 }
 
 export const mapping =
   (fields: Record<string, Normalizer>): Normalizer =>
-  (tree, path, around) => {
-    if (tree === null) return undefined
-    if (!isMapping(tree)) return around.report(path, 'expected a map')
-    return normalizeFields(tree, fields, path, around)
+  (input, path, context) => {
+    if (input === null) return undefined
+    if (!isMapping(input)) return context.report(path, 'expected a map')
+    return normalizeFields(input, fields, path, context)
   }
 
-/** Each key by its form; one that has none is reported, unless it begins with `x-`. */
+/** Normalizes each key of a map. Unknown keys are reported, unless they start with `x-`. */
 export const normalizeFields = (
-  tree: ComposeMapping,
+  input: ComposeMapping,
   fields: Record<string, Normalizer>,
   path: KeyPath,
-  around: NormalizeContext,
+  context: NormalizeContext,
 ): ComposeMapping =>
   Object.fromEntries(
-    asEntries(tree).flatMap(([key, value]) => {
-      const form = Object.hasOwn(fields, key) ? fields[key] : undefined
-      const below = [...path, key]
-      if (!form)
+    asEntries(input).flatMap(([key, value]) => {
+      const normalize = Object.hasOwn(fields, key) ? fields[key] : undefined
+      const fieldPath = [...path, key]
+      if (!normalize)
         return key.startsWith('x-')
           ? []
-          : (around.report(below, unknownKeyMessage(key, Object.keys(fields))) ?? [])
-      const found = form(value, below, around)
-      return found === undefined ? [] : [[key, found]]
+          : (context.report(fieldPath, unknownKeyMessage(key, Object.keys(fields))) ?? [])
+      const result = normalize(value, fieldPath, context)
+      return result === undefined ? [] : [[key, result]]
     }),
   )
 
 export const unknownKeyMessage = (key: string, known: readonly string[]): string =>
   `Compose has no such key${suggest(key, known)}`
 
-export const unchanged: Normalizer = (tree) => tree
+export const unchanged: Normalizer = (input) => input
 
 export const listOf =
-  (form: Normalizer): Normalizer =>
-  (tree, path, around) => {
-    const all = asList(tree).flatMap((one, at) => form(one, [...path, `${at}`], around) ?? [])
-    return all.length > 0 ? all : undefined
+  (normalize: Normalizer): Normalizer =>
+  (input, path, context) => {
+    const items = asList(input).flatMap(
+      (item, index) => normalize(item, [...path, `${index}`], context) ?? [],
+    )
+    return items.length > 0 ? items : undefined
   }

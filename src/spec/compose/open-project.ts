@@ -5,31 +5,39 @@ import { type ComposeProject, readComposeProject } from './project.ts'
 import { parseComposeEnvFile } from './service-environment.ts'
 
 export type OpenProjectOptions = {
-  /** Where the search for the files begins. */
+  /** The directory in which the search for Compose files starts. */
   folder: string
-  /** As given with `-f`, `-p`, `--env-file` and `--profile`. */
+  /** The values of `-f`, `-p`, `--env-file` and `--profile`. */
   files?: readonly string[] | undefined
   name?: string | undefined
   envFiles?: readonly string[] | undefined
   profiles?: readonly string[] | undefined
   env: Readonly<Record<string, string | undefined>>
   home: string
-  /** Undefined: there is no such file. */
+  /** Resolves to undefined if the file does not exist. */
   readFile(path: string): Promise<string | undefined>
   findings: Diagnostics
 }
 
-const NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
+const DEFAULT_FILE_NAMES = [
+  'compose.yaml',
+  'compose.yml',
+  'docker-compose.yml',
+  'docker-compose.yaml',
+]
 
-/** The project that a person means in this folder; undefined: there is none here or above. */
+/** Finds and reads the project as `docker compose` would. Undefined if there is no Compose file here or above. */
 export const openProject = async (
   options: OpenProjectOptions,
 ): Promise<ComposeProject | undefined> => {
   const { folder, env, home, readFile, findings } = options
-  const own: VariableLookup = (name) => env[name]
-  const given = options.files ?? listIn(env['COMPOSE_FILE'], env['COMPOSE_PATH_SEPARATOR'] ?? ':')
-  const found = given ? given.map((file) => resolve(folder, file)) : await findFiles(options)
-  const [first] = found
+  const fromEnv: VariableLookup = (name) => env[name]
+  const requested =
+    options.files ?? splitList(env['COMPOSE_FILE'], env['COMPOSE_PATH_SEPARATOR'] ?? ':')
+  const files = requested
+    ? requested.map((file) => resolve(folder, file))
+    : await findFiles(options)
+  const [first] = files
   if (first === undefined) return undefined
   const fromFiles = new Map<string, string | null>()
   for (const file of options.envFiles ?? [join(dirname(first), '.env')]) {
@@ -39,16 +47,16 @@ export const openProject = async (
       if (options.envFiles) findings.problem({ file: path, message: 'no such file' })
       continue
     }
-    for (const [name, value] of parseComposeEnvFile(path, text, { lookup: own, findings })) {
+    for (const [name, value] of parseComposeEnvFile(path, text, { lookup: fromEnv, findings })) {
       fromFiles.set(name, value)
     }
   }
-  const lookup: VariableLookup = (name) => own(name) ?? fromFiles.get(name) ?? undefined
+  const lookup: VariableLookup = (name) => fromEnv(name) ?? fromFiles.get(name) ?? undefined
   const name = options.name ?? (lookup('COMPOSE_PROJECT_NAME') || undefined)
   return readComposeProject({
-    files: found,
+    files,
     ...(name !== undefined && { name }),
-    profiles: [...(options.profiles ?? []), ...(listIn(lookup('COMPOSE_PROFILES'), ',') ?? [])],
+    profiles: [...(options.profiles ?? []), ...(splitList(lookup('COMPOSE_PROFILES'), ',') ?? [])],
     lookup,
     readFile,
     home,
@@ -56,23 +64,26 @@ export const openProject = async (
   })
 }
 
-const listIn = (text: string | undefined, separator: string): string[] | undefined =>
-  text ? text.split(separator).map((one) => one.trim()) : undefined
+const splitList = (text: string | undefined, separator: string): string[] | undefined =>
+  text ? text.split(separator).map((item) => item.trim()) : undefined
 
-/** The file of this folder or the nearest one above, and the one that is meant to go on top of it. */
+/** The Compose file in this directory or its nearest ancestor, followed by its override file if there is one. */
 const findFiles = async ({
   folder,
   readFile,
 }: Pick<OpenProjectOptions, 'folder' | 'readFile'>): Promise<string[]> => {
-  for (let at = resolve(folder); ; at = dirname(at)) {
-    for (const name of NAMES) {
-      const file = join(at, name)
+  for (let directory = resolve(folder); ; directory = dirname(directory)) {
+    for (const name of DEFAULT_FILE_NAMES) {
+      const file = join(directory, name)
       if ((await readFile(file)) === undefined) continue
       const [base] = name.split('.')
-      const overrides = ['yml', 'yaml'].map((ending) => join(at, `${base}.override.${ending}`))
-      for (const one of overrides) if ((await readFile(one)) !== undefined) return [file, one]
+      const overrides = ['yml', 'yaml'].map((extension) =>
+        join(directory, `${base}.override.${extension}`),
+      )
+      for (const override of overrides)
+        if ((await readFile(override)) !== undefined) return [file, override]
       return [file]
     }
-    if (at === dirname(at)) return []
+    if (directory === dirname(directory)) return []
   }
 }

@@ -3,32 +3,33 @@ import { asString, type ComposeMapping, type ComposeValue, isMapping } from './c
 const PORT =
   /^(?:(?:\[([0-9a-f:.%]+)\]|([^:]*)):)?(?:(\d*(?:-\d+)?):)?(\d+(?:-\d+)?)(?:\/(tcp|udp|sctp))?$/i
 
-/** `127.0.0.1:8080-8081:80-81/tcp` as one map a port; undefined: it is no port. */
-export const normalizePort = (tree: ComposeValue): ComposeMapping[] | undefined => {
-  if (isMapping(tree)) return [longPort(tree)]
-  const [, six, four, outside = '', inside = '', protocol = 'tcp'] = PORT.exec(asString(tree)) ?? []
-  // Without an address, `8080:80` has its first part there.
-  const isShort =
-    six === undefined && four !== undefined && outside === '' && /^\d*(-\d+)?$/.test(four)
-  const host_ip = six ?? (isShort ? '' : (four ?? ''))
-  const published = isShort ? four : outside
-  if (inside === '') return undefined
-  const [first = 0, last = first] = inside.split('-').map(Number)
+/** Converts a port such as `127.0.0.1:8080-8081:80-81/tcp` to one long entry per port. Undefined if it is invalid. */
+export const normalizePort = (port: ComposeValue): ComposeMapping[] | undefined => {
+  if (isMapping(port)) return [normalizeLongPort(port)]
+  const [, ipv6, ipv4, hostPorts = '', containerPorts = '', protocol = 'tcp'] =
+    PORT.exec(asString(port)) ?? []
+  // In `8080:80` the address group of the pattern captures the host port.
+  const hasNoAddress =
+    ipv6 === undefined && ipv4 !== undefined && hostPorts === '' && /^\d*(-\d+)?$/.test(ipv4)
+  const host_ip = ipv6 ?? (hasNoAddress ? '' : (ipv4 ?? ''))
+  const published = hasNoAddress ? ipv4 : hostPorts
+  if (containerPorts === '') return undefined
+  const [first = 0, last = first] = containerPorts.split('-').map(Number)
   const [from = 0, to = from] = published === '' ? [] : published.split('-').map(Number)
   const count = last - first + 1
-  const isOne = count === 1 && to > from
+  const isRangeForOnePort = count === 1 && to > from
   if (count < 1 || last > 65_535 || to > 65_535 || to < from) return undefined
-  if (published !== '' && !isOne && to - from + 1 !== count) return undefined
-  return Array.from({ length: count }, (_, at) => ({
+  if (published !== '' && !isRangeForOnePort && to - from + 1 !== count) return undefined
+  return Array.from({ length: count }, (_, index) => ({
     mode: 'ingress',
     ...(host_ip !== '' && { host_ip }),
-    target: first + at,
-    ...(published !== '' && { published: isOne ? published : `${from + at}` }),
+    target: first + index,
+    ...(published !== '' && { published: isRangeForOnePort ? published : `${from + index}` }),
     protocol: protocol.toLowerCase(),
   }))
 }
 
-const longPort = ({ published, ...rest }: ComposeMapping): ComposeMapping => ({
+const normalizeLongPort = ({ published, ...rest }: ComposeMapping): ComposeMapping => ({
   mode: 'ingress',
   protocol: 'tcp',
   ...rest,

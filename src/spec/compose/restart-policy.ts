@@ -7,12 +7,12 @@ const CONDITIONS: Record<string, RestartPolicy['policy']> = {
   any: 'always',
 }
 
-/** What a file says in `restart` or `deploy.restart_policy`; without either a service that fails is started again. */
+/** Converts `deploy.restart_policy` or `restart`. With neither, a service is restarted only when it fails. */
 export const toRestartPolicy = ({ restart, deploy }: ComposeMapping): RestartPolicy => {
-  const given = isMapping(deploy) ? deploy['restart_policy'] : undefined
-  if (isMapping(given)) {
-    const policy = CONDITIONS[asString(given['condition'])] ?? 'always'
-    const times = Number(asString(given['max_attempts']))
+  const deployPolicy = isMapping(deploy) ? deploy['restart_policy'] : undefined
+  if (isMapping(deployPolicy)) {
+    const policy = CONDITIONS[asString(deployPolicy['condition'])] ?? 'always'
+    const times = Number(asString(deployPolicy['max_attempts']))
     return { policy, ...(times > 0 && policy === 'on-failure' && { times }) }
   }
   const [policy = '', times = ''] = asString(restart).split(':')

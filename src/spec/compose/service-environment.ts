@@ -11,50 +11,50 @@ import {
 import { interpolate, type VariableLookup } from './interpolate.ts'
 import type { NormalizeContext } from './normalizers.ts'
 
-type Where = {
+type EnvironmentOptions = {
   lookup: VariableLookup
   readFile(path: string): Promise<string | undefined>
   findings: Diagnostics
-  around: NormalizeContext
+  context: NormalizeContext
 }
 
-/** The variables of an env file, each with those before it put in. */
+/** Parses an env file. Values are interpolated from `lookup` and from earlier lines. */
 export const parseComposeEnvFile = (
   file: string,
   text: string,
-  { lookup, findings }: Pick<Where, 'lookup' | 'findings'>,
+  { lookup, findings }: Pick<EnvironmentOptions, 'lookup' | 'findings'>,
 ): Map<string, string | null> => {
-  const replace = (written: string, before: readonly EnvLine[]): string => {
-    const known: VariableLookup = (wanted) =>
-      lookup(wanted) ?? before.findLast(({ name }) => name === wanted)?.value
-    const made = interpolate(written, { lookup: known })
-    return 'text' in made ? made.text : written
+  const replace = (raw: string, earlier: readonly EnvLine[]): string => {
+    const lookUpEarlier: VariableLookup = (variable) =>
+      lookup(variable) ?? earlier.findLast(({ name }) => name === variable)?.value
+    const result = interpolate(raw, { lookup: lookUpEarlier })
+    return 'text' in result ? result.text : raw
   }
-  const tell = { report: findings.problem, warn: findings.warning }
-  const found = parseEnvFile(file, text, { ...tell, replace })
-  return new Map(found.map(({ name, value }) => [name, value ?? lookup(name) ?? null]))
+  const reporters = { report: findings.problem, warn: findings.warning }
+  const lines = parseEnvFile(file, text, { ...reporters, replace })
+  return new Map(lines.map(({ name, value }) => [name, value ?? lookup(name) ?? null]))
 }
 
-/** What a service gets: its files, then its own variables, which win. */
+/** Merges a service's `env_file`s and its `environment`, which wins. */
 export const resolveServiceEnvironment = async (
   service: ComposeMapping,
   path: KeyPath,
-  { lookup, readFile, findings, around }: Where,
+  { lookup, readFile, findings, context }: EnvironmentOptions,
 ): Promise<ComposeMapping | undefined> => {
-  const all = new Map<string, string | null>()
-  for (const one of asList(service['env_file'])) {
-    const file = around.resolve(asString(isMapping(one) ? one['path'] : one))
+  const variables = new Map<string, string | null>()
+  for (const entry of asList(service['env_file'])) {
+    const file = context.resolve(asString(isMapping(entry) ? entry['path'] : entry))
     const text = await readFile(file)
     if (text === undefined) {
-      const isNeeded = !isMapping(one) || one['required'] !== false
-      if (isNeeded) around.report([...path, 'env_file'], `no such file: ${file}`)
+      const isRequired = !isMapping(entry) || entry['required'] !== false
+      if (isRequired) context.report([...path, 'env_file'], `no such file: ${file}`)
       continue
     }
     for (const [name, value] of parseComposeEnvFile(file, text, { lookup, findings }))
-      all.set(name, value)
+      variables.set(name, value)
   }
   for (const [name, value] of asEntries(service['environment'])) {
-    all.set(name, value === null ? (lookup(name) ?? null) : asString(value))
+    variables.set(name, value === null ? (lookup(name) ?? null) : asString(value))
   }
-  return all.size > 0 ? Object.fromEntries(all) : undefined
+  return variables.size > 0 ? Object.fromEntries(variables) : undefined
 }

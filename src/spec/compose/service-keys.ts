@@ -1,305 +1,196 @@
-import type { ContainerConfig, HostConfig } from '../../drivers/docker/container-types.ts'
+import { asNumber, asString, asStringMap, asStrings, type ComposeValue } from './compose-value.ts'
 import {
-  asEntries,
-  asList,
-  asString,
-  type ComposeMapping,
-  type ComposeValue,
-  isMapping,
-} from './compose-value.ts'
-import { parseDurationNs } from './units.ts'
+  asBoolean,
+  asExtraHosts,
+  asNanoCpus,
+  asSeconds,
+  commandField,
+  configField,
+  hostField,
+  type KeyConverter,
+  toDevices,
+  toEnv,
+  toExposedPorts,
+  toGpuRequests,
+  toHealthcheck,
+  toLogConfig,
+  toNetworkMode,
+  toTmpfs,
+  toUlimits,
+} from './container-config.ts'
 
-/** A part of what the engine is asked for. */
-type Part = { config?: Partial<ContainerConfig>; host?: HostConfig }
-
-/**
- * What becomes of a key of a service. `works`: as with Compose; `otherwise`: `note` says how; `refused`: `note`
- * says what to do instead; `nothing`: it changes nothing here, and `note` says why.
- */
+/** How Serfnode treats one key of a Compose file. */
 export type ComposeKey = {
   key: string
-  is: 'works' | 'otherwise' | 'refused' | 'nothing'
+  support: 'supported' | 'partial' | 'rejected' | 'ignored'
+  /** How a partial key differs, what to use instead of a rejected one, or why one is ignored. */
   note?: string
-  /** Only some values are refused. */
-  refuses?: (value: ComposeValue) => boolean
-  put?: (value: ComposeValue, service: ComposeMapping) => Part
+  /** If present, only the values that match are rejected. */
+  rejects?: (value: ComposeValue) => boolean
+  /** Absent if the key is handled elsewhere or does not affect the container. */
+  convert?: KeyConverter
 }
 
-export const asNumber = (tree: ComposeValue | undefined): number => Number(asString(tree))
-export const asStrings = (tree: ComposeValue | undefined): string[] => asList(tree).map(asString)
-export const asNanoseconds = (tree: ComposeValue | undefined): number =>
-  parseDurationNs(asString(tree)) ?? 0
-export const asSeconds = (tree: ComposeValue | undefined): number =>
-  Math.ceil(asNanoseconds(tree) / 1e9)
-const mapOf = (tree: ComposeValue | undefined): Record<string, string> =>
-  Object.fromEntries(asEntries(tree).map(([name, value]) => [name, asString(value)]))
-
-type Read = (tree: ComposeValue) => unknown
-const yes: Read = (tree) => tree === true || asString(tree) === 'true'
-
-const host = (name: keyof HostConfig, read: Read): NonNullable<ComposeKey['put']> => {
-  return (value) => ({ host: { [name]: read(value) } })
-}
-const config = (name: keyof ContainerConfig, read: Read): ComposeKey['put'] => {
-  return (value) => ({ config: { [name]: read(value) } })
-}
-
-/** Of a command line, `null` is what the image says, and nothing in it takes that away. */
-const words = (name: 'Cmd' | 'Entrypoint'): ComposeKey['put'] => {
-  return (value) => {
-    if (value === null) return {}
-    const found = asStrings(value)
-    return { config: { [name]: found.length === 0 ? [''] : found } }
-  }
-}
-
-const health = (value: ComposeValue): Part => {
-  if (!isMapping(value)) return {}
-  const { test, interval, timeout, retries, start_period, start_interval, disable } = value
-  if (disable === true) return { config: { Healthcheck: { Test: ['NONE'] } } }
-  return {
-    config: {
-      Healthcheck: {
-        ...(test !== undefined && { Test: asStrings(test) }),
-        ...(interval !== undefined && { Interval: asNanoseconds(interval) }),
-        ...(timeout !== undefined && { Timeout: asNanoseconds(timeout) }),
-        ...(retries !== undefined && { Retries: asNumber(retries) }),
-        ...(start_period !== undefined && { StartPeriod: asNanoseconds(start_period) }),
-        ...(start_interval !== undefined && { StartInterval: asNanoseconds(start_interval) }),
-      },
-    },
-  }
-}
-
-const ulimits = (value: ComposeValue): Part => ({
-  host: {
-    Ulimits: asEntries(value).map(([Name, limit]) => {
-      const { soft, hard } = isMapping(limit) ? limit : { soft: limit, hard: limit }
-      return { Name, Soft: asNumber(soft), Hard: asNumber(hard) }
-    }),
-  },
-})
-
-const devices = (value: ComposeValue): Part => {
-  const all = asList(value).filter(isMapping)
-  const isPath = ({ source }: ComposeMapping): boolean => asString(source).startsWith('/')
-  const others = all.filter((one) => !isPath(one)).map(({ source }) => asString(source))
-  return {
-    host: {
-      Devices: all.filter(isPath).map(({ source, target, permissions }) => ({
-        PathOnHost: asString(source),
-        PathInContainer: asString(target) || asString(source),
-        CgroupPermissions: asString(permissions) || 'rwm',
-      })),
-      ...(others.length > 0 && { DeviceRequests: [{ Driver: 'cdi', DeviceIDs: others }] }),
-    },
-  }
-}
-
-const gpus = (value: ComposeValue): Part => ({
-  host: {
-    DeviceRequests: asList(value)
-      .filter(isMapping)
-      .map(({ driver, count, device_ids, capabilities, options }) => {
-        const ids = asStrings(device_ids)
-        const all = asString(count) === 'all' || (count === undefined && ids.length === 0)
-        return {
-          Driver: asString(driver),
-          Count: all ? -1 : asNumber(count ?? 0),
-          DeviceIDs: ids,
-          Capabilities: [[...new Set(['gpu', ...asStrings(capabilities)])]],
-          Options: mapOf(options),
-        }
-      }),
-  },
-})
-
-const expose = (value: ComposeValue): Part => {
-  const ports = asStrings(value).flatMap((one) => {
-    const [, from = '', to = from, protocol = 'tcp'] =
-      /^(\d+)(?:-(\d+))?(?:\/(\w+))?$/.exec(one) ?? []
-    const [first, last] = [Number(from), Number(to)]
-    return Array.from({ length: last - first + 1 }, (_, at) => `${first + at}/${protocol}`)
-  })
-  return { config: { ExposedPorts: Object.fromEntries(ports.map((port) => [port, {}])) } }
-}
-
-const environment = (value: ComposeValue): Part => ({
-  // A variable without a value, here and where Compose runs, is none.
-  config: {
-    Env: asEntries(value).flatMap(([name, text]) =>
-      text === null ? [] : `${name}=${asString(text)}`,
-    ),
-  },
-})
-
-const tmpfs = (value: ComposeValue): Part => ({
-  host: {
-    Tmpfs: Object.fromEntries(
-      asStrings(value).map((one) => {
-        const at = one.indexOf(':')
-        return at < 0 ? [one, ''] : [one.slice(0, at), one.slice(at + 1)]
-      }),
-    ),
-  },
-})
-
-/** With any other mode, such as `bridge`, the service joins the network that services share. */
-const networkMode = (value: ComposeValue): Part =>
-  value === 'host' || value === 'none' ? { host: { NetworkMode: value } } : {}
-
-const isOfAnother = (value: ComposeValue): boolean => /^(service|container):/.test(asString(value))
-const works = (key: string, put?: ComposeKey['put']): ComposeKey => ({
+const supported = (key: string, convert?: KeyConverter): ComposeKey => ({
   key,
-  is: 'works',
-  ...(put && { put }),
+  support: 'supported',
+  ...(convert && { convert }),
 })
-const nothing = (key: string, note: string): ComposeKey => ({ key, is: 'nothing', note })
-const refused = (key: string, note: string, refuses?: ComposeKey['refuses']): ComposeKey => {
-  return { key, is: 'refused', note, ...(refuses && { refuses }) }
-}
-/** A namespace mode is passed on, unless it would join the namespace of another container. */
-const namespace = (key: string, note: string, put: NonNullable<ComposeKey['put']>): ComposeKey => ({
-  ...refused(key, note, isOfAnother),
-  put,
-})
-const otherwise = (key: string, note: string, put?: ComposeKey['put']): ComposeKey => {
-  return { key, is: 'otherwise', note, ...(put && { put }) }
-}
 
-/** Every key that a service may have in a Compose file, in the order of the alphabet. */
+const partial = (key: string, note: string): ComposeKey => ({ key, support: 'partial', note })
+
+const ignored = (key: string, note: string): ComposeKey => ({ key, support: 'ignored', note })
+
+const rejected = (key: string, note: string, rejects?: ComposeKey['rejects']): ComposeKey => ({
+  key,
+  support: 'rejected',
+  note,
+  ...(rejects && { rejects }),
+})
+
+/** A namespace mode is passed on, unless it would join the namespace of another container. */
+const namespaceMode = (key: string, note: string, convert: KeyConverter): ComposeKey => ({
+  ...rejected(key, note, (value) => /^(service|container):/.test(asString(value))),
+  convert,
+})
+
+/**
+ * Every key of a Compose service, in alphabetical order. The conversion to a container, the check for
+ * unsupported keys and docs/reference/compose-keys.md derive from this table.
+ */
 export const SERVICE_KEYS: readonly ComposeKey[] = [
-  works('annotations', host('Annotations', mapOf)),
-  nothing('attach', '`up` never shows logs; see `serfnode logs`'),
-  refused('blkio_config', 'leave it out, or limit the disk on the host'),
-  works('build'),
-  works('cap_add', host('CapAdd', asStrings)),
-  works('cap_drop', host('CapDrop', asStrings)),
-  works('cgroup', host('CgroupnsMode', asString)),
-  works('cgroup_parent', host('CgroupParent', asString)),
-  works('command', words('Cmd')),
-  otherwise('configs', 'are copied in before each start; those with `external` are refused'),
-  otherwise('container_name', 'only with one replica'),
-  works('cpu_count', host('CpuCount', asNumber)),
-  works('cpu_percent', host('CpuPercent', asNumber)),
-  works('cpu_period', host('CpuPeriod', asNumber)),
-  works('cpu_quota', host('CpuQuota', asNumber)),
-  works('cpu_rt_period', host('CpuRealtimePeriod', asNumber)),
-  works('cpu_rt_runtime', host('CpuRealtimeRuntime', asNumber)),
-  works('cpu_shares', host('CpuShares', asNumber)),
-  works(
-    'cpus',
-    host('NanoCpus', (tree) => Math.round(asNumber(tree) * 1e9)),
+  supported('annotations', hostField('Annotations', asStringMap)),
+  ignored('attach', '`serfnode up` never shows logs; use `serfnode logs`'),
+  rejected('blkio_config', 'remove it, or limit disk I/O on the host'),
+  supported('build'),
+  supported('cap_add', hostField('CapAdd', asStrings)),
+  supported('cap_drop', hostField('CapDrop', asStrings)),
+  supported('cgroup', hostField('CgroupnsMode', asString)),
+  supported('cgroup_parent', hostField('CgroupParent', asString)),
+  supported('command', commandField('Cmd')),
+  partial('configs', 'copied into the container before each start; `external` ones are rejected'),
+  partial('container_name', 'only for a service with one replica'),
+  supported('cpu_count', hostField('CpuCount', asNumber)),
+  supported('cpu_percent', hostField('CpuPercent', asNumber)),
+  supported('cpu_period', hostField('CpuPeriod', asNumber)),
+  supported('cpu_quota', hostField('CpuQuota', asNumber)),
+  supported('cpu_rt_period', hostField('CpuRealtimePeriod', asNumber)),
+  supported('cpu_rt_runtime', hostField('CpuRealtimeRuntime', asNumber)),
+  supported('cpu_shares', hostField('CpuShares', asNumber)),
+  supported('cpus', hostField('NanoCpus', asNanoCpus)),
+  supported('cpuset', hostField('CpusetCpus', asString)),
+  rejected('credential_spec', 'it applies only to Windows containers'),
+  partial(
+    'depends_on',
+    'delays only the first start of a service; its `restart` option is ignored',
   ),
-  works('cpuset', host('CpusetCpus', asString)),
-  refused('credential_spec', 'it is for Windows'),
-  otherwise('depends_on', 'decides when a service starts first; `restart` in it does nothing'),
-  nothing('deploy.endpoint_mode', 'each service has one address, and all replicas share it'),
-  nothing('deploy.labels', 'a service is not a Docker object here; use `labels`'),
-  refused(
+  ignored('deploy.endpoint_mode', 'each service has one address, and all replicas share it'),
+  ignored('deploy.labels', 'a service is not a Docker object here; use `labels`'),
+  rejected(
     'deploy.mode',
     'use `replicated` or `global`; a job is a service with `restart: "no"`',
     (value) => !['replicated', 'global'].includes(asString(value)),
   ),
-  otherwise('deploy.placement.constraints', 'every host satisfies any `node.role` constraint'),
-  works('deploy.placement.max_replicas_per_node'),
-  refused('deploy.placement.preferences', 'leave it out: replicas are spread over the hosts'),
-  works('deploy.replicas'),
-  works(
-    'deploy.resources.limits.cpus',
-    host('NanoCpus', (tree) => Math.round(asNumber(tree) * 1e9)),
+  partial('deploy.placement.constraints', 'every host satisfies any `node.role` constraint'),
+  supported('deploy.placement.max_replicas_per_node'),
+  rejected('deploy.placement.preferences', 'remove it: replicas are always spread over the hosts'),
+  supported('deploy.replicas'),
+  supported('deploy.resources.limits.cpus', hostField('NanoCpus', asNanoCpus)),
+  supported('deploy.resources.limits.memory', hostField('Memory', asNumber)),
+  supported('deploy.resources.limits.pids', hostField('PidsLimit', asNumber)),
+  supported('deploy.resources.reservations.cpus'),
+  supported('deploy.resources.reservations.devices', toGpuRequests),
+  supported('deploy.resources.reservations.memory', hostField('MemoryReservation', asNumber)),
+  partial(
+    'deploy.restart_policy',
+    'only `condition` and `max_attempts`; Serfnode chooses the delays',
   ),
-  works('deploy.resources.limits.memory', host('Memory', asNumber)),
-  works('deploy.resources.limits.pids', host('PidsLimit', asNumber)),
-  works('deploy.resources.reservations.cpus'),
-  works('deploy.resources.reservations.devices', gpus),
-  works('deploy.resources.reservations.memory', host('MemoryReservation', asNumber)),
-  otherwise('deploy.restart_policy', '`condition` and `max_attempts`; Serfnode chooses the delays'),
-  nothing('deploy.rollback_config', 'a rollback works like an update'),
-  otherwise(
+  ignored('deploy.rollback_config', 'a rollback works like an update'),
+  partial(
     'deploy.update_config',
-    '`order: stop-first`; replicas are always updated one after the other, and a failed update is rolled back',
+    'only `order`; replicas are always updated one at a time, and a failed update is rolled back',
   ),
-  nothing('develop', 'it is for `docker compose watch`'),
-  works('device_cgroup_rules', host('DeviceCgroupRules', asStrings)),
-  works('devices', devices),
-  refused(
+  ignored('develop', 'only `docker compose watch` uses it'),
+  supported('device_cgroup_rules', hostField('DeviceCgroupRules', asStrings)),
+  supported('devices', toDevices),
+  rejected(
     'dns',
     'set the DNS servers on the host; services resolve cluster names through Serfnode',
   ),
-  works('dns_opt', host('DnsOptions', asStrings)),
-  works('dns_search', host('DnsSearch', asStrings)),
-  works('domainname', config('Domainname', asString)),
-  works('entrypoint', words('Entrypoint')),
-  works('env_file'),
-  works('environment', environment),
-  works('expose', expose),
-  works('extends'),
-  refused('external_links', 'call the other service by its name, such as `db.shop.serf`'),
-  works(
-    'extra_hosts',
-    host('ExtraHosts', (tree) => asStrings(tree).map((one) => one.replace('=', ':'))),
+  supported('dns_opt', hostField('DnsOptions', asStrings)),
+  supported('dns_search', hostField('DnsSearch', asStrings)),
+  supported('domainname', configField('Domainname', asString)),
+  supported('entrypoint', commandField('Entrypoint')),
+  supported('env_file'),
+  supported('environment', toEnv),
+  supported('expose', toExposedPorts),
+  supported('extends'),
+  rejected('external_links', 'connect to the other service by name, such as `db.shop.serf`'),
+  supported('extra_hosts', hostField('ExtraHosts', asExtraHosts)),
+  supported('gpus', toGpuRequests),
+  supported('group_add', hostField('GroupAdd', asStrings)),
+  supported('healthcheck', toHealthcheck),
+  supported('hostname', configField('Hostname', asString)),
+  supported('image'),
+  supported('init', hostField('Init', asBoolean)),
+  namespaceMode('ipc', 'run both programs in one container', hostField('IpcMode', asString)),
+  rejected(
+    'isolation',
+    'it applies only to Windows containers',
+    (value) => asString(value) !== 'default',
   ),
-  works('gpus', gpus),
-  works('group_add', host('GroupAdd', asStrings)),
-  works('healthcheck', health),
-  works('hostname', config('Hostname', asString)),
-  works('image'),
-  works('init', host('Init', yes)),
-  namespace('ipc', 'run both programs in one container', host('IpcMode', asString)),
-  refused('isolation', 'it is for Windows', (value) => asString(value) !== 'default'),
-  works('labels', config('Labels', mapOf)),
-  otherwise('links', 'are more names for the other service, for the whole project'),
-  works('logging', (value) => {
-    const { driver, options } = isMapping(value) ? value : {}
-    return { host: { LogConfig: { Type: asString(driver), Config: mapOf(options) } } }
-  }),
-  works('mac_address', config('MacAddress', asString)),
-  works('mem_limit', host('Memory', asNumber)),
-  works('mem_reservation', host('MemoryReservation', asNumber)),
-  works('mem_swappiness', host('MemorySwappiness', asNumber)),
-  works('memswap_limit', host('MemorySwap', asNumber)),
-  namespace(
+  supported('labels', configField('Labels', asStringMap)),
+  partial('links', 'an alias becomes a name of the linked service for the whole project'),
+  supported('logging', toLogConfig),
+  supported('mac_address', configField('MacAddress', asString)),
+  supported('mem_limit', hostField('Memory', asNumber)),
+  supported('mem_reservation', hostField('MemoryReservation', asNumber)),
+  supported('mem_swappiness', hostField('MemorySwappiness', asNumber)),
+  supported('memswap_limit', hostField('MemorySwap', asNumber)),
+  namespaceMode(
     'network_mode',
-    'use `host` or `none`, or leave it out and call the other service by its name',
-    networkMode,
+    'use `host` or `none`, or remove it and connect to the other service by name',
+    toNetworkMode,
   ),
-  otherwise(
+  partial(
     'networks',
-    'all services are on one network, and on those with `external: true`; `aliases` are more names; addresses and the like do nothing',
+    'all services share one network, and also join those with `external: true`; `aliases` work; fixed addresses and other options are ignored',
   ),
-  works('oom_kill_disable', host('OomKillDisable', yes)),
-  works('oom_score_adj', host('OomScoreAdj', asNumber)),
-  namespace('pid', 'run both programs in one container', host('PidMode', asString)),
-  works('pids_limit', host('PidsLimit', asNumber)),
-  works('platform'),
-  otherwise('ports', 'lead to all replicas together; UDP ports to one'),
-  works('privileged', host('Privileged', yes)),
-  works('profiles'),
-  works('pull_policy'),
-  works('read_only', host('ReadonlyRootfs', yes)),
-  otherwise(
+  supported('oom_kill_disable', hostField('OomKillDisable', asBoolean)),
+  supported('oom_score_adj', hostField('OomScoreAdj', asNumber)),
+  namespaceMode('pid', 'run both programs in one container', hostField('PidMode', asString)),
+  supported('pids_limit', hostField('PidsLimit', asNumber)),
+  supported('platform'),
+  partial(
+    'ports',
+    'TCP ports are balanced over all replicas; a UDP port needs a service with one replica',
+  ),
+  supported('privileged', hostField('Privileged', asBoolean)),
+  supported('profiles'),
+  supported('pull_policy'),
+  supported('read_only', hostField('ReadonlyRootfs', asBoolean)),
+  partial(
     'restart',
-    'if it is not set, a service is restarted when it fails, but not when it exits with code 0',
+    'the default is `on-failure`: a service is restarted when it fails, but not when it exits with code 0',
   ),
-  works('runtime', host('Runtime', asString)),
-  works('scale'),
-  otherwise('secrets', 'are copied in before each start; those with `external` are refused'),
-  works('security_opt', host('SecurityOpt', asStrings)),
-  works('shm_size', host('ShmSize', asNumber)),
-  works('stdin_open', config('OpenStdin', yes)),
-  works('stop_grace_period', config('StopTimeout', asSeconds)),
-  works('stop_signal', config('StopSignal', asString)),
-  works('storage_opt', host('StorageOpt', mapOf)),
-  works('sysctls', host('Sysctls', mapOf)),
-  works('tmpfs', tmpfs),
-  works('tty', config('Tty', yes)),
-  works('ulimits', ulimits),
-  works('user', config('User', asString)),
-  works('userns_mode', host('UsernsMode', asString)),
-  works('uts', host('UTSMode', asString)),
-  refused('volume_driver', 'give the volume its `driver` below `volumes`'),
-  works('volumes'),
-  otherwise('volumes_from', 'from the first replica'),
-  works('working_dir', config('WorkingDir', asString)),
+  supported('runtime', hostField('Runtime', asString)),
+  supported('scale'),
+  partial('secrets', 'copied into the container before each start; `external` ones are rejected'),
+  supported('security_opt', hostField('SecurityOpt', asStrings)),
+  supported('shm_size', hostField('ShmSize', asNumber)),
+  supported('stdin_open', configField('OpenStdin', asBoolean)),
+  supported('stop_grace_period', configField('StopTimeout', asSeconds)),
+  supported('stop_signal', configField('StopSignal', asString)),
+  supported('storage_opt', hostField('StorageOpt', asStringMap)),
+  supported('sysctls', hostField('Sysctls', asStringMap)),
+  supported('tmpfs', toTmpfs),
+  supported('tty', configField('Tty', asBoolean)),
+  supported('ulimits', toUlimits),
+  supported('user', configField('User', asString)),
+  supported('userns_mode', hostField('UsernsMode', asString)),
+  supported('uts', hostField('UTSMode', asString)),
+  rejected('volume_driver', 'set `driver` in the top-level `volumes`'),
+  supported('volumes'),
+  partial('volumes_from', 'mounts the volumes of the first replica'),
+  supported('working_dir', configField('WorkingDir', asString)),
 ]

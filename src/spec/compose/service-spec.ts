@@ -1,3 +1,6 @@
+// Converts a normalized Compose service to the ServiceSpec that hosts store and run. `version` hashes
+// everything that goes into a container, so any change to those fields recreates users' containers.
+
 import type {
   ContainerConfig,
   HostConfig,
@@ -13,7 +16,10 @@ import type {
 import {
   asEntries,
   asList,
+  asMapping,
+  asNumber,
   asString,
+  asStringMap,
   type ComposeMapping,
   type ComposeValue,
   getPath,
@@ -22,69 +28,69 @@ import {
 import { partitionPolicy, toPlacement } from './placement.ts'
 import type { ComposeProject } from './project.ts'
 import { toRestartPolicy } from './restart-policy.ts'
-import { asNumber, SERVICE_KEYS } from './service-keys.ts'
+import { SERVICE_KEYS } from './service-keys.ts'
 
-/** What the engine knows of a service's image. */
+/** What the engine reports about a service's image. */
 export type ServiceImageInfo = {
   id: string
   mark: string
-  /** Absent: it is from no registry. */
+  /** Absent if the image does not come from a registry. */
   digest?: string
   arch: string
-  /** Where the image asks for volumes. */
+  /** The paths that the image declares as volumes. */
   volumes: readonly string[]
-  /** `80/tcp`. */
+  /** The ports that the image exposes, such as `80/tcp`. */
   ports: readonly string[]
 }
 
-/** The service `name` of a project as a host needs it to run replicas. */
+/** Builds what a host needs to run the replicas of the service `name`. */
 export const toServiceSpec = (
   project: ComposeProject,
   name: string,
   { image, files }: { image: ServiceImageInfo; files: readonly ReplicaFile[] },
 ): ServiceSpec => {
-  const service = branchOf(project.services[name])
-  const own = SERVICE_KEYS.flatMap(({ key, put }) => {
+  const service = asMapping(project.services[name])
+  const fragments = SERVICE_KEYS.flatMap(({ key, convert }) => {
     const value = getPath(service, key)
-    return value === undefined || !put ? [] : put(value, service)
+    return value === undefined || !convert ? [] : convert(value)
   })
-  const given: HostConfig = Object.assign({}, ...own.map(({ host }) => host))
+  const hostOptions: HostConfig = Object.assign({}, ...fragments.map(({ host }) => host))
   const container: Omit<ContainerConfig, 'Image'> = Object.assign(
     {},
-    ...own.map(({ config }) => config),
+    ...fragments.map(({ config }) => config),
   )
-  const mounts = mountsOf(project, service)
+  const mounts = toMounts(project, service)
   const published = asList(service['ports']).filter(isMapping)
-  // The proxy cannot reach a container with its own network mode, so the engine gets its ports.
-  const isProxied = given.NetworkMode === undefined
+  // The proxy cannot reach a container with its own network mode, so Docker publishes its ports.
+  const isProxied = hostOptions.NetworkMode === undefined
   const direct = isProxied ? published.filter(isDirect) : published
   const host: HostConfig = {
-    ...given,
+    ...hostOptions,
     ...mounts,
-    ...(direct.length > 0 && { PortBindings: bindingsOf(direct) }),
+    ...(direct.length > 0 && { PortBindings: toPortBindings(direct) }),
   }
   const ref = asString(service['image']) || `${project.name}-${name}`
-  const fixed = asString(service['container_name'])
+  const containerName = asString(service['container_name'])
   const networks = externalNetworks(project, service)
   const body = {
     image: ref,
     container: { ...container, Image: ref },
     host,
-    ...(fixed !== '' && { container_name: fixed }),
+    ...(containerName !== '' && { container_name: containerName }),
     files,
     networks,
   }
   const ports = published.filter((port) => !direct.includes(port))
   const hasUdp =
     isProxied &&
-    (direct.length > 0 || exposedByFile(container).some((port) => port.endsWith('/udp')))
-  // The files of a node at /serfnode are no data, and neither is what the file mounts something else over.
-  const covered = [
+    (direct.length > 0 || declaredPorts(container).some((port) => port.endsWith('/udp')))
+  // Image volumes that hold no data: a node's /serfnode, and any path that the service mounts over.
+  const ignoredVolumes = [
     '/serfnode',
     ...Object.keys(host.Tmpfs ?? {}),
-    ...asList(service['volumes']).map((one) => asString(getPath(one, 'target'))),
+    ...asList(service['volumes']).map((mount) => asString(getPath(mount, 'target'))),
   ]
-  const imageHasData = image.volumes.some((path) => !covered.includes(path))
+  const imageHasData = image.volumes.some((path) => !ignoredVolumes.includes(path))
   return {
     ...body,
     image_id: image.id,
@@ -96,23 +102,23 @@ export const toServiceSpec = (
         ({ Type, Source }) => (Type === 'volume' && Source) || [],
       ),
       arch: image.digest === undefined ? image.arch : undefined,
-      networks: networks.map((one) => one.name),
+      networks: networks.map((network) => network.name),
       imageHasData,
       hasUdp,
     }),
-    replicas: replicasOf(service),
+    replicas: replicaCount(service),
     listens: [
       ...new Set([
-        ...tcpPorts(exposedByFile(container)),
-        ...ports.map((one) => Number(one['target'])),
+        ...tcpPorts(declaredPorts(container)),
+        ...ports.map((port) => Number(port['target'])),
       ]),
     ],
     exposes: tcpPorts(image.ports),
     has_udp: hasUdp,
-    ports: ports.map(hostPort),
+    ports: ports.map(toServicePort),
     networks,
-    aliases: aliasesOf(project, name),
-    needs: needsOf(service),
+    aliases: findAliases(project, name),
+    needs: toDependencies(service),
     restart: toRestartPolicy(service),
     in_place:
       direct.length > 0 ||
@@ -125,114 +131,116 @@ export const toServiceSpec = (
   }
 }
 
-const branchOf = (tree: ComposeValue | undefined): ComposeMapping => (isMapping(tree) ? tree : {})
-
-const replicasOf = (service: ComposeMapping): number => {
-  const given = getPath(service, 'deploy.replicas') ?? service['scale']
-  return given === undefined ? 1 : Number(given)
+const replicaCount = (service: ComposeMapping): number => {
+  const count = getPath(service, 'deploy.replicas') ?? service['scale']
+  return count === undefined ? 1 : Number(count)
 }
 
-/** HAProxy carries TCP alone: other ports of the host are those of one container. */
+/** HAProxy carries only TCP, so Docker publishes other ports directly, for a single container. */
 const isDirect = ({ protocol }: ComposeMapping): boolean => protocol !== 'tcp'
 
-const bindingsOf = (ports: readonly ComposeMapping[]): NonNullable<HostConfig['PortBindings']> => {
-  const found: Record<string, { HostIp?: string; HostPort?: string }[]> = {}
+const toPortBindings = (
+  ports: readonly ComposeMapping[],
+): NonNullable<HostConfig['PortBindings']> => {
+  const bindings: Record<string, { HostIp?: string; HostPort?: string }[]> = {}
   for (const { target, protocol, published, host_ip } of ports) {
     const key = `${asString(target)}/${asString(protocol)}`
-    const one = { HostPort: asString(published), ...(host_ip && { HostIp: asString(host_ip) }) }
-    found[key] = [...(found[key] ?? []), one]
+    const binding = { HostPort: asString(published), ...(host_ip && { HostIp: asString(host_ip) }) }
+    bindings[key] = [...(bindings[key] ?? []), binding]
   }
-  return found
+  return bindings
 }
 
-const hostPort = ({ target, published, host_ip }: ComposeMapping): ServicePort => ({
+const toServicePort = ({ target, published, host_ip }: ComposeMapping): ServicePort => ({
   target: Number(target),
   ...(published !== undefined && { published: asString(published) }),
   ...(host_ip !== undefined && { address: asString(host_ip) }),
 })
 
-const exposedByFile = (container: Pick<ContainerConfig, 'ExposedPorts'>): string[] =>
+const declaredPorts = (container: Pick<ContainerConfig, 'ExposedPorts'>): string[] =>
   Object.keys(container.ExposedPorts ?? {})
 
 const tcpPorts = (names: readonly string[]): number[] =>
-  names.flatMap((one) => Number(/^(\d+)\/tcp$/.exec(one)?.[1]) || [])
+  names.flatMap((port) => Number(/^(\d+)\/tcp$/.exec(port)?.[1]) || [])
 
-/** Two containers that write to the same place at the same time may destroy it. */
+/** Two containers that write to the same mount at once may corrupt it. */
 const mayWrite = (mount: ComposeValue): boolean =>
   isMapping(mount) && mount['type'] !== 'tmpfs' && mount['read_only'] !== true
 
-/** Those that other programs have made, with the names that the service has there. */
+/** The networks marked `external`, with the service's aliases on each. */
 const externalNetworks = (
   project: ComposeProject,
   service: ComposeMapping,
 ): ServiceSpec['networks'] =>
-  asEntries(service['networks']).flatMap(([key, how]) => {
-    const network = branchOf(branchOf(project['networks'])[key])
+  asEntries(service['networks']).flatMap(([key, options]) => {
+    const network = asMapping(asMapping(project['networks'])[key])
     if (network['external'] === undefined) return []
-    const aliases = asList(branchOf(how)['aliases']).map(asString)
+    const aliases = asList(asMapping(options)['aliases']).map(asString)
     return { name: asString(network['name']) || key, aliases }
   })
 
-/** What `networks` and the `links` of others call it. */
-const aliasesOf = (project: ComposeProject, name: string): string[] => {
-  const ofNetworks = asEntries(branchOf(project.services[name])['networks']).flatMap(([, how]) =>
-    asList(branchOf(how)['aliases']).map(asString),
+/** Other names of a service, from its `networks` and from the `links` of other services. */
+const findAliases = (project: ComposeProject, name: string): string[] => {
+  const networkAliases = asEntries(asMapping(project.services[name])['networks']).flatMap(
+    ([, options]) => asList(asMapping(options)['aliases']).map(asString),
   )
-  const ofLinks = asEntries(project.services).flatMap(([, other]) =>
-    asList(branchOf(other)['links']).flatMap((link) => {
-      const [to, alias] = asString(link).split(':')
-      return to === name && alias ? [alias] : []
+  const linkAliases = asEntries(project.services).flatMap(([, other]) =>
+    asList(asMapping(other)['links']).flatMap((link) => {
+      const [target, alias] = asString(link).split(':')
+      return target === name && alias ? [alias] : []
     }),
   )
-  return [...new Set([...ofNetworks, ...ofLinks])].filter((alias) => alias !== name)
+  return [...new Set([...networkAliases, ...linkAliases])].filter((alias) => alias !== name)
 }
 
-const needsOf = (service: ComposeMapping): ServiceDependency[] =>
-  asEntries(service['depends_on']).map(([other, how]) => ({
+const toDependencies = (service: ComposeMapping): ServiceDependency[] =>
+  asEntries(service['depends_on']).map(([other, options]) => ({
     service: other,
-    condition: asString(branchOf(how)['condition']) as ServiceDependency['condition'],
+    condition: asString(asMapping(options)['condition']) as ServiceDependency['condition'],
   }))
 
 /**
- * The engine makes a folder that is missing for a bind in the short form only. Each named volume brings what
- * the engine needs to make it.
+ * Docker creates a missing host directory only for `Binds`, so bind mounts with `create_host_path` go
+ * there and the rest into `Mounts`. Each named volume carries the options needed to create it.
  */
-const mountsOf = (
+const toMounts = (
   project: ComposeProject,
   service: ComposeMapping,
 ): Pick<HostConfig, 'Binds' | 'Mounts' | 'VolumesFrom'> => {
-  const all = asList(service['volumes']).filter(isMapping)
-  const isShort = (one: ComposeMapping) =>
-    one['type'] === 'bind' && branchOf(one['bind'])['create_host_path'] === true
-  const from = asList(service['volumes_from']).map((one) => {
-    const [first = '', ...rest] = asString(one).split(':')
+  const mounts = asList(service['volumes']).filter(isMapping)
+  const needsBindSyntax = (mount: ComposeMapping) =>
+    mount['type'] === 'bind' && asMapping(mount['bind'])['create_host_path'] === true
+  const volumesFrom = asList(service['volumes_from']).map((reference) => {
+    const [first = '', ...rest] = asString(reference).split(':')
     if (first === 'container') return rest.join(':')
     return [`${project.name}-${first}-1`, ...rest].join(':')
   })
   return {
-    Binds: all.filter(isShort).map(({ source, target, read_only, bind }) => {
-      const { propagation, selinux } = branchOf(bind)
+    Binds: mounts.filter(needsBindSyntax).map(({ source, target, read_only, bind }) => {
+      const { propagation, selinux } = asMapping(bind)
       const options = [read_only ? 'ro' : '', asString(selinux), asString(propagation)].filter(
         Boolean,
       )
       return [asString(source), asString(target), options.join(',')].filter(Boolean).join(':')
     }),
-    Mounts: all.filter((one) => !isShort(one)).map((one) => mountOf(project, one)),
-    ...(from.length > 0 && { VolumesFrom: from }),
+    Mounts: mounts
+      .filter((mount) => !needsBindSyntax(mount))
+      .map((mount) => toMountSpec(project, mount)),
+    ...(volumesFrom.length > 0 && { VolumesFrom: volumesFrom }),
   }
 }
 
-const mountOf = (project: ComposeProject, one: ComposeMapping): MountSpec => {
-  const type = asString(one['type']) as MountSpec['Type']
-  const source = asString(one['source'])
-  const volume = branchOf(branchOf(project['volumes'])[source])
-  const { nocopy, subpath } = branchOf(one['volume'])
-  const { size, mode } = branchOf(one['tmpfs'])
-  const propagation = asString(branchOf(one['bind'])['propagation'])
+const toMountSpec = (project: ComposeProject, mount: ComposeMapping): MountSpec => {
+  const type = asString(mount['type']) as MountSpec['Type']
+  const source = asString(mount['source'])
+  const volume = asMapping(asMapping(project['volumes'])[source])
+  const { nocopy, subpath } = asMapping(mount['volume'])
+  const { size, mode } = asMapping(mount['tmpfs'])
+  const propagation = asString(asMapping(mount['bind'])['propagation'])
   return {
     Type: type,
-    Target: asString(one['target']),
-    ...(one['read_only'] === true && { ReadOnly: true }),
+    Target: asString(mount['target']),
+    ...(mount['read_only'] === true && { ReadOnly: true }),
     ...(type === 'bind' && {
       Source: source,
       ...(propagation !== '' && { BindOptions: { Propagation: propagation } }),
@@ -249,29 +257,28 @@ const mountOf = (project: ComposeProject, one: ComposeMapping): MountSpec => {
         VolumeOptions: {
           ...(nocopy === true && { NoCopy: true }),
           ...(subpath !== undefined && { Subpath: asString(subpath) }),
-          ...(volume['external'] === undefined && madeBy(project.name, source, volume)),
+          ...(volume['external'] === undefined &&
+            volumeCreateOptions(project.name, source, volume)),
         },
       }),
   }
 }
 
-/** For the engine, should it have to make the volume. */
-const madeBy = (
+/** The labels and driver that Docker uses if it has to create the volume. */
+const volumeCreateOptions = (
   project: string,
   key: string,
   { driver, driver_opts, labels }: ComposeMapping,
 ): MountSpec['VolumeOptions'] => ({
   Labels: {
-    ...Object.fromEntries(asEntries(labels).map(([name, value]) => [name, asString(value)])),
+    ...asStringMap(labels),
     'com.docker.compose.project': project,
     'com.docker.compose.volume': key,
   },
   ...((driver !== undefined || driver_opts !== undefined) && {
     DriverConfig: {
       Name: asString(driver) || 'local',
-      Options: Object.fromEntries(
-        asEntries(driver_opts).map(([name, value]) => [name, asString(value)]),
-      ),
+      Options: asStringMap(driver_opts),
     },
   }),
 })

@@ -10,45 +10,55 @@ import { parseConstraint, partitionPolicy } from './placement.ts'
 import type { ComposeProject } from './project.ts'
 import { SERVICE_KEYS } from './service-keys.ts'
 
-/** Why some of a project cannot run here, each with what to do instead. */
+/** Lists everything in a project that Serfnode cannot run, each with what to do instead. */
 export const findUnsupported = (project: ComposeProject): string[] => [
-  ...asEntries(project.services).flatMap(([name, service]) => ofService(project, name, service)),
+  ...asEntries(project.services).flatMap(([name, service]) =>
+    findUnsupportedInService(project, name, service),
+  ),
   ...(['configs', 'secrets'] as const).flatMap((kind) =>
-    asEntries(project[kind]).flatMap(([name, one]) =>
-      isMapping(one) && one['external'] !== undefined
+    asEntries(project[kind]).flatMap(([name, resource]) =>
+      isMapping(resource) && resource['external'] !== undefined
         ? `${kind}.${name}: external is not supported; use file, environment or content`
         : [],
     ),
   ),
 ]
 
-const ofService = (project: ComposeProject, name: string, service: ComposeValue): string[] => {
+const findUnsupportedInService = (
+  project: ComposeProject,
+  name: string,
+  service: ComposeValue,
+): string[] => {
   if (!isMapping(service)) return []
-  const at = (key: string) => `services.${name}.${key}`
-  const found = SERVICE_KEYS.flatMap(({ key, is, note, refuses }) => {
+  const pathTo = (key: string) => `services.${name}.${key}`
+  const problems = SERVICE_KEYS.flatMap(({ key, support, note, rejects }) => {
     const value = getPath(service, key)
-    if (is !== 'refused' || value === undefined || refuses?.(value) === false) return []
-    return `${at(key)}: ${refuses ? `${asString(value)} is` : 'is'} not possible here; ${note}`
+    if (support !== 'rejected' || value === undefined || rejects?.(value) === false) return []
+    return `${pathTo(key)}: ${rejects ? `${asString(value)} is ` : ''}not supported; ${note}`
   })
   const count = Number(asString(getPath(service, 'deploy.replicas') ?? service['scale'] ?? 1))
-  const isOne = service['container_name'] !== undefined
-  const udp = asList(service['ports']).some(
-    (one) => isMapping(one) && one['protocol'] !== 'tcp' && one['published'] !== undefined,
+  const hasFixedName = service['container_name'] !== undefined
+  const publishesUdp = asList(service['ports']).some(
+    (port) => isMapping(port) && port['protocol'] !== 'tcp' && port['published'] !== undefined,
   )
-  if (count > 1 && isOne) found.push(`${at('container_name')}: only with one replica, not ${count}`)
-  if (count > 1 && udp) found.push(`${at('ports')}: a UDP port leads to one replica, not ${count}`)
+  if (count > 1 && hasFixedName)
+    problems.push(`${pathTo('container_name')}: needs exactly one replica, not ${count}`)
+  if (count > 1 && publishesUdp)
+    problems.push(
+      `${pathTo('ports')}: a published UDP port needs exactly one replica, not ${count}`,
+    )
   for (const text of asList(getPath(service, 'deploy.placement.constraints')).map(asString)) {
     if (parseConstraint(text)) continue
-    const like = 'node.labels.disk == ssd, or node.hostname != h1'
-    found.push(
-      `${at('deploy.placement.constraints')}: "${text}" is not a constraint such as ${like}`,
+    const examples = 'node.labels.disk == ssd, or node.hostname != h1'
+    problems.push(
+      `${pathTo('deploy.placement.constraints')}: "${text}" is not a constraint such as ${examples}`,
     )
   }
-  const cut = partitionPolicy(project, service)
-  if (cut !== 'both' && cut !== 'majority')
-    found.push(`x-serfnode.on_cut of ${name}: expected both or majority, not ${cut}`)
-  const own = [project['x-serfnode'], service['x-serfnode']].flatMap(asEntries)
-  for (const [key] of own)
-    if (key !== 'on_cut') found.push(`x-serfnode.${key}: there is only on_cut`)
-  return found
+  const policy = partitionPolicy(project, service)
+  if (policy !== 'both' && policy !== 'majority')
+    problems.push(`x-serfnode.on_cut of ${name}: expected both or majority, not ${policy}`)
+  const extensionEntries = [project['x-serfnode'], service['x-serfnode']].flatMap(asEntries)
+  for (const [key] of extensionEntries)
+    if (key !== 'on_cut') problems.push(`x-serfnode.${key}: unknown key; the only key is on_cut`)
+  return problems
 }

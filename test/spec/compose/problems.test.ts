@@ -7,8 +7,8 @@ import {
   formatProblem,
 } from '../../../src/spec/yaml/config-error.ts'
 
-/** What is said of a project with these files, a line each. */
-const saidOf = async (files: Record<string, string>): Promise<string[]> => {
+/** The problems of a project with these files, or else its warnings, one per line. */
+const loadMessages = async (files: Record<string, string>): Promise<string[]> => {
   const findings = createDiagnostics()
   await openProject({
     folder: '/app',
@@ -21,7 +21,7 @@ const saidOf = async (files: Record<string, string>): Promise<string[]> => {
     findings.throwIfAny()
   } catch (error) {
     assert.ok(error instanceof ConfigError)
-    return error.problems.map((one) => formatProblem(one).replace('/app/', ''))
+    return error.problems.map((problem) => formatProblem(problem).replace('/app/', ''))
   }
   return findings.warnings().map((warning) => `warning ${warning.replace('/app/', '')}`)
 }
@@ -30,49 +30,49 @@ const braced = (inner: string): string => `$\{${inner}}`
 
 const MISTAKES: [string, string, RegExp][] = [
   [
-    'a key that there is not',
+    'an unknown key',
     '  web: {image: a, port: ["80"]}',
     /^compose.yaml:2:25: services.web.port: Compose has no such key; did you mean "ports"/,
   ],
   [
-    'a service with no image',
+    'a service without an image',
     '  web: {ports: ["80"]}',
     /^compose.yaml:2:8: services.web: expected image or build$/,
   ],
   [
-    'a service that there is not',
+    'a dependency on an unknown service',
     '  web: {image: a, depends_on: [db]}',
     /2:31: services.web.depends_on: db is not a service of this project$/,
   ],
   [
-    'a volume that is not listed',
+    'an undeclared volume',
     '  web: {image: a, volumes: ["data:/data"]}',
     /services.web.volumes: data is not defined in the top-level volumes$/,
   ],
   [
-    'a limit that is given twice',
+    'a limit that is set twice',
     '  web: {image: a, mem_limit: 64m, deploy: {resources: {limits: {memory: 32m}}}}',
     /2:30: services.web.mem_limit: differs from deploy.resources.limits.memory; keep one$/,
   ],
   [
-    'a port that is none',
+    'an invalid port',
     '  web: {image: a, ports: ["80:http"]}',
     /2:27: services.web.ports.0: expected a port such as 8080:80$/,
   ],
   [
-    'a variable that must be set',
+    'a required variable that is unset',
     `  web: {image: "a:${braced('V:?say which')}"}`,
     /2:16: services.web.image: the variable V must be set: say which$/,
   ],
   [
-    'a brace that is not closed',
+    'an unclosed brace',
     `  web: {image: "a:${braced('V').slice(0, -1)}"}`,
     /2:16: services.web.image: found \$\{ that does not start a valid variable/,
   ],
   [
-    'services that wait for each other',
+    'a dependency cycle',
     '  a: {image: a, depends_on: [b]}\n  b: {image: b, links: [a]}',
-    /these wait for each other: a -> b -> a$/,
+    /dependency cycle: a -> b -> a$/,
   ],
   [
     'a service that extends itself',
@@ -80,7 +80,7 @@ const MISTAKES: [string, string, RegExp][] = [
     /services.a.extends: a extends itself$/,
   ],
   [
-    'a size that is none',
+    'an invalid size',
     '  a: {image: a, mem_limit: much}',
     /found "much", expected a size such as 64m$/,
   ],
@@ -88,29 +88,29 @@ const MISTAKES: [string, string, RegExp][] = [
 
 describe('a mistake in a Compose file', () => {
   for (const [what, services, expected] of MISTAKES) {
-    test(`is told with its place: ${what}`, async () => {
-      const [first = ''] = await saidOf({ 'compose.yaml': `services:\n${services}\n` })
+    test(`is reported with its position: ${what}`, async () => {
+      const [first = ''] = await loadMessages({ 'compose.yaml': `services:\n${services}\n` })
       assert.match(first, expected)
     })
   }
 
-  test('in another file is told there', async () => {
+  test('is reported in the extended or included file that contains it', async () => {
     const files = {
       'compose.yaml':
         'services: {a: {extends: {file: base.yaml, service: b}}}\ninclude: [more.yaml]\n',
       'base.yaml': `services:\n  b:\n    image: ${braced('')}\n`,
     }
-    assert.deepEqual(await saidOf(files), [
+    assert.deepEqual(await loadMessages(files), [
       'base.yaml:3:12: services.b.image: found ${ that does not start a valid variable; for the literal text write $${',
       'more.yaml: no such file',
     ])
   })
 
-  test('is not what has a meaning without it, which only gives a warning', async () => {
+  test('is only a warning if it is an unset variable', async () => {
     const files = {
       'compose.yaml': `version: "3"\nservices:\n  a: {image: "a:${braced('TAG')}"}\n`,
     }
-    assert.deepEqual(await saidOf(files), [
+    assert.deepEqual(await loadMessages(files), [
       'warning compose.yaml:3:14: TAG is not set; using an empty string',
     ])
   })

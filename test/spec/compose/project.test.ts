@@ -9,7 +9,7 @@ import { createDiagnostics } from '../../../src/spec/yaml/config-error.ts'
 
 const CASES = resolve(import.meta.dirname, 'cases')
 
-/** The project in `folder`, which is seen as /project. */
+/** Reads the project in `folder` as if it were in /project. */
 const read = async (folder: string) => {
   const findings = createDiagnostics()
   const project = await openProject({
@@ -28,15 +28,15 @@ const read = async (folder: string) => {
 }
 
 describe('a Compose file', () => {
-  // Each answer is what `docker compose config --profile debug --format json` 2.26 says of the files beside it.
+  // Each answer.json is the output of `docker compose config --profile debug --format json` (2.26) for its folder.
   for (const name of readdirSync(CASES)) {
-    test(`is read as Compose reads it: ${name}`, async () => {
+    test(`is parsed as Compose parses it: ${name}`, async () => {
       const folder = join(CASES, name)
-      const answer: ComposeValue = JSON.parse(readFileSync(join(folder, 'answer.json'), 'utf8'))
+      const expected: ComposeValue = JSON.parse(readFileSync(join(folder, 'answer.json'), 'utf8'))
       const project = await read(folder)
-      // A dollar is written twice in a Compose file.
-      const shown = mapStrings(project, (text) => text.replaceAll('$', '$$$$'))
-      assert.deepEqual(JSON.parse(JSON.stringify(shown)), answer)
+      // `docker compose config` escapes dollar signs by doubling them.
+      const escaped = mapStrings(project, (text) => text.replaceAll('$', '$$$$'))
+      assert.deepEqual(JSON.parse(JSON.stringify(escaped)), expected)
     })
   }
 })

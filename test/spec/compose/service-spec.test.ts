@@ -14,7 +14,7 @@ const IMAGE: ServiceImageInfo = {
   ports: ['80/tcp'],
 }
 
-const projectOf = async (text: string): Promise<ComposeProject> => {
+const loadProject = async (text: string): Promise<ComposeProject> => {
   const findings = createDiagnostics()
   const project = await openProject({
     folder: '/shop',
@@ -28,15 +28,15 @@ const projectOf = async (text: string): Promise<ComposeProject> => {
   return project
 }
 
-const specOf = async (service: string, { image = IMAGE, more = '' } = {}) =>
-  toServiceSpec(await projectOf(`services:\n  web: ${service}\n${more}`), 'web', {
+const loadSpec = async (service: string, { image = IMAGE, more = '' } = {}) =>
+  toServiceSpec(await loadProject(`services:\n  web: ${service}\n${more}`), 'web', {
     image,
     files: [],
   })
 
 describe('a service of a Compose file', () => {
-  test('is what the engine is asked for', async () => {
-    const { container, host } = await specOf(
+  test('is converted to a Docker container configuration', async () => {
+    const { container, host } = await loadSpec(
       '{image: app, command: [a, b], environment: {A: 1, B: }, mem_limit: 64m, cpus: 0.5, init: true, stop_grace_period: 1m30s, tmpfs: "/t:size=1m", healthcheck: {test: ok, interval: 5s}, ulimits: {nofile: 10}, extra_hosts: ["a:1.2.3.4"]}',
     )
     assert.deepEqual(container, {
@@ -58,18 +58,18 @@ describe('a service of a Compose file', () => {
     })
   })
 
-  test('is made anew when its image is another one, and not when it has more replicas or ports', async () => {
-    const { version } = await specOf('{image: app}')
-    const more = await specOf('{image: app, scale: 3, ports: ["8080:80"], restart: always}')
-    assert.equal(more.version, version)
-    assert.notEqual((await specOf('{image: app, user: me}')).version, version)
+  test('gets a new version if its image or container changes, but not its replicas or ports', async () => {
+    const { version } = await loadSpec('{image: app}')
+    const scaled = await loadSpec('{image: app, scale: 3, ports: ["8080:80"], restart: always}')
+    assert.equal(scaled.version, version)
+    assert.notEqual((await loadSpec('{image: app, user: me}')).version, version)
     const image = { ...IMAGE, id: 'sha256:2', mark: 'other' }
-    assert.notEqual((await specOf('{image: app}', { image })).version, version)
+    assert.notEqual((await loadSpec('{image: app}', { image })).version, version)
   })
 
-  test('is updated in its place if two would write the same data, or need the same port', async () => {
+  test('is updated stop-first if two containers would write the same data or need the same port', async () => {
     const inPlace = async (service: string, image = IMAGE): Promise<boolean> =>
-      (await specOf(service, { image, more: 'volumes: {data: }' })).in_place
+      (await loadSpec(service, { image, more: 'volumes: {data: }' })).in_place
     assert.equal(await inPlace('{image: app, volumes: ["./a:/a:ro"]}'), false)
     assert.equal(await inPlace('{image: app, volumes: ["data:/a"]}'), true)
     assert.equal(await inPlace('{image: app, volumes: ["./a:/a"]}'), true)
@@ -77,48 +77,48 @@ describe('a service of a Compose file', () => {
     assert.equal(await inPlace('{image: app}', { ...IMAGE, volumes: ['/data'] }), true)
   })
 
-  test('says what binds it to a host', async () => {
-    const of = async (keys: string, image = IMAGE) => {
-      const { placement } = await specOf(`{image: app, ${keys}}`, {
+  test('records what pins it to a host', async () => {
+    const pins = async (keys: string, image = IMAGE) => {
+      const { placement } = await loadSpec(`{image: app, ${keys}}`, {
         image,
         more: 'volumes: {data: }',
       })
       return [placement.has_data, ...placement.volumes, ...placement.of_home]
     }
     const cache = { ...IMAGE, volumes: ['/data'] }
-    assert.deepEqual(await of('volumes: ["data:/a"]'), [true, 'shop_data'])
-    assert.deepEqual(await of('volumes: ["./a:/a:ro"]'), [false, 'path /shop/a'])
-    assert.deepEqual(await of('volumes: ["/etc/localtime:/etc/localtime"]'), [false])
-    assert.deepEqual([await of('', cache), await of('tmpfs: /data', cache)], [[true], [false]])
+    assert.deepEqual(await pins('volumes: ["data:/a"]'), [true, 'shop_data'])
+    assert.deepEqual(await pins('volumes: ["./a:/a:ro"]'), [false, 'path /shop/a'])
+    assert.deepEqual(await pins('volumes: ["/etc/localtime:/etc/localtime"]'), [false])
+    assert.deepEqual([await pins('', cache), await pins('tmpfs: /data', cache)], [[true], [false]])
   })
 
-  test('has the constraints and reservations of Swarm, and its own word on cuts', async () => {
+  test('has Swarm constraints and reservations, and a partition policy', async () => {
     const deploy =
       '{mode: global, placement: {constraints: ["node.labels.a!=b"]}, resources: {reservations: {memory: 1M, cpus: "0.5"}}}'
-    const { placement } = await specOf(
+    const { placement } = await loadSpec(
       `{image: app, deploy: ${deploy}, x-serfnode: {on_cut: majority}}`,
     )
     const { is_global, is_once, memory, cpus, constraints } = placement
     assert.deepEqual([is_global, is_once, memory, cpus], [true, true, 1_048_576, 0.5])
     assert.deepEqual(constraints, [{ key: 'node.labels.a', is: false, value: 'b' }])
-    const wrong = await projectOf(
+    const invalid = await loadProject(
       'x-serfnode: {on_cut: most}\nservices: {a: {image: x, deploy: {placement: {constraints: [a=b]}}}}',
     )
     assert.match(
-      findUnsupported(wrong).join(),
+      findUnsupported(invalid).join(),
       /"a=b" is not a constraint such as.*expected both or majority/,
     )
   })
 
-  test('names its volumes as Compose does, so that the data is the same', async () => {
-    const { host } = await specOf('{image: app, volumes: ["data:/a"]}', {
+  test('names its volumes as Compose does, so that existing data is reused', async () => {
+    const { host } = await loadSpec('{image: app, volumes: ["data:/a"]}', {
       more: 'volumes: {data: }',
     })
     assert.equal(host.Mounts?.[0]?.Source, 'shop_data')
   })
 
-  test('is refused where it would be another program, each time with what to do', async () => {
-    const project = await projectOf(`
+  test('is rejected for each key that cannot work', async () => {
+    const project = await loadProject(`
 services:
   a: {image: x, network_mode: "service:b", dns: [1.1.1.1]}
   b: {image: x, scale: 2, container_name: one}
