@@ -24,28 +24,28 @@ export type NodeHttpOptions = {
   handlers(): readonly HandlerReport[]
   names: EndpointSource
   role: { lead: { take: NodeApi['lead'] }; drain: NodeApi['drain'] }
-  /** The other nodes: how they are asked, and which of them answer. */
+  /** For requests to other nodes. */
   channel: PeerChannel
   channelTo(id: string): ChannelView['channel']
   trust: NodeApi['trust']
   projects: NodeApi['projects']
   usage: NodeApi['usage']
   records: Pick<NodeApi, 'kv' | 'table'>
-  /** Where the peer channel listens; port 0 when it does not. */
+  /** The address of the peer channel; port 0 disables it. */
   peerPlace: { host: string; port: number }
   log: Logger
   signal: AbortSignal
 }
 
-/** Serves the node's HTTP API at every place that the settings name, until the signal aborts. */
+/** Serves the node's HTTP API on every configured listener until the signal aborts. */
 export const serveNodeHttp = (options: NodeHttpOptions): Promise<void> => {
   const { settings, channel, peerPlace, status, log, signal } = options
   return serveHttp({
-    api: nodeApi(options),
-    listen: configureListeners({
+    api: createNodeApi(options),
+    listeners: configureListeners({
       api: settings.api,
       controlSocket: CONTROL_SOCKET,
-      peerPlace,
+      peerAddress: peerPlace,
       secure: channel.secure,
     }),
     onProblem: (name, problem) => {
@@ -57,17 +57,17 @@ export const serveNodeHttp = (options: NodeHttpOptions): Promise<void> => {
   })
 }
 
-const nodeApi = (options: NodeHttpOptions): NodeApi => {
+const createNodeApi = (options: NodeHttpOptions): NodeApi => {
   const { childControl, catalog, events, status, handlers, channel, channelTo } = options
   return {
-    life: randomBytes(4).toString('hex'),
+    instanceId: randomBytes(4).toString('hex'),
     catalog,
     node: { status: status.current, changes: status.changes },
     children: {
       ...childControl,
-      logs: async (child, how) => shownLines(await childControl.logs(child, how)),
+      logs: async (child, request) => toLogLineViews(await childControl.logs(child, request)),
     },
-    logs: async (how) => shownLines(await childControl.ownLogs(how)),
+    logs: async (request) => toLogLineViews(await childControl.ownLogs(request)),
     events,
     handlers,
     names: () =>
@@ -93,6 +93,8 @@ const nodeApi = (options: NodeHttpOptions): NodeApi => {
   }
 }
 
-async function* shownLines(lines: AsyncIterable<ContainerLogLine>): AsyncGenerator<LogLineView> {
+async function* toLogLineViews(
+  lines: AsyncIterable<ContainerLogLine>,
+): AsyncGenerator<LogLineView> {
   for await (const { time, stream, text } of lines) yield { time, stream, line: text }
 }

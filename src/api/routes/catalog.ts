@@ -1,19 +1,27 @@
 import { listLeaders } from '../../cluster/catalog/leader.ts'
 import { groupByRole } from '../../cluster/catalog/oldest.ts'
-import { ref } from '../schema/components.ts'
+import type { ApiBody } from '../schema/components.ts'
 import { JSON_TYPE, json, type Route } from '../server/route.ts'
 import { longPoll, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 import { cacheRendering } from '../server/watch/render-cache.ts'
 
 const NOT_KNOWN = { 503: 'The agent has no data from Serf yet.' }
 
-const members = cacheRendering(({ stale, self, members }) => ({ stale, self, members }))
-const services = cacheRendering(({ stale, services }) => ({
+const renderMembers = cacheRendering<ApiBody<'Members'>>(({ stale, self, members }, index) => ({
+  index,
+  stale,
+  self,
+  members,
+}))
+
+const renderServices = cacheRendering<ApiBody<'Services'>>(({ stale, services }, index) => ({
+  index,
   stale,
   services: [...groupByRole(services).values()].flat(),
 }))
 
-const leading = cacheRendering((snapshot) => ({
+const renderLeaders = cacheRendering<ApiBody<'Leaders'>>((snapshot, index) => ({
+  index,
   stale: snapshot.stale,
   leaders: listLeaders(snapshot).map(({ role, service, epoch }) => ({
     role,
@@ -32,10 +40,10 @@ export const catalogRoutes: readonly Route[] = [
     right: 'read',
     summary: 'All members that this node knows, whatever their status.',
     query: WATCH_PARAMS,
-    gives: { [JSON_TYPE]: ref('Members') },
-    also: NOT_KNOWN,
-    handle: (call) =>
-      longPoll(call, 'catalog', (index) => members(call.api.catalog.snapshot(), index)),
+    produces: { [JSON_TYPE]: 'Members' },
+    statuses: NOT_KNOWN,
+    handle: (request) =>
+      longPoll(request, 'catalog', (index) => renderMembers(request.api.catalog.snapshot(), index)),
   },
   {
     method: 'GET',
@@ -43,20 +51,18 @@ export const catalogRoutes: readonly Route[] = [
     right: 'read',
     summary: 'The services of live members, sorted by role. The oldest of each role comes first.',
     query: {
-      role: { pattern: /^[ -~]{1,128}$/, meaning: 'Only services of this role.' },
+      role: { pattern: /^[ -~]{1,128}$/, description: 'Only services of this role.' },
       ...WATCH_PARAMS,
     },
-    gives: { [JSON_TYPE]: ref('Services') },
-    also: NOT_KNOWN,
-    handle: (call) =>
-      longPoll(call, 'catalog', (index) => {
-        const snapshot = call.api.catalog.snapshot()
-        const { role } = call.query
-        if (role === undefined) return services(snapshot, index)
-        const of = groupByRole(snapshot.services.filter((service) => service.role === role)).get(
-          role,
-        )
-        return { index, stale: snapshot.stale, services: of ?? [] }
+    produces: { [JSON_TYPE]: 'Services' },
+    statuses: NOT_KNOWN,
+    handle: (request) =>
+      longPoll<ApiBody<'Services'>>(request, 'catalog', (index) => {
+        const snapshot = request.api.catalog.snapshot()
+        const { role } = request.query
+        if (role === undefined) return renderServices(snapshot, index)
+        const matching = snapshot.services.filter((service) => service.role === role)
+        return { index, stale: snapshot.stale, services: groupByRole(matching).get(role) ?? [] }
       }),
   },
   {
@@ -64,27 +70,27 @@ export const catalogRoutes: readonly Route[] = [
     path: '/v1/leaders',
     right: 'read',
     summary:
-      'The member that leads each role: the one that claimed it last, else the oldest. This is not a lock.',
+      'The leader of each role: the member that claimed it last, or else the oldest. This is not a lock.',
     query: WATCH_PARAMS,
-    gives: { [JSON_TYPE]: ref('Leaders') },
-    also: NOT_KNOWN,
-    handle: (call) =>
-      longPoll(call, 'catalog', (index) => leading(call.api.catalog.snapshot(), index)),
+    produces: { [JSON_TYPE]: 'Leaders' },
+    statuses: NOT_KNOWN,
+    handle: (request) =>
+      longPoll(request, 'catalog', (index) => renderLeaders(request.api.catalog.snapshot(), index)),
   },
   {
     method: 'POST',
     path: '/v1/lead',
     right: 'events',
     summary: 'Makes this node the leader of its role. The newest claim wins.',
-    gives: { [JSON_TYPE]: ref('Lead') },
-    handle: async ({ api }) => json(await api.lead()),
+    produces: { [JSON_TYPE]: 'Lead' },
+    handle: async ({ api }) => json<ApiBody<'Lead'>>(await api.lead()),
   },
   {
     method: 'GET',
     path: '/v1/names',
     right: 'read',
-    summary: 'Where the names of roles lead from this node, as its children see them.',
-    gives: { [JSON_TYPE]: ref('Names') },
-    handle: ({ api }) => json({ names: api.names() }),
+    summary: 'What the role names resolve to on this node, as its children see them.',
+    produces: { [JSON_TYPE]: 'Names' },
+    handle: ({ api }) => json<ApiBody<'Names'>>({ names: api.names() }),
   },
 ]

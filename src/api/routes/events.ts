@@ -1,9 +1,8 @@
-import type { MemberQueryFilter, MemberQueryRequest } from '../../events/bus/types.ts'
+import type { MemberQueryRequest } from '../../events/bus/types.ts'
 import { toPayloadFields } from '../../lib/strings.ts'
-import { ref } from '../schema/components.ts'
-import { fieldsOf, neededText, numberField } from '../server/body.ts'
+import type { ApiBody } from '../schema/components.ts'
+import { EmitEventBodySchema, QueryBodySchema } from '../schema/requests.ts'
 import { HttpError } from '../server/http-error.ts'
-import { decodePayload } from '../server/payload.ts'
 import { toProblem } from '../server/problem.ts'
 import { isDirectPeerRequest } from '../server/rights.ts'
 import {
@@ -14,62 +13,63 @@ import {
   type Route,
   type RouteRequest,
   type RouteResponse,
+  routeWithBody,
+  toJsonLine,
 } from '../server/route.ts'
 import { longPoll, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 
-const MOST_EVENTS = 1_000
-/** A payload of a megabyte in base64 fits. */
-const RAISE_LIMIT = 1_500_000
+const MAX_EVENTS = 1_000
+/** Fits a 1 MB payload in base64. */
+const MAX_EVENT_BODY_BYTES = 1_500_000
 
-const list = (call: RouteRequest): Promise<RouteResponse> => {
-  const { watch, limit = `${MOST_EVENTS}`, since } = call.query
+type QueryLine = Exclude<ApiBody<'AskRecord'>, { type: 'error' }>
+
+const listEvents = (request: RouteRequest): Promise<RouteResponse> => {
+  const { api, tracker, query } = request
+  const { watch, since } = query
   if (watch !== undefined && since !== undefined) {
-    throw new HttpError('query', 'watch and since are both given; keep one')
+    throw new HttpError('query', 'watch and since cannot be combined')
   }
-  const body = (index: string): object => {
-    const after = since === undefined ? call.live.eventOf(watch ?? '') : Number(since)
-    const most = Math.min(MOST_EVENTS, Number(limit))
-    const events = call.api.events.history.since(after ?? 0, MOST_EVENTS)
-    // With an index, the events that follow it; without one, the newest.
-    const chosen = after === undefined ? events.slice(-most) : events.slice(0, most)
-    // A caller that goes on watching from here must not miss events that did not fit.
-    const last = chosen.at(-1)
-    const next = last && after !== undefined ? call.live.eventIndex(last.index) : index
-    return { index: next, events: chosen }
+  const limit = Math.min(MAX_EVENTS, Number(query['limit'] ?? MAX_EVENTS))
+  const render = (index: string): ApiBody<'Events'> => {
+    const after = since === undefined ? tracker.parseEventIndex(watch ?? '') : Number(since)
+    const available = api.events.history.since(after ?? 0, MAX_EVENTS)
+    // With a cursor, return the events that follow it; without one, the newest.
+    const events = after === undefined ? available.slice(-limit) : available.slice(0, limit)
+    // A client that continues from this index must not miss the events beyond the limit.
+    const last = events.at(-1)
+    return { index: last && after !== undefined ? tracker.eventIndex(last.index) : index, events }
   }
-  // Which handler took an event is added later, without a new index.
-  return longPoll(call, 'events', body, { etag: 'body' })
+  // Handler results are added to an event later, without a new index.
+  return longPoll(request, 'events', render, { etagFrom: 'body' })
 }
 
-const raise = async ({ api, body }: RouteRequest): Promise<RouteResponse> => {
-  const fields = fieldsOf(body, ['name', 'payload', 'payload_base64'])
-  await api.events.raise(neededText(fields, 'name'), decodePayload(fields), { origin: 'http' })
-  return { status: 202 }
-}
-
-/** The filter of a query; `ask` checks what is in it. */
-const filterOf = (value: unknown): MemberQueryFilter | undefined => {
-  if (value === undefined) return undefined
-  const filter = fieldsOf(value, ['nodes', 'role', 'tags'])
-  if (Object.keys(filter).length > 0) return filter as MemberQueryFilter
-  throw new HttpError('json', 'filter: is empty; leave it out to ask everybody')
-}
-
-const askOf = (body: unknown): MemberQueryRequest => {
-  const known = ['name', 'payload', 'payload_base64', 'filter', 'timeout_ms']
-  const fields = fieldsOf(body, known)
-  const filter = filterOf(fields['filter'])
-  const timeoutMs = numberField(fields, 'timeout_ms', { least: 50, most: 60_000 })
-  return {
-    name: neededText(fields, 'name'),
-    payload: decodePayload(fields),
-    ...(filter && { filter }),
-    ...(timeoutMs !== undefined && { timeoutMs }),
+/** `payload` is sent as it is if it is a string, and as JSON text otherwise. */
+const decodePayload = ({ payload, payload_base64: base64 }: ApiBody<'Raise'>): Uint8Array => {
+  if (payload === undefined) return Buffer.from(base64 ?? '', 'base64')
+  if (base64 !== undefined) {
+    throw new HttpError('json', 'payload and payload_base64 cannot be combined')
+  }
+  try {
+    return Buffer.from(typeof payload === 'string' ? payload : JSON.stringify(payload))
+  } catch (error) {
+    // JSON.parse accepts deeper nesting than JSON.stringify.
+    throw new HttpError('json', 'payload is nested too deeply', { cause: error })
   }
 }
 
-async function* records(call: RouteRequest, request: MemberQueryRequest) {
-  for await (const record of call.api.events.ask(request, call.signal)) {
+const toMemberQuery = (body: ApiBody<'Ask'>): MemberQueryRequest => ({
+  name: body.name,
+  payload: decodePayload(body),
+  ...(body.filter && { filter: body.filter }),
+  ...(body.timeout_ms !== undefined && { timeoutMs: body.timeout_ms }),
+})
+
+async function* queryMembers(
+  { api, signal }: RouteRequest,
+  query: MemberQueryRequest,
+): AsyncGenerator<QueryLine> {
+  for await (const record of api.events.ask(query, signal)) {
     if (record.type === 'end') yield record
     else {
       const { type, id, name, payload } = record
@@ -78,48 +78,50 @@ async function* records(call: RouteRequest, request: MemberQueryRequest) {
   }
 }
 
-type Shown = ReturnType<typeof records> extends AsyncGenerator<infer Record> ? Record : never
-
-async function* asLines(
-  first: IteratorResult<Shown>,
-  rest: AsyncGenerator<Shown>,
+async function* toNdjson(
+  first: IteratorResult<QueryLine>,
+  rest: AsyncGenerator<QueryLine>,
 ): AsyncGenerator<string> {
   try {
-    if (!first.done) yield `${JSON.stringify(first.value)}\n`
-    for await (const record of rest) yield `${JSON.stringify(record)}\n`
+    if (!first.done) yield toJsonLine(first.value)
+    for await (const record of rest) yield toJsonLine(record)
   } catch (error) {
-    yield `${JSON.stringify({ type: 'error', error: toProblem(error) })}\n`
+    yield toJsonLine<ApiBody<'AskRecord'>>({ type: 'error', error: toProblem(error) })
   } finally {
     await rest.return(undefined)
   }
 }
 
-const ask = async (call: RouteRequest): Promise<RouteResponse> => {
-  const request = askOf(call.body)
-  call.live.hold.query(call.signal)
-  const asked = records(call, request)
-  if (call.header('accept')?.includes(NDJSON_TYPE)) {
-    // Waits for the first record, so that a refused query gets its own HTTP status.
-    return { type: NDJSON_TYPE, body: asLines(await asked.next(), asked) }
+const runQuery = async (request: RouteRequest, body: ApiBody<'Ask'>): Promise<RouteResponse> => {
+  const query = toMemberQuery(body)
+  request.limiter.acquire('query', request.signal)
+  const records = queryMembers(request, query)
+  if (request.header('accept')?.includes(NDJSON_TYPE)) {
+    // Wait for the first record, so that a rejected query gets its own HTTP status.
+    return { type: NDJSON_TYPE, body: toNdjson(await records.next(), records) }
   }
-  const answers: object[] = []
-  for await (const { type, ...record } of asked) {
-    if (type === 'answer') answers.push(record)
-    else return json({ answers, ...record })
+  const answers: ApiBody<'Answer'>[] = []
+  for await (const record of records) {
+    if (record.type === 'end') {
+      const { type: _, ...summary } = record
+      return json<ApiBody<'Answers'>>({ answers, ...summary })
+    }
+    const { type: _, ...answer } = record
+    answers.push(answer)
   }
-  return json({ answers, answered: answers.length })
+  return json<ApiBody<'Answers'>>({ answers, answered: answers.length })
 }
 
-const body = (call: RouteRequest): RouteResponse => {
-  const { api, live, params, signal } = call
+const getLargePayload = (request: RouteRequest): RouteResponse => {
+  const { api, limiter, params, signal } = request
   const { digest = '' } = params
   const bytes = api.events.body(digest)
   if (!bytes) {
-    const why = `the payload ${digest.slice(0, 50)} is not kept here, or not any more`
-    throw new HttpError('not-found', why)
+    const message = `this node does not have the payload ${digest.slice(0, 50)}; it may have expired`
+    throw new HttpError('not-found', message)
   }
-  // Other callers must not delay nodes that need the payload to handle the event.
-  live.hold[isDirectPeerRequest(call) ? 'nodeBody' : 'body'](signal)
+  // Other clients must not delay nodes that need the payload to handle the event.
+  limiter.acquire(isDirectPeerRequest(request) ? 'peerPayload' : 'payload', signal)
   return { type: BYTES_TYPE, body: bytes }
 }
 
@@ -128,61 +130,70 @@ export const eventRoutes: readonly Route[] = [
     method: 'GET',
     path: '/v1/bodies/{digest}',
     right: 'read',
-    isForGossip: true,
+    isNeededByPeers: true,
     summary: 'The payload of a large event, as raw bytes.',
-    gives: { [BYTES_TYPE]: { type: 'string', contentMediaType: BYTES_TYPE } },
-    also: {
+    produces: { [BYTES_TYPE]: { type: 'string', contentMediaType: BYTES_TYPE } },
+    statuses: {
       404: 'This node does not have the payload, or no longer has it.',
       503: 'Too many payloads are being read.',
     },
-    handle: body,
+    handle: getLargePayload,
   },
   {
     method: 'GET',
     path: '/v1/events',
     right: 'read',
-    summary: 'The latest events of this node, the oldest first.',
+    summary: 'The latest events of this node, oldest first.',
     query: {
       since: {
         pattern: /^\d{1,15}$/,
-        meaning: 'Only events after this number, the `index` of an event.',
+        description: 'Only events after this number, the `index` of an event.',
       },
       limit: {
         pattern: /^[1-9]\d{0,3}$/,
-        meaning: 'The maximum number of events. The default is 1000.',
+        description: 'The maximum number of events. The default is 1000.',
       },
       ...WATCH_PARAMS,
     },
-    gives: { [JSON_TYPE]: ref('Events') },
-    handle: list,
+    produces: { [JSON_TYPE]: 'Events' },
+    handle: listEvents,
   },
-  {
+  routeWithBody({
     method: 'POST',
     path: '/v1/events',
     right: 'events',
-    summary: 'Raises an event in the whole cluster.',
-    takes: ref('Raise'),
-    bodyLimit: RAISE_LIMIT,
-    gives: {},
-    also: {
+    summary: 'Emits an event to the whole cluster.',
+    body: { schema: EmitEventBodySchema, maxBytes: MAX_EVENT_BODY_BYTES },
+    statuses: {
       202: 'Serf accepted the event.',
       413: 'The payload is too large for an event with this name.',
-      429: 'Too many events. This one was not raised.',
+      429: 'Too many events. This one was not emitted.',
     },
-    handle: raise,
-  },
-  {
+    handle: async ({ api }, body) => {
+      await api.events.raise(body.name, decodePayload(body), { origin: 'http' })
+      return { status: 202 }
+    },
+  }),
+  routeWithBody({
     method: 'POST',
     path: '/v1/queries',
     right: 'events',
     summary:
-      'Asks a query. With `Accept: application/x-ndjson`, each answer is sent as soon as it arrives.',
-    takes: ref('Ask'),
-    gives: { [JSON_TYPE]: ref('Answers'), [NDJSON_TYPE]: ref('AskRecord') },
-    also: {
+      'Sends a query. With `Accept: application/x-ndjson`, each answer is sent as soon as it arrives.',
+    body: { schema: QueryBodySchema },
+    produces: { [JSON_TYPE]: 'Answers', [NDJSON_TYPE]: 'AskRecord' },
+    statuses: {
       413: 'The payload is too large for a query.',
       503: 'Too many queries are running.',
     },
-    handle: ask,
+    handle: runQuery,
+  }),
+  {
+    method: 'GET',
+    path: '/v1/handlers',
+    right: 'read',
+    summary: 'The handlers of this node, with their runs, failures, queues and durations.',
+    produces: { [JSON_TYPE]: 'Handlers' },
+    handle: ({ api }) => json<ApiBody<'Handlers'>>({ handlers: api.handlers() }),
   },
 ]

@@ -1,4 +1,4 @@
-import { ref } from '../schema/components.ts'
+import type { ApiBody } from '../schema/components.ts'
 import { requireProjects } from '../server/projects-api.ts'
 import { JSON_TYPE, json, type Route } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS } from '../server/watch/long-poll.ts'
@@ -8,21 +8,24 @@ export const historyRoutes: readonly Route[] = [
     method: 'GET',
     path: '/v1/moments',
     right: 'read',
-    summary: 'The last changes of hosts, services and replicas, as this host saw them.',
+    summary:
+      'The timeline of recent changes to hosts, services and replicas, as this host observed them.',
     query: WATCH_PARAMS,
-    gives: { [JSON_TYPE]: ref('Moments') },
-    also: { 404: 'This node runs no services.' },
-    handle: (call) => {
-      const projects = requireProjects(call)
-      return longPollValue(call, projects, () => ({ moments: projects.moments() }))
+    produces: { [JSON_TYPE]: 'Moments' },
+    statuses: { 404: 'This node runs no services.' },
+    handle: (request) => {
+      const projects = requireProjects(request)
+      return longPollValue<ApiBody<'Moments'>>(request, projects, () => ({
+        moments: projects.moments(),
+      }))
     },
   },
   {
     method: 'GET',
     path: '/v1/usage',
     right: 'read',
-    summary: 'Processor, memory and connections of this node and its containers in the last hour.',
-    gives: { [JSON_TYPE]: ref('Usage') },
-    handle: async ({ api }) => json({ usage: await api.usage() }),
+    summary: 'CPU, memory and connections of this node and its containers in the last hour.',
+    produces: { [JSON_TYPE]: 'Usage' },
+    handle: async ({ api }) => json<ApiBody<'Usage'>>({ usage: await api.usage() }),
   },
 ]

@@ -1,40 +1,37 @@
-import { ref } from '../schema/components.ts'
-import { fieldsOf } from '../server/body.ts'
+import type { ApiBody } from '../schema/components.ts'
+import { HostUpdateBodySchema } from '../schema/requests.ts'
 import { requireProjects } from '../server/projects-api.ts'
-import { JSON_TYPE, type Route } from '../server/route.ts'
+import { JSON_TYPE, type Route, routeWithBody } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 
 const NO_HOST = { 404: 'This node runs no services, or there is no such host.' }
+const APPLYING = { 204: 'The hosts are applying the change.' }
 
 export const hostRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/v1/hosts',
     right: 'read',
-    summary: 'The hosts that share the services, and which replica runs where and why.',
+    summary: 'The hosts that run services, and which replica runs where and why.',
     query: {
       ...WATCH_PARAMS,
       without: {
         pattern: /^[\w.,-]{1,1000}$/,
-        meaning: 'Hosts, with commas between them: the answer is what would be if they were dead.',
+        description: 'Simulates the failure of these hosts, separated by commas.',
       },
-      drained: {
-        pattern: /^[\w.-]{1,255}$/,
-        meaning: 'A host: the answer is what would be if it were drained.',
-      },
+      drained: { pattern: /^[\w.-]{1,255}$/, description: 'Simulates draining this host.' },
       scale: {
         pattern: /^[\w.-]+\/[\w.-]+=(\d{1,3}|1000)$/,
-        meaning:
-          '`PROJECT/SERVICE=NUMBER`, up to 1000: the answer is what would be with so many replicas.',
+        description: 'Simulates scaling a service: `PROJECT/SERVICE=NUMBER`, up to 1000.',
       },
     },
-    gives: { [JSON_TYPE]: ref('Hosts') },
-    also: NO_HOST,
-    handle: (call) => {
-      const projects = requireProjects(call)
-      const { without, drained, scale } = call.query
+    produces: { [JSON_TYPE]: 'Hosts' },
+    statuses: NO_HOST,
+    handle: (request) => {
+      const projects = requireProjects(request)
+      const { without, drained, scale } = request.query
       const [service, count] = scale?.split('=') ?? []
-      return longPollValue(call, projects, () =>
+      return longPollValue<ApiBody<'Hosts'>>(request, projects, () =>
         projects.hosts({
           dead: without?.split(','),
           drained,
@@ -43,31 +40,26 @@ export const hostRoutes: readonly Route[] = [
       )
     },
   },
-  {
+  routeWithBody({
     method: 'POST',
     path: '/v1/hosts/{host}',
     right: 'run',
-    summary: 'Drains a host or uses it again, sets its labels, or forgets one that is gone.',
-    takes: ref('HostOrder'),
-    gives: {},
-    also: { 204: 'The hosts are applying the change.', ...NO_HOST },
-    handle: async (call) => {
-      await requireProjects(call).order(
-        call.params['host'] ?? '',
-        fieldsOf(call.body, ['drained', 'labels', 'forget']),
-      )
+    summary: 'Drains or undrains a host, sets its labels, or forgets a host that is down.',
+    body: { schema: HostUpdateBodySchema, payloadFields: ['drained', 'labels', 'forget'] },
+    statuses: { ...APPLYING, ...NO_HOST },
+    handle: async (request, update) => {
+      await requireProjects(request).order(request.params['host'] ?? '', update)
       return { status: 204 }
     },
-  },
+  }),
   {
     method: 'POST',
     path: '/v1/rebalance',
     right: 'run',
     summary: 'Spreads the replicas evenly over the hosts.',
-    gives: {},
-    also: { 204: 'The hosts are applying the change.' },
-    handle: async (call) => {
-      await requireProjects(call).rebalance()
+    statuses: APPLYING,
+    handle: async (request) => {
+      await requireProjects(request).rebalance()
       return { status: 204 }
     },
   },

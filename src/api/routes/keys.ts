@@ -1,15 +1,14 @@
-import { ref } from '../schema/components.ts'
 import { JSON_TYPE, json, type Route } from '../server/route.ts'
 
-export const keysRoutes: readonly Route[] = [
+export const keyRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/v1/keys',
     right: 'read',
-    isForGossip: true,
+    isNeededByPeers: true,
     summary: 'The epochs of the gossip keys that this node has, without the keys.',
-    gives: { [JSON_TYPE]: ref('Keys') },
-    also: { 409: 'Gossip is not encrypted, so there is no key.' },
+    produces: { [JSON_TYPE]: 'Keys' },
+    statuses: { 409: 'Gossip is not encrypted, so there is no key.' },
     handle: ({ api }) => json(api.trust.keys()),
   },
   {
@@ -17,10 +16,10 @@ export const keysRoutes: readonly Route[] = [
     path: '/v1/keys/rotate',
     right: 'control',
     summary: 'Replaces the gossip key in the whole cluster.',
-    gives: { [JSON_TYPE]: ref('Keys') },
-    also: {
+    produces: { [JSON_TYPE]: 'Keys' },
+    statuses: {
       409: 'There is no key, or there are too many keys already.',
-      503: 'Some members do not have the new key yet. The change continues by itself.',
+      503: 'Some members do not have the new key yet. The rotation continues in the background.',
     },
     handle: async ({ api, signal }) => json(await api.trust.rotate(signal)),
   },

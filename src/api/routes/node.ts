@@ -1,4 +1,4 @@
-import { ref } from '../schema/components.ts'
+import type { ApiBody } from '../schema/components.ts'
 import { HttpError } from '../server/http-error.ts'
 import type { LogLineView, LogsRequest } from '../server/node-api.ts'
 import { toProblem } from '../server/problem.ts'
@@ -10,138 +10,144 @@ import {
   type Route,
   type RouteRequest,
   type RouteResponse,
+  toJsonLine,
 } from '../server/route.ts'
 import { longPoll, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 
-const CHILD = '/v1/children/{child}'
+const CHILD_PATH = '/v1/children/{child}'
 const NO_CHILD = { 404: 'There is no such child.' }
-const LOGS_QUERY = {
+const LOG_PARAMS = {
   tail: {
     pattern: /^\d{1,4}$/,
-    meaning: 'How many of the last lines to show. The default is 100.',
+    description: 'How many of the last lines to show. The default is 100.',
   },
   follow: {
     pattern: /^(1|true|0|false)?$/,
-    meaning: 'Keep the connection open and send new lines.',
+    description: 'Keep the connection open and send new lines.',
   },
 }
-
-const childOf = ({ api, params }: RouteRequest) => {
-  const child = api.node.status().children.find(({ name }) => name === params['child'])
-  if (child) return child
-  const known = api.node.status().children.map(({ name }) => name)
-  const names = known.length > 0 ? `it has ${known.join(', ')}` : 'it has none'
-  throw new HttpError('no-route', `this node has no child ${params['child']}; ${names}`)
+const LOG_FORMATS: Route['produces'] = {
+  [NDJSON_TYPE]: 'LogLine',
+  'text/plain': { type: 'string' },
 }
 
-const control = (verb: 'restart' | 'stop' | 'start', summary: string): Route => ({
+const requireChild = ({ api, params }: RouteRequest): ApiBody<'Child'> => {
+  const { children } = api.node.status()
+  const child = children.find(({ name }) => name === params['child'])
+  if (child) return child
+  const names = children.map(({ name }) => name).join(', ') || 'none'
+  throw new HttpError('no-route', `this node has no child ${params['child']}; it has ${names}`)
+}
+
+const childActionRoute = (action: 'restart' | 'stop' | 'start', summary: string): Route => ({
   method: 'POST',
-  path: `${CHILD}/${verb}`,
+  path: `${CHILD_PATH}/${action}`,
   right: 'control',
   summary,
-  gives: {},
-  also: {
+  statuses: {
     204: 'Done.',
     ...NO_CHILD,
     409: 'The child has no container at the moment, or the Docker engine refused.',
   },
-  handle: async (call) => {
-    await call.api.children[verb](childOf(call).name)
+  handle: async (request) => {
+    await request.api.children[action](requireChild(request).name)
     return { status: 204 }
   },
 })
 
-async function* jsonLines(lines: AsyncIterable<LogLineView>): AsyncGenerator<string> {
-  try {
-    for await (const line of lines) yield `${JSON.stringify(line)}\n`
-  } catch (error) {
-    // The answer has begun: the failure is its last line.
-    yield `${JSON.stringify({ error: toProblem(error) })}\n`
-  }
-}
-
-async function* plainLines(lines: AsyncIterable<LogLineView>): AsyncGenerator<string> {
-  for await (const { line } of lines) yield `${line}\n`
-}
-
-const logs = async (
-  call: RouteRequest,
-  read: (wanted: LogsRequest) => Promise<AsyncIterable<LogLineView>>,
-): Promise<RouteResponse> => {
-  call.live.hold[isPeerRight(call.right) ? 'farLog' : 'log'](call.signal)
-  const { tail = '100', follow = 'false' } = call.query
-  const lines = await read({
-    tail: Number(tail),
-    follow: ['', '1', 'true'].includes(follow),
-    signal: call.signal,
-  })
-  const plain = call.header('accept')?.includes('text/plain') ?? false
-  return plain
-    ? { type: 'text/plain; charset=utf-8', body: plainLines(lines) }
-    : { type: NDJSON_TYPE, body: jsonLines(lines) }
-}
-
-const draining = (verb: 'drain' | 'undrain', summary: string): Route => ({
+const drainRoute = (action: 'drain' | 'undrain', summary: string): Route => ({
   method: 'POST',
-  path: `/v1/${verb}`,
+  path: `/v1/${action}`,
   right: 'control',
   summary,
-  gives: {},
-  also: {
+  statuses: {
     204: 'Done.',
     409: 'A child has no container at the moment, or the Docker engine refused.',
   },
   handle: async ({ api }) => {
-    await api.drain[verb]()
+    await api.drain[action]()
     return { status: 204 }
   },
 })
 
+async function* toNdjson(lines: AsyncIterable<LogLineView>): AsyncGenerator<string> {
+  try {
+    for await (const line of lines) yield toJsonLine(line)
+  } catch (error) {
+    // The status is already sent, so the error becomes the last line.
+    yield toJsonLine<ApiBody<'LogLine'>>({ error: toProblem(error) })
+  }
+}
+
+async function* toPlainText(lines: AsyncIterable<LogLineView>): AsyncGenerator<string> {
+  for await (const { line } of lines) yield `${line}\n`
+}
+
+const streamLogs = async (
+  { limiter, right, query, header, signal }: RouteRequest,
+  openLogs: (options: LogsRequest) => Promise<AsyncIterable<LogLineView>>,
+): Promise<RouteResponse> => {
+  limiter.acquire(isPeerRight(right) ? 'peerLog' : 'log', signal)
+  const { tail = '100', follow = 'false' } = query
+  const lines = await openLogs({
+    tail: Number(tail),
+    follow: ['', '1', 'true'].includes(follow),
+    signal,
+  })
+  return header('accept')?.includes('text/plain')
+    ? { type: 'text/plain; charset=utf-8', body: toPlainText(lines) }
+    : { type: NDJSON_TYPE, body: toNdjson(lines) }
+}
+
 export const nodeRoutes: readonly Route[] = [
-  draining('drain', 'Hides the service of this node, and stops its children some time later.'),
-  draining('undrain', 'Starts the children of a drained node, and shows its service again.'),
+  drainRoute('drain', 'Hides the service of this node, and stops its children after a delay.'),
+  drainRoute('undrain', 'Starts the children of a drained node, and advertises its service again.'),
   {
     method: 'GET',
     path: '/v1/node',
     right: 'read',
     summary: 'This node: its name, what it advertises, its warnings and its children.',
     query: WATCH_PARAMS,
-    gives: { [JSON_TYPE]: ref('Node') },
-    handle: (call) => longPoll(call, 'node', (index) => ({ index, ...call.api.node.status() })),
+    produces: { [JSON_TYPE]: 'Node' },
+    handle: (request) =>
+      longPoll<ApiBody<'Node'>>(request, 'node', (index) => ({
+        index,
+        ...request.api.node.status(),
+      })),
   },
   {
     method: 'GET',
     path: '/v1/children',
     right: 'read',
-    summary: 'The children of this node, in the order of their start.',
+    summary: 'The children of this node, in start order.',
     query: WATCH_PARAMS,
-    gives: { [JSON_TYPE]: ref('Children') },
-    handle: (call) =>
-      longPoll(call, 'node', (index) => {
-        const { children } = call.api.node.status()
-        return { index, children }
-      }),
+    produces: { [JSON_TYPE]: 'Children' },
+    handle: (request) =>
+      longPoll<ApiBody<'Children'>>(request, 'node', (index) => ({
+        index,
+        children: request.api.node.status().children,
+      })),
   },
   {
     method: 'GET',
-    path: CHILD,
+    path: CHILD_PATH,
     right: 'read',
     summary: 'One child.',
-    gives: { [JSON_TYPE]: ref('Child') },
-    also: NO_CHILD,
-    handle: (call) => json(childOf(call)),
+    produces: { [JSON_TYPE]: 'Child' },
+    statuses: NO_CHILD,
+    handle: (request) => json(requireChild(request)),
   },
   {
     method: 'GET',
-    path: `${CHILD}/logs`,
+    path: `${CHILD_PATH}/logs`,
     right: 'read',
     summary: 'The output of a child. With `Accept: text/plain` it is plain text.',
-    query: LOGS_QUERY,
-    gives: { [NDJSON_TYPE]: ref('LogLine'), 'text/plain': { type: 'string' } },
-    also: { ...NO_CHILD, 409: 'The child has no container at the moment.' },
-    handle: (call) => {
-      const { name } = childOf(call)
-      return logs(call, (wanted) => call.api.children.logs(name, wanted))
+    query: LOG_PARAMS,
+    produces: LOG_FORMATS,
+    statuses: { ...NO_CHILD, 409: 'The child has no container at the moment.' },
+    handle: (request) => {
+      const { name } = requireChild(request)
+      return streamLogs(request, (options) => request.api.children.logs(name, options))
     },
   },
   {
@@ -149,15 +155,15 @@ export const nodeRoutes: readonly Route[] = [
     path: '/v1/logs',
     right: 'read',
     summary: 'The output of this node itself. With `Accept: text/plain` it is plain text.',
-    query: LOGS_QUERY,
-    gives: { [NDJSON_TYPE]: ref('LogLine'), 'text/plain': { type: 'string' } },
-    also: { 503: 'The node has no Docker socket, which is needed to read its output.' },
-    handle: (call) => logs(call, call.api.logs),
+    query: LOG_PARAMS,
+    produces: LOG_FORMATS,
+    statuses: { 503: 'The node has no Docker socket, which is needed to read its output.' },
+    handle: (request) => streamLogs(request, request.api.logs),
   },
-  control('restart', 'Restarts a child.'),
-  control(
+  childActionRoute('restart', 'Restarts a child.'),
+  childActionRoute(
     'stop',
-    'Stops a child. It stays stopped until it is started by hand or its node is restarted.',
+    'Stops a child. It stays stopped until it is started manually or its node is restarted.',
   ),
-  control('start', 'Starts a child that was stopped, or that is waiting for its next try.'),
+  childActionRoute('start', 'Starts a child that was stopped, or that is waiting to be retried.'),
 ]

@@ -1,5 +1,9 @@
-import { ref } from '../schema/components.ts'
-import { fieldsOf, neededText, textField } from '../server/body.ts'
+import type { ApiBody } from '../schema/components.ts'
+import {
+  ProjectRollbackBodySchema,
+  ProjectScaleBodySchema,
+  ProjectUpBodySchema,
+} from '../schema/requests.ts'
 import { type ProjectsApi, requireProjects } from '../server/projects-api.ts'
 import {
   JSON_TYPE,
@@ -7,62 +11,58 @@ import {
   type Route,
   type RouteRequest,
   type RouteResponse,
+  routeWithBody,
+  toJsonLine,
 } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 
-const PROJECT = '/v1/projects/{project}'
-/** Files of configs and secrets come along. */
-const LIMIT = 16 * 1024 * 1024
+/** Service specs include the files of configs and secrets. */
+const MAX_BODY_BYTES = 16 * 1024 * 1024
 
-/** Nothing more happens by itself. */
-const OVER: ReadonlySet<string> = new Set(['ready', 'stopped', 'failed'])
+/** A service leaves these states only through a new action or failure. */
+const SETTLED_STATES: ReadonlySet<string> = new Set(['ready', 'stopped', 'failed'])
 
-/** A line whenever something about the project changes, until nothing more is to be expected. */
-async function* followed(call: RouteRequest, project: string): AsyncGenerator<string> {
-  const projects = requireProjects(call)
-  const ended = new AbortController()
-  const signal = AbortSignal.any([call.signal, ended.signal])
-  const changes = projects.changes(signal)[Symbol.asyncIterator]()
-  const line = (): { text: string; isOver: boolean } => {
-    const services = projects.list().filter((one) => one.project === project)
-    const isOver = services.every(({ state }) => OVER.has(state))
-    return { text: `${JSON.stringify({ services, over: isOver })}\n`, isOver }
-  }
+/** Yields a line for each change of the project, until all its services have settled. */
+async function* streamProgress(
+  projects: ProjectsApi,
+  project: string,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
+  const finished = new AbortController()
+  const feed = projects.changes(AbortSignal.any([signal, finished.signal]))
+  const changes = feed[Symbol.asyncIterator]()
   try {
-    for (let now = line(), sent = ''; ; now = line()) {
-      if (now.text !== sent) yield now.text
-      sent = now.text
-      if (now.isOver || (await changes.next()).done) return
+    for (let previousLine = ''; ; ) {
+      const services = projects.list().filter((service) => service.project === project)
+      const isSettled = services.every(({ state }) => SETTLED_STATES.has(state))
+      const line = toJsonLine<ApiBody<'ProjectState'>>({ services, over: isSettled })
+      if (line !== previousLine) yield line
+      previousLine = line
+      if (isSettled || (await changes.next()).done) return
     }
   } finally {
-    ended.abort()
+    finished.abort()
   }
 }
 
-const acting = (
-  verb: string,
-  {
-    summary,
-    takes,
-    query,
-    act,
-  }: Pick<Route, 'summary' | 'takes' | 'query'> & {
-    act(projects: ProjectsApi, project: string, call: RouteRequest): Promise<void>
-  },
-): Route => ({
+/** Runs an action on the project in the path and responds with its progress. */
+const runAction = async (
+  request: RouteRequest,
+  action: (projects: ProjectsApi, project: string) => Promise<void>,
+): Promise<RouteResponse> => {
+  const projects = requireProjects(request)
+  const { project = '' } = request.params
+  await action(projects, project)
+  return { type: NDJSON_TYPE, body: streamProgress(projects, project, request.signal) }
+}
+
+const describeAction = (action: string, summary: string): Omit<Route, 'body' | 'handle'> => ({
   method: 'POST',
-  path: `${PROJECT}/${verb}`,
+  path: `/v1/projects/{project}/${action}`,
   right: 'run',
   summary,
-  ...(query && { query }),
-  ...(takes && { takes, bodyLimit: LIMIT }),
-  gives: { [NDJSON_TYPE]: ref('ProjectState') },
-  also: { 404: 'This node runs no services.' },
-  handle: async (call): Promise<RouteResponse> => {
-    const { project = '' } = call.params
-    await act(requireProjects(call), project, call)
-    return { type: NDJSON_TYPE, body: followed(call, project) }
-  },
+  produces: { [NDJSON_TYPE]: 'ProjectState' },
+  statuses: { 404: 'This node runs no services.' },
 })
 
 export const projectRoutes: readonly Route[] = [
@@ -70,42 +70,45 @@ export const projectRoutes: readonly Route[] = [
     method: 'GET',
     path: '/v1/projects',
     right: 'read',
-    summary: 'The services of Compose files on all hosts; empty if this node takes none.',
-    gives: { [JSON_TYPE]: ref('Projects') },
+    summary: 'The Compose services on all hosts; empty if this node runs no services.',
+    produces: { [JSON_TYPE]: 'Projects' },
     query: WATCH_PARAMS,
-    handle: (call) => {
-      const { projects, node } = call.api
-      return longPollValue(call, projects ?? node, () => ({ services: projects?.list() ?? [] }))
+    handle: (request) => {
+      const { projects, node } = request.api
+      return longPollValue<ApiBody<'Projects'>>(request, projects ?? node, () => ({
+        services: projects?.list() ?? [],
+      }))
     },
   },
-  acting('up', {
-    summary:
-      'Runs services. A line follows whenever something changes, the last one when all are ready or have failed.',
-    takes: ref('ProjectUp'),
-    act: async (projects, project, { body }) => {
-      await projects.up(project, fieldsOf(body, ['services'])['services'])
-    },
+  routeWithBody({
+    ...describeAction(
+      'up',
+      'Runs services. Sends a line for each change, and a last one when all are ready or have failed.',
+    ),
+    body: { schema: ProjectUpBodySchema, maxBytes: MAX_BODY_BYTES, payloadFields: ['services'] },
+    handle: (request, { services }) =>
+      runAction(request, (projects, project) => projects.up(project, services)),
   }),
-  acting('scale', {
-    summary: 'Changes how many replicas services have.',
-    takes: ref('ProjectScale'),
-    act: async (projects, project, { body }) => {
-      await projects.scale(project, fieldsOf(body, ['replicas'])['replicas'])
-    },
+  routeWithBody({
+    ...describeAction('scale', 'Changes the number of replicas of services.'),
+    body: { schema: ProjectScaleBodySchema, maxBytes: MAX_BODY_BYTES, payloadFields: ['replicas'] },
+    handle: (request, { replicas }) =>
+      runAction(request, (projects, project) => projects.scale(project, replicas)),
   }),
-  acting('rollback', {
-    summary: 'Takes a service back to the version that ran well before.',
-    takes: ref('ProjectRollback'),
-    act: (projects, project, { body }) => {
-      const fields = fieldsOf(body, ['service', 'version'])
-      return projects.rollback(project, neededText(fields, 'service'), textField(fields, 'version'))
-    },
+  routeWithBody({
+    ...describeAction('rollback', 'Rolls a service back to its previous stable version.'),
+    body: { schema: ProjectRollbackBodySchema, maxBytes: MAX_BODY_BYTES },
+    handle: (request, { service, version }) =>
+      runAction(request, (projects, project) => projects.rollback(project, service, version)),
   }),
-  acting('down', {
-    summary: 'Ends and removes all containers of a project.',
+  {
+    ...describeAction('down', 'Stops and removes all containers of a project.'),
     query: {
-      only: { pattern: /^[\w.,-]+$/, meaning: 'Only these services, with commas between them.' },
+      only: { pattern: /^[\w.,-]+$/, description: 'Only these services, separated by commas.' },
     },
-    act: (projects, project, { query }) => projects.down(project, query['only']?.split(',')),
-  }),
+    handle: (request) =>
+      runAction(request, (projects, project) =>
+        projects.down(project, request.query['only']?.split(',')),
+      ),
+  },
 ]

@@ -1,12 +1,14 @@
-import { ref } from '../schema/components.ts'
-import { fieldsOf, neededText } from '../server/body.ts'
+import type { ApiBody } from '../schema/components.ts'
+import { KvPutBodySchema } from '../schema/requests.ts'
 import { HttpError } from '../server/http-error.ts'
-import { JSON_TYPE, json, type Route } from '../server/route.ts'
+import { JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS, waitForChange } from '../server/watch/long-poll.ts'
 
-/** Shorter than other nodes wait for an answer. */
-const NEWS_MS = 20_000
-const KEY = /^[\w./:@-]{0,256}$/
+/** Must be shorter than the time that other nodes wait for a response. */
+const TABLE_POLL_MS = 20_000
+/** JSON escapes can take six bytes for each byte of a 64 KiB value. */
+const MAX_KV_BODY_BYTES = 400 * 1024
+const KEY_PATTERN = /^[\w./:@-]{0,256}$/
 
 export const recordRoutes: readonly Route[] = [
   {
@@ -16,47 +18,49 @@ export const recordRoutes: readonly Route[] = [
     summary: 'Keys and values of the store that all nodes share.',
     query: {
       ...WATCH_PARAMS,
-      key: { pattern: KEY, meaning: 'Only this key: up to 256 letters, digits and _ . / : @ -' },
-      prefix: { pattern: KEY, meaning: 'Only keys that begin with this.' },
+      key: {
+        pattern: KEY_PATTERN,
+        description: 'Only this key: up to 256 letters, digits and _ . / : @ -',
+      },
+      prefix: { pattern: KEY_PATTERN, description: 'Only keys that start with this.' },
     },
-    gives: { [JSON_TYPE]: ref('Kv') },
-    handle: (call) => {
-      const { key, prefix = key } = call.query
-      return longPollValue(call, call.api.kv, () => ({
-        items: call.api.kv.list(prefix).filter((one) => key === undefined || one.key === key),
+    produces: { [JSON_TYPE]: 'Kv' },
+    handle: (request) => {
+      const { kv } = request.api
+      const { key, prefix = key } = request.query
+      return longPollValue<ApiBody<'Kv'>>(request, kv, () => ({
+        items: kv.list(prefix).filter((item) => key === undefined || item.key === key),
       }))
     },
   },
-  {
+  routeWithBody({
     method: 'POST',
     path: '/v1/kv',
     right: 'events',
     summary: 'Sets or removes a key. The last writer wins.',
-    takes: ref('KvPut'),
-    // JSON may take six bytes for one.
-    bodyLimit: 400 * 1024,
-    gives: {},
-    also: { 204: 'It is on the disk of this node, and on its way to the others.' },
-    handle: async ({ api, body }) => {
-      const fields = fieldsOf(body, ['key', 'value'])
-      await api.kv.put(neededText(fields, 'key'), fields['value'])
+    body: { schema: KvPutBodySchema, maxBytes: MAX_KV_BODY_BYTES, payloadFields: ['value'] },
+    statuses: { 204: 'The change is saved on this node and is being replicated to the others.' },
+    handle: async ({ api }, { key, value }) => {
+      await api.kv.put(key, value)
       return { status: 204 }
     },
-  },
+  }),
   {
     method: 'GET',
     path: '/v1/records/{table}',
-    // The records of services have their passwords.
+    // Service records contain passwords.
     right: 'run',
-    isForGossip: true,
-    summary: 'For other nodes: what has changed in a table. Waits for up to 20 s.',
-    query: { since: { pattern: /^[\w.]{1,64}$/, meaning: 'The `index` of the answer before.' } },
-    gives: { [JSON_TYPE]: { type: 'object' } },
-    also: { 404: 'This node has no such table.' },
+    isNeededByPeers: true,
+    summary: 'For other nodes: the changes to a replicated table. Waits for up to 20 s.',
+    query: {
+      since: { pattern: /^[\w.]{1,64}$/, description: 'The `index` of the previous response.' },
+    },
+    produces: { [JSON_TYPE]: { type: 'object' } },
+    statuses: { 404: 'This node has no such table.' },
     handle: async ({ api, params, query: { since }, signal }) => {
       const table = api.table(params['table'] ?? '')
       if (!table) throw new HttpError('no-route', 'this node has no such table')
-      await waitForChange(table, () => table.index() !== since, NEWS_MS, signal)
+      await waitForChange(table, () => table.index() !== since, TABLE_POLL_MS, signal)
       return json(table.since(since))
     },
   },

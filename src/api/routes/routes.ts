@@ -1,52 +1,54 @@
-import type { JsonSchema } from '../schema/components.ts'
 import type { ApiMetrics } from '../server/metrics.ts'
 import { JSON_TYPE, json, type Route } from '../server/route.ts'
-import type { createRouter } from '../server/router.ts'
+import { createRouter, type Router } from '../server/router.ts'
 import { catalogRoutes } from './catalog.ts'
 import { eventRoutes } from './events.ts'
-import { handlersRoute } from './handlers.ts'
 import { healthRoutes } from './health.ts'
 import { historyRoutes } from './history.ts'
 import { hostRoutes } from './hosts.ts'
-import { keysRoutes } from './keys.ts'
-import { metricsRoute } from './metrics.ts'
+import { keyRoutes } from './keys.ts'
 import { nodeRoutes } from './node.ts'
-import { channelsRoute, nodesRoute } from './peers.ts'
+import { channelsRoute, forwardRoute } from './peers.ts'
 import { projectRoutes } from './projects.ts'
 import { recordRoutes } from './records.ts'
 import { streamRoute } from './stream.ts'
 
-/** All routes, once: requests, the metrics' labels and the OpenAPI description come from here. */
-export const createRoutes = ({
-  metrics,
-  description,
-  find,
-}: {
-  metrics: ApiMetrics
-  description: () => JsonSchema
-  /** Finds one of these routes. */
-  find: () => ReturnType<typeof createRouter>
-}): readonly Route[] => [
-  ...catalogRoutes,
-  ...nodeRoutes,
-  ...eventRoutes,
-  ...projectRoutes,
-  ...hostRoutes,
-  ...historyRoutes,
-  ...recordRoutes,
-  streamRoute,
-  handlersRoute,
-  channelsRoute,
-  nodesRoute(find),
-  ...keysRoutes,
-  ...healthRoutes,
-  metricsRoute(metrics),
-  {
-    method: 'GET',
-    path: '/v1/openapi.json',
-    right: 'read',
-    summary: 'This description.',
-    gives: { [JSON_TYPE]: { type: 'object' } },
-    handle: () => json(description()),
-  },
-]
+/** The router over all routes of the API. */
+export const createApiRouter = (metrics: ApiMetrics): Router => {
+  const routes: readonly Route[] = [
+    ...catalogRoutes,
+    ...nodeRoutes,
+    ...eventRoutes,
+    ...projectRoutes,
+    ...hostRoutes,
+    ...historyRoutes,
+    ...recordRoutes,
+    streamRoute,
+    channelsRoute,
+    forwardRoute((method, path) => router(method, path)),
+    ...keyRoutes,
+    ...healthRoutes,
+    {
+      method: 'GET',
+      path: '/metrics',
+      right: 'read',
+      summary: 'The metrics of this node for Prometheus.',
+      produces: { 'text/plain': { type: 'string' } },
+      handle: async () => ({ type: metrics.contentType, body: await metrics.render() }),
+    },
+    {
+      method: 'GET',
+      path: '/v1/openapi.json',
+      right: 'read',
+      summary: 'This document.',
+      produces: { [JSON_TYPE]: { type: 'object' } },
+      handle: async ({ api }) => {
+        // Loaded on demand, so that an idle agent does not hold the schemas in memory.
+        const { buildOpenApiDocument } = await import('../server/openapi.ts')
+        return json(buildOpenApiDocument(routes, api.node.status().version))
+      },
+    },
+  ]
+  const router = createRouter(routes)
+  return router
+}

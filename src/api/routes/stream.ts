@@ -1,95 +1,102 @@
+// `/v1/stream`: catalog changes and events as server-sent events. A client holds only a cursor into
+// the shared journal and the event history, and gets a `reset` if they no longer reach back to it.
+
 import type { NodeApi } from '../server/node-api.ts'
 import { EVENT_STREAM_TYPE, type Route, type RouteRequest } from '../server/route.ts'
 import type { ChangeTracker } from '../server/watch/change-tracker.ts'
 
 const HEARTBEAT_MS = 15_000
-/** Read from the history at once. */
-const BATCH = 100
+/** Events read from the history at a time. */
+const EVENT_BATCH_SIZE = 100
 
-type Topic = 'catalog' | 'events'
-const TOPICS: readonly Topic[] = ['catalog', 'events']
+type StreamTopic = 'catalog' | 'events'
+const TOPICS: readonly StreamTopic[] = ['catalog', 'events']
 
-/** Where a reader is: `<catalog's index>~<events' index>`. */
-type Place = { catalog: string; events: string }
+/** A client's position. Its message id is `<catalog index>~<event index>`. */
+type StreamCursor = { catalog: string; events: string }
 
-/** An id that is none of ours is a place that nobody knows any more. */
-const placeOf = (id: string): Place => {
+/** A malformed id gives a cursor that matches no index, which causes a reset. */
+const parseCursor = (id: string): StreamCursor => {
   const [, catalog = 'none', events = 'none'] = /^([\w.]{1,64})~([\w.]{1,64})$/.exec(id) ?? []
   return { catalog, events }
 }
 
-const now = (live: ChangeTracker): Place => ({
-  catalog: live.index('catalog'),
-  events: live.index('events'),
+const currentCursor = (tracker: ChangeTracker): StreamCursor => ({
+  catalog: tracker.index('catalog'),
+  events: tracker.index('events'),
 })
 
-const message = (type: string, { catalog, events }: Place, data: string): string =>
+const formatMessage = (type: string, { catalog, events }: StreamCursor, data: string): string =>
   `event: ${type}\nid: ${catalog}~${events}\ndata: ${data}\n\n`
 
-/** What is in the catalog's journal after the reader's place; moves the place. */
-function* catalogNews(live: ChangeTracker, place: Place): Generator<string> {
-  const version = live.versionOf(place.catalog)
-  const steps = version === undefined ? undefined : live.journal.since(version)
-  if (steps === undefined) {
-    place.catalog = live.index('catalog')
-    yield message('reset', place, JSON.stringify({ topic: 'catalog', index: place.catalog }))
+/** Yields the catalog changes after the cursor, and advances the cursor. */
+function* catalogMessages(tracker: ChangeTracker, cursor: StreamCursor): Generator<string> {
+  const version = tracker.parseCatalogIndex(cursor.catalog)
+  const entries = version === undefined ? undefined : tracker.journal.since(version)
+  if (entries === undefined) {
+    cursor.catalog = tracker.index('catalog')
+    yield formatMessage(
+      'reset',
+      cursor,
+      JSON.stringify({ topic: 'catalog', index: cursor.catalog }),
+    )
     return
   }
-  for (const step of steps) {
-    place.catalog = live.catalogIndex(step.version)
-    yield message('catalog', place, step.text)
+  for (const entry of entries) {
+    cursor.catalog = tracker.catalogIndex(entry.version)
+    yield formatMessage('catalog', cursor, entry.json)
   }
 }
 
-/** The history after the reader's place; moves the place. */
-function* eventNews(
-  { live, api }: { live: ChangeTracker; api: NodeApi },
-  place: Place,
+/** Yields one batch of the events after the cursor, and advances the cursor. */
+function* eventMessages(
+  { history }: NodeApi['events'],
+  tracker: ChangeTracker,
+  cursor: StreamCursor,
 ): Generator<string> {
-  const after = live.eventOf(place.events)
-  const last = api.events.history.last
-  const news =
-    after === undefined || after > last ? undefined : api.events.history.since(after, BATCH)
-  // The history forgets its oldest: what comes next must be the next.
-  const [first] = news ?? []
-  const isGap = first !== undefined && after !== undefined && first.index > after + 1
-  if (news === undefined || isGap) {
-    place.events = live.eventIndex(isGap ? first.index - 1 : last)
-    yield message('reset', place, JSON.stringify({ topic: 'events', index: place.events }))
+  const after = tracker.parseEventIndex(cursor.events)
+  const { last } = history
+  const records =
+    after === undefined || after > last ? undefined : history.since(after, EVENT_BATCH_SIZE)
+  // The history drops its oldest events, so check that the batch starts right after the cursor.
+  const [first] = records ?? []
+  const hasGap = first !== undefined && after !== undefined && first.index > after + 1
+  if (records === undefined || hasGap) {
+    cursor.events = tracker.eventIndex(hasGap ? first.index - 1 : last)
+    yield formatMessage('reset', cursor, JSON.stringify({ topic: 'events', index: cursor.events }))
   }
-  if (news === undefined) return
-  for (const record of news) {
-    place.events = live.eventIndex(record.index)
-    yield message('event', place, JSON.stringify(record))
+  if (records === undefined) return
+  for (const record of records) {
+    cursor.events = tracker.eventIndex(record.index)
+    yield formatMessage('event', cursor, JSON.stringify(record))
   }
-  if (news.length === 0) place.events = live.eventIndex(last)
+  if (records.length === 0) cursor.events = tracker.eventIndex(last)
 }
 
-/** The messages of a stream until its reader is gone. */
-export async function* stream(
-  call: Pick<RouteRequest, 'api' | 'live' | 'signal' | 'header' | 'query'>,
-  topics: readonly Topic[],
+/** Yields the messages for one client until it disconnects. */
+export async function* streamChanges(
+  request: Pick<RouteRequest, 'api' | 'tracker' | 'signal' | 'header' | 'query'>,
+  topics: readonly StreamTopic[],
   heartbeatMs = HEARTBEAT_MS,
 ): AsyncGenerator<string> {
-  const { api, live, signal } = call
-  const id = call.header('last-event-id') || call.query['after']
-  const place = id ? placeOf(id) : now(live)
-  let due = performance.now() + heartbeatMs
-  yield message('hello', place, JSON.stringify({ index: place.catalog }))
+  const { api, tracker, signal } = request
+  const lastId = request.header('last-event-id') || request.query['after']
+  const cursor = lastId ? parseCursor(lastId) : currentCursor(tracker)
+  let heartbeatAt = performance.now() + heartbeatMs
+  yield formatMessage('hello', cursor, JSON.stringify({ index: cursor.catalog }))
   while (!signal.aborted) {
-    const began = now(live)
-    if (topics.includes('catalog')) yield* catalogNews(live, place)
-    else place.catalog = began.catalog
-    if (topics.includes('events')) yield* eventNews({ live, api }, place)
-    else place.events = began.events
-    const isThere = (): boolean =>
-      place.catalog === live.index('catalog') && place.events === live.index('events')
-    if (!isThere()) continue
-    await live.pulse.next(Math.max(0, due - performance.now()), signal)
-    // A comment, so that both ends notice a connection that is gone. What wakes this one may be for
-    // others only, and must not put it off.
-    if (performance.now() < due) continue
-    due = performance.now() + heartbeatMs
+    const start = currentCursor(tracker)
+    if (topics.includes('catalog')) yield* catalogMessages(tracker, cursor)
+    else cursor.catalog = start.catalog
+    if (topics.includes('events')) yield* eventMessages(api.events, tracker, cursor)
+    else cursor.events = start.events
+    const latest = currentCursor(tracker)
+    if (cursor.catalog !== latest.catalog || cursor.events !== latest.events) continue
+    await tracker.notifier.wait(Math.max(0, heartbeatAt - performance.now()), signal)
+    // The heartbeat comment lets both ends detect a dead connection. A wake-up may concern only
+    // other clients, so it must not postpone the heartbeat.
+    if (performance.now() < heartbeatAt) continue
+    heartbeatAt = performance.now() + heartbeatMs
     yield ': still here\n\n'
   }
 }
@@ -99,25 +106,25 @@ export const streamRoute: Route = {
   path: '/v1/stream',
   right: 'read',
   summary:
-    'Changes of the catalog, and events, as server-sent events. After a reconnect with `Last-Event-ID` the stream continues where it was. `reset` means that something in between was lost.',
+    'Catalog changes and events as server-sent events. After a reconnect with `Last-Event-ID` the stream resumes. `reset` means that messages were lost in between.',
   query: {
     topics: {
       pattern: /^(catalog|events|catalog,events|events,catalog)$/,
-      meaning: '`catalog`, `events`, or both, which is the default.',
+      description: '`catalog`, `events`, or both, which is the default.',
     },
     after: {
       pattern: /^[\w.~]{1,129}$/,
-      meaning: 'The id of the last message read, for clients that cannot send headers.',
+      description: 'The id of the last message read, for clients that cannot send headers.',
     },
   },
-  gives: { [EVENT_STREAM_TYPE]: { type: 'string' } },
-  handle: (call) => {
-    const wanted = call.query['topics']?.split(',')
-    const topics = TOPICS.filter((topic) => wanted?.includes(topic) ?? true)
+  produces: { [EVENT_STREAM_TYPE]: { type: 'string' } },
+  handle: (request) => {
+    const requested = request.query['topics']?.split(',')
+    const topics = TOPICS.filter((topic) => requested?.includes(topic) ?? true)
     return {
       type: EVENT_STREAM_TYPE,
       headers: { 'cache-control': 'no-store', 'x-accel-buffering': 'no' },
-      body: stream(call, topics),
+      body: streamChanges(request, topics),
     }
   },
 }

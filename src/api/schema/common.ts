@@ -1,28 +1,25 @@
-/** An object that has exactly these fields; those whose name ends in `?` may be absent. */
-export const object = (fields: Readonly<Record<string, object>>, description?: string) => {
-  const names = Object.keys(fields)
-  return {
-    type: 'object',
-    ...(description !== undefined && { description }),
-    properties: Object.fromEntries(names.map((name) => [name.replace(/\?$/, ''), fields[name]])),
-    required: names.filter((name) => !name.endsWith('?')),
-    additionalProperties: false,
-  }
-}
+import * as v from 'valibot'
 
-export const text = (description?: string) => ({
-  type: 'string',
-  ...(description !== undefined && { description }),
-})
+/** Adds the description that the OpenAPI document shows. */
+export const described = <Schema extends v.GenericSchema>(schema: Schema, description: string) =>
+  v.pipe(schema, v.description(description))
 
-export const time = { type: 'string', format: 'date-time' }
-export const count = { type: 'integer', minimum: 0 }
-export const flag = { type: 'boolean' }
+export const describedString = (description: string) => described(v.string(), description)
 
-export const list = (items: object) => ({ type: 'array', items })
-export const map = (values: object) => ({ type: 'object', additionalProperties: values })
-export const oneOf = (...words: string[]) => ({ type: 'string', enum: words })
-export const to = (name: string) => ({ $ref: `#/components/schemas/${name}` })
+export const CountSchema = v.pipe(v.number(), v.integer(), v.minValue(0))
 
-/** What `watch` takes; another one after each change. */
-export const index = text('Send it as `watch` to wait for the next change.')
+export const TimestampSchema = v.pipe(v.string(), v.isoTimestamp())
+
+export const IndexSchema = describedString('Send it as `watch` to wait for the next change.')
+
+/** An error response. Streams that fail midway carry one in their last line. */
+export const ProblemSchema = described(
+  v.strictObject({
+    type: describedString('`urn:serfnode:problem:<code>`'),
+    title: v.string(),
+    status: CountSchema,
+    detail: v.string(),
+    code: describedString('A stable, machine-readable code.'),
+  }),
+  'Problem details (RFC 9457).',
+)

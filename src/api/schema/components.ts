@@ -1,12 +1,64 @@
-import { callSchemas } from './events.ts'
-import { nodeSchemas } from './node.ts'
-import { projectSchemas } from './projects.ts'
+// Every schema of the API under its OpenAPI component name. The names are public.
+// The server imports only types from here, so the response schemas are not even constructed until
+// a client requests /v1/openapi.json.
+import type * as v from 'valibot'
+import { TaskStatusSchema } from '../../spec/task/status.ts'
+import * as catalog from './catalog.ts'
+import { ProblemSchema } from './common.ts'
+import * as events from './events.ts'
+import * as node from './node.ts'
+import * as projects from './projects.ts'
+import * as requests from './requests.ts'
 
-export type JsonSchema = Readonly<Record<string, unknown>>
+export const components = {
+  Member: catalog.MemberSchema,
+  Members: catalog.MembersSchema,
+  Service: catalog.ServiceSchema,
+  Services: catalog.ServicesSchema,
+  Leaders: catalog.LeadersSchema,
+  Lead: catalog.LeadSchema,
+  Names: catalog.NamesSchema,
+  Child: TaskStatusSchema,
+  Children: node.ChildrenSchema,
+  Partition: node.PartitionSchema,
+  Node: node.NodeSchema,
+  LogLine: node.LogLineSchema,
+  Channels: node.ChannelsSchema,
+  Keys: node.KeysSchema,
+  Health: node.HealthSchema,
+  Problem: ProblemSchema,
+  Event: events.EventSchema,
+  Events: events.EventsSchema,
+  Raise: requests.EmitEventBodySchema,
+  Ask: requests.QueryBodySchema,
+  Answer: events.QueryAnswerSchema,
+  Answers: events.QueryAnswersSchema,
+  AskRecord: events.QueryRecordSchema,
+  Handler: events.HandlerSchema,
+  Handlers: events.HandlersSchema,
+  ProjectService: projects.ProjectServiceSchema,
+  Projects: projects.ProjectsSchema,
+  ProjectState: projects.ProjectStateSchema,
+  ProjectUp: requests.ProjectUpBodySchema,
+  Host: projects.HostSchema,
+  Replica: projects.ReplicaSchema,
+  Hosts: projects.HostsSchema,
+  HostOrder: requests.HostUpdateBodySchema,
+  Kv: projects.KvSchema,
+  KvPut: requests.KvPutBodySchema,
+  Moments: projects.TimelineSchema,
+  Usage: projects.UsageSchema,
+  ProjectRollback: requests.ProjectRollbackBodySchema,
+  ProjectScale: requests.ProjectScaleBodySchema,
+}
 
-/** All that the API gives and takes, by name. */
-export const schemas = { ...nodeSchemas, ...callSchemas, ...projectSchemas }
+export type ComponentName = keyof typeof components
 
-export const ref = (name: keyof typeof schemas): JsonSchema => ({
-  $ref: `#/components/schemas/${name}`,
-})
+/** The type of a request or response body, such as `ApiBody<'Members'>`. */
+export type ApiBody<Name extends ComponentName> = DeepReadonly<
+  v.InferOutput<(typeof components)[Name]>
+>
+
+export type DeepReadonly<T> = T extends object
+  ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
+  : T

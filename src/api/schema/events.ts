@@ -1,134 +1,118 @@
-import { count, index, list, map, object, oneOf, text, time, to } from './common.ts'
+import * as v from 'valibot'
+import { MemberIdSchema, MemberStatusSchema } from './catalog.ts'
+import {
+  CountSchema,
+  described,
+  describedString,
+  IndexSchema,
+  ProblemSchema,
+  TimestampSchema,
+} from './common.ts'
 
-const anyPayload = {
-  description: 'A string is sent as it is, any other JSON value as JSON text.',
+const payloadEntries = {
+  payload: v.optional(v.string()),
+  payload_base64: v.optional(describedString('The payload, if it is binary data.')),
 }
-const base64 = text('Use this instead of `payload` for binary data.')
-const shownPayload = {
-  'payload?': text(),
-  'payload_base64?': text('The payload, if it is binary data.'),
-}
-const who = { id: text('The member name.'), name: text() }
-const filled = (schema: object) => ({ ...schema, minProperties: 1 })
 
-const EVENT_TYPES = [
-  'member-join',
-  'member-leave',
-  'member-failed',
-  'member-update',
-  'member-reap',
-  'user',
-  'query',
-  'start',
-  'stop',
-  'split',
-  'healed',
-]
+const memberEntries = { id: MemberIdSchema, name: v.string() }
 
-/** Events, queries and handlers. */
-export const callSchemas = {
-  Event: object({
-    index: count,
-    id: text('User events and queries have the same id on every node.'),
-    time,
-    type: oneOf(...EVENT_TYPES),
-    'name?': text(),
-    'ltime?': { ...count, description: "Serf's logical clock." },
-    ...shownPayload,
-    'payload_bytes?': {
-      ...count,
-      description: 'The size of a large event, shown instead of its payload.',
-    },
-    'payload_digest?': text('The payload can be read at /v1/bodies/{digest} for some minutes.'),
-    'members?': list(
-      object({
-        ...who,
-        role: text(),
-        addr: text(),
-        status: oneOf('alive', 'leaving', 'left', 'failed', 'none'),
+export const EventSchema = v.strictObject({
+  index: CountSchema,
+  id: describedString('User events and queries have the same id on every node.'),
+  time: TimestampSchema,
+  type: v.picklist([
+    'member-join',
+    'member-leave',
+    'member-failed',
+    'member-update',
+    'member-reap',
+    'user',
+    'query',
+    'start',
+    'stop',
+    'split',
+    'healed',
+  ]),
+  name: v.optional(v.string()),
+  ltime: v.optional(described(CountSchema, "Serf's logical clock.")),
+  ...payloadEntries,
+  payload_bytes: v.optional(
+    described(CountSchema, 'The size of a large event, given instead of its payload.'),
+  ),
+  payload_digest: v.optional(
+    describedString('The payload can be read at /v1/bodies/{digest} for a few minutes.'),
+  ),
+  members: v.optional(
+    v.array(
+      v.strictObject({
+        ...memberEntries,
+        role: v.string(),
+        addr: v.string(),
+        status: MemberStatusSchema,
       }),
     ),
-    'more_members?': count,
-    'origin?': text('The node that raised the event, if known.'),
-    'via?': text('How this node was asked to raise the event, such as `http`.'),
-    handled: list(
-      object({
-        handler: text(),
-        outcome: oneOf('ok', 'failed', 'timeout', 'dropped', 'refused'),
-        ms: { type: 'number' },
-        'error?': text(),
-      }),
-    ),
-  }),
-  Events: object({ index, events: list(to('Event')) }),
-  Raise: object({
-    name: text('1 to 64 printable ASCII characters without spaces.'),
-    'payload?': anyPayload,
-    'payload_base64?': base64,
-  }),
-  Ask: object({
-    name: text(),
-    'payload?': anyPayload,
-    'payload_base64?': base64,
-    'filter?': filled(
-      object(
-        {
-          'nodes?': {
-            ...list(text()),
-            minItems: 1,
-            maxItems: 100,
-            description: 'Names of members or nodes.',
-          },
-          'role?': text(),
-          'tags?': filled(map(text())),
-        },
-        'Which live members are asked. They must match all parts.',
-      ),
-    ),
-    'timeout_ms?': {
-      type: 'integer',
-      minimum: 50,
-      maximum: 60_000,
-      description: 'The default is that of Serf, which grows with the cluster.',
-    },
-  }),
-  Answer: object({ ...who, ...shownPayload }),
-  Answers: object({
-    answers: list(to('Answer')),
-    answered: count,
-    'none?': { ...count, description: 'How many members have no answer to give.' },
-    'silent?': { ...list(object(who)), description: 'The members that did not answer in time.' },
-  }),
-  AskRecord: {
-    description:
-      'One line of NDJSON. If the query fails in between, the last line has type `error`.',
-    oneOf: [
-      object({ type: oneOf('answer'), ...who, ...shownPayload }),
-      object({ type: oneOf('end'), answered: count, none: count, silent: list(object(who)) }),
-      object({ type: oneOf('error'), error: to('Problem') }),
-    ],
-  },
-  Handler: object({
-    name: text(),
-    kind: oneOf('executable', 'module'),
-    file: text(),
-    events: list(text()),
-    state: oneOf('idle', 'running', 'starting', 'down', 'broken'),
-    runs: count,
-    failures: count,
-    timeouts: count,
-    dropped: { ...count, description: 'Events dropped because the queue was full.' },
-    refused: { ...count, description: 'Events refused by the breaker.' },
-    queue: count,
-    running: count,
-    'restarts?': count,
-    'pid?': count,
-    breaker: text(),
-    'retry_at?': time,
-    'last_run?': time,
-    'last_error?': object({ time, message: text() }),
-    'p50_ms?': { type: 'number' },
-    'p95_ms?': { type: 'number' },
-  }),
-  Handlers: object({ handlers: list(to('Handler')) }),
-}
+  ),
+  more_members: v.optional(CountSchema),
+  origin: v.optional(describedString('The node that emitted the event, if known.')),
+  via: v.optional(describedString('How the event was submitted to this node, such as `http`.')),
+  handled: v.array(
+    v.strictObject({
+      handler: v.string(),
+      outcome: v.picklist(['ok', 'failed', 'timeout', 'dropped', 'refused']),
+      ms: v.number(),
+      error: v.optional(v.string()),
+    }),
+  ),
+})
+
+export const EventsSchema = v.strictObject({ index: IndexSchema, events: v.array(EventSchema) })
+
+export const QueryAnswerSchema = v.strictObject({ ...memberEntries, ...payloadEntries })
+
+export const QueryAnswersSchema = v.strictObject({
+  answers: v.array(QueryAnswerSchema),
+  answered: CountSchema,
+  none: v.optional(described(CountSchema, 'How many members had no answer to give.')),
+  silent: v.optional(
+    described(v.array(v.strictObject(memberEntries)), 'The members that did not answer in time.'),
+  ),
+})
+
+export const QueryRecordSchema = described(
+  v.variant('type', [
+    v.strictObject({ type: v.picklist(['answer']), ...memberEntries, ...payloadEntries }),
+    v.strictObject({
+      type: v.picklist(['end']),
+      answered: CountSchema,
+      none: CountSchema,
+      silent: v.array(v.strictObject(memberEntries)),
+    }),
+    v.strictObject({ type: v.picklist(['error']), error: ProblemSchema }),
+  ]),
+  'One line of NDJSON. If the query fails midway, the last line has type `error`.',
+)
+
+export const HandlerSchema = v.strictObject({
+  name: v.string(),
+  kind: v.picklist(['executable', 'module']),
+  file: v.string(),
+  events: v.array(v.string()),
+  state: v.picklist(['idle', 'running', 'starting', 'down', 'broken']),
+  runs: CountSchema,
+  failures: CountSchema,
+  timeouts: CountSchema,
+  dropped: described(CountSchema, 'Events dropped because the queue was full.'),
+  refused: described(CountSchema, 'Events refused by the circuit breaker.'),
+  queue: CountSchema,
+  running: CountSchema,
+  restarts: v.optional(CountSchema),
+  pid: v.optional(CountSchema),
+  breaker: v.string(),
+  retry_at: v.optional(TimestampSchema),
+  last_run: v.optional(TimestampSchema),
+  last_error: v.optional(v.strictObject({ time: TimestampSchema, message: v.string() })),
+  p50_ms: v.optional(v.number()),
+  p95_ms: v.optional(v.number()),
+})
+
+export const HandlersSchema = v.strictObject({ handlers: v.array(HandlerSchema) })

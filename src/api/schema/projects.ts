@@ -1,109 +1,126 @@
-import { count, flag, index, list, map, object, oneOf, text, time, to } from './common.ts'
+import * as v from 'valibot'
+import { TaskStatusSchema } from '../../spec/task/status.ts'
+import { CountSchema, described, describedString, IndexSchema, TimestampSchema } from './common.ts'
 
-const anything = { type: 'object' }
-
-/** Services of Compose files, their hosts, and the store. */
-export const projectSchemas = {
-  ProjectService: object({
-    project: text(),
-    name: text(),
-    image: text(),
-    version: text('Changes when the containers have to be recreated.'),
-    'previous?': object(
-      { image: text(), version: text(), in_place: flag, differs: list(text()) },
-      'What a rollback goes to.',
-    ),
-    state: oneOf('ready', 'starting', 'updating', 'stopping', 'stopped', 'failed'),
-    wanted: { ...count, description: 'How many replicas there should be.' },
-    ready: { ...count, description: 'How many replicas get connections.' },
-    'trouble?': object(
-      { version: text(), reason: text(), lines: list(text()) },
-      'Why it failed, or why its last update was rolled back.',
-    ),
-    open_at: list(
-      object({ port: count, at: text('Where the host has it: `8080`, `127.0.0.1:8080`.') }),
-    ),
-    needs: list(text('A service on which it depends.')),
-    replicas: list(to('Child')),
-  }),
-  Projects: object({ index, services: list(to('ProjectService')) }),
-  ProjectState: object(
-    { services: list(to('ProjectService')), over: { ...flag, description: 'The last line.' } },
-    'One line of NDJSON.',
-  ),
-  ProjectUp: object({
-    services: { ...map(anything), description: 'As `serfnode up` makes them of a Compose file.' },
-  }),
-  Host: object({
-    id: text(),
-    name: text(),
-    member: text('The id of its node.'),
-    state: oneOf('up', 'starting', 'drained', 'missing', 'gone'),
-    labels: map(text()),
-    replicas: count,
-    warnings: list(text()),
-    fetching: list(text('An image that is on its way to it.')),
-  }),
-  Replica: object({
-    project: text(),
-    service: text(),
-    number: count,
-    ready: flag,
-    moving: flag,
-    'host?': text('The id of its host.'),
-    'only?': text('Of a global service: the id of the host that it is for.'),
-    'why?': text('Which rule put it there.'),
-    'since?': time,
-    'stuck?': text('Why it runs nowhere, or cannot leave its host.'),
-    unfit: map(text('Why the host with this id cannot have it.')),
-    'status?': to('Child'),
-  }),
-  Hosts: object({
-    index,
-    self: text('The id of this host.'),
-    hosts: list(to('Host')),
-    replicas: list(to('Replica')),
-    notices: list(object({ text: text(), time })),
-  }),
-  HostOrder: object({
-    'drained?': flag,
-    'labels?': map(text('An empty one is removed.')),
-    'forget?': flag,
-  }),
-  Kv: object({
-    index,
-    items: list(
-      object({ key: text(), value: text(), epoch: count, by: text('The node that wrote it.') }),
-    ),
-  }),
-  KvPut: object({
-    key: text(),
-    value: { type: ['string', 'null'], description: 'Null removes the key.' },
-  }),
-  Moments: object({
-    index,
-    moments: list(
-      object({
-        time,
-        level: oneOf('down', 'warn', 'busy', 'ok', 'off'),
-        text: text(),
-        about: list(text()),
+export const ProjectServiceSchema = v.strictObject({
+  project: v.string(),
+  name: v.string(),
+  image: v.string(),
+  version: describedString('Changes when the containers have to be recreated.'),
+  previous: v.optional(
+    described(
+      v.strictObject({
+        image: v.string(),
+        version: v.string(),
+        in_place: v.boolean(),
+        differs: v.array(v.string()),
       }),
+      'The version that a rollback returns to.',
     ),
+  ),
+  state: v.picklist(['ready', 'starting', 'updating', 'stopping', 'stopped', 'failed']),
+  wanted: described(CountSchema, 'The desired number of replicas.'),
+  ready: described(CountSchema, 'The number of replicas that receive connections.'),
+  trouble: v.optional(
+    described(
+      v.strictObject({ version: v.string(), reason: v.string(), lines: v.array(v.string()) }),
+      'Why the service failed, or why its last update was rolled back.',
+    ),
+  ),
+  open_at: v.array(
+    v.strictObject({
+      port: CountSchema,
+      at: describedString('Where the host publishes the port: `8080`, `127.0.0.1:8080`.'),
+    }),
+  ),
+  needs: v.array(describedString('A service that this one depends on.')),
+  replicas: v.array(TaskStatusSchema),
+})
+
+export const ProjectsSchema = v.strictObject({
+  index: IndexSchema,
+  services: v.array(ProjectServiceSchema),
+})
+
+export const ProjectStateSchema = described(
+  v.strictObject({
+    services: v.array(ProjectServiceSchema),
+    over: described(v.boolean(), 'True in the last line.'),
   }),
-  Usage: object({
-    usage: map(
-      list(
-        object(
-          { at: count, cpu: { type: 'number' }, memory: count, connections: count },
-          'One minute: its start in Unix ms, percent of a core, bytes, and new connections through the forwarder.',
-        ),
+  'One line of NDJSON.',
+)
+
+export const HostSchema = v.strictObject({
+  id: v.string(),
+  name: v.string(),
+  member: describedString("The id of the host's node."),
+  state: v.picklist(['up', 'starting', 'drained', 'missing', 'gone']),
+  labels: v.record(v.string(), v.string()),
+  replicas: CountSchema,
+  warnings: v.array(v.string()),
+  fetching: v.array(describedString('An image that the host is fetching.')),
+})
+
+export const ReplicaSchema = v.strictObject({
+  project: v.string(),
+  service: v.string(),
+  number: CountSchema,
+  ready: v.boolean(),
+  moving: v.boolean(),
+  host: v.optional(describedString('The id of its host.')),
+  only: v.optional(describedString('For a global service: the id of the host that it belongs to.')),
+  why: v.optional(describedString('The scheduling rule that chose the host.')),
+  since: v.optional(TimestampSchema),
+  stuck: v.optional(describedString('Why it cannot be scheduled, or cannot leave its host.')),
+  unfit: v.record(v.string(), describedString('Why the host with this id cannot run it.')),
+  status: v.optional(TaskStatusSchema),
+})
+
+export const HostsSchema = v.strictObject({
+  index: IndexSchema,
+  self: describedString('The id of this host.'),
+  hosts: v.array(HostSchema),
+  replicas: v.array(ReplicaSchema),
+  notices: v.array(v.strictObject({ text: v.string(), time: TimestampSchema })),
+})
+
+export const KvSchema = v.strictObject({
+  index: IndexSchema,
+  items: v.array(
+    v.strictObject({
+      key: v.string(),
+      value: v.string(),
+      epoch: CountSchema,
+      by: describedString('The node that wrote the value.'),
+    }),
+  ),
+})
+
+export const TimelineSchema = v.strictObject({
+  index: IndexSchema,
+  moments: v.array(
+    v.strictObject({
+      time: TimestampSchema,
+      level: v.picklist(['down', 'warn', 'busy', 'ok', 'off']),
+      text: v.string(),
+      about: v.array(v.string()),
+    }),
+  ),
+})
+
+export const UsageSchema = v.strictObject({
+  usage: v.record(
+    v.string(),
+    v.array(
+      described(
+        v.strictObject({
+          at: CountSchema,
+          cpu: v.number(),
+          memory: CountSchema,
+          connections: CountSchema,
+        }),
+        'One minute: its start in Unix ms, percent of a core, bytes, and new connections through the proxy.',
       ),
     ),
-  }),
-  ProjectRollback: object({
-    service: text(),
-    'version?': text('It is refused if it would go to another version.'),
-  }),
-  ProjectScale: object({ replicas: map(count) }),
-}
+  ),
+})

@@ -1,116 +1,121 @@
+// Takes one request from its first check to the last byte of its response: guard, routing, rights,
+// query and body, the route's handler, and the conversion of errors to problem details.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { MEMBER_HEADER } from '../../cluster/rpc/peer-client.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
+import type { ConcurrencyLimiter } from './concurrency-limits.ts'
 import { createGuard, type GuardOptions } from './guard.ts'
 import { HttpError } from './http-error.ts'
 import type { ApiMetrics } from './metrics.ts'
 import type { NodeApi } from './node-api.ts'
-import { problemHeaders, toProblem } from './problem.ts'
+import { problemHeaders, problemResponse, toProblem } from './problem.ts'
 import { parseQuery } from './query.ts'
 import { hasBody, readJson } from './read-body.ts'
 import { type GrantedRight, hasRight, isPeerRight } from './rights.ts'
-import { json, PROBLEM_TYPE, type Route, type RouteRequest, type RouteResponse } from './route.ts'
-import type { createRouter } from './router.ts'
+import type { Route, RouteResponse } from './route.ts'
+import type { Router } from './router.ts'
 import { sendResponse } from './send.ts'
 import type { ChangeTracker } from './watch/change-tracker.ts'
 
-const URL_LIMIT = 2_048
+const MAX_URL_LENGTH = 2_048
 
-export type DispatchOptions = {
+/** What all listeners share. */
+type DispatchContext = {
   api: NodeApi
-  live: ChangeTracker
+  tracker: ChangeTracker
+  limiter: ConcurrencyLimiter
   metrics: ApiMetrics
-  find: ReturnType<typeof createRouter>
+  router: Router
   log: Logger
 }
 
-/** One request from its first check to the last byte of its answer; never rejects. */
+/** Returns the request handler of one listener. It never rejects. */
 export const createDispatcher = (
-  { api, live, metrics, find, log }: DispatchOptions,
-  { right, stalledMs, ...guarded }: GuardOptions & { right: GrantedRight; stalledMs: number },
+  { api, tracker, limiter, metrics, router, log }: DispatchContext,
+  { right, stalledMs, ...guardOptions }: GuardOptions & { right: GrantedRight; stalledMs: number },
 ) => {
-  const guard = createGuard(guarded)
-  const ownId = (): string => api.node.status().id
+  const guard = createGuard(guardOptions)
 
   const handle = async (
     request: IncomingMessage,
     signal: AbortSignal,
-    found: (route: Route) => void,
+    onRouted: (route: Route) => void,
   ): Promise<RouteResponse> => {
     const { method = '', url = '', headers } = request
-    if (url.length > URL_LIMIT) {
-      throw new HttpError('url-size', `an address may have ${URL_LIMIT} characters at most`)
+    if (url.length > MAX_URL_LENGTH) {
+      throw new HttpError('url-size', `the URL is longer than ${MAX_URL_LENGTH} characters`)
     }
     guard(headers)
-    const at = url.indexOf('?')
-    const { route, params } = find(method, at < 0 ? url : url.slice(0, at))
-    found(route)
-    if (!hasRight(right, route)) throw notAllowed(right, route)
-    const search = at < 0 ? '' : url.slice(at + 1)
-    const query = route.takesRest ? {} : parseQuery(search, route.query ?? {})
-    if (!route.takes && hasBody(request)) {
+    const queryStart = url.indexOf('?')
+    const { route, params } = router(method, queryStart < 0 ? url : url.slice(0, queryStart))
+    onRouted(route)
+    if (!hasRight(right, route)) throw forbiddenError(right, route)
+    const search = queryStart < 0 ? '' : url.slice(queryStart + 1)
+    const query = route.hasWildcard ? {} : parseQuery(search, route.query ?? {})
+    if (!route.body && hasBody(request)) {
       throw new HttpError('json', `${method} ${route.path} takes no body`)
     }
-    const call: RouteRequest = {
+    const onLargeBody = () => limiter.acquire('largeRequest', signal)
+    return route.handle({
       api,
-      live,
+      tracker,
+      limiter,
       params,
       query,
       search,
       right,
       header: (name) => headers[name]?.toString(),
-      body: route.takes
-        ? await readJson(request, route.bodyLimit, () => live.hold.raise(signal))
-        : undefined,
+      rawBody: route.body && (await readJson(request, route.body.maxBytes, onLargeBody)),
       signal,
-    }
-    return route.handle(call)
+    })
   }
 
-  const refusal = (error: unknown, request: IncomingMessage): RouteResponse => {
-    const problem = toProblem(error)
+  const toErrorResponse = (error: unknown, request: IncomingMessage): RouteResponse => {
     if (!(error instanceof SerfnodeError)) {
-      log.error({ path: request.url?.slice(0, 200), error: describeError(error) }, 'http: failed')
+      const fields = { path: request.url?.slice(0, 200), error: describeError(error) }
+      log.error(fields, 'http: request failed')
     }
-    // What is left of a body that nobody reads would be taken for the next request.
-    const isRestLeft = hasBody(request) && !request.complete
-    const headers = { ...problemHeaders(error), ...(isRestLeft && { connection: 'close' }) }
-    return { ...json(problem), status: problem.status, type: PROBLEM_TYPE, headers }
+    // The unread rest of a body would be parsed as the next request.
+    const hasUnreadBody = hasBody(request) && !request.complete
+    const headers = { ...problemHeaders(error), ...(hasUnreadBody && { connection: 'close' }) }
+    return { ...problemResponse(toProblem(error)), headers }
   }
 
   return async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const began = performance.now()
-    const gone = new AbortController()
-    response.on('close', () => gone.abort())
-    // A reader that resets its connection is no failure of ours.
-    response.on('error', () => gone.abort())
+    const startedAt = performance.now()
+    const closed = new AbortController()
+    response.on('close', () => closed.abort())
+    // A client that resets its connection is not a server error.
+    response.on('error', () => closed.abort())
     let path = 'none'
-    let waits = false
-    const answer = await handle(request, gone.signal, (route) => {
+    let isLongPoll = false
+    const result = await handle(request, closed.signal, (route) => {
       path = route.path
-      waits = /watch=|^\/v1\/records\//.test(request.url ?? '')
-    }).catch((error: unknown) => refusal(error, request))
-    // Whoever asked the address of one node must not take the answer of another.
-    if (isPeerRight(right)) answer.headers = { ...answer.headers, [MEMBER_HEADER]: ownId() }
+      isLongPoll = /watch=|^\/v1\/records\//.test(request.url ?? '')
+    }).catch((error: unknown) => toErrorResponse(error, request))
+    // Lets the calling node detect that another node has taken over this address.
+    if (isPeerRight(right)) {
+      result.headers = { ...result.headers, [MEMBER_HEADER]: api.node.status().id }
+    }
     const withoutBody = request.method === 'HEAD'
-    const isStream = typeof answer.body === 'object' && Symbol.asyncIterator in answer.body
+    const isStream = typeof result.body === 'object' && Symbol.asyncIterator in result.body
     try {
-      await sendResponse(response, answer, { withoutBody, stalledMs })
+      await sendResponse(response, result, { withoutBody, stalledMs })
     } catch (error) {
-      // The answer has begun: all that is left is to break it off, so that it is not taken as whole.
+      // The headers are sent, so only a broken connection tells the client that the body is incomplete.
       log.warn({ path, error: describeError(error) }, 'http: response aborted')
       response.destroy()
     }
-    const seconds = waits || isStream ? undefined : (performance.now() - began) / 1000
-    metrics.answered(path, answer.status ?? 200, seconds)
+    const seconds = isLongPoll || isStream ? undefined : (performance.now() - startedAt) / 1000
+    metrics.recordRequest(path, result.status ?? 200, seconds)
   }
 }
 
-const notAllowed = (right: GrantedRight, { right: needed }: Route): HttpError => {
-  const why =
-    right === 'gossip'
+const forbiddenError = (granted: GrantedRight, { right: required }: Route): HttpError =>
+  new HttpError(
+    'forbidden',
+    granted === 'gossip'
       ? 'this node does not serve its API to other nodes (SERFNODE_API=off)'
-      : `this needs the right "${needed}", and "${right}" is given here; see docs/reference/http-api.md`
-  return new HttpError('forbidden', why)
-}
+      : `this needs the right "${required}", but this listener grants "${granted}"; see docs/reference/http-api.md`,
+  )

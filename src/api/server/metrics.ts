@@ -6,14 +6,19 @@ import Registry from 'prom-client/lib/registry.js'
 import type { NodeApi } from './node-api.ts'
 
 const MEMBER_STATUSES = ['alive', 'leaving', 'left', 'failed'] as const
-const CHANNELS = ['ok', 'unreachable', 'none', 'unknown'] as const
-const MISSING = ['cut or dead', 'no gossip', 'not reached'] as const
-const SECONDS = [0.001, 0.005, 0.02, 0.1, 0.5, 2]
+const CHANNEL_STATES = ['ok', 'unreachable', 'none', 'unknown'] as const
+const MISSING_STATES = ['cut or dead', 'no gossip', 'not reached'] as const
+const DURATION_BUCKETS = [0.001, 0.005, 0.02, 0.1, 0.5, 2]
 
-/** The numbers of this node in the words of Prometheus; they are read when somebody asks. */
+/** The node's Prometheus metrics. Most values are read at scrape time. */
 export const createMetrics = (api: NodeApi) => {
   const registers = [new Registry()]
-  const gauge = (name: string, help: string, labelNames: string[], set: (is: Set) => void) =>
+  const gauge = (
+    name: string,
+    help: string,
+    labelNames: string[],
+    collectSamples: (report: ReportSample) => void,
+  ) =>
     new Gauge({
       name: `serfnode_${name}`,
       help,
@@ -21,10 +26,15 @@ export const createMetrics = (api: NodeApi) => {
       registers,
       collect() {
         this.reset()
-        set((value, labels) => this.set(labels ?? {}, value))
+        collectSamples((value, labels) => this.set(labels ?? {}, value))
       },
     })
-  const total = (name: string, help: string, labelNames: string[], set: (is: Set) => void) =>
+  const total = (
+    name: string,
+    help: string,
+    labelNames: string[],
+    collectSamples: (report: ReportSample) => void,
+  ) =>
     new Counter({
       name: `serfnode_${name}_total`,
       help,
@@ -32,34 +42,35 @@ export const createMetrics = (api: NodeApi) => {
       registers,
       collect(this: CounterType) {
         this.reset()
-        set((value, labels) => this.inc(labels ?? {}, value))
+        collectSamples((value, labels) => this.inc(labels ?? {}, value))
       },
     })
-  clusterNumbers(api, gauge)
-  nodeNumbers(api, { gauge, total })
-  handlerNumbers(api, { gauge, total })
-  peerNumbers(api, { gauge, total })
-  splitNumbers(api, gauge)
-  trustNumbers(api, total)
-  processNumbers({ gauge, total })
+  const define = { gauge, total }
+  defineClusterMetrics(api, define)
+  defineNodeMetrics(api, define)
+  defineHandlerMetrics(api, define)
+  definePeerMetrics(api, define)
+  definePartitionMetrics(api, define)
+  defineGossipMetrics(api, define)
+  defineProcessMetrics(define)
 
   const requests = new Counter({
     name: 'serfnode_http_requests_total',
-    help: 'HTTP requests that were answered.',
+    help: 'Completed HTTP requests.',
     labelNames: ['route', 'status'],
     registers,
   })
   const durations = new Histogram({
     name: 'serfnode_http_request_duration_seconds',
-    help: 'Time from a request to the end of its answer, without watches and streams.',
-    buckets: SECONDS,
+    help: 'Time from a request to the end of its response, excluding watches and streams.',
+    buckets: DURATION_BUCKETS,
     registers,
   })
   return {
-    text: (): Promise<string> => registers[0]!.metrics(),
-    type: registers[0]!.contentType,
-    /** `route` is a path of the table, so that callers cannot make up labels. */
-    answered: (route: string, status: number, seconds: number | undefined): void => {
+    render: (): Promise<string> => registers[0]!.metrics(),
+    contentType: registers[0]!.contentType,
+    /** `route` must be a path from the route table, so that clients cannot create label values. */
+    recordRequest: (route: string, status: number, seconds: number | undefined): void => {
       requests.inc({ route, status })
       if (seconds !== undefined) durations.observe(seconds)
     },
@@ -68,121 +79,144 @@ export const createMetrics = (api: NodeApi) => {
 
 export type ApiMetrics = ReturnType<typeof createMetrics>
 
-type Set = (value: number, labels?: Record<string, string>) => void
-type Define = (name: string, help: string, labelNames: string[], set: (is: Set) => void) => unknown
-type Kinds = { gauge: Define; total: Define }
+type ReportSample = (value: number, labels?: Record<string, string>) => void
+type DefineMetric = (
+  name: string,
+  help: string,
+  labelNames: string[],
+  collectSamples: (report: ReportSample) => void,
+) => unknown
+type MetricDefiners = { gauge: DefineMetric; total: DefineMetric }
 
-const clusterNumbers = ({ catalog }: NodeApi, gauge: Define): void => {
-  gauge('members', 'Members that this node knows of.', ['status'], (is) => {
+const defineClusterMetrics = ({ catalog }: NodeApi, { gauge }: MetricDefiners): void => {
+  gauge('members', 'Members that this node knows of.', ['status'], (report) => {
     const { counts } = catalog.snapshot()
-    for (const status of MEMBER_STATUSES) is(counts[status], { status })
+    for (const status of MEMBER_STATUSES) report(counts[status], { status })
   })
-  gauge('services', 'Services of live members.', [], (is) => is(catalog.snapshot().counts.services))
-  gauge('stale', '1 while Serf does not answer.', [], (is) => is(catalog.snapshot().stale ? 1 : 0))
+  gauge('services', 'Services of live members.', [], (report) =>
+    report(catalog.snapshot().counts.services),
+  )
+  gauge('stale', '1 while Serf does not answer.', [], (report) =>
+    report(catalog.snapshot().stale ? 1 : 0),
+  )
 }
 
-const nodeNumbers = ({ node, events }: NodeApi, { gauge, total }: Kinds): void => {
-  gauge('info', 'This node.', ['id', 'role', 'cluster', 'version'], (is) => {
+const defineNodeMetrics = ({ node, events }: NodeApi, { gauge, total }: MetricDefiners): void => {
+  gauge('info', 'This node.', ['id', 'role', 'cluster', 'version'], (report) => {
     const { id, role, cluster, version } = node.status()
-    is(1, { id, role, cluster, version })
+    report(1, { id, role, cluster, version })
   })
-  gauge('children', 'Children of this node.', ['state'], (is) => {
+  gauge('children', 'Children of this node.', ['state'], (report) => {
     const states = new Map<string, number>()
     for (const { state } of node.status().children) states.set(state, (states.get(state) ?? 0) + 1)
-    for (const [state, count] of states) is(count, { state })
+    for (const [state, count] of states) report(count, { state })
   })
-  gauge('child_healthy', 'Whether a child with a health check is healthy.', ['child'], (is) => {
+  gauge('child_healthy', 'Whether a child with a health check is healthy.', ['child'], (report) => {
     for (const { name, health } of node.status().children) {
-      if (health) is(health.status === 'healthy' ? 1 : 0, { child: name })
+      if (health) report(health.status === 'healthy' ? 1 : 0, { child: name })
     }
   })
   gauge(
     'child_health_since_seconds',
     'The Unix time at which its health last changed.',
     ['child'],
-    (is) => {
+    (report) => {
       for (const { name, health } of node.status().children) {
-        if (health) is(Date.parse(health.since) / 1000, { child: name })
+        if (health) report(Date.parse(health.since) / 1000, { child: name })
       }
     },
   )
-  // Only while it is unhealthy, and short: each other text is another series.
+  // Only while the child is unhealthy, and truncated: every distinct output is a new series.
   gauge(
     'child_illness_info',
-    'What the check of an unhealthy child has printed.',
+    'The health check output of an unhealthy child.',
     ['child', 'output'],
-    (is) => {
+    (report) => {
       for (const { name, health } of node.status().children) {
         if (health?.output)
-          is(1, { child: name, output: health.output.replace(/[^ -~]+/g, ' ').slice(0, 80) })
+          report(1, { child: name, output: health.output.replace(/[^ -~]+/g, ' ').slice(0, 80) })
       }
     },
   )
-  total('child_restarts', 'Restarts of a child by this agent.', ['child'], (is) => {
-    for (const { name, restarts } of node.status().children) is(restarts, { child: name })
+  total('child_restarts', 'Restarts of a child by this agent.', ['child'], (report) => {
+    for (const { name, restarts } of node.status().children) report(restarts, { child: name })
   })
-  total('events', 'Events that this node raised or refused.', ['outcome'], (is) => {
+  total('events', 'Events that this node emitted or refused.', ['outcome'], (report) => {
     const { raised, refused } = events.counts()
-    is(raised, { outcome: 'raised' })
-    is(refused, { outcome: 'refused' })
+    report(raised, { outcome: 'raised' })
+    report(refused, { outcome: 'refused' })
   })
-  total('queries', 'Queries that this node asked.', [], (is) => is(events.counts().queries))
+  total('queries', 'Queries that this node sent.', [], (report) => report(events.counts().queries))
 }
 
-const handlerNumbers = ({ handlers }: NodeApi, { gauge, total }: Kinds): void => {
-  total('handler_runs', 'Finished runs of a handler.', ['handler'], (is) => {
-    for (const { name, runs } of handlers()) is(runs, { handler: name })
+const defineHandlerMetrics = ({ handlers }: NodeApi, { gauge, total }: MetricDefiners): void => {
+  total('handler_runs', 'Finished runs of a handler.', ['handler'], (report) => {
+    for (const { name, runs } of handlers()) report(runs, { handler: name })
   })
-  total('handler_failures', 'Failed runs of a handler, including timeouts.', ['handler'], (is) => {
-    for (const { name, failures } of handlers()) is(failures, { handler: name })
-  })
-  total('handler_dropped', 'Events that were not handled.', ['handler', 'reason'], (is) => {
+  total(
+    'handler_failures',
+    'Failed runs of a handler, including timeouts.',
+    ['handler'],
+    (report) => {
+      for (const { name, failures } of handlers()) report(failures, { handler: name })
+    },
+  )
+  total('handler_dropped', 'Events that were not handled.', ['handler', 'reason'], (report) => {
     for (const { name, dropped, refused } of handlers()) {
-      is(dropped, { handler: name, reason: 'queue' })
-      is(refused, { handler: name, reason: 'breaker' })
+      report(dropped, { handler: name, reason: 'queue' })
+      report(refused, { handler: name, reason: 'breaker' })
     }
   })
-  gauge('handler_seconds', 'Duration of the last 256 runs.', ['handler', 'quantile'], (is) => {
+  gauge('handler_seconds', 'Duration of the last 256 runs.', ['handler', 'quantile'], (report) => {
     for (const { name, p50_ms, p95_ms } of handlers()) {
-      if (p50_ms !== undefined) is(p50_ms / 1000, { handler: name, quantile: '0.5' })
-      if (p95_ms !== undefined) is(p95_ms / 1000, { handler: name, quantile: '0.95' })
+      if (p50_ms !== undefined) report(p50_ms / 1000, { handler: name, quantile: '0.5' })
+      if (p95_ms !== undefined) report(p95_ms / 1000, { handler: name, quantile: '0.95' })
     }
   })
 }
 
-const trustNumbers = ({ trust }: NodeApi, total: Define): void => {
-  total('gossip_refused', 'Packets and joins that Serf refused.', ['reason'], (is) => {
-    for (const [reason, count] of Object.entries(trust.refused())) is(count, { reason })
+const defineGossipMetrics = ({ trust }: NodeApi, { total }: MetricDefiners): void => {
+  total('gossip_refused', 'Packets and joins that Serf refused.', ['reason'], (report) => {
+    for (const [reason, count] of Object.entries(trust.refused())) report(count, { reason })
   })
 }
 
-const peerNumbers = ({ peers }: NodeApi, { gauge, total }: Kinds): void => {
-  gauge('peer_channels', 'Other members by the state of their peer channel.', ['state'], (is) => {
-    const states = peers.channels().map(({ channel }) => channel)
-    for (const state of CHANNELS) is(states.filter((one) => one === state).length, { state })
-  })
+const definePeerMetrics = ({ peers }: NodeApi, { gauge, total }: MetricDefiners): void => {
+  gauge(
+    'peer_channels',
+    'Other members by the state of their peer channel.',
+    ['state'],
+    (report) => {
+      const states = peers.channels().map(({ channel }) => channel)
+      for (const state of CHANNEL_STATES)
+        report(states.filter((entry) => entry === state).length, { state })
+    },
+  )
   total(
     'peer_refused',
     'Connections refused because the other side did not have the key of this cluster.',
     [],
-    (is) => is(peers.refused()),
+    (report) => report(peers.refused()),
   )
 }
 
-const splitNumbers = ({ node }: NodeApi, gauge: Define): void => {
-  gauge('missing_members', 'Missing members.', ['state'], (is) => {
+const definePartitionMetrics = ({ node }: NodeApi, { gauge }: MetricDefiners): void => {
+  gauge('missing_members', 'Missing members.', ['state'], (report) => {
     const missing = node.status().partition?.missing ?? []
-    for (const state of MISSING) is(missing.filter((one) => one.state === state).length, { state })
+    for (const state of MISSING_STATES)
+      report(missing.filter((entry) => entry.state === state).length, { state })
   })
-  gauge('isolated', '1 while this node itself is cut off from the cluster.', [], (is) =>
-    is(node.status().partition?.isolated ? 1 : 0),
+  gauge('isolated', '1 while this node itself is cut off from the cluster.', [], (report) =>
+    report(node.status().partition?.isolated ? 1 : 0),
   )
 }
 
-const processNumbers = ({ gauge, total }: Kinds): void => {
-  gauge('resident_memory_bytes', 'Memory of the agent.', [], (is) => is(process.memoryUsage.rss()))
-  total('cpu_seconds', 'CPU time of the agent.', [], (is) => {
+const defineProcessMetrics = ({ gauge, total }: MetricDefiners): void => {
+  gauge('resident_memory_bytes', 'Memory of the agent.', [], (report) =>
+    report(process.memoryUsage.rss()),
+  )
+  total('cpu_seconds', 'CPU time of the agent.', [], (report) => {
     const { user, system } = process.cpuUsage()
-    is((user + system) / 1_000_000)
+    report((user + system) / 1_000_000)
   })
 }

@@ -1,69 +1,67 @@
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
+import type { ApiBody } from '../schema/components.ts'
 import { HTTP_ERRORS, HttpError } from './http-error.ts'
+import { json, PROBLEM_TYPE, type RouteResponse } from './route.ts'
 
-/** An error as RFC 9457 has it; `code` is one of a closed set, for programs. */
-export type ProblemDetails = {
-  type: string
-  title: string
-  status: number
-  detail: string
-  code: string
-}
+export type ProblemDetails = ApiBody<'Problem'>
 
-/** Status and title for errors of other layers, by their codes. */
-const STATUS: Readonly<Record<string, readonly [number, string]>> = {
-  name: [400, 'Wrong name'],
-  payload: [400, 'Wrong payload'],
+type StatusAndTitle = readonly [status: number, title: string]
+
+/** For errors of the layers below, by error code. */
+const DOMAIN_ERRORS: Readonly<Record<string, StatusAndTitle>> = {
+  name: [400, 'Invalid name'],
+  payload: HTTP_ERRORS.payload,
   filter: HTTP_ERRORS.json,
-  'no-member': [404, 'Nobody of that name'],
+  'no-member': [404, 'No such member'],
   'payload-size': [413, 'Payload too large'],
   rate: [429, 'Too many events'],
   'not-found': [404, 'Not found'],
-  conflict: [409, 'Not possible now'],
+  conflict: [409, 'Conflict'],
   'bad-request': [400, 'Refused by the engine'],
   'peer-none': [404, 'No peer channel'],
-  'peer-unreachable': [502, 'Node not reached'],
-  'peer-timeout': [504, 'No answer in time'],
+  'peer-unreachable': [502, 'Node unreachable'],
+  'peer-timeout': [504, 'Timed out'],
   'peer-key': [502, 'Node not authenticated'],
-  'peer-other': [502, 'Another node is there'],
-  'peer-answer': [502, 'No answer'],
+  'peer-other': [502, 'Another node responded'],
+  'peer-answer': [502, 'Invalid response'],
 }
 
-/** `error` as a problem; unknown codes are 503 when retryable, else 502, and our own defects 500. */
+const UNAVAILABLE: StatusAndTitle = [503, 'Temporarily unavailable']
+const FAILED: StatusAndTitle = [502, 'Failed']
+
+/** Unknown codes become 503 if retryable and 502 otherwise. Unexpected errors become 500. */
 export const toProblem = (error: unknown): ProblemDetails => {
   if (!(error instanceof SerfnodeError)) {
-    return problem(
-      500,
-      'Failure',
-      'internal',
-      'the node could not handle this request; see its log',
-    )
+    const detail = 'the node could not handle this request; see its log'
+    return createProblem(500, 'Internal error', 'internal', detail)
   }
-  const { code } = error
-  const known = error instanceof HttpError ? HTTP_ERRORS[error.code] : statusOf(error)
+  const known = error instanceof HttpError ? HTTP_ERRORS[error.code] : findDomainStatus(error)
   const [status, title] = known ?? (error.retryable ? UNAVAILABLE : FAILED)
-  // A filter is a part of the body, and callers know the code of a wrong body.
-  return problem(status, title, code === 'filter' ? 'json' : code, describeError(error))
+  // A query filter is part of the body, so clients get the code for an invalid body.
+  const code = error.code === 'filter' ? 'json' : error.code
+  return createProblem(status, title, code, describeError(error))
 }
 
-// A time-out that no query can have is the caller's mistake; one that ran out may succeed next time.
-const statusOf = ({ code, retryable }: SerfnodeError): readonly [number, string] | undefined => {
-  if (code === 'timeout') return retryable ? [504, 'No answer in time'] : [400, 'Wrong timeout']
-  return Object.hasOwn(STATUS, code) ? STATUS[code] : undefined
+const findDomainStatus = ({ code, retryable }: SerfnodeError): StatusAndTitle | undefined => {
+  // An out-of-range timeout is the client's mistake; an expired one may succeed next time.
+  if (code === 'timeout') return retryable ? [504, 'Timed out'] : [400, 'Invalid timeout']
+  return Object.hasOwn(DOMAIN_ERRORS, code) ? DOMAIN_ERRORS[code] : undefined
 }
 
-const UNAVAILABLE = [503, 'Not available now'] as const
-const FAILED = [502, 'Failed'] as const
+export const createProblem = (
+  status: number,
+  title: string,
+  code: string,
+  detail: string,
+): ProblemDetails => ({ type: `urn:serfnode:problem:${code}`, title, status, detail, code })
 
-const problem = (status: number, title: string, code: string, detail: string): ProblemDetails => ({
-  type: `urn:serfnode:problem:${code}`,
-  title,
-  status,
-  detail,
-  code,
+export const problemResponse = (problem: ProblemDetails): RouteResponse => ({
+  ...json(problem),
+  status: problem.status,
+  type: PROBLEM_TYPE,
 })
 
-/** The HTTP headers to send with a problem. */
+/** The HTTP headers that an error asks for, such as `Retry-After`. */
 export const problemHeaders = (error: unknown): Record<string, string> => {
   if (!(error instanceof SerfnodeError)) return {}
   const headers = error.facts['headers']

@@ -5,21 +5,21 @@ import type { ServiceView } from '../../scheduler/service-view.ts'
 import type { WhatIf } from '../../scheduler/simulate.ts'
 import { HttpError } from './http-error.ts'
 
-/** What HTTP needs of a node that runs services. It checks what callers have sent, and fails with SerfnodeError. */
+/** What the API needs from a node that runs services. Methods validate their input and reject with SerfnodeError. */
 export type ProjectsApi = {
   list(): readonly ServiceView[]
   changes(signal: AbortSignal): AsyncIterable<unknown>
   up(project: string, services: unknown): Promise<void>
   scale(project: string, replicas: unknown): Promise<void>
-  /** Without `only`, all of its services. */
+  /** Without `only`, removes all services of the project. */
   down(project: string, only?: readonly string[]): Promise<void>
   rollback(project: string, service: string, version?: string): Promise<void>
-  hosts(supposed: WhatIf): Promise<PlacementView>
+  hosts(whatIf: WhatIf): Promise<PlacementView>
   moments(): readonly TimelineEntry[]
-  order(host: string, given: unknown): Promise<void>
+  order(host: string, update: unknown): Promise<void>
   rebalance(): Promise<void>
-  /** A connection to the Docker engine of the host with this id. */
-  engine(host: string, mayHandOn: boolean): Promise<Duplex>
+  /** Connects to the Docker engine of the host with this id; to another host only if `mayForward`. */
+  engine(host: string, mayForward: boolean): Promise<Duplex>
 }
 
 export const requireProjects = ({

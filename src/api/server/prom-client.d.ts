@@ -1,4 +1,4 @@
-// The whole of prom-client costs 7.5 MB, most of it for what pushes; these parts cost 0.5 MB.
+// All of prom-client costs 7.5 MB of memory, mostly for the Pushgateway client; these parts cost 0.5 MB.
 declare module 'prom-client/lib/registry.js' {
   import { Registry } from 'prom-client'
   export = Registry

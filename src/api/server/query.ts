@@ -1,7 +1,7 @@
 import { HttpError } from './http-error.ts'
 import type { QueryParam } from './route.ts'
 
-/** The parameters, each known, given once and of its pattern; throws HttpError `query`. */
+/** Accepts only known parameters that occur once and match their pattern. Throws HttpError `query`. */
 export const parseQuery = (
   search: string,
   known: Readonly<Record<string, QueryParam>>,
@@ -9,18 +9,18 @@ export const parseQuery = (
   const query: Record<string, string> = {}
   for (const [name, value] of new URLSearchParams(search)) {
     const param = Object.hasOwn(known, name) ? known[name] : undefined
-    const shown = name.slice(0, 40)
+    const shortName = name.slice(0, 40)
     if (!param) {
       const names = Object.keys(known).join(', ') || 'none'
       throw new HttpError(
         'query',
-        `unknown parameter ${JSON.stringify(shown)}; there are: ${names}`,
+        `unknown parameter ${JSON.stringify(shortName)}; known parameters: ${names}`,
       )
     }
-    if (Object.hasOwn(query, name)) throw new HttpError('query', `${shown} is given twice`)
+    if (Object.hasOwn(query, name)) throw new HttpError('query', `${shortName} is given twice`)
     if (!param.pattern.test(value)) {
-      const given = JSON.stringify(value.slice(0, 60))
-      throw new HttpError('query', `${shown}=${given}: ${param.meaning}`)
+      const quotedValue = JSON.stringify(value.slice(0, 60))
+      throw new HttpError('query', `${shortName}=${quotedValue}: ${param.description}`)
     }
     query[name] = value
   }

@@ -2,23 +2,23 @@ import type { IncomingMessage } from 'node:http'
 import { HttpError } from './http-error.ts'
 import { JSON_TYPE } from './route.ts'
 
-export const BODY_LIMIT = 64 * 1024
+const DEFAULT_MAX_BYTES = 64 * 1024
 
 /**
- * The JSON body of a request, of `limit` bytes at most; throws HttpError. `onLarge` is called before
- * more than the usual is held, and may throw.
+ * Reads a JSON body of up to `maxBytes`. Throws HttpError. `onLarge` is called before more than the
+ * default limit is buffered, and may throw to reject the request.
  */
 export const readJson = async (
   request: IncomingMessage,
-  limit = BODY_LIMIT,
+  maxBytes = DEFAULT_MAX_BYTES,
   onLarge = () => {},
 ): Promise<unknown> => {
   const type = request.headers['content-type'] ?? ''
-  // A web page may send other types without asking first.
+  // A web page can send other content types without a CORS preflight.
   if (!/^application\/json\s*(;|$)/i.test(type)) {
-    throw new HttpError('media-type', `the body must be ${JSON_TYPE}: give Content-Type`)
+    throw new HttpError('media-type', `the Content-Type must be ${JSON_TYPE}`)
   }
-  const text = await readText(request, limit, onLarge)
+  const text = await readText(request, maxBytes, onLarge)
   try {
     return JSON.parse(text)
   } catch (error) {
@@ -26,32 +26,36 @@ export const readJson = async (
   }
 }
 
-/** Whether a body comes with the request. */
 export const hasBody = ({ headers }: IncomingMessage): boolean =>
   headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0
 
-const tooLarge = (limit: number): HttpError =>
-  new HttpError('body-size', `the body may have ${limit} bytes at most`)
+const tooLargeError = (maxBytes: number): HttpError =>
+  new HttpError('body-size', `the body is larger than ${maxBytes} bytes`)
 
 const readText = async (
   request: IncomingMessage,
-  limit: number,
+  maxBytes: number,
   onLarge: () => void,
 ): Promise<string> => {
-  if (Number(request.headers['content-length'] ?? 0) > limit) throw tooLarge(limit)
+  if (Number(request.headers['content-length'] ?? 0) > maxBytes) throw tooLargeError(maxBytes)
   const chunks: Buffer[] = []
   let size = 0
   try {
     for await (const chunk of request.iterator({ destroyOnReturn: false })) {
-      if (size <= BODY_LIMIT && size + chunk.length > BODY_LIMIT && limit > BODY_LIMIT) onLarge()
+      if (
+        size <= DEFAULT_MAX_BYTES &&
+        size + chunk.length > DEFAULT_MAX_BYTES &&
+        maxBytes > DEFAULT_MAX_BYTES
+      )
+        onLarge()
       size += chunk.length
-      if (size > limit) throw tooLarge(limit)
+      if (size > maxBytes) throw tooLargeError(maxBytes)
       chunks.push(chunk)
     }
   } catch (error) {
     if (error instanceof HttpError) throw error
-    // Its caller is gone or was too slow: no failure of ours.
-    throw new HttpError('body-time', 'the body did not come', { cause: error })
+    // The client disconnected or was too slow, which is not a server error.
+    throw new HttpError('body-time', 'the body did not arrive completely', { cause: error })
   }
   return Buffer.concat(chunks).toString('utf8')
 }

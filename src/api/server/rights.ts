@@ -1,40 +1,42 @@
 import type { RouteRequest } from './route.ts'
 
-/** What a route needs. Who may `run` any container is root on the host: the control socket alone gives that. */
+/** The right that a route requires. `run` amounts to root on the host, so only the control socket grants it. */
 export type RequiredRight = 'read' | 'events' | 'control' | 'run'
 
 /**
- * What a listener lets its callers do. `peer` is for other nodes: they read, raise nothing, control
- * nothing and have nothing handed on; so no route may ask for it. `gossip` is for them where the API
- * is off: they have only what gossip itself needs of each other.
+ * The right that a listener grants. Two are for other nodes, and no route requires them: `peer`
+ * allows reading, but no events, control or forwarding. `gossip` applies when the API is off, and
+ * allows only the routes that nodes need from each other.
  */
 export type GrantedRight = RequiredRight | 'peer' | 'gossip'
 
-const INCLUDED: Readonly<Record<Exclude<GrantedRight, 'gossip'>, readonly RequiredRight[]>> = {
-  read: ['read'],
-  events: ['read', 'events'],
-  control: ['read', 'events', 'control'],
-  run: ['read', 'events', 'control', 'run'],
-  peer: ['read'],
-}
+const IMPLIED_RIGHTS: Readonly<Record<Exclude<GrantedRight, 'gossip'>, readonly RequiredRight[]>> =
+  {
+    read: ['read'],
+    events: ['read', 'events'],
+    control: ['read', 'events', 'control'],
+    run: ['read', 'events', 'control', 'run'],
+    peer: ['read'],
+  }
 
-type Asked = { right: RequiredRight; isForGossip?: true }
+type RouteAccess = { right: RequiredRight; isNeededByPeers?: true }
 
-export const hasRight = (given: GrantedRight, { right, isForGossip }: Asked): boolean =>
-  (isPeerRight(given) && isForGossip === true) ||
-  (given !== 'gossip' && INCLUDED[given].includes(right))
+export const hasRight = (granted: GrantedRight, { right, isNeededByPeers }: RouteAccess): boolean =>
+  (isPeerRight(granted) && isNeededByPeers === true) ||
+  (granted !== 'gossip' && IMPLIED_RIGHTS[granted].includes(right))
 
-/** Whether the callers are other nodes. */
-export const isPeerRight = (given: GrantedRight): boolean => given === 'peer' || given === 'gossip'
+/** Whether the clients with this right are other nodes. */
+export const isPeerRight = (granted: GrantedRight): boolean =>
+  granted === 'peer' || granted === 'gossip'
 
-const HEADER = 'x-serfnode-handed-on'
+const FORWARDED_HEADER = 'x-serfnode-handed-on'
 
-/** Goes with what a node asks of another for a caller of its own. */
-export const FORWARDED_HEADERS = { [HEADER]: '1' } as const
+/** Marks a request that a node forwards on behalf of one of its own clients. */
+export const FORWARDED_HEADERS = { [FORWARDED_HEADER]: '1' } as const
 
-/** Whether another node asks, and for itself. */
+/** Whether the request comes from another node on its own behalf. */
 export const isDirectPeerRequest = ({
   right,
   header,
 }: Pick<RouteRequest, 'right' | 'header'>): boolean =>
-  isPeerRight(right) && header(HEADER) === undefined
+  isPeerRight(right) && header(FORWARDED_HEADER) === undefined

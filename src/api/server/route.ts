@@ -1,28 +1,38 @@
-import type { JsonSchema } from '../schema/components.ts'
+// The contract between the server and its routes. A route is data plus one handler: the same table
+// drives routing, access control, input validation, metric labels and the OpenAPI document.
+import type { InferInput } from 'valibot'
+import type { ComponentName } from '../schema/components.ts'
+import type { ConcurrencyLimiter } from './concurrency-limits.ts'
 import type { NodeApi } from './node-api.ts'
+import { type BodySchema, parseBody } from './parse-body.ts'
 import type { GrantedRight, RequiredRight } from './rights.ts'
 import type { ChangeTracker } from './watch/change-tracker.ts'
 
-/** A parameter of the query string; `pattern` is all that is let through. */
-export type QueryParam = { pattern: RegExp; meaning: string }
+export const JSON_TYPE = 'application/json'
+export const NDJSON_TYPE = 'application/x-ndjson'
+export const PROBLEM_TYPE = 'application/problem+json'
+export const EVENT_STREAM_TYPE = 'text/event-stream'
+export const BYTES_TYPE = 'application/octet-stream'
 
-/** What a route is handed: all of it checked at the edge. */
+/** A query string parameter. Values that do not match `pattern` are rejected. */
+export type QueryParam = { pattern: RegExp; description: string }
+
 export type RouteRequest = {
   api: NodeApi
-  live: ChangeTracker
-  /** Parts of the path, decoded. */
+  tracker: ChangeTracker
+  limiter: ConcurrencyLimiter
+  /** Decoded path parameters. */
   params: Readonly<Record<string, string>>
-  /** Only the parameters that the route knows, each of its pattern. */
+  /** Validated query parameters. */
   query: Readonly<Record<string, string>>
-  /** The query string as it came. */
+  /** The raw query string. */
   search: string
-  /** What the caller may do. */
   right: GrantedRight
-  /** Lower case names. */
+  /** `name` must be in lower case. */
   header(name: string): string | undefined
-  /** The parsed JSON body. */
-  body: unknown
-  /** Aborts when the caller is gone or the server ends. */
+  /** The JSON body before validation. Handlers get the validated one from `routeWithBody`. */
+  rawBody: unknown
+  /** Aborts when the response ends, the client disconnects or the server stops. */
   signal: AbortSignal
 }
 
@@ -30,41 +40,55 @@ export type RouteResponse = {
   status?: number
   type?: string
   headers?: Record<string, string>
-  /** A stream is sent as fast as its reader takes it. */
+  /** A stream is sent with backpressure. */
   body?: string | Buffer | AsyncIterable<string | Buffer>
 }
 
-export const BYTES_TYPE = 'application/octet-stream'
+type RouteBody<Schema extends BodySchema> = {
+  schema: Schema
+  /** Default: 64 KiB. */
+  maxBytes?: number
+  /** Fields whose invalid values are reported with the code `payload` instead of `json`. */
+  payloadFields?: readonly string[]
+}
 
 export type Route = {
   method: 'GET' | 'POST'
-  /** `/v1/children/{child}`. */
+  /** For example `/v1/children/{child}`. */
   path: string
-  /** The last part of the path is all that is left of it, not decoded, and the query is not read. */
-  takesRest?: true
+  /** The last parameter captures the rest of the path, undecoded, and the query is not parsed. */
+  hasWildcard?: true
   right: RequiredRight
-  /** Nodes need it of each other: they have it whatever its right, and where the API is off, too. */
-  isForGossip?: true
+  /** Other nodes may call it whatever its `right`, even with `SERFNODE_API=off`. */
+  isNeededByPeers?: true
   summary: string
   query?: Readonly<Record<string, QueryParam>>
-  /** The JSON body; a route without has none. */
-  takes?: JsonSchema
-  /** In bytes; 64 KiB when absent. */
-  bodyLimit?: number
-  /** What a 200 holds, by media type. */
-  gives: Readonly<Record<string, JsonSchema>>
-  /** Other answers than 200, by status. */
-  also?: Readonly<Record<string, string>>
-  handle(call: RouteRequest): RouteResponse | Promise<RouteResponse>
+  /** Without it, a request that has a body is rejected. */
+  body?: RouteBody<BodySchema>
+  /** The 200 response by media type: a component name or an inline JSON Schema. */
+  produces?: Readonly<Record<string, ComponentName | object>>
+  /** Descriptions of the other responses, by status. */
+  statuses?: Readonly<Record<string, string>>
+  handle(request: RouteRequest): RouteResponse | Promise<RouteResponse>
 }
 
-export const JSON_TYPE = 'application/json'
-export const NDJSON_TYPE = 'application/x-ndjson'
-export const PROBLEM_TYPE = 'application/problem+json'
-export const EVENT_STREAM_TYPE = 'text/event-stream'
+/** Defines a route whose handler receives the request body, validated by the schema that documents it. */
+export const routeWithBody = <Schema extends BodySchema>(
+  route: Omit<Route, 'body' | 'handle'> & {
+    body: RouteBody<Schema>
+    handle(request: RouteRequest, body: InferInput<Schema>): Promise<RouteResponse>
+  },
+): Route => ({
+  ...route,
+  handle: (request) =>
+    route.handle(request, parseBody(route.body.schema, request.rawBody, route.body.payloadFields)),
+})
 
-/** A value as the whole answer; the line is ended for people who read it on a terminal. */
-export const json = (value: unknown): RouteResponse => ({
+/** One line of NDJSON. Plain JSON responses end with a newline too, for readers on a terminal. */
+export const toJsonLine = <Body>(value: Body): string => `${JSON.stringify(value)}\n`
+
+/** A JSON response. Pass an `ApiBody` as the type argument to check the value against its schema. */
+export const json = <Body>(value: Body): RouteResponse => ({
   type: JSON_TYPE,
-  body: `${JSON.stringify(value)}\n`,
+  body: toJsonLine(value),
 })

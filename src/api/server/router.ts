@@ -1,55 +1,57 @@
 import { HttpError } from './http-error.ts'
 import type { Route } from './route.ts'
 
-export type RouteMatch = { route: Route; params: Record<string, string> }
+type RouteMatch = { route: Route; params: Record<string, string> }
 
-/** Finds the route of a request; throws HttpError `no-route` or `method`. */
-export const createRouter = (routes: readonly Route[]) => {
+/** Finds the route for a request. Throws HttpError `no-route` or `method`. */
+export type Router = (method: string, path: string) => RouteMatch
+
+export const createRouter = (routes: readonly Route[]): Router => {
   const compiled = routes.map((route) => {
     const parts = route.path.split('/')
-    return { route, parts, rest: route.takesRest ? parts.length - 1 : undefined }
+    return { route, parts, wildcardAt: route.hasWildcard ? parts.length - 1 : undefined }
   })
-  return (method: string, path: string): RouteMatch => {
+  return (method, path) => {
     const parts = path.split('/')
-    const fitting = compiled.flatMap(({ route, parts: pattern, rest }) => {
-      const params = match(pattern, parts, rest)
+    const candidates = compiled.flatMap(({ route, parts: pattern, wildcardAt }) => {
+      const params = matchPath(pattern, parts, wildcardAt)
       return params ? [{ route, params }] : []
     })
-    if (fitting.length === 0) {
-      throw new HttpError('no-route', `there is no ${path.slice(0, 100)}; see /v1/openapi.json`)
+    if (candidates.length === 0) {
+      throw new HttpError('no-route', `no such path: ${path.slice(0, 100)}; see /v1/openapi.json`)
     }
-    const wanted = method === 'HEAD' ? 'GET' : method
-    const found = fitting.find(({ route }) => route.method === wanted)
-    if (found) return found
-    const allow = fitting.map(({ route }) => route.method).join(', ')
-    throw new HttpError('method', `${method} is not possible here, only ${allow}`, {
+    const routeMethod = method === 'HEAD' ? 'GET' : method
+    const matched = candidates.find(({ route }) => route.method === routeMethod)
+    if (matched) return matched
+    const allow = candidates.map(({ route }) => route.method).join(', ')
+    throw new HttpError('method', `${method} is not allowed for this path; use ${allow}`, {
       facts: { headers: { allow } },
     })
   }
 }
 
-const match = (
+const matchPath = (
   pattern: readonly string[],
   parts: readonly string[],
-  rest: number | undefined,
+  wildcardAt: number | undefined,
 ): Record<string, string> | undefined => {
-  if (rest === undefined && pattern.length !== parts.length) return undefined
+  if (wildcardAt === undefined && pattern.length !== parts.length) return undefined
   const params: Record<string, string> = {}
-  for (const [at, part] of pattern.entries()) {
-    const given = parts[at] ?? ''
+  for (const [position, part] of pattern.entries()) {
+    const segment = parts[position] ?? ''
     const name = /^\{(\w+)\}$/.exec(part)?.[1]
     if (name === undefined) {
-      if (part !== given) return undefined
+      if (part !== segment) return undefined
       continue
     }
-    const value = at === rest ? parts.slice(at).join('/') : decoded(given)
+    const value = position === wildcardAt ? parts.slice(position).join('/') : decodeSegment(segment)
     if (value === undefined || value === '') return undefined
     params[name] = value
   }
   return params
 }
 
-const decoded = (text: string): string | undefined => {
+const decodeSegment = (text: string): string | undefined => {
   try {
     return decodeURIComponent(text)
   } catch {

@@ -1,16 +1,17 @@
 import type { ServerResponse } from 'node:http'
 import type { RouteResponse } from './route.ts'
 
-const HEADERS = {
+const SECURITY_HEADERS = {
   'x-content-type-options': 'nosniff',
   'cross-origin-resource-policy': 'same-origin',
 } as const
 
-const SLICE = 64 * 1024
+const SLICE_BYTES = 64 * 1024
 
 /**
- * Sends an answer. What the kernel does not take stays with us, so a reader that stalls is cut: of a
- * stream no more than one piece waits for it. Resolves when all is sent or the reader is gone.
+ * Sends a response. Whatever the kernel does not accept stays in memory, so a stalled client is
+ * disconnected and at most one chunk of a stream is buffered for it. Resolves when everything is
+ * sent or the client has disconnected.
  */
 export const sendResponse = async (
   response: ServerResponse,
@@ -20,7 +21,7 @@ export const sendResponse = async (
   const isStream = typeof body === 'object' && Symbol.asyncIterator in body
   const length = isStream || status === 204 || status === 304 ? undefined : Buffer.byteLength(body)
   response.writeHead(status, {
-    ...HEADERS,
+    ...SECURITY_HEADERS,
     'cache-control': 'no-store',
     ...(type !== undefined && { 'content-type': type }),
     ...(length !== undefined && { 'content-length': length }),
@@ -29,34 +30,34 @@ export const sendResponse = async (
   if (withoutBody) {
     response.end()
     if (isStream) await body[Symbol.asyncIterator]().return?.()
-    return settled(response, 'finish', stalledMs)
+    return waitForEvent(response, 'finish', stalledMs)
   }
   if (!isStream) {
     const bytes = typeof body === 'string' ? Buffer.from(body) : body
-    // In slices, so that one who reads slowly is not taken for one who reads nothing.
-    let at = 0
-    for (; bytes.length - at > SLICE; at += SLICE) {
-      if (!response.write(bytes.subarray(at, at + SLICE))) {
-        await settled(response, 'drain', stalledMs)
+    // Write in slices, so that a slow client is not mistaken for a stalled one.
+    let offset = 0
+    for (; bytes.length - offset > SLICE_BYTES; offset += SLICE_BYTES) {
+      if (!response.write(bytes.subarray(offset, offset + SLICE_BYTES))) {
+        await waitForEvent(response, 'drain', stalledMs)
       }
       if (response.destroyed) return
     }
-    response.end(bytes.subarray(at))
-    return settled(response, 'finish', stalledMs)
+    response.end(bytes.subarray(offset))
+    return waitForEvent(response, 'finish', stalledMs)
   }
-  // The first piece may take its time; that the request was taken is told at once.
+  // The first chunk may take a while, so confirm the request right away.
   response.flushHeaders()
-  for await (const piece of body) {
+  for await (const chunk of body) {
     if (response.destroyed) return
-    if (!response.write(piece)) await settled(response, 'drain', stalledMs)
+    if (!response.write(chunk)) await waitForEvent(response, 'drain', stalledMs)
   }
   if (response.destroyed) return
   response.end()
-  return settled(response, 'finish', stalledMs)
+  return waitForEvent(response, 'finish', stalledMs)
 }
 
-/** Waits for the event or the end of the connection; a stalled one is destroyed. */
-const settled = (
+/** Waits for the event or for the connection to close. Destroys it after `stalledMs`. */
+const waitForEvent = (
   response: ServerResponse,
   event: 'finish' | 'drain',
   stalledMs: number,

@@ -1,7 +1,11 @@
+// Runs the HTTP API on all its listeners. They share the routes, the change tracker and the
+// concurrency limits; each has its own right, guard and connection limits.
+
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause, untilAborted } from '../../lib/time.ts'
-import { createRoutes } from '../routes/routes.ts'
+import { createApiRouter } from '../routes/routes.ts'
+import { createConcurrencyLimiter } from './concurrency-limits.ts'
 import { createDispatcher } from './dispatch.ts'
 import {
   type ListenAddress,
@@ -11,41 +15,38 @@ import {
 } from './listener/listen.ts'
 import { createMetrics } from './metrics.ts'
 import type { NodeApi } from './node-api.ts'
-import { buildOpenApiDocument } from './openapi.ts'
 import type { GrantedRight } from './rights.ts'
-import { createRouter } from './router.ts'
 import { createTunnel } from './tunnel.ts'
 import { createChangeTracker } from './watch/change-tracker.ts'
 
-/** One place where the API is served. */
 export type ListenerConfig = {
-  /** In messages: `control socket`. */
+  /** For messages, such as `control socket`. */
   name: string
-  /** What is not there when its port is taken; the API when absent. */
-  what?: string
-  place: ListenAddress
-  /** Encrypted, once this is known; undefined: then nobody listens there. */
+  /** What is unavailable while the port is taken. Default: `API`. */
+  feature?: string
+  address: ListenAddress
+  /** For a TLS listener. It starts once this resolves, and never if it resolves to undefined. */
   secure?: Promise<ListenerTls | undefined>
-  /** The setting that moves it. */
+  /** The environment variable that sets the port. */
   setting?: string
   right: GrantedRight
-  /** Names that a Host may have besides addresses and localhost; absent: any. */
+  /** Accepted Host names besides IP addresses and localhost. If absent, any Host is accepted. */
   hosts?: readonly string[]
-  /** Who calls must bring it. */
+  /** The bearer token that clients must send, if any. */
   token?: string
   limits?: Partial<ListenerLimits>
 }
 
-export type ServeHttpOptions = {
+type ServeHttpOptions = {
   api: NodeApi
-  listen: readonly ListenerConfig[]
-  /** What is wrong with a place, told when it changes; undefined: it listens. */
+  listeners: readonly ListenerConfig[]
+  /** Called when a listener's problem changes; undefined means that it is listening. */
   onProblem(name: string, problem: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
 
-const LIMITS: ListenerLimits = {
+const DEFAULT_LIMITS: ListenerLimits = {
   connections: 256,
   perSource: 256,
   headersMs: 5_000,
@@ -55,39 +56,35 @@ const LIMITS: ListenerLimits = {
 const RETRY = { firstMs: 500, maxMs: 10_000 }
 
 /**
- * The node over HTTP. A place that cannot be listened at is said, tried again, and no harm to the
- * others. Returns on abort; throws when the catalog, the node or the history ends.
+ * A listener that cannot bind is reported and retried, and does not affect the others. Returns on
+ * abort. Throws if the change feed of the catalog, the node or the event history ends.
  */
 export const serveHttp = async (options: ServeHttpOptions): Promise<void> => {
   const { api, log, onProblem } = options
   const failed = new AbortController()
   const signal = AbortSignal.any([options.signal, failed.signal])
-  const live = createChangeTracker(api)
+  const tracker = createChangeTracker(api)
   const metrics = createMetrics(api)
-  const routes = createRoutes({
-    metrics,
-    description: () => buildOpenApiDocument(routes, api),
-    find: () => shared.find,
-  })
-  const shared = { api, live, metrics, find: createRouter(routes), log }
+  const limiter = createConcurrencyLimiter()
+  const shared = { api, tracker, limiter, metrics, router: createApiRouter(metrics), log }
 
-  const keepListening = async ({ secure: wanted, ...listener }: ListenerConfig) => {
-    const { name, place, right } = listener
+  const keepListening = async ({ secure: pendingTls, ...listener }: ListenerConfig) => {
+    const { name, address, right } = listener
     const aborted = untilAborted(signal).then(() => undefined)
-    const secure = await Promise.race([wanted, aborted])
-    if (wanted && !secure) return
-    const limits = { ...LIMITS, ...listener.limits }
+    const secure = await Promise.race([pendingTls, aborted])
+    if (pendingTls && !secure) return
+    const limits = { ...DEFAULT_LIMITS, ...listener.limits }
     const dispatch = createDispatcher(shared, { ...listener, ...limits })
-    // Null: nothing yet, not even that it is well.
-    let said: string | undefined | null = null
-    const tell = (problem: string | undefined): void => {
-      if (problem !== said) onProblem(name, problem)
-      said = problem
+    // Null until the first report, so that a successful start is reported too.
+    let lastProblem: string | undefined | null = null
+    const report = (problem: string | undefined): void => {
+      if (problem !== lastProblem) onProblem(name, problem)
+      lastProblem = problem
     }
     for (let failures = 0; !signal.aborted; failures++) {
       try {
         await listen({
-          place,
+          address,
           secure,
           limits,
           signal,
@@ -95,33 +92,33 @@ export const serveHttp = async (options: ServeHttpOptions): Promise<void> => {
           onConnect: createTunnel(api, right),
           onListening: () => {
             failures = 0
-            tell(undefined)
-            log.info({ ...place, right }, `http: ${name}`)
+            report(undefined)
+            log.info({ ...address, right }, `http: ${name}`)
           },
         })
       } catch (error) {
         if (signal.aborted) return
-        tell(problemOf(listener, error))
+        report(describeListenError(listener, error))
       }
       await pause(backoffMs(failures, RETRY), signal)
     }
   }
 
-  const serving = Promise.all(options.listen.map(keepListening))
+  const serving = Promise.all(options.listeners.map(keepListening))
   try {
-    await live.run(signal)
+    await tracker.run(signal)
   } finally {
     failed.abort()
     await serving
   }
 }
 
-const problemOf = (
-  { name, place, setting, what = 'API' }: Omit<ListenerConfig, 'secure'>,
+const describeListenError = (
+  { name, address, setting, feature = 'API' }: Omit<ListenerConfig, 'secure'>,
   error: unknown,
 ): string => {
   const { code } = error as NodeJS.ErrnoException
-  if (!('port' in place) || code !== 'EADDRINUSE') return `http: ${name}: ${describeError(error)}`
-  const who = "by a child or, on the host's network, by another program or node"
-  return `http: port ${place.port} is taken (${who}): the ${what} is unavailable; free the port or give another ${setting}`
+  if (!('port' in address) || code !== 'EADDRINUSE') return `http: ${name}: ${describeError(error)}`
+  const owner = "by a child or, on the host's network, by another program or node"
+  return `http: port ${address.port} is taken (${owner}): the ${feature} is unavailable; free the port or give another ${setting}`
 }

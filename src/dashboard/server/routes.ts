@@ -1,5 +1,8 @@
-import { fieldsOf, neededText, numberField, textField } from '../../api/server/body.ts'
+import * as v from 'valibot'
+import { CountSchema } from '../../api/schema/common.ts'
+import { ShortStringSchema } from '../../api/schema/requests.ts'
 import { HttpError } from '../../api/server/http-error.ts'
+import { parseBody } from '../../api/server/parse-body.ts'
 import { json, NDJSON_TYPE, type RouteResponse } from '../../api/server/route.ts'
 import { describeError } from '../../lib/errors.ts'
 import { previewAction } from '../actions/preview.ts'
@@ -21,6 +24,18 @@ export type DashboardRoutesOptions = {
 
 type Call = (body: unknown, gone: AbortSignal) => RouteResponse | Promise<RouteResponse>
 
+const ItemBodySchema = v.strictObject({ id: ShortStringSchema })
+const LogBodySchema = v.strictObject({
+  id: ShortStringSchema,
+  search: v.optional(ShortStringSchema),
+})
+const ActionBodySchema = v.strictObject({
+  verb: v.string(),
+  id: ShortStringSchema,
+  replicas: v.optional(v.pipe(CountSchema, v.maxValue(1_000))),
+  version: v.optional(ShortStringSchema),
+})
+
 const ONLY_READ = 'This page may only look. To act, run: serfnode open --control'
 
 const stream = (values: AsyncIterable<unknown>): RouteResponse => {
@@ -38,12 +53,12 @@ export const createDashboardRoutes = ({
   signal,
 }: DashboardRoutesOptions): ReadonlyMap<string, Call> => {
   const deedOf = (body: unknown): DashboardAction => {
-    const fields = fieldsOf(body, ['verb', 'id', 'replicas', 'version'])
-    const { id, name, verbs } = cluster.item(neededText(fields, 'id'))
-    const verb = verbs?.find((one) => one === fields['verb'])
+    const fields = parseBody(ActionBodySchema, body)
+    const { id, name, verbs } = cluster.item(fields.id)
+    const verb = verbs?.find((one) => one === fields.verb)
     if (!verb) throw new HttpError('json', `that cannot be done with ${name} at the moment`)
-    if (verb !== 'scale') return { verb, id, version: textField(fields, 'version') }
-    const replicas = numberField(fields, 'replicas', { least: 0, most: 1_000 })
+    if (verb !== 'scale') return { verb, id, version: fields.version }
+    const { replicas } = fields
     if (replicas === undefined) throw new HttpError('json', 'replicas is missing')
     return { verb, id, replicas }
   }
@@ -51,16 +66,10 @@ export const createDashboardRoutes = ({
   const calls: Record<string, Call> = {
     '/news': (_, gone) => stream(streamUpdates(cluster, mayControl, gone)),
     '/details': async (body, gone) =>
-      json(await fetchDetails(cluster, neededText(fieldsOf(body, ['id']), 'id'), gone)),
+      json(await fetchDetails(cluster, parseBody(ItemBodySchema, body).id, gone)),
     '/log': (body, gone) => {
-      const fields = fieldsOf(body, ['id', 'search'])
-      return stream(
-        followLog(
-          cluster,
-          { id: neededText(fields, 'id'), search: textField(fields, 'search') ?? '' },
-          gone,
-        ),
-      )
+      const { id, search = '' } = parseBody(LogBodySchema, body)
+      return stream(followLog(cluster, { id, search }, gone))
     },
     '/preview': async (body, gone) => {
       const deed = deedOf(body)

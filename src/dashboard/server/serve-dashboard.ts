@@ -4,9 +4,11 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { fieldsOf, neededText } from '../../api/server/body.ts'
+import * as v from 'valibot'
+import { ShortStringSchema } from '../../api/schema/requests.ts'
 import { createGuard } from '../../api/server/guard.ts'
 import { HttpError } from '../../api/server/http-error.ts'
+import { parseBody } from '../../api/server/parse-body.ts'
 import { toProblem } from '../../api/server/problem.ts'
 import { readJson } from '../../api/server/read-body.ts'
 import { json, type RouteResponse } from '../../api/server/route.ts'
@@ -18,6 +20,8 @@ import { childController } from '../collect/watch.ts'
 import type { NodeLinks } from '../link.ts'
 import { createDashboardRoutes, type DashboardRoutesOptions } from './routes.ts'
 import { createSessions } from './sessions.ts'
+
+const SessionBodySchema = v.strictObject({ code: ShortStringSchema })
 
 export type DashboardOptions = Omit<DashboardRoutesOptions, 'cluster'> & {
   links: NodeLinks
@@ -77,9 +81,7 @@ export const serveDashboard = async (options: DashboardOptions): Promise<{ invit
     if (file) return file
     guard(headers)
     if (method === 'POST' && url === '/session') {
-      const session = sessions.enter(
-        neededText(fieldsOf(await readJson(request), ['code']), 'code'),
-      )
+      const session = sessions.enter(parseBody(SessionBodySchema, await readJson(request)).code)
       if (session) return json({ session })
     }
     // Not a cookie: that would go to every other port of this machine, too.

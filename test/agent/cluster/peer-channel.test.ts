@@ -42,7 +42,9 @@ describe('the peer channel of a node', () => {
     const digest = 'd'.repeat(43)
     node.bodies.set(digest, Buffer.from('large'))
     const place = { host: '127.0.0.1', port }
-    await using _served = await startServer(node, [{ place, secure: other.secure, right: 'peer' }])
+    await using _served = await startServer(node, [
+      { address: place, secure: other.secure, right: 'peer' },
+    ])
     const { status, body } = await one.get(memberAt(port), call)
     let text = ''
     for await (const piece of body) text += piece
@@ -64,7 +66,7 @@ describe('the peer channel of a node', () => {
     const port = await freePort()
     const place = { host: '127.0.0.1', port }
     await using _served = await startServer(createFakeNode(), [
-      { place, secure: own.secure, right: 'peer' },
+      { address: place, secure: own.secure, right: 'peer' },
     ])
     for (let at = 0; at < 12; at++) {
       await assert.rejects(stranger.get(memberAt(port), call), { code: 'peer-key' })

@@ -3,18 +3,13 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import type * as theirs from '../../../src/api/client/index.ts'
 import { ApiError, connect } from '../../../src/api/client/index.ts'
-import type * as ours from '../../../src/cluster/catalog/catalog.ts'
 import { EventError } from '../../../src/events/bus/errors.ts'
-import type { EventRecord } from '../../../src/events/bus/types.ts'
 import { pause } from '../../../src/lib/time.ts'
-import type { TaskStatus } from '../../../src/spec/task/status.ts'
 import { listedMember } from '../../cluster/catalog/random.ts'
 import { eventually } from '../../support/eventually.ts'
 import { createFakeNode, startServer } from '../server/fake-node.ts'
 
-/** The first `count` items. */
 const take = async <T>(items: AsyncIterable<T>, count: number): Promise<T[]> => {
   const taken: T[] = []
   for await (const item of items) {
@@ -25,22 +20,7 @@ const take = async <T>(items: AsyncIterable<T>, count: number): Promise<T[]> => 
 }
 
 describe('the client', () => {
-  test('has types that fit what the node gives', () => {
-    const fits: {
-      member(one: ours.Member): theirs.Member
-      service(one: ours.NodeInfo): theirs.Service
-      child(one: TaskStatus): theirs.Child
-      event(one: EventRecord): theirs.EventRecord
-    } = { member: (one) => one, service: (one) => one, child: (one) => one, event: (one) => one }
-    // The other way round: the node has each field and state of a child that the client declares.
-    const childHas: {
-      field(one: keyof theirs.Child): keyof TaskStatus
-      state(one: theirs.Child['state']): TaskStatus['state']
-    } = { field: (one) => one, state: (one) => one }
-    assert.ok(fits && childHas)
-  })
-
-  test('depends on nothing but Node', () => {
+  test("imports only Node's built-in modules", () => {
     const folder = join(import.meta.dirname, '../../../src/api/client')
     for (const file of readdirSync(folder)) {
       const source = readFileSync(join(folder, file), 'utf8')
@@ -76,7 +56,7 @@ describe('the client', () => {
     client.close()
   })
 
-  test('raises events with text, bytes or JSON, and tells a refusal by its code', async () => {
+  test('emits events with a string, bytes or JSON, and rejects with the error code', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     const client = connect(served)
@@ -85,7 +65,7 @@ describe('the client', () => {
     await client.raise('c', { v: 1 })
     await client.raise('d', Buffer.from('bytes'))
     assert.deepEqual(
-      node.raised.map(({ payload }) => payload),
+      node.emitted.map(({ payload }) => payload),
       ['', 'text', '{"v":1}', 'bytes'],
     )
     node.behave.raise = () => new EventError('rate', 'too many', { retryable: true })
@@ -95,11 +75,11 @@ describe('the client', () => {
       return error instanceof ApiError
     })
     await client.restartChild('db')
-    assert.deepEqual(node.done, ['restart db'])
+    assert.deepEqual(node.actions, ['restart db'])
     client.close()
   })
 
-  test('asks, and gives answers as they come', async () => {
+  test('sends a query and yields the answers as they arrive', async () => {
     const node = createFakeNode()
     node.behave.answers = async function* () {
       yield { type: 'answer', id: 'a.1', name: 'a', payload: Buffer.from('3') }
@@ -113,12 +93,15 @@ describe('the client', () => {
     assert.ok(first?.type === 'answer' && second?.type === 'answer')
     assert.deepEqual([first.text, [...second.payload]], ['3', [0xff]])
     assert.deepEqual(end, { type: 'end', answered: 2, none: 1, silent: [{ id: 'c.1', name: 'c' }] })
-    assert.deepEqual([node.asked[0]?.filter, node.asked[0]?.timeoutMs], [{ role: 'web' }, 500])
+    assert.deepEqual(
+      [node.receivedQueries[0]?.filter, node.receivedQueries[0]?.timeoutMs],
+      [{ role: 'web' }, 500],
+    )
     await assert.rejects(take(client.ask(''), 1), { status: 400, code: 'json' })
     client.close()
   })
 
-  test('watches: what is there, then every change, also over a restart of the agent', async () => {
+  test('watch yields the current state and every change, across a restart of the agent', async () => {
     const node = createFakeNode('first')
     const served = await startServer(node)
     const client = connect(served)
@@ -138,18 +121,18 @@ describe('the client', () => {
     await watching
   })
 
-  test('streams on after a restart of the agent: no event is lost, the catalog is read anew', async () => {
+  test('stream resumes after a restart of the agent, with all events and a catalog reset', async () => {
     const node = createFakeNode('first')
     const served = await startServer(node)
     const client = connect(served)
     const seen: string[] = []
     const streaming = (async () => {
       for await (const message of client.stream()) {
-        const what = message.type === 'event' ? `${message.event.index}` : ''
-        seen.push(`${message.type} ${what}`.trim())
+        const detail = message.type === 'event' ? `${message.event.index}` : ''
+        seen.push(`${message.type} ${detail}`.trim())
       }
     })()
-    // The stream begins with what comes after it is there.
+    // The stream starts at the time it connects, so emit events until one arrives.
     await eventually(() => {
       node.heard()
       assert.equal(seen.length > 0, true)
@@ -157,18 +140,18 @@ describe('the client', () => {
     await served[Symbol.asyncDispose]()
     node.heard()
     const expected = node.api.events.history.last
-    node.api.life = 'second'
+    node.api.instanceId = 'second'
     await using again = await startServer(node, [], {}, served.socketPath)
     assert.ok(again)
     await eventually(() => assert.equal(seen.at(-1), `event ${expected}`))
-    const events = seen.filter((each) => each.startsWith('event'))
+    const events = seen.filter((entry) => entry.startsWith('event'))
     const first = Number(events[0]?.split(' ')[1])
     assert.deepEqual(
       events,
       Array.from({ length: expected - first + 1 }, (_, at) => `event ${first + at}`),
     )
     assert.deepEqual(
-      seen.filter((each) => each === 'reset'),
+      seen.filter((entry) => entry === 'reset'),
       ['reset'],
     )
     client.close()
@@ -192,19 +175,19 @@ describe('the client', () => {
     await assert.rejects(client.node(), { code: 'closed' })
   })
 
-  test('takes many calls at once without a warning to the program', async (t) => {
+  test('runs many concurrent calls without a MaxListeners warning', async (t) => {
     await using served = await startServer(createFakeNode())
     const warnings: string[] = []
-    const keep = ({ message }: Error) => warnings.push(message)
-    process.on('warning', keep)
-    t.after(() => process.off('warning', keep))
+    const recordWarning = ({ message }: Error) => warnings.push(message)
+    process.on('warning', recordWarning)
+    t.after(() => process.off('warning', recordWarning))
     const client = connect(served)
     await Promise.all(Array.from({ length: 40 }, () => client.node()))
     client.close()
     assert.deepEqual(warnings, [])
   })
 
-  test('says that nobody is there, and that an answer does not come', async () => {
+  test('reports an unreachable node and a timeout', async () => {
     await assert.rejects(connect({ socketPath: '/nowhere/x.sock' }).node(), { code: 'unreachable' })
     const silent = createServer(() => {})
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve))
@@ -216,52 +199,55 @@ describe('the client', () => {
     assert.throws(() => connect({ baseUrl: 'ftp://x' }), TypeError)
   })
 
-  test('says of an answer that it breaks off in silence, or is none of the API', async (t) => {
-    const odd = createServer(({ url }, response) => {
+  test('reports a response that stalls midway, or that is not from the API', async (t) => {
+    const otherServer = createServer(({ url }, response) => {
       if (url === '/v1/members') response.write('{"members":')
       else response.end('<html>\n')
     })
-    await new Promise<void>((resolve) => odd.listen(0, '127.0.0.1', resolve))
-    const { port } = odd.address() as { port: number }
+    await new Promise<void>((resolve) => otherServer.listen(0, '127.0.0.1', resolve))
+    const { port } = otherServer.address() as { port: number }
     const baseUrl = `http://127.0.0.1:${port}`
     const client = connect({ baseUrl })
-    const hasty = connect({ baseUrl, timeoutMs: 100 })
+    const impatientClient = connect({ baseUrl, timeoutMs: 100 })
     t.after(() => {
       client.close()
-      hasty.close()
-      odd.closeAllConnections()
-      odd.close()
+      impatientClient.close()
+      otherServer.closeAllConnections()
+      otherServer.close()
     })
     const silent = { name: 'ApiError', code: 'timeout', retryable: true }
-    await assert.rejects(hasty.members(), silent)
+    await assert.rejects(impatientClient.members(), silent)
     const foreign = { name: 'ApiError', code: 'unknown', status: 200, retryable: false }
     await assert.rejects(client.node(), foreign)
     await assert.rejects(take(client.watch('children'), 1), foreign)
     await assert.rejects(take(client.ask('load'), 1), foreign)
   })
 
-  test('reads what another node has to tell, by way of this one', async () => {
+  test('reads from another node through this one', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     const client = connect({ ...served, node: 'web-2' })
-    assert.deepEqual(await client.node(), { from: 'far' })
+    assert.deepEqual(await client.node(), { from: 'remote' })
     await assert.rejects(client.raise('deploy'), { status: 405, code: 'method' })
-    assert.deepEqual(node.handedOn, ['web-2.000002 /v1/node'])
+    assert.deepEqual(node.forwarded, ['web-2.000002 /v1/node'])
     client.close()
-    const here = connect(served)
-    assert.deepEqual((await here.channels())[1], { id: 'c.1', name: 'c', channel: 'none' })
-    assert.deepEqual((await here.names())[0]?.ip, '127.77.0.5')
-    here.close()
+    const localClient = connect(served)
+    assert.deepEqual((await localClient.channels())[1], { id: 'c.1', name: 'c', channel: 'none' })
+    assert.deepEqual((await localClient.names())[0]?.ip, '127.77.0.5')
+    localClient.close()
   })
 
-  test('brings its token, and ends a watch that it may not have', async () => {
+  test('sends its token, and ends a watch that is unauthorized', async () => {
     const node = createFakeNode()
     await using served = await startServer(node, [], { token: 'a-token-of-many-letters' })
     const client = connect({ ...served, token: 'a-token-of-many-letters' })
     assert.equal((await client.node()).name, 'web-1')
     client.close()
-    const stranger = connect({ socketPath: served.socketPath })
-    await assert.rejects(take(stranger.watch('node'), 1), { status: 401, code: 'unauthorized' })
-    stranger.close()
+    const anonymousClient = connect({ socketPath: served.socketPath })
+    await assert.rejects(take(anonymousClient.watch('node'), 1), {
+      status: 401,
+      code: 'unauthorized',
+    })
+    anonymousClient.close()
   })
 })

@@ -13,24 +13,24 @@ const PACKAGE = {
   exports: { '.': { types: './dist/client/index.d.ts', default: './dist/client/index.js' } },
 }
 
-const USE = `import { connect, type Handlers } from 'serfnode'
+const CONSUMER_SOURCE = `import { connect, type Handlers } from 'serfnode'
 const node = connect({ baseUrl: 'http://127.0.0.1:1' })
 export const names = async (): Promise<string[]> => (await node.members()).map(({ name }) => name)
 export default { 'user:deploy': async (event, me) => me.raise(event.name) } satisfies Handlers
 `
 
-test("the built package gives other people's programs connect() and its types", async () => {
+test('the built package exports connect() and standalone types', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'sntest-client-'))
   try {
-    const own = join(folder, 'node_modules/serfnode')
-    mkdirSync(own, { recursive: true })
-    writeFileSync(join(own, 'package.json'), JSON.stringify(PACKAGE))
-    await buildClient(join(own, 'dist/client'))
-    const check = (texts: Record<string, string>): string => {
-      for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text)
+    const packageFolder = join(folder, 'node_modules/serfnode')
+    mkdirSync(packageFolder, { recursive: true })
+    writeFileSync(join(packageFolder, 'package.json'), JSON.stringify(PACKAGE))
+    await buildClient(join(packageFolder, 'dist/client'))
+    const typeCheck = (sources: Record<string, string>): string => {
+      for (const [name, text] of Object.entries(sources)) writeFileSync(join(folder, name), text)
       const compiler = join(ROOT, 'node_modules/typescript/bin/tsc')
       const roots = ['--typeRoots', join(ROOT, 'node_modules/@types'), '--types', 'node']
-      const how = [
+      const flags = [
         '--ignoreConfig',
         '--noEmit',
         '--singleThreaded',
@@ -39,17 +39,17 @@ test("the built package gives other people's programs connect() and its types", 
         'es2023',
         ...roots,
       ]
-      const args = [compiler, ...Object.keys(texts), '--module', 'nodenext', ...how]
+      const args = [compiler, ...Object.keys(sources), '--module', 'nodenext', ...flags]
       try {
         return execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8' })
       } catch (error) {
         return String((error as { stdout: string }).stdout)
       }
     }
-    const wrong = USE.replace('Promise<string[]>', 'Promise<number[]>')
-    const said = check({ 'right.ts': USE, 'wrong.ts': wrong })
-    assert.match(said, /^wrong\.ts.* TS2322/)
-    assert.doesNotMatch(said, /right\.ts/)
+    const wrong = CONSUMER_SOURCE.replace('Promise<string[]>', 'Promise<number[]>')
+    const output = typeCheck({ 'right.ts': CONSUMER_SOURCE, 'wrong.ts': wrong })
+    assert.match(output, /^wrong\.ts.* TS2322/)
+    assert.doesNotMatch(output, /right\.ts/)
     const run = "const { connect } = await import('serfnode'); console.log(typeof connect().watch)"
     const options = { cwd: folder, encoding: 'utf8' } as const
     const args = ['--input-type=module', '-e', run]

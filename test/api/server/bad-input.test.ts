@@ -15,27 +15,27 @@ describe('bad input', () => {
   })
   after(() => served[Symbol.asyncDispose]())
   beforeEach(() => {
-    node.raised.length = 0
-    node.asked.length = 0
+    node.emitted.length = 0
+    node.receivedQueries.length = 0
   })
 
   const BODIES: Record<string, unknown> = {
-    'a list': [],
+    'an array': [],
     null: null,
-    'a text': 'deploy',
+    'a string': 'deploy',
     'no name': {},
     'an empty name': { name: '' },
     'a number as name': { name: 1 },
     'an unknown field': { name: 'x', payloud: 'y' },
     'both payloads': { name: 'x', payload: 'a', payload_base64: 'YQ==' },
-    'no base64': { name: 'x', payload_base64: '%%' },
-    'base64 that is no text': { name: 'x', payload_base64: 1 },
+    'invalid base64': { name: 'x', payload_base64: '%%' },
+    'base64 that is not a string': { name: 'x', payload_base64: 1 },
   }
-  for (const [what, body] of Object.entries(BODIES)) {
-    test(`an event or query with ${what} is refused`, async () => {
+  for (const [description, body] of Object.entries(BODIES)) {
+    test(`an event or query with ${description} is refused`, async () => {
       assert.equal(await getErrorCode(served, '/v1/events', json(body)), '400 json')
       assert.equal(await getErrorCode(served, '/v1/queries', json(body)), '400 json')
-      assert.equal(node.raised.length + node.asked.length, 0)
+      assert.equal(node.emitted.length + node.receivedQueries.length, 0)
     })
   }
 
@@ -61,21 +61,56 @@ describe('bad input', () => {
     { role: 'web', tags: {} },
     { nodes: Array(101).fill('a') },
   ]) {
-    test(`a filter that is empty or wrong is never sent: ${JSON.stringify(filter).slice(0, 40)}`, async () => {
+    test(`an empty or invalid filter is never sent: ${JSON.stringify(filter).slice(0, 40)}`, async () => {
       const refused = await getErrorCode(served, '/v1/queries', json({ name: 'load', filter }))
       assert.equal(refused, '400 json')
-      assert.equal(node.asked.length, 0)
+      assert.equal(node.receivedQueries.length, 0)
     })
   }
 
-  test('what fits is asked as it was given', async () => {
+  test('a valid query is passed on unchanged', async () => {
     const filter = { nodes: ['web-1', 'é b'], role: 'my role', tags: { 'my zone': 'a b' } }
     const body = { name: 'load', payload: { v: 1 }, filter, timeout_ms: 500 }
     assert.equal((await sendRequest(served, '/v1/queries', json(body))).status, 200)
-    const [{ signal: _, payload, ...rest } = { signal: undefined, payload: undefined }] = node.asked
+    const [{ signal: _, payload, ...rest } = { signal: undefined, payload: undefined }] =
+      node.receivedQueries
     assert.deepEqual(rest, { name: 'load', filter, timeoutMs: 500 })
     assert.equal(Buffer.from(payload ?? []).toString(), '{"v":1}')
   })
+
+  test('a filter keeps tags whose names are special in JavaScript', async () => {
+    const raw = '{"name":"load","filter":{"tags":{"constructor":"a","__proto__":"b"}}}'
+    const headers = { 'content-type': 'application/json' }
+    await sendRequest(served, '/v1/queries', { method: 'POST', raw, headers })
+    assert.deepEqual(Object.keys(node.receivedQueries[0]?.filter?.tags ?? {}), [
+      'constructor',
+      '__proto__',
+    ])
+  })
+
+  for (const [path, body, code, detail] of [
+    ['/v1/events', {}, 'json', 'name is missing'],
+    ['/v1/queries', { name: 'x', timeout_ms: 1 }, 'json', 'timeout_ms: expected >=50'],
+    ['/v1/queries', { name: 'x', filter: { a: 1 } }, 'json', 'unknown field "filter.a"'],
+    ['/v1/projects/shop/up', { servics: {} }, 'json', 'unknown field "servics"; expected services'],
+    ['/v1/projects/shop/up', {}, 'payload', 'services is missing'],
+    [
+      '/v1/projects/shop/scale',
+      { replicas: { web: 1.5 } },
+      'payload',
+      'replicas.web: expected integer',
+    ],
+    ['/v1/hosts/h1', [], 'json', 'expected an object with drained, labels, forget'],
+    ['/v1/hosts/h1', { drained: 'yes' }, 'payload', 'drained: expected boolean'],
+    ['/v1/kv', { key: 'a', value: 1 }, 'payload', 'value: expected string'],
+  ] as const) {
+    test(`${path} explains an invalid body: ${detail}`, async () => {
+      const { status, text } = await sendRequest(served, path, json(body))
+      const problem = JSON.parse(text)
+      assert.deepEqual([status, problem.code, problem.detail], [400, code, detail])
+      assert.deepEqual(node.actions, [])
+    })
+  }
 
   for (const timeout_ms of [0, 49, 60_001, 1.5, '500', null]) {
     test(`a timeout of ${JSON.stringify(timeout_ms)} is refused`, async () => {
@@ -84,7 +119,7 @@ describe('bad input', () => {
     })
   }
 
-  test('a body that is no JSON, of another type, or too large is refused', async () => {
+  test('a body that is not JSON, has another content type, or is too large is refused', async () => {
     const type = { 'content-type': 'application/json' }
     const post = (raw: string | Buffer, headers: Record<string, string> = type) =>
       getErrorCode(served, '/v1/events', { method: 'POST', raw, headers })
@@ -100,7 +135,7 @@ describe('bad input', () => {
     assert.equal((await sendRequest(served, '/v1/events', json({ name: 'x' }))).status, 202)
   })
 
-  test('parameters that are unknown, doubled or malformed are refused', async () => {
+  test('unknown, repeated or malformed parameters are refused', async () => {
     for (const query of [
       'rolle=web',
       'role=a&role=b',
@@ -122,7 +157,7 @@ describe('bad input', () => {
     assert.equal(await getErrorCode(served, '/v1/stream?topics=all'), '400 query')
   })
 
-  test('paths that are not there, malformed or too long are refused', async () => {
+  test('unknown, malformed or overlong paths are refused', async () => {
     for (const path of [
       '/',
       '/v1',
@@ -139,7 +174,7 @@ describe('bad input', () => {
     assert.equal(await getErrorCode(served, `/v1/${'x'.repeat(2_100)}`), '414 url-size')
   })
 
-  test('what the layers below refuse keeps its code, with the right status', async () => {
+  test('an error from a lower layer keeps its code and gets the matching status', async () => {
     const rate = new EventError('rate', 'too many', {
       retryable: true,
       facts: { retry_after_ms: 1_100 },

@@ -52,19 +52,19 @@ const NODE: NodeView = {
   children: [child('web'), child('db', { last_reason: 'exit 1', restarts: 2 })],
 }
 
-export type ReceivedQuery = MemberQueryRequest & { signal: AbortSignal }
+type ReceivedQuery = MemberQueryRequest & { signal: AbortSignal }
 
-/** A node of plain objects, with what was done to it. */
-export const createFakeNode = (life = 'life1') => {
+/** An in-memory NodeApi that records what was done to it. Tests override its behaviour through `stubs`. */
+export const createFakeNode = (instanceId = 'life1') => {
   const catalog = createCatalog({ self: NODE.id })
   catalog.apply([listedMember(1), listedMember(2, { tags: { role: 'my role' } })])
-  const news = createFeed<'news'>({ limit: 1, instead: 'news' })
-  const changed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const eventFeed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const statusFeed = createFeed<'news'>({ limit: 1, instead: 'news' })
   let status = NODE
   let records: EventRecord[] = []
-  const done: string[] = []
-  const asked: ReceivedQuery[] = []
-  const raised: { name: string; payload: string }[] = []
+  const actions: string[] = []
+  const receivedQueries: ReceivedQuery[] = []
+  const emitted: { name: string; payload: string }[] = []
   const behave = {
     raise: (): Error | undefined => undefined,
     control: (): Error | undefined => undefined,
@@ -75,27 +75,27 @@ export const createFakeNode = (life = 'life1') => {
     lines: async function* (_follow: boolean, _signal: AbortSignal): AsyncGenerator<LogLineView> {
       yield { time: '2026-01-01T00:00:00.1Z', stream: 'stdout', line: 'hello' }
     },
-    peer: async (_member: Member, _call: PeerRequest): Promise<PeerResponse> => ({
+    peer: async (_member: Member, _request: PeerRequest): Promise<PeerResponse> => ({
       status: 200,
       headers: { 'content-type': 'application/json', 'x-secret': 'not for callers' },
       body: (async function* () {
-        yield Buffer.from('{"from":"far"}')
+        yield Buffer.from('{"from":"remote"}')
       })(),
     }),
   }
-  const handedOn: string[] = []
+  const forwarded: string[] = []
   const bodies = new Map<string, Buffer>()
   const control = (verb: string) => async (name: string) => {
     const failure = behave.control()
     if (failure) throw failure
-    done.push(`${verb} ${name}`)
+    actions.push(`${verb} ${name}`)
   }
   const table = createTable({ by: 'web-1', incarnation: 'a', now: Date.now })
   table.put('banner', 'Sale')
-  const api: NodeApi & { life: string } = {
-    life,
+  const api: NodeApi = {
+    instanceId,
     catalog,
-    node: { status: () => status, changes: (signal) => changed.read(signal) },
+    node: { status: () => status, changes: (signal) => statusFeed.read(signal) },
     children: {
       logs: async (_name, { follow, signal }) => {
         const failure = behave.control()
@@ -110,11 +110,11 @@ export const createFakeNode = (life = 'life1') => {
       raise: async (name, payload) => {
         const failure = behave.raise()
         if (failure) throw failure
-        raised.push({ name, payload: Buffer.from(payload).toString() })
+        emitted.push({ name, payload: Buffer.from(payload).toString() })
       },
       ask: (request, signal) => {
         checkFilter(request.filter ?? {})
-        asked.push({ ...request, signal })
+        receivedQueries.push({ ...request, signal })
         return behave.answers({ ...request, signal })
       },
       history: {
@@ -123,10 +123,10 @@ export const createFakeNode = (life = 'life1') => {
         },
         since: (index, limit = 1_000) =>
           records.filter((record) => record.index > index).slice(0, limit),
-        changes: (signal) => news.read(signal),
+        changes: (signal) => eventFeed.read(signal),
       },
       body: (digest) => bodies.get(digest),
-      counts: () => ({ raised: raised.length, refused: 0, queries: asked.length }),
+      counts: () => ({ raised: emitted.length, refused: 0, queries: receivedQueries.length }),
     },
     logs: async ({ follow, signal }) => behave.lines(follow, signal),
     trust: {
@@ -135,9 +135,9 @@ export const createFakeNode = (life = 'life1') => {
       refused: () => ({ 'other-key': 3 }),
     },
     peers: {
-      get: async (member, call) => {
-        handedOn.push(`${member.id} ${call.path}`)
-        return behave.peer(member, call)
+      get: async (member, request) => {
+        forwarded.push(`${member.id} ${request.path}`)
+        return behave.peer(member, request)
       },
       channels: () => [
         { id: 'b.1', name: 'b', channel: 'ok' },
@@ -149,10 +149,10 @@ export const createFakeNode = (life = 'life1') => {
     names: () => [{ name: 'db', ip: '127.77.0.5', forwarded: true, members: ['db-1.0000b1'] }],
     lead: async () => ({ role: 'web', epoch: 7 }),
     drain: {
-      drain: async () => void done.push('drain'),
-      undrain: async () => void done.push('undrain'),
+      drain: async () => void actions.push('drain'),
+      undrain: async () => void actions.push('undrain'),
     },
-    projects: createFakeProjects(done, changed.read),
+    projects: createFakeProjects(actions, statusFeed.read),
     kv: createKv({ ...table, save: async () => {} }),
     table: () => table,
     handlers: () => [
@@ -178,40 +178,40 @@ export const createFakeNode = (life = 'life1') => {
   return {
     api,
     catalog,
-    done,
-    asked,
-    raised,
-    handedOn,
+    actions,
+    receivedQueries,
+    emitted,
+    forwarded,
     bodies,
     behave,
     become: (change: Partial<NodeView>) => {
       status = { ...status, ...change }
-      changed.publish(['news'])
+      statusFeed.publish(['news'])
     },
     heard: (change: Partial<EventRecord> = {}) => {
       const index = (records.at(-1)?.index ?? 0) + 1
       const time = '2026-01-01T00:00:00.000Z'
       const record = { index, id: `${index}-00000000`, time, type: 'user' as const, handled: [] }
       records.push({ ...record, name: 'deploy', ltime: index, payload: 'x', ...change })
-      news.publish(['news'])
+      eventFeed.publish(['news'])
     },
-    /** The oldest events are gone. */
-    forget: (count: number) => {
+    /** Drops the oldest events from the history. */
+    dropOldestEvents: (count: number) => {
       records = records.slice(count)
     },
   }
 }
 
-export type FakeNode = ReturnType<typeof createFakeNode>
+type FakeNode = ReturnType<typeof createFakeNode>
 
-/** A machine may stand still for longer than the node's deadlines. Tests of those give their own. */
+/** A busy machine may pause for longer than the real deadlines. Tests of deadlines pass their own. */
 const limits = { headersMs: PATIENCE_MS, requestMs: PATIENCE_MS, stalledMs: PATIENCE_MS }
 
-/** Serves a small node on a socket of its own, or at `path`, and at a port when told to. */
+/** Serves a fake node on a temporary socket, or at `path`, and on any further listeners. */
 export const startServer = async (
   node: FakeNode,
-  more: readonly Omit<ListenerConfig, 'name'>[] = [],
-  rights: Partial<ListenerConfig> = {},
+  extraListeners: readonly Omit<ListenerConfig, 'name'>[] = [],
+  socketOverrides: Partial<ListenerConfig> = {},
   path?: string,
 ) => {
   const folder = mkdtempSync(join(tmpdir(), 'sntest-http-'))
@@ -219,27 +219,27 @@ export const startServer = async (
   mkdirSync(dirname(socketPath), { recursive: true })
   const stop = new AbortController()
   const problems = new Map<string, string | undefined>()
-  const told: string[] = []
-  const listen: ListenerConfig[] = [
-    { name: 'socket', place: { path: socketPath }, right: 'run', limits, ...rights },
-    ...more.map((each, at) => ({ name: `port ${at}`, limits, ...each })),
+  const reportedListeners: string[] = []
+  const listeners: ListenerConfig[] = [
+    { name: 'socket', address: { path: socketPath }, right: 'run', limits, ...socketOverrides },
+    ...extraListeners.map((listener, index) => ({ name: `port ${index}`, limits, ...listener })),
   ]
   const log = recordingLogger()
   const running = serveHttp({
     api: node.api,
-    listen,
+    listeners,
     onProblem: (name, problem) => {
       problems.set(name, problem)
-      told.push(name)
+      reportedListeners.push(name)
     },
     log,
     signal: stop.signal,
   })
   running.catch(() => {
-    // The test looks at it, or at what it no longer does.
+    // Tests that expect a failure await `running` themselves.
   })
-  // One that is never to be told its secret never listens.
-  const expected = await Promise.all(listen.map(async ({ secure }) => !secure || (await secure)))
+  // A TLS listener that never gets its secret never listens.
+  const expected = await Promise.all(listeners.map(async ({ secure }) => !secure || (await secure)))
   await eventually(
     () => {
       if (problems.size < expected.filter(Boolean).length)
@@ -250,14 +250,14 @@ export const startServer = async (
   return {
     socketPath,
     problems,
-    told,
+    reportedListeners,
     log,
     running,
     async [Symbol.asyncDispose]() {
       stop.abort()
       await running.catch(() => {})
-      for (const each of [folder, dirname(socketPath)])
-        rmSync(each, { recursive: true, force: true })
+      for (const directory of [folder, dirname(socketPath)])
+        rmSync(directory, { recursive: true, force: true })
     },
   }
 }

@@ -8,7 +8,7 @@ import { createFakeNode, startServer } from './fake-node.ts'
 import { sendRequest } from './http-request.ts'
 
 const PATHS = ['/v1/members', '/v1/services', '/v1/events', '/v1/queries', '/v1/stream', '/v1/node']
-const WORDS = [
+const URL_FRAGMENTS = [
   '/',
   '?',
   '&',
@@ -27,7 +27,7 @@ const WORDS = [
 const VALUES = [null, true, 0, -1, 1.5, '', 'x', [], {}, [[]], { '': '' }, 'a'.repeat(600)]
 const FIELDS = ['name', 'payload', 'payload_base64', 'filter', 'timeout_ms', '__proto__', 'nodes']
 
-test('4,000 requests of all sorts get a clear answer, and none of them a failure of ours', async () => {
+test('4,000 random requests all get a response, and none an internal error', async () => {
   const { below, pick, times } = createRandom(4)
   const node = createFakeNode()
   await using served = await startServer(node)
@@ -35,21 +35,21 @@ test('4,000 requests of all sorts get a clear answer, and none of them a failure
     below(4) === 0
       ? Object.fromEntries(times(4, () => [pick(FIELDS), pick(VALUES)]))
       : pick<unknown>([...VALUES, ...HOSTILE])
-  for (let round = 0; round < 4_000; round++) {
-    const path = `${pick(PATHS)}${times(6, () => pick([...WORDS, ...HOSTILE.map((text) => encodeURIComponent(Buffer.from(text).toString()))])).join('')}`
+  for (let iteration = 0; iteration < 4_000; iteration++) {
+    const path = `${pick(PATHS)}${times(6, () => pick([...URL_FRAGMENTS, ...HOSTILE.map((text) => encodeURIComponent(Buffer.from(text).toString()))])).join('')}`
     const body = Object.fromEntries(times(4, () => [pick(FIELDS), value()]))
-    const asking =
+    const request =
       below(2) === 0
         ? { method: pick(['GET', 'HEAD', 'PUT', 'POST']) }
         : { method: 'POST', body: below(9) === 0 ? value() : { name: 'x', ...body } }
     const isStream = path.startsWith('/v1/stream') || path.includes('watch')
-    if (isStream && asking.method === 'GET') continue
-    const to = pick([path, pick(PATHS)])
-    if (to === '/v1/stream' && asking.method === 'GET') continue
-    const { status } = await sendRequest(served, encodeURI(to).replaceAll('%25', '%'), asking)
-    assert.ok(status < 500 || status === 503, `${asking.method} ${to}: ${status}`)
+    if (isStream && request.method === 'GET') continue
+    const url = pick([path, pick(PATHS)])
+    if (url === '/v1/stream' && request.method === 'GET') continue
+    const { status } = await sendRequest(served, encodeURI(url).replaceAll('%25', '%'), request)
+    assert.ok(status < 500 || status === 503, `${request.method} ${url}: ${status}`)
   }
-  for (const { filter } of node.asked) {
+  for (const { filter } of node.receivedQueries) {
     const { nodes, role, tags } = filter ?? {}
     assert.ok(filter === undefined || Object.keys(filter).length > 0)
     assert.ok(nodes === undefined || (nodes.length > 0 && nodes.every((name) => name !== '')))
@@ -58,7 +58,7 @@ test('4,000 requests of all sorts get a clear answer, and none of them a failure
   }
 })
 
-test('2,000 connections of random bytes are answered or cut, and the next caller is served', async () => {
+test('2,000 connections with random bytes are answered or closed, and the next client is served', async () => {
   const { below, pick, times } = createRandom(5)
   const parts = [
     'GET ',
@@ -81,7 +81,8 @@ test('2,000 connections of random bytes are answered or cut, and the next caller
       socket.resume()
       socket.end(Buffer.from(text, 'latin1'))
     })
-  for (let round = 0; round < 100; round++) await Promise.all(Array.from({ length: 20 }, send))
+  for (let iteration = 0; iteration < 100; iteration++)
+    await Promise.all(Array.from({ length: 20 }, send))
   assert.equal((await sendRequest(served, '/healthz')).status, 200)
   assert.deepEqual(
     served.log.lines.filter(({ level }) => level === 'error'),

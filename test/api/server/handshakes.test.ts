@@ -4,14 +4,14 @@ import { test } from 'node:test'
 import { TLSSocket } from 'node:tls'
 import { createHandshakeTracker } from '../../../src/api/server/listener/handshakes.ts'
 
-test('the address of a handshake is known after its connection is gone', () => {
+test('the remote address of a handshake is still known after its connection has closed', () => {
   const handshakes = createHandshakeTracker(64)
   const plain = new Socket()
   Object.defineProperty(plain, 'remoteAddress', { value: '10.0.0.7', configurable: true })
   const encrypted = new TLSSocket(plain)
-  handshakes.began(plain)
+  handshakes.onConnection(plain)
   Object.defineProperty(plain, 'remoteAddress', { value: undefined })
   plain.destroy()
-  assert.equal(handshakes.addressOf(encrypted), '10.0.0.7')
-  assert.equal(handshakes.addressOf(new TLSSocket(new Socket())), 'unknown')
+  assert.equal(handshakes.remoteAddress(encrypted), '10.0.0.7')
+  assert.equal(handshakes.remoteAddress(new TLSSocket(new Socket())), 'unknown')
 })

@@ -5,71 +5,71 @@ export type TestRequest = {
   method?: string
   headers?: Record<string, string>
   body?: unknown
-  /** As it is, in place of `body`. */
+  /** Sent unchanged, instead of `body`. */
   raw?: string | Buffer
 }
 export type TestResponse = { status: number; headers: IncomingHttpHeaders; text: string }
 
-/** Begins a request and gives the answer as soon as its headers are there. */
+/** Sends a request and resolves as soon as the response headers arrive. */
 export const openRequest = (
-  to: ServerAddress,
+  server: ServerAddress,
   path: string,
-  asking: TestRequest = {},
+  options: TestRequest = {},
 ): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {
-    const { method = 'GET', headers = {}, body, raw } = asking
+    const { method = 'GET', headers = {}, body, raw } = options
     const text = raw ?? (body === undefined ? undefined : JSON.stringify(body))
     const type = body === undefined ? {} : { 'content-type': 'application/json' }
     const length = text === undefined ? {} : { 'content-length': Buffer.byteLength(text) }
-    const place = 'port' in to ? { host: '127.0.0.1', port: to.port } : to
-    const asked = request(
-      { ...place, path, method, agent: false, headers: { ...type, ...length, ...headers } },
+    const target = 'port' in server ? { host: '127.0.0.1', port: server.port } : server
+    const outgoing = request(
+      { ...target, path, method, agent: false, headers: { ...type, ...length, ...headers } },
       resolve,
     )
-    asked.on('error', reject)
-    asked.end(text)
+    outgoing.on('error', reject)
+    outgoing.end(text)
   })
 
-const readAll = async (answer: IncomingMessage): Promise<TestResponse> => {
+const readAll = async (response: IncomingMessage): Promise<TestResponse> => {
   let text = ''
-  answer.setEncoding('utf8')
-  for await (const piece of answer) text += piece
-  return { status: answer.statusCode ?? 0, headers: answer.headers, text }
+  response.setEncoding('utf8')
+  for await (const chunk of response) text += chunk
+  return { status: response.statusCode ?? 0, headers: response.headers, text }
 }
 
 export const sendRequest = async (
-  to: ServerAddress,
+  server: ServerAddress,
   path: string,
-  asking: TestRequest = {},
-): Promise<TestResponse> => readAll(await openRequest(to, path, asking))
+  options: TestRequest = {},
+): Promise<TestResponse> => readAll(await openRequest(server, path, options))
 
-/** The JSON of an answer that must be a 200. */
+/** The parsed JSON of a response that must have status 200. */
 export const get = async (
-  to: ServerAddress,
+  server: ServerAddress,
   path: string,
   headers: Record<string, string> = {},
 ) => {
-  const { status, text } = await sendRequest(to, path, { headers })
+  const { status, text } = await sendRequest(server, path, { headers })
   if (status !== 200) throw new Error(`${path}: ${status} ${text}`)
   return JSON.parse(text)
 }
 
-/** The code of the problem that the answer is. */
+/** `<status> <code>` of a response that must be a problem. */
 export const getErrorCode = async (
-  to: ServerAddress,
+  server: ServerAddress,
   path: string,
-  asking: TestRequest = {},
+  options: TestRequest = {},
 ): Promise<string> => {
-  const answer = await openRequest(to, path, asking)
+  const response = await openRequest(server, path, options)
   // It may be a stream that never ends.
-  if (answer.statusCode === 200) {
-    answer.destroy()
+  if (response.statusCode === 200) {
+    response.destroy()
     throw new Error(`${path} was not refused`)
   }
-  const { status, headers, text } = await readAll(answer)
+  const { status, headers, text } = await readAll(response)
   const problem = JSON.parse(text)
   if (headers['content-type'] !== 'application/problem+json' || problem.status !== status) {
-    throw new Error(`no problem: ${status} ${text}`)
+    throw new Error(`not a problem response: ${status} ${text}`)
   }
   return `${status} ${problem.code}`
 }

@@ -9,8 +9,8 @@ import { stopClock } from '../../support/stop-clock.ts'
 import { child, createFakeNode, startServer } from './fake-node.ts'
 import { get, getErrorCode, sendRequest } from './http-request.ts'
 
-describe('watching', () => {
-  test('an answer waits for the next change, and only for one of what is watched', async () => {
+describe('long polling', () => {
+  test('a watch waits for the next change of the watched resource only', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     const { index } = await get(served, '/v1/members')
@@ -32,7 +32,7 @@ describe('watching', () => {
     assert.notEqual(after, index)
   })
 
-  test('after the wait comes what is there, or 304 to one who has it', async () => {
+  test('an expired watch returns the current state, or 304 if the client has it', async () => {
     await using served = await startServer(createFakeNode())
     const { headers } = await sendRequest(served, '/v1/node')
     const { index } = await get(served, '/v1/node')
@@ -43,29 +43,29 @@ describe('watching', () => {
     assert.deepEqual([same.status, same.text, same.headers.etag], [304, '', headers.etag])
   })
 
-  test('an index of another life, of the future or of something else is answered at once', async () => {
+  test('an index from another agent, the future or another resource returns immediately', async () => {
     const node = createFakeNode('life2')
     await using served = await startServer(node)
     const { index } = await get(served, '/v1/members')
-    const { index: ofNode } = await get(served, '/v1/node')
-    const { index: ofEvents } = await get(served, '/v1/events')
+    const { index: nodeIndex } = await get(served, '/v1/node')
+    const { index: eventIndex } = await get(served, '/v1/events')
     for (const other of [
       index.replace('life2', 'life1'),
       'life2.c999',
-      ofNode,
-      ofEvents,
+      nodeIndex,
+      eventIndex,
       'x',
       '1',
     ]) {
-      // Longer than a test file may run.
+      // The wait is longer than a test file may run.
       await get(served, `/v1/members?watch=${other}&wait=5m`)
     }
   })
 
-  test('a restarted agent never gives an index that its predecessor gave', async () => {
+  test('a restarted agent never reuses an index of its predecessor', async () => {
     const seen = new Set<string>()
-    for (const life of ['first', 'second']) {
-      const node = createFakeNode(life)
+    for (const instanceId of ['first', 'second']) {
+      const node = createFakeNode(instanceId)
       await using served = await startServer(node)
       for (const path of ['/v1/members', '/v1/node']) {
         const { index } = await get(served, path)
@@ -75,11 +75,11 @@ describe('watching', () => {
     }
   })
 
-  test('a new agent tells no members before it knows them, and then at once', async (t) => {
+  test('a new agent holds requests for members until it has the list', async (t) => {
     const node = createFakeNode()
     Object.assign(node.catalog, createCatalog({ self: 'web-1.0000a1' }))
     await using served = await startServer(node)
-    // It would be told after two seconds that there is no list yet.
+    // Otherwise the request would get a 503 after two seconds.
     stopClock(t)
     const early = get(served, '/v1/members?watch=none')
     assert.equal((await get(served, '/v1/node')).name, 'web-1')
@@ -88,7 +88,7 @@ describe('watching', () => {
     assert.equal((await early).members.length, 1)
   })
 
-  test('while nothing is known there is a 503 instead of an empty list', async () => {
+  test('an agent without a member list responds with 503 instead of an empty list', async () => {
     const node = createFakeNode()
     Object.assign(node.catalog, createCatalog({ self: 'web-1.0000a1' }))
     await using served = await startServer(node)
@@ -99,7 +99,7 @@ describe('watching', () => {
     assert.deepEqual(refused, ['503 not-known', '503 not-known'])
   })
 
-  test('an ETag is one of its answer, whoever asks', async () => {
+  test('an ETag gives 304 until the response changes', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     for (const path of ['/v1/members', '/v1/services?role=web', '/v1/children', '/v1/events']) {
@@ -117,7 +117,7 @@ describe('watching', () => {
     assert.equal(changed.status, 200)
   })
 
-  test('what handled an event is in the next answer, though nothing new was heard', async () => {
+  test('a new handler result changes the ETag of the events, even without a new event', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     node.heard()
@@ -129,7 +129,7 @@ describe('watching', () => {
     assert.match(next.text, /"handler":"x"/)
   })
 
-  test('events are read on from an index without a gap, however few at a time', async () => {
+  test('events are paged from an index without a gap', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     for (let count = 0; count < 7; count++) node.heard()
@@ -154,11 +154,11 @@ describe('watching', () => {
     await using served = await startServer(node)
     const { index } = await get(served, '/v1/members')
     const path = `/v1/members?watch=${index}&wait=5m`
-    const all = Array.from({ length: 100 }, () => get(served, path))
+    const watches = Array.from({ length: 100 }, () => get(served, path))
     await pause(200)
     node.catalog.apply([listedMember(3)])
-    const answers = await Promise.all(all)
-    assert.equal(new Set(answers.map((answer) => JSON.stringify(answer))).size, 1)
-    assert.notEqual(answers[0].index, index)
+    const responses = await Promise.all(watches)
+    assert.equal(new Set(responses.map((response) => JSON.stringify(response))).size, 1)
+    assert.notEqual(responses[0].index, index)
   })
 })

@@ -11,22 +11,24 @@ import { openRequest, sendRequest } from './http-request.ts'
 /** Longer than a busy machine may keep a reader from reading. */
 const STALLED_MS = 5_000
 
-/** A bare connection, and what came on it until it was closed. */
-const rude = (path: string): { socket: Socket; text: () => string; closed: Promise<void> } => {
+/** Opens a raw connection that collects everything the server sends. */
+const connectRaw = (
+  path: string,
+): { socket: Socket; text: () => string; closed: Promise<void> } => {
   const socket = connect({ path })
   let text = ''
   socket.setEncoding('utf8')
-  socket.on('data', (piece: string) => {
-    text += piece
+  socket.on('data', (chunk: string) => {
+    text += chunk
   })
   socket.on('error', () => {
-    // Being cut is what is waited for.
+    // The test expects the server to close the connection.
   })
   const closed = new Promise<void>((resolve) => socket.once('close', () => resolve()))
   return { socket, text: () => text, closed }
 }
 
-describe('rude callers', () => {
+describe('misbehaving clients', () => {
   const node = createFakeNode()
   let served: Awaited<ReturnType<typeof startServer>>
   before(async () => {
@@ -35,35 +37,35 @@ describe('rude callers', () => {
   })
   after(() => served[Symbol.asyncDispose]())
 
-  /** Others are served. On a busy machine they may be too slow once, too. */
-  const fine = (): Promise<void> =>
+  /** Asserts that a well-behaved client is served. Retries, since a busy machine may miss the short deadlines. */
+  const assertServing = (): Promise<void> =>
     eventually(async () => assert.equal((await sendRequest(served, '/healthz')).status, 200))
-  /** How many answers of a route have ended, cut or whole. */
-  const endedOf = async (route: string): Promise<number> => {
+  /** How many responses of a route have ended, complete or not. */
+  const countResponses = async (route: string): Promise<number> => {
     const { text } = await sendRequest(served, '/metrics')
     const labels = `serfnode_http_requests_total{route="${route}",status="200"} `
     return Number(text.split(labels)[1]?.split('\n')[0] ?? 0)
   }
 
-  test('headers that drip are cut with 408, and others are served meanwhile', async () => {
-    const slow = Array.from({ length: 20 }, () => rude(served.socketPath))
+  test('slowly sent headers get 408, and other clients are served meanwhile', async () => {
+    const slow = Array.from({ length: 20 }, () => connectRaw(served.socketPath))
     for (const { socket } of slow) socket.write('GET /healthz HTTP/1.1\r\nHost: x\r\n')
     const dripping = setInterval(() => {
       for (const { socket } of slow) if (!socket.destroyed) socket.write('X-A: b\r\n')
     }, 50)
-    await fine()
+    await assertServing()
     await Promise.all(slow.map(({ closed }) => closed))
     clearInterval(dripping)
     for (const { text } of slow) assert.match(text(), /^HTTP\/1\.1 408 .*"code":"time"/s)
-    await fine()
+    await assertServing()
   })
 
-  test('a connection that says nothing is cut', async () => {
-    await rude(served.socketPath).closed
+  test('a connection that sends nothing is closed', async () => {
+    await connectRaw(served.socketPath).closed
   })
 
-  test('a body that drips is cut with 408', async () => {
-    const { socket, text, closed } = rude(served.socketPath)
+  test('a slowly sent body gets 408', async () => {
+    const { socket, text, closed } = connectRaw(served.socketPath)
     socket.write(
       'POST /v1/events HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 999\r\n\r\n',
     )
@@ -71,11 +73,11 @@ describe('rude callers', () => {
     await closed
     clearInterval(dripping)
     assert.match(text(), /^HTTP\/1\.1 408 /)
-    await fine()
+    await assertServing()
   })
 
-  for (const [what, bytes, expected] of [
-    ['no HTTP', 'hello\r\n\r\n', /^HTTP\/1\.1 400 .*"code":"request"/s],
+  for (const [description, bytes, expected] of [
+    ['data that is not HTTP', 'hello\r\n\r\n', /^HTTP\/1\.1 400 .*"code":"request"/s],
     ['TLS', Buffer.from('160301020001000100', 'hex'), /^HTTP\/1\.1 400 /],
     ['no Host', 'GET /healthz HTTP/1.1\r\n\r\n', /^HTTP\/1\.1 400 /],
     [
@@ -94,51 +96,51 @@ describe('rude callers', () => {
       /^HTTP\/1\.1 400 /,
     ],
     [
-      'a body larger than it may be, in chunks',
+      'an oversized chunked body',
       `POST /v1/queries HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n13880\r\n${' '.repeat(80_000)}\r\n`,
       /^HTTP\/1\.1 413 .*"code":"body-size"/s,
     ],
   ] as const) {
-    test(`${what} is answered once and cut`, async () => {
-      const { socket, text, closed } = rude(served.socketPath)
+    test(`${description} gets one response and is disconnected`, async () => {
+      const { socket, text, closed } = connectRaw(served.socketPath)
       socket.write(bytes)
       await closed
       assert.match(text(), expected)
       assert.equal(text().split('HTTP/1.1').length, 2)
-      await fine()
+      await assertServing()
     })
   }
 
-  test('a CONNECT is cut without an answer', async () => {
-    const { socket, text, closed } = rude(served.socketPath)
+  test('a CONNECT to an unknown host is closed without a response', async () => {
+    const { socket, text, closed } = connectRaw(served.socketPath)
     socket.write('CONNECT example.org:80 HTTP/1.1\r\nHost: x\r\n\r\n')
     await closed
     assert.equal(text(), '')
   })
 
-  test('more connections than there may be are closed, and room comes back', async () => {
-    const many = Array.from({ length: 60 }, () => rude(served.socketPath))
+  test('connections over the limit are closed, and capacity returns afterwards', async () => {
+    const many = Array.from({ length: 60 }, () => connectRaw(served.socketPath))
     await eventually(() => {
       const closed = many.filter(({ socket }) => socket.destroyed).length
       assert.ok(closed >= 20, `${closed} are closed`)
     })
     for (const { socket } of many) socket.destroy()
-    await fine()
+    await assertServing()
   })
 
-  test('a stream whose reader takes nothing is cut; the readers beside it miss nothing', async () => {
+  test('a stream client that stops reading is disconnected, and other clients miss nothing', async () => {
     const stalled = await openRequest(served, '/v1/stream')
     stalled.pause()
-    const beside = await openRequest(served, '/v1/stream')
-    const mark = 'event: event'
+    const healthy = await openRequest(served, '/v1/stream')
+    const marker = 'event: event'
     let seen = 0
     let rest = ''
-    beside.setEncoding('utf8')
-    beside.on('data', (text: string) => {
-      const parts = (rest + text).split(mark)
+    healthy.setEncoding('utf8')
+    healthy.on('data', (text: string) => {
+      const parts = (rest + text).split(marker)
       seen += parts.length - 1
-      // A mark may be cut in two.
-      rest = parts.at(-1)?.slice(1 - mark.length) ?? ''
+      // The marker may be split across chunks.
+      rest = parts.at(-1)?.slice(1 - marker.length) ?? ''
     })
     const payload = 'x'.repeat(400)
     const count = 4_000
@@ -147,57 +149,57 @@ describe('rude callers', () => {
       if (sent % 50 === 0) await pause(1)
     }
     await eventually(() => assert.equal(seen, count))
-    await eventually(async () => assert.equal(await endedOf('/v1/stream'), 1))
-    // Its end shows once what the kernel held for it is read.
+    await eventually(async () => assert.equal(await countResponses('/v1/stream'), 1))
+    // The client sees the close only after it has read what the kernel buffered.
     const ended = new Promise((resolve) => stalled.once('close', resolve))
     stalled.on('error', () => {})
     stalled.resume()
     await ended
     assert.equal(stalled.complete, false)
-    beside.destroy()
+    healthy.destroy()
   })
 
-  test('a long answer that nobody reads is cut; one who reads slowly gets all of it', async () => {
+  test('a large response is aborted if the client stalls, and completed if it only reads slowly', async () => {
     for (let count = 0; count < 1_000; count++) node.heard({ payload: 'x'.repeat(1_000) })
-    const before = await endedOf('/v1/events')
+    const before = await countResponses('/v1/events')
     const [stalled, slow] = [
       await openRequest(served, '/v1/events'),
       await openRequest(served, '/v1/events'),
     ]
     const read = (async () => {
       let size = 0
-      // All of it takes longer than a reader may take nothing.
-      for await (const piece of slow) {
-        size += piece.length
+      // In total this takes longer than the stall timeout.
+      for await (const chunk of slow) {
+        size += chunk.length
         await pause(STALLED_MS / 4)
       }
       return size
     })()
-    await eventually(async () => assert.equal((await endedOf('/v1/events')) > before, true))
+    await eventually(async () => assert.equal((await countResponses('/v1/events')) > before, true))
     stalled.on('error', () => {})
     const ended = new Promise((resolve) => stalled.once('close', resolve))
     stalled.resume()
     await ended
     assert.equal(stalled.complete, false)
     assert.equal(await read, Number(slow.headers['content-length']))
-    await fine()
+    await assertServing()
   })
 
-  test('requests that do not wait for the answer before them are cut, and hold nothing', async () => {
+  test('pipelined requests are disconnected and release their slots', async () => {
     const watched = JSON.parse((await sendRequest(served, '/v1/members')).text)
     const request = (path: string) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`
     const logs = request('/v1/children/web/logs?follow').repeat(32)
     const watch = request(`/v1/members?watch=${watched.index}&wait=5m`)
     for (const bytes of [watch.repeat(1_000), request('/v1/stream') + logs, watch + logs]) {
-      const { socket, closed } = rude(served.socketPath)
+      const { socket, closed } = connectRaw(served.socketPath)
       socket.write(bytes)
       await closed
     }
     assert.equal((await sendRequest(served, '/v1/children/web/logs')).status, 200)
   })
 
-  test('a body whose caller hangs up is no failure of the node', async () => {
-    const { socket, closed } = rude(served.socketPath)
+  test('a client that disconnects during its body does not cause an error in the log', async () => {
+    const { socket, closed } = connectRaw(served.socketPath)
     socket.write(
       'POST /v1/events HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 999\r\n\r\n{',
     )

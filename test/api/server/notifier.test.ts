@@ -2,50 +2,50 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createNotifier } from '../../../src/api/server/watch/notifier.ts'
 
-const LONG = 60_000
+const LONG_MS = 60_000
 
-describe('a pulse', () => {
-  test('wakes all who wait, and lets others have their turn in between', async () => {
-    const pulse = createNotifier()
+describe('the notifier', () => {
+  test('wakes all waiters, yielding to the event loop in between', async () => {
+    const notifier = createNotifier()
     let woken = 0
-    const all = Array.from({ length: 100 }, async () => {
-      await pulse.next(LONG, new AbortController().signal)
+    const waiters = Array.from({ length: 100 }, async () => {
+      await notifier.wait(LONG_MS, new AbortController().signal)
       woken++
     })
-    pulse.ring()
-    const atTurns: number[] = []
+    notifier.notify()
+    const wokenPerTurn: number[] = []
     while (woken < 100) {
       await new Promise((resolve) => setImmediate(resolve))
-      atTurns.push(woken)
+      wokenPerTurn.push(woken)
     }
-    await Promise.all(all)
-    assert.ok(atTurns.length > 5, `only ${atTurns.length} turns`)
+    await Promise.all(waiters)
+    assert.ok(wokenPerTurn.length > 5, `only ${wokenPerTurn.length} turns`)
   })
 
-  test('wakes nobody twice, and those who come later at the next ring', async () => {
-    const pulse = createNotifier()
+  test('wakes a waiter once, and a later waiter only at the next notification', async () => {
+    const notifier = createNotifier()
     const stop = new AbortController()
-    const first = pulse.next(LONG, stop.signal)
-    pulse.ring()
-    pulse.ring()
+    const first = notifier.wait(LONG_MS, stop.signal)
+    notifier.notify()
+    notifier.notify()
     await first
     let later = false
-    const second = pulse.next(LONG, stop.signal).then(() => {
+    const second = notifier.wait(LONG_MS, stop.signal).then(() => {
       later = true
     })
     await new Promise((resolve) => setImmediate(resolve))
     assert.equal(later, false)
-    pulse.ring()
+    notifier.notify()
     await second
   })
 
-  test('ends a wait by its time and by an abort, also one that came before', async () => {
-    const pulse = createNotifier()
+  test('ends a wait on timeout and on abort, even if the signal was already aborted', async () => {
+    const notifier = createNotifier()
     const stop = new AbortController()
-    await pulse.next(1, stop.signal)
-    const waiting = pulse.next(LONG, stop.signal)
+    await notifier.wait(1, stop.signal)
+    const waiting = notifier.wait(LONG_MS, stop.signal)
     stop.abort()
     await waiting
-    await pulse.next(LONG, stop.signal)
+    await notifier.wait(LONG_MS, stop.signal)
   })
 })

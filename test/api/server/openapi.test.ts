@@ -15,7 +15,7 @@ type Operation = {
 
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/
 
-const fullNode = () => {
+const createPopulatedNode = () => {
   const node = createFakeNode()
   node.bodies.set('d'.repeat(43), Buffer.from('"bytes"'))
   const members = [{ id: 'a.1', name: 'a', role: 'r', addr: '10.0.0.1', status: 'alive' as const }]
@@ -32,8 +32,8 @@ const fullNode = () => {
   return node
 }
 
-const description = async (to: { socketPath: string }) => {
-  const document = await get(to, '/v1/openapi.json')
+const loadDocument = async (server: { socketPath: string }) => {
+  const document = await get(server, '/v1/openapi.json')
   const ajv = new Ajv2020({ strict: false, formats: { 'date-time': TIME } })
   ajv.addSchema(document, 'api')
   const check = (pointer: string[], value: unknown): void => {
@@ -44,10 +44,10 @@ const description = async (to: { socketPath: string }) => {
   return { paths: document.paths as Record<string, Record<string, Operation>>, check, document }
 }
 
-/** How each operation is asked, and what of its answers is checked. */
+/** Sample requests for each operation, with the expected status and media type. */
 const CASES: Record<
   string,
-  { path: string; asking?: TestRequest; status?: number; type?: string }[]
+  { path: string; request?: TestRequest; status?: number; type?: string }[]
 > = {
   get_members: [{ path: '/v1/members' }],
   get_services: [{ path: '/v1/services' }, { path: '/v1/services?role=my%20role' }],
@@ -67,20 +67,20 @@ const CASES: Record<
     {
       path: '/v1/children/db/logs',
       type: 'text/plain',
-      asking: { headers: { accept: 'text/plain' } },
+      request: { headers: { accept: 'text/plain' } },
     },
   ],
   post_children_child_restart: [{ path: '/v1/children/db/restart', status: 204 }],
   post_children_child_stop: [{ path: '/v1/children/db/stop', status: 204 }],
   post_children_child_start: [{ path: '/v1/children/db/start', status: 204 }],
   get_events: [{ path: '/v1/events' }, { path: '/v1/events?since=1&limit=1' }],
-  post_events: [{ path: '/v1/events', status: 202, asking: { body: { name: 'deploy' } } }],
+  post_events: [{ path: '/v1/events', status: 202, request: { body: { name: 'deploy' } } }],
   post_queries: [
-    { path: '/v1/queries', asking: { body: { name: 'load', filter: { role: 'web' } } } },
+    { path: '/v1/queries', request: { body: { name: 'load', filter: { role: 'web' } } } },
     {
       path: '/v1/queries',
       type: 'application/x-ndjson',
-      asking: { body: { name: 'load' }, headers: { accept: 'application/x-ndjson' } },
+      request: { body: { name: 'load' }, headers: { accept: 'application/x-ndjson' } },
     },
   ],
   get_projects: [{ path: '/v1/projects' }],
@@ -88,14 +88,14 @@ const CASES: Record<
     {
       path: '/v1/projects/shop/up',
       type: 'application/x-ndjson',
-      asking: { body: { services: {} } },
+      request: { body: { services: {} } },
     },
   ],
   post_projects_project_scale: [
     {
       path: '/v1/projects/shop/scale',
       type: 'application/x-ndjson',
-      asking: { body: { replicas: { web: 2 } } },
+      request: { body: { replicas: { web: 2 } } },
     },
   ],
   post_projects_project_down: [{ path: '/v1/projects/shop/down', type: 'application/x-ndjson' }],
@@ -103,16 +103,16 @@ const CASES: Record<
     {
       path: '/v1/projects/shop/rollback',
       type: 'application/x-ndjson',
-      asking: { body: { service: 'web' } },
+      request: { body: { service: 'web' } },
     },
   ],
   get_moments: [{ path: '/v1/moments' }],
   get_usage: [{ path: '/v1/usage' }],
   get_hosts: [{ path: '/v1/hosts' }],
-  post_hosts_host: [{ path: '/v1/hosts/h1', status: 204, asking: { body: { drained: true } } }],
+  post_hosts_host: [{ path: '/v1/hosts/h1', status: 204, request: { body: { drained: true } } }],
   post_rebalance: [{ path: '/v1/rebalance', status: 204 }],
   get_kv: [{ path: '/v1/kv' }],
-  post_kv: [{ path: '/v1/kv', status: 204, asking: { body: { key: 'a', value: null } } }],
+  post_kv: [{ path: '/v1/kv', status: 204, request: { body: { key: 'a', value: null } } }],
   get_records_table: [{ path: '/v1/records/kv' }],
   get_handlers: [{ path: '/v1/handlers' }],
   get_channels: [{ path: '/v1/channels' }],
@@ -127,12 +127,12 @@ const CASES: Record<
   get_openapi_json: [{ path: '/v1/openapi.json' }],
 }
 
-describe('the OpenAPI description', () => {
-  test('is one of version 3.1 with an operation for every case here, and no other but the stream', async () => {
-    await using served = await startServer(fullNode())
-    const { paths, document } = await description(served)
+describe('the OpenAPI document', () => {
+  test('is version 3.1, and every operation except the stream has a test case', async () => {
+    await using served = await startServer(createPopulatedNode())
+    const { paths, document } = await loadDocument(served)
     assert.equal(document.openapi, '3.1.0')
-    // Wherever it was read: the port is a setting.
+    // The URL is relative because the port is configurable.
     assert.deepEqual(document.servers, [{ url: '/' }])
     const names = Object.values(paths).flatMap((path) =>
       Object.values(path).map(({ operationId }) => operationId),
@@ -140,23 +140,32 @@ describe('the OpenAPI description', () => {
     assert.deepEqual(names.sort(), [...Object.keys(CASES), 'get_stream'].sort())
   })
 
-  test('describes what is really answered, and asked', async () => {
-    await using served = await startServer(fullNode())
-    const { paths, check } = await description(served)
+  test('matches the real requests and responses', async () => {
+    await using served = await startServer(createPopulatedNode())
+    const { paths, check } = await loadDocument(served)
     for (const [path, methods] of Object.entries(paths)) {
       for (const [method, operation] of Object.entries(methods)) {
-        for (const each of CASES[operation.operationId] ?? []) {
-          const { status = 200, type = 'application/json', asking = {} } = each
-          const answer = await sendRequest(served, each.path, {
+        for (const testCase of CASES[operation.operationId] ?? []) {
+          const { status = 200, type = 'application/json', request = {} } = testCase
+          const actual = await sendRequest(served, testCase.path, {
             method: method.toUpperCase(),
-            ...asking,
+            ...request,
           })
-          assert.equal(answer.status, status, `${method} ${each.path}: ${answer.text}`)
+          assert.equal(actual.status, status, `${method} ${testCase.path}: ${actual.text}`)
           const response = operation.responses[status]
           assert.ok(response, `${path}: ${status} is not described`)
-          const at = ['paths', path, method, 'responses', `${status}`, 'content', type, 'schema']
-          if (asking.body !== undefined) {
-            const of = [
+          const responsePointer = [
+            'paths',
+            path,
+            method,
+            'responses',
+            `${status}`,
+            'content',
+            type,
+            'schema',
+          ]
+          if (request.body !== undefined) {
+            const requestPointer = [
               'paths',
               path,
               method,
@@ -165,27 +174,27 @@ describe('the OpenAPI description', () => {
               'application/json',
               'schema',
             ]
-            check(of, asking.body)
+            check(requestPointer, request.body)
           }
           if (status === 202 || status === 204) {
-            assert.equal(answer.text, '')
+            assert.equal(actual.text, '')
             continue
           }
-          assert.equal(answer.headers['content-type']?.split(';')[0], type)
-          if (type === 'text/plain') check(at, answer.text)
+          assert.equal(actual.headers['content-type']?.split(';')[0], type)
+          if (type === 'text/plain') check(responsePointer, actual.text)
           else if (type === 'application/x-ndjson') {
-            const lines = answer.text.trimEnd().split('\n')
+            const lines = actual.text.trimEnd().split('\n')
             assert.ok(lines.length > 0)
-            for (const line of lines) check(at, JSON.parse(line))
-          } else check(at, JSON.parse(answer.text))
+            for (const line of lines) check(responsePointer, JSON.parse(line))
+          } else check(responsePointer, JSON.parse(actual.text))
         }
       }
     }
   })
 
-  test('tells of 304 where a caller may have the answer already, and only there', async () => {
-    await using served = await startServer(fullNode())
-    const { paths } = await description(served)
+  test('documents 304 for exactly the operations that have an ETag', async () => {
+    await using served = await startServer(createPopulatedNode())
+    const { paths } = await loadDocument(served)
     for (const [path, { get: operation }] of Object.entries(paths)) {
       if (!operation || path === '/v1/stream' || path.includes('{')) continue
       const { etag } = (await sendRequest(served, path)).headers
@@ -196,24 +205,24 @@ describe('the OpenAPI description', () => {
     }
   })
 
-  test('fits a log that breaks off', async () => {
-    const node = fullNode()
+  test('matches a log stream that fails midway', async () => {
+    const node = createPopulatedNode()
     node.behave.lines = async function* () {
       yield { time: '2026-01-01T00:00:00.1Z', stream: 'stdout', line: 'hello' }
       throw new DockerError('timeout', 'no answer')
     }
     await using served = await startServer(node)
-    const { check } = await description(served)
+    const { check } = await loadDocument(served)
     const { text } = await sendRequest(served, '/v1/children/db/logs')
     const lines = text.trimEnd().split('\n')
     assert.equal(lines.length, 2)
     for (const line of lines) check(['components', 'schemas', 'LogLine'], JSON.parse(line))
   })
 
-  test('fits what changes: a hidden service, a waiting child, a stale catalog', async () => {
-    const node = fullNode()
+  test('matches a joining node with a waiting child and a stale catalog', async () => {
+    const node = createPopulatedNode()
     await using served = await startServer(node)
-    const { check } = await description(served)
+    const { check } = await loadDocument(served)
     node.catalog.markStale()
     const { service_ip: _, children, ...rest } = node.api.node.status()
     const waiting = { ...children[0]!, state: 'waiting' as const, waiting_for: ['role db'] }

@@ -6,56 +6,61 @@ import { eventually } from '../../support/eventually.ts'
 import { createFakeNode, startServer } from './fake-node.ts'
 import { get, getErrorCode, openRequest, sendRequest } from './http-request.ts'
 
-const FAR = 'web-2.000002'
+const REMOTE_ID = 'web-2.000002'
 
-describe('what is asked of another node', () => {
-  test('is handed on as it is, by its name or its id, and answered as it comes', async () => {
+describe('a request for another node', () => {
+  test('is forwarded unchanged, by node name or id, and the response is passed back', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     const { status, headers, text } = await sendRequest(served, '/v1/nodes/web-2/children')
-    assert.deepEqual([status, text], [200, '{"from":"far"}'])
+    assert.deepEqual([status, text], [200, '{"from":"remote"}'])
     assert.equal(headers['content-type'], 'application/json')
     assert.equal(headers['x-secret'], undefined)
-    await get(served, `/v1/nodes/${FAR}/children/my%20db/logs?tail=3`)
-    await get(served, `/v1/nodes/${FAR}/services?role=my%20role`)
-    assert.deepEqual(node.handedOn, [
-      `${FAR} /v1/children`,
-      `${FAR} /v1/children/my%20db/logs?tail=3`,
-      `${FAR} /v1/services?role=my%20role`,
+    await get(served, `/v1/nodes/${REMOTE_ID}/children/my%20db/logs?tail=3`)
+    await get(served, `/v1/nodes/${REMOTE_ID}/services?role=my%20role`)
+    assert.deepEqual(node.forwarded, [
+      `${REMOTE_ID} /v1/children`,
+      `${REMOTE_ID} /v1/children/my%20db/logs?tail=3`,
+      `${REMOTE_ID} /v1/services?role=my%20role`,
     ])
   })
 
-  test('goes with what a caller may say of his reading, and no more', async () => {
+  test('carries only the allowed headers', async () => {
     const node = createFakeNode()
-    let heard: object | undefined
+    let received: object | undefined
     node.behave.peer = async (_member, { headers, answerMs }) => {
-      heard = { ...headers, answerMs }
+      received = { ...headers, answerMs }
       return { status: 304, headers: { etag: '"x"' }, body: (async function* () {})() }
     }
     await using served = await startServer(node)
-    const given = { accept: 'text/plain', 'if-none-match': '"x"', cookie: 'a=b', 'x-more': '1' }
+    const clientHeaders = {
+      accept: 'text/plain',
+      'if-none-match': '"x"',
+      cookie: 'a=b',
+      'x-more': '1',
+    }
     const { status, headers, text } = await sendRequest(served, '/v1/nodes/web-2/node', {
-      headers: given,
+      headers: clientHeaders,
     })
     assert.deepEqual([status, headers['etag'], text], [304, '"x"', ''])
-    const own = { 'x-serfnode-handed-on': '1' }
-    const told = { accept: 'text/plain', 'if-none-match': '"x"', ...own }
-    assert.deepEqual(heard, { ...told, answerMs: 10_000 })
+    const forwardedMarker = { 'x-serfnode-handed-on': '1' }
+    const expectedHeaders = { accept: 'text/plain', 'if-none-match': '"x"', ...forwardedMarker }
+    assert.deepEqual(received, { ...expectedHeaders, answerMs: 10_000 })
     await sendRequest(served, '/v1/nodes/web-2/node?watch=abc&wait=5m')
-    assert.equal((heard as { answerMs: number }).answerMs, 310_000)
+    assert.equal((received as { answerMs: number }).answerMs, 310_000)
   })
 
-  test('is answered here when it is this node', async () => {
+  test('is served locally when it names this node', async () => {
     const node = createFakeNode()
     const self = { name: 'web-1.0000a1', tags: { name: 'own' } }
     node.catalog.apply([listedMember(1), listedMember(2), listedMember(161, self)])
     await using served = await startServer(node)
     assert.equal((await get(served, '/v1/nodes/own/node')).id, 'web-1.0000a1')
     assert.equal((await get(served, '/v1/nodes/web-1.0000a1/children/db')).name, 'db')
-    assert.deepEqual(node.handedOn, [])
+    assert.deepEqual(node.forwarded, [])
   })
 
-  test('streams as fast as it is read, and ends with its caller', async () => {
+  test('streams the response, and ends when the client disconnects', async () => {
     const node = createFakeNode()
     let ended = false
     node.behave.peer = async (_member, { signal }) => ({
@@ -71,9 +76,9 @@ describe('what is asked of another node', () => {
       })(),
     })
     await using served = await startServer(node)
-    const answer = await openRequest(served, '/v1/nodes/web-2/stream')
-    // To leave the loop ends the connection.
-    for await (const first of answer) {
+    const response = await openRequest(served, '/v1/nodes/web-2/stream')
+    // Leaving the loop closes the connection.
+    for await (const first of response) {
       assert.equal(`${first}`, ': first\n\n')
       break
     }
@@ -81,34 +86,34 @@ describe('what is asked of another node', () => {
   })
 
   for (const path of ['events/x', 'keys/rotate', 'nodes/web-1/node', '', '../metrics', 'epoch']) {
-    test(`is refused where nobody may read it here: ${path}`, async () => {
+    test(`is refused for a path that is not readable here: ${path}`, async () => {
       const node = createFakeNode()
       await using served = await startServer(node)
       assert.match(await getErrorCode(served, `/v1/nodes/web-2/${path}`), /^40[45] /)
-      assert.deepEqual(node.handedOn, [])
+      assert.deepEqual(node.forwarded, [])
     })
   }
 
-  test('is refused with a wrong query, a body, or another method', async () => {
+  test('is refused with an invalid query or another method', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     assert.equal(await getErrorCode(served, '/v1/nodes/web-2/node?x=1'), '400 query')
-    const raise = { method: 'POST', body: { name: 'deploy' } }
-    assert.equal(await getErrorCode(served, '/v1/nodes/web-2/events', raise), '405 method')
-    assert.deepEqual(node.handedOn, [])
+    const emit = { method: 'POST', body: { name: 'deploy' } }
+    assert.equal(await getErrorCode(served, '/v1/nodes/web-2/events', emit), '405 method')
+    assert.deepEqual(node.forwarded, [])
   })
 
-  test('needs a name that is clear: the live one counts, and two live ones are told', async () => {
+  test('prefers the live member of a name, and is refused if two are alive', async () => {
     const node = createFakeNode()
     const named = (number: number, status: 'alive' | 'failed') =>
       listedMember(number, { status, tags: { name: 'db' } })
     node.catalog.apply([named(7, 'failed'), named(8, 'alive'), named(9, 'failed')])
     await using served = await startServer(node)
     await get(served, '/v1/nodes/db/node')
-    assert.deepEqual(node.handedOn, ['web-8.000008 /v1/node'])
+    assert.deepEqual(node.forwarded, ['web-8.000008 /v1/node'])
     node.catalog.apply([named(7, 'failed'), named(9, 'failed')])
     await get(served, '/v1/nodes/db/node')
-    assert.equal(node.handedOn[1], 'web-9.000009 /v1/node')
+    assert.equal(node.forwarded[1], 'web-9.000009 /v1/node')
     node.catalog.apply([named(7, 'alive'), named(8, 'alive')])
     assert.equal(await getErrorCode(served, '/v1/nodes/db/node'), '409 ambiguous')
     assert.equal(await getErrorCode(served, '/v1/nodes/nobody/node'), '404 no-route')
@@ -122,14 +127,14 @@ describe('what is asked of another node', () => {
     ['peer-other', 502],
     ['peer-answer', 502],
   ] as const) {
-    test(`says why it cannot be asked: ${code}`, async () => {
+    test(`reports why the node cannot be reached: ${code}`, async () => {
       const node = createFakeNode()
       node.behave.peer = async () => {
         throw new PeerError(code, 'ask web-2: the reason')
       }
       await using served = await startServer(node)
-      const { status: found, text } = await sendRequest(served, '/v1/nodes/web-2/node')
-      assert.equal(found, status)
+      const { status: actualStatus, text } = await sendRequest(served, '/v1/nodes/web-2/node')
+      assert.equal(actualStatus, status)
       assert.deepEqual(
         [JSON.parse(text).code, JSON.parse(text).detail],
         [code, 'ask web-2: the reason'],
@@ -139,7 +144,7 @@ describe('what is asked of another node', () => {
 })
 
 describe('other nodes', () => {
-  test('read all, and neither raise, nor control, nor have anything handed on', async () => {
+  test('can read, but cannot emit events, control children or forward requests', async () => {
     const node = createFakeNode()
     await using served = await startServer(node, [], { right: 'peer' })
     for (const path of [
@@ -159,10 +164,10 @@ describe('other nodes', () => {
     assert.equal(await post('/v1/queries', { name: 'x' }), '403 forbidden')
     assert.equal(await post('/v1/children/db/stop'), '403 forbidden')
     assert.equal(await getErrorCode(served, '/v1/nodes/web-2/node'), '403 forbidden')
-    assert.deepEqual([node.raised, node.done, node.handedOn], [[], [], []])
+    assert.deepEqual([node.emitted, node.actions, node.forwarded], [[], [], []])
   })
 
-  test('have what gossip itself needs where the API is off, and a reason for the rest', async () => {
+  test('get only the routes that gossip needs when the API is off, and a reason for the rest', async () => {
     const node = createFakeNode()
     node.bodies.set('a'.repeat(43), Buffer.from('large'))
     await using served = await startServer(node, [], { right: 'gossip' })
@@ -185,23 +190,23 @@ describe('other nodes', () => {
     const digest = 'a'.repeat(43)
     node.bodies.set(digest, Buffer.from([0, 255, 10]))
     await using served = await startServer(node, [], { right: 'peer' })
-    const answer = await openRequest(served, `/v1/bodies/${digest}`)
-    assert.equal(answer.headers['content-type'], 'application/octet-stream')
-    const pieces: Buffer[] = []
-    for await (const piece of answer) pieces.push(piece)
-    assert.deepEqual([...Buffer.concat(pieces)], [0, 255, 10])
+    const response = await openRequest(served, `/v1/bodies/${digest}`)
+    assert.equal(response.headers['content-type'], 'application/octet-stream')
+    const chunks: Buffer[] = []
+    for await (const chunk of response) chunks.push(chunk)
+    assert.deepEqual([...Buffer.concat(chunks)], [0, 255, 10])
     assert.equal(await getErrorCode(served, `/v1/bodies/${'b'.repeat(43)}`), '404 not-found')
   })
 })
 
 describe('a large event', () => {
-  test('may have a megabyte, and no more', async () => {
+  test('may have a payload of 1 MB, but no more', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     const payload_base64 = Buffer.alloc(1_000_000, 1).toString('base64')
     const post = (body: object) => sendRequest(served, '/v1/events', { method: 'POST', body })
     assert.equal((await post({ name: 'deploy', payload_base64 })).status, 202)
-    assert.equal(node.raised[0]?.payload.length, 1_000_000)
+    assert.equal(node.emitted[0]?.payload.length, 1_000_000)
     assert.equal((await post({ name: 'deploy', payload: 'x'.repeat(1_500_000) })).status, 413)
   })
 })

@@ -6,7 +6,7 @@ import type { GrantedRight } from '../../../src/api/server/rights.ts'
 import { createFakeNode, startServer } from './fake-node.ts'
 import { get, openRequest } from './http-request.ts'
 
-/** Every route, and who may call it. A new one has to be written here, by whoever thought of it. */
+/** The rights that may call each route. A new route fails the test until it is listed here. */
 const ALLOWED: Record<string, string> = {
   'GET /healthz': 'read events control peer gossip',
   'GET /metrics': 'read events control peer',
@@ -46,7 +46,7 @@ const ALLOWED: Record<string, string> = {
   'GET /v1/records/{table}': 'run peer gossip',
   'POST /v1/hosts/{host}': 'run',
   'POST /v1/rebalance': 'run',
-  // Whoever may run any container is root on the host.
+  // Running an arbitrary container amounts to root on the host.
   'POST /v1/projects/{project}/down': 'run',
   'POST /v1/projects/{project}/rollback': 'run',
   'POST /v1/projects/{project}/scale': 'run',
@@ -54,7 +54,7 @@ const ALLOWED: Record<string, string> = {
 }
 
 const RIGHTS: readonly GrantedRight[] = ['read', 'events', 'control', 'run', 'peer', 'gossip']
-const FILLED: Record<string, string> = {
+const PATH_PARAMS: Record<string, string> = {
   '{digest}': 'a'.repeat(43),
   '{child}': 'web',
   '{node}': 'web-2',
@@ -62,55 +62,59 @@ const FILLED: Record<string, string> = {
   '{path}': 'node',
 }
 
-type Described = { paths: Record<string, Record<string, unknown>> }
+type OpenApiDocument = { paths: Record<string, Record<string, unknown>> }
 
 /** All routes that are served: `GET /v1/node`. */
-const routesOf = ({ paths }: Described): string[] =>
+const listRoutes = ({ paths }: OpenApiDocument): string[] =>
   Object.entries(paths).flatMap(([path, methods]) =>
     Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
   )
 
-describe('of all routes', () => {
+describe('route access', () => {
   for (const right of RIGHTS) {
-    test(`those that "${right}" may call are these, and what acts is not done by others`, async () => {
+    test(`the right "${right}" allows exactly the listed routes, and refused requests have no effect`, async () => {
       const node = createFakeNode()
       await using served = await startServer(node, [], { right })
       await using described = await startServer(createFakeNode())
       const allowed: string[] = []
-      for (const route of routesOf(await get(described, '/v1/openapi.json'))) {
+      for (const route of listRoutes(await get(described, '/v1/openapi.json'))) {
         const [method = '', path = ''] = route.split(' ')
-        const place = path.replace(/\{\w+\}/g, (name) => FILLED[name] ?? name)
+        const url = path.replace(/\{\w+\}/g, (name) => PATH_PARAMS[name] ?? name)
         const body = { name: 'deploy' }
-        const asking = {
+        const options = {
           method,
           ...(/events$|queries$/.test(path) && method === 'POST' && { body }),
         }
-        const answer = await openRequest(served, place, asking)
-        if (answer.statusCode !== 403) allowed.push(route)
+        const response = await openRequest(served, url, options)
+        if (response.statusCode !== 403) allowed.push(route)
         // A stream does not end by itself.
-        answer.destroy()
+        response.destroy()
       }
       const expected = Object.keys(ALLOWED).filter((route) => {
         const rights = ALLOWED[route]?.split(' ') ?? []
-        // Whoever may run may do all that others may.
+        // `run` includes `control`.
         return rights.includes(right) || (right === 'run' && rights.includes('control'))
       })
       assert.deepEqual(allowed.sort(), expected.sort())
-      if (right !== 'control' && right !== 'run') assert.deepEqual(node.done, [])
+      if (right !== 'control' && right !== 'run') assert.deepEqual(node.actions, [])
       if (right === 'read' || right === 'peer' || right === 'gossip') {
-        assert.deepEqual([node.raised, node.asked], [[], []])
+        assert.deepEqual([node.emitted, node.receivedQueries], [[], []])
       }
     })
   }
 })
 
-describe('the engine of a host', () => {
-  test('is reached by the control socket and by other nodes, and by no child', async () => {
+describe('the tunnel to the engine of a host', () => {
+  test('is open to the control socket and other nodes, but not to children', async () => {
     const reached: GrantedRight[] = []
     for (const right of RIGHTS) {
       await using served = await startServer(createFakeNode(), [], { right })
-      const asked = request({ socketPath: served.socketPath, method: 'CONNECT', path: 'h1' }).end()
-      const [, socket] = await once(asked, 'connect').catch(() => [])
+      const connectRequest = request({
+        socketPath: served.socketPath,
+        method: 'CONNECT',
+        path: 'h1',
+      }).end()
+      const [, socket] = await once(connectRequest, 'connect').catch(() => [])
       if (socket) reached.push(right)
       socket?.destroy()
     }

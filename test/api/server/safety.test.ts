@@ -6,10 +6,10 @@ import { getErrorCode, type ServerAddress, sendRequest, type TestResponse } from
 
 const TOKEN = 'a-token-of-many-letters'
 
-/** Headers as a browser sends them from a page at `origin`. */
+/** The headers that a browser sends from a page at `origin`. */
 const fromPage = (origin: string) => ({ origin, 'sec-fetch-site': 'cross-site' })
 
-describe('who calls', () => {
+describe('the request guard', () => {
   let served: Awaited<ReturnType<typeof startServer>>
   let socket: ServerAddress
   let open: { port: number }
@@ -19,11 +19,11 @@ describe('who calls', () => {
 
   before(async () => {
     const ports = [await freePort(), await freePort(), await freePort()] as const
-    const at = (port: number) => ({ place: { host: '127.0.0.1', port } })
+    const onPort = (port: number) => ({ address: { host: '127.0.0.1', port } })
     served = await startServer(node, [
-      { ...at(ports[0]), right: 'events', hosts: ['node1.example.org'] },
-      { ...at(ports[1]), right: 'control', hosts: [], token: TOKEN },
-      { ...at(ports[2]), right: 'read', hosts: [] },
+      { ...onPort(ports[0]), right: 'events', hosts: ['node1.example.org'] },
+      { ...onPort(ports[1]), right: 'control', hosts: [], token: TOKEN },
+      { ...onPort(ports[2]), right: 'read', hosts: [] },
     ])
     socket = served
     open = { port: ports[0] }
@@ -32,8 +32,8 @@ describe('who calls', () => {
   })
   after(() => served[Symbol.asyncDispose]())
 
-  const withHost = (to: ServerAddress, host: string): Promise<TestResponse> =>
-    sendRequest(to, '/healthz', { headers: { host } })
+  const withHost = (server: ServerAddress, host: string): Promise<TestResponse> =>
+    sendRequest(server, '/healthz', { headers: { host } })
 
   for (const host of [
     '127.0.0.1:7380',
@@ -43,7 +43,7 @@ describe('who calls', () => {
     '172.17.0.9',
     'node1.example.org:7380',
   ]) {
-    test(`a Host that cannot be rebound is taken: ${host}`, async () => {
+    test(`a Host that cannot be rebound is accepted: ${host}`, async () => {
       assert.equal((await withHost(open, host)).status, 200)
     })
   }
@@ -62,38 +62,38 @@ describe('who calls', () => {
     })
   }
 
-  test('at the socket, which no browser reaches, any Host is taken', async () => {
+  test('any Host is accepted on the socket, which browsers cannot reach', async () => {
     assert.equal((await withHost(socket, 'serfnode')).status, 200)
   })
 
-  test('a page of another origin is refused, at every place', async () => {
-    for (const to of [socket, open]) {
+  test('a cross-origin request is refused on every listener', async () => {
+    for (const server of [socket, open]) {
       assert.equal(
-        await getErrorCode(to, '/v1/node', { headers: fromPage('http://evil.example') }),
+        await getErrorCode(server, '/v1/node', { headers: fromPage('http://evil.example') }),
         '403 origin',
       )
       assert.equal(
-        await getErrorCode(to, '/v1/node', { headers: { origin: 'null' } }),
+        await getErrorCode(server, '/v1/node', { headers: { origin: 'null' } }),
         '403 origin',
       )
     }
-    const own = { origin: `http://127.0.0.1:${open.port}` }
-    assert.equal((await sendRequest(open, '/v1/node', { headers: own })).status, 200)
+    const sameOrigin = { origin: `http://127.0.0.1:${open.port}` }
+    assert.equal((await sendRequest(open, '/v1/node', { headers: sameOrigin })).status, 200)
     assert.equal(
-      await getErrorCode(open, '/v1/node', { method: 'OPTIONS', headers: own }),
+      await getErrorCode(open, '/v1/node', { method: 'OPTIONS', headers: sameOrigin }),
       '405 method',
     )
-    const { headers } = await sendRequest(open, '/v1/node', { headers: own })
+    const { headers } = await sendRequest(open, '/v1/node', { headers: sameOrigin })
     assert.deepEqual(
       Object.keys(headers).filter((name) => name.startsWith('access-control')),
       [],
     )
   })
 
-  test('where a token is asked for, nothing goes without it, or with another', async () => {
+  test('a listener with a token refuses every request with a missing or wrong token', async () => {
     const bearer = (token: string) => ({ headers: { authorization: `Bearer ${token}` } })
     assert.equal((await sendRequest(guarded, '/v1/node', bearer(TOKEN))).status, 200)
-    for (const asking of [
+    for (const request of [
       {},
       bearer(''),
       bearer(`${TOKEN}x`),
@@ -102,29 +102,29 @@ describe('who calls', () => {
       { headers: { authorization: `Basic ${TOKEN}` } },
       { headers: { authorization: TOKEN } },
     ]) {
-      assert.equal(await getErrorCode(guarded, '/v1/node', asking), '401 unauthorized')
-      assert.equal(await getErrorCode(guarded, '/healthz', asking), '401 unauthorized')
-      assert.equal(await getErrorCode(guarded, '/nothing', asking), '401 unauthorized')
+      assert.equal(await getErrorCode(guarded, '/v1/node', request), '401 unauthorized')
+      assert.equal(await getErrorCode(guarded, '/healthz', request), '401 unauthorized')
+      assert.equal(await getErrorCode(guarded, '/nothing', request), '401 unauthorized')
     }
     const { headers } = await sendRequest(guarded, '/v1/node')
     assert.equal(headers['www-authenticate'], 'Bearer realm="serfnode"')
     assert.ok(!JSON.stringify(served.log.lines).includes(TOKEN))
   })
 
-  test('a right includes those before it and no other', async () => {
-    const raise = { method: 'POST', body: { name: 'deploy' } }
+  test('a right includes the lower rights only', async () => {
+    const emit = { method: 'POST', body: { name: 'deploy' } }
     const stop = { method: 'POST' }
     assert.equal((await sendRequest(readOnly, '/v1/events')).status, 200)
-    assert.equal(await getErrorCode(readOnly, '/v1/events', raise), '403 forbidden')
-    assert.equal(await getErrorCode(readOnly, '/v1/queries', raise), '403 forbidden')
-    assert.equal((await sendRequest(open, '/v1/events', raise)).status, 202)
+    assert.equal(await getErrorCode(readOnly, '/v1/events', emit), '403 forbidden')
+    assert.equal(await getErrorCode(readOnly, '/v1/queries', emit), '403 forbidden')
+    assert.equal((await sendRequest(open, '/v1/events', emit)).status, 202)
     assert.equal(await getErrorCode(open, '/v1/children/web/stop', stop), '403 forbidden')
     assert.equal((await sendRequest(socket, '/v1/children/web/stop', stop)).status, 204)
-    assert.deepEqual(node.done, ['stop web'])
+    assert.deepEqual(node.actions, ['stop web'])
   })
 
-  test('reading has no effect: what acts is not to be had by GET or HEAD', async () => {
-    const before = node.done.length
+  test('actions cannot be triggered by GET, HEAD or any method other than POST', async () => {
+    const before = node.actions.length
     for (const verb of ['stop', 'start', 'restart']) {
       for (const method of ['GET', 'PUT', 'DELETE', 'PATCH']) {
         const refused = await getErrorCode(socket, `/v1/children/web/${verb}`, { method })
@@ -133,6 +133,6 @@ describe('who calls', () => {
     }
     const head = await sendRequest(socket, '/v1/children/web/stop', { method: 'HEAD' })
     assert.deepEqual([head.status, head.headers['allow'], head.text], [405, 'POST', ''])
-    assert.equal(node.done.length, before)
+    assert.equal(node.actions.length, before)
   })
 })

@@ -14,19 +14,19 @@ import { freePort } from '../../support/free-port.ts'
 import { createFakeNode, startServer } from './fake-node.ts'
 import { get, getErrorCode, openRequest, sendRequest } from './http-request.ts'
 
-const holder = (port: number): Promise<Server> =>
+const occupyPort = (port: number): Promise<Server> =>
   new Promise((resolve) => {
     const server = createServer().listen(port, '127.0.0.1', () => resolve(server))
   })
 
-describe('serving', () => {
-  test('a taken port is said and taken as soon as it is free; the socket serves meanwhile', async () => {
+describe('the server', () => {
+  test('reports a taken port and binds it once it is free; the socket is served meanwhile', async () => {
     const port = await freePort()
-    const server = await holder(port)
-    const place = { host: '127.0.0.1', port }
+    const server = await occupyPort(port)
+    const address = { host: '127.0.0.1', port }
     const setting = 'SERFNODE_API_PUBLISH'
     await using served = await startServer(createFakeNode(), [
-      { place, setting, right: 'read', hosts: [] },
+      { address, setting, right: 'read', hosts: [] },
     ])
     assert.match(
       served.problems.get('port 0') ?? '',
@@ -34,26 +34,32 @@ describe('serving', () => {
     )
     assert.equal((await sendRequest(served, '/healthz')).status, 200)
     await pause(1_500)
-    assert.equal(served.told.length, 2, 'it is said once, however often it is tried')
+    assert.equal(
+      served.reportedListeners.length,
+      2,
+      'the problem is reported once, not on every retry',
+    )
     await new Promise((resolve) => server.close(resolve))
     await eventually(() => assert.equal(served.problems.get('port 0'), undefined))
     assert.equal((await sendRequest({ port }, '/healthz')).status, 200)
   })
 
-  test("a former agent's socket is replaced, and only its owner may use the new one", async () => {
+  test("replaces a previous agent's socket, and only the owner may use the new one", async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     assert.equal(statSync(served.socketPath).mode & 0o777, 0o600)
-    const left = `require('net').createServer().listen('${served.socketPath}.old', () => process.kill(process.pid, 'SIGKILL'))`
-    assert.throws(() => execFileSync(process.execPath, ['-e', left], { stdio: 'ignore' }))
+    const leaveStaleSocket = `require('net').createServer().listen('${served.socketPath}.old', () => process.kill(process.pid, 'SIGKILL'))`
+    assert.throws(() =>
+      execFileSync(process.execPath, ['-e', leaveStaleSocket], { stdio: 'ignore' }),
+    )
     assert.ok(statSync(`${served.socketPath}.old`).isSocket())
-    const place = { path: `${served.socketPath}.old` }
-    await using again = await startServer(node, [{ place, right: 'read' }])
+    const address = { path: `${served.socketPath}.old` }
+    await using again = await startServer(node, [{ address, right: 'read' }])
     assert.equal(again.problems.get('port 0'), undefined)
-    assert.equal((await sendRequest({ socketPath: place.path }, '/healthz')).status, 200)
+    assert.equal((await sendRequest({ socketPath: address.path }, '/healthz')).status, 200)
   })
 
-  test('it ends at once on abort, with all streams and watches', async () => {
+  test('stops immediately on abort, closing all streams and watches', async () => {
     const node = createFakeNode()
     const served = await startServer(node)
     const stream = await openRequest(served, '/v1/stream')
@@ -70,7 +76,7 @@ describe('serving', () => {
     await assert.rejects(watch)
   })
 
-  test('it fails when the catalog ends, for the agent to begin it anew', async () => {
+  test("fails when the catalog's feed ends, so that the agent restarts it", async () => {
     const node = createFakeNode()
     const end = new AbortController()
     const { changes } = node.api.catalog
@@ -81,14 +87,14 @@ describe('serving', () => {
     await assert.rejects(sendRequest(served, '/healthz'))
   })
 
-  test('a child is restarted, stopped and started; a failure of that is told', async () => {
+  test('restarts, stops and starts a child, and reports an unknown one', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     for (const verb of ['restart', 'stop', 'start']) {
       const { status } = await sendRequest(served, `/v1/children/db/${verb}`, { method: 'POST' })
       assert.equal(status, 204)
     }
-    assert.deepEqual(node.done, ['restart db', 'stop db', 'start db'])
+    assert.deepEqual(node.actions, ['restart db', 'stop db', 'start db'])
     const none = await sendRequest(served, '/v1/children/nobody/stop', { method: 'POST' })
     assert.match(none.text, /this node has no child nobody; it has web, db/)
     assert.equal(
@@ -97,7 +103,7 @@ describe('serving', () => {
     )
   })
 
-  test('logs come line by line as they are written, and following ends with its reader', async () => {
+  test('streams logs line by line, and stops following when the client disconnects', async () => {
     const node = createFakeNode()
     let ended = false
     node.behave.lines = async function* (follow, signal) {
@@ -120,7 +126,7 @@ describe('serving', () => {
     assert.equal(plain.text, 'one\n')
   })
 
-  test('logs of a child without a container are refused, as JSON and as text', async () => {
+  test('refuses logs of a child without a container, as JSON and as text', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     node.behave.control = () => new DockerError('conflict', 'child db has no container now')
@@ -130,7 +136,7 @@ describe('serving', () => {
     }
   })
 
-  test('answers of a query come one by one, and asking ends with its reader', async () => {
+  test('streams query answers one by one, and aborts the query when the client disconnects', async () => {
     const node = createFakeNode()
     let aborted = false
     node.behave.answers = async function* ({ signal }): AsyncGenerator<MemberQueryRecord> {
@@ -140,20 +146,20 @@ describe('serving', () => {
     }
     await using served = await startServer(node)
     const headers = { accept: 'application/x-ndjson' }
-    const asking = { method: 'POST', body: { name: 'load' }, headers }
-    const answer = await openRequest(served, '/v1/queries', asking)
-    const first = await new Promise<Buffer>((resolve) => answer.once('data', resolve))
+    const request = { method: 'POST', body: { name: 'load' }, headers }
+    const response = await openRequest(served, '/v1/queries', request)
+    const first = await new Promise<Buffer>((resolve) => response.once('data', resolve))
     assert.deepEqual(JSON.parse(first.toString()), {
       type: 'answer',
       id: 'a.1',
       name: 'a',
       payload: '1',
     })
-    answer.destroy()
+    response.destroy()
     await eventually(() => assert.equal(aborted, true))
   })
 
-  test('queries beyond what may be under way are refused; their places come back', async () => {
+  test('refuses queries over the concurrency limit, and frees their slots afterwards', async () => {
     const node = createFakeNode()
     const released = deferred()
     node.behave.answers = async function* (): AsyncGenerator<MemberQueryRecord> {
@@ -163,14 +169,14 @@ describe('serving', () => {
     await using served = await startServer(node)
     const query = { method: 'POST', body: { name: 'load' } }
     const first = Array.from({ length: 16 }, () => sendRequest(served, '/v1/queries', query))
-    await eventually(() => assert.equal(node.asked.length, 16))
+    await eventually(() => assert.equal(node.receivedQueries.length, 16))
     assert.equal(await getErrorCode(served, '/v1/queries', query), '503 busy')
     released.resolve()
     for (const { status } of await Promise.all(first)) assert.equal(status, 200)
     assert.equal((await sendRequest(served, '/v1/queries', query)).status, 200)
   })
 
-  test('metrics have the numbers of the node, by the routes of the table', async () => {
+  test("exposes the node's metrics, labelled only with known routes", async () => {
     const node = createFakeNode()
     const channels = node.api.peers.channels()
     const unknown = { id: 'd.1', name: 'd', channel: 'unknown' } as const
@@ -181,8 +187,11 @@ describe('serving', () => {
       since: '2027-01-15T08:00:00Z',
       output: 'disk\n"a" full',
     } as const
-    const ill = { ...status, children: status.children.map((one) => ({ ...one, health })) }
-    node.api.node.status = () => ill
+    const unhealthy = {
+      ...status,
+      children: status.children.map((child) => ({ ...child, health })),
+    }
+    node.api.node.status = () => unhealthy
     await using served = await startServer(node)
     await sendRequest(served, '/v1/children/db')
     await sendRequest(served, '/v1/made-up-by-a-caller')

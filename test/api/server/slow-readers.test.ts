@@ -9,16 +9,16 @@ import { getErrorCode, openRequest, sendRequest } from './http-request.ts'
 
 const DIGEST = 'a'.repeat(43)
 const BODY = `/v1/bodies/${DIGEST}`
-const HANDED_ON = { 'x-serfnode-handed-on': '1' }
+const FORWARDED = { 'x-serfnode-handed-on': '1' }
 
-describe('who reads slowly', () => {
+describe('slow readers', () => {
   const readers: IncomingMessage[] = []
   afterEach(() => {
     for (const reader of readers.splice(0)) reader.destroy()
   })
 
-  /** A node that children and other nodes reach, each at a place of their own. */
-  const world = async () => {
+  /** A node with one listener for children and one for other nodes. */
+  const startNode = async () => {
     const node = createFakeNode()
     node.bodies.set(DIGEST, Buffer.alloc(1_000_000, 1))
     node.behave.lines = async function* (_follow, signal) {
@@ -26,65 +26,70 @@ describe('who reads slowly', () => {
       await new Promise((resolve) => signal.addEventListener('abort', resolve))
     }
     const folder = mkdtempSync(join(tmpdir(), 'sntest-slow-'))
-    const near = { socketPath: join(folder, 'children.sock') }
-    const place = { path: near.socketPath }
-    const far = await startServer(node, [{ place, right: 'events' }], { right: 'peer' })
-    const raise = (): Promise<{ status: number }> =>
-      sendRequest(near, '/v1/events', {
+    const local = { socketPath: join(folder, 'children.sock') }
+    const address = { path: local.socketPath }
+    const peer = await startServer(node, [{ address, right: 'events' }], { right: 'peer' })
+    const emit = (): Promise<{ status: number }> =>
+      sendRequest(local, '/v1/events', {
         method: 'POST',
         body: { name: 'deploy', payload_base64: Buffer.alloc(500_000).toString('base64') },
       })
     return {
-      near,
-      far,
-      raise,
+      local,
+      peer,
+      emit,
       async [Symbol.asyncDispose]() {
         for (const reader of readers.splice(0)) reader.destroy()
-        await far[Symbol.asyncDispose]()
+        await peer[Symbol.asyncDispose]()
         rmSync(folder, { recursive: true })
       },
     }
   }
-  type To = { socketPath: string }
-  /** Readers who take nothing; more than the kernel holds waits for each. */
-  const hold = async (count: number, to: To, path: string, headers = {}): Promise<number[]> => {
-    const some = Array.from({ length: count }, () => openRequest(to, path, { headers }))
-    const answers = await Promise.all(some)
-    readers.push(...answers)
-    return answers.map(({ statusCode = 0 }) => statusCode)
+  type SocketAddress = { socketPath: string }
+  /** Opens responses and reads none of them; each is larger than the kernel's buffer. */
+  const openStalled = async (
+    count: number,
+    server: SocketAddress,
+    path: string,
+    headers = {},
+  ): Promise<number[]> => {
+    const requests = Array.from({ length: count }, () => openRequest(server, path, { headers }))
+    const responses = await Promise.all(requests)
+    readers.push(...responses)
+    return responses.map(({ statusCode = 0 }) => statusCode)
   }
 
-  test('of large payloads in a child keeps only children waiting', async () => {
-    await using the = await world()
-    assert.deepEqual(await hold(4, the.near, BODY), [200, 200, 200, 200])
-    assert.equal(await getErrorCode(the.near, BODY), '503 busy')
-    assert.equal((await sendRequest(the.far, BODY)).status, 200)
-    assert.equal((await the.raise()).status, 202)
-    // What is not here is said, however many read.
-    assert.equal(await getErrorCode(the.near, `/v1/bodies/${'b'.repeat(43)}`), '404 not-found')
+  test('of large payloads in a child block only other children', async () => {
+    await using node = await startNode()
+    assert.deepEqual(await openStalled(4, node.local, BODY), [200, 200, 200, 200])
+    assert.equal(await getErrorCode(node.local, BODY), '503 busy')
+    assert.equal((await sendRequest(node.peer, BODY)).status, 200)
+    assert.equal((await node.emit()).status, 202)
+    // An unknown payload is still reported when all slots are taken.
+    assert.equal(await getErrorCode(node.local, `/v1/bodies/${'b'.repeat(43)}`), '404 not-found')
   })
 
-  test('of large payloads in a child of another node keeps no node waiting', async () => {
-    await using the = await world()
-    await hold(4, the.far, BODY, HANDED_ON)
-    assert.equal(await getErrorCode(the.far, BODY, { headers: HANDED_ON }), '503 busy')
-    assert.equal((await sendRequest(the.far, BODY)).status, 200)
-    assert.equal((await the.raise()).status, 202)
+  test('of large payloads in a child of another node do not block nodes', async () => {
+    await using node = await startNode()
+    await openStalled(4, node.peer, BODY, FORWARDED)
+    assert.equal(await getErrorCode(node.peer, BODY, { headers: FORWARDED }), '503 busy')
+    assert.equal((await sendRequest(node.peer, BODY)).status, 200)
+    assert.equal((await node.emit()).status, 202)
   })
 
-  test('of large payloads in other nodes keeps neither children nor raisers waiting', async () => {
-    await using the = await world()
-    await hold(4, the.far, BODY)
-    assert.equal(await getErrorCode(the.far, BODY), '503 busy')
-    assert.equal((await sendRequest(the.near, BODY)).status, 200)
-    assert.equal((await the.raise()).status, 202)
+  test('of large payloads in other nodes block neither children nor new events', async () => {
+    await using node = await startNode()
+    await openStalled(4, node.peer, BODY)
+    assert.equal(await getErrorCode(node.peer, BODY), '503 busy')
+    assert.equal((await sendRequest(node.local, BODY)).status, 200)
+    assert.equal((await node.emit()).status, 202)
   })
 
-  test('of logs in other nodes keeps nobody of this node waiting', async () => {
-    await using the = await world()
+  test('of logs in other nodes do not block local clients', async () => {
+    await using node = await startNode()
     const logs = '/v1/logs?follow'
-    assert.deepEqual(new Set(await hold(32, the.far, logs)), new Set([200]))
-    assert.equal(await getErrorCode(the.far, logs), '503 busy')
-    assert.deepEqual(await hold(1, the.near, logs), [200])
+    assert.deepEqual(new Set(await openStalled(32, node.peer, logs)), new Set([200]))
+    assert.equal(await getErrorCode(node.peer, logs), '503 busy')
+    assert.deepEqual(await openStalled(1, node.local, logs), [200])
   })
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'
 import { describe, test } from 'node:test'
-import { stream } from '../../../src/api/routes/stream.ts'
+import { streamChanges } from '../../../src/api/routes/stream.ts'
 import { createChangeTracker } from '../../../src/api/server/watch/change-tracker.ts'
 import { listedMember } from '../../cluster/catalog/random.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -10,18 +10,18 @@ import { openRequest, type ServerAddress } from './http-request.ts'
 
 type Message = { event: string; id: string; data: Record<string, unknown> }
 
-/** What came on a stream so far. */
-const follow = async (to: ServerAddress, path = '/v1/stream', lastId?: string) => {
+/** Opens a stream and collects its messages. */
+const follow = async (server: ServerAddress, path = '/v1/stream', lastId?: string) => {
   const headers: Record<string, string> = lastId === undefined ? {} : { 'last-event-id': lastId }
-  const answer: IncomingMessage = await openRequest(to, path, { headers })
-  assert.equal(answer.headers['content-type'], 'text/event-stream')
+  const response: IncomingMessage = await openRequest(server, path, { headers })
+  assert.equal(response.headers['content-type'], 'text/event-stream')
   const messages: Message[] = []
   let rest = ''
-  answer.setEncoding('utf8')
-  answer.on('error', () => {
-    // Ended by the test.
+  response.setEncoding('utf8')
+  response.on('error', () => {
+    // The test closes the connection.
   })
-  answer.on('data', (text: string) => {
+  response.on('data', (text: string) => {
     const blocks = (rest + text).split('\n\n')
     rest = blocks.pop() ?? ''
     for (const block of blocks) {
@@ -40,12 +40,12 @@ const follow = async (to: ServerAddress, path = '/v1/stream', lastId?: string) =
     last: () => messages.at(-1)?.id ?? '',
     until: (...expected: string[]) =>
       eventually(() => assert.deepEqual(kinds(), expected), { every: 5 }),
-    end: () => answer.destroy(),
+    end: () => response.destroy(),
   }
 }
 
 describe('the stream', () => {
-  test('tells changes of the catalog and events, from now on', async () => {
+  test('sends catalog changes and events that happen after it opens', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     node.heard()
@@ -70,7 +70,7 @@ describe('the stream', () => {
     stream.end()
   })
 
-  test('goes on after a reconnect where it was, without a gap and without repeating', async () => {
+  test('resumes after a reconnect without a gap and without duplicates', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     const first = await follow(served)
@@ -97,12 +97,12 @@ describe('the stream', () => {
     assert.ok(changes.some(({ type }) => type === 'member-join'))
     assert.ok(!again.messages.some(({ event }) => event === 'reset'))
     again.end()
-    const inAddress = await follow(served, `/v1/stream?after=${first.last()}&topics=events`)
-    await inAddress.until('hello', 'event', 'event')
-    inAddress.end()
+    const resumedByQuery = await follow(served, `/v1/stream?after=${first.last()}&topics=events`)
+    await resumedByQuery.until('hello', 'event', 'event')
+    resumedByQuery.end()
   })
 
-  test('says what is not known any more: of another agent, forgotten, or never given', async () => {
+  test('sends a reset for an id from another agent, an expired id or an invented one', async () => {
     const node = createFakeNode('life2')
     await using served = await startServer(node)
     for (let count = 0; count < 5; count++) node.heard()
@@ -111,11 +111,13 @@ describe('the stream', () => {
     const now = stream.last()
     stream.end()
     const resets = async (id: string): Promise<unknown[]> => {
-      const one = await follow(served, '/v1/stream', id)
+      const resumed = await follow(served, '/v1/stream', id)
       node.heard()
-      await eventually(() => assert.equal(one.messages.at(-1)?.event, 'event'), { every: 5 })
-      one.end()
-      return one.messages.filter(({ event }) => event === 'reset').map(({ data }) => data['topic'])
+      await eventually(() => assert.equal(resumed.messages.at(-1)?.event, 'event'), { every: 5 })
+      resumed.end()
+      return resumed.messages
+        .filter(({ event }) => event === 'reset')
+        .map(({ data }) => data['topic'])
     }
     assert.deepEqual(await resets(now), [])
     assert.deepEqual(await resets(now.replace('life2', 'life1')), ['catalog'])
@@ -124,16 +126,16 @@ describe('the stream', () => {
     assert.deepEqual(await resets(now.replace(/c\d+~/, 'c999~')), ['catalog'])
     assert.deepEqual(await resets('a~b'), ['catalog', 'events'])
     assert.deepEqual(await resets('41'), ['catalog', 'events'])
-    node.forget(4)
+    node.dropOldestEvents(4)
     assert.deepEqual(await resets(now.replace(/e\d+$/, 'e2')), ['events'])
   })
 
-  test('a change too large to be listed is a reset', async () => {
+  test('sends a reset for a change that is too large to list', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     const stream = await follow(served, '/v1/stream?topics=catalog')
     await stream.until('hello')
-    node.catalog.apply(Array.from({ length: 300 }, (_, at) => listedMember(at + 1)))
+    node.catalog.apply(Array.from({ length: 300 }, (_, index) => listedMember(index + 1)))
     await stream.until('hello', 'reset')
     node.catalog.markStale()
     await stream.until('hello', 'reset', 'catalog')
@@ -144,23 +146,29 @@ describe('the stream', () => {
     stream.end()
   })
 
-  test('says that it is still there, though news for others comes all the time', async () => {
+  test('sends heartbeats even while changes for other clients keep waking it', async () => {
     const node = createFakeNode()
-    const live = createChangeTracker(node.api)
-    const gone = new AbortController()
-    const running = live.run(gone.signal)
-    const call = { api: node.api, live, signal: gone.signal, header: () => undefined, query: {} }
-    const news = setInterval(() => node.become({ warnings: [] }), 20)
-    const began = performance.now()
-    const messages: string[] = []
-    for await (const message of stream(call, ['catalog'], 100)) {
-      messages.push(message)
-      if (messages.length === 3) gone.abort()
+    const tracker = createChangeTracker(node.api)
+    const stop = new AbortController()
+    const running = tracker.run(stop.signal)
+    const request = {
+      api: node.api,
+      tracker,
+      signal: stop.signal,
+      header: () => undefined,
+      query: {},
     }
-    clearInterval(news)
+    const unrelatedChanges = setInterval(() => node.become({ warnings: [] }), 20)
+    const startedAt = performance.now()
+    const messages: string[] = []
+    for await (const message of streamChanges(request, ['catalog'], 100)) {
+      messages.push(message)
+      if (messages.length === 3) stop.abort()
+    }
+    clearInterval(unrelatedChanges)
     await running
     assert.deepEqual(messages.slice(1), [': still here\n\n', ': still here\n\n'])
-    assert.ok(performance.now() - began >= 199)
+    assert.ok(performance.now() - startedAt >= 199)
   })
 
   test('a hundred readers all get every event', async () => {
@@ -169,8 +177,8 @@ describe('the stream', () => {
     const readers = await Promise.all(Array.from({ length: 100 }, () => follow(served)))
     await Promise.all(readers.map((reader) => reader.until('hello')))
     for (let count = 0; count < 50; count++) node.heard()
-    const all = ['hello', ...Array<string>(50).fill('event')]
-    await Promise.all(readers.map((reader) => reader.until(...all)))
+    const expected = ['hello', ...Array<string>(50).fill('event')]
+    await Promise.all(readers.map((reader) => reader.until(...expected)))
     for (const reader of readers) reader.end()
   })
 })

@@ -3,37 +3,38 @@ import type { Socket } from 'node:net'
 const UNKNOWN = 'unknown'
 
 /**
- * Connections that have not proved themselves yet, `most` at a time: one more and the oldest is cut,
- * so that whoever begins many and ends none keeps nobody else out.
+ * Tracks connections that have not completed their TLS handshake. Beyond `maxPending` the oldest is
+ * closed, so that a client that opens many and completes none cannot lock others out.
  */
-export const createHandshakeTracker = (most: number) => {
-  const under = new Map<string, Socket>()
-  const proved = new WeakSet<Socket>()
+export const createHandshakeTracker = (maxPending: number) => {
+  const pending = new Map<string, Socket>()
+  const authenticated = new WeakSet<Socket>()
   const addresses = new WeakMap<Socket, string>()
-  // The encrypted connection is another object than the plain one that carries it.
-  const keyOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
+  // The TLS socket is a different object than the TCP socket that carries it.
+  const connectionKey = ({ remoteAddress, remotePort }: Socket): string =>
+    `${remoteAddress} ${remotePort}`
   return {
-    began: (socket: Socket): void => {
-      const key = keyOf(socket)
+    onConnection: (socket: Socket): void => {
+      const key = connectionKey(socket)
       addresses.set(socket, socket.remoteAddress ?? UNKNOWN)
-      under.set(key, socket)
+      pending.set(key, socket)
       socket.once('close', () => {
-        if (under.get(key) === socket) under.delete(key)
+        if (pending.get(key) === socket) pending.delete(key)
       })
-      const [oldest] = under.values()
-      if (under.size > most) oldest?.destroy()
+      const [oldest] = pending.values()
+      if (pending.size > maxPending) oldest?.destroy()
     },
-    ended: (socket: Socket): void => {
-      under.delete(keyOf(socket))
-      proved.add(socket)
+    onSecureConnection: (socket: Socket): void => {
+      pending.delete(connectionKey(socket))
+      authenticated.add(socket)
     },
-    /** Of the encrypted connection; also when it is gone. */
-    addressOf: (socket: Socket & { _parent?: Socket }): string =>
-      // Node's own name for the plain one, which alone was there while the address was known.
+    /** The remote address of a TLS socket, even after it has closed. */
+    remoteAddress: (socket: Socket & { _parent?: Socket }): string =>
+      // `_parent` is Node's name for the TCP socket, whose address was saved while it was open.
       socket.remoteAddress ?? (socket._parent && addresses.get(socket._parent)) ?? UNKNOWN,
-    hasProved: (socket: Socket): boolean => proved.has(socket),
-    cutAll: (): void => {
-      for (const socket of under.values()) socket.destroy()
+    isAuthenticated: (socket: Socket): boolean => authenticated.has(socket),
+    closeAll: (): void => {
+      for (const socket of pending.values()) socket.destroy()
     },
   }
 }

@@ -4,52 +4,54 @@ import { createServer as createTlsServer, type Server as TlsServer } from 'node:
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TlsOptions } from 'node:tls'
+import { createProblem } from '../problem.ts'
 import { PROBLEM_TYPE } from '../route.ts'
 import { createConnectionLimit } from './connection-limit.ts'
 import { createHandshakeTracker } from './handshakes.ts'
 import { rejectPipelining } from './reject-pipelining.ts'
 
-/** Where to listen: a unix socket of root's, or an address. */
+/** A unix socket that only root may use, or a TCP address. */
 export type ListenAddress = { path: string } | { host: string; port: number }
 
-/** What callers may take; times in milliseconds. */
 export type ListenerLimits = {
   connections: number
-  /** Of one address. */
+  /** Connections from one address. */
   perSource: number
-  /** For the headers, and for all of a request. */
+  /** Time to receive the headers. */
   headersMs: number
+  /** Time to receive the whole request. */
   requestMs: number
-  /** A reader that takes nothing for so long is cut. */
+  /** A client that reads nothing for this long is disconnected. */
   stalledMs: number
 }
 
-/** An encrypted place, and who is told of those that fail in its handshake; not of what is broken off. */
 export type ListenerTls = {
   tls: TlsOptions
-  /** `code` is Node's, such as `ERR_SSL_...` or `ERR_TLS_HANDSHAKE_TIMEOUT`. */
+  /**
+   * Called for a failed handshake, but not for an aborted one. `code` is Node's, such as
+   * `ERR_SSL_...` or `ERR_TLS_HANDSHAKE_TIMEOUT`.
+   */
   onRefused(code: string, address: string): void
 }
 
-export type ListenerOptions = {
-  place: ListenAddress
+type ListenerOptions = {
+  address: ListenAddress
   secure?: ListenerTls | undefined
   limits: ListenerLimits
   onRequest: RequestListener
   onConnect(request: IncomingMessage, socket: Duplex): void
   signal: AbortSignal
-  /** It listens now. */
   onListening(): void
 }
 
-const HEADER_BYTES = 8 * 1024
-const HANDSHAKES = 64
+const MAX_HEADER_BYTES = 8 * 1024
+const MAX_PENDING_HANDSHAKES = 64
 
-/** Listens until `signal` aborts; rejects when it cannot. */
+/** Listens until `signal` aborts. Rejects if it cannot bind. */
 export const listen = async (options: ListenerOptions): Promise<void> => {
-  const { place, secure, limits, signal } = options
-  const how = {
-    maxHeaderSize: HEADER_BYTES,
+  const { address, secure, limits, signal } = options
+  const serverOptions = {
+    maxHeaderSize: MAX_HEADER_BYTES,
     headersTimeout: limits.headersMs,
     requestTimeout: limits.requestMs,
     keepAliveTimeout: 20_000,
@@ -58,82 +60,85 @@ export const listen = async (options: ListenerOptions): Promise<void> => {
   }
   const onRequest = rejectPipelining(options.onRequest)
   const server = secure
-    ? createTlsServer({ ...how, ...secure.tls }, onRequest)
-    : createServer(how, onRequest)
+    ? createTlsServer({ ...serverOptions, ...secure.tls }, onRequest)
+    : createServer(serverOptions, onRequest)
   server.maxHeadersCount = 64
   server.on('connection', createConnectionLimit(limits))
   server.on('connect', options.onConnect)
-  const handshakes = createHandshakeTracker(HANDSHAKES)
+  const handshakes = createHandshakeTracker(MAX_PENDING_HANDSHAKES)
   if (secure) {
-    server.on('connection', handshakes.began)
-    server.on('secureConnection', handshakes.ended)
+    server.on('connection', handshakes.onConnection)
+    server.on('secureConnection', handshakes.onSecureConnection)
     server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
-      // Other nodes speak HTTP: who does not is only cut.
+      // Other nodes send valid HTTP, so a client that does not gets no response.
       socket.destroy()
-      // What was broken off, over there or by us, proves nothing: all else has a code of Node's own.
-      const isBrokenOff = error.code?.startsWith('ERR_') !== true
-      if (isBrokenOff || handshakes.hasProved(socket)) return
-      secure.onRefused(error.code ?? '', handshakes.addressOf(socket))
+      // A connection reset by either side says nothing about the client. Real failures have an ERR_ code.
+      const wasAborted = error.code?.startsWith('ERR_') !== true
+      if (wasAborted || handshakes.isAuthenticated(socket)) return
+      secure.onRefused(error.code ?? '', handshakes.remoteAddress(socket))
     })
-  } else server.on('clientError', refuse)
+  } else server.on('clientError', rejectMalformedRequest)
   try {
-    await open(server, place)
+    await bind(server, address)
     options.onListening()
-    await ended(server, signal)
+    await untilAbortOrError(server, signal)
   } finally {
     server.close()
     server.closeAllConnections()
-    handshakes.cutAll()
+    handshakes.closeAll()
   }
 }
 
-const open = (server: Server | TlsServer, place: ListenAddress): Promise<void> =>
+const bind = (server: Server | TlsServer, address: ListenAddress): Promise<void> =>
   new Promise((resolve, reject) => {
     server.once('error', reject)
     server.once('listening', resolve)
-    if (!('path' in place)) {
-      server.listen(place)
+    if (!('path' in address)) {
+      server.listen(address)
       return
     }
-    removeSocket(place.path)
-    // Bound at once, in this very call: nobody else can connect before it is closed to others.
-    const before = process.umask(0o177)
+    removeStaleSocket(address.path)
+    // `listen` binds synchronously, so the socket never exists with wider permissions.
+    const previousUmask = process.umask(0o177)
     try {
-      server.listen(place)
+      server.listen(address)
     } finally {
-      process.umask(before)
+      process.umask(previousUmask)
     }
   })
 
-/** A former agent's socket. */
-const removeSocket = (path: string): void => {
+/** Removes the socket that a previous agent left behind. */
+const removeStaleSocket = (path: string): void => {
   if (lstatSync(path, { throwIfNoEntry: false })) unlinkSync(path)
 }
 
-const ended = (server: Server | TlsServer, signal: AbortSignal): Promise<void> =>
+const untilAbortOrError = (server: Server | TlsServer, signal: AbortSignal): Promise<void> =>
   new Promise((resolve, reject) => {
     server.once('error', reject)
     if (signal.aborted) resolve()
     else signal.addEventListener('abort', () => resolve(), { once: true })
   })
 
-const UNREADABLE: Readonly<Record<string, readonly [number, string, string]>> = {
-  HPE_HEADER_OVERFLOW: [431, 'Headers too large', `headers may have ${HEADER_BYTES} bytes at most`],
-  ERR_HTTP_REQUEST_TIMEOUT: [408, 'Too slow', 'the request did not come in time'],
+const CLIENT_ERRORS: Readonly<Record<string, Parameters<typeof createProblem>>> = {
+  HPE_HEADER_OVERFLOW: [
+    431,
+    'Headers too large',
+    'header-size',
+    `the headers are larger than ${MAX_HEADER_BYTES} bytes`,
+  ],
+  ERR_HTTP_REQUEST_TIMEOUT: [408, 'Request timeout', 'time', 'the request did not arrive in time'],
 }
+const NOT_HTTP = [400, 'Bad request', 'request', 'this is not an HTTP request'] as const
 
-/** What could not be read as a request is answered once and cut. */
-const refuse = (error: NodeJS.ErrnoException, socket: Socket): void => {
-  // An answer may be under way already.
+/** Responds once to an unparsable request and closes the connection. */
+const rejectMalformedRequest = (error: NodeJS.ErrnoException, socket: Socket): void => {
+  // A response may already be in progress.
   if (!socket.writable || socket.bytesWritten > 0) {
     socket.destroy()
     return
   }
-  const wrong = [400, 'Bad request', 'this is not an HTTP request'] as const
-  const [status, title, detail] = UNREADABLE[error.code ?? ''] ?? wrong
-  const code = status === 431 ? 'header-size' : status === 408 ? 'time' : 'request'
-  const type = `urn:serfnode:problem:${code}`
-  const body = JSON.stringify({ type, title, status, detail, code })
+  const [status, title, code, detail] = CLIENT_ERRORS[error.code ?? ''] ?? NOT_HTTP
+  const body = JSON.stringify(createProblem(status, title, code, detail))
   const head = `HTTP/1.1 ${status} ${title}\r\ncontent-type: ${PROBLEM_TYPE}\r\ncontent-length: ${body.length}\r\nconnection: close\r\n\r\n`
   socket.end(head + body, () => socket.destroy())
 }

@@ -2,8 +2,8 @@ import type { RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
 
 /**
- * Cuts a connection that sends a request before the last one is answered. Nobody needs that, and Node
- * would begin them all at once, however many, and say of none but the first that its caller is gone.
+ * Closes a connection that sends a request before the previous one is answered. Node would start
+ * any number of pipelined requests at once, and report a disconnect only to the first.
  */
 export const rejectPipelining = (onRequest: RequestListener): RequestListener => {
   const busy = new WeakSet<Socket>()

@@ -1,75 +1,74 @@
 import { type CatalogChange, diffMember } from '../../../cluster/catalog/change.ts'
 import type { CatalogSnapshot } from '../../../cluster/catalog/snapshot.ts'
 
-/** What made one version of the catalog of the one seen before. */
-export type JournalEntry = { version: number; text: string }
+/** The changes that led to one catalog version, already serialized. */
+type JournalEntry = { version: number; json: string }
 
-const MOST_STEPS = 1_000
-const MOST_CHARS = 1_000_000
-/** More at once are not listed: whoever follows reads the list of members anew. */
-const MOST_CHANGES = 200
+const MAX_ENTRIES = 1_000
+const MAX_CHARS = 1_000_000
+/** A larger change is not listed: followers get a reset and read the member list again. */
+const MAX_CHANGES_PER_ENTRY = 200
 
 /**
- * The catalog's last changes, kept once for all who follow it: a reader is only a version, so a slow
- * one costs no memory and is told when what it has missed is gone.
+ * The catalog's recent changes, stored once for all followers. A follower holds only a version, so a
+ * slow one costs no memory, and it learns when the entries that it missed have been dropped.
  */
 export const createJournal = (
   snapshot: () => CatalogSnapshot,
-  indexOf: (version: number) => string,
+  toIndex: (version: number) => string,
 ) => {
-  let seen = snapshot()
-  /** Everything after this version is in `steps`. */
-  let from = seen.version
-  let steps: JournalEntry[] = []
+  let latest = snapshot()
+  /** `entries` has every change after this version. */
+  let baseVersion = latest.version
+  let entries: JournalEntry[] = []
   let chars = 0
 
-  const forgetUntil = (version: number): void => {
-    from = version
-    steps = []
+  const resetTo = (version: number): void => {
+    baseVersion = version
+    entries = []
     chars = 0
   }
-  const look = (): void => {
-    const now = snapshot()
-    if (now === seen) return
-    const changes = changesBetween(seen, now)
-    seen = now
-    const { version, stale } = now
-    if (changes.length > MOST_CHANGES) {
-      forgetUntil(version)
+  const update = (): void => {
+    const current = snapshot()
+    if (current === latest) return
+    const changes = diffSnapshots(latest, current)
+    latest = current
+    const { version, stale } = current
+    if (changes.length > MAX_CHANGES_PER_ENTRY) {
+      resetTo(version)
       return
     }
-    const text = JSON.stringify({ index: indexOf(version), stale, changes })
-    steps.push({ version, text })
-    chars += text.length
-    while (steps.length > MOST_STEPS || chars > MOST_CHARS) {
-      const oldest = steps.shift()
+    const json = JSON.stringify({ index: toIndex(version), stale, changes })
+    entries.push({ version, json })
+    chars += json.length
+    while (entries.length > MAX_ENTRIES || chars > MAX_CHARS) {
+      const oldest = entries.shift()
       if (!oldest) return
-      from = oldest.version
-      chars -= oldest.text.length
+      baseVersion = oldest.version
+      chars -= oldest.json.length
     }
   }
   return {
-    look,
-    version: (): number => seen.version,
-    /** The steps after `version`; undefined when they are not known (any more). */
+    update,
+    /** The entries after `version`; undefined if the journal does not cover it. */
     since: (version: number): readonly JournalEntry[] | undefined => {
-      look()
-      if (version < from || version > seen.version) return undefined
-      return version === seen.version ? [] : steps.filter((step) => step.version > version)
+      update()
+      if (version < baseVersion || version > latest.version) return undefined
+      return version === latest.version ? [] : entries.filter((entry) => entry.version > version)
     },
   }
 }
 
 export type CatalogJournal = ReturnType<typeof createJournal>
 
-const changesBetween = (before: CatalogSnapshot, after: CatalogSnapshot): CatalogChange[] => {
-  const old = new Map(before.members.map((member) => [member.id, member]))
+const diffSnapshots = (before: CatalogSnapshot, after: CatalogSnapshot): CatalogChange[] => {
+  const previous = new Map(before.members.map((member) => [member.id, member]))
   const changes: CatalogChange[] = []
   for (const member of after.members) {
-    const change = diffMember(old.get(member.id), member)
-    old.delete(member.id)
+    const change = diffMember(previous.get(member.id), member)
+    previous.delete(member.id)
     if (change) changes.push(change)
   }
-  for (const gone of old.values()) changes.push({ type: 'member-reap', member: gone })
+  for (const reaped of previous.values()) changes.push({ type: 'member-reap', member: reaped })
   return changes
 }

@@ -1,36 +1,36 @@
-/** So many are woken before other requests have their turn. */
-const AT_ONCE = 8
+/** Waiters woken per turn of the event loop, so that other requests are served in between. */
+const WAKE_BATCH_SIZE = 8
 
-/** Wakes all who wait, each at most once a ring. */
 export type Notifier = {
-  ring(): void
-  /** Resolves at the next ring, after `ms`, or when `signal` aborts. */
-  next(ms: number, signal: AbortSignal): Promise<void>
+  /** Wakes every current waiter once. */
+  notify(): void
+  /** Resolves at the next `notify`, after `ms`, or when `signal` aborts. */
+  wait(ms: number, signal: AbortSignal): Promise<void>
 }
 
-// A promise shared by all would keep something of every waiter until it rings.
+// A single shared promise would retain memory for every timed-out waiter until the next change.
 export const createNotifier = (): Notifier => {
-  const waiting = new Set<() => void>()
+  const waiters = new Set<() => void>()
   return {
-    ring: () => {
-      const all = [...waiting]
-      const wakeSome = (): void => {
-        for (const wake of all.splice(0, AT_ONCE)) wake()
-        if (all.length > 0) setImmediate(wakeSome)
+    notify: () => {
+      const pending = [...waiters]
+      const wakeBatch = (): void => {
+        for (const wake of pending.splice(0, WAKE_BATCH_SIZE)) wake()
+        if (pending.length > 0) setImmediate(wakeBatch)
       }
-      wakeSome()
+      wakeBatch()
     },
-    next: (ms, signal) =>
+    wait: (ms, signal) =>
       new Promise((resolve) => {
         if (signal.aborted) return resolve()
         const wake = () => {
           clearTimeout(timer)
-          waiting.delete(wake)
+          waiters.delete(wake)
           signal.removeEventListener('abort', wake)
           resolve()
         }
         const timer = setTimeout(wake, ms)
-        waiting.add(wake)
+        waiters.add(wake)
         signal.addEventListener('abort', wake)
       }),
   }

@@ -1,16 +1,19 @@
 import type { CatalogSnapshot } from '../../../cluster/catalog/snapshot.ts'
+import { toJsonLine } from '../route.ts'
 
 /**
- * The bytes of a snapshot, made once however many ask: a thousand members are 300 kB, and a hundred
- * watchers are answered at the same moment.
+ * Serializes each snapshot once, however many clients ask: 1,000 members are 300 kB, and a hundred
+ * watchers may be answered at the same moment.
  */
-export const cacheRendering = (render: (snapshot: CatalogSnapshot) => object) => {
-  const kept = new WeakMap<CatalogSnapshot, { index: string; bytes: Buffer }>()
+export const cacheRendering = <Body>(
+  render: (snapshot: CatalogSnapshot, index: string) => Body,
+) => {
+  const cache = new WeakMap<CatalogSnapshot, { index: string; bytes: Buffer }>()
   return (snapshot: CatalogSnapshot, index: string): Buffer => {
-    const before = kept.get(snapshot)
-    if (before?.index === index) return before.bytes
-    const bytes = Buffer.from(`${JSON.stringify({ index, ...render(snapshot) })}\n`)
-    kept.set(snapshot, { index, bytes })
+    const cached = cache.get(snapshot)
+    if (cached?.index === index) return cached.bytes
+    const bytes = Buffer.from(toJsonLine(render(snapshot, index)))
+    cache.set(snapshot, { index, bytes })
     return bytes
   }
 }

@@ -1,0 +1,95 @@
+// The request bodies. Each schema both validates a request and describes it in the OpenAPI document.
+// `v.check` actions are enforced but have no JSON Schema equivalent, so the document omits them.
+import * as v from 'valibot'
+import { CountSchema, described, describedString } from './common.ts'
+
+const MAX_STRING_LENGTH = 512
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
+
+/** A name, key or id: not empty, and short enough to quote in a message. */
+export const ShortStringSchema = v.pipe(
+  v.string(),
+  v.check(
+    (value) => value !== '' && value.length <= MAX_STRING_LENGTH,
+    `expected a string of 1 to ${MAX_STRING_LENGTH} characters`,
+  ),
+)
+
+const payloadEntries = {
+  payload: v.optional(
+    described(v.unknown(), 'A string is sent as it is, any other JSON value as JSON text.'),
+  ),
+  payload_base64: v.optional(
+    v.pipe(
+      describedString('Use this instead of `payload` for binary data.'),
+      v.check((value) => BASE64.test(value), 'expected base64'),
+    ),
+  ),
+}
+
+export const EmitEventBodySchema = v.strictObject({
+  name: described(ShortStringSchema, '1 to 64 printable ASCII characters without spaces.'),
+  ...payloadEntries,
+})
+
+const QueryFilterSchema = v.pipe(
+  v.strictObject({
+    nodes: v.optional(
+      v.pipe(
+        v.array(v.string()),
+        v.minLength(1, 'expected at least one name'),
+        v.maxLength(100, 'expected at most 100 names'),
+        v.description('Names of members or nodes.'),
+      ),
+    ),
+    role: v.optional(v.string()),
+    // The event bus rejects an empty map. `v.minEntries` would not count a tag named `constructor`.
+    tags: v.optional(v.pipe(v.record(v.string(), v.string()), v.metadata({ minProperties: 1 }))),
+  }),
+  v.minEntries(1, 'must not be empty; omit it to query all members'),
+  v.description('Selects the live members to query. A member must match every field.'),
+)
+
+export const QueryBodySchema = v.strictObject({
+  name: ShortStringSchema,
+  ...payloadEntries,
+  filter: v.optional(QueryFilterSchema),
+  timeout_ms: v.optional(
+    v.pipe(
+      v.number(),
+      v.integer(),
+      v.minValue(50),
+      v.maxValue(60_000),
+      v.description("Defaults to Serf's query timeout, which grows with the cluster."),
+    ),
+  ),
+})
+
+export const ProjectUpBodySchema = v.strictObject({
+  services: described(
+    v.record(v.string(), v.looseObject({})),
+    'The service specs that `serfnode up` derives from a Compose file.',
+  ),
+})
+
+export const ProjectScaleBodySchema = v.strictObject({
+  replicas: v.record(v.string(), CountSchema),
+})
+
+export const ProjectRollbackBodySchema = v.strictObject({
+  service: ShortStringSchema,
+  version: v.optional(
+    described(ShortStringSchema, 'The rollback is refused unless it returns to this version.'),
+  ),
+})
+
+export const HostUpdateBodySchema = v.strictObject({
+  drained: v.optional(v.boolean()),
+  labels: v.optional(v.record(v.string(), describedString('An empty value removes the label.'))),
+  forget: v.optional(v.boolean()),
+})
+
+export const KvPutBodySchema = v.strictObject({
+  key: ShortStringSchema,
+  value: described(v.nullable(v.string()), 'Null removes the key.'),
+})
