@@ -1,11 +1,16 @@
 import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
+import { cliReferencePage } from '../src/cli/help/reference-page.ts'
 import { composeKeysPage } from '../src/spec/compose/reference-page.ts'
 import { settingsPage } from '../src/spec/node-file/reference-page.ts'
 import { serfnodeSchema } from '../src/spec/node-file/serfnode-yml.ts'
 
-/** The files that are made of the source, by their path in the project. */
+// Awaited here because commands are loaded on demand.
+const cliReference = await cliReferencePage()
+
+/** The files that are generated from the source, by their path in the project. */
 export const generatedFiles = (): Record<string, string> => ({
+  'docs/reference/cli.md': cliReference,
   'docs/reference/compose-keys.md': composeKeysPage(),
   'docs/reference/serfnode-yml.md': settingsPage(),
   'serfnode.schema.json': `${JSON.stringify(serfnodeSchema(), null, 2)}\n`,

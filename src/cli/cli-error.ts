@@ -15,8 +15,8 @@ export type CliErrorCode =
 const USAGE_CODES: readonly string[] = ['usage', 'configuration']
 
 /**
- * An error that ends a command. `facts.hint` is what to do next, one line or several; `usage` and
- * `configuration` end the process with 2, the others with 1.
+ * An error that ends a command. `facts.hint` is the next step, on one or more lines. The exit code
+ * is 2 for `usage` and `configuration`, otherwise 1.
  */
 export class CliError extends SerfnodeError<CliErrorCode> {
   constructor(

@@ -1,15 +1,18 @@
+// The contract between `run-cli.ts` and the files under `commands/`: what a command declares and
+// what it may use. Help, shell completion and docs/reference/cli.md derive from these declarations.
+
 import { Argument, Option } from 'commander'
 import type { Docker } from '../drivers/docker/client.ts'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
 import type { Screen } from './output/screen.ts'
 
-/** Standard input; `setRawMode` where it is a terminal. */
+/** Standard input; only a terminal has `setRawMode`. */
 export type Stdin = AsyncIterable<Uint8Array> & {
   isTTY?: boolean
   setRawMode?(on: boolean): unknown
 }
 
-/** What a command may use; each thing is opened only when the command asks for it. */
+/** What a command may use. Connections are opened on first use. */
 export type CommandContext = {
   /** The command line, without `node`, `serfnode` and the options that choose the engine. */
   argv: readonly string[]
@@ -24,13 +27,13 @@ export type CommandContext = {
   signal: AbortSignal
   /** Whether this process runs inside a node. */
   inNode: boolean
-  /** The folder of the node's run-time files, `/run/serfnode`. */
+  /** The node's runtime folder, `/run/serfnode`. */
   runDir: string
-  /** The engine that is meant: see `engine`, DOCKER_HOST, the current context, or this machine's. */
+  /** Connects to the engine chosen by `engine`, DOCKER_HOST or the current context; else the local one. */
   docker(): Promise<Docker>
 }
 
-/** What is there before a command line is read. */
+/** The part of the context that exists before the command line is parsed. */
 export type ProcessContext = Omit<CommandContext, 'argv' | 'engine' | 'docker'> & {
   docker(choice: EngineChoice): Promise<Docker>
 }
@@ -39,27 +42,27 @@ export type ProcessContext = Omit<CommandContext, 'argv' | 'engine' | 'docker'> 
 export type Command = {
   /** One line, for the list of commands. */
   summary: string
-  /** More, for its own help. */
+  /** Details for the command's own help. */
   description?: string
   arguments: Argument[]
   options: Option[]
-  /** Command lines, with what they do. */
+  /** Example command lines, each with an explanation. */
   examples: [line: string, meaning: string][]
-  /** `node`: about one node, so it runs inside that node wherever it was called. */
-  place: 'node' | 'anywhere'
-  /** Whether a command about a node can run without one this time. */
+  /** `node`: the command is about one node, and is forwarded into it when called from outside. */
+  runsIn: 'node' | 'anywhere'
+  /** Whether these options let a `node` command run without a node. */
   needsNoNode?(options: Record<string, unknown>): boolean
-  /** Whether `--node` may name a node on another engine; a node of this engine then asks it. */
-  asksOthers?: true
-  /** Whether it reads stdin, which then has to travel into the node. */
+  /** Whether `--node` may name a node on another engine, which a local node then queries. */
+  allowsRemoteNode?: true
+  /** Whether it reads stdin, which must then be forwarded into the node. */
   readsStdin?(options: Record<string, unknown>): boolean
-  /** What follows its first argument is a command line of its own, whose options are none of ours. */
-  passesOn?: true
-  /** Resolves to the exit code; nothing means 0. */
+  /** Everything after the first argument is another command line: do not parse its options. */
+  passThrough?: true
+  /** Resolves to the exit code; undefined means 0. */
   run(options: never, context: CommandContext): Promise<number | undefined>
 }
 
-/** A command whose `run` gets its arguments and options by their names, as `Options` lists them. */
+/** Defines a command whose `run` receives its arguments and options by name, typed as `Options`. */
 export const defineCommand = <Options>(
   command: Omit<Command, 'run'> & {
     run(options: Options, context: CommandContext): Promise<number | undefined>
@@ -71,20 +74,20 @@ export const argument = (name: string, description: string): Argument =>
 
 export const option = (flags: string, description: string): Option => new Option(flags, description)
 
-/** An option that may stand several times, for a list. */
+/** A repeatable option whose values are collected in an array. */
 export const listOption = (flags: string, description: string): Option =>
-  new Option(flags, description).argParser((value: string, before: string[] = []) => [
-    ...before,
+  new Option(flags, description).argParser((value: string, values: string[] = []) => [
+    ...values,
     value,
   ])
 
-export const jsonOption = (): Option => new Option('--json', 'print JSON, for programs')
+export const jsonOption = (): Option => new Option('--json', 'print JSON')
 
 export const nodeOption = (): Option =>
-  new Option('--node <name>', 'the node to ask: container name, id or node name')
+  new Option('--node <name>', 'the node to query: container name or id, node name or host name')
 
 export const anyNodeOption = (): Option =>
   new Option(
     '--node <name>',
-    'the node to ask, on any host: container name, node name or member id; on this engine also container id',
+    'the node to query, on any host: container name, node name, host name or member id; on this engine also container id',
   )

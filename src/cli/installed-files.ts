@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** Of the source or of the bundle that this is in. */
-const HERE = dirname(fileURLToPath(import.meta.url))
+/** The folder of this source file, or of the bundle that contains it. */
+const MODULE_DIR = dirname(fileURLToPath(import.meta.url))
 
-/** Where files of this installation may be: beside the bundle (image), above it (package), above the source. */
-const FOLDERS = [HERE, join(HERE, '..'), join(HERE, '../..')]
+/** Installed files are beside the bundle (image), above it (package), or above the source (checkout). */
+const SEARCH_DIRS = [MODULE_DIR, join(MODULE_DIR, '..'), join(MODULE_DIR, '../..')]
 
-/** A file that comes with the command, by its path in the checkout; undefined where it is not there. */
+/** Finds a file that ships with the CLI, by its path in the checkout. */
 export const findInstalledFile = (path: string): string | undefined =>
-  FOLDERS.map((folder) => join(folder, path)).find((file) => existsSync(file))
+  SEARCH_DIRS.map((folder) => join(folder, path)).find((file) => existsSync(file))

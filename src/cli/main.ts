@@ -4,21 +4,21 @@ import { runCli } from './run-cli.ts'
 
 const interrupt = new AbortController()
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  // A second Ctrl-C ends the process at once.
+  // `once`, so that a second Ctrl-C kills the process immediately.
   process.once(name, () => interrupt.abort(new Error(`interrupted by ${name}`)))
 }
 
 const context = createProcessContext(interrupt.signal)
-// Left-over handles (a stream given up at a deadline) must not hold the prompt.
-const end = (code: number) => context.close().finally(() => process.exit(code))
+// Exit explicitly: leftover handles, such as a stream abandoned at a deadline, would keep it alive.
+const exit = (code: number) => context.close().finally(() => process.exit(code))
 
-// The reader has what it wanted: serfnode members | head -1.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => end(error.code === 'EPIPE' ? 0 : 1))
-process.stderr.on('error', () => end(1))
+// EPIPE means that the reader has enough: serfnode members | head -1.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => exit(error.code === 'EPIPE' ? 0 : 1))
+process.stderr.on('error', () => exit(1))
 
-abortOnStdinEnd(context, () => interrupt.abort(new Error('the caller is gone')))
+abortOnStdinEnd(context, () => interrupt.abort(new Error('the caller disconnected')))
 
 runCli(process.argv.slice(2), context).then((code) => {
-  // Output must be out.
-  process.stdout.write('', () => process.stderr.write('', () => end(code)))
+  // Flush both streams first.
+  process.stdout.write('', () => process.stderr.write('', () => exit(code)))
 })

@@ -1,15 +1,14 @@
 import { existsSync } from 'node:fs'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
 import type { ProcessContext } from './command.ts'
-import { defaultSocketPath } from './engine/choice.ts'
 import type { EngineConnection } from './engine/connect.ts'
 import { createScreen } from './output/screen.ts'
 
-/** The node's run-time files; the image's entry makes the folder when it starts a node. */
+/** The node's runtime files. The image's entry point creates the folder when it starts a node. */
 const RUN_DIR = '/run/serfnode'
-const ENTRY = '/usr/lib/serfnode/entry'
+const ENTRY_PATH = '/usr/lib/serfnode/entry'
 
-/** The surroundings of a real command line. To be closed when it has ended. */
+/** The context of the real process. Close it when the command has finished. */
 export const createProcessContext = (
   signal: AbortSignal,
 ): ProcessContext & { close: () => Promise<void> } => {
@@ -18,11 +17,11 @@ export const createProcessContext = (
   const closed = new AbortController()
 
   const open = async (choice: EngineChoice): Promise<EngineConnection> => {
-    const { resolveEngine } = await import('../drivers/docker/endpoint/resolve.ts')
-    const { address } = await resolveEngine(choice, env, () => defaultSocketPath(env))
-    const { openEngine, localRegistryLogins: ownLogins } = await import('./engine/connect.ts')
-    return openEngine(address, {
-      logins: ownLogins(env),
+    const { openEngine, localRegistryLogins, resolveEngineAddress } = await import(
+      './engine/connect.ts'
+    )
+    return openEngine(await resolveEngineAddress({ engine: choice, env }), {
+      logins: localRegistryLogins(env),
       signal: AbortSignal.any([signal, closed.signal]),
       quiet: process.argv.includes('__complete'),
     })
@@ -35,15 +34,15 @@ export const createProcessContext = (
     out: createScreen(stdout, env),
     err: createScreen(stderr, env),
     signal,
-    // Also before its agent is up: otherwise the command would be about other nodes of the engine.
-    inNode: existsSync(RUN_DIR) && existsSync(ENTRY),
+    // True even before the agent is up; otherwise the command would act on other nodes of the engine.
+    inNode: existsSync(RUN_DIR) && existsSync(ENTRY_PATH),
     runDir: RUN_DIR,
     docker: async (choice) => {
       opening ??= open(choice)
       return (await opening).docker
     },
     close: async () => {
-      // A login that is not needed any more.
+      // Abort an ssh login that is still in progress.
       closed.abort()
       const opened = await opening?.catch(() => undefined)
       await opened?.close()

@@ -1,46 +1,88 @@
+// All commands by name. Each is loaded only when it is called, to keep startup fast. A name with a
+// space is a subcommand. `help/groups.ts` arranges them for `--help` and the reference page.
+
 import type { Command } from './command.ts'
 
-/** The commands in the order of the help; each is loaded only when it is called. */
-export const COMMANDS: Record<string, () => Promise<Command>> = {
-  init: async () => (await import('./commands/node/init.ts')).init,
-  validate: async () => (await import('./commands/node/validate.ts')).validate,
+type CommandLoader = () => Promise<Command>
+
+const hostCommands = () => import('./commands/cluster/host.ts')
+
+const CURRENT_COMMANDS = {
   up: async () => (await import('./commands/app/up.ts')).up,
   down: async () => (await import('./commands/app/down.ts')).down,
   scale: async () => (await import('./commands/app/scale.ts')).scale,
   rollback: async () => (await import('./commands/app/rollback.ts')).rollback,
-  restart: async () => (await import('./commands/app/restart.ts')).restart,
   start: async () => (await import('./commands/app/start.ts')).start,
+  stop: async () => (await import('./commands/app/stop.ts')).stop,
+  restart: async () => (await import('./commands/app/restart.ts')).restart,
   exec: async () => (await import('./commands/app/exec.ts')).exec,
   config: async () => (await import('./commands/app/config.ts')).config,
-  explain: async () => (await import('./commands/inspect/explain.ts')).explain,
-  'what-if': async () => (await import('./commands/cluster/what-if.ts')).whatIf,
-  rebalance: async () => (await import('./commands/cluster/rebalance.ts')).rebalance,
-  label: async () => (await import('./commands/cluster/label.ts')).label,
+
+  'host ls': async () => (await hostCommands()).hostLs,
+  'host add': async () => (await import('./commands/cluster/host-add.ts')).hostAdd,
+  'host rm': async () => (await hostCommands()).hostRm,
+  'host drain': async () => (await hostCommands()).hostDrain,
+  'host undrain': async () => (await hostCommands()).hostUndrain,
+  'host label': async () => (await hostCommands()).hostLabel,
   leave: async () => (await import('./commands/cluster/leave.ts')).leave,
-  forget: async () => (await import('./commands/cluster/forget.ts')).forget,
+  rebalance: async () => (await import('./commands/cluster/rebalance.ts')).rebalance,
+  'what-if': async () => (await import('./commands/cluster/what-if.ts')).whatIf,
+  token: async () => (await import('./commands/cluster/token.ts')).token,
+  keys: async () => (await import('./commands/cluster/keys.ts')).keys,
+  kv: async () => (await import('./commands/cluster/kv.ts')).kv,
+  'context ls': async () => (await import('./commands/cluster/context.ts')).contextLs,
+
+  init: async () => (await import('./commands/node/init.ts')).init,
+  validate: async () => (await import('./commands/node/validate.ts')).validate,
   build: async () => (await import('./commands/node/build.ts')).build,
   run: async () => (await import('./commands/node/run.ts')).run,
   deploy: async () => (await import('./commands/node/deploy.ts')).deploy,
-  members: async () => (await import('./commands/inspect/members.ts')).members,
-  status: async () => (await import('./commands/inspect/status.ts')).status,
-  open: async () => (await import('./commands/inspect/open.ts')).open,
-  top: async () => (await import('./commands/inspect/top.ts')).top,
-  ps: async () => (await import('./commands/inspect/ps.ts')).ps,
-  logs: async () => (await import('./commands/inspect/logs.ts')).logs,
-  event: async () => (await import('./commands/node/event.ts')).event,
-  events: async () => (await import('./commands/inspect/events.ts')).events,
-  handlers: async () => (await import('./commands/inspect/handlers.ts')).handlers,
-  query: async () => (await import('./commands/node/query.ts')).query,
-  lead: async () => (await import('./commands/node/lead.ts')).lead,
-  kv: async () => (await import('./commands/cluster/kv.ts')).kv,
-  keys: async () => (await import('./commands/cluster/keys.ts')).keys,
-  token: async () => (await import('./commands/cluster/token.ts')).token,
-  stop: async () => (await import('./commands/app/stop.ts')).stop,
-  drain: async () => (await import('./commands/cluster/drain.ts')).drain,
-  undrain: async () => (await import('./commands/cluster/drain.ts')).undrain,
+  drain: async () => (await import('./commands/node/drain.ts')).drain,
+  undrain: async () => (await import('./commands/node/drain.ts')).undrain,
   rm: async () => (await import('./commands/node/rm.ts')).rm,
   gc: async () => (await import('./commands/node/gc.ts')).gc,
-  hosts: async () => (await import('./commands/cluster/context.ts')).contextLs,
+  event: async () => (await import('./commands/node/event.ts')).event,
+  query: async () => (await import('./commands/node/query.ts')).query,
+  lead: async () => (await import('./commands/node/lead.ts')).lead,
+
+  ps: async () => (await import('./commands/inspect/ps.ts')).ps,
+  top: async () => (await import('./commands/inspect/top.ts')).top,
+  logs: async () => (await import('./commands/inspect/logs.ts')).logs,
+  status: async () => (await import('./commands/inspect/status.ts')).status,
+  members: async () => (await import('./commands/inspect/members.ts')).members,
+  explain: async () => (await import('./commands/inspect/explain.ts')).explain,
+  events: async () => (await import('./commands/inspect/events.ts')).events,
+  handlers: async () => (await import('./commands/inspect/handlers.ts')).handlers,
+  open: async () => (await import('./commands/inspect/open.ts')).open,
+
   completion: async () => (await import('./commands/completion.ts')).completion,
   version: async () => (await import('./commands/version.ts')).version,
+} satisfies Record<string, CommandLoader>
+
+export type CommandName = keyof typeof CURRENT_COMMANDS
+
+/** Older spellings that keep working. */
+export const ALIASES: Readonly<Record<string, CommandName>> = {
+  forget: 'host rm',
+  label: 'host label',
+  hosts: 'context ls',
 }
+
+/** The words that only introduce subcommands, with their summaries. */
+export const PARENT_COMMANDS: Readonly<Record<string, string>> = {
+  host: 'manage the machines that share the services',
+  context: 'show the Docker engines that you can choose by name',
+}
+
+export const COMMANDS: Readonly<Record<string, CommandLoader>> = {
+  ...CURRENT_COMMANDS,
+  ...Object.fromEntries(
+    Object.entries(ALIASES).map(([alias, name]) => [alias, CURRENT_COMMANDS[name]]),
+  ),
+}
+
+/** `host` for `host ls`. */
+export const topLevelName = (name: string): string => name.replace(/ .*/, '')
+
+/** Every word that may follow `serfnode`. */
+export const TOP_LEVEL_NAMES = [...new Set(Object.keys(COMMANDS).map(topLevelName))]

@@ -1,30 +1,132 @@
+// Parses a command line, runs its command, and turns the result or error into an exit code. A command
+// that is about one node is forwarded into that node when it is called from outside.
+
 import { CommanderError, Command as Program } from 'commander'
 import { VERSION } from '../lib/version.ts'
 import { toExitCode } from './cli-error.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
 import { translateLegacyFlags } from './deploy/legacy-flags.ts'
-import { ENGINE_FLAGS_HELP, extractEngineFlags } from './engine/choice.ts'
+import { extractEngineFlags } from './engine/choice.ts'
+import { renderOverview } from './help/overview.ts'
 import { formatError } from './output/format-error.ts'
-import { COMMANDS } from './registry.ts'
+import { ALIASES, COMMANDS, PARENT_COMMANDS, topLevelName } from './registry.ts'
 
-const describe = (program: Program, command: Command): void => {
-  program
-    .summary(command.summary)
-    .description([command.summary, command.description].filter(Boolean).join('\n\n'))
-  for (const one of command.arguments) program.addArgument(one)
-  for (const one of command.options) program.addOption(one)
-  const lines = command.examples.map(([line, meaning]) => `  ${line}\n      ${meaning}`)
-  program.addHelpText('after', `\nExamples:\n${lines.join('\n')}`)
+/**
+ * Runs a command line (without `node` and `serfnode`) and resolves to its exit code: 0, 2 for usage
+ * and configuration errors, 1 for other failures, 130 if it was interrupted.
+ */
+export const runCli = async (
+  args: readonly string[],
+  processContext: ProcessContext,
+): Promise<number> => {
+  const { err, signal, inNode, docker } = processContext
+  try {
+    const { engine, argv } = extractEngineFlags(args)
+    // A command for another engine is not about the node that it runs in.
+    const isDefaultEngine = engine.host === undefined && engine.context === undefined
+    return await dispatch({
+      ...processContext,
+      argv: translateLegacyFlags(argv),
+      engine,
+      docker: () => docker(engine),
+      inNode: inNode && isDefaultEngine,
+    })
+  } catch (error) {
+    // Commander has already printed its message.
+    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2
+    if (signal.aborted) return 130
+    for (const line of formatError(error, err)) err.line(line)
+    return toExitCode(error)
+  }
 }
 
-/** Arguments and options by name, in one object; an argument beats the option of its name. */
-const optionsOf = (program: Program): Record<string, unknown> => {
-  const named = program.registeredArguments.map((one, at) => [
-    one.name(),
-    program.processedArgs[at],
-  ])
-  const given = named.filter(([, value]) => value !== undefined)
-  return { ...program.opts(), ...Object.fromEntries(given) }
+const dispatch = async (context: CommandContext): Promise<number> => {
+  const { argv, out } = context
+  // Called by the shell's completion, which must be fast and quiet.
+  if (argv[0] === '__complete') {
+    const { completeNames } = await import('./completion/names.ts')
+    for (const name of await completeNames(argv[1], context)) out.line(name)
+    return 0
+  }
+  if (argv[0] === 'help' && argv[1] === 'environment') {
+    const { renderEnvironmentHelp } = await import('./help/environment.ts')
+    out.write(renderEnvironmentHelp(out.columns ?? 80))
+    return 0
+  }
+  let code = 0
+  const program = createProgram(context)
+  for (const name of commandsToLoad(argv)) {
+    const command = await COMMANDS[name]!()
+    const parser = register(program, name, command)
+    parser.action(async () => {
+      code = await execute(command, parsedOptions(parser), context)
+    })
+  }
+  await program.parseAsync(expandSubcommandHelp(argv), { from: 'user' })
+  return code
+}
+
+const createProgram = ({ out, err }: CommandContext): Program => {
+  const program = new Program('serfnode')
+    .version(VERSION, '-V, --version', 'print the version of Serfnode')
+    .exitOverride()
+    .showHelpAfterError('(see --help)')
+    .configureOutput({
+      writeOut: (text) => out.write(text),
+      writeErr: (text) => err.write(text),
+      getOutHelpWidth: () => out.columns ?? 80,
+      getErrHelpWidth: () => err.columns ?? 80,
+      getOutHasColors: () => false,
+      getErrHasColors: () => false,
+    })
+  program.helpInformation = renderOverview
+  return program
+}
+
+/** Only the called command if it is known. Otherwise all, so that Commander can suggest one. */
+const commandsToLoad = (argv: readonly string[]): string[] => {
+  const [first, second] = argv[0] === 'help' ? argv.slice(1) : argv
+  const names = Object.keys(COMMANDS)
+  const family = names.filter((name) => topLevelName(name) === first)
+  const subcommand = family.filter((name) => name === `${first} ${second}`)
+  return [subcommand, family].find((matches) => matches.length > 0) ?? names
+}
+
+/** Commander's `help` looks at one word only, so `help host ls` becomes `host help ls`. */
+const expandSubcommandHelp = (argv: readonly string[]): string[] => {
+  const [first, parent = '', ...rest] = argv
+  const isAboutSubcommand = first === 'help' && Object.hasOwn(PARENT_COMMANDS, parent)
+  return isAboutSubcommand && rest.length > 0 ? [parent, 'help', ...rest] : [...argv]
+}
+
+const register = (program: Program, name: string, command: Command): Program => {
+  const [first = '', second] = name.split(' ')
+  const parser = second ? parentCommand(program, first).command(second) : program.command(first)
+  const aliasNote = ALIASES[name] && `This is an older spelling of: serfnode ${ALIASES[name]}`
+  parser
+    .summary(command.summary)
+    .description([command.summary, command.description, aliasNote].filter(Boolean).join('\n\n'))
+  for (const argument of command.arguments) parser.addArgument(argument)
+  for (const option of command.options) parser.addOption(option)
+  const examples = command.examples.map(([line, meaning]) => `  ${line}\n      ${meaning}`)
+  parser.addHelpText('after', `\nExamples:\n${examples.join('\n')}`)
+  if (command.passThrough) {
+    program.enablePositionalOptions()
+    parser.passThroughOptions()
+  }
+  return parser
+}
+
+const parentCommand = (program: Program, name: string): Program =>
+  program.commands.find((existing) => existing.name() === name) ??
+  program.command(name).description(PARENT_COMMANDS[name] ?? '')
+
+/** Arguments and options by name, in one object. An argument overrides the option of the same name. */
+const parsedOptions = (parser: Program): Record<string, unknown> => {
+  const args = parser.registeredArguments
+    .map((argument, index) => [argument.name(), parser.processedArgs[index]])
+    .filter(([, value]) => value !== undefined)
+  return { ...parser.opts(), ...Object.fromEntries(args) }
 }
 
 const execute = async (
@@ -32,100 +134,20 @@ const execute = async (
   options: Record<string, unknown>,
   context: CommandContext,
 ): Promise<number> => {
-  const { asksOthers } = command
-  const isAboutNode = command.place === 'node' && !command.needsNoNode?.(options)
-  if (isAboutNode && !context.inNode) {
+  const { allowsRemoteNode } = command
+  const needsNode = command.runsIn === 'node' && !command.needsNoNode?.(options)
+  if (needsNode && !context.inNode) {
     const { runInNode } = await import('./engine/run-in-node.ts')
     const stdin = command.readsStdin?.(options) ?? false
-    return runInNode(context.argv, { node: options['node'], stdin, asksOthers }, context)
+    return runInNode(context.argv, { node: options['node'], stdin, allowsRemoteNode }, context)
   }
-  const run = async (given: object): Promise<number> =>
-    (await command.run(given as never, context)) ?? 0
+  const run = async (values: object): Promise<number> =>
+    (await command.run(values as never, context)) ?? 0
   try {
     return await run(options)
   } catch (error) {
-    if (!(asksOthers && context.inNode)) throw error
-    const { retryByContainerName: orByContainer } = await import('./remote/container-fallback.ts')
-    const again = (node: string): Promise<number> => run({ ...options, node })
-    return orByContainer(error, options['node'], context, again)
-  }
-}
-
-/** Which command `argv` calls; undefined when all are needed, for the help or a suggestion. */
-const calledBy = (argv: readonly string[]): string | undefined => {
-  const name = argv[0] === 'help' ? argv[1] : argv[0]
-  return name !== undefined && Object.hasOwn(COMMANDS, name) ? name : undefined
-}
-
-const runLine = async (context: CommandContext): Promise<number> => {
-  const { argv } = context
-  // Asked by the completion of a shell, which must be fast and quiet.
-  if (argv[0] === '__complete') {
-    const { completeNames } = await import('./completion/names.ts')
-    for (const name of await completeNames(argv[1], context)) context.out.line(name)
-    return 0
-  }
-  let code = 0
-  const program = new Program('serfnode')
-    .description('Joins ordinary Docker containers into a cluster.')
-    .version(VERSION, '-V, --version', 'print the version of Serfnode')
-    .exitOverride()
-    .showHelpAfterError('(see --help)')
-    .configureOutput({
-      writeOut: (text) => context.out.write(text),
-      writeErr: (text) => context.err.write(text),
-      getOutHelpWidth: () => context.out.columns ?? 80,
-      getErrHelpWidth: () => context.err.columns ?? 80,
-      getOutHasColors: () => false,
-      getErrHasColors: () => false,
-    })
-  const called = calledBy(argv)
-  if (called === undefined) {
-    const { settingsHelp } = await import('../spec/settings/settings-help.ts')
-    const variables = settingsHelp(context.out.columns ?? 80)
-    program.addHelpText(
-      'after',
-      `${ENGINE_FLAGS_HELP}\n\nVariables of a node (docker run -e, serfnode run -e):\n${variables}`,
-    )
-  }
-  for (const name of called === undefined ? Object.keys(COMMANDS) : [called]) {
-    const command = await COMMANDS[name]!()
-    const sub = program.command(name)
-    describe(sub, command)
-    if (command.passesOn) {
-      program.enablePositionalOptions()
-      sub.passThroughOptions()
-    }
-    sub.action(async () => {
-      code = await execute(command, optionsOf(sub), context)
-    })
-  }
-
-  await program.parseAsync([...argv], { from: 'user' })
-  return code
-}
-
-/**
- * Runs the command line `words` (without `node` and `serfnode`) and resolves to its exit code: 0, 2
- * for usage and configuration, 1 for other failures, 130 when it was interrupted.
- */
-export const runCli = async (
-  words: readonly string[],
-  surroundings: ProcessContext,
-): Promise<number> => {
-  const { err, signal, inNode, docker } = surroundings
-  try {
-    const { engine, argv: rest } = extractEngineFlags(words)
-    const argv = translateLegacyFlags(rest)
-    // What is asked of another engine is not about this node.
-    const isHere = engine.host === undefined && engine.context === undefined
-    const context = { ...surroundings, argv, engine, docker: () => docker(engine) }
-    return await runLine({ ...context, inNode: inNode && isHere })
-  } catch (error) {
-    // Commander has printed its message already.
-    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2
-    if (signal.aborted) return 130
-    for (const line of formatError(error, err)) err.line(line)
-    return toExitCode(error)
+    if (!(allowsRemoteNode && context.inNode)) throw error
+    const { retryByOtherName } = await import('./remote/name-fallback.ts')
+    return retryByOtherName(error, options['node'], context, (node) => run({ ...options, node }))
   }
 }

@@ -2,10 +2,10 @@ import { once } from 'node:events'
 import { createReadStream } from 'node:fs'
 import type { Pack } from 'tar-stream'
 
-type Header = Parameters<Pack['entry']>[0]
+type TarHeader = Parameters<Pack['entry']>[0]
 
-/** Adds a file with this text, or what has none: a folder or a link. */
-export const addText = (tar: Pack, header: Header, text = ''): Promise<void> =>
+/** Adds a file with this text, or an entry without content: a folder or a link. */
+export const addText = (tar: Pack, header: TarHeader, text = ''): Promise<void> =>
   new Promise((resolve, reject) => {
     tar.entry(header, text, (error) => (error ? reject(error) : resolve()))
   })
@@ -13,12 +13,12 @@ export const addText = (tar: Pack, header: Header, text = ''): Promise<void> =>
 /** Adds the file at `path`. */
 export const addFile = async (
   tar: Pack,
-  header: Header & { size: number },
+  header: TarHeader & { size: number },
   path: string,
 ): Promise<void> => {
   if (header.size === 0) return addText(tar, header)
   const entry = tar.entry(header)
-  // A file that grows meanwhile, such as a log, is cut to the size in its header.
+  // A file that grows meanwhile, such as a log, is truncated to the size in its header.
   for await (const chunk of createReadStream(path, { end: header.size - 1 })) {
     if (!entry.write(chunk)) await once(entry, 'drain')
   }

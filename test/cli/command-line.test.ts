@@ -6,61 +6,28 @@ import { describe, test } from 'node:test'
 import { CliError, toExitCode } from '../../src/cli/cli-error.ts'
 import { serfVersion } from '../../src/cli/commands/version.ts'
 import { defaultSocketPath } from '../../src/cli/engine/choice.ts'
-import { formatAge, parseDurationOption } from '../../src/cli/input/duration.ts'
+import { parseDurationOption } from '../../src/cli/input/duration.ts'
+import { formatAge } from '../../src/cli/output/format.ts'
 import { formatError } from '../../src/cli/output/format-error.ts'
-import { COMMANDS } from '../../src/cli/registry.ts'
 import { decodeToken } from '../../src/cluster/secret/token.ts'
 import { connectDocker } from '../../src/drivers/docker/client.ts'
 import { DockerError } from '../../src/drivers/docker/errors.ts'
 import { ConfigError } from '../../src/spec/yaml/config-error.ts'
 import { serfnode } from './harness.ts'
 
-const READING = ['validate', 'members', 'status', 'ps', 'logs', 'query', 'token', 'gc', 'version']
-const names = Object.keys(COMMANDS)
 const paint = (_: unknown, text: string): string => text
 
-describe('every command', () => {
-  for (const name of names) {
-    test(`${name} has a help with an example`, async () => {
-      const { code, stdout, stderr } = await serfnode([name, '--help'])
-      assert.deepEqual([code, stderr], [0, ''])
-      assert.match(stdout, new RegExp(`^Usage: serfnode ${name} `))
-      assert.match(stdout, new RegExp(`Examples:\n(.*\n)*.*\\bserfnode ${name}`))
-      assert.equal((await serfnode(['help', name])).stdout, stdout)
-    })
-  }
-
-  for (const name of READING) {
-    test(`${name} reads, and so has --json`, async () => {
-      assert.match((await serfnode([name, '--help'])).stdout, /--json/)
-    })
-  }
-})
-
-describe('a command line', () => {
-  test('of nothing shows all commands, as an error of usage', async () => {
-    const { code, stdout, stderr } = await serfnode([])
-    assert.deepEqual([code, stdout], [2, ''])
-    for (const name of names) assert.match(stderr, new RegExp(`^ {2}${name} `, 'm'))
-  })
-
-  test('of --help shows the variables of a node too', async () => {
-    const { code, stdout } = await serfnode(['--help'])
-    assert.equal(code, 0)
-    for (const name of ['PEER', 'SERFNODE_TOKEN_FILE'])
-      assert.match(stdout, new RegExp(`^ {2}${name} `, 'm'))
-  })
-
-  test('of token --new prints one of a cluster that is yet to be, and asks no node for it', async () => {
+describe('the command line', () => {
+  test('token --new prints the token of a new cluster without contacting a node', async () => {
     const docker = () => Promise.reject(new Error('asked'))
-    const [one, other] = [1, 2].map(() => serfnode(['token', '--new'], { docker }))
-    const { code, stdout } = await one!
+    const [first, otherResult] = [1, 2].map(() => serfnode(['token', '--new'], { docker }))
+    const { code, stdout } = await first!
     assert.equal(code, 0)
     assert.deepEqual(decodeToken(stdout).seeds, [])
-    assert.notEqual((await other!).stdout, stdout)
+    assert.notEqual((await otherResult!).stdout, stdout)
   })
 
-  test('with a wrong command or option suggests the right one', async () => {
+  test('a mistyped command or option gets a suggestion', async () => {
     const wrong = await serfnode(['membres'])
     assert.deepEqual([wrong.code, wrong.stdout], [2, ''])
     assert.match(wrong.stderr, /unknown command 'membres'\n\(Did you mean members\?\)/)
@@ -69,7 +36,7 @@ describe('a command line', () => {
     assert.match(option.stderr, /unknown option '--jsno'\n\(Did you mean --json\?\)/)
   })
 
-  test('with a missing or surplus argument is an error of usage', async () => {
+  test('a missing or extra argument is a usage error', async () => {
     for (const argv of [
       ['run'],
       ['event'],
@@ -86,7 +53,7 @@ describe('a command line', () => {
 })
 
 describe('without an engine', () => {
-  test('a command says so in one line, and what to do', async () => {
+  test('a command reports it in one line, with a hint', async () => {
     const docker = async () => connectDocker({ socketPath: '/nowhere/docker.sock' })
     for (const argv of [
       ['ps'],
@@ -107,14 +74,14 @@ describe('without an engine', () => {
     }
   })
 
-  test('a node without a socket shows what it knows itself', async () => {
+  test('a node without a Docker socket shows its own status', async () => {
     const runDir = await mkdtemp(join(tmpdir(), 'sntest-cli-'))
     try {
       const docker = async () => connectDocker({ socketPath: '/nowhere/docker.sock' })
-      const world = { docker, runDir, inNode: true }
-      assert.match((await serfnode(['ps'], world)).stderr, /^error: read the status of this node/)
+      const options = { docker, runDir, inNode: true }
+      assert.match((await serfnode(['ps'], options)).stderr, /^error: read the status of this node/)
       const { writeFile } = await import('node:fs/promises')
-      const who = { id: 'web.1', name: 'web', role: 'web', cluster: 'default' }
+      const identity = { id: 'web.1', name: 'web', role: 'web', cluster: 'default' }
       const child = {
         name: 'app',
         container: 'app_app_web',
@@ -122,13 +89,13 @@ describe('without an engine', () => {
         state: 'running',
         restarts: 1,
       }
-      const status = { ...who, phase: 'up', warnings: ['no socket'], children: [child] }
+      const status = { ...identity, phase: 'up', warnings: ['no socket'], children: [child] }
       await writeFile(join(runDir, 'status.json'), JSON.stringify(status))
-      const { code, stdout } = await serfnode(['ps', '--json'], world)
+      const { code, stdout } = await serfnode(['ps', '--json'], options)
       assert.equal(code, 0)
-      const [shown] = JSON.parse(stdout)
+      const [view] = JSON.parse(stdout)
       assert.deepEqual(
-        [shown.node, shown.warnings, shown.children[0].name],
+        [view.node, view.warnings, view.children[0].name],
         ['web', ['no socket'], 'app'],
       )
     } finally {
@@ -136,64 +103,64 @@ describe('without an engine', () => {
     }
   })
 
-  test('serf that is down is named, and where to look', async () => {
-    const world = { inNode: true, env: { RPC_PORT: '1' } }
+  test('a command reports that Serf is down, and points to the logs', async () => {
+    const options = { inNode: true, env: { RPC_PORT: '1' } }
     for (const argv of [['members'], ['event', 'x'], ['query', 'x']]) {
-      const { code, stdout, stderr } = await serfnode(argv, world)
+      const { code, stdout, stderr } = await serfnode(argv, options)
       assert.deepEqual([code, stdout], [1, ''])
       assert.match(
         stderr,
-        /^error: ask serf: connect to serf at 127\.0\.0\.1:1: .*\n.*serfnode logs/,
+        /^error: query serf: connect to serf at 127\.0\.0\.1:1: .*\n.*serfnode logs/,
       )
     }
   })
 })
 
-test('top needs a terminal, and says what does not', async () => {
+test('top needs a terminal, and suggests commands that do not', async () => {
   const { code, stdout, stderr } = await serfnode(['top'])
   assert.deepEqual([code, stdout], [2, ''])
   assert.match(stderr, /^error: top needs a terminal\n.*serfnode status/)
 })
 
 describe('an event', () => {
-  const world = { inNode: true, env: { RPC_PORT: '1' } }
+  const options = { inNode: true, env: { RPC_PORT: '1' } }
 
-  test('that Serf would drop is refused before Serf sees it', async () => {
+  test('is rejected up front if Serf would drop it', async () => {
     for (const argv of [
       ['event', 'a b'],
       ['event', 'x'.repeat(65)],
       ['event', 'x', 'p'.repeat(1_000_001)],
       ['event', ''],
     ]) {
-      const { code, stderr } = await serfnode(argv, world)
+      const { code, stderr } = await serfnode(argv, options)
       assert.equal(code, 2, stderr)
       assert.match(stderr, /^error: send the event: event /)
     }
   })
 
-  test('takes its payload from stdin, which has a limit too', async () => {
-    // What gossip cannot carry goes by the agent alone.
+  test('can take its payload from stdin, up to a limit', async () => {
+    // A payload too large for gossip can only go through the agent.
     const { code, stderr } = await serfnode(['event', 'x', '-'], {
-      ...world,
+      ...options,
       stdin: 'p'.repeat(600),
     })
     assert.equal(code, 2, stderr)
     assert.match(stderr, /600 bytes, only 4\d\d are possible with this name while the agent/)
-    const huge = await serfnode(['event', 'x', '-'], { ...world, stdin: 'p'.repeat(1 << 20) })
+    const huge = await serfnode(['event', 'x', '-'], { ...options, stdin: 'p'.repeat(1 << 20) })
     assert.equal(huge.code, 2)
     assert.match(huge.stderr, /more than 1000000 bytes/)
   })
 
-  test("does not use a query's name that is Serf's own", async () => {
-    const { code, stderr } = await serfnode(['query', '_serf_ping'], world)
+  test('cannot be a query with a name that Serf reserves', async () => {
+    const { code, stderr } = await serfnode(['query', '_serf_ping'], options)
     assert.equal(code, 2)
     assert.match(stderr, /_serf_ is for Serf itself/)
   })
 })
 
-describe('the engine of a command line', () => {
-  test('is that of the usual socket, or of the host below /host', () => {
-    const only = (path: string) => (asked: string) => asked === path
+describe('the default engine socket', () => {
+  test('is the standard one, or the one of the host below /host', () => {
+    const only = (path: string) => (candidate: string) => candidate === path
     const at = (env: NodeJS.ProcessEnv, path: string) => defaultSocketPath(env, only(path))
     assert.equal(at({}, '/var/run/docker.sock'), '/var/run/docker.sock')
     assert.equal(at({}, '/host/run/docker.sock'), '/host/run/docker.sock')
@@ -203,7 +170,7 @@ describe('the engine of a command line', () => {
 })
 
 describe('an error', () => {
-  test('is one line of causes, then what to do', () => {
+  test('is printed as one line of causes, then a hint', () => {
     const cause = new Error('connection refused')
     const error = new CliError('failed', 'ask serf', { cause, hint: 'look at the logs' })
     assert.deepEqual(formatError(error, { paint }), [
@@ -213,27 +180,30 @@ describe('an error', () => {
     assert.equal(toExitCode(error), 1)
   })
 
-  test('of settings begins with its place, and ends with 2', () => {
+  test('in the settings starts with its location, and exits with 2', () => {
     const error = new ConfigError([{ file: 'a.yml', line: 3, column: 5, message: 'found x' }])
     assert.deepEqual(formatError(error, { paint }), ['a.yml:3:5: found x'])
     assert.equal(toExitCode(error), 2)
     assert.equal(toExitCode(new CliError('usage', 'x')), 2)
   })
 
-  test('that a full disk is behind says so, whatever else was thought of', () => {
+  test('caused by a full disk says so, overriding any other hint', () => {
     const full = new DockerError('server', 'pull image web: write /x: no space left on device')
     const error = new CliError('failed', 'start a node', {
       cause: full,
       hint: 'is the name right?',
     })
     assert.match(formatError(error, { paint })[1] ?? '', /disk is full/)
-    const other = new DockerError('server', 'pull image web: lookup x: no such host')
-    const thought = new CliError('failed', 'start', { cause: other, hint: 'is the name right?' })
-    assert.equal(formatError(thought, { paint })[1], 'is the name right?')
-    assert.match(formatError(other, { paint })[1] ?? '', /registry cannot be reached/)
+    const otherResult = new DockerError('server', 'pull image web: lookup x: no such host')
+    const hinted = new CliError('failed', 'start', {
+      cause: otherResult,
+      hint: 'is the name right?',
+    })
+    assert.equal(formatError(hinted, { paint })[1], 'is the name right?')
+    assert.match(formatError(otherResult, { paint })[1] ?? '', /registry cannot be reached/)
   })
 
-  test('that is a mistake of ours shows where it happened', () => {
+  test('that is a bug includes its stack trace', () => {
     assert.match(
       formatError(new TypeError('x is not a function'), { paint }).join('\n'),
       /at .*command-line/,
@@ -242,14 +212,14 @@ describe('an error', () => {
     assert.deepEqual(formatError(errno, { paint }), ['error: EACCES: denied'])
   })
 
-  test('does not carry what others wrote to the terminal', () => {
+  test('has its control characters escaped', () => {
     assert.deepEqual(formatError(new CliError('failed', 'a\u001b[2J'), { paint }), [
       'error: a\\x1b[2J',
     ])
   })
 })
 
-test('a time is given in seconds, or with its unit', () => {
+test('durations are parsed as seconds or with a unit, and formatted in their largest unit', () => {
   assert.deepEqual(
     ['5', '5s', '0.5', '500ms', '2m'].map(parseDurationOption),
     [5000, 5000, 500, 500, 120_000],
@@ -260,7 +230,7 @@ test('a time is given in seconds, or with its unit', () => {
   assert.deepEqual(spans, ['0s', '119s', '2m', '119m', '2h', '2d'])
 })
 
-test('the version of serf is that of its package', () => {
+test('the version of Serf is read from its Debian package', () => {
   const status =
     'Package: serfx\nVersion: 1\n\nPackage: serf\nStatus: ok\nVersion: 0.10.1-1+b14\n\nPackage: z\nVersion: 2\n'
   assert.equal(serfVersion(status), '0.10.1-1+b14')

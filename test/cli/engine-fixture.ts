@@ -6,14 +6,14 @@ import { tryDocker } from '../support/docker.ts'
 import { BASE } from '../support/images.ts'
 import { serfnode } from './harness.ts'
 
-/** A node of a child that runs and one that cannot. */
+/** A node with one child that runs and one that cannot start. */
 export const webYml = `serfnode: {role: web}
 children:
   app: {image: '${BASE}', command: sleep 1d, init: true, expose: [5000], env_file: conf/app.env}
   missing: {image: 'sntest-cli-no-such-image', pull: never}
 `
 
-/** What tests of the CLI on a real engine share: a cluster, a folder and images, all removed. */
+/** For CLI tests on a real engine: a cluster, a folder and images, all removed by `end`. */
 export const createEngineFixture = (cluster: string) => {
   const setup = testCluster(cluster)
   const built = `${setup.cluster}-image`
@@ -23,7 +23,7 @@ export const createEngineFixture = (cluster: string) => {
     ...setup,
     built,
     removeImages,
-    /** The options by which a node of `serfnode run` is one of this test. */
+    /** Options that put a node of `serfnode run` into this test's cluster. */
     ours: [
       '--cluster',
       setup.cluster,

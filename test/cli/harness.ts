@@ -6,16 +6,16 @@ import { connectDocker } from '../../src/drivers/docker/client.ts'
 
 export type CliResult = { code: number; stdout: string; stderr: string }
 
-type World = Partial<
+type CliTestOptions = Partial<
   Pick<CommandContext, 'cwd' | 'env' | 'docker' | 'inNode' | 'runDir' | 'signal'>
 > & {
   columns?: number
   stdin?: string
-  /** Told all of stdout so far, whenever there is more. */
+  /** Called with all of stdout so far after each write. */
   onOutput?: (text: string) => void
 }
 
-/** A screen that remembers; `columns` as COLUMNS would give it. */
+/** A screen that records its output. `columns` acts like COLUMNS. */
 const memoryScreen = (
   columns: number | undefined,
   onOutput?: (text: string) => void,
@@ -28,13 +28,16 @@ const memoryScreen = (
     },
   }
   const env = columns === undefined ? {} : { COLUMNS: String(columns) }
-  // Only `write` is ever called of an output that is no terminal.
+  // A screen calls only `write` on an output that is not a terminal.
   return { ...createScreen(output as never, env), text: () => text }
 }
 
 /** Runs a command line in this process, as `serfnode` would. */
-export const serfnode = async (argv: readonly string[], world: World = {}): Promise<CliResult> => {
-  const { columns, stdin = '', onOutput, ...given } = world
+export const serfnode = async (
+  argv: readonly string[],
+  options: CliTestOptions = {},
+): Promise<CliResult> => {
+  const { columns, stdin = '', onOutput, ...overrides } = options
   const out = memoryScreen(columns, onOutput)
   const err = memoryScreen(columns)
   const code = await runCli(argv, {
@@ -47,7 +50,7 @@ export const serfnode = async (argv: readonly string[], world: World = {}): Prom
     inNode: false,
     runDir: '/nowhere',
     docker: async () => connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: 60_000 }),
-    ...given,
+    ...overrides,
   })
   return { code, stdout: out.text(), stderr: err.text() }
 }

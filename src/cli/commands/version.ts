@@ -2,18 +2,18 @@ import { readFileIfExists } from '../../lib/files.ts'
 import { VERSION } from '../../lib/version.ts'
 import { defineCommand, jsonOption } from '../command.ts'
 
-type Options = { json?: boolean }
+type VersionCommandOptions = { json?: boolean }
 
 /**
- * Debian's serf prints a version that it has not had for years, so the package list is read: the
- * paragraph of serf in dpkg's status. Undefined outside the image.
+ * Reads Serf's version from dpkg's status file, because Debian's `serf version` prints one that is
+ * years out of date. Undefined outside the image.
  */
 export const serfVersion = (dpkgStatus: string): string | undefined => {
-  const paragraph = dpkgStatus.split('\n\n').find((one) => /^Package: serf$/m.test(one))
+  const paragraph = dpkgStatus.split('\n\n').find((entry) => /^Package: serf$/m.test(entry))
   return /^Version: (\S+)$/m.exec(paragraph ?? '')?.[1]
 }
 
-export const version = defineCommand<Options>({
+export const version = defineCommand<VersionCommandOptions>({
   summary: 'print the versions of Serfnode, Node.js and Serf',
   arguments: [],
   options: [jsonOption()],
@@ -21,7 +21,7 @@ export const version = defineCommand<Options>({
     ['serfnode version', 'this Serfnode'],
     ['docker exec NODE serfnode version --json', 'the versions in a node'],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ json }, { out }) => {
     const serf = serfVersion((await readFileIfExists('/var/lib/dpkg/status')) ?? '')
     const versions = { serfnode: VERSION, node: process.versions.node, ...(serf && { serf }) }

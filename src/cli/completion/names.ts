@@ -6,35 +6,37 @@ import { isNode, primaryContainerName } from '../engine/nodes.ts'
 /** Short, since the user waits for the completion. */
 const DEADLINE_MS = 1_000
 
-// The shell would run the text in a `$(...)`, and a label may contain anything.
-const HARMLESS = /^[\w.-]+(\/[\w.-]+)?$/
+// The shell would execute a `$(...)` in a completion, and a label may contain anything.
+const SAFE_NAME = /^[\w.-]+(\/[\w.-]+)?$/
 
 /**
- * The names behind `serfnode __complete`: containers of nodes, for `targets` NODE/CHILD too, and
- * `contexts`. One call to the engine; nothing when there is none, or when it is slow.
+ * The names that `serfnode __complete` prints: node containers, also NODE/CHILD for `targets`, or
+ * `contexts`. Makes one call to the engine, and returns nothing if that fails or is slow.
  */
 export const completeNames = async (
-  of: string | undefined,
+  kind: string | undefined,
   { docker, env, signal }: Pick<CommandContext, 'docker' | 'env' | 'signal'>,
 ): Promise<string[]> => {
-  if (of === 'contexts') return contextNames(env)
-  const ask = async (): Promise<string[]> => {
-    const all = await (await docker()).listContainers({ all: true })
-    const nodes = all.filter(isNode)
+  if (kind === 'contexts') return contextNames(env)
+  const listNames = async (): Promise<string[]> => {
+    const containers = await (await docker()).listContainers({ all: true })
+    const nodes = containers.filter(isNode)
     return nodes.flatMap((node) => {
       const name = primaryContainerName(node)
-      const children = all.filter(({ Labels }) => Labels[LABEL.owner] === node.Id)
+      const children = containers.filter(({ Labels }) => Labels[LABEL.owner] === node.Id)
       const targets = children.map(({ Labels }) => `${name}/${Labels[LABEL.child]}`)
-      return (of === 'targets' ? [name, ...targets] : [name]).filter((one) => HARMLESS.test(one))
+      return (kind === 'targets' ? [name, ...targets] : [name]).filter((candidate) =>
+        SAFE_NAME.test(candidate),
+      )
     })
   }
-  const late = pause(DEADLINE_MS, signal).then((): string[] => [])
-  // No engine, no names: an error in the middle of a command line helps nobody.
-  return Promise.race([ask().catch((): string[] => []), late])
+  const timeout = pause(DEADLINE_MS, signal).then((): string[] => [])
+  // Ignore errors: a message in the middle of a command line helps nobody.
+  return Promise.race([listNames().catch((): string[] => []), timeout])
 }
 
 const contextNames = async (env: CommandContext['env']): Promise<string[]> => {
   const { listEngines } = await import('../../drivers/docker/endpoint/resolve.ts')
   const { found } = await listEngines(env)
-  return found.map(({ name }) => name).filter((name) => HARMLESS.test(name))
+  return found.map(({ name }) => name).filter((name) => SAFE_NAME.test(name))
 }

@@ -1,7 +1,7 @@
 import type { Argument, Option } from 'commander'
-import { COMMANDS } from '../registry.ts'
+import { COMMANDS, PARENT_COMMANDS } from '../registry.ts'
 
-/** What may stand at a place: fixed words, names that the engine knows, files, or anything. */
+/** Where the completions of a value come from: fixed words, names on the engine, files, or nowhere. */
 export type CompletionSource =
   | { type: 'words'; words: readonly string[] }
   | { type: 'names'; of: 'nodes' | 'targets' }
@@ -16,7 +16,7 @@ export type OptionCompletion = {
 }
 export type ArgumentCompletion = { name: string; kind: CompletionSource; repeats: boolean }
 
-/** A command line's words, for every shell. */
+/** What a shell can complete of a command. A subcommand's `name` has a space: `host ls`. */
 export type CommandCompletion = {
   name: string
   summary: string
@@ -25,7 +25,7 @@ export type CommandCompletion = {
 }
 
 /** By the name of an argument, or of an option without its dashes. */
-const KINDS: Record<string, CompletionSource> = {
+const SOURCES_BY_NAME: Record<string, CompletionSource> = {
   node: { type: 'names', of: 'nodes' },
   nodes: { type: 'names', of: 'nodes' },
   peer: { type: 'names', of: 'nodes' },
@@ -35,38 +35,59 @@ const KINDS: Record<string, CompletionSource> = {
   yaml: { type: 'files' },
 }
 
-const kindOf = (name: string, choices: readonly string[] | undefined): CompletionSource =>
-  choices ? { type: 'words', words: choices } : (KINDS[name] ?? { type: 'anything' })
+const findSource = (name: string, choices: readonly string[] | undefined): CompletionSource =>
+  choices ? { type: 'words', words: choices } : (SOURCES_BY_NAME[name] ?? { type: 'anything' })
 
-const HELP: OptionCompletion = { flags: ['-h', '--help'], meaning: 'display help', repeats: false }
+const HELP_OPTION: OptionCompletion = {
+  flags: ['-h', '--help'],
+  meaning: 'display help',
+  repeats: false,
+}
 
-const optionWords = (option: Option): OptionCompletion => {
+const toOptionCompletion = (option: Option): OptionCompletion => {
   const { short, long, description, argChoices, parseArg } = option
   return {
     flags: [short, long].filter((flag) => flag !== undefined),
     meaning: description,
-    ...(option.required && { value: kindOf(option.name(), argChoices) }),
-    // Our list options gather what they are given; see listOption.
+    ...(option.required && { value: findSource(option.name(), argChoices) }),
+    // Only options created by `listOption` can be repeated.
     repeats: parseArg !== undefined && /may be repeated/.test(description),
   }
 }
 
-const argumentWords = (one: Argument): ArgumentCompletion => ({
-  name: one.name(),
-  kind: kindOf(one.name(), one.argChoices),
-  repeats: one.variadic,
+const toArgumentCompletion = (argument: Argument): ArgumentCompletion => ({
+  name: argument.name(),
+  kind: findSource(argument.name(), argument.argChoices),
+  repeats: argument.variadic,
 })
 
-/** All commands with what they take, as they are declared. */
-export const loadCompletions = async (): Promise<CommandCompletion[]> =>
-  Promise.all(
+/** `host` and the like: their only argument is a subcommand. */
+const parentCompletions = (): CommandCompletion[] =>
+  Object.entries(PARENT_COMMANDS).map(([name, summary]) => {
+    const words = Object.keys(COMMANDS).flatMap((command) =>
+      command.startsWith(`${name} `) ? command.slice(name.length + 1) : [],
+    )
+    const subcommand = { name: 'command', kind: { type: 'words', words }, repeats: false } as const
+    return { name, summary, options: [HELP_OPTION], arguments: [subcommand] }
+  })
+
+/** The completions of all commands, from their definitions, sorted by name. */
+export const loadCompletions = async (): Promise<CommandCompletion[]> => {
+  const commands = await Promise.all(
     Object.entries(COMMANDS).map(async ([name, load]) => {
       const command = await load()
       return {
         name,
         summary: command.summary,
-        options: [...command.options.filter(({ hidden }) => !hidden).map(optionWords), HELP],
-        arguments: command.arguments.map(argumentWords),
+        options: [
+          ...command.options.filter(({ hidden }) => !hidden).map(toOptionCompletion),
+          HELP_OPTION,
+        ],
+        arguments: command.arguments.map(toArgumentCompletion),
       }
     }),
   )
+  return [...commands, ...parentCompletions()].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+export const isTopLevel = ({ name }: CommandCompletion): boolean => !name.includes(' ')

@@ -1,12 +1,17 @@
-import type { CommandCompletion, CompletionSource, OptionCompletion } from './spec.ts'
+import { PARENT_COMMANDS } from '../registry.ts'
+import {
+  type CommandCompletion,
+  type CompletionSource,
+  isTopLevel,
+  type OptionCompletion,
+} from './spec.ts'
 
-/** In single quotes for the shell. */
-const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
+const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
-/** Inside a spec of _arguments or _describe, where colons and brackets part things. */
-const plain = (text: string): string => text.replace(/[[\]:\\]/g, '\\$&')
+/** Escapes the colons and brackets that are separators in a spec of _arguments or _describe. */
+const escapeSpec = (text: string): string => text.replace(/[[\]:\\]/g, '\\$&')
 
-const actionOf = (kind: CompletionSource): string => {
+const toAction = (kind: CompletionSource): string => {
   switch (kind.type) {
     case 'words':
       return `(${kind.words.join(' ')})`
@@ -22,22 +27,22 @@ const actionOf = (kind: CompletionSource): string => {
 
 const optionSpecs = ({ flags, meaning, value, repeats }: OptionCompletion): string[] =>
   flags.map((flag) => {
-    // One of an option's names is enough, unless it may come again.
-    const others = repeats ? '*' : flags.length > 1 ? `(${flags.join(' ')})` : ''
+    // The short and the long name exclude each other, unless the option can be repeated.
+    const exclusions = repeats ? '*' : flags.length > 1 ? `(${flags.join(' ')})` : ''
     const equals = value && flag.startsWith('--') ? '=' : ''
-    const action = value ? `:value:${actionOf(value)}` : ''
-    return quoted(`${others}${flag}${equals}[${plain(meaning)}]${action}`)
+    const action = value ? `:value:${toAction(value)}` : ''
+    return shellQuote(`${exclusions}${flag}${equals}[${escapeSpec(meaning)}]${action}`)
   })
 
 const commandCase = (command: CommandCompletion): string => {
-  const places = command.arguments.map(({ name, kind, repeats }, at) =>
-    quoted(`${repeats ? '*' : at + 1}:${plain(name)}:${actionOf(kind)}`),
+  const argumentSpecs = command.arguments.map(({ name, kind, repeats }, index) =>
+    shellQuote(`${repeats ? '*' : index + 1}:${escapeSpec(name)}:${toAction(kind)}`),
   )
-  const specs = [...command.options.flatMap(optionSpecs), ...places]
-  return `    ${command.name})\n      _arguments -s ${specs.join(' \\\n        ')} ;;`
+  const specs = [...command.options.flatMap(optionSpecs), ...argumentSpecs]
+  return `    ${command.name.replace(' ', '/')})\n      _arguments -s ${specs.join(' \\\n        ')} ;;`
 }
 
-/** The completion for zsh: what is fixed stands in it, with its meaning; names are asked for. */
+/** The zsh script. Fixed words are embedded with their descriptions; names come from `serfnode __complete`. */
 export const zshScript = (commands: readonly CommandCompletion[]): string => `#compdef serfnode
 # zsh completion for serfnode, printed by: serfnode completion zsh
 _serfnode_nodes() {
@@ -48,7 +53,7 @@ _serfnode_targets() {
 }
 _serfnode() {
   local -a commands serfnode_engine
-  # What says which engine is meant goes along when names are asked for.
+  # Pass the engine options on to __complete.
   while (( CURRENT > 2 )) && [[ $words[2] == (-H|-c|--host|--context)(|=*) ]]; do
     if [[ $words[2] == *=* ]]; then
       serfnode_engine+=($words[2]); words[2]=(); (( CURRENT -= 1 ))
@@ -60,7 +65,10 @@ _serfnode() {
     fi
   done
   commands=(
-${commands.map(({ name, summary }) => `    ${quoted(`${name}:${plain(summary)}`)}`).join('\n')}
+${commands
+  .filter(isTopLevel)
+  .map(({ name, summary }) => `    ${shellQuote(`${name}:${escapeSpec(summary)}`)}`)
+  .join('\n')}
     'help:display help for a command'
   )
   if (( CURRENT == 2 )); then
@@ -69,8 +77,12 @@ ${commands.map(({ name, summary }) => `    ${quoted(`${name}:${plain(summary)}`)
   fi
   shift words
   (( CURRENT-- ))
+  # A subcommand becomes one word: host/ls.
+  if (( CURRENT > 2 )) && [[ $words[1] == (${Object.keys(PARENT_COMMANDS).join('|')}) ]]; then
+    words[1,2]=("$words[1]/$words[2]"); (( CURRENT-- ))
+  fi
   case $words[1] in
-    help) _describe command commands ;;
+    help) commands+=('environment:list the variables'); _describe command commands ;;
 ${commands.map(commandCase).join('\n')}
   esac
 }

@@ -16,17 +16,18 @@ import { connectHostEngine } from '../hosts/engines.ts'
 import { findHostNode } from '../hosts/host-node.ts'
 import { openBridge } from './bridge.ts'
 
-/** Longer than a watch waits; callers have deadlines of their own. */
-const ANSWER_MS = 60_000
+/** Longer than a watch waits; callers have their own deadlines. */
+const RESPONSE_TIMEOUT_MS = 60_000
 
-/** The ways to the cluster of `first`: by the engine, and with that node's secret to other hosts. */
+/** Opens links to the cluster of `entryNode`: through the engine, and with its secret to other hosts. */
 export const openLinks = async (
   docker: Docker,
-  first: EngineNode,
+  entryNode: EngineNode,
   machine: string | undefined,
 ): Promise<NodeLinks> => {
-  const kept = await docker.readText(first.containerId, `${STATE_DIR}/${SECRET_FILE}`)
-  const secret = kept === undefined ? undefined : parseSecret(kept, first.container).secret
+  const secretFile = await docker.readText(entryNode.containerId, `${STATE_DIR}/${SECRET_FILE}`)
+  const secret =
+    secretFile === undefined ? undefined : parseSecret(secretFile, entryNode.container).secret
   const dial =
     secret &&
     createPeerClient({
@@ -35,34 +36,34 @@ export const openLinks = async (
     })
   const published = new Map<string, readonly PortLink[]>()
 
-  const channelOf = (member: Member) => {
+  const peerChannelTo = (member: Member) => {
     const place =
       !member.refused && isIP(member.addr) && findPeerAddress({ ...member, refused: undefined })
     if (dial && place) return { dial, place }
     throw new DashboardError('refused', `${member.name} has no peer channel`)
   }
-  const running = async (engine: Docker) =>
+  const listRunningNodes = async (engine: Docker) =>
     (await findNodes(engine)).filter(({ state }) => state === 'running')
-  const find = async (engine: Docker, id: string) => {
-    const node = (await running(engine)).find(({ boot }) => boot?.id === id)
+  const locateMember = async (engine: Docker, id: string) => {
+    const node = (await listRunningNodes(engine)).find(({ boot }) => boot?.id === id)
     if (node) return { engine, containerId: node.containerId }
     throw new DashboardError('not-found', `${id} is not on this engine`)
   }
 
-  /** The engine of a host: through the host of this engine, and directly. */
-  const enginesOf = (host: Member, signal: AbortSignal): Promise<Docker>[] => {
-    const to = { id: getHostId(host) ?? '', name: host.name }
+  /** Two routes to a host's engine: through this engine's host node, and directly. */
+  const connectEngines = (host: Member, signal: AbortSignal): Promise<Docker>[] => {
+    const target = { id: getHostId(host) ?? '', name: host.name }
     const agent = createAsyncHttpAgent(async () => {
-      const { dial, place } = channelOf(host)
-      return dial.tunnel(place, { path: to.id, answerMs: REMOTE_TIMEOUT_MS, signal })
+      const { dial, place } = peerChannelTo(host)
+      return dial.tunnel(place, { path: target.id, answerMs: REMOTE_TIMEOUT_MS, signal })
     })
     return [
-      findHostNode(docker).then((own) =>
-        own ? connectHostEngine({ docker, id: own.Id, signal }, to) : docker,
+      findHostNode(docker).then((hostNode) =>
+        hostNode ? connectHostEngine({ docker, id: hostNode.Id, signal }, target) : docker,
       ),
       Promise.resolve(
         connectDocker({
-          endpoint: { at: to.name, opening: { agent } },
+          endpoint: { at: target.name, opening: { agent } },
           timeoutMs: REMOTE_TIMEOUT_MS,
         }),
       ),
@@ -71,10 +72,10 @@ export const openLinks = async (
 
   const readPublished = async (member: string): Promise<void> => {
     const { NetworkSettings } = await docker.inspectContainer(
-      (await find(docker, member)).containerId,
+      (await locateMember(docker, member)).containerId,
     )
-    const ports = Object.entries(NetworkSettings.Ports).flatMap(([name, places]) => {
-      const [port, { HostIp = '', HostPort } = {}] = [Number.parseInt(name, 10), places?.[0]]
+    const ports = Object.entries(NetworkSettings.Ports).flatMap(([name, bindings]) => {
+      const [port, { HostIp = '', HostPort } = {}] = [Number.parseInt(name, 10), bindings?.[0]]
       if (!HostPort || !name.endsWith('/tcp')) return []
       return {
         label: `port ${port}`,
@@ -89,41 +90,42 @@ export const openLinks = async (
     machine,
     near: async (lost, signal) => {
       const rank = ({ boot, container }: EngineNode): number =>
-        boot?.id === lost ? 2 : container === first.container ? 0 : 1
-      const [node] = (await running(docker))
+        boot?.id === lost ? 2 : container === entryNode.container ? 0 : 1
+      const [node] = (await listRunningNodes(docker))
         .filter(
           ({ boot, container }) =>
-            container === first.container || boot?.cluster === first.boot?.cluster,
+            container === entryNode.container || boot?.cluster === entryNode.boot?.cluster,
         )
         .sort((a, b) => rank(a) - rank(b))
-      if (!node) throw new DashboardError('no-answer', 'no node of this cluster runs on the engine')
+      if (!node)
+        throw new DashboardError('no-answer', 'no node of this cluster is running on the engine')
       return openBridge(docker, node.containerId, signal)
     },
     far:
       async (member): Promise<NodeLink> =>
       async (path, { of, signal }) => {
-        const { dial, place } = channelOf(of ?? member)
-        // After a restart another member of the cluster is at that place, and will do.
+        const { dial, place } = peerChannelTo(of ?? member)
+        // After a restart another member of the cluster has that address, and can answer instead.
         return dial.open(
           { ...place, id: of?.id },
-          { path: `/v1${path}`, answerMs: ANSWER_MS, signal },
+          { path: `/v1${path}`, answerMs: RESPONSE_TIMEOUT_MS, signal },
         )
       },
     control: async (member, host, signal) => {
-      const engines = [docker, ...(host ? enginesOf(host, signal) : [])]
-      const found = await Promise.any(
-        engines.map(async (engine) => find(await engine, member.id)),
+      const engines = [docker, ...(host ? connectEngines(host, signal) : [])]
+      const location = await Promise.any(
+        engines.map(async (engine) => locateMember(await engine, member.id)),
       ).catch(() => {
-        const how = `serfnode --host ssh://root@${member.addr} open --control`
+        const command = `serfnode --host ssh://root@${member.addr} open --control`
         throw new DashboardError(
           'conflict',
-          `${member.name} can be controlled only through the Docker engine of its host: ${how}`,
+          `${member.name} can be controlled only through the Docker engine of its host: ${command}`,
         )
       })
-      return openBridge(found.engine, found.containerId, signal)
+      return openBridge(location.engine, location.containerId, signal)
     },
     published: async (member) => {
-      // Of a node on another engine, what it advertises is shown.
+      // For a node on another engine, the dashboard shows its advertised ports instead.
       if (!published.has(member)) await readPublished(member).catch(() => published.set(member, []))
       return published.get(member) ?? []
     },

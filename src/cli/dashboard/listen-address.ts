@@ -5,14 +5,14 @@ import { isLoopback, splitHostPort } from '../../lib/net.ts'
 import { createSelfSignedPem } from '../../lib/x509.ts'
 import { CliError } from '../cli-error.ts'
 
-/** Where the page is served, by `--listen`. Beyond this machine it is encrypted. */
+/** Parses `--listen`. Any address other than loopback gets a self-signed certificate. */
 export const parseListenAddress = (
   listen = '0',
 ): Pick<DashboardOptions, 'place' | 'certificate'> => {
-  const given = /^\d+$/.test(listen)
+  const address = /^\d+$/.test(listen)
     ? `127.0.0.1:${listen}`
     : listen.replace(/^localhost\b/, '127.0.0.1')
-  const place = isIP(given) ? { host: given, port: 0 } : splitHostPort(given)
+  const place = isIP(address) ? { host: address, port: 0 } : splitHostPort(address)
   if (!isIP(place.host) || /^[0.:]+$/.test(place.host) || !(place.port <= 65_535)) {
     throw new CliError(
       'usage',
@@ -23,7 +23,7 @@ export const parseListenAddress = (
     )
   }
   if (isLoopback(place.host)) return { place }
-  // Browsers take no Ed25519, and some refuse a serial number that they have seen with another key.
+  // Browsers do not accept Ed25519, and some reject a serial number they have seen with another key.
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   return {
     place,

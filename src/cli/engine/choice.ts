@@ -9,13 +9,6 @@ const FLAGS: Record<string, keyof EngineChoice> = {
   '--context': 'context',
 }
 
-/** What the help says of them. */
-export const ENGINE_FLAGS_HELP = `
-To use another Docker engine, put one of these before the command:
-  -H, --host <address>   unix:///PATH, tcp://HOST:PORT or ssh://[USER@]HOST[:PORT]
-  -c, --context <name>   a name from: serfnode hosts
-Without them, DOCKER_HOST, DOCKER_CONTEXT or "docker context use" decide.`
-
 /**
  * Removes the options that choose the engine from the front of a command line. Throws
  * CliError `usage`.
@@ -24,26 +17,26 @@ export const extractEngineFlags = (
   argv: readonly string[],
 ): { engine: EngineChoice; argv: readonly string[] } => {
   const engine: EngineChoice = {}
-  let at = 0
+  let index = 0
   for (;;) {
-    const [, flag = '', joined] = /^(-\w|--\w+)(?:=(.*))?$/s.exec(argv[at] ?? '') ?? []
+    const [, flag = '', inlineValue] = /^(-\w|--\w+)(?:=(.*))?$/s.exec(argv[index] ?? '') ?? []
     const name = FLAGS[flag]
-    if (name === undefined) return { engine, argv: argv.slice(at) }
-    const value = joined ?? argv[at + 1] ?? ''
+    if (name === undefined) return { engine, argv: argv.slice(index) }
+    const value = inlineValue ?? argv[index + 1] ?? ''
     if (value === '') throw new CliError('usage', `${flag}: a value must follow`)
     engine[name] = value
-    at += joined === undefined ? 2 : 1
+    index += inlineValue === undefined ? 2 : 1
   }
 }
 
-const USUAL = '/var/run/docker.sock'
+const STANDARD_SOCKET = '/var/run/docker.sock'
 
-/** This machine's engine: the usual place, else 2015's view of it through the host's root. */
+/** The local engine's socket: the standard path, else below the host's root mount as in the 2015 Serfnode. */
 export const defaultSocketPath = (
   env: NodeJS.ProcessEnv,
   exists: (path: string) => boolean = existsSync,
 ): string => {
   const socket = env['DOCKER_SOCKET'] ?? '/run/docker.sock'
-  const candidates = [USUAL, `${env['HOST_PREFIX'] ?? '/host'}${socket}`, socket]
-  return candidates.find(exists) ?? USUAL
+  const candidates = [STANDARD_SOCKET, `${env['HOST_PREFIX'] ?? '/host'}${socket}`, socket]
+  return candidates.find(exists) ?? STANDARD_SOCKET
 }

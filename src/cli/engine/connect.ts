@@ -3,28 +3,37 @@ import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
 import { type CredentialStore, createCredentialStore } from '../../drivers/docker/credentials.ts'
 import type { EngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import { openEndpoint } from '../../drivers/docker/endpoint/open.ts'
-import { getConfigFolders } from '../../drivers/docker/endpoint/resolve.ts'
+import { getConfigFolders, resolveEngine } from '../../drivers/docker/endpoint/resolve.ts'
 import type { SshOptions } from '../../drivers/docker/endpoint/ssh-args.ts'
+import type { CommandContext } from '../command.ts'
+import { defaultSocketPath } from './choice.ts'
 
-/** A call to another machine starts a program there, on a host that may be busy. */
+/** Each call to a remote engine starts a process on a host that may be busy. */
 export const REMOTE_TIMEOUT_MS = 15_000
 
 /** An open engine; the caller has to close it. */
 export type EngineConnection = { docker: Docker; close(): Promise<void> }
 
-/** Those of `docker login` on this machine, wherever the engine is. */
+/** The address of the engine that the flags, the environment or the current context select. */
+export const resolveEngineAddress = async ({
+  engine,
+  env,
+}: Pick<CommandContext, 'engine' | 'env'>): Promise<EngineAddress> =>
+  (await resolveEngine(engine, env, () => defaultSocketPath(env))).address
+
+/** The credentials from `docker login` on this machine, even if the engine is remote. */
 export const localRegistryLogins = (env: NodeJS.ProcessEnv): CredentialStore =>
   createCredentialStore([join(getConfigFolders(env).config, 'config.json')])
 
-/** Connects to the engine at `address`, which for ssh means to log in there. */
+/** Connects to the engine at `address`; for ssh this logs in. */
 export const openEngine = async (
   address: EngineAddress,
   options: SshOptions & { logins: CredentialStore },
 ): Promise<EngineConnection> => {
   const endpoint = await openEndpoint(address, options)
-  const far = address.type === 'unix' ? {} : { timeoutMs: REMOTE_TIMEOUT_MS }
+  const timeout = address.type === 'unix' ? {} : { timeoutMs: REMOTE_TIMEOUT_MS }
   return {
-    docker: connectDocker({ endpoint, logins: options.logins, ...far }),
+    docker: connectDocker({ endpoint, logins: options.logins, ...timeout }),
     close: async () => endpoint.close?.(),
   }
 }

@@ -3,23 +3,29 @@ import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { logLines } from '../../drivers/docker/log-lines.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import type { ReportedChild, ReportedNodeStatus } from '../node-status.ts'
-import { parseStatus } from '../node-status.ts'
-import type { EngineNode } from './nodes.ts'
-import { describeNodes, isNode, primaryContainerName, readNodeFile } from './nodes.ts'
+import { parseStatus, type ReportedChild, type ReportedNodeStatus } from '../node-status.ts'
+import {
+  describeNodes,
+  type EngineNode,
+  HOST_ROLE,
+  isNode,
+  primaryContainerName,
+  readNodeFile,
+  readNodeIdentity,
+} from './nodes.ts'
 
 /** A node as `ps --json` prints it. */
 export type EngineNodeView = {
-  /** The member name, once the node has come up. */
+  /** The member id, once the node is up. */
   id?: string
-  /** The name people see. */
+  /** The node name. */
   node: string
   container: string
   role?: string
   cluster?: string
-  /** Of the container, in Docker's words; `gone` for a node that left children behind. */
+  /** Docker's state of the container; `gone` for a removed node that left children behind. */
   state: string
-  /** Of a running node: waiting, joining, up or stopping. */
+  /** Only for a running node: waiting, joining, up, drained or stopping. */
   phase?: string
   image: string
   /** As published on the host: `8080->80`. */
@@ -28,47 +34,69 @@ export type EngineNodeView = {
   children: ReportedChild[]
 }
 
-type Asked = Pick<Docker, 'listContainers' | 'readText' | 'logs'>
+type NodeViewEngine = Pick<Docker, 'listContainers' | 'readText' | 'logs'>
 
-/** All nodes of the engine with their children, waiting and left-behind ones too; or the node with the id `only`. */
-export const listNodeViews = async (docker: Asked, only?: string): Promise<EngineNodeView[]> => {
-  const all = await docker.listContainers({ all: true })
-  const wanted = all.filter((one) => isNode(one) && (only === undefined || one.Id === only))
-  const children = all.filter(({ Labels }) => Labels[LABEL.child] !== undefined)
-  const replicas = all.filter(({ Labels }) => Labels[LABEL.replica] !== undefined)
+/** Lists the engine's nodes with their children, including waiting and orphaned ones; or just the node `only`. */
+export const listNodeViews = async (
+  docker: NodeViewEngine,
+  only?: string,
+): Promise<EngineNodeView[]> => {
+  const containers = await docker.listContainers({ all: true })
+  const nodeContainers = containers.filter(
+    (summary) => isNode(summary) && (only === undefined || summary.Id === only),
+  )
+  const children = containers.filter(({ Labels }) => Labels[LABEL.child] !== undefined)
+  const replicas = containers.filter(({ Labels }) => Labels[LABEL.replica] !== undefined)
   const readStatus = async ({ Id }: ContainerSummary) =>
     [Id, parseStatus(await readNodeFile(docker, Id, 'status.json'))] as const
-  const statuses = new Map(await Promise.all(wanted.map(readStatus)))
-  // A status tells who the node is, too. Each file that is read costs a program in the node.
-  const nodes = await describeNodes(docker, wanted, statuses)
-  const show = async (node: EngineNode): Promise<EngineNodeView> => {
+  const statuses = new Map(await Promise.all(nodeContainers.map(readStatus)))
+  // The status also identifies the node. Reusing it saves an exec per node.
+  const nodes = await describeNodes(docker, nodeContainers, statuses)
+  const toView = async (node: EngineNode): Promise<EngineNodeView> => {
     const own = children.filter(({ Labels }) => Labels[LABEL.owner] === node.containerId)
-    const ports = formatPublishedPorts(all.find(({ Id }) => Id === node.containerId))
-    const shown = showNode(node, ports, { own, replicas }, statuses.get(node.containerId))
-    // A mistake in its settings ends it again and again, before it can report anything.
-    const trouble = node.boot ? undefined : await readStartupError(docker, node.containerId)
-    return trouble === undefined ? shown : { ...shown, warnings: [...shown.warnings, trouble] }
+    const ports = formatPublishedPorts(containers.find(({ Id }) => Id === node.containerId))
+    const view = toNodeView(node, ports, { own, replicas }, statuses.get(node.containerId))
+    // A node with invalid settings exits before it can write a status, so read its log.
+    const startupError = node.boot ? undefined : await readStartupError(docker, node.containerId)
+    return startupError === undefined
+      ? view
+      : { ...view, warnings: [...view.warnings, startupError] }
   }
-  const shown = await Promise.all(nodes.map(show))
-  if (only !== undefined) return shown
-  const known = new Set(all.map(({ Id }) => Id))
-  const orphans = children.filter(({ Labels }) => !known.has(Labels[LABEL.owner] ?? ''))
-  return [...shown, ...goneNodes(orphans)]
+  const views = await Promise.all(nodes.map(toView))
+  if (only !== undefined) return views
+  const containerIds = new Set(containers.map(({ Id }) => Id))
+  const orphans = children.filter(({ Labels }) => !containerIds.has(Labels[LABEL.owner] ?? ''))
+  return [...views, ...toRemovedNodes(orphans)]
 }
 
-const showNode = (
+/** For text output: renames the node of a host to the host's name. Works for a stopped node too. */
+export const withHostNames = (
+  docker: Pick<Docker, 'readText'>,
+  views: readonly EngineNodeView[],
+): Promise<EngineNodeView[]> =>
+  Promise.all(
+    views.map(async (view) => {
+      if (view.role !== HOST_ROLE) return view
+      const identity = await readNodeIdentity(docker, view.container)
+      return { ...view, node: identity?.machine ?? view.node }
+    }),
+  )
+
+const toNodeView = (
   node: EngineNode,
   ports: string[],
   { own, replicas }: Record<'own' | 'replicas', ContainerSummary[]>,
   status: ReportedNodeStatus | undefined,
 ): EngineNodeView => {
   const running = node.state === 'running'
-  const told = status?.children ?? []
-  // Replicas outlive the node of their host, so no label binds them to it.
-  const containerOf = ({ name, container }: ReportedChild) =>
-    own.find((one) => childName(one) === name) ??
-    replicas.find((one) => primaryContainerName(one) === container)
-  const untold = own.filter((one) => !told.some(({ name }) => name === childName(one)))
+  const reported = status?.children ?? []
+  // Replicas outlive their host's node, so no label ties them to it.
+  const findContainer = ({ name, container }: ReportedChild) =>
+    own.find((summary) => childName(summary) === name) ??
+    replicas.find((summary) => primaryContainerName(summary) === container)
+  const unreported = own.filter(
+    (summary) => !reported.some(({ name }) => name === childName(summary)),
+  )
   const { role, cluster } = status ?? node.boot ?? {}
   return {
     ...(node.boot && { id: node.boot.id }),
@@ -83,35 +111,40 @@ const showNode = (
     // The last warnings of a stopped node no longer apply.
     warnings: running ? (status?.warnings ?? []) : [],
     children: [
-      ...told.map((child) => (running ? withoutSince(child) : stopped(child, containerOf(child)))),
-      ...untold.map(childOfContainer),
+      ...reported.map((child) =>
+        running ? withoutSince(child) : toStoppedChild(child, findContainer(child)),
+      ),
+      ...unreported.map(toUnreportedChild),
     ],
   }
 }
 
 const withoutSince = ({ since: _, ...child }: ReportedChild): ReportedChild => child
 
-/** A child of a stopped node, whose last report is outdated: with the state of its container. */
-const stopped = (child: ReportedChild, container: ContainerSummary | undefined): ReportedChild => {
+/** The last report of a stopped node is outdated, so take the child's state from its container. */
+const toStoppedChild = (
+  child: ReportedChild,
+  container: ContainerSummary | undefined,
+): ReportedChild => {
   const { name, image, restarts } = child
-  const state = container === undefined ? 'not created' : stateOf(container)
+  const state = container === undefined ? 'not created' : containerState(container)
   return { name, container: child.container, image, state, restarts, warnings: [] }
 }
 
-const childOfContainer = (container: ContainerSummary): ReportedChild => ({
+const toUnreportedChild = (container: ContainerSummary): ReportedChild => ({
   name: childName(container),
   container: primaryContainerName(container),
   image: container.Image,
-  state: stateOf(container),
+  state: containerState(container),
   restarts: 0,
   warnings: [],
 })
 
-const goneNodes = (orphans: ContainerSummary[]): EngineNodeView[] => {
+const toRemovedNodes = (orphans: ContainerSummary[]): EngineNodeView[] => {
   const owners = new Map<string, ContainerSummary[]>()
-  for (const one of orphans) {
-    const owner = one.Labels[LABEL.owner] ?? ''
-    owners.set(owner, [...(owners.get(owner) ?? []), one])
+  for (const summary of orphans) {
+    const owner = summary.Labels[LABEL.owner] ?? ''
+    owners.set(owner, [...(owners.get(owner) ?? []), summary])
   }
   return [...owners].map(([owner, children]) => ({
     node: children[0]?.Labels[LABEL.node] ?? owner.slice(0, 12),
@@ -120,15 +153,16 @@ const goneNodes = (orphans: ContainerSummary[]): EngineNodeView[] => {
     image: '',
     ports: [],
     warnings: ['the node was removed, but not its children; to remove them: serfnode gc'],
-    children: children.map(childOfContainer),
+    children: children.map(toUnreportedChild),
   }))
 }
 
 const childName = ({ Labels }: ContainerSummary): string => Labels[LABEL.child] ?? ''
-// Our word for what Docker calls exited, as in a running node's own list.
-const stateOf = ({ State }: ContainerSummary): string => (State === 'exited' ? 'stopped' : State)
+// A running node reports Docker's `exited` as `stopped`; use the same word.
+const containerState = ({ State }: ContainerSummary): string =>
+  State === 'exited' ? 'stopped' : State
 
-/** Published ports, each once: IPv4 and IPv6 stand as two in Docker's list. */
+/** Published ports without duplicates: Docker lists IPv4 and IPv6 separately. */
 export const formatPublishedPorts = (
   container: Pick<ContainerSummary, 'Ports'> | undefined,
 ): string[] => {
@@ -145,21 +179,21 @@ export const formatPublishedPorts = (
 const byNumber = (a: string, b: string): number =>
   Number.parseInt(a, 10) - Number.parseInt(b, 10) || (a < b ? -1 : 1)
 
-const LINES = 20
-const BEGIN = 'serfnode: '
+const LOG_TAIL_LINES = 20
+const ERROR_PREFIX = 'serfnode: '
 
-/** The last error with which the agent of a node has ended, from its log. */
-export const readStartupError = async (
+/** The error with which the node's agent last exited, from its log. */
+const readStartupError = async (
   docker: Pick<Docker, 'logs'>,
   containerId: string,
 ): Promise<string | undefined> => {
   let last: string | undefined
   try {
-    for await (const { text } of logLines(docker.logs(containerId, { tail: LINES }))) {
-      if (text.startsWith(BEGIN)) last = text.slice(BEGIN.length)
+    for await (const { text } of logLines(docker.logs(containerId, { tail: LOG_TAIL_LINES }))) {
+      if (text.startsWith(ERROR_PREFIX)) last = text.slice(ERROR_PREFIX.length)
     }
   } catch (error) {
-    // Removed meanwhile, or its log cannot be read: its state is shown without a reason.
+    // The container was removed, or its log is unreadable: show its state without a reason.
     if (!isDockerError(error)) throw error
   }
   return last

@@ -1,20 +1,32 @@
+// Finds the Serfnode containers on one Docker engine, and resolves the name that a user typed to one
+// of them. Learning who a node is costs an exec in its container, so these functions read few files.
+
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { getTaskId, LABEL } from '../../runtime/labels.ts'
 import { CliError } from '../cli-error.ts'
-import { COMMANDS } from '../registry.ts'
+import { TOP_LEVEL_NAMES } from '../registry.ts'
 
-/** What is read of a node's boot.json; the agent writes more into it. */
-export type NodeBootIdentity = { id: string; name: string; cluster: string; role: string }
+/** The role of a host's node. */
+export const HOST_ROLE = 'host'
 
-/** A node of this engine: its container, and who it is once its agent has come up. */
+/** The fields of a node's boot.json that the CLI reads. */
+export type NodeBootIdentity = {
+  id: string
+  name: string
+  cluster: string
+  role: string
+  /** Only for the node of a host: the host's name. */
+  machine?: string
+}
+
+/** A node on this engine: its container, and its identity once its agent has started. */
 export type EngineNode = {
-  /** The container's id. */
   containerId: string
   /** The container's name. */
   container: string
-  /** The name people see; the container's until the node has one. */
+  /** The node name; the container's name until the node has one. */
   name: string
   state: ContainerSummary['State']
   image: string
@@ -22,43 +34,45 @@ export type EngineNode = {
   boot?: NodeBootIdentity
 }
 
-type Asked = Pick<Docker, 'listContainers' | 'readText'>
+type NodeListEngine = Pick<Docker, 'listContainers' | 'readText'>
 
 const START_HINT =
   'start one: serfnode run IMAGE, or docker run -d -v /var/run/docker.sock:/var/run/docker.sock IMAGE'
 
-/** The containers of the engine that are nodes, stopped ones too. */
-export const listNodes = async (docker: Asked): Promise<ContainerSummary[]> =>
+/** The engine's node containers, including stopped ones. */
+export const listNodes = async (docker: NodeListEngine): Promise<ContainerSummary[]> =>
   (await docker.listContainers({ all: true, labels: [LABEL.image] })).filter(isNode)
 
 /**
- * The nodes of the engine, oldest first, stopped ones too. Reading who a node is starts a program in it. So
- * if each of `names` is the name of a node's container, the other nodes are left out.
+ * The engine's nodes, oldest first, including stopped ones. If all `names` are container names of
+ * nodes, only those are read and returned, which saves an exec in each of the others.
  */
 export const findNodes = async (
-  docker: Asked,
+  docker: NodeListEngine,
   names: readonly (string | undefined)[] = [],
 ): Promise<EngineNode[]> => {
-  const all = await listNodes(docker)
-  const named = all.filter((one) => names.includes(primaryContainerName(one)))
-  const isEnough = named.length > 0 && named.length === new Set(names).size
-  return describeNodes(docker, isEnough ? named : all)
+  const containers = await listNodes(docker)
+  const named = containers.filter((container) => names.includes(primaryContainerName(container)))
+  const areAllNamed = named.length > 0 && named.length === new Set(names).size
+  return describeNodes(docker, areAllNamed ? named : containers)
 }
 
-/** The id of the running node in the container `name`, or without a name, of the only one. */
+/** The id of the running node whose container is `name`; without a name, of the only running node. */
 export const findUnambiguousNode = (
   listed: readonly ContainerSummary[],
   name?: string,
 ): string | undefined => {
-  const [found, second] = listed.filter(
-    (one) => one.State === 'running' && (name === undefined || primaryContainerName(one) === name),
+  const [match, second] = listed.filter(
+    (container) =>
+      container.State === 'running' &&
+      (name === undefined || primaryContainerName(container) === name),
   )
-  return second ? undefined : found?.Id
+  return second ? undefined : match?.Id
 }
 
-/** The nodes in these containers, oldest first. `known`: what has been read of them already, by container id. */
+/** The nodes in these containers, oldest first. `known` has identities already read, by container id. */
 export const describeNodes = async (
-  docker: Pick<Asked, 'readText'>,
+  docker: Pick<NodeListEngine, 'readText'>,
   containers: readonly ContainerSummary[],
   known?: ReadonlyMap<string, NodeBootIdentity | undefined>,
 ): Promise<EngineNode[]> => {
@@ -71,21 +85,21 @@ export const describeNodes = async (
 }
 
 // Podman leaves the image's entry point out of the command.
-const OTHER_COMMAND = new RegExp(
-  `^(/usr/lib/serfnode/entry .|/bin/sh -c |(${Object.keys(COMMANDS).join('|')})( |$))`,
+const NON_NODE_COMMAND = new RegExp(
+  `^(/usr/lib/serfnode/entry .|/bin/sh -c |(${TOP_LEVEL_NAMES.join('|')})( |$))`,
 )
 
 /**
- * The image's label is inherited by all that is made of the image: children are told by their
- * label, the CLI in a throw-away container and the steps of a `docker build` by their command.
+ * Everything built from the image inherits its label. Children are told apart by their own label; the
+ * CLI in a throw-away container and the steps of a `docker build` by their command.
  */
 export const isNode = ({ Labels, Command }: Pick<ContainerSummary, 'Labels' | 'Command'>) =>
   Labels[LABEL.image] !== undefined &&
   getTaskId(Labels) === undefined &&
   Labels[LABEL.helper] === undefined &&
-  !OTHER_COMMAND.test(Command)
+  !NON_NODE_COMMAND.test(Command)
 
-/** The container's name, without the slash that Docker puts before it. */
+/** The container's name, without Docker's leading slash. */
 export const primaryContainerName = ({
   Id,
   Names,
@@ -93,14 +107,14 @@ export const primaryContainerName = ({
   (Names[0] ?? Id.slice(0, 12)).replace(/^\//, '')
 
 const describeNode = async (
-  docker: Pick<Asked, 'readText'>,
+  docker: Pick<NodeListEngine, 'readText'>,
   summary: ContainerSummary,
   known: NodeBootIdentity | undefined,
 ): Promise<EngineNode | undefined> => {
   const container = primaryContainerName(summary)
   const text = known ? undefined : await readNodeFile(docker, summary.Id, 'boot.json')
   if (text === 'gone') return undefined
-  const boot = known ?? bootFacts(text)
+  const boot = known ?? parseBootIdentity(text)
   return {
     containerId: summary.Id,
     container,
@@ -113,8 +127,8 @@ const describeNode = async (
 }
 
 /**
- * A file of a node's run-time folder; undefined when it is not there or cannot be read. A stopped
- * container whose mounts have become impossible must not hide the others.
+ * Reads a file in a node's runtime folder: `gone` if the container was removed, undefined if the file is
+ * missing or unreadable. A stopped container with broken mounts must not hide the other nodes.
  */
 export const readNodeFile = async (
   docker: Pick<Docker, 'readText'>,
@@ -130,62 +144,69 @@ export const readNodeFile = async (
   }
 }
 
-const bootFacts = (text: string | undefined): NodeBootIdentity | undefined => {
+export const readNodeIdentity = async (
+  docker: Pick<Docker, 'readText'>,
+  container: string,
+): Promise<NodeBootIdentity | undefined> =>
+  parseBootIdentity(await readNodeFile(docker, container, 'boot.json'))
+
+const parseBootIdentity = (text: string | undefined): NodeBootIdentity | undefined => {
   try {
-    const { id, name, cluster, role } = JSON.parse(text ?? '')
-    const facts = { id, name, cluster, role }
-    return Object.values(facts).every((one) => typeof one === 'string') ? facts : undefined
+    const { id, name, cluster, role, host } = JSON.parse(text ?? '')
+    if (![id, name, cluster, role].every((field) => typeof field === 'string')) return undefined
+    const isHost = role === HOST_ROLE && typeof host === 'string'
+    return { id, name, cluster, role, ...(isHost && { machine: host }) }
   } catch {
-    // Being written, or of another version: the node is known by its container alone.
+    // The file is being written, or has another version's format: identify the node by its container.
     return undefined
   }
 }
 
-/** The node called `wanted`: container name, node name, member name or start of the id. */
-export const resolveNode = (nodes: readonly EngineNode[], wanted: string): EngineNode => {
-  const ways: ((node: EngineNode) => boolean)[] = [
-    (node) => node.container === wanted,
-    (node) => node.name === wanted || node.boot?.id === wanted,
-    (node) => /^[0-9a-f]{2,64}$/.test(wanted) && node.containerId.startsWith(wanted),
+/** Resolves a container name, node name, member id, container id prefix or host name, in this order. */
+export const resolveNode = (nodes: readonly EngineNode[], name: string): EngineNode => {
+  const matchers: ((node: EngineNode) => boolean)[] = [
+    (node) => node.container === name,
+    (node) => node.name === name || node.boot?.id === name,
+    (node) => /^[0-9a-f]{2,64}$/.test(name) && node.containerId.startsWith(name),
+    (node) => node.boot?.machine === name,
   ]
-  for (const way of ways) {
-    const [found, second] = nodes.filter(way)
-    if (found && second) {
-      throw new CliError('usage', `${wanted} matches ${found.container} and ${second.container}`, {
+  for (const matches of matchers) {
+    const [match, second] = nodes.filter(matches)
+    if (match && second) {
+      throw new CliError('usage', `${name} matches ${match.container} and ${second.container}`, {
         hint: 'give the name of its container',
       })
     }
-    if (found) return found
+    if (match) return match
   }
   const known = nodes.map(({ container }) => container)
-  throw new CliError('no-node', `no node ${wanted} on this engine`, {
+  throw new CliError('no-node', `no node ${name} on this engine`, {
     hint: known.length > 0 ? `nodes here: ${known.join(', ')}` : START_HINT,
   })
 }
 
-/** Whether `wanted` is an id as Docker prints it: `db` and `cafe` may be names of nodes elsewhere. */
-export const matchesContainerId = (wanted: string, containerId: string): boolean =>
-  /^[0-9a-f]{12,64}$/.test(wanted) && containerId.startsWith(wanted)
+/** Whether `name` is an id as Docker prints it. Shorter ones, like `db` or `cafe`, may name remote nodes. */
+export const matchesContainerId = (name: string, containerId: string): boolean =>
+  /^[0-9a-f]{12,64}$/.test(name) && containerId.startsWith(name)
 
-/** Whether a node of this engine has this name. */
-export const isOnEngine = (nodes: readonly EngineNode[], wanted: string): boolean =>
+/** Whether a node on this engine has this name. A host's name does not count: a service of that name wins. */
+export const isOnEngine = (nodes: readonly EngineNode[], target: string): boolean =>
   nodes.some(
     ({ container, containerId, name, boot }) =>
-      [container, name, boot?.id].includes(wanted) || matchesContainerId(wanted, containerId),
+      [container, name, boot?.id].includes(target) || matchesContainerId(target, containerId),
   )
 
 /**
- * A running node to ask on behalf of its cluster: the one called `wanted`, else the oldest that is
- * up. Throws CliError `no-node`, and `usage` with `how` to choose when nodes of several clusters run
- * and none was named.
+ * Selects a running node to query for its cluster: the named one, else the oldest that is up. Throws
+ * CliError `no-node`, or `usage` with `chooseHint` if none is named and several clusters are running.
  */
 export const selectRunningNode = (
   nodes: readonly EngineNode[],
-  wanted?: string,
-  how = 'choose with --node NAME',
+  name?: string,
+  chooseHint = 'choose with --node NAME',
 ): EngineNode => {
-  if (wanted !== undefined) {
-    const node = resolveNode(nodes, wanted)
+  if (name !== undefined) {
+    const node = resolveNode(nodes, name)
     if (node.state === 'running') return node
     throw new CliError('no-node', `node ${node.container} is not running (${node.state})`, {
       hint:
@@ -200,7 +221,7 @@ export const selectRunningNode = (
   if (clusters.size > 1) {
     const choices = up.map(({ container, boot }) => `${container} (${boot?.cluster})`)
     throw new CliError('usage', `nodes of ${clusters.size} clusters run on this engine`, {
-      hint: `${how}: ${choices.join(', ')}`,
+      hint: `${chooseHint}: ${choices.join(', ')}`,
     })
   }
   const node = up[0] ?? running[0]

@@ -11,20 +11,20 @@ import {
   selectRunningNode,
 } from './nodes.ts'
 
-const CLI = '/usr/local/bin/serfnode'
-const CAPTURE_MS = 10_000
+const CLI_PATH = '/usr/local/bin/serfnode'
+const CAPTURE_TIMEOUT_MS = 10_000
 
-/** `argv` without `--node NAME`, which is answered here; what follows `--` stays as it is. */
+/** Removes `--node NAME`, which has been resolved here. Words after `--` are kept. */
 export const stripNodeOption = (argv: readonly string[]): string[] => {
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
-  const ours = argv.slice(0, end).filter((word, at, words) => {
-    return !word.startsWith('--node=') && word !== '--node' && words[at - 1] !== '--node'
+  const options = argv.slice(0, end).filter((word, index, words) => {
+    return !word.startsWith('--node=') && word !== '--node' && words[index - 1] !== '--node'
   })
-  return [...ours, ...argv.slice(end)]
+  return [...options, ...argv.slice(end)]
 }
 
-// The terminal is here, so the command is told its size and colours.
-const terminal = ({ out, env }: Pick<CommandContext, 'out' | 'env'>): string[] => {
+// The command in the node has no terminal, so pass on the size and colour support of this one.
+const terminalEnv = ({ out, env }: Pick<CommandContext, 'out' | 'env'>): string[] => {
   const plain = out.paint('bold', 'x') === 'x'
   return [
     ...(out.columns === undefined ? [] : [`COLUMNS=${out.columns}`]),
@@ -33,7 +33,7 @@ const terminal = ({ out, env }: Pick<CommandContext, 'out' | 'env'>): string[] =
   ]
 }
 
-/** What a command line prints inside a node. Rejects with CliError `failed`, its own words in it. */
+/** Runs a command line inside a node and returns its stdout. Rejects with CliError `failed` and its stderr. */
 export const captureInNode = async (
   docker: Docker,
   { containerId, container }: EngineNode,
@@ -41,48 +41,45 @@ export const captureInNode = async (
   context: Pick<CommandContext, 'out' | 'env' | 'signal'>,
 ): Promise<string> => {
   const { exitCode, stdout, stderr } = await docker.exec(containerId, {
-    cmd: [CLI, ...argv],
-    env: terminal(context),
-    timeoutMs: CAPTURE_MS,
+    cmd: [CLI_PATH, ...argv],
+    env: terminalEnv(context),
+    timeoutMs: CAPTURE_TIMEOUT_MS,
     signal: context.signal,
   })
   if (exitCode === 0) return stdout
-  const why = stderr.replace(/^error: /, '').trim() || `exit ${exitCode}`
-  throw new CliError('failed', `run a command in node ${container}: ${why}`)
+  const reason = stderr.replace(/^error: /, '').trim() || `exit ${exitCode}`
+  throw new CliError('failed', `run a command in node ${container}: ${reason}`)
 }
 
 export type RunInNodeOptions = {
-  /** The node that is named, if one is. */
+  /** The value of `--node`, if given. */
   node: unknown
-  /** Whether what is read from stdin goes along. */
+  /** Whether to forward stdin. */
   stdin: boolean
-  /** Whether a node that is not on this engine can be asked by one that is. */
-  asksOthers?: boolean | undefined
+  /** Whether a local node may query a node that is not on this engine. */
+  allowsRemoteNode?: boolean | undefined
 }
 
-/** The container in which to run a command; `isFar`: it has to ask a node elsewhere. */
+/** Chooses the container that runs the command. `isRemote`: that node has to query another one. */
 const chooseContainer = async (
   docker: Docker,
   argv: readonly string[],
-  { node, asksOthers = false }: RunInNodeOptions,
-): Promise<{ containerId: string; isFar: boolean }> => {
-  const wanted = typeof node === 'string' ? node : undefined
+  { node, allowsRemoteNode = false }: RunInNodeOptions,
+): Promise<{ containerId: string; isRemote: boolean }> => {
+  const name = typeof node === 'string' ? node : undefined
   const listed = await listNodes(docker)
-  const obvious = findUnambiguousNode(listed, wanted)
-  if (obvious !== undefined) return { containerId: obvious, isFar: false }
+  const unambiguous = findUnambiguousNode(listed, name)
+  if (unambiguous !== undefined) return { containerId: unambiguous, isRemote: false }
   const nodes = await describeNodes(docker, listed)
-  const isFar = asksOthers && wanted !== undefined && !isOnEngine(nodes, wanted)
-  const how = `run the command inside a node: docker exec NODE serfnode ${argv.join(' ')}`
-  const { containerId } = isFar
-    ? selectRunningNode(nodes, undefined, how)
-    : selectRunningNode(nodes, wanted)
-  return { containerId, isFar }
+  const isRemote = allowsRemoteNode && name !== undefined && !isOnEngine(nodes, name)
+  const chooseHint = `run the command inside a node: docker exec NODE serfnode ${argv.join(' ')}`
+  const { containerId } = isRemote
+    ? selectRunningNode(nodes, undefined, chooseHint)
+    : selectRunningNode(nodes, name)
+  return { containerId, isRemote }
 }
 
-/**
- * Runs the same command line inside a node of this engine, output passing through as it comes, and
- * resolves to its exit code.
- */
+/** Runs a command line inside a node of this engine, streams its output, and resolves to its exit code. */
 export const runInNode = async (
   argv: readonly string[],
   options: RunInNodeOptions,
@@ -90,10 +87,10 @@ export const runInNode = async (
 ): Promise<number> => {
   const { stdin } = options
   const docker = await context.docker()
-  const { containerId, isFar } = await chooseContainer(docker, argv, options)
+  const { containerId, isRemote } = await chooseContainer(docker, argv, options)
   const stream = await docker.execStream(containerId, {
-    cmd: [CLI, ...(isFar ? argv : stripNodeOption(argv))],
-    env: [...terminal(context), ...(stdin ? [] : [ENDS_WITH_STDIN])],
+    cmd: [CLI_PATH, ...(isRemote ? argv : stripNodeOption(argv))],
+    env: [...terminalEnv(context), ...(stdin ? [] : [ENDS_WITH_STDIN])],
     ...(stdin ? { stdin: await readStdin(context.stdin) } : { holdsStdin: true }),
     signal: context.signal,
   })

@@ -3,10 +3,10 @@ import { type JournalEntry, parseJournalEntry } from '../../events/bus/journal.t
 import type { EventRecord } from '../../events/bus/types.ts'
 import { pause } from '../../lib/time.ts'
 
-const LOOK_MS = 200
-const CHUNK = 256 * 1024
+const POLL_MS = 200
+const CHUNK_BYTES = 256 * 1024
 
-/** Events in the order of their indexes, each with all that handled it. */
+/** Joins journal entries into events, in index order, each with its handler results. */
 export const collectEvents = (entries: readonly JournalEntry[]): EventRecord[] => {
   const records = new Map<number, EventRecord>()
   for (const entry of entries) {
@@ -21,8 +21,8 @@ export const collectEvents = (entries: readonly JournalEntry[]): EventRecord[] =
 }
 
 /**
- * The entries of the agent's journal and, with `follow`, those that come, in lots, until the signal
- * aborts. The agent writes the file anew now and then: what it keeps comes again.
+ * Yields batches of entries from the agent's journal and, with `follow`, new ones until the signal
+ * aborts. The agent rewrites the file now and then, so the entries that it retains are yielded again.
  */
 export async function* readHistory(
   path: string,
@@ -30,33 +30,33 @@ export async function* readHistory(
 ): AsyncGenerator<JournalEntry[], void, undefined> {
   let file: FileHandle | undefined
   let offset = 0
-  let rest = ''
+  let partialLine = ''
   try {
     while (!signal.aborted) {
-      file ??= await openIfThere(path)
-      // Before it is read: nothing is written to a file that has been replaced.
-      const isLast = file !== undefined && (await isReplaced(file, path))
+      file ??= await openIfExists(path)
+      // Check before reading: nothing more is written to a file that has been replaced.
+      const isFinalRead = file !== undefined && (await isReplaced(file, path))
       if (file) {
         const { text, end } = await readFrom(file, offset)
         offset = end
-        const lines = (rest + text).split('\n')
-        rest = lines.pop() ?? ''
+        const lines = (partialLine + text).split('\n')
+        partialLine = lines.pop() ?? ''
         if (text !== '') yield lines.flatMap((line) => parseJournalEntry(line) ?? [])
       }
       if (!follow) return
-      if (isLast) {
+      if (isFinalRead) {
         await file?.close()
         file = undefined
         offset = 0
-        rest = ''
-      } else await pause(LOOK_MS, signal)
+        partialLine = ''
+      } else await pause(POLL_MS, signal)
     }
   } finally {
     await file?.close()
   }
 }
 
-const openIfThere = async (path: string): Promise<FileHandle | undefined> => {
+const openIfExists = async (path: string): Promise<FileHandle | undefined> => {
   try {
     return await open(path)
   } catch (error) {
@@ -66,8 +66,8 @@ const openIfThere = async (path: string): Promise<FileHandle | undefined> => {
 }
 
 const isReplaced = async (file: FileHandle, path: string): Promise<boolean> => {
-  const [ours, there] = await Promise.all([file.stat(), stat(path).catch(() => undefined)])
-  return there !== undefined && there.ino !== ours.ino
+  const [opened, current] = await Promise.all([file.stat(), stat(path).catch(() => undefined)])
+  return current !== undefined && current.ino !== opened.ino
 }
 
 const readFrom = async (
@@ -75,11 +75,11 @@ const readFrom = async (
   start: number,
 ): Promise<{ text: string; end: number }> => {
   const decoder = new TextDecoder()
-  const buffer = Buffer.alloc(CHUNK)
+  const buffer = Buffer.alloc(CHUNK_BYTES)
   let text = ''
   let end = start
   for (;;) {
-    const { bytesRead } = await file.read(buffer, 0, CHUNK, end)
+    const { bytesRead } = await file.read(buffer, 0, CHUNK_BYTES, end)
     if (bytesRead === 0) return { text: text + decoder.decode(), end }
     text += decoder.decode(buffer.subarray(0, bytesRead), { stream: true })
     end += bytesRead

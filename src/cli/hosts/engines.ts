@@ -6,46 +6,46 @@ import type { HostView } from '../../scheduler/placement-view.ts'
 import { REMOTE_TIMEOUT_MS } from '../engine/connect.ts'
 import type { HostClient } from './host-client.ts'
 
-const DIAL = '/usr/lib/serfnode/dial'
+const DIAL_PATH = '/usr/lib/serfnode/dial'
 
 export const isHostReachable = ({ state }: HostView): boolean =>
   state !== 'gone' && state !== 'missing'
 
-type From = Pick<HostClient, 'docker' | 'id' | 'signal'>
-type To = Pick<HostView, 'id' | 'name'>
+type LocalHostNode = Pick<HostClient, 'docker' | 'id' | 'signal'>
+type TargetHost = Pick<HostView, 'id' | 'name'>
 
-const dial = async ({ docker, id, signal }: From, to: To): Promise<Duplex> => {
+const dial = async ({ docker, id, signal }: LocalHostNode, target: TargetHost): Promise<Duplex> => {
   const socket = await execSocket(
     docker,
     id,
-    { cmd: [DIAL, to.id], signal },
-    () => `the host ${to.name} does not answer`,
+    { cmd: [DIAL_PATH, target.id], signal },
+    () => `the host ${target.name} does not answer`,
   )
-  // What node:http asks of a connection besides.
-  const same = () => socket
+  // node:http expects these socket methods on a connection.
+  const noop = () => socket
   return Object.assign(socket, {
-    setTimeout: same,
-    setKeepAlive: same,
-    setNoDelay: same,
-    ref: same,
-    unref: same,
+    setTimeout: noop,
+    setKeepAlive: noop,
+    setNoDelay: noop,
+    ref: noop,
+    unref: noop,
   })
 }
 
-/** The Docker engine of another host, through the node of this one. Each connection is a program in that node. */
-export const connectHostEngine = (host: From, to: To): Docker => {
-  const agent = createAsyncHttpAgent(() => dial(host, to), { keepAlive: true })
+/** Connects to another host's Docker engine through this host's node. Each connection is an exec in that node. */
+export const connectHostEngine = (host: LocalHostNode, target: TargetHost): Docker => {
+  const agent = createAsyncHttpAgent(() => dial(host, target), { keepAlive: true })
   return connectDocker({
-    endpoint: { at: to.name, opening: { agent } },
+    endpoint: { at: target.name, opening: { agent } },
     timeoutMs: REMOTE_TIMEOUT_MS,
   })
 }
 
-/** The engines of all other hosts that are up. */
+/** The engines of all other reachable hosts. */
 export const connectOtherEngines = async (host: HostClient | undefined): Promise<Docker[]> => {
   if (!host) return []
   const { self, hosts } = await host.hosts()
   return hosts
-    .filter((one) => one.id !== self && isHostReachable(one))
-    .map((one) => connectHostEngine(host, one))
+    .filter((other) => other.id !== self && isHostReachable(other))
+    .map((other) => connectHostEngine(host, other))
 }

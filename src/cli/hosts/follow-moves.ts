@@ -6,19 +6,24 @@ import { createProgress } from '../output/progress.ts'
 import { replicaHostName, replicaName, replicaReason } from '../output/replica-table.ts'
 import type { HostClient } from './host-client.ts'
 
-const MOVE_MS = 600_000
+const MOVE_TIMEOUT_MS = 600_000
 
-const isSame = (a: ReplicaView) => (b: ReplicaView) => replicaName(a) === replicaName(b)
+const isSameReplica = (a: ReplicaView) => (b: ReplicaView) => replicaName(a) === replicaName(b)
 
-/** The replicas that have another host in `after`, or that begin to wait, each with its host before. */
+/** The replicas that change host or become stuck between two views, each with its previous host. */
 export const findMoves = (before: PlacementView, after: PlacementView) =>
   after.replicas.flatMap((replica) => {
-    const all = before.replicas.filter(isSame(replica))
-    const stays = all.some(({ host, stuck }) => host === replica.host && (stuck || !replica.stuck))
-    const isNew = all.every(({ host, stuck }) => host === undefined && stuck === undefined)
+    const previous = before.replicas.filter(isSameReplica(replica))
+    const stays = previous.some(
+      ({ host, stuck }) => host === replica.host && (stuck || !replica.stuck),
+    )
+    const isNew = previous.every(({ host, stuck }) => host === undefined && stuck === undefined)
     return stays || isNew
       ? []
-      : { replica, from: all[0] && all.length === 1 ? replicaHostName(before, all[0]) : '-' }
+      : {
+          replica,
+          from: previous[0] && previous.length === 1 ? replicaHostName(before, previous[0]) : '-',
+        }
   })
 
 export const printMoves = (
@@ -37,7 +42,7 @@ export const printMoves = (
   if (moves.length === 0) out.line('no replica moves')
 }
 
-/** Gives the hosts an order, waits until the replicas have followed it, and prints where they went. */
+/** Posts an operation on hosts, waits until the replicas have moved, and prints where they went. */
 export const followMoves = async (
   host: HostClient,
   path: string,
@@ -47,34 +52,42 @@ export const followMoves = async (
   const before = await host.hosts()
   await host.post(path, body)
   const progress = createProgress(context.err)
-  const until = performance.now() + MOVE_MS
-  for (let now = await host.hosts(); ; now = await host.hosts({ watch: now.index })) {
-    const moved = new Set(findMoves(before, now).map(({ replica }) => replica))
-    const open = now.replicas.filter(
-      (one) => one.stuck === undefined && (one.moving || (moved.has(one) && !one.ready)),
+  const deadline = performance.now() + MOVE_TIMEOUT_MS
+  for (let current = await host.hosts(); ; current = await host.hosts({ watch: current.index })) {
+    const moved = new Set(findMoves(before, current).map(({ replica }) => replica))
+    const pending = current.replicas.filter(
+      (replica) =>
+        replica.stuck === undefined && (replica.moving || (moved.has(replica) && !replica.ready)),
     )
-    const [first] = open
-    const failing = open.find(
+    const [first] = pending
+    const failing = pending.find(
       ({ status }) => status?.state === 'failed' || (status?.restarts ?? 0) > 2,
     )
-    if (first && !failing && performance.now() < until) {
+    if (first && !failing && performance.now() < deadline) {
       progress.update(
-        printable(`moving ${open.map(replicaName).join(', ')} ${replicaReason(first)}`.trim()),
+        printable(`moving ${pending.map(replicaName).join(', ')} ${replicaReason(first)}`.trim()),
       )
       continue
     }
     progress.done()
-    printMoves(before, now, context)
-    const late = failing ?? first
-    if (!late) return now
+    printMoves(before, current, context)
+    const unready = failing ?? first
+    if (!unready) return current
     throw new CliError(
       'failed',
-      `${replicaName(late)} is not ready on ${replicaHostName(now, late)}: ${replicaReason(late)}`,
+      `${replicaName(unready)} is not ready on ${replicaHostName(current, unready)}: ${replicaReason(unready)}`,
       {
         hint: 'the hosts keep trying; see: serfnode ps',
       },
     )
   }
 }
+
+export const setHostDrained = (
+  host: HostClient,
+  name: string,
+  drained: boolean,
+  context: CommandContext,
+): Promise<PlacementView> => followMoves(host, hostPath(name), { drained }, context)
 
 export const hostPath = (name: string): string => `/v1/hosts/${encodeURIComponent(name)}`

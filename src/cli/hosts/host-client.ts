@@ -1,14 +1,19 @@
+// The CLI's client for the API of a host's node. It works from outside the node, by an exec per call.
+
+import type { Members } from '../../api/client/api-types.ts'
+import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import type { PlacementView } from '../../scheduler/placement-view.ts'
+import type { HostView, PlacementView } from '../../scheduler/placement-view.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { CliError } from '../cli-error.ts'
+import type { Machines } from '../output/machines.ts'
 
-const CALL = '/usr/lib/serfnode/call'
+const CALL_PATH = '/usr/lib/serfnode/call'
 
-/** How a project is, after each change; `over`: nothing more is to be expected. */
+/** A project's state after each change; `over` marks the last one. */
 export type ProjectProgress = { services: readonly ServiceView[]; over: boolean }
 
-/** Calls the API of the node `id` with all rights, and gives each line of its answer. */
+/** Calls the API of the node in container `id` with all rights, and yields each line of the response. */
 async function* callHost<Line = ProjectProgress>(
   docker: Docker,
   id: string,
@@ -20,15 +25,15 @@ async function* callHost<Line = ProjectProgress>(
   }: { method: 'GET' | 'POST'; path: string; body?: object; signal: AbortSignal },
 ): AsyncGenerator<Line, void, undefined> {
   const { output, exitCode } = await docker.execStream(id, {
-    cmd: [CALL, method, path, ...(body ? ['body'] : [])],
+    cmd: [CALL_PATH, method, path, ...(body ? ['body'] : [])],
     ...(body ? { stdin: JSON.stringify(body) } : { holdsStdin: true }),
     signal,
   })
   const decoder = new TextDecoder()
-  let [text, problem] = ['', '']
+  let [text, stderr] = ['', '']
   for await (const { stream, data } of output) {
     if (stream === 'stderr') {
-      problem += data.toString()
+      stderr += data.toString()
       continue
     }
     text += decoder.decode(data, { stream: true })
@@ -38,24 +43,24 @@ async function* callHost<Line = ProjectProgress>(
   }
   signal.throwIfAborted()
   if ((await exitCode()) === 0) return
-  throw new CliError('failed', detailOf(problem))
+  throw new CliError('failed', errorDetail(stderr))
 }
 
-/** Of a refusal of the API its words, and of anything else all of it. */
-const detailOf = (problem: string): string => {
+/** The `detail` of an API error, or the whole output of any other failure. */
+const errorDetail = (stderr: string): string => {
   try {
-    return String((JSON.parse(problem) as { detail: unknown }).detail)
+    return String((JSON.parse(stderr) as { detail: unknown }).detail)
   } catch {
-    return `ask the node of this host: ${problem.trim() || 'it exited without an answer'}`
+    return `query the node of this host: ${stderr.trim() || 'it exited without a response'}`
   }
 }
 
-/** The node of a host in the container `id`, and through it all hosts. */
+/** A client for the host's node in container `id`, which answers for all hosts. */
 export const createHostClient = (docker: Docker, id: string, signal: AbortSignal) => {
-  const get = async <Answer>(path: string): Promise<Answer> => {
-    for await (const line of callHost<Answer>(docker, id, { method: 'GET', path, signal }))
+  const get = async <Response>(path: string): Promise<Response> => {
+    for await (const line of callHost<Response>(docker, id, { method: 'GET', path, signal }))
       return line
-    throw new CliError('failed', detailOf(''))
+    throw new CliError('failed', errorDetail(''))
   }
   const follow = (path: string, body?: object) =>
     callHost(docker, id, { method: 'POST', path, ...(body && { body }), signal })
@@ -71,6 +76,12 @@ export const createHostClient = (docker: Docker, id: string, signal: AbortSignal
     services: async () => (await get<Pick<ProjectProgress, 'services'>>('/v1/projects')).services,
     hosts: (query: { watch?: string; without?: string } = {}) =>
       get<PlacementView & { index: string }>(`/v1/hosts?${new URLSearchParams(query)}`),
+    /** Adds the members to `hosts` if needed to tell a host that left from an unreachable one. */
+    machines: async (hosts: readonly HostView[]): Promise<Machines> => {
+      if (hosts.every(({ state }) => hostDisplayState(state) !== UNREACHABLE))
+        return { hosts, members: [] }
+      return { hosts, members: (await get<Members>('/v1/members')).members }
+    },
   }
 }
 

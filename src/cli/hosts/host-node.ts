@@ -1,6 +1,5 @@
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
-import { resolveEngine } from '../../drivers/docker/endpoint/resolve.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -9,7 +8,7 @@ import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
-import { defaultSocketPath } from '../engine/choice.ts'
+import { resolveEngineAddress } from '../engine/connect.ts'
 import { isNode } from '../engine/nodes.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/base-image.ts'
 import type { Progress } from '../output/progress.ts'
@@ -17,75 +16,79 @@ import { DEFAULT_DOCKER_SOCKET, findHostSocketPath } from '../run/host-path.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
 import { replaceHostNode } from './replace-host-node.ts'
 
-/** The container that `up` starts, and the volume with what it keeps. */
+/** The name of the container that `up` starts, and of the volume with its state. */
 export const HOST_NODE = HOST_VOLUME_SCOPE
 export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
 export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 
-/** On the node that `up` has started, which `down` removes again. */
+/** Marks a node that `up` started, so that `down` may remove it. */
 export const STARTED_BY_UP_LABEL = 'io.serfnode.by-up'
 
 const isHostSetting = (variable: string): boolean =>
   /^SERFNODE_HOST=(1|true|yes|on)$/i.test(variable)
 
-/** Inside a node: whether it is that of a host. */
+/** Inside a node: whether this is a host's node. */
 export const isHostNode = (env: NodeJS.ProcessEnv): boolean =>
   isHostSetting(`SERFNODE_HOST=${env['SERFNODE_HOST']}`)
 
-/** Whether a node's container is that of a host. */
+/** Whether the container is a host's node. */
 export const runsServices = ({ Config }: ContainerInspect): boolean =>
   Config.Env.some(isHostSetting)
 
-/** The node of this engine that runs its services, whoever has started it. */
+/** Finds the node that runs this engine's services, however it was started. */
 export const findHostNode = async (docker: Docker): Promise<ContainerInspect | undefined> => {
-  const all = await docker.listContainers({ all: true, labels: [LABEL.image] })
-  const nodes = await Promise.all(all.filter(isNode).map(({ Id }) => inspectIfExists(docker, Id)))
-  const found = nodes.filter((one) => one && runsServices(one))
-  return found.find((one) => one?.State.Running) ?? found[0]
+  const containers = await docker.listContainers({ all: true, labels: [LABEL.image] })
+  const nodes = await Promise.all(
+    containers.filter(isNode).map(({ Id }) => inspectIfExists(docker, Id)),
+  )
+  const hostNodes = nodes.filter((node) => node && runsServices(node))
+  return hostNodes.find((node) => node?.State.Running) ?? hostNodes[0]
 }
 
-/** The same, to be asked; undefined if it does not run. */
+/** A client for this engine's host node; undefined if none is running. */
 export const findHost = async (context: CommandContext): Promise<HostClient | undefined> => {
   const docker = await context.docker()
-  const found = await findHostNode(docker)
-  return found?.State.Running ? createHostClient(docker, found.Id, context.signal) : undefined
+  const node = await findHostNode(docker)
+  return node?.State.Running ? createHostClient(docker, node.Id, context.signal) : undefined
 }
 
-/** The same; throws CliError `no-node` if it does not run. */
+/** Like `findHost`, but throws CliError `no-node`. */
 export const requireHost = async (context: CommandContext): Promise<HostClient> => {
   const host = await findHost(context)
   if (host) return host
-  const found = await findHostNode(await context.docker())
+  const stopped = await findHostNode(await context.docker())
   throw new CliError('no-node', 'no node runs services on this host', {
-    hint: found ? `start it: docker start ${found.Name.slice(1)}` : 'start some with: serfnode up',
+    hint: stopped
+      ? `start it: docker start ${stopped.Name.slice(1)}`
+      : 'start some with: serfnode up',
   })
 }
 
-/** The same, which is started if it does not run, made if there is none, and replaced if it is an old one. */
+/** Returns this engine's host node, after starting, creating or upgrading it as needed. */
 export const ensureHostNode = async (
   docker: Docker,
   context: CommandContext,
   progress: Progress,
 ): Promise<ContainerInspect> => {
-  const found = await findHostNode(docker)
+  const existing = await findHostNode(docker)
   if (
-    found?.Config.Labels[STARTED_BY_UP_LABEL] !== undefined &&
-    (await isOutdated(docker, found, context))
+    existing?.Config.Labels[STARTED_BY_UP_LABEL] !== undefined &&
+    (await isOutdated(docker, existing, context))
   ) {
-    progress.update('replacing the node of this host by the new version')
-    const next = await createHostNode(docker, context, found)
-    await replaceHostNode(docker, { before: found, next, name: HOST_NODE }, context.signal)
+    progress.update('upgrading the node of this host')
+    const next = await createHostNode(docker, context, existing)
+    await replaceHostNode(docker, { before: existing, next, name: HOST_NODE }, context.signal)
     return docker.inspectContainer(next)
   }
-  if (found?.State.Running) return found
-  const id = found?.Id ?? (await createHostNode(docker, context))
+  if (existing?.State.Running) return existing
+  const id = existing?.Id ?? (await createHostNode(docker, context))
   progress.update('starting the node of this host')
-  // The node would make the network, too, a second later.
+  // The node would create the network itself, but a second later.
   await Promise.all([docker.startContainer(id), ensureHostNetwork(docker)])
   return docker.inspectContainer(id)
 }
 
-/** Whether another version was installed since, or the image was made anew. */
+/** Whether the node's image is no longer current: Serfnode was upgraded, or the image rebuilt. */
 const isOutdated = async (
   docker: Docker,
   { Image }: ContainerInspect,
@@ -96,8 +99,8 @@ const isOutdated = async (
   return image !== undefined && image.Id !== Image
 }
 
-/** Which cluster it belongs to, as for any node. */
-const given = (env: NodeJS.ProcessEnv): string[] =>
+/** The variables that say which cluster to join, passed on from the caller's environment. */
+const clusterEnv = (env: NodeJS.ProcessEnv): string[] =>
   ['SERFNODE_CLUSTER', 'PEER', 'SERF_IP'].flatMap((name) =>
     env[name] ? `${name}=${env[name]}` : [],
   )
@@ -105,19 +108,17 @@ const given = (env: NodeJS.ProcessEnv): string[] =>
 const createHostNode = async (
   docker: Docker,
   context: CommandContext,
-  before?: ContainerInspect,
+  oldNode?: ContainerInspect,
 ): Promise<string> => {
-  const name = before ? `${HOST_NODE}_new` : HOST_NODE
-  // What a replacement that was interrupted has left.
-  if (before && before.Name !== `/${name}`)
+  const name = oldNode ? `${HOST_NODE}_new` : HOST_NODE
+  // Remove what an interrupted replacement left behind.
+  if (oldNode && oldNode.Name !== `/${name}`)
     await ignoreNotFound(docker.removeContainer(name, { force: true, volumes: true }))
   await ensureSerfnodeImage(docker, context, 'of this version')
-  const { address } = await resolveEngine(context.engine, context.env, () =>
-    defaultSocketPath(context.env),
-  )
+  const address = await resolveEngineAddress(context)
   const body = {
     Image: SERFNODE_IMAGE,
-    Env: before?.Config.Env ?? [...HOST_ENV, ...given(context.env)],
+    Env: oldNode?.Config.Env ?? [...HOST_ENV, ...clusterEnv(context.env)],
     Labels: { [STARTED_BY_UP_LABEL]: '1' },
     HostConfig: {
       Binds: [`${await findHostSocketPath(docker, address)}:${DEFAULT_DOCKER_SOCKET}`, HOST_VOLUME],
@@ -128,12 +129,12 @@ const createHostNode = async (
     return (await docker.createContainer(name, body)).Id
   } catch (error) {
     if (!isDockerError(error, 'conflict')) throw error
-    // Another `up` makes it at the same moment.
+    // A concurrent `up` may have just created it.
     const other = await findHostNode(docker)
-    if (other && !before) return other.Id
+    if (other && !oldNode) return other.Id
     throw new CliError(
       'exists',
-      `start the node of this host: another container is called ${name}`,
+      `start the node of this host: another container is named ${name}`,
       {
         cause: error,
         hint: `rename or remove it: docker rename ${name} OTHER`,

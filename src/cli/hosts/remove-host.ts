@@ -10,35 +10,36 @@ import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { replicaName } from '../output/replica-table.ts'
-import { followMoves, hostPath } from './follow-moves.ts'
-import type { HostClient } from './host-client.ts'
-import { createHostClient } from './host-client.ts'
+import { setHostDrained } from './follow-moves.ts'
+import { createHostClient, type HostClient } from './host-client.ts'
 import { findHostNode, HOST_NODE } from './host-node.ts'
 import { removeNetwork } from './remove-network.ts'
 
-/** Whether the node has nothing that would be lost with it: no service, no other host, no stored value. */
+/** Whether removing the node would lose nothing: no service, no other host, no stored value. */
 export const isHostIdle = async (host: HostClient): Promise<boolean> => {
-  const [services, { hosts }, { items }, left] = await Promise.all([
+  const [services, { hosts }, { items }, containers] = await Promise.all([
     host.services(),
     host.hosts(),
     host.get<{ items: unknown[] }>('/v1/kv'),
     host.docker.listContainers({ all: true, labels: [LABEL.replica] }),
   ])
-  return hosts.length === 1 && services.length + items.length + left.length === 0
+  return hosts.length === 1 && services.length + items.length + containers.length === 0
 }
 
-/** Removes the containers of a project from an engine, or those of all projects. Their volumes stay. */
+/** Removes the containers of one project, or of all projects, from an engine. Their volumes stay. */
 export const removeReplicas = async (docker: Docker, project?: string): Promise<void> => {
-  const all = (await inspectReplicas(docker)).map(toObservedContainer)
-  const own = all.filter(
+  const containers = (await inspectReplicas(docker)).map(toObservedContainer)
+  const selected = containers.filter(
     ({ child }) => project === undefined || parseReplicaId(child).project === project,
   )
   await Promise.all(
-    own.map((one) => stopAndRemoveContainer(docker, one, { home: HOST_VOLUME_SCOPE })),
+    selected.map((container) =>
+      stopAndRemoveContainer(docker, container, { home: HOST_VOLUME_SCOPE }),
+    ),
   )
 }
 
-/** Removes the node of a host and all that it has made, but for the data of services. */
+/** Removes a host's node and everything it created, except service data. */
 export const removeHost = async (
   docker: Docker,
   node: ContainerInspect,
@@ -51,8 +52,8 @@ export const removeHost = async (
 }
 
 /**
- * Moves the replicas of a host to the others, and removes all from its engine but images and data. Resolves to
- * the id that the host had; undefined: it is no host.
+ * Moves a host's replicas to the others, then removes everything from its engine except images and
+ * data. Resolves to the host's id, or to undefined if the engine is not a host.
  */
 export const drainAndRemoveHost = async (
   docker: Docker,
@@ -63,12 +64,12 @@ export const drainAndRemoveHost = async (
   await docker.startContainer(node.Id)
   const leaving = createHostClient(docker, node.Id, context.signal)
   const { self } = await leaving.hosts()
-  const { replicas } = await followMoves(leaving, hostPath(self), { drained: true }, context)
-  const bound = replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
-  if (bound.length > 0) {
+  const { replicas } = await setHostDrained(leaving, self, true, context)
+  const pinned = replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
+  if (pinned.length > 0) {
     throw new CliError(
       'conflict',
-      `${bound.map(replicaName).join(', ')} cannot move off that host, so the host is drained but not removed`,
+      `${pinned.map(replicaName).join(', ')} cannot move off that host, so the host is drained but not removed`,
       { hint: 'see "Moving data" in docs/guides/adding-hosts.md' },
     )
   }

@@ -6,9 +6,9 @@ import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
 import { warn } from '../output/screen.ts'
 
-const COMMAND = `docker network rm ${REPLICA_NETWORK}`
+const REMOVE_COMMAND = `docker network rm ${REPLICA_NETWORK}`
 
-/** Removes the network of a host's services, if Serfnode made it. Warns when the engine refuses. */
+/** Removes the network of a host's services, if Serfnode created it. Warns if the engine refuses. */
 export const removeNetwork = async (
   docker: Pick<Docker, 'listNetworks' | 'inspectNetwork' | 'removeNetwork'>,
   err: Pick<CommandContext['err'], 'line' | 'paint'>,
@@ -20,20 +20,23 @@ export const removeNetwork = async (
   } catch (error) {
     if (!isDockerError(error)) throw error
     if (error.code === 'not-found') return
-    const found = await docker.inspectNetwork(network.Id).catch(() => undefined)
-    const users = found && Object.values(found.Containers).map(({ Name }) => Name)
+    const inspected = await docker.inspectNetwork(network.Id).catch(() => undefined)
+    const users = inspected && Object.values(inspected.Containers).map(({ Name }) => Name)
     warn(
       err,
-      printable(`the Docker network ${REPLICA_NETWORK} stays: ${adviceOf(error.message, users)}`),
+      printable(
+        `the Docker network ${REPLICA_NETWORK} stays: ${explainRefusal(error.message, users)}`,
+      ),
     )
   }
 }
 
-const adviceOf = (refusal: string, users: string[] | undefined): string => {
-  if (users?.length) return `it is used by ${users.join(', ')}; to remove it later: ${COMMAND}`
-  // Docker 20.10 can miscount the containers of a network, and counts them again only at its start.
+const explainRefusal = (refusal: string, users: string[] | undefined): string => {
+  if (users?.length)
+    return `it is used by ${users.join(', ')}; to remove it later: ${REMOVE_COMMAND}`
+  // Docker 20.10 can miscount the containers of a network, and recounts them only when it starts.
   if (users && refusal.includes('active endpoints')) {
-    return `it is empty, but the engine still counts a container in it; after the next restart of Docker, run: ${COMMAND}`
+    return `it is empty, but the engine still counts a container in it; after the next restart of Docker, run: ${REMOVE_COMMAND}`
   }
-  return `${refusal}; to try again: ${COMMAND}`
+  return `${refusal}; to try again: ${REMOVE_COMMAND}`
 }

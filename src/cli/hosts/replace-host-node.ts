@@ -8,32 +8,32 @@ import { parseStatus } from '../node-status.ts'
 import { createHostClient } from './host-client.ts'
 
 const GRACE_S = 10
-/** Resolves when it has ended, after 2 s at most. */
-const END_CONNECTIONS = ['s6-svc', '-wD', '-T', '2000', '-d', '/run/service/forward']
+/** Stops the proxy, and waits up to 2 s for it to exit. */
+const STOP_PROXY = ['s6-svc', '-wD', '-T', '2000', '-d', '/run/service/forward']
 
 /**
- * Puts the node `next` in the place of the one before it. That one goes on until the new one is up, and then hands
- * over the address at which services are reached: new connections wait for a moment.
+ * Replaces the node `before` with `next`. The old node keeps running until the new one is up, and then
+ * hands over the address of the services, so new connections only wait for a moment.
  */
 export const replaceHostNode = async (
   docker: Docker,
   { before, next, name }: { before: ContainerInspect; next: string; name: string },
   signal: AbortSignal,
 ): Promise<void> => {
-  const old = parseStatus(await readNodeFile(docker, before.Id, 'status.json'))
-  // The new one needs the ports at which other hosts reach the old one.
-  if (old?.reach === 'hosts') {
+  const oldStatus = parseStatus(await readNodeFile(docker, before.Id, 'status.json'))
+  // The new node needs the ports that the old one has published for other hosts.
+  if (oldStatus?.reach === 'hosts') {
     await stopNodeContainer(docker, before.Id, GRACE_S)
     await removeHelpers(docker, before.Id)
   }
   await docker.startContainer(next)
   await createHostClient(docker, next, signal).services()
-  // Whoever has a connection through it learns at once that it has ended.
-  await docker.exec(before.Id, { cmd: END_CONNECTIONS }).catch(() => {
-    // It does not run.
+  // Close the connections through the old proxy, so that clients notice at once.
+  await docker.exec(before.Id, { cmd: STOP_PROXY }).catch(() => {
+    // The old node is not running.
   })
   await docker.disconnectNetwork(REPLICA_NETWORK, before.Id).catch((error: unknown) => {
-    // It was not there.
+    // The old node was not connected.
     if (!isDockerError(error)) throw error
   })
   await stopNodeContainer(docker, before.Id, GRACE_S)

@@ -1,18 +1,18 @@
 import { untilAborted } from '../../lib/time.ts'
 import type { CommandContext } from '../command.ts'
 
-/** Asks at the terminal; without one the answer is undefined, since nobody could say yes. */
+/** Asks a yes/no question on the terminal. Resolves to undefined if there is no terminal. */
 export const confirm = async (
   question: string,
   { stdin, err, signal }: Pick<CommandContext, 'stdin' | 'err' | 'signal'>,
 ): Promise<boolean | undefined> => {
   if (stdin.isTTY !== true || !err.isTty) return undefined
   err.write(`${question} [y/N] `)
-  const answer = await Promise.race([firstLine(stdin), untilAborted(signal).then(() => '')])
+  const answer = await Promise.race([readLine(stdin), untilAborted(signal).then(() => '')])
   return /^y(es)?$/i.test(answer.trim())
 }
 
-const firstLine = async (stdin: CommandContext['stdin']): Promise<string> => {
+const readLine = async (stdin: CommandContext['stdin']): Promise<string> => {
   let text = ''
   for await (const chunk of stdin) {
     text += Buffer.from(chunk).toString()

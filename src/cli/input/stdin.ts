@@ -2,7 +2,7 @@ import { MAX_LARGE_PAYLOAD_BYTES } from '../../events/bus/limits.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 
-/** All of stdin. Throws CliError `usage` when it is more than any payload can be. */
+/** Reads all of stdin. Throws CliError `usage` if it exceeds the largest payload. */
 export const readStdin = async (stdin: AsyncIterable<Uint8Array>): Promise<Buffer> => {
   const chunks: Uint8Array[] = []
   let bytes = 0
@@ -22,30 +22,30 @@ export const readStdin = async (stdin: AsyncIterable<Uint8Array>): Promise<Buffe
   return Buffer.concat(chunks)
 }
 
-const VARIABLE = 'SERFNODE_ENDS_WITH_STDIN'
+const ENDS_WITH_STDIN_VARIABLE = 'SERFNODE_ENDS_WITH_STDIN'
 
-/** For the environment of a command that is run for another one, elsewhere. */
-export const ENDS_WITH_STDIN = `${VARIABLE}=1`
+/** Set in the environment of a command that is forwarded into a node. */
+export const ENDS_WITH_STDIN = `${ENDS_WITH_STDIN_VARIABLE}=1`
 
 /**
- * Calls `end` when stdin ends, in a command that was told so: the engine ends no `exec` whose caller
- * is gone, it only closes its stdin.
+ * In a forwarded command, calls `abort` when stdin closes. Docker does not kill an exec whose caller
+ * has disconnected; it only closes its stdin.
  */
 export const abortOnStdinEnd = (
   { env, stdin }: Pick<CommandContext, 'env' | 'stdin'>,
-  end: () => void,
+  abort: () => void,
 ) => {
-  if (env[VARIABLE] !== '1') return
-  const read = async (): Promise<void> => {
+  if (env[ENDS_WITH_STDIN_VARIABLE] !== '1') return
+  const drain = async (): Promise<void> => {
     try {
       for await (const _ of stdin) {
-        // Nobody writes to it.
+        // No data is expected.
       }
     } finally {
-      end()
+      abort()
     }
   }
-  read().catch(() => {
-    // One that cannot be read has ended, too.
+  drain().catch(() => {
+    // A read error counts as the end of stdin.
   })
 }

@@ -4,16 +4,16 @@ import { readFileIfExists } from '../../lib/files.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 
-const DOWN_HINT =
+const SERF_DOWN_HINT =
   'serf may still be starting, or the node is waiting for the token of its cluster; see: serfnode logs'
 
-/** What the node we are in wrote of itself at its start; empty when it has not come so far. */
+/** What the local node recorded about itself at startup; empty if it has not got that far. */
 export const readBootFile = async (
   runDir: string,
 ): Promise<{ id?: string; rpcAuth?: string; rpc_port?: number; reach?: string }> =>
   JSON.parse((await readFileIfExists(join(runDir, 'boot.json'))) ?? '{}')
 
-/** A connection to the serf of the node we are in. Rejects with CliError `failed` when it is down. */
+/** Connects to the local node's Serf. Rejects with CliError `failed` if it is down. */
 export const openSerf = async ({
   runDir,
   env,
@@ -25,6 +25,6 @@ export const openSerf = async ({
   try {
     return await connectSerf({ port, authKey, signal })
   } catch (cause) {
-    throw new CliError('failed', 'ask serf', { cause, hint: DOWN_HINT })
+    throw new CliError('failed', 'query serf', { cause, hint: SERF_DOWN_HINT })
   }
 }

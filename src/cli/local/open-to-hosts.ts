@@ -9,26 +9,26 @@ import type { CommandContext } from '../command.ts'
 import { isHostNode } from '../hosts/host-node.ts'
 import { parseStatus } from '../node-status.ts'
 
-const OPEN_MS = 90_000
+const OPEN_TIMEOUT_MS = 90_000
 
 /**
- * In the node of a host, which opens no port of its own until somebody asks for its token: makes other hosts reach it,
- * for good. Its services and their connections go on.
+ * A host's node publishes no cluster ports until its token is requested. This makes it reachable from
+ * other hosts permanently, without interrupting its services or their connections.
  */
 export const openToHosts = async ({ env, runDir, err, signal }: CommandContext): Promise<void> => {
   if (!isHostNode(env) || env['SERFNODE_REACH']) return
-  const status = async () => parseStatus(await readFileIfExists(join(runDir, 'status.json')))
-  if ((await status())?.reach === 'hosts') return
+  const readStatus = async () => parseStatus(await readFileIfExists(join(runDir, 'status.json')))
+  if ((await readStatus())?.reach === 'hosts') return
   err.line('opening the ports of the cluster, so that other hosts can join')
   await writeFile(OPEN_TO_HOSTS_FILE, '')
-  await promisify(execFile)('s6-svc', ['-r', '/run/service/agent'], { timeout: OPEN_MS })
+  await promisify(execFile)('s6-svc', ['-r', '/run/service/agent'], { timeout: OPEN_TIMEOUT_MS })
   for (
-    const until = performance.now() + OPEN_MS;
-    performance.now() < until;
+    const deadline = performance.now() + OPEN_TIMEOUT_MS;
+    performance.now() < deadline;
     await pause(100, signal)
   ) {
     signal.throwIfAborted()
-    const { reach, phase } = (await status()) ?? {}
+    const { reach, phase } = (await readStatus()) ?? {}
     if (reach === 'hosts' && phase === 'up') return
   }
 }

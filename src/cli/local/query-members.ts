@@ -6,20 +6,23 @@ import type { CommandContext } from '../command.ts'
 import { isAgentDown, queryViaAgent } from './agent-api.ts'
 import { openSerf, readBootFile } from './open-serf.ts'
 
-/** The time-outs that the agent's API takes. */
-const AGENT_MS = { least: 50, most: 60_000 }
+/** The range of timeouts that the agent's API accepts. */
+const AGENT_TIMEOUT_MS = { min: 50, max: 60_000 }
 
 /**
- * Asks as the node we are in: through its agent, since Serf logs an error when a client hangs up on a
- * query, and the agent stays; through serf itself when there is no agent. Throws CliError or EventError.
+ * Sends a query from the local node. Prefers the agent, which stays connected: Serf logs an error when a
+ * client disconnects during a query. Falls back to Serf itself. Throws CliError or EventError.
  */
 export async function* queryMembers(
   request: MemberQueryRequest,
   context: CommandContext,
 ): AsyncGenerator<MemberQueryRecord, void, undefined> {
-  const bySerf = await askBySerf(request, context)
+  const queryViaSerf = await prepareSerfQuery(request, context)
   const { name, payload, filter = {}, timeoutMs } = request
-  if (timeoutMs === undefined || (timeoutMs >= AGENT_MS.least && timeoutMs <= AGENT_MS.most)) {
+  if (
+    timeoutMs === undefined ||
+    (timeoutMs >= AGENT_TIMEOUT_MS.min && timeoutMs <= AGENT_TIMEOUT_MS.max)
+  ) {
     const options = { ...filter, ...(timeoutMs !== undefined && { timeoutMs }) }
     try {
       return yield* queryViaAgent(name, payload, { options, context })
@@ -27,23 +30,23 @@ export async function* queryMembers(
       if (!isAgentDown(error)) throw error
     }
   }
-  yield* bySerf()
+  yield* queryViaSerf()
 }
 
-/** Through serf itself; checks the request at once, and connects when the first record is wanted. */
-const askBySerf = async (request: MemberQueryRequest, context: CommandContext) => {
+/** Validates the request at once, but connects to Serf only when the first record is read. */
+const prepareSerfQuery = async (request: MemberQueryRequest, context: CommandContext) => {
   const { id = '' } = await readBootFile(context.runDir)
   let serf: Awaited<ReturnType<typeof openSerf>> | undefined
   const connected = () => {
-    if (!serf) throw new CliError('failed', 'ask serf: not connected')
+    if (!serf) throw new CliError('failed', 'query serf: not connected')
     return serf
   }
-  const ask = createQueryRunner({
+  const runQuery = createQueryRunner({
     self: id,
     serf: connected,
-    members: async () => (await connected().members()).map((one) => parseMember(one).member),
+    members: async () => (await connected().members()).map((listed) => parseMember(listed).member),
   })
-  const records = ask(request, context.signal)
+  const records = runQuery(request, context.signal)
   return async function* (): AsyncGenerator<MemberQueryRecord, void, undefined> {
     serf = await openSerf(context)
     try {

@@ -1,58 +1,60 @@
 import { printable } from '../output/printable.ts'
 
 // ESC [ ... m: colours, bold and such.
-const STYLE = /\x1b\[([\d;:]*)m/
-// What `grep` and `tput` add to their colours; it has no effect there.
-const IDLE = /\x1b\[0?K|\x1b\(B/g
-// Controls, and what shows a text in another order than it has.
+const STYLE_SEQUENCE = /\x1b\[([\d;:]*)m/
+// `grep` and `tput` emit these with their colours; they have no effect here.
+const NO_OP_SEQUENCE = /\x1b\[0?K|\x1b\(B/g
+// Control characters, and those that reorder the displayed text.
 const UNSAFE = /[^\P{Cc}\t]|[\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu
 
 /**
- * Shows the lines of one program as `docker logs` does: with tabs, and with colours where they are
- * wanted. Only what could harm the terminal is escaped. A style that goes on in the next line is
- * interrupted between them, where another program may print.
+ * Formats the lines of one program like `docker logs`: tabs stay, and colours if they are enabled. Only
+ * what could harm the terminal is escaped. A style that spans lines is reset at the end of each line and
+ * restored on the next, because another program may print in between.
  */
 export const createProgramLineFormatter = (colours: boolean): ((line: string) => string) => {
-  let open: ActiveStyle = NO_STYLE
+  let active: ActiveStyle = NO_STYLE
   return (line) => {
-    let shown = colours ? styleSequence(open) : ''
-    for (const [index, part] of line.replace(IDLE, '').split(STYLE).entries()) {
-      if (index % 2 === 0) shown += part.replace(UNSAFE, printable)
+    let output = colours ? styleSequence(active) : ''
+    for (const [index, part] of line.replace(NO_OP_SEQUENCE, '').split(STYLE_SEQUENCE).entries()) {
+      if (index % 2 === 0) output += part.replace(UNSAFE, printable)
       else if (colours) {
-        shown += `\x1b[${part}m`
-        open = applyStyleCodes(open, part)
+        output += `\x1b[${part}m`
+        active = applyStyleCodes(active, part)
       }
     }
-    return open.size > 0 ? `${shown}\x1b[0m` : shown
+    return active.size > 0 ? `${output}\x1b[0m` : output
   }
 }
 
-/** What a program has left on: for each kind of style the code that ends it, and its own codes. */
-export type ActiveStyle = ReadonlyMap<number, string>
+/** The styles in effect: their SGR codes, by the code that resets each. */
+type ActiveStyle = ReadonlyMap<number, string>
 
-export const NO_STYLE: ActiveStyle = new Map()
+const NO_STYLE: ActiveStyle = new Map()
 
 /** The style after `ESC [ codes m`. */
-export const applyStyleCodes = (before: ActiveStyle, codes: string): ActiveStyle => {
-  const open = new Map(before)
-  const left = codes.split(/[;:]/)
-  while (left.length > 0) {
-    const [code = ''] = left.splice(0, 1)
-    const end = endOf(Number(code))
-    // Colours of more than eight have codes of their own behind them: 5;N or 2;R;G;B.
-    const more = /^[345]8$/.test(code) ? left.splice(0, left[0] === '5' ? 2 : 4) : []
-    if (Number(code) === 0) open.clear()
-    else if (end === Number(code)) open.delete(end)
-    else if (end !== undefined) open.set(end, [code, ...more].join(';'))
+const applyStyleCodes = (before: ActiveStyle, codes: string): ActiveStyle => {
+  const active = new Map(before)
+  const remaining = codes.split(/[;:]/)
+  while (remaining.length > 0) {
+    const [code = ''] = remaining.splice(0, 1)
+    const reset = resetCode(Number(code))
+    // Extended colours are followed by their parameters: 5;N or 2;R;G;B.
+    const parameters = /^[345]8$/.test(code)
+      ? remaining.splice(0, remaining[0] === '5' ? 2 : 4)
+      : []
+    if (Number(code) === 0) active.clear()
+    else if (reset === Number(code)) active.delete(reset)
+    else if (reset !== undefined) active.set(reset, [code, ...parameters].join(';'))
   }
-  return open
+  return active
 }
 
-/** The sequence that puts a terminal into this style; empty when there is none. */
-export const styleSequence = (open: ActiveStyle): string =>
-  open.size === 0 ? '' : `\x1b[${[...open.values()].join(';')}m`
+/** The sequence that puts a terminal into this style; empty for no style. */
+const styleSequence = (active: ActiveStyle): string =>
+  active.size === 0 ? '' : `\x1b[${[...active.values()].join(';')}m`
 
-const endOf = (code: number): number | undefined => {
+const resetCode = (code: number): number | undefined => {
   if (code === 1 || code === 2 || code === 22) return 22
   if (code >= 3 && code <= 9) return code === 6 ? 25 : code + 20
   if (code === 21) return 24

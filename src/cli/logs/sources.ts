@@ -17,7 +17,9 @@ import {
 export type LogSource = {
   containerId: string
   node: string
-  /** Absent: the node's own log. */
+  /** The name in text output, if it differs from `node`: the host's name for a host's node. */
+  machine?: string | undefined
+  /** Absent for the node's own log. */
   child?: string
 }
 
@@ -25,16 +27,13 @@ export type LogSource = {
  * The containers that `target` names: all nodes and children, `NODE` with its children, or
  * `NODE/CHILD`. Throws CliError `no-node` or `not-found`.
  */
-export const findSources = async (
-  docker: Docker,
-  target: string | undefined,
-): Promise<LogSource[]> => {
-  const [wanted, child] = split(target)
-  const nodes = await findNodes(docker, [wanted])
-  const chosen = wanted === undefined ? nodes : [resolveNode(nodes, wanted)]
+const findSources = async (docker: Docker, target: string | undefined): Promise<LogSource[]> => {
+  const [nodeName, child] = splitTarget(target)
+  const nodes = await findNodes(docker, [nodeName])
+  const selected = nodeName === undefined ? nodes : [resolveNode(nodes, nodeName)]
   const children = await docker.listContainers({ all: true, labels: [LABEL.child] })
-  const sources = chosen.flatMap((node): LogSource[] => [
-    { containerId: node.containerId, node: node.name },
+  const sources = selected.flatMap((node): LogSource[] => [
+    { containerId: node.containerId, node: node.name, machine: node.boot?.machine },
     ...children
       .filter(({ Labels }) => Labels[LABEL.owner] === node.containerId)
       .map(({ Id, Labels }) => ({
@@ -43,60 +42,63 @@ export const findSources = async (
         child: Labels[LABEL.child] ?? '',
       })),
   ])
-  if (target === undefined) return [...sources, ...(await listReplicas(docker)).map(sourceOf)]
+  if (target === undefined) return [...sources, ...(await listReplicas(docker)).map(toLogSource)]
   if (child === undefined) return sources
-  const only = sources.filter((source) => source.child === child)
-  if (only.length > 0) return only
-  const known = sources.flatMap((source) => source.child ?? [])
-  throw new CliError('not-found', `node ${wanted} has no container for child ${child}`, {
-    hint: known.length > 0 ? `its children: ${known.join(', ')}` : 'see why with: serfnode ps',
+  const childSources = sources.filter((source) => source.child === child)
+  if (childSources.length > 0) return childSources
+  const childNames = sources.flatMap((source) => source.child ?? [])
+  throw new CliError('not-found', `node ${nodeName} has no container for child ${child}`, {
+    hint:
+      childNames.length > 0
+        ? `its children: ${childNames.join(', ')}`
+        : 'see why with: serfnode ps',
   })
 }
 
-/** The same for a service alone; none if this engine has no container of it. */
-const serviceSources = async (
+/** The containers of a service on this engine, if any. */
+const findServiceSources = async (
   docker: Docker,
   target: string,
   project: string,
 ): Promise<LogSource[]> => {
-  const own = (await listReplicas(docker)).filter((one) => one.project === project)
-  return matchReplicas(own, target, project).map(sourceOf)
+  const replicas = (await listReplicas(docker)).filter((replica) => replica.project === project)
+  return matchReplicas(replicas, target, project).map(toLogSource)
 }
 
-const sourceOf = ({ containerId, project, service, number }: ReplicaContainer): LogSource => ({
+const toLogSource = ({ containerId, project, service, number }: ReplicaContainer): LogSource => ({
   containerId,
   node: project,
   child: `${service}-${number}`,
 })
 
-const split = (target: string | undefined): [string | undefined, string | undefined] => {
-  const at = target?.indexOf('/') ?? -1
-  return at < 0 || target === undefined
+const splitTarget = (target: string | undefined): [string | undefined, string | undefined] => {
+  const slash = target?.indexOf('/') ?? -1
+  return slash < 0 || target === undefined
     ? [target, undefined]
-    : [target.slice(0, at), target.slice(at + 1)]
+    : [target.slice(0, slash), target.slice(slash + 1)]
 }
 
-/** An engine, and how to find the containers there whose logs are wanted. */
+/** An engine, and a function that finds the containers on it whose logs are requested. */
 export type LogEngine = { docker: Docker; find(): Promise<LogSource[]> }
 
-/** This engine for nodes, and those of all hosts for a service. */
+/** This engine for a node; the engines of all hosts for a service. */
 export const findLogEngines = async (
   target: string | undefined,
   context: CommandContext,
 ): Promise<LogEngine[]> => {
-  const here = await context.docker()
-  const ofNodes = [{ docker: here, find: () => findSources(here, target) }]
-  if (target === undefined) return ofNodes
-  const [node = ''] = split(target)
-  if (isOnEngine(await findNodes(here, [node]), node)) return ofNodes
-  const engines = [here, ...(await connectOtherEngines(await findHost(context)))]
-  const all = (await Promise.all(engines.map(listReplicas))).flat()
+  const local = await context.docker()
+  const forNodes = [{ docker: local, find: () => findSources(local, target) }]
+  if (target === undefined) return forNodes
+  const [node = ''] = splitTarget(target)
+  if (isOnEngine(await findNodes(local, [node]), node)) return forNodes
+  const engines = [local, ...(await connectOtherEngines(await findHost(context)))]
+  const replicas = (await Promise.all(engines.map(listReplicas))).flat()
   const project = await currentProjectName({}, context)
-  const [one] = matchReplicas(all, target, project)
-  if (one) {
-    const find = (docker: Docker) => serviceSources(docker, target, one.project)
+  const [replica] = matchReplicas(replicas, target, project)
+  if (replica) {
+    const find = (docker: Docker) => findServiceSources(docker, target, replica.project)
     return engines.map((docker) => ({ docker, find: () => find(docker) }))
   }
   await assertNotWaiting(target, project, context)
-  return ofNodes
+  return forNodes
 }

@@ -10,57 +10,57 @@ import {
 import type { Screen } from './screen.ts'
 import type { Column } from './table.ts'
 
-type Row = NodeRow<ClusterNodeView>
+type ClusterRow = NodeRow<ClusterNodeView>
 
-/** On a terminal host and node stand once, above the children; elsewhere each line is one for grep. */
-const columnsOf = (nowMs: number, isTree: boolean): Column<Row>[] => [
+/** On a terminal, host and node appear once, above the children. Otherwise each line repeats them, for grep. */
+const clusterColumns = (nowMs: number, isTree: boolean): Column<ClusterRow>[] => [
   {
     title: 'HOST',
     value: ({ node, child }) => (child && isTree ? '' : (node.host ?? '')),
     rank: 3,
-    least: 15,
+    minWidth: 15,
     optional: true,
   },
   {
     title: 'NODE',
     value: ({ node, child }) => (child && isTree ? '' : node.node),
     rank: 0,
-    least: 12,
+    minWidth: 12,
   },
-  { title: 'CHILD', value: ({ child }) => child?.name ?? '', rank: 1, least: 8, optional: true },
+  { title: 'CHILD', value: ({ child }) => child?.name ?? '', rank: 1, minWidth: 8, optional: true },
   {
     title: 'STATE',
     value: rowState,
     style: (row) => stateStyle(rowState(row)),
     rank: 2,
-    cut: 'never',
+    overflow: 'never',
   },
   {
     title: 'CONTAINER',
     value: ({ node, child }) => (child ?? node).container ?? '',
     rank: 8,
-    least: 12,
+    minWidth: 12,
     optional: true,
   },
   {
     title: 'IMAGE',
     value: ({ child }) => formatImage(child?.image ?? ''),
     rank: 5,
-    least: 16,
+    minWidth: 16,
     optional: true,
   },
   {
     title: 'VERSION',
     value: ({ node, child }) => (child ? '' : (node.version ?? '')),
     rank: 7,
-    cut: 'never',
+    overflow: 'never',
   },
   {
     title: 'PORTS',
     value: ({ node, child }) => (child ? '' : node.ports.join(', ')),
     rank: 6,
-    least: 8,
-    cut: 'end',
+    minWidth: 8,
+    overflow: 'end',
     optional: true,
   },
   reasonColumn(nowMs, 4),
@@ -71,4 +71,4 @@ export const renderCluster = (
   nodes: readonly ClusterNodeView[],
   screen: Pick<Screen, 'columns' | 'paint'>,
   nowMs: number,
-): string => renderRows(nodes, (isTree) => columnsOf(nowMs, isTree), screen)
+): string => renderRows(nodes, (isTree) => clusterColumns(nowMs, isTree), screen)

@@ -4,35 +4,35 @@ import { ConfigError } from '../../spec/yaml/config-error.ts'
 import { printableLines } from './printable.ts'
 import type { Screen } from './screen.ts'
 
-const BY_CODE: Record<string, string> = {
+const HINTS_BY_CODE: Record<string, string> = {
   'DockerError unreachable':
     'start Docker, or choose another engine with DOCKER_HOST or: serfnode --host ssh://USER@HOST',
   'DockerError denied': 'run this as root, or let the user use Docker: usermod -aG docker USER',
   'DockerError timeout': 'the Docker engine is busy or hangs; check it with: docker info',
 }
 
-const hintOf = (error: unknown): string | undefined => {
-  const advice = findEngineHint(error)
-  if (isDiskFull(error)) return advice
-  for (let at = error; at instanceof Error; at = at.cause) {
-    if (!(at instanceof SerfnodeError)) continue
-    const hint = at.facts['hint'] ?? advice ?? BY_CODE[`${at.name} ${at.code}`]
+const findHint = (error: unknown): string | undefined => {
+  const engineHint = findEngineHint(error)
+  if (isDiskFull(error)) return engineHint
+  for (let cause = error; cause instanceof Error; cause = cause.cause) {
+    if (!(cause instanceof SerfnodeError)) continue
+    const hint = cause.facts['hint'] ?? engineHint ?? HINTS_BY_CODE[`${cause.name} ${cause.code}`]
     if (typeof hint === 'string') return hint
   }
   return undefined
 }
 
-// Errors with a code are the system's or ours and say enough; the rest are mistakes in here.
+// System errors and ours have a code and a sufficient message; any other error is a bug.
 const isBug = (error: unknown): error is Error => error instanceof Error && !('code' in error)
 
 /**
- * An error as it is printed: one line of causes, then what to do next, if known. Of wrong
- * settings a line for each, with its place at the start, where editors look for it.
+ * The lines to print for an error: its chain of causes, then a hint if there is one. A ConfigError has one
+ * line per problem, starting with FILE:LINE:COLUMN so that editors can jump to it.
  */
 export const formatError = (error: unknown, { paint }: Pick<Screen, 'paint'>): string[] => {
   if (error instanceof ConfigError) return printableLines(error.message).split('\n')
   const causes = `${paint('red', 'error:')} ${printableLines(describeError(error))}`
-  const hint = hintOf(error)
+  const hint = findHint(error)
   return [
     causes,
     ...(hint === undefined ? [] : [printableLines(hint)]),

@@ -2,44 +2,46 @@ import type { CommandContext } from '../command.ts'
 import type { Screen } from './screen.ts'
 import { truncate } from './text-width.ts'
 
-// The alternate screen, without a cursor, cutting long lines; what was there before comes back.
+// Switch to the alternate screen, hide the cursor and turn off line wrapping; LEAVE restores all three.
 const ENTER = '\x1b[?1049h\x1b[?25l\x1b[?7l'
 const LEAVE = '\x1b[?7h\x1b[?25h\x1b[?1049l'
 const HOME = '\x1b[H'
 const CLEAR_LINE = '\x1b[K'
 const CLEAR_BELOW = '\x1b[J'
 
-/** Ctrl-C and Ctrl-D are keys too while the terminal hands over each key as it is. */
-const QUIT = ['q', 'Q', '\x03', '\x04']
+/** In raw mode, Ctrl-C and Ctrl-D arrive as ordinary keys. */
+const QUIT_KEYS = ['q', 'Q', '\x03', '\x04']
 
 /**
- * One frame as a single write: each line over the one that was there, so that nothing flickers.
- * What has no room is left out, and the last line says so.
+ * Renders a frame as one write that overwrites the previous frame line by line, to avoid flicker. Lines
+ * that do not fit are dropped and counted on the last line.
  */
 export const renderFrame = (text: string, { columns = 80, rows = 24 }: Partial<Screen>): string => {
   const lines = text.replace(/\n$/, '').split('\n')
-  const over = lines.length - rows
-  const shown =
-    over > 0 ? [...lines.slice(0, rows - 1), truncate(`… ${over + 1} more lines`, columns)] : lines
-  return `${HOME}${shown.map((line) => CLEAR_LINE + line).join('\r\n')}${CLEAR_BELOW}`
+  const overflow = lines.length - rows
+  const visible =
+    overflow > 0
+      ? [...lines.slice(0, rows - 1), truncate(`… ${overflow + 1} more lines`, columns)]
+      : lines
+  return `${HOME}${visible.map((line) => CLEAR_LINE + line).join('\r\n')}${CLEAR_BELOW}`
 }
 
 /**
- * Calls `show` with a terminal of its own, as it was left before however this ends: by `show`, by
- * q or Ctrl-C, or by the signal.
+ * Runs `show` on the alternate screen, and restores the terminal however it ends: by returning or
+ * throwing, by q or Ctrl-C, or by the signal.
  */
 export const withFullScreen = async (
   { stdin, out, signal }: Pick<CommandContext, 'stdin' | 'out' | 'signal'>,
   show: (draw: (text: string) => void, quit: AbortSignal) => Promise<void>,
 ): Promise<void> => {
   const quit = new AbortController()
-  const until = AbortSignal.any([signal, quit.signal])
+  const stop = AbortSignal.any([signal, quit.signal])
   const isRaw = stdin.isTTY === true && stdin.setRawMode !== undefined
   if (isRaw) stdin.setRawMode?.(true)
   out.write(ENTER)
   try {
-    if (isRaw) void untilQuit(stdin).then(() => quit.abort())
-    await show((text) => out.write(renderFrame(text, out)), until)
+    if (isRaw) void waitForQuitKey(stdin).then(() => quit.abort())
+    await show((text) => out.write(renderFrame(text, out)), stop)
   } finally {
     quit.abort()
     out.write(LEAVE)
@@ -47,9 +49,9 @@ export const withFullScreen = async (
   }
 }
 
-const untilQuit = async (stdin: CommandContext['stdin']): Promise<void> => {
+const waitForQuitKey = async (stdin: CommandContext['stdin']): Promise<void> => {
   for await (const keys of stdin) {
     const typed = Buffer.from(keys).toString('latin1')
-    if (QUIT.some((key) => typed.includes(key))) return
+    if (QUIT_KEYS.some((key) => typed.includes(key))) return
   }
 }

@@ -1,9 +1,9 @@
-// What would move a terminal's cursor, change its colours or reorder its text: controls (Cc),
-// format characters such as bidi overrides and zero-width ones (Cf), line separators, lone
+// Characters that could move a terminal's cursor, change its colours or reorder its text: controls
+// (Cc), format characters such as bidi overrides and zero-width ones (Cf), line separators, lone
 // surrogates and private use.
 const UNSAFE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}]/gu
 
-const escaped = (char: string): string => {
+const escapeChar = (char: string): string => {
   const code = char.codePointAt(0) ?? 0
   return code < 0x100
     ? `\\x${code.toString(16).padStart(2, '0')}`
@@ -11,11 +11,11 @@ const escaped = (char: string): string => {
 }
 
 /**
- * Text of a member, child or engine made safe for a terminal, on one line: names and tags of other
- * members are whatever their sender likes.
+ * Escapes text from a member, child or engine for one line of a terminal. The names and tags of other
+ * members can contain anything.
  */
-export const printable = (text: string): string => text.replace(UNSAFE, escaped)
+export const printable = (text: string): string => text.replace(UNSAFE, escapeChar)
 
-/** As `printable`, for text of many lines: newlines and tabs stay. */
+/** Like `printable`, but keeps newlines and tabs. */
 export const printableLines = (text: string): string =>
-  text.replace(UNSAFE, (char) => (char === '\n' || char === '\t' ? char : escaped(char)))
+  text.replace(UNSAFE, (char) => (char === '\n' || char === '\t' ? char : escapeChar(char)))

@@ -4,9 +4,9 @@ import { truncate } from './text-width.ts'
 /** Progress messages of a long command: one line that is rewritten on a TTY, else a line per message. */
 export type Progress = {
   update(message: string): void
-  /** Whether a message replaces the one before: then there may be many. */
+  /** Whether each message replaces the previous one, so that frequent updates are fine. */
   rewrites: boolean
-  /** Clears the line, so that what follows starts at the left. */
+  /** Clears the line, so that the next output starts in the first column. */
   done(): void
 }
 

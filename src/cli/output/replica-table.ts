@@ -1,8 +1,9 @@
-import type { PlacementView, ReplicaView } from '../../scheduler/placement-view.ts'
+import type { HostView, PlacementView, ReplicaView } from '../../scheduler/placement-view.ts'
+import { hostState, type Machines } from './machines.ts'
 import { childState, formatChildReason, stateStyle } from './node-table.ts'
 import { printable } from './printable.ts'
 import type { Screen } from './screen.ts'
-import { renderTable } from './table.ts'
+import { type Column, renderTable } from './table.ts'
 
 export const replicaName = ({ project, service, number }: ReplicaView): string =>
   `${project}/${service}.${number}`
@@ -16,59 +17,64 @@ export const replicaState = ({ status, stuck }: ReplicaView): string =>
 export const replicaReason = ({ status, stuck }: ReplicaView): string =>
   [stuck, status && formatChildReason(status, Date.now())].filter(Boolean).join('; ')
 
-/** All hosts, all replicas, and what people should know. */
-export const renderReplicas = (shown: PlacementView, screen: Screen): string => {
-  const hosts = renderTable(
-    [
-      { title: 'HOST', value: ({ name }) => name, rank: 0 },
-      {
-        title: 'STATE',
-        value: ({ state }) => state,
-        style: ({ state }) => stateStyle(state),
-        rank: 1,
-        cut: 'never',
-      },
-      { title: 'REPLICAS', value: ({ replicas }) => `${replicas}`, rank: 2 },
-      {
-        title: 'LABELS',
-        value: ({ labels }) =>
-          Object.entries(labels)
-            .map((pair) => pair.join('='))
-            .join(' '),
-        rank: 4,
-        optional: true,
-      },
-      {
-        title: 'NOTE',
-        value: ({ warnings, fetching }) =>
-          [...warnings, ...fetching.map((one) => `gets ${one}`)].join('; '),
-        rank: 3,
-        cut: 'below',
-        optional: true,
-      },
-    ],
-    shown.hosts,
-    screen,
-  )
-  const replicas = renderTable(
-    [
-      { title: 'REPLICA', value: replicaName, rank: 0, least: 16 },
-      { title: 'HOST', value: (one) => replicaHostName(shown, one), rank: 1 },
-      {
-        title: 'STATE',
-        value: replicaState,
-        style: (one) => stateStyle(replicaState(one)),
-        rank: 2,
-        cut: 'never',
-      },
-      { title: 'WHY THERE', value: ({ why = '' }) => why, rank: 4, cut: 'end', least: 30 },
-      { title: 'REASON', value: replicaReason, rank: 3, cut: 'below', optional: true },
-    ],
-    shown.replicas,
-    screen,
-  )
-  const notices = shown.notices
-    .map(({ time, text }) => `${time.slice(0, 19)}Z  ${printable(text)}\n`)
-    .join('')
-  return [hosts, shown.replicas.length > 0 && replicas, notices].filter(Boolean).join('\n')
+const hostColumns = (machines: Machines): Column<HostView>[] => [
+  { title: 'HOST', value: ({ name }) => name, rank: 0 },
+  {
+    title: 'STATE',
+    value: (host) => hostState(machines, host),
+    style: (host) => stateStyle(hostState(machines, host)),
+    rank: 1,
+    overflow: 'never',
+  },
+  { title: 'REPLICAS', value: ({ replicas }) => `${replicas}`, rank: 2 },
+  {
+    title: 'LABELS',
+    value: ({ labels }) =>
+      Object.entries(labels)
+        .map((pair) => pair.join('='))
+        .join(' '),
+    rank: 4,
+    optional: true,
+  },
+  {
+    title: 'NOTE',
+    value: ({ warnings, fetching }) =>
+      [...warnings, ...fetching.map((image) => `fetching ${image}`)].join('; '),
+    rank: 3,
+    overflow: 'below',
+    optional: true,
+  },
+]
+
+const replicaColumns = (placement: PlacementView): Column<ReplicaView>[] => [
+  { title: 'REPLICA', value: replicaName, rank: 0, minWidth: 16 },
+  { title: 'HOST', value: (replica) => replicaHostName(placement, replica), rank: 1 },
+  {
+    title: 'STATE',
+    value: replicaState,
+    style: (replica) => stateStyle(replicaState(replica)),
+    rank: 2,
+    overflow: 'never',
+  },
+  { title: 'PLACEMENT', value: ({ why = '' }) => why, rank: 4, overflow: 'end', minWidth: 30 },
+  { title: 'REASON', value: replicaReason, rank: 3, overflow: 'below', optional: true },
+]
+
+export const renderHosts = (machines: Machines, screen: Screen): string =>
+  renderTable(hostColumns(machines), machines.hosts, screen)
+
+/** The hosts, the replicas, and recent notices. */
+export const renderPlacement = (
+  placement: PlacementView,
+  machines: Machines,
+  screen: Screen,
+): string => {
+  const { replicas, notices } = placement
+  return [
+    renderHosts(machines, screen),
+    replicas.length > 0 && renderTable(replicaColumns(placement), replicas, screen),
+    notices.map(({ time, text }) => `${time.slice(0, 19)}Z  ${printable(text)}\n`).join(''),
+  ]
+    .filter(Boolean)
+    .join('\n')
 }

@@ -6,111 +6,119 @@ export type Column<Row> = {
   title: string
   value(row: Row): string
   style?(row: Row): Style | undefined
-  /** Rank of importance: where the lines are too long, the column with the highest is cut first. */
+  /** If the lines are too long, the column with the highest rank shrinks first. */
   rank: number
-  /** How narrow it may become; narrower, it is left out. Default: its title, 6 at least. */
-  least?: number
+  /** Below this width the column is dropped. Default: 6, and never less than its title. */
+  minWidth?: number
   /**
-   * What becomes of a text that is too long: `middle` (the default) keeps the end of a name, `end`
-   * the start of a list; `never` is for words that mean nothing in part; `below` is for sentences:
-   * they go on lines of their own below their row, in all rows or in none.
+   * How to shorten a value: `middle` (the default) keeps the end of a name, `end` keeps the start of a
+   * list, and `never` is for words that are useless in part. `below` is for sentences: they move to
+   * lines below their row, in all rows or in none.
    */
-  cut?: 'middle' | 'end' | 'never' | 'below'
-  /** Left out when no row has a value. */
+  overflow?: 'middle' | 'end' | 'never' | 'below'
+  /** Dropped if no row has a value. */
   optional?: boolean
 }
 
 const GAP = '  '
 const BELOW_INDENT = 4
 
-type Width = { natural: number; least: number; rank: number }
+type ColumnWidth = { natural: number; minWidth: number; rank: number }
 
-const total = (widths: readonly number[]): number =>
+const totalWidth = (widths: readonly number[]): number =>
   widths.reduce((sum, width) => sum + width, 0) + GAP.length * Math.max(0, widths.length - 1)
 
 /**
- * Widths that fit in `room`: the least important columns become narrow first, and vanish (0) when
+ * Widths that fit in `maxWidth`. The least important columns shrink first, and are dropped (width 0) if
  * that is not enough.
  */
-const fit = (columns: readonly Width[], room: number): number[] => {
-  const order = columns.map((_, at) => at).sort((a, b) => columns[b]!.rank - columns[a]!.rank)
-  const gone = new Set<number>()
+const fitWidths = (columns: readonly ColumnWidth[], maxWidth: number): number[] => {
+  const order = columns.map((_, index) => index).sort((a, b) => columns[b]!.rank - columns[a]!.rank)
+  const dropped = new Set<number>()
   for (;;) {
-    const widths = columns.map(({ natural }, at) => (gone.has(at) ? 0 : natural))
-    const over = (): number => total(widths.filter((width) => width > 0)) - room
-    for (const at of order) {
-      const { natural, least } = columns[at]!
-      if (gone.has(at) || over() <= 0) continue
-      widths[at] = Math.max(Math.min(natural, least), natural - over())
+    const widths = columns.map(({ natural }, index) => (dropped.has(index) ? 0 : natural))
+    const excess = (): number => totalWidth(widths.filter((width) => width > 0)) - maxWidth
+    for (const index of order) {
+      const { natural, minWidth } = columns[index]!
+      if (dropped.has(index) || excess() <= 0) continue
+      widths[index] = Math.max(Math.min(natural, minWidth), natural - excess())
     }
-    const next = order[gone.size]
-    if (over() <= 0 || next === undefined) return widths
-    // The last one alone may be as narrow as the screen.
-    if (gone.size === columns.length - 1) return widths.map((width) => Math.min(width, room))
-    gone.add(next)
+    const next = order[dropped.size]
+    if (excess() <= 0 || next === undefined) return widths
+    // The last remaining column may shrink to the width of the screen.
+    if (dropped.size === columns.length - 1) return widths.map((width) => Math.min(width, maxWidth))
+    dropped.add(next)
   }
 }
 
-const widthsOf = <Row>(
+const columnWidths = <Row>(
   columns: readonly Column<Row>[],
   rows: readonly Row[],
-  room: number | undefined,
+  maxWidth: number | undefined,
 ): number[] => {
-  const wanted = columns.map(({ title, value, least = 6, rank, cut }) => {
+  const constraints = columns.map(({ title, value, minWidth = 6, rank, overflow }) => {
     const texts = rows.map((row) => displayWidth(printable(value(row))))
     const natural = Math.max(displayWidth(title), ...texts)
     return {
       natural,
-      least: cut === 'never' ? natural : Math.max(least, displayWidth(title)),
+      minWidth: overflow === 'never' ? natural : Math.max(minWidth, displayWidth(title)),
       rank,
     }
   })
-  return room === undefined ? wanted.map(({ natural }) => natural) : fit(wanted, room)
+  return maxWidth === undefined
+    ? constraints.map(({ natural }) => natural)
+    : fitWidths(constraints, maxWidth)
 }
 
-/** The table's lines, headed by the titles; no line is wider than the screen. */
+/** Renders a table with a header line. No line is wider than the screen. */
 export const renderTable = <Row>(
-  all: readonly Column<Row>[],
+  allColumns: readonly Column<Row>[],
   rows: readonly Row[],
-  { columns: room, paint }: Pick<Screen, 'columns' | 'paint'>,
+  { columns: maxWidth, paint }: Pick<Screen, 'columns' | 'paint'>,
 ): string => {
-  const columns = all.filter((column) => !column.optional || rows.some((row) => column.value(row)))
-  const textOf = (column: Column<Row>, row: Row): string => printable(column.value(row))
-  const whole = widthsOf(columns, rows, room)
+  const columns = allColumns.filter(
+    (column) => !column.optional || rows.some((row) => column.value(row)),
+  )
+  const cellText = (column: Column<Row>, row: Row): string => printable(column.value(row))
+  const initialWidths = columnWidths(columns, rows, maxWidth)
   const below = columns.filter(
-    (column, at) =>
-      column.cut === 'below' && rows.some((row) => displayWidth(textOf(column, row)) > whole[at]!),
+    (column, index) =>
+      column.overflow === 'below' &&
+      rows.some((row) => displayWidth(cellText(column, row)) > initialWidths[index]!),
   )
   const beside = columns.filter((column) => !below.includes(column))
-  const widths = below.length === 0 ? whole : widthsOf(beside, rows, room)
+  const widths = below.length === 0 ? initialWidths : columnWidths(beside, rows, maxWidth)
 
-  const lastShown = widths.findLastIndex((width) => width > 0)
-  const line = (texts: string[], style: (at: number) => Style | undefined): string =>
+  const lastVisible = widths.findLastIndex((width) => width > 0)
+  const renderLine = (texts: string[], style: (index: number) => Style | undefined): string =>
     texts
-      .map((text, at) => {
-        if (!widths[at]) return undefined
-        const shown = (beside[at]?.cut === 'end' ? truncate : truncateMiddle)(text, widths[at])
-        const padding = at === lastShown ? '' : ' '.repeat(widths[at] - displayWidth(shown))
-        return paint(style(at), shown) + padding
+      .map((text, index) => {
+        if (!widths[index]) return undefined
+        const cell = (beside[index]?.overflow === 'end' ? truncate : truncateMiddle)(
+          text,
+          widths[index],
+        )
+        const padding = index === lastVisible ? '' : ' '.repeat(widths[index] - displayWidth(cell))
+        return paint(style(index), cell) + padding
       })
       .filter((cell) => cell !== undefined)
       .join(GAP)
       .trimEnd()
-  // Nothing goes below where nothing is cut.
-  const width = room ?? Number.POSITIVE_INFINITY
+  // Without a width limit, no column moves below.
+  const width = maxWidth ?? Number.POSITIVE_INFINITY
   const linesBelow = (column: Column<Row>, row: Row): string[] => {
     const indent = Math.min(BELOW_INDENT, Math.floor(width / 4))
-    const lines = wrap(textOf(column, row), width - indent)
+    const lines = wrap(cellText(column, row), width - indent)
     return lines.map((text) => ' '.repeat(indent) + paint(column.style?.(row), text))
   }
 
   const titles = beside.map(({ title }) => title)
   const body = rows.flatMap((row) => [
-    line(
-      beside.map((column) => textOf(column, row)),
-      (at) => beside[at]!.style?.(row),
+    renderLine(
+      beside.map((column) => cellText(column, row)),
+      (index) => beside[index]!.style?.(row),
     ),
     ...below.flatMap((column) => linesBelow(column, row)),
   ])
-  return [line(titles, () => 'bold'), ...body].map((text) => `${text}\n`).join('')
+  return [renderLine(titles, () => 'bold'), ...body].map((text) => `${text}\n`).join('')
 }

@@ -1,88 +1,99 @@
 import type { Members } from '../../api/client/api-types.ts'
 import { describeError } from '../../lib/errors.ts'
-import type { CommandContext } from '../command.ts'
-import { formatPorts } from '../commands/inspect/members.ts'
 import type { EngineNodeView } from '../engine/node-views.ts'
+import type { AgentContext } from '../local/agent-api.ts'
 import type { ReportedNodeStatus } from '../node-status.ts'
+import { formatPorts } from '../output/format.ts'
 import { openRemoteNode } from './remote-node.ts'
 import { fetchRemoteStatus, inferNodeContainer } from './remote-status.ts'
 
 /** How long a node may take to answer. */
-const NODE_MS = 5_000
-/** An agent hands on 64 requests at a time, and others ask it too. */
-const AT_ONCE = 32
+const NODE_TIMEOUT_MS = 5_000
+/** An agent forwards at most 64 requests at a time, and has other clients too. */
+const MAX_CONCURRENT = 32
 
-/** A node as `ps --cluster --json` prints it: as `ps` does, with what its agent knows. */
+/** A node as `ps --cluster --json` prints it: like `ps`, from what its agent reports. */
 export type ClusterNodeView = Omit<EngineNodeView, 'container' | 'image'> & {
   /** The address of its host; absent when all nodes are on one Docker engine. */
   host?: string
   container?: string
-  /** Of Serfnode. */
+  /** The Serfnode version. */
   version?: string
 }
 
-type Member = Members['members'][number]
-type InNode = Pick<CommandContext, 'runDir' | 'signal'>
+type ClusterMember = Members['members'][number]
 
 /**
- * All nodes of the cluster, each asked by the agent of the one we are in. One that does not answer is
- * there too, with the reason. Rejects with CliError when our own agent does not answer.
+ * Lists all nodes of the cluster, queried through the local agent. A node that does not answer is listed
+ * with the reason. Rejects with CliError if the local agent does not answer.
  */
-export const listClusterNodes = async (context: InNode): Promise<ClusterNodeView[]> => {
-  const all = await fetchMemberStatuses(context)
-  const isOnHosts = all.some(({ answer }) => 'status' in answer && answer.status.reach === 'hosts')
-  const shown = all.map(({ member, answer }) =>
-    'status' in answer ? answering(answer.status) : silent(member, answer.reason, isOnHosts),
+export const listClusterNodes = async (context: AgentContext): Promise<ClusterNodeView[]> => {
+  const results = await fetchMemberStatuses(context)
+  const isOnHosts = results.some(
+    ({ answer }) => 'status' in answer && answer.status.reach === 'hosts',
   )
-  return shown.sort((a, b) => compare(a.host, b.host) || compare(a.node, b.node))
+  const views = results.map(({ member, answer }) =>
+    'status' in answer
+      ? toNodeView(answer.status)
+      : toUnreachableView(member, answer.reason, isOnHosts),
+  )
+  return views.sort((a, b) => compare(a.host, b.host) || compare(a.node, b.node))
 }
 
-type Answer = { status: ReportedNodeStatus } | { reason: string }
+type StatusResult = { status: ReportedNodeStatus } | { reason: string }
 
-/** What each member that has not left says of itself. */
+/** The status of each member that has not left. */
 export const fetchMemberStatuses = async (
-  context: InNode,
-): Promise<{ member: Member; answer: Answer }[]> => {
-  const members = await membersHere(context)
-  const found: { member: Member; answer: Answer }[] = []
-  const rest = members.values()
-  const askNext = async (): Promise<void> => {
-    for (const member of rest) found.push({ member, answer: await ask(member, context) })
+  context: AgentContext,
+): Promise<{ member: ClusterMember; answer: StatusResult }[]> => {
+  const members = await listCurrentMembers(context)
+  const results: { member: ClusterMember; answer: StatusResult }[] = []
+  const queue = members.values()
+  const worker = async (): Promise<void> => {
+    for (const member of queue) results.push({ member, answer: await fetchStatus(member, context) })
   }
-  await Promise.all(Array.from({ length: AT_ONCE }, askNext))
-  return found
+  await Promise.all(Array.from({ length: MAX_CONCURRENT }, worker))
+  return results
 }
 
-/** A node that failed and is back under its name is one node. */
-const membersHere = async (context: InNode): Promise<Member[]> => {
-  const here = openRemoteNode(undefined, context)
+/** A node that failed and came back under the same name is listed once. */
+const listCurrentMembers = async (context: AgentContext): Promise<ClusterMember[]> => {
+  const local = openRemoteNode(undefined, context)
   try {
-    const { members } = await here.json<Members>('/members')
-    const back = new Set(members.flatMap(({ name, status }) => (status === 'alive' ? name : [])))
+    const { members } = await local.json<Members>('/members')
+    const aliveNames = new Set(
+      members.flatMap(({ name, status }) => (status === 'alive' ? name : [])),
+    )
     return members.filter(
-      ({ name, status }) => status !== 'left' && (status === 'alive' || !back.has(name)),
+      ({ name, status }) => status !== 'left' && (status === 'alive' || !aliveNames.has(name)),
     )
   } finally {
-    here.close()
+    local.close()
   }
 }
 
-const ask = async ({ id, status }: Member, context: InNode): Promise<Answer> => {
+const fetchStatus = async (
+  { id, status }: ClusterMember,
+  context: AgentContext,
+): Promise<StatusResult> => {
   if (status !== 'alive') return { reason: '' }
-  const late = AbortSignal.timeout(NODE_MS)
-  const far = openRemoteNode(id, { ...context, signal: AbortSignal.any([context.signal, late]) })
+  const timeout = AbortSignal.timeout(NODE_TIMEOUT_MS)
+  const remote = openRemoteNode(id, {
+    ...context,
+    signal: AbortSignal.any([context.signal, timeout]),
+  })
   try {
-    return { status: await fetchRemoteStatus(far) }
+    return { status: await fetchRemoteStatus(remote) }
   } catch (error) {
     context.signal.throwIfAborted()
-    if (late.aborted) return { reason: `no answer within ${NODE_MS / 1000} s` }
-    return { reason: describeError(error).replace(/^ask node \S+: /, '') }
+    if (timeout.aborted) return { reason: `no answer within ${NODE_TIMEOUT_MS / 1000} s` }
+    return { reason: describeError(error).replace(/^query node \S+: /, '') }
   } finally {
-    far.close()
+    remote.close()
   }
 }
 
-const answering = (status: ReportedNodeStatus): ClusterNodeView => {
+const toNodeView = (status: ReportedNodeStatus): ClusterNodeView => {
   const { id, name, role, cluster, phase, reach, serf_ip, version, warnings, children } = status
   const container = inferNodeContainer(status)
   return {
@@ -103,8 +114,8 @@ const answering = (status: ReportedNodeStatus): ClusterNodeView => {
   }
 }
 
-const silent = (
-  { id, name, role, status, addr }: Member,
+const toUnreachableView = (
+  { id, name, role, status, addr }: ClusterMember,
   reason: string,
   isOnHosts: boolean,
 ): ClusterNodeView => ({

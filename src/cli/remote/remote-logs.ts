@@ -6,72 +6,81 @@ import type { RemoteNode } from './remote-node.ts'
 
 export type RemoteLogsOptions = {
   node: string
-  /** Only that child; absent: the node itself and all its children. */
+  /** The node's name in text output. */
+  machine: string
+  /** Only this child; absent for the node itself and all its children. */
   child?: string | undefined
-  /** Undefined: as many as the API gives. */
+  /** Undefined: as many lines as the API returns. */
   tail?: number | undefined
   follow: boolean
   signal: AbortSignal
 }
 
-const MOST_LINES = 9_999
-/** A child that has ended may have been started again. */
-const AGAIN_MS = 1_000
+const MAX_LINES = 9_999
+/** A child that has exited may have been restarted. */
+const RETRY_MS = 1_000
 
-type Printer = ReturnType<typeof createLogPrinter>
-type Place = { path: string; source: SourcedLogLine['source'] }
-type Told =
+type LogPrinter = ReturnType<typeof createLogPrinter>
+type RemoteLog = { path: string; source: SourcedLogLine['source'] }
+type RemoteLogRecord =
   | { time: string; stream: SourcedLogLine['stream']; line: string }
   | { error: { detail: string } }
 
 /** Prints the logs of another node. Rejects with CliError. */
 export const printRemoteLogs = async (
-  far: RemoteNode,
+  remote: RemoteNode,
   options: RemoteLogsOptions,
-  printer: Printer,
+  printer: LogPrinter,
 ): Promise<void> => {
-  const { node, child: wanted, follow, tail = MOST_LINES, signal } = options
-  const { children } = await far.json<{ children: { name: string }[] }>('/children')
-  const names = wanted === undefined ? children.map(({ name }) => name) : [wanted]
-  const ofNode = wanted === undefined ? [{ path: '/logs', source: sourceOf(node) }] : []
-  const places = [...ofNode, ...names.map((child) => placeOf(node, child))]
-  for (const { source } of places) printer.announce(source)
-  const most = Math.min(tail, MOST_LINES)
+  const { node, machine, child: onlyChild, follow, tail = MAX_LINES, signal } = options
+  const { children } = await remote.json<{ children: { name: string }[] }>('/children')
+  const names = onlyChild === undefined ? children.map(({ name }) => name) : [onlyChild]
+  const nodeSource = { containerId: '', node, machine }
+  const remoteLogs: RemoteLog[] = [
+    ...(onlyChild === undefined ? [{ path: '/logs', source: nodeSource }] : []),
+    ...names.map((child) => ({
+      path: `/children/${encodeURIComponent(child)}/logs`,
+      source: { ...nodeSource, child },
+    })),
+  ]
+  for (const { source } of remoteLogs) printer.announce(source)
+  const limit = Math.min(tail, MAX_LINES)
   if (follow) {
-    const following = async (place: Place): Promise<void> => {
-      for await (const line of followed(far, place, { tail: most, signal })) printer.print(line)
+    const printFollowed = async (log: RemoteLog): Promise<void> => {
+      for await (const line of followLines(remote, log, { tail: limit, signal }))
+        printer.print(line)
     }
-    await Promise.all(places.map(following))
+    await Promise.all(remoteLogs.map(printFollowed))
     return
   }
-  // Read whole before anything is printed: the other end hangs up on a reader that takes nothing.
-  const read = async (place: Place): Promise<SourcedLogLine[]> => {
+  // Read everything before printing: the remote node disconnects a reader that stalls.
+  const read = async (log: RemoteLog): Promise<SourcedLogLine[]> => {
     const lines: SourcedLogLine[] = []
     try {
-      for await (const line of linesOf(far, place, `tail=${most}`)) lines.push(line)
+      for await (const line of readLines(remote, log, `tail=${limit}`)) lines.push(line)
     } catch (error) {
-      if (wanted !== undefined || !hasNoContainer(error)) throw error
+      if (onlyChild !== undefined || !hasNoContainer(error)) throw error
     }
     return lines
   }
-  const logs = (await Promise.all(places.map(read))).map(each)
+  const logs = (await Promise.all(remoteLogs.map(read))).map(toAsyncIterable)
   for await (const line of mergeOrdered(logs, (a, b) => a.time < b.time)) printer.print(line)
 }
 
-/** The lines of a log as they come, through all lives of a child. */
-async function* followed(
-  far: RemoteNode,
-  place: Place,
+/** Follows a log across restarts of its child. */
+async function* followLines(
+  remote: RemoteNode,
+  log: RemoteLog,
   { tail, signal }: { tail: number; signal: AbortSignal },
 ): AsyncGenerator<SourcedLogLine, void, undefined> {
   let last: string | undefined
-  for (; !signal.aborted; await pause(AGAIN_MS, signal)) {
-    // The log of a container that was started again begins with what was printed before.
-    const query = `tail=${last === undefined ? tail : MOST_LINES}&follow=1`
-    const seen = last
+  for (; !signal.aborted; await pause(RETRY_MS, signal)) {
+    // The log of a restarted container begins with lines that were already printed.
+    const query = `tail=${last === undefined ? tail : MAX_LINES}&follow=1`
+    const printedUntil = last
     try {
-      for await (const line of linesOf(far, place, query)) {
-        if (seen !== undefined && line.time <= seen) continue
+      for await (const line of readLines(remote, log, query)) {
+        if (printedUntil !== undefined && line.time <= printedUntil) continue
         last = line.time
         yield line
       }
@@ -81,32 +90,25 @@ async function* followed(
   }
 }
 
-async function* linesOf(
-  far: RemoteNode,
-  { path, source }: Place,
+async function* readLines(
+  remote: RemoteNode,
+  { path, source }: RemoteLog,
   query: string,
 ): AsyncGenerator<SourcedLogLine, void, undefined> {
-  for await (const text of far.lines(`${path}?${query}`)) {
-    const told: Told = JSON.parse(text)
-    if ('error' in told) {
-      const whose = source.child ?? source.node
-      throw new CliError('failed', `read the log of ${whose}: ${told.error.detail}`)
+  for await (const text of remote.lines(`${path}?${query}`)) {
+    const record: RemoteLogRecord = JSON.parse(text)
+    if ('error' in record) {
+      const name = source.child ?? source.node
+      throw new CliError('failed', `read the log of ${name}: ${record.error.detail}`)
     }
-    const { time, stream, line } = told
+    const { time, stream, line } = record
     yield { time, stream, text: line, source }
   }
 }
 
-async function* each<T>(items: readonly T[]): AsyncGenerator<T, void, undefined> {
+async function* toAsyncIterable<T>(items: readonly T[]): AsyncGenerator<T, void, undefined> {
   yield* items
 }
 
 const hasNoContainer = (error: unknown): boolean =>
   error instanceof CliError && error.code === 'conflict'
-
-const sourceOf = (node: string): SourcedLogLine['source'] => ({ containerId: '', node })
-
-const placeOf = (node: string, child: string): Place => ({
-  path: `/children/${encodeURIComponent(child)}/logs`,
-  source: { ...sourceOf(node), child },
-})

@@ -4,54 +4,50 @@ import { splitStream } from '../../api/client/stream-parsing.ts'
 import { createTransport } from '../../api/client/transport.ts'
 import type { EventRecord } from '../../events/bus/types.ts'
 import { readFileIfExists } from '../../lib/files.ts'
-import type { CliErrorCode } from '../cli-error.ts'
-import { CliError } from '../cli-error.ts'
-import type { CommandContext } from '../command.ts'
+import { CliError, type CliErrorCode } from '../cli-error.ts'
 import { matchesContainerId } from '../engine/nodes.ts'
-import { apiErrorMessage } from '../local/agent-api.ts'
+import { type AgentContext, apiErrorMessage } from '../local/agent-api.ts'
 
-type InNode = Pick<CommandContext, 'runDir' | 'signal'>
-
-/** The other node has ten seconds to answer, and this agent some more to report that it did not. */
-const ANSWER_MS = 15_000
-/** A followed log may be silent for long; the agents notice when one of them is gone. */
-const SILENCE_MS = 24 * 60 * 60_000
-const CODES: Record<string, CliErrorCode> = { 'no-route': 'no-node', conflict: 'conflict' }
+/** The remote node has ten seconds to answer; the local agent needs some more to report a timeout. */
+const RESPONSE_TIMEOUT_MS = 15_000
+/** A followed log may be idle for long; the agents notice when the other side dies. */
+const IDLE_TIMEOUT_MS = 24 * 60 * 60_000
+const ERROR_CODES: Record<string, CliErrorCode> = { 'no-route': 'no-node', conflict: 'conflict' }
 
 /**
- * Another node, asked by the agent of the one we are in. Calls reject with CliError, `no-node` when
- * nobody is called so.
+ * Another node, queried through the local agent. Calls reject with CliError, with the code `no-node` if
+ * no member has that name.
  */
 export type RemoteNode = {
   json<T>(path: string, options?: { waitMs?: number }): Promise<T>
-  /** The answer line by line, without an end where the answer has none. */
+  /** Streams the response line by line, for as long as it lasts. */
   lines(path: string): AsyncGenerator<string, void, undefined>
   close(): void
 }
 
-/** Whether `wanted` is the node we are in: its name, its member id, its container's name or id. */
+/** Whether `target` is the local node's name, member id, container name or container id. */
 export const isLocalNode = async (
-  wanted: string | undefined,
-  { runDir }: InNode,
+  target: string | undefined,
+  { runDir }: AgentContext,
 ): Promise<boolean> => {
-  if (wanted === undefined) return true
+  if (target === undefined) return true
   const read = async (file: string): Promise<Record<string, unknown>> =>
     JSON.parse((await readFileIfExists(join(runDir, file))) ?? '{}')
-  const [{ id, name }, own] = await Promise.all([read('boot.json'), read('own.json')])
-  if (wanted === id || wanted === name || `/${wanted}` === own['Name']) return true
-  return matchesContainerId(wanted, `${own['Id']}`)
+  const [{ id, name }, container] = await Promise.all([read('boot.json'), read('own.json')])
+  if (target === id || target === name || `/${target}` === container['Name']) return true
+  return matchesContainerId(target, `${container['Id']}`)
 }
 
-/** The node called `node` (its name or member id), wherever it runs; undefined: the one we are in. */
+/** Opens the node with this name or member id, on any host; undefined opens the local node. */
 export const openRemoteNode = (
   node: string | undefined,
-  { runDir, signal }: InNode,
+  { runDir, signal }: AgentContext,
 ): RemoteNode => {
   const socketPath = join(runDir, 'control.sock')
   const transport = createTransport({ socketPath, ...(node !== undefined && { node }) })
   return {
     json: async <T>(path: string, { waitMs = 0 } = {}): Promise<T> => {
-      const timeoutMs = ANSWER_MS + waitMs
+      const timeoutMs = RESPONSE_TIMEOUT_MS + waitMs
       try {
         return JSON.parse(await transport.text(`/v1${path}`, { timeoutMs, signal })) as T
       } catch (error) {
@@ -59,7 +55,7 @@ export const openRemoteNode = (
       }
     },
     lines: async function* (path) {
-      const call = { timeoutMs: SILENCE_MS, signal }
+      const call = { timeoutMs: IDLE_TIMEOUT_MS, signal }
       try {
         yield* splitStream(transport.pieces(`/v1${path}`, call), '\n')
       } catch (error) {
@@ -72,35 +68,39 @@ export const openRemoteNode = (
 
 const asCliError = (error: unknown, node: string | undefined): unknown => {
   if (!(error instanceof ApiError)) return error
-  const deed = node === undefined ? 'ask for the members' : `ask node ${node}`
+  const operation = node === undefined ? 'list the members' : `query node ${node}`
   if (error.status === 0) {
-    return new CliError('failed', `${deed}: the agent of this node does not answer`, {
+    return new CliError('failed', `${operation}: the agent of this node does not answer`, {
       cause: error,
-      hint: 'only the agent can ask other nodes; check it with: serfnode status',
+      hint: 'only the agent can query other nodes; check it with: serfnode status',
     })
   }
-  const isUnreached = error.status === 502 || error.status === 504
-  return new CliError(CODES[error.code] ?? 'failed', `${deed}: ${apiErrorMessage(error)}`, {
-    ...(isUnreached && {
-      hint: 'see which nodes can be reached, in the column CHANNEL of: serfnode members',
-    }),
-  })
+  const isUnreachable = error.status === 502 || error.status === 504
+  return new CliError(
+    ERROR_CODES[error.code] ?? 'failed',
+    `${operation}: ${apiErrorMessage(error)}`,
+    {
+      ...(isUnreachable && {
+        hint: 'to see which nodes are reachable, check the column CHANNEL of: serfnode members',
+      }),
+    },
+  )
 }
 
-const WAIT_MS = 60_000
+const WATCH_MS = 60_000
 
-type Answer = { index: string; events: EventRecord[] }
+type EventsResponse = { index: string; events: EventRecord[] }
 
-/** The history of another node and, with `follow`, what comes, in lots. Throws CliError. */
+/** Yields batches of another node's event history and, with `follow`, of new events. Throws CliError. */
 export async function* readRemoteEvents(
-  far: RemoteNode,
+  remote: RemoteNode,
   { follow, signal }: { follow: boolean; signal: AbortSignal },
 ): AsyncGenerator<EventRecord[], void, undefined> {
-  let answer = await far.json<Answer>('/events')
-  yield answer.events
+  let response = await remote.json<EventsResponse>('/events')
+  yield response.events
   while (follow && !signal.aborted) {
-    const path = `/events?watch=${answer.index}&wait=${WAIT_MS}ms`
-    answer = await far.json<Answer>(path, { waitMs: WAIT_MS })
-    if (answer.events.length > 0) yield answer.events
+    const path = `/events?watch=${response.index}&wait=${WATCH_MS}ms`
+    response = await remote.json<EventsResponse>(path, { waitMs: WATCH_MS })
+    if (response.events.length > 0) yield response.events
   }
 }

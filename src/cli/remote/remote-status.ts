@@ -1,17 +1,15 @@
 import type { Members } from '../../api/client/api-types.ts'
 import { childContainerName } from '../../runtime/children/child-container.ts'
 import { CliError } from '../cli-error.ts'
-import type { NodeReport } from '../local/collect-report.ts'
-import { hiddenServiceReason } from '../local/collect-report.ts'
-import type { ReportedNodeStatus } from '../node-status.ts'
-import { parseStatus } from '../node-status.ts'
+import { countMembers, hiddenServiceReason, type NodeReport } from '../local/collect-report.ts'
+import { parseStatus, type ReportedNodeStatus } from '../node-status.ts'
 import type { RemoteNode } from './remote-node.ts'
 
-const SERF_DOWN = 'the agent of that node reports that serf does not answer'
+const SERF_DOWN_REASON = 'the agent of that node reports that serf does not answer'
 
 /** The status of another node. Rejects with CliError. */
-export const fetchRemoteStatus = async (far: RemoteNode): Promise<ReportedNodeStatus> => {
-  const status = parseStatus(JSON.stringify(await far.json<object>('/node')))
+export const fetchRemoteStatus = async (remote: RemoteNode): Promise<ReportedNodeStatus> => {
+  const status = parseStatus(JSON.stringify(await remote.json<object>('/node')))
   if (status) return status
   throw new CliError(
     'failed',
@@ -20,26 +18,23 @@ export const fetchRemoteStatus = async (far: RemoteNode): Promise<ReportedNodeSt
 }
 
 /** What `serfnode status` shows of another node. Rejects with CliError. */
-export const fetchRemoteReport = async (far: RemoteNode): Promise<NodeReport> => {
-  const status = await fetchRemoteStatus(far)
-  const { stale, members } = await far.json<Members>('/members')
-  const counts: Record<string, number> = { alive: 0, failed: 0, left: 0 }
-  for (const { status: one } of members) counts[one] = (counts[one] ?? 0) + 1
+export const fetchRemoteReport = async (remote: RemoteNode): Promise<NodeReport> => {
+  const status = await fetchRemoteStatus(remote)
+  const { stale, members } = await remote.json<Members>('/members')
   const hidden = hiddenServiceReason(status)
   return {
     ...status,
     ...(hidden !== undefined && { hidden }),
-    members: counts,
-    failed: members.flatMap((one) => (one.status === 'failed' ? one.name : [])),
+    ...countMembers(members),
     agent: { state: 'up' },
-    serf: stale ? { state: 'silent', reason: SERF_DOWN } : { state: 'up' },
+    serf: stale ? { state: 'silent', reason: SERF_DOWN_REASON } : { state: 'up' },
   }
 }
 
-const RELAY = '_relay'
+const RELAY_SUFFIX = '_relay'
 
 /**
- * The name of a node's container, which its children and its relay have in their names. Undefined for a
+ * Infers the name of a node's container from the names of its children or its relay. Undefined for a
  * node that has neither.
  */
 export const inferNodeContainer = ({
@@ -47,8 +42,8 @@ export const inferNodeContainer = ({
   children,
 }: Pick<ReportedNodeStatus, 'relay' | 'children'>): string | undefined => {
   for (const { name, container } of children) {
-    const before = childContainerName(name, '')
-    if (container.startsWith(before)) return container.slice(before.length)
+    const prefix = childContainerName(name, '')
+    if (container.startsWith(prefix)) return container.slice(prefix.length)
   }
-  return relay?.endsWith(RELAY) ? relay.slice(0, -RELAY.length) : undefined
+  return relay?.endsWith(RELAY_SUFFIX) ? relay.slice(0, -RELAY_SUFFIX.length) : undefined
 }

@@ -1,57 +1,81 @@
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import type { CommandContext } from '../command.ts'
 import type { ProjectProgress } from '../hosts/host-client.ts'
+import { childState } from '../output/node-table.ts'
 import { printable } from '../output/printable.ts'
 import type { Progress } from '../output/progress.ts'
 
-/** What a service is doing, in a few words. */
-export const describeServiceState = ({
+/**
+ * How far an update or rollback is. The API gives each replica's image but not its version, so replicas
+ * can be counted by version only if the image name changes.
+ */
+const describeProgress = ({
   state,
+  image,
+  previous,
   ready,
   wanted,
   replicas,
   trouble,
 }: ServiceView): string => {
+  if (state !== 'updating' || trouble || !previous || previous.image === image) {
+    return `${ready} of ${wanted} replicas ready`
+  }
+  const updated = replicas.filter(
+    (replica) => replica.image === image && childState(replica) === 'running',
+  )
+  return `${updated.length} of ${wanted} replicas on the new version`
+}
+
+/** What a service is doing, in a few words. */
+export const describeServiceState = (service: ServiceView): string => {
+  const { state, wanted, replicas, trouble } = service
   if (state === 'ready') {
-    const done = replicas.length > 0 && replicas.every((one) => one.state === 'done')
+    const done = replicas.length > 0 && replicas.every((replica) => replica.state === 'done')
     return done ? 'done' : wanted === 1 ? 'ready' : `ready (${wanted})`
   }
   if (['stopping', 'stopped', 'failed'].includes(state)) return state
-  const waiting = replicas.find((one) => one.waiting_for)?.waiting_for ?? []
+  const waiting = replicas.find((replica) => replica.waiting_for)?.waiting_for ?? []
   if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
-  return `${trouble ? 'rolling back' : state}${wanted > 1 ? ` (${ready} of ${wanted} ready)` : ''}`
+  return `${trouble ? 'rolling back' : state}${wanted > 1 ? `, ${describeProgress(service)}` : ''}`
 }
 
-/** Between two lines that only count the megabytes of an image. */
-const COUNT_MS = 5_000
+/** The minimum time between two lines that differ only in the megabytes of an image transfer. */
+const TRANSFER_LINE_INTERVAL_MS = 5_000
 
-const stepOf = (text: string): string => text.replace(/\d+ of \d+ MB/g, '')
+const withoutMegabytes = (text: string): string => text.replace(/\d+ of \d+ MB/g, '')
 
-/** Shows each change on its way, and gives how it was at the end. */
+/** Reports each change of a project as progress, and returns the final state of its services. */
 export const followProject = async (
   states: AsyncIterable<ProjectProgress>,
   progress: Progress,
   { signal }: Pick<CommandContext, 'signal'>,
 ): Promise<readonly ServiceView[]> => {
-  const said = new Map<string, { text: string; at: number }>()
+  const printed = new Map<string, { text: string; at: number }>()
   let last: readonly ServiceView[] = []
   for await (const { services } of states) {
     last = services
     if (progress.rewrites) {
-      const open = services.filter(({ state }) => state !== 'ready' && state !== 'stopped')
+      const pending = services.filter(({ state }) => state !== 'ready' && state !== 'stopped')
       progress.update(
-        open.map((one) => `${one.name} ${describeServiceState(one)}`).join(', ') || 'ready',
+        pending.map((service) => `${service.name}: ${describeServiceState(service)}`).join('; ') ||
+          'ready',
       )
       continue
     }
-    for (const one of services) {
-      const now = describeServiceState(one)
-      const before = said.get(one.name)
+    for (const service of services) {
+      const description = describeServiceState(service)
+      const previous = printed.get(service.name)
       const at = performance.now()
-      const isNews = before === undefined || stepOf(before.text) !== stepOf(now)
-      if (!isNews && (before.text === now || at - before.at < COUNT_MS)) continue
-      progress.update(printable(`${one.name}: ${now}`))
-      said.set(one.name, { text: now, at })
+      const isNewStep =
+        previous === undefined || withoutMegabytes(previous.text) !== withoutMegabytes(description)
+      if (
+        !isNewStep &&
+        (previous.text === description || at - previous.at < TRANSFER_LINE_INTERVAL_MS)
+      )
+        continue
+      progress.update(printable(`${service.name}: ${description}`))
+      printed.set(service.name, { text: description, at })
     }
   }
   progress.done()

@@ -3,38 +3,38 @@ import type { CommandContext } from '../command.ts'
 import { confirm } from '../input/confirm.ts'
 import { type ProjectOptions, requireProject } from './project-options.ts'
 
-type Options = ProjectOptions & {
+type OrphanRemoverOptions = ProjectOptions & {
   removeOrphans: boolean | undefined
   remove(names: string[]): Promise<unknown>
 }
 
-/** Removes services that run and are in no profile of the file, if the user agrees. Asks once about each. */
+/** Removes running services that are in no profile of the file, if the user agrees. Asks once per service. */
 export const createOrphanRemover = (
   project: ComposeProject,
-  options: Options,
+  options: OrphanRemoverOptions,
   context: CommandContext,
 ) => {
   const known = new Set(Object.keys(project.services))
   return async (running: readonly { project: string; name: string }[]): Promise<void> => {
-    const others = new Set(
+    const unknown = new Set(
       running
-        .filter((one) => one.project === project.name && !known.has(one.name))
+        .filter((service) => service.project === project.name && !known.has(service.name))
         .map(({ name }) => name),
     )
-    if (others.size === 0) return
-    for (const name of others) known.add(name)
+    if (unknown.size === 0) return
+    for (const name of unknown) known.add(name)
     const { services } = await requireProject({ ...options, profile: ['*'] }, context, 'up')
-    const orphans = [...others].filter((name) => !Object.hasOwn(services, name))
+    const orphans = [...unknown].filter((name) => !Object.hasOwn(services, name))
     if (orphans.length === 0) return
-    const which = orphans.join(', ')
+    const names = orphans.join(', ')
     if (
       options.removeOrphans ||
-      (await confirm(`${which}: no longer in the file. Remove?`, context))
+      (await confirm(`${names}: no longer in the file. Remove?`, context))
     )
       await options.remove(orphans)
     else
       context.err.line(
-        `still here, though no longer in the file: ${which}; to remove: --remove-orphans`,
+        `still running, but no longer in the file: ${names}; to remove: --remove-orphans`,
       )
   }
 }

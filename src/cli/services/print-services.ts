@@ -1,39 +1,48 @@
 import type { CommandContext } from '../command.ts'
 import type { EngineNodeView } from '../engine/node-views.ts'
 import { findHost, requireHost } from '../hosts/host-node.ts'
+import { withMachines } from '../output/machines.ts'
 import { renderNodes } from '../output/node-table.ts'
-import { renderReplicas } from '../output/replica-table.ts'
+import { renderPlacement } from '../output/replica-table.ts'
 
-const ANSWER_MS = 15_000
+const RESPONSE_TIMEOUT_MS = 15_000
 
+/** `ps --services`. */
 export const printServices = async (
   json: boolean | undefined,
   context: CommandContext,
 ): Promise<number> => {
-  const { index: _, ...shown } = await (await requireHost(context)).hosts()
-  context.out.write(
-    json ? `${JSON.stringify(shown, null, 2)}\n` : renderReplicas(shown, context.out),
-  )
+  const { out } = context
+  const host = await requireHost(context)
+  const { index: _, ...placement } = await host.hosts()
+  if (json) out.line(JSON.stringify(placement, null, 2))
+  else out.write(renderPlacement(placement, await host.machines(placement.hosts), out))
   return 0
 }
 
-/** The nodes of an engine, and the replicas of all hosts unless all of them are here. */
+/** The nodes of an engine, then the replicas of all hosts unless all of them are on this one. */
 export const printNodesAndServices = async (
-  nodes: readonly EngineNodeView[],
+  views: readonly EngineNodeView[],
   context: CommandContext,
 ): Promise<void> => {
   const { out } = context
-  const host = await findHost({ ...context, signal: AbortSignal.timeout(ANSWER_MS) })
-  // The line of a node that runs no services has the reason.
-  const shown = await host?.hosts().catch(() => undefined)
-  if (!shown || (shown.hosts.length === 1 && shown.replicas.every(({ stuck }) => !stuck))) {
+  const host = await findHost({ ...context, signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS) })
+  // If the node cannot run services, its row in the table says why.
+  const placement = await host?.hosts().catch(() => undefined)
+  if (!host || !placement) return out.write(renderNodes(views, out, Date.now()))
+  const machines = await host.machines(placement.hosts)
+  const nodes = withMachines(machines, views)
+  if (placement.hosts.length === 1 && placement.replicas.every(({ stuck }) => !stuck)) {
     return out.write(renderNodes(nodes, out, Date.now()))
   }
-  const notices = shown.notices.map(({ text }) => text).join('; ')
-  const rest = nodes.map((one) =>
-    shown.hosts.some(({ member }) => member === one.id)
-      ? { ...one, children: [], warnings: one.warnings.filter((text) => text !== notices) }
-      : one,
+  // The replicas and notices of the host's node appear in the tables below.
+  const notices = placement.notices.map(({ text }) => text).join('; ')
+  const trimmed = nodes.map((node) =>
+    placement.hosts.some(({ member }) => member === node.id)
+      ? { ...node, children: [], warnings: node.warnings.filter((text) => text !== notices) }
+      : node,
   )
-  out.write(`${renderNodes(rest, out, Date.now())}\n${renderReplicas(shown, out)}`)
+  out.write(
+    `${renderNodes(trimmed, out, Date.now())}\n${renderPlacement(placement, machines, out)}`,
+  )
 }

@@ -18,17 +18,17 @@ import type { Progress } from '../output/progress.ts'
 import { warn } from '../output/screen.ts'
 
 export type ProjectImageOptions = {
-  /** Build those that are there, too. */
+  /** Also build images that already exist. */
   build?: boolean
-  /** In place of what the file says. */
+  /** Overrides the file's `pull_policy`. */
   pull?: string
 }
 
-type Working = { docker: Docker; progress: Progress; context: CommandContext }
+type ImageDeps = { docker: Docker; progress: Progress; context: CommandContext }
 
-type Platform = { platform: string | undefined }
+type ImagePlatform = { platform: string | undefined }
 
-const factsOf = (image: ImageInspect, isBuilt: boolean): ServiceImageInfo => ({
+const toImageInfo = (image: ImageInspect, isBuilt: boolean): ServiceImageInfo => ({
   id: image.Id,
   mark: imageFingerprint(image),
   arch: image.Architecture,
@@ -37,31 +37,31 @@ const factsOf = (image: ImageInspect, isBuilt: boolean): ServiceImageInfo => ({
   ports: Object.keys(image.Config.ExposedPorts),
 })
 
-/** The image of this name on another host, which has built or pulled it before. */
-const findElsewhere = async (
+/** The newest image of this name on another host, which built or pulled it earlier. */
+const findOnOtherHosts = async (
   ref: string,
   engines: Promise<Docker[]>,
 ): Promise<ImageInspect | undefined> => {
-  const found = await Promise.all(
-    (await engines).map((one) => one.inspectImage(ref).catch(() => undefined)),
+  const images = await Promise.all(
+    (await engines).map((engine) => engine.inspectImage(ref).catch(() => undefined)),
   )
-  return found
-    .filter((one) => one !== undefined)
+  return images
+    .filter((image) => image !== undefined)
     .sort((a, b) => Date.parse(b.Created) - Date.parse(a.Created))[0]
 }
 
-/** The images of these services, which are pulled or built where that is needed, by service. */
+/** Pulls or builds the images of these services as needed, and returns them by service name. */
 export const prepareProjectImages = async (
   project: ComposeProject,
   names: readonly string[],
   options: ProjectImageOptions,
-  working: Working,
+  deps: ImageDeps,
 ): Promise<Map<string, ServiceImageInfo>> => {
-  const found = new Map<string, ServiceImageInfo>()
+  const images = new Map<string, ServiceImageInfo>()
   let engines: Promise<Docker[]> | undefined
-  // A node that is just being replaced knows no others.
-  const others = () =>
-    (engines ??= findHost(working.context)
+  // A node that is being replaced cannot list the other hosts.
+  const otherEngines = () =>
+    (engines ??= findHost(deps.context)
       .then(connectOtherEngines)
       .catch(() => []))
   for (const name of names) {
@@ -70,29 +70,30 @@ export const prepareProjectImages = async (
     const build = getPath(service, 'build')
     const platform = asString(getPath(service, 'platform')) || undefined
     const policy = options.pull ?? asString(getPath(service, 'pull_policy'))
-    const there = (await working.docker.inspectImage(ref)) ?? (await findElsewhere(ref, others()))
-    if (build !== undefined && (options.build || policy === 'build' || !there)) {
-      await buildOne(ref, build, { ...working, platform })
-    } else if (build === undefined && (policy === 'always' || !there)) {
+    const existing =
+      (await deps.docker.inspectImage(ref)) ?? (await findOnOtherHosts(ref, otherEngines()))
+    if (build !== undefined && (options.build || policy === 'build' || !existing)) {
+      await buildServiceImage(ref, build, { ...deps, platform })
+    } else if (build === undefined && (policy === 'always' || !existing)) {
       if (policy === 'never') {
         throw new CliError('failed', `${name}: image ${ref} is not here, and pull is "never"`, {
           hint: 'get it with docker build or docker pull',
         })
       }
-      await pullOne(name, ref, there !== undefined, { ...working, platform })
+      await pullServiceImage(name, ref, existing !== undefined, { ...deps, platform })
     }
-    const image = (await working.docker.inspectImage(ref)) ?? there
+    const image = (await deps.docker.inspectImage(ref)) ?? existing
     if (!image) throw new CliError('failed', `${name}: image ${ref} is not here any more`)
-    found.set(name, factsOf(image, build !== undefined))
+    images.set(name, toImageInfo(image, build !== undefined))
   }
-  return found
+  return images
 }
 
-const pullOne = async (
+const pullServiceImage = async (
   name: string,
   ref: string,
-  isThere: boolean,
-  { docker, progress, platform, context: { err, signal } }: Working & Platform,
+  exists: boolean,
+  { docker, progress, platform, context: { err, signal } }: ImageDeps & ImagePlatform,
 ): Promise<void> => {
   progress.update(`${name}: pulling ${ref}`)
   const onProgress = ({ id, status }: { id?: string; status?: string }): void => {
@@ -102,34 +103,34 @@ const pullOne = async (
     .pullImage(ref, { onProgress, signal, ...(platform && { platform }) })
     .catch((cause: unknown) => {
       signal.throwIfAborted()
-      if (!isThere) throw new CliError('failed', `${name}: pull ${ref}`, { cause })
+      if (!exists) throw new CliError('failed', `${name}: pull ${ref}`, { cause })
       progress.done()
-      warn(err, `${name}: could not pull ${ref}; the one here is used`)
+      warn(err, `${name}: could not pull ${ref}; using the existing image`)
     })
 }
 
-const buildOne = async (
+const buildServiceImage = async (
   ref: string,
   build: Parameters<typeof getPath>[0],
-  { docker, context, platform }: Working & Platform,
+  { docker, context, platform }: ImageDeps & ImagePlatform,
 ): Promise<void> => {
-  const at = (key: string) => getPath(build, key)
-  const dir = asString(at('context'))
+  const setting = (key: string) => getPath(build, key)
+  const dir = asString(setting('context'))
   if (/^(?:git@|https?:|git:|ssh:)/.test(dir)) {
     throw new CliError('usage', `build ${ref}: the context ${dir} is not on this machine`, {
       hint: 'clone it, and name the folder',
     })
   }
-  const inline = at('dockerfile_inline')
-  const file = asString(at('dockerfile')) || 'Dockerfile'
+  const inline = setting('dockerfile_inline')
+  const file = asString(setting('dockerfile')) || 'Dockerfile'
   const text = inline === undefined ? await readFileIfExists(resolve(dir, file)) : asString(inline)
   if (text === undefined)
-    throw new CliError('usage', `build ${ref}: ${resolve(dir, file)} is not there`)
+    throw new CliError('usage', `build ${ref}: ${resolve(dir, file)} does not exist`)
   const isInside = inline === undefined && !file.startsWith('..') && !file.startsWith('/')
   const name = isInside ? file : '.serfnode.Dockerfile'
   const strings = (key: string): Record<string, string> =>
-    Object.fromEntries(asEntries(at(key)).map(([one, value]) => [one, asString(value)]))
-  const show = createBuildOutput(context.err)
+    Object.fromEntries(asEntries(setting(key)).map(([name, value]) => [name, asString(value)]))
+  const output = createBuildOutput(context.err)
   const options = {
     tag: ref,
     dockerfile: name,
@@ -137,12 +138,12 @@ const buildOne = async (
     labels: strings('labels'),
     buildkit: findBuildkitFeatures(text).length > 0,
     ...(platform && { platform }),
-    ...(at('target') !== undefined && { target: asString(at('target')) }),
-    ...(at('network') !== undefined && { network: asString(at('network')) }),
-    ...(at('no_cache') === true && { noCache: true }),
-    ...(at('pull') === true && { pull: true }),
-    extraHosts: asList(at('extra_hosts')).map((one) => asString(one).replace('=', ':')),
-    cacheFrom: asList(at('cache_from')).map(asString),
+    ...(setting('target') !== undefined && { target: asString(setting('target')) }),
+    ...(setting('network') !== undefined && { network: asString(setting('network')) }),
+    ...(setting('no_cache') === true && { noCache: true }),
+    ...(setting('pull') === true && { pull: true }),
+    extraHosts: asList(setting('extra_hosts')).map((entry) => asString(entry).replace('=', ':')),
+    cacheFrom: asList(setting('cache_from')).map(asString),
   }
   const tar = () =>
     packBuildContext({
@@ -151,11 +152,11 @@ const buildOne = async (
       replaced: isInside ? {} : { [name]: text },
     })
   try {
-    await buildImage(docker, tar, options, { onProgress: show.line, signal: context.signal })
-    for (const tag of asList(at('tags'))) await docker.tagImage(ref, asString(tag))
+    await buildImage(docker, tar, options, { onProgress: output.line, signal: context.signal })
+    for (const tag of asList(setting('tags'))) await docker.tagImage(ref, asString(tag))
   } catch (error) {
-    throw explainBuildFailure(error, { tag: ref, dockerfile: text, step: show.step() })
+    throw explainBuildFailure(error, { tag: ref, dockerfile: text, step: output.step() })
   } finally {
-    show.done()
+    output.done()
   }
 }

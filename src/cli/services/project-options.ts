@@ -14,7 +14,7 @@ export type ProjectOptions = {
   profile?: string[]
 }
 
-/** As Compose has them. */
+/** The options that select a project, with the same names as in Compose. */
 export const projectOptions = () => [
   listOption(
     '-f, --file <file>',
@@ -25,7 +25,7 @@ export const projectOptions = () => [
   listOption('--profile <name>', 'also the services of this profile (may be repeated)'),
 ]
 
-const readIfThere = async (path: string): Promise<string | undefined> => {
+const readIfExists = async (path: string): Promise<string | undefined> => {
   try {
     return await readTextFile(path)
   } catch (error) {
@@ -35,7 +35,7 @@ const readIfThere = async (path: string): Promise<string | undefined> => {
   }
 }
 
-/** The project that is meant; undefined: there is no file. Mistakes in it are thrown, warnings printed. */
+/** Reads the selected project; undefined if there is no file. Throws errors and prints warnings. */
 export const findProject = async (
   { file, projectName, envFile, profile }: ProjectOptions,
   { cwd, env, err }: Pick<CommandContext, 'cwd' | 'env' | 'err'>,
@@ -49,7 +49,7 @@ export const findProject = async (
     profiles: profile,
     env,
     home: env['HOME'] ?? homedir(),
-    readFile: readIfThere,
+    readFile: readIfExists,
     findings,
   })
   for (const warning of findings.warnings()) {
@@ -59,7 +59,7 @@ export const findProject = async (
   return project
 }
 
-/** The same; throws CliError `usage` if there is no file. `command` is for the hint. */
+/** Like `findProject`, but throws CliError `usage` if there is no file. `command` is for the hint. */
 export const requireProject = async (
   options: ProjectOptions,
   context: Pick<CommandContext, 'cwd' | 'env' | 'err'>,

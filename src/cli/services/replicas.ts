@@ -13,7 +13,7 @@ import { findProject, type ProjectOptions } from './project-options.ts'
 
 /** A container of a service. */
 export type ReplicaContainer = {
-  /** Of its host. */
+  /** The engine of its host. */
   docker: Docker
   containerId: string
   container: string
@@ -23,59 +23,59 @@ export type ReplicaContainer = {
   isUp: boolean
 }
 
-/** All containers of services on this engine, in the order of their names. */
+/** All service containers on this engine, sorted by name. */
 export const listReplicas = async (docker: Docker): Promise<ReplicaContainer[]> => {
-  const all = await docker.listContainers({ all: true, labels: [LABEL.replica] })
-  return all
-    .map((one) => ({
+  const containers = await docker.listContainers({ all: true, labels: [LABEL.replica] })
+  return containers
+    .map((summary) => ({
       docker,
-      containerId: one.Id,
-      container: primaryContainerName(one),
-      ...parseReplicaId(one.Labels[LABEL.replica] ?? ''),
-      isUp: one.State === 'running',
+      containerId: summary.Id,
+      container: primaryContainerName(summary),
+      ...parseReplicaId(summary.Labels[LABEL.replica] ?? ''),
+      isUp: summary.State === 'running',
     }))
     .filter(({ service }) => service !== PORT_PUBLISHER)
     .sort((a, b) => (a.container < b.container ? -1 : 1))
 }
 
-/** The same on all hosts that are up, those of this one first. */
-const allReplicas = async (context: CommandContext): Promise<ReplicaContainer[]> => {
+/** The service containers on all reachable hosts, this one first. */
+const listAllReplicas = async (context: CommandContext): Promise<ReplicaContainer[]> => {
   const engines = [await context.docker(), ...(await connectOtherEngines(await findHost(context)))]
   return (await Promise.all(engines.map(listReplicas))).flat()
 }
 
-type Named = { project: string; service: string; number?: number; container?: string }
+type ReplicaIdentity = { project: string; service: string; number?: number; container?: string }
 
-/** Those called `wanted`: a service, `project/service`, a project, a container, or a replica such as `web.2`. */
-export const matchReplicas = <One extends Named>(
-  all: readonly One[],
-  wanted: string,
+/** Matches a service, `project/service`, a container, a project, or a replica such as `web.2`. */
+export const matchReplicas = <Item extends ReplicaIdentity>(
+  items: readonly Item[],
+  target: string,
   project: string | undefined,
-): One[] => {
-  const ways: ((one: One) => boolean)[] = [
-    (one) => one.service === wanted && one.project === project,
-    (one) => one.service === wanted,
-    (one) => `${one.project}/${one.service}` === wanted,
-    (one) => one.container === wanted,
-    (one) => one.project === wanted,
+): Item[] => {
+  const matchers: ((item: Item) => boolean)[] = [
+    (item) => item.service === target && item.project === project,
+    (item) => item.service === target,
+    (item) => `${item.project}/${item.service}` === target,
+    (item) => item.container === target,
+    (item) => item.project === target,
   ]
-  for (const way of ways) {
-    const found = all.filter(way)
-    const projects = [...new Set(found.map((one) => one.project))]
+  for (const matches of matchers) {
+    const matched = items.filter(matches)
+    const projects = [...new Set(matched.map((item) => item.project))]
     if (projects.length > 1) {
-      throw new CliError('usage', `several projects have a service ${wanted}`, {
-        hint: `give one of them: ${projects.map((one) => `${one}/${wanted}`).join(', ')}`,
+      throw new CliError('usage', `several projects have a service ${target}`, {
+        hint: `name one of them: ${projects.map((name) => `${name}/${target}`).join(', ')}`,
       })
     }
-    if (found.length > 0) return found
+    if (matched.length > 0) return matched
   }
-  const [, service, number] = /^(.+)\.(\d+)$/.exec(wanted) ?? []
+  const [, service, number] = /^(.+)\.(\d+)$/.exec(target) ?? []
   return service
-    ? matchReplicas(all, service, project).filter((one) => one.number === Number(number))
+    ? matchReplicas(items, service, project).filter((item) => item.number === Number(number))
     : []
 }
 
-/** The name of the project in this folder, if there is one that can be read. */
+/** The name of the project in this folder, if it has a readable one. */
 export const currentProjectName = async (
   options: ProjectOptions,
   context: CommandContext,
@@ -83,32 +83,34 @@ export const currentProjectName = async (
   if (options.projectName !== undefined) return options.projectName
   if (context.inNode) return undefined
   const silent = { ...context, err: { ...context.err, line: () => {} } }
-  const found = await findProject(options, silent).catch(() => undefined)
-  return found?.name
+  const project = await findProject(options, silent).catch(() => undefined)
+  return project?.name
 }
 
-/** The same as `replicasCalled`; throws CliError `not-found` if there is none. */
-export const requireMatch = <One extends Named>(
-  all: readonly One[],
-  wanted: string,
-  here: string | undefined,
-): One[] => {
-  const found = matchReplicas(all, wanted, here)
-  if (found.length > 0) return found
-  const known = [...new Set(all.map(({ project, service }) => `${project}/${service}`))]
-  throw new CliError('not-found', `no service ${wanted} runs`, {
-    hint: known.length > 0 ? `there are: ${known.join(', ')}` : 'start some with: serfnode up',
+/** Like `matchReplicas`, but throws CliError `not-found` if nothing matches. */
+const requireMatch = <Item extends ReplicaIdentity>(
+  items: readonly Item[],
+  target: string,
+  currentProject: string | undefined,
+): Item[] => {
+  const matched = matchReplicas(items, target, currentProject)
+  if (matched.length > 0) return matched
+  const known = [...new Set(items.map(({ project, service }) => `${project}/${service}`))]
+  throw new CliError('not-found', `no service ${target} runs`, {
+    hint: known.length > 0 ? `known services: ${known.join(', ')}` : 'start some with: serfnode up',
   })
 }
 
-/** For a name without a container: throws CliError `not-found` with the reason, if a service of that name waits. */
+/** For a name without a container: if that service is waiting, throws CliError `not-found` with the reason. */
 export const assertNotWaiting = async (
-  wanted: string,
-  here: string | undefined,
+  target: string,
+  currentProject: string | undefined,
   context: CommandContext,
 ): Promise<void> => {
   const { replicas = [] } = (await (await findHost(context))?.hosts()) ?? {}
-  const waiting = matchReplicas(replicas, wanted, here).find((one) => replicaReason(one) !== '')
+  const waiting = matchReplicas(replicas, target, currentProject).find(
+    (replica) => replicaReason(replica) !== '',
+  )
   if (!waiting) return
   throw new CliError(
     'not-found',
@@ -117,48 +119,55 @@ export const assertNotWaiting = async (
   )
 }
 
-/** Finds services of the cluster by name, as `needCalled` does. */
+/** Returns a function that finds the cluster's services by name, like `requireMatch`. */
 export const createServiceResolver = async (
   host: HostClient,
   options: ProjectOptions,
   context: CommandContext,
 ) => {
-  const [all, here] = await Promise.all([host.services(), currentProjectName(options, context)])
-  const known = all
+  const [services, currentProject] = await Promise.all([
+    host.services(),
+    currentProjectName(options, context),
+  ])
+  const known = services
     .filter(({ project }) => project === (options.projectName ?? project))
-    .map((one) => ({ ...one, service: one.name }))
-  return (wanted: string) => requireMatch(known, wanted, here)
+    .map((service) => ({ ...service, service: service.name }))
+  return (target: string) => requireMatch(known, target, currentProject)
 }
 
-/** The containers of these services on all hosts; without names, all of the project in this folder. */
+/** The containers of these services on all hosts; without names, those of the project in this folder. */
 export const selectReplicas = async (
   names: readonly string[],
   options: ProjectOptions,
   context: CommandContext,
 ): Promise<ReplicaContainer[]> => {
-  const [all, here] = await Promise.all([
-    allReplicas(context),
+  const [replicas, currentProject] = await Promise.all([
+    listAllReplicas(context),
     currentProjectName(options, context),
   ])
-  const own = all.filter(({ project }) => project === here)
-  const among = options.projectName ? own : all
+  const projectReplicas = replicas.filter(({ project }) => project === currentProject)
+  const candidates = options.projectName ? projectReplicas : replicas
   for (const name of names) {
-    if (matchReplicas(among, name, here).length === 0) await assertNotWaiting(name, here, context)
+    if (matchReplicas(candidates, name, currentProject).length === 0)
+      await assertNotWaiting(name, currentProject, context)
   }
-  if (names.length > 0) return names.flatMap((name) => requireMatch(among, name, here))
-  if (own.length > 0) return own
-  throw new CliError('not-found', `no service of ${here ?? 'this folder'} runs`, {
+  if (names.length > 0)
+    return names.flatMap((name) => requireMatch(candidates, name, currentProject))
+  if (projectReplicas.length > 0) return projectReplicas
+  throw new CliError('not-found', `no service of ${currentProject ?? 'this folder'} runs`, {
     hint: 'start some with: serfnode up',
   })
 }
 
-/** The containers of those names that are services, by name; others are left out. */
+/** The containers for each name that is a service; other names are omitted. */
 export const findReplicasByName = async (
   names: readonly string[],
   context: CommandContext,
 ): Promise<Map<string, ReplicaContainer[]>> => {
-  const all = names.length > 0 ? await allReplicas(context) : []
-  const here = all.length > 0 ? await currentProjectName({}, context) : undefined
-  const found = names.map((name) => [name, matchReplicas(all, name, here)] as const)
-  return new Map(found.filter(([, replicas]) => replicas.length > 0))
+  const containers = names.length > 0 ? await listAllReplicas(context) : []
+  const currentProject = containers.length > 0 ? await currentProjectName({}, context) : undefined
+  const matches = names.map(
+    (name) => [name, matchReplicas(containers, name, currentProject)] as const,
+  )
+  return new Map(matches.filter(([, replicas]) => replicas.length > 0))
 }

@@ -10,64 +10,64 @@ import type { ComposeProject } from '../../spec/compose/project.ts'
 import type { ReplicaFile } from '../../spec/service/service-spec.ts'
 import { CliError } from '../cli-error.ts'
 
-/** More than any setting, and all services of a project still fit into one call. */
-const LIMIT = 1024 * 1024
+/** Enough for any config file, and small enough that a whole project fits into one request. */
+const MAX_FILE_BYTES = 1024 * 1024
 
-const READABLE = 0o444
+const DEFAULT_MODE = 0o444
 
-/** The configs and secrets of a service, as its containers get them. */
+/** Reads the configs and secrets of a service, as the files that its containers get. */
 export const readServiceFiles = async (
   project: ComposeProject,
   service: string,
   env: NodeJS.ProcessEnv,
 ): Promise<ReplicaFile[]> => {
-  const found: ReplicaFile[] = []
+  const files: ReplicaFile[] = []
   for (const kind of ['configs', 'secrets'] as const) {
-    for (const one of asList(getPath(project.services[service], kind))) {
-      if (!isMapping(one)) continue
-      const source = asString(one['source'])
-      const shown = `${kind}.${source}`
-      const content = await contentOf(getPath(project, kind), source, { shown, env })
-      const target = asString(one['target']) || source
+    for (const entry of asList(getPath(project.services[service], kind))) {
+      if (!isMapping(entry)) continue
+      const source = asString(entry['source'])
+      const label = `${kind}.${source}`
+      const content = await readContent(getPath(project, kind), source, { label, env })
+      const target = asString(entry['target']) || source
       const folder = kind === 'secrets' ? '/run/secrets/' : '/'
-      found.push({
+      files.push({
         path: target.startsWith('/') ? target : `${folder}${target}`,
         content: content.toString('base64'),
-        uid: Number(asString(one['uid'])) || 0,
-        gid: Number(asString(one['gid'])) || 0,
-        mode: modeOf(one['mode']),
+        uid: Number(asString(entry['uid'])) || 0,
+        gid: Number(asString(entry['gid'])) || 0,
+        mode: parseMode(entry['mode']),
       })
     }
   }
-  return found
+  return files
 }
 
-/** YAML has read `0440` already; a text is in octal. */
-const modeOf = (mode: ComposeValue | undefined): number => {
-  if (mode === undefined || mode === null) return READABLE
+/** YAML has already parsed an unquoted `0440`; a string is octal. */
+const parseMode = (mode: ComposeValue | undefined): number => {
+  if (mode === undefined || mode === null) return DEFAULT_MODE
   return typeof mode === 'string' ? Number.parseInt(mode, 8) : Number(mode)
 }
 
-const contentOf = async (
-  all: ComposeValue | undefined,
+const readContent = async (
+  definitions: ComposeValue | undefined,
   source: string,
-  { shown, env }: { shown: string; env: NodeJS.ProcessEnv },
+  { label, env }: { label: string; env: NodeJS.ProcessEnv },
 ): Promise<Buffer> => {
-  const given = isMapping(all) ? all[source] : undefined
-  const { file, content, environment } = isMapping(given) ? given : {}
+  const definition = isMapping(definitions) ? definitions[source] : undefined
+  const { file, content, environment } = isMapping(definition) ? definition : {}
   if (content !== undefined) return Buffer.from(asString(content))
   if (environment !== undefined) {
     const value = env[asString(environment)]
     if (value !== undefined) return Buffer.from(value)
-    throw new CliError('usage', `${shown}: the variable ${asString(environment)} is not set`)
+    throw new CliError('usage', `${label}: the variable ${asString(environment)} is not set`)
   }
   const path = asString(file)
-  const found = await readFile(path).catch((error: NodeJS.ErrnoException) => {
+  const bytes = await readFile(path).catch((error: NodeJS.ErrnoException) => {
     const hint = error.code === 'EISDIR' ? 'mount a folder with volumes' : undefined
-    throw new CliError('usage', `${shown}: read ${path}: ${error.code}`, hint ? { hint } : {})
+    throw new CliError('usage', `${label}: read ${path}: ${error.code}`, hint ? { hint } : {})
   })
-  if (found.length <= LIMIT) return found
-  throw new CliError('usage', `${shown}: ${path} is larger than 1 MiB`, {
+  if (bytes.length <= MAX_FILE_BYTES) return bytes
+  throw new CliError('usage', `${label}: ${path} is larger than 1 MiB`, {
     hint: 'mount it with volumes',
   })
 }

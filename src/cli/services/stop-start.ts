@@ -4,9 +4,9 @@ import { CliError } from '../cli-error.ts'
 import type { HostClient } from '../hosts/host-client.ts'
 import type { ReplicaContainer } from './replicas.ts'
 
-const READY_MS = 120_000
+const READY_TIMEOUT_MS = 120_000
 
-const graceOf = async ({
+const stopOptions = async ({
   docker,
   containerId,
 }: ReplicaContainer): Promise<{ timeoutS: number }> => {
@@ -14,45 +14,54 @@ const graceOf = async ({
   return { timeoutS: Config.StopTimeout ?? DEFAULT_GRACE_S }
 }
 
-/** As with `docker stop`: they stay stopped until somebody starts them. */
+/** As with `docker stop`, they stay stopped until they are started manually. */
 export const stopReplicas = async (replicas: readonly ReplicaContainer[]): Promise<void> => {
   await Promise.all(
-    replicas.map(async (one) => one.docker.stopContainer(one.containerId, await graceOf(one))),
+    replicas.map(async (replica) =>
+      replica.docker.stopContainer(replica.containerId, await stopOptions(replica)),
+    ),
   )
 }
 
-/** Resolves when the hosts have seen it. */
+/** Resolves once the hosts have observed the start. */
 export const startReplicas = async (
   host: HostClient,
   replicas: readonly ReplicaContainer[],
 ): Promise<void> => {
   await Promise.all(replicas.map(({ docker, containerId }) => docker.startContainer(containerId)))
-  for (const one of replicas) await until(host, one, ({ status }) => status?.state !== 'stopped')
+  for (const replica of replicas)
+    await waitForReplica(host, replica, ({ status }) => status?.state !== 'stopped')
 }
 
-/** One after the other, so that the others take the connections meanwhile. */
+/** Restarts one replica at a time, so that the others keep serving. */
 export const restartReplicas = async (
   host: HostClient,
   replicas: readonly ReplicaContainer[],
 ): Promise<void> => {
-  for (const one of replicas) {
-    await one.docker.restartContainer(one.containerId, await graceOf(one))
-    await until(host, one, ({ ready }) => ready)
+  for (const replica of replicas) {
+    await replica.docker.restartContainer(replica.containerId, await stopOptions(replica))
+    await waitForReplica(host, replica, ({ ready }) => ready)
   }
 }
 
-const until = async (
+const waitForReplica = async (
   host: HostClient,
   { container, project, service, number }: ReplicaContainer,
-  is: (one: ReplicaView) => boolean,
+  condition: (replica: ReplicaView) => boolean,
 ): Promise<void> => {
-  const end = performance.now() + READY_MS
-  for (let now = await host.hosts(); ; now = await host.hosts({ watch: now.index })) {
-    const own = now.replicas.filter(
-      (one) => one.project === project && one.service === service && one.number === number,
+  const deadline = performance.now() + READY_TIMEOUT_MS
+  for (
+    let placement = await host.hosts();
+    ;
+    placement = await host.hosts({ watch: placement.index })
+  ) {
+    const views = placement.replicas.filter(
+      (replica) =>
+        replica.project === project && replica.service === service && replica.number === number,
     )
-    if (own.every(is)) return
-    if (performance.now() < end && own.every(({ status }) => status?.state !== 'failed')) continue
+    if (views.every(condition)) return
+    if (performance.now() < deadline && views.every(({ status }) => status?.state !== 'failed'))
+      continue
     throw new CliError('failed', `${container} was started and is not ready`, {
       hint: `see why with: serfnode logs ${container}`,
     })

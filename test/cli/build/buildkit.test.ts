@@ -12,14 +12,14 @@ import { serfnode } from '../harness.ts'
 
 const setup = createEngineFixture('cli-buildkit')
 const { built, ok, project } = setup
-const shown = (...command: string[]) =>
+const runInImage = (...command: string[]) =>
   docker('run', '--rm', '--entrypoint', command[0] ?? '', built, ...command.slice(1))
 
 before(setup.removeImages)
 after(setup.end)
 
 describe('a Dockerfile that needs BuildKit', () => {
-  test('is built with it, the files and ports of its YAML included', async () => {
+  test('is built with BuildKit, including the files and ports of its YAML', async () => {
     const dir = await project('mounts', {
       Dockerfile: `FROM ${BASE} AS first
 RUN --mount=type=cache,target=/cache date >/cache/it; echo said in the first >/first
@@ -52,14 +52,14 @@ RUN echo last`,
     assert.deepEqual(Object.keys(Config.ExposedPorts), ['80/tcp'])
     assert.equal(Config.Labels['io.serfnode.project'], built)
     assert.match(
-      await shown('ls', '-l', '/run.sh', '/first', '/deploy.sh', '/big'),
+      await runInImage('ls', '-l', '/run.sh', '/first', '/deploy.sh', '/big'),
       /^-rwxr-x--x /m,
     )
     const again = await serfnode(['build', dir, '-t', built])
     assert.match(again.stderr, /RUN echo last\n ---> Using cache\n/)
   })
 
-  test('may be built on a base whose triggers need it', async () => {
+  test('can use a base image whose ONBUILD triggers need BuildKit', async () => {
     const base = `${built}-plain`
     const plain = await project('base', {
       Dockerfile: `FROM ${BASE}\nONBUILD COPY --chmod=700 . /own\n`,
@@ -67,10 +67,10 @@ RUN echo last`,
     await ok('build', plain, '-t', base)
     const dir = await project('user', { Dockerfile: `FROM ${base}\n` })
     await ok('build', dir, '-t', built)
-    assert.match(await shown('ls', '-l', '/own'), /^-rwx------ .* Dockerfile$/m)
+    assert.match(await runInImage('ls', '-l', '/own'), /^-rwx------ .* Dockerfile$/m)
   })
 
-  test('fails with the step that failed, also when another one runs beside it', async () => {
+  test('reports the failed step, even while another step runs in parallel', async () => {
     const dir = await project('broken', {
       Dockerfile: `FROM ${BASE} AS other
 RUN --mount=type=tmpfs,target=/x while sleep 0.1; do echo beside; done
@@ -84,7 +84,7 @@ COPY --from=other /etc/hostname /x`,
     assert.equal((await tryDocker(['inspect', `${built}-broken`])).code, 1)
   })
 
-  test('is no longer built when the command is stopped', async () => {
+  test('stops building when the command is interrupted', async () => {
     const sleep = `sleep 98.${process.pid}`
     const dir = await project('stopped', {
       Dockerfile: `FROM ${BASE}\nRUN --mount=type=tmpfs,target=/x ${sleep}\n`,
@@ -110,7 +110,7 @@ COPY --from=other /etc/hostname /x`,
     await eventually(async () => assert.ok(!(await running())))
   })
 
-  test('gets its base from a registry, with the login where that asks for one', async () => {
+  test('pulls its base image from a registry, logging in where required', async () => {
     const registry = await openRegistry()
     const { at, login } = registry
     try {

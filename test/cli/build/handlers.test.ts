@@ -32,8 +32,8 @@ import { words } from './_words.ts'
 export default { 'user:a'(event) { console.log(words, event.text) } } satisfies Handlers
 `
 
-describe('the handlers of a project that is built', () => {
-  test('are the files of the folder and those of the YAML; modules are bundled', async () => {
+describe('the handlers of a project build', () => {
+  test('come from the handlers folder and the YAML, and modules are bundled', async () => {
     const { files, modules, bundles, warnings } = await plan({
       'serfnode.yml': 'handlers: { "user:b": ./b.sh, "user:c": ./c.ts }',
       'b.sh': '#!/bin/sh',
@@ -62,7 +62,7 @@ describe('the handlers of a project that is built', () => {
     assert.deepEqual(warnings, [])
   })
 
-  test('that are links out of their folder are pointed out', async () => {
+  test('cause a warning if they are symlinks to outside their folder', async () => {
     const dir = await project({
       'shared.sh': '#!/bin/sh',
       'handlers/_shared.sh': '#!/bin/sh',
@@ -75,7 +75,7 @@ describe('the handlers of a project that is built', () => {
     ])
   })
 
-  test('are refused with the place of what is wrong in them', async () => {
+  test('are rejected with the location of their errors', async () => {
     const problems = async (text: string): Promise<string[]> => {
       const dir = await project({ 'handlers/a.ts': text })
       const { code, stderr } = await serfnode(['build', dir, '-t', 'sntest-never'], {
@@ -98,7 +98,7 @@ describe('the handlers of a project that is built', () => {
     assert.match(key ?? '', /^handlers\/a\.ts:4:3: TS2353: .*'usr:b'/)
   })
 
-  test('are warned of when the node would not run them', async () => {
+  test('cause a warning if the node would not run them', async () => {
     const { warnings } = await plan(
       { 'handlers/user.a.sh': 'echo', 'handlers/deploy.sh': '#!/bin/sh' },
       'FROM serfnode\nCOPY serfnode.yml /serfnode.yml\n',
@@ -109,7 +109,7 @@ describe('the handlers of a project that is built', () => {
     assert.match(warnings.join('\n'), /add COPY handlers \/handlers/)
   })
 
-  test('go along when the YAML names them, also those that are not run', async () => {
+  test('are included if the YAML names them, even if they cannot run', async () => {
     const { files, warnings } = await plan({
       'serfnode.yml': 'handlers: { "user:b": ./b.sh }',
       'b.sh': 'echo',
@@ -118,7 +118,7 @@ describe('the handlers of a project that is built', () => {
     assert.match(warnings.join('\n'), /b\.sh is not run: it is not executable/)
   })
 
-  test('are seen in a Dockerfile that copies them', () => {
+  test('are detected in a Dockerfile that copies them', () => {
     for (const line of [
       'COPY handlers /handlers',
       'COPY ["handlers/", "/handlers/"]',
@@ -136,7 +136,7 @@ describe('the handlers of a project that is built', () => {
 })
 
 describe('serfnode handlers', () => {
-  test('shows what the agent wrote, and says when there is nothing', async () => {
+  test('shows the report of the agent, and says so if there are no handlers', async () => {
     const runDir = await project({
       'handlers.json': JSON.stringify([
         {
@@ -160,7 +160,7 @@ describe('serfnode handlers', () => {
       ]),
     })
     const { stdout } = await serfnode(['handlers'], { inNode: true, runDir, columns: 200 })
-    assert.match(stdout, /^NAME +HEARS +STATE +RUNS +FAILED +QUEUE +LOST +P50 +P95 +LAST ERROR\n/)
+    assert.match(stdout, /^NAME +EVENTS +STATE +RUNS +FAILED +QUEUE +LOST +P50 +P95 +LAST ERROR\n/)
     assert.match(stdout, /deploy\.sh +user:deploy +broken +12 +5 +4 +5 +3\.2 ms +413 ms +2026/)
     assert.ok(!stdout.includes('\u001b'))
     const empty = await project({ 'handlers.json': '[]' })

@@ -8,11 +8,11 @@ import {
 import { CliError } from '../../../src/cli/cli-error.ts'
 import { DockerError } from '../../../src/drivers/docker/client.ts'
 
-const found = (...lines: string[]) =>
+const features = (...lines: string[]) =>
   findBuildkitFeatures(lines.join('\n')).map(({ line, what }) => `${line} ${what}`)
 
-describe('what needs BuildKit', () => {
-  test('is told with its line, whatever stands between', () => {
+describe('the detection of BuildKit features', () => {
+  test('reports each feature with its line, across continuations and heredocs', () => {
     const dockerfile = [
       '# syntax=docker/dockerfile:1',
       'FROM --platform=$BUILDPLATFORM debian AS made',
@@ -35,7 +35,7 @@ describe('what needs BuildKit', () => {
       'a.txt',
       'ONBUILD COPY --link a /',
     ]
-    assert.deepEqual(found(...dockerfile), [
+    assert.deepEqual(features(...dockerfile), [
       '2 FROM --platform=$BUILDPLATFORM',
       '3 ARG TARGETOS',
       '3 ARG TARGETARCH',
@@ -51,7 +51,7 @@ describe('what needs BuildKit', () => {
     ])
   })
 
-  test('is nothing in what the classic builder can do', () => {
+  test('finds nothing in what the classic builder supports', () => {
     const dockerfile = [
       '# syntax=docker/dockerfile:1.7',
       'ARG TARGETARCH=amd64',
@@ -65,12 +65,12 @@ describe('what needs BuildKit', () => {
       '# RUN --mount=x',
       'ENV A="--link"',
     ]
-    assert.deepEqual(found(...dockerfile), [])
-    assert.deepEqual(found(''), [])
-    assert.deepEqual(found('RUN \\'), [])
+    assert.deepEqual(features(...dockerfile), [])
+    assert.deepEqual(features(''), [])
+    assert.deepEqual(features('RUN \\'), [])
   })
 
-  test('has a warning where a build would have to hand over secrets or keys', () => {
+  test('warns about mounts that need secrets or ssh keys', () => {
     const needs = findBuildkitFeatures(
       'FROM x\nRUN --mount=type=cache,target=/x a\nRUN --mount=id=a,type=secret a',
     )
@@ -79,17 +79,17 @@ describe('what needs BuildKit', () => {
     assert.deepEqual(others, [])
   })
 
-  test('is another syntax than that of Dockerfiles, and follows another escape', () => {
-    assert.deepEqual(found('# escape=`', '# syntax = example/front:1', 'FROM x'), [
+  test('recognises a custom frontend, and honours the escape directive', () => {
+    assert.deepEqual(features('# escape=`', '# syntax = example/front:1', 'FROM x'), [
       '2 syntax=example/front:1',
     ])
-    assert.deepEqual(found('# escape=`', 'FROM x', 'RUN dir c:\\', 'COPY --link a `', ' b'), [
+    assert.deepEqual(features('# escape=`', 'FROM x', 'RUN dir c:\\', 'COPY --link a `', ' b'), [
       '4 COPY --link',
     ])
   })
 })
 
-describe('a build that failed', () => {
+describe('the hint for a failed build', () => {
   const hint = (message: string, dockerfile: string[], step?: string): unknown => {
     const cause = new DockerError('bad-request', `build image x: ${message}`, {
       facts: { message, step },
@@ -99,11 +99,11 @@ describe('a build that failed', () => {
     assert.ok(error.message.endsWith(message))
     return error.facts['hint'] ?? ''
   }
-  // In the words of Docker 20.10.
+  // The message of Docker 20.10.
   const parse = (line: number, what: string) =>
     `failed to solve with frontend dockerfile.v0: failed to create LLB definition: dockerfile parse error line ${line}: ${what}`
 
-  test('for something newer than the engine says which line, and how to get a newer BuildKit', () => {
+  test('names the line that is too new for the engine, and how to get a newer BuildKit', () => {
     const dockerfile = ['FROM x', 'RUN --mount=type=cache,target=/c a', 'RUN <<EOF', 'echo', 'EOF']
     const newer = /^Dockerfile:3: RUN <<EOF: is newer .*\n# syntax=docker\/dockerfile:1$/
     assert.match(String(hint(parse(4, 'unknown instruction: ECHO'), dockerfile)), newer)
@@ -119,7 +119,7 @@ describe('a build that failed', () => {
     )
   })
 
-  test('for want of BuildKit says which line needs it', () => {
+  test('names the line that needs BuildKit if the engine has none', () => {
     const message = 'the --mount option requires BuildKit. Refer to https://docs.docker.com'
     const dockerfile = ['FROM x', 'RUN --mount=type=tmpfs,target=/x a']
     assert.match(
@@ -128,14 +128,14 @@ describe('a build that failed', () => {
     )
   })
 
-  test('since the engine cannot pull its syntax says what happens without that line', () => {
+  test('explains the syntax line if the engine cannot pull that frontend', () => {
     const message =
       'failed to solve with frontend gateway.v0: failed to do request: Head "https://registry.example/v2/docker/dockerfile/manifests/1": no such host'
     const dockerfile = ['# syntax=docker/dockerfile:1', 'FROM x', 'RUN --mount=type=tmpfs a']
     assert.match(String(hint(message, dockerfile)), /^Dockerfile:1: .*Without this line/)
   })
 
-  test('speaks of the base image only when that is what is missing', () => {
+  test('mentions the base image only if that is what is missing', () => {
     const missing = 'COPY failed: file not found in build context: stat a: file does not exist'
     assert.equal(hint(missing, ['FROM x', 'COPY a /'], 'Step 2/2 : COPY a /'), '')
     const pull = 'pull access denied for x, repository does not exist'

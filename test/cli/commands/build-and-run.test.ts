@@ -16,7 +16,7 @@ before(setup.removeImages)
 after(setup.end)
 
 describe('serfnode build', () => {
-  test('makes an image of a folder that has no Dockerfile', async () => {
+  test('builds an image from a folder without a Dockerfile', async () => {
     const dir = await project('web', {
       'serfnode.yml': webYml,
       'conf/app.env': 'FROM_FILE=yes\n',
@@ -30,11 +30,11 @@ describe('serfnode build', () => {
     assert.ok('5000/tcp' in Config.ExposedPorts)
     assert.equal(Config.Labels['io.serfnode.project'], built)
     assert.ok(Config.Labels['io.serfnode.image'])
-    const shown = await docker('run', '--rm', '--entrypoint', 'cat', built, '/conf/app.env')
-    assert.equal(shown, 'FROM_FILE=yes')
+    const output = await docker('run', '--rm', '--entrypoint', 'cat', built, '/conf/app.env')
+    assert.equal(output, 'FROM_FILE=yes')
   })
 
-  test("takes the folder's own Dockerfile, and exposes the ports of its YAML", async () => {
+  test('uses the Dockerfile of the folder, and exposes the ports of its YAML', async () => {
     const dir = await project('plain', {
       Dockerfile: `FROM ${BASE}\nCOPY . /project/`,
       'serfnode.yml': 'children: {app: {image: x, ports: ["8080:80"]}}\n',
@@ -45,7 +45,7 @@ describe('serfnode build', () => {
     assert.deepEqual(Object.keys(Config.ExposedPorts), ['80/tcp'])
   })
 
-  test('copies what the YAML names and its own Dockerfile does not, a module with its bundle', async () => {
+  test('adds files that the YAML names and the Dockerfile omits, with the bundles of modules', async () => {
     const dir = await project('named', {
       Dockerfile: `FROM ${BASE}\nCOPY serfnode.yml /serfnode.yml\n`,
       'serfnode.yml': 'handlers: {"user:deploy": ./deploy.sh, "query:load": ./load.ts}\n',
@@ -55,13 +55,13 @@ describe('serfnode build', () => {
     })
     const tag = `${built}-plain`
     await ok('build', dir, '-t', tag)
-    const shown = await docker('run', '--rm', '--entrypoint', 'ls', tag, '/')
+    const output = await docker('run', '--rm', '--entrypoint', 'ls', tag, '/')
     for (const name of ['deploy.sh', 'load.ts', 'load.ts.bundle.mjs']) {
-      assert.ok(shown.split('\n').includes(name), shown)
+      assert.ok(output.split('\n').includes(name), output)
     }
   })
 
-  test("fails with the engine's words and the step at which it failed", async () => {
+  test('fails with the message of the engine and the failed step', async () => {
     const dir = await project('broken', {
       Dockerfile: `FROM ${BASE}\nRUN true\nRUN echo to the log; exit 7\n`,
     })
@@ -75,7 +75,7 @@ describe('serfnode build', () => {
     assert.equal((await tryDocker(['inspect', `${built}-broken`])).code, 1)
   })
 
-  test('of an image on one that is not there says what to do', async () => {
+  test('gives a hint if the base image does not exist', async () => {
     const dir = await project('nobase', { 'serfnode.yml': '' })
     const from = `${cluster}-no-such-base`
     const { code, stderr } = await serfnode(['build', dir, '-t', `${built}-broken`, '--from', from])
@@ -85,7 +85,7 @@ describe('serfnode build', () => {
 })
 
 describe('serfnode run', () => {
-  test('refuses wrong settings, wrong images and taken names, and leaves nothing behind', async () => {
+  test('rejects invalid settings, wrong images and taken names, and leaves nothing behind', async () => {
     const before = await docker('ps', '-aq', '--filter', `label=io.serfnode.test=${cluster}`)
     const cases: [string[], number, RegExp][] = [
       [[built, '--peer', 'not a peer!'], 2, /^environment: PEER/],
@@ -95,16 +95,16 @@ describe('serfnode run', () => {
       [[`${cluster}-no-such-image`], 1, /no-such-image/],
     ]
     for (const [argv, code, message] of cases) {
-      const ran = await serfnode(['run', '--name', name('wrong'), ...ours, ...argv])
-      assert.deepEqual([ran.code, ran.stdout], [code, ''], ran.stderr)
-      assert.match(ran.stderr, message)
+      const result = await serfnode(['run', '--name', name('wrong'), ...ours, ...argv])
+      assert.deepEqual([result.code, result.stdout], [code, ''], result.stderr)
+      assert.match(result.stderr, message)
       assert.equal(await containerState(name('wrong')), 'absent')
     }
     const after = await docker('ps', '-aq', '--filter', `label=io.serfnode.test=${cluster}`)
     assert.equal(after, before)
   })
 
-  test('checks the serfnode.yml that is in the image', async () => {
+  test('validates the serfnode.yml inside the image', async () => {
     const dir = await project('bad', {
       Dockerfile: `FROM ${IMAGE}\nCOPY bad.yml /serfnode.yml\n`,
       'bad.yml': 'children:\n  app: {imgae: x}\n',
@@ -122,7 +122,7 @@ describe('serfnode run', () => {
     assert.equal(await containerState(name('bad')), 'absent')
   })
 
-  test('removes a node that ends by itself, and shows why it did', async () => {
+  test('removes a node that exits at startup, and shows why', async () => {
     const env = ['-e', 'SERFNODE_TOKEN_FILE=/nowhere/token']
     const { code, stdout, stderr } = await serfnode([
       'run',
@@ -137,7 +137,7 @@ describe('serfnode run', () => {
     assert.equal(await containerState(name('ends')), 'absent')
   })
 
-  test('puts a node in the place of another one, which comes back when the new one fails', async () => {
+  test('replaces a node, and restores the old one if the new one fails', async () => {
     const start = (...more: string[]) =>
       serfnode(['run', built, '--name', name('place'), ...ours, ...more])
     const running = () =>
@@ -151,15 +151,15 @@ describe('serfnode run', () => {
     const failed = await start('--replace', '-e', 'SERFNODE_TOKEN_FILE=/nowhere/token')
     assert.equal(failed.code, 2, failed.stderr)
     assert.equal(await running(), second)
-    const aside = `name=${name('place')}_before$`
-    assert.equal(await docker('ps', '-aq', '--filter', aside), '', 'nothing is set aside')
+    const backupFilter = `name=${name('place')}_before$`
+    assert.equal(await docker('ps', '-aq', '--filter', backupFilter), '', 'no backup is left')
     await ok('rm', '--force', name('place'))
   })
 
-  test('says why a node is not up in time, and leaves it trying', async () => {
-    // Time enough for its agent to find out why, on a busy machine too.
+  test('explains why a node is not up in time, and leaves it running', async () => {
+    // Long enough for its agent to find the reason, even on a busy machine.
     const argv = ['run', IMAGE, '--name', name('late'), '--timeout', '20', '--peer', '192.0.2.1']
-    // Of a cluster without a node, so there is no secret to be found.
+    // A cluster without a node, so that no secret can be found.
     const alone = ['--cluster', `${cluster}-alone`, '--label', `io.serfnode.test=${cluster}`]
     const { code, stdout, stderr } = await serfnode([...argv, ...alone])
     assert.deepEqual([code, stdout], [1, ''])

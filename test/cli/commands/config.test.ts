@@ -12,7 +12,7 @@ describe('serfnode config', async () => {
   await writeFile(join(folder, 'compose.yaml'), 'name: shop\nservices: {web: {image: "a:$TAG"}}\n')
   await writeFile(join(folder, '.env'), 'TAG=5\n')
 
-  test('shows the project of the folder or of one above, which can be read again', async () => {
+  test('prints the project of this folder or a parent as a valid Compose file', async () => {
     const { code, stdout, stderr } = await serfnode(['config'], { cwd: join(folder, 'below') })
     assert.deepEqual([code, stderr], [0, ''])
     assert.match(stdout, /^name: shop\nservices:\n {2}web:\n {4}image: a:5\n/)
@@ -21,7 +21,7 @@ describe('serfnode config', async () => {
     assert.equal(again.stdout, stdout)
   })
 
-  test('puts a later file on top, and tells programs the same as JSON', async () => {
+  test('merges later files over earlier ones, and can print JSON', async () => {
     await writeFile(join(folder, 'more.yaml'), 'services: {web: {command: echo $$HOME}}\n')
     const files = ['-f', 'compose.yaml', '-f', 'more.yaml', '-p', 'other']
     const { stdout } = await serfnode(['config', ...files, '--json'], { cwd: folder })
@@ -29,7 +29,7 @@ describe('serfnode config', async () => {
     assert.deepEqual([name, services.web.command], ['other', ['echo', '$$HOME']])
   })
 
-  test('says where a mistake is, and what to do when there is no file', async () => {
+  test('reports the location of an error, and gives a hint if there is no file', async () => {
     await writeFile(join(folder, 'bad.yaml'), 'services:\n  web: {imag: a}\n')
     const bad = await serfnode(['config', '-f', 'bad.yaml'], { cwd: folder })
     assert.equal(bad.code, 2)

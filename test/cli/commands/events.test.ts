@@ -23,8 +23,8 @@ const record = (index: number, change: Partial<EventRecord> = {}): EventRecord =
 })
 const plain = { paint: (_: unknown, text: string) => text }
 
-describe('an event of the history', () => {
-  test('is one line, whatever is in it', () => {
+describe('a formatted event', () => {
+  test('is one line, whatever it contains', () => {
     assert.equal(
       formatEvent(record(7, { origin: 'web-1', via: 'pipe' }), plain),
       '#7  2030-01-31 12:00:00  user  deploy  v1  by web-1 via pipe',
@@ -35,7 +35,7 @@ describe('an event of the history', () => {
     assert.ok(long.length < 300)
   })
 
-  test('of members names some of them, and what handled it comes last', () => {
+  test('lists some of its members, followed by the handler results', () => {
     const { name: _, payload: __, ...rest } = record(1, { type: 'member-join' })
     const members = Array.from({ length: 10 }, (_, at) => ({
       id: `n${at}.000000`,
@@ -55,7 +55,7 @@ describe('an event of the history', () => {
   })
 })
 
-test('--since takes an index, a time and a span', () => {
+test('--since takes an index, a time or a duration', () => {
   assert.deepEqual(parseSince('42'), { index: 42 })
   assert.deepEqual(parseSince('2030-01-31T12:00:00Z'), { timeMs: 1_896_091_200_000 })
   assert.deepEqual(parseSince('10m'), { agoMs: 600_000 })
@@ -72,48 +72,51 @@ describe("the agent's journal", () => {
   })
   after(() => rmSync(dir, { recursive: true }))
 
-  test('is read whole, with what handled each event', async () => {
+  test('is read completely, with the handler results of each event', async () => {
     const path = join(dir, 'whole')
-    const by = { handler: 'h', outcome: 'ok', ms: 1 }
+    const result = { handler: 'h', outcome: 'ok', ms: 1 }
     const lines = [
       { kind: 'state', last: 3, started: true, seen: [], members: [] },
       { kind: 'event', record: record(4) },
       { kind: 'event', record: record(5) },
-      { kind: 'handled', index: 4, id: '4-00000000', handled: by },
-      { kind: 'handled', index: 99, id: '99-00000000', handled: by },
+      { kind: 'handled', index: 4, id: '4-00000000', handled: result },
+      { kind: 'handled', index: 99, id: '99-00000000', handled: result },
     ]
     writeFileSync(path, `${lines.map((line) => JSON.stringify(line)).join('\n')}\n{"kind":"ev`)
     const { signal } = new AbortController()
-    const lots: JournalEntry[][] = []
-    for await (const lot of readHistory(path, { follow: false, signal })) lots.push(lot)
-    assert.deepEqual(collectEvents(lots.flat()), [record(4, { handled: [by] as never }), record(5)])
+    const batches: JournalEntry[][] = []
+    for await (const batch of readHistory(path, { follow: false, signal })) batches.push(batch)
+    assert.deepEqual(collectEvents(batches.flat()), [
+      record(4, { handled: [result] as never }),
+      record(5),
+    ])
   })
 
-  test('is followed to its end before the new file is read, so that nothing is missed', async () => {
+  test('is read to its end before its replacement, so that nothing is missed', async () => {
     const path = join(dir, 'replaced')
     const ended = new AbortController()
-    const write = (place: string, ...entries: object[]): void =>
-      appendFileSync(place, entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''))
-    const by = { handler: 'late', outcome: 'ok', ms: 1 } as const
+    const write = (file: string, ...entries: object[]): void =>
+      appendFileSync(file, entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''))
+    const result = { handler: 'late', outcome: 'ok', ms: 1 } as const
     write(path, { kind: 'event', record: record(1) })
     const steps = [
       () => {
-        write(path, { kind: 'handled', index: 1, id: '1-00000000', handled: by })
-        write(`${path}.new`, { kind: 'event', record: record(1, { handled: [by] }) })
+        write(path, { kind: 'handled', index: 1, id: '1-00000000', handled: result })
+        write(`${path}.new`, { kind: 'event', record: record(1, { handled: [result] }) })
         renameSync(`${path}.new`, path)
       },
     ]
-    const seen: string[] = []
-    for await (const lot of readHistory(path, { follow: true, signal: ended.signal })) {
-      seen.push(lot.map(({ kind }) => kind).join())
+    const received: string[] = []
+    for await (const batch of readHistory(path, { follow: true, signal: ended.signal })) {
+      received.push(batch.map(({ kind }) => kind).join())
       const step = steps.shift()
       if (step) step()
-      if (seen.length === 3) ended.abort()
+      if (received.length === 3) ended.abort()
     }
-    assert.deepEqual(seen, ['event', 'handled', 'event'])
+    assert.deepEqual(received, ['event', 'handled', 'event'])
   })
 
-  test('is followed, from before it is there, over cut lines and a new file', async () => {
+  test('is followed from before it exists, across partial lines and a replacement', async () => {
     const path = join(dir, 'followed')
     const ended = new AbortController()
     const line = (index: number) => `${JSON.stringify({ kind: 'event', record: record(index) })}\n`
@@ -126,29 +129,29 @@ describe("the agent's journal", () => {
       },
     ]
     setTimeout(() => writeFileSync(path, line(1)), 20)
-    const seen: number[] = []
-    for await (const lot of readHistory(path, { follow: true, signal: ended.signal })) {
-      for (const entry of lot) if (entry.kind === 'event') seen.push(entry.record.index)
+    const received: number[] = []
+    for await (const batch of readHistory(path, { follow: true, signal: ended.signal })) {
+      for (const entry of batch) if (entry.kind === 'event') received.push(entry.record.index)
       const step = steps.shift()
       if (step) step()
       else ended.abort()
     }
-    assert.deepEqual(seen, [1, 2, 2, 3])
+    assert.deepEqual(received, [1, 2, 2, 3])
   })
 })
 
-test('serfnode events --follow --since leaves out what handled the events before', async () => {
+test('serfnode events --follow --since omits the handler results of earlier events', async () => {
   const runDir = mkdtempSync(join(tmpdir(), 'sn-cli-events-'))
   try {
     const path = join(runDir, 'events.jsonl')
     const write = (...entries: object[]): void =>
       appendFileSync(path, entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''))
-    const by = { handler: 'late', outcome: 'ok', ms: 1 }
+    const result = { handler: 'late', outcome: 'ok', ms: 1 }
     const handled = (index: number) => ({
       kind: 'handled',
       index,
       id: `${index}-00000000`,
-      handled: by,
+      handled: result,
     })
     write({ kind: 'event', record: record(1) }, { kind: 'event', record: record(2) })
     const ended = new AbortController()
@@ -159,11 +162,11 @@ test('serfnode events --follow --since leaves out what handled the events before
       signal: ended.signal,
       onOutput: () => steps.shift()?.(),
     })
-    const shown = stdout
+    const indexes = stdout
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line).index)
-    assert.deepEqual(shown, [2, 2])
+    assert.deepEqual(indexes, [2, 2])
   } finally {
     rmSync(runDir, { recursive: true })
   }

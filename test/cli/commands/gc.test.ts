@@ -8,7 +8,7 @@ import { startFakeNode } from '../../runtime/fake-node.ts'
 import { serfnode } from '../harness.ts'
 
 describe('serfnode gc', () => {
-  /** An engine with the child of a node that is gone. */
+  /** An engine with the child of a removed node. */
   const start = async () => {
     const engine = createFakeEngine({ db: ['/data'], serfnode: [] })
     const node = await startFakeNode(engine, 'web')
@@ -19,11 +19,11 @@ describe('serfnode gc', () => {
     return { engine, volume, gc }
   }
 
-  test('removes the child at once, but its volume only when it is told to', async () => {
+  test('removes the child at once, but its volume only on request', async () => {
     const { engine, volume, gc } = await start()
     const first = await gc()
     const left = `left: volume ${volume} (data of child db of node web, at /data)\n`
-    assert.equal(first.stdout, `removed db_app_web (child of web, which is gone)\n${left}`)
+    assert.equal(first.stdout, `removed db_app_web (child of web, which was removed)\n${left}`)
     assert.equal(first.stderr, 'to remove them with all data: serfnode gc --volumes\n')
     assert.ok(engine.volumes().includes(volume))
     assert.equal((await gc('--dry-run', '--volumes')).stdout, left)
@@ -32,21 +32,21 @@ describe('serfnode gc', () => {
     assert.equal((await gc()).stderr, 'nothing to remove\n')
   })
 
-  test('prints as JSON what it did, and volumes only when they are asked for', async () => {
+  test('prints what it did as JSON, with volumes only on request', async () => {
     const { volume, gc } = await start()
     const [child, ...others] = JSON.parse((await gc('--json')).stdout)
     assert.deepEqual([child.container, child.removed, others], ['db_app_web', true, []])
     assert.deepEqual(JSON.parse((await gc('--json')).stdout), [])
-    const shown = { volume, node: 'web', child: 'db', target: '/data' }
-    const looked = await gc('--json', '--volumes', '--dry-run')
-    assert.deepEqual(JSON.parse(looked.stdout), [{ ...shown, removed: false }])
+    const expected = { volume, node: 'web', child: 'db', target: '/data' }
+    const dryRun = await gc('--json', '--volumes', '--dry-run')
+    assert.deepEqual(JSON.parse(dryRun.stdout), [{ ...expected, removed: false }])
     assert.deepEqual(JSON.parse((await gc('--json', '--volumes')).stdout), [
-      { ...shown, removed: true },
+      { ...expected, removed: true },
     ])
   })
 })
 
-test('a question is answered at a terminal only, and only yes means yes', async () => {
+test('a confirmation needs a terminal, and accepts only yes', async () => {
   const ask = (text: string, isTTY = true): Promise<boolean | undefined> => {
     const stdin = Object.assign(Readable.from([Buffer.from(text)]), { isTTY })
     const err = { isTty: true, write: () => {} } as never

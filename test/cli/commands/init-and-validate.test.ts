@@ -38,7 +38,7 @@ beforeEach(async () => {
 after(() => rm(top, { recursive: true, force: true }))
 
 describe('serfnode init', () => {
-  test('writes a project that is valid', async () => {
+  test('writes a valid project', async () => {
     const { code, stdout, stderr } = await serfnode(['init', 'new/one'], { cwd: dir })
     assert.deepEqual([code, stderr], [0, ''])
     const entries = await readdir(join(dir, 'new/one'), { recursive: true, withFileTypes: true })
@@ -52,14 +52,14 @@ describe('serfnode init', () => {
     )
     assert.ok(names.includes('serfnode.yml'))
     const example = await stat(join(dir, 'new/one/handlers/query.load.sh'))
-    assert.equal(example.mode & 0o111, 0o111, 'an example that can be run')
+    assert.equal(example.mode & 0o111, 0o111, 'the example is executable')
     assert.equal((await serfnode(['validate', 'new/one'], { cwd: dir })).code, 0)
     // The first line of the YAML points editors to it.
     const schema = await readFile(join(dir, 'new/one/serfnode.schema.json'), 'utf8')
     assert.equal(JSON.parse(schema).title, 'serfnode.yml')
   })
 
-  test('writes nothing when one of its files is there, a dead link even', async () => {
+  test('writes nothing if one of its files exists, even as a dangling symlink', async () => {
     await symlink('/nowhere/at/all', join(dir, 'serfnode.yml'))
     const { code, stdout, stderr } = await serfnode(['init'], { cwd: dir })
     assert.deepEqual([code, stdout], [1, ''])
@@ -69,7 +69,7 @@ describe('serfnode init', () => {
 })
 
 describe('serfnode validate', () => {
-  test('says OK, with what it found', async () => {
+  test('prints OK with the role and the children', async () => {
     await writeFile(
       join(dir, 'serfnode.yml'),
       'serfnode: {role: web}\nchildren: {app: {image: x, ports: [80]}}\n',
@@ -83,7 +83,7 @@ describe('serfnode validate', () => {
     assert.deepEqual([images, expose], [['x'], ['80/tcp']])
   })
 
-  test('warns of a handler that a node could not run', async () => {
+  test('warns about a handler that a node could not run', async () => {
     await writeFile(join(dir, 'serfnode.yml'), 'children: {app: {image: x}}\n')
     await mkdir(join(dir, 'handlers'))
     await writeFile(join(dir, 'handlers/user.deploy.sh'), '#!/bin/sh\n', { mode: 0o644 })
@@ -92,15 +92,15 @@ describe('serfnode validate', () => {
     assert.match(stderr, /^warning: .*user\.deploy\.sh.*execut/)
   })
 
-  test('names each problem with its place, and ends with 2', async () => {
+  test('reports each problem with its location, and exits with 2', async () => {
     const file = join(dir, 'other.yml')
     await writeFile(file, 'children:\n  app:\n    image: 7\n    imgae: x\n')
     const { code, stdout, stderr } = await serfnode(['validate', file])
     assert.deepEqual([code, stderr], [2, ''])
     assert.match(stdout, /other\.yml:4:5: .*did you mean "image"/)
-    const found = JSON.parse((await serfnode(['validate', file, '--json'])).stdout)
-    assert.equal(found.ok, false)
-    assert.deepEqual(Object.keys(found.problems.at(-1)).sort(), [
+    const result = JSON.parse((await serfnode(['validate', file, '--json'])).stdout)
+    assert.equal(result.ok, false)
+    assert.deepEqual(Object.keys(result.problems.at(-1)).sort(), [
       'column',
       'file',
       'line',
@@ -108,7 +108,7 @@ describe('serfnode validate', () => {
     ])
   })
 
-  test('shows the lines of an env_file that are wrong, and nothing that stands in them', async () => {
+  test('reports the invalid lines of an env_file without revealing their content', async () => {
     await writeFile(join(dir, 'serfnode.yml'), 'children: {app: {image: x, env_file: a.env}}\n')
     await writeFile(join(dir, 'a.env'), 'KEY=c2VjcmV0\nc2VjcmV0+Q\nMODE="secret\n')
     for (const options of [[], ['--json']]) {
@@ -119,7 +119,7 @@ describe('serfnode validate', () => {
     }
   })
 
-  test('of a folder without a project says how to begin', async () => {
+  test('suggests serfnode init for a folder without a project', async () => {
     const { code, stdout } = await serfnode(['validate', dir])
     assert.equal(code, 2)
     assert.match(stdout, /no such file.*serfnode init/)
@@ -127,7 +127,7 @@ describe('serfnode validate', () => {
 })
 
 describe('serfnode build', () => {
-  test('of a wrong project builds nothing', async () => {
+  test('builds nothing if the project is invalid', async () => {
     await writeFile(join(dir, 'serfnode.yml'), 'children: {a: {}}\n')
     const docker = async () => assert.fail('the engine was asked')
     const { code, stdout, stderr } = await serfnode(['build', dir, '-t', 'x'], { docker })
@@ -135,7 +135,7 @@ describe('serfnode build', () => {
     assert.match(stderr, /serfnode\.yml:1:\d+: /)
   })
 
-  test('of a folder that is not there, or with --from and a Dockerfile, is an error of usage', async () => {
+  test('reports a usage error for a missing folder, or for --from with a Dockerfile', async () => {
     const nope = await serfnode(['build', join(dir, 'nope'), '-t', 'x'])
     assert.equal(nope.code, 2)
     assert.match(nope.stderr, /^error: build .*nope: no such folder\n/)
@@ -156,20 +156,20 @@ describe('serfnode build', () => {
     assert.equal(appendExpose('FROM x', ['80/tcp']), 'FROM x\nEXPOSE 80/tcp\n')
   })
 
-  test("copies what the YAML names and the folder's own Dockerfile leaves out", () => {
-    const own = 'FROM serfnode\nCOPY serfnode.yml /serfnode.yml\nCOPY handlers /handlers\n'
+  test('adds files that the YAML names and the Dockerfile omits', () => {
+    const dockerfile = 'FROM serfnode\nCOPY serfnode.yml /serfnode.yml\nCOPY handlers /handlers\n'
     const files = ['deploy.sh', 'conf/a.env']
-    assert.deepEqual(findUncopiedFiles(own, files), files)
+    assert.deepEqual(findUncopiedFiles(dockerfile, files), files)
     assert.equal(
-      appendCopy(own, files),
-      `${own}COPY ["deploy.sh","/deploy.sh"]\nCOPY ["conf/a.env","/conf/a.env"]\n`,
+      appendCopy(dockerfile, files),
+      `${dockerfile}COPY ["deploy.sh","/deploy.sh"]\nCOPY ["conf/a.env","/conf/a.env"]\n`,
     )
-    assert.equal(appendCopy(own, []), own)
+    assert.equal(appendCopy(dockerfile, []), dockerfile)
     assert.deepEqual(
-      findUncopiedFiles(`${own}COPY --from=made /out/deploy.sh /\nCOPY conf /conf`, files),
+      findUncopiedFiles(`${dockerfile}COPY --from=made /out/deploy.sh /\nCOPY conf /conf`, files),
       [],
     )
-    assert.deepEqual(findUncopiedFiles(`${own}COPY . /`, files), [])
+    assert.deepEqual(findUncopiedFiles(`${dockerfile}COPY . /`, files), [])
   })
 
   test('names the project after the image', () => {
@@ -183,10 +183,10 @@ describe('serfnode build', () => {
   })
 })
 
-type Entry = { name: string; type: string; mode: number; linkname: string; text: string }
+type TarEntry = { name: string; type: string; mode: number; linkname: string; text: string }
 
-const entriesOf = async (options: Partial<BuildContextOptions>): Promise<Entry[]> => {
-  const entries: Entry[] = []
+const readEntries = async (options: Partial<BuildContextOptions>): Promise<TarEntry[]> => {
+  const entries: TarEntry[] = []
   const unpacked = packBuildContext({ dir, always: [], replaced: {}, ...options }).pipe(
     extract() as never,
   )
@@ -199,22 +199,22 @@ const entriesOf = async (options: Partial<BuildContextOptions>): Promise<Entry[]
   return entries
 }
 
-describe('the context of a build', () => {
-  const namesOf = async (options: Partial<BuildContextOptions> = {}): Promise<string[]> =>
-    (await entriesOf(options)).map(({ name }) => name).sort()
+describe('the build context', () => {
+  const readNames = async (options: Partial<BuildContextOptions> = {}): Promise<string[]> =>
+    (await readEntries(options)).map(({ name }) => name).sort()
 
-  const fill = async (files: Record<string, string>): Promise<void> => {
+  const writeFiles = async (files: Record<string, string>): Promise<void> => {
     for (const [name, text] of Object.entries(files)) {
       await mkdir(join(dir, name, '..'), { recursive: true })
       await writeFile(join(dir, name), text)
     }
   }
 
-  test('is the folder: files with their modes, folders, links as links', async () => {
-    await fill({ 'run.sh': 'hello', 'sub/empty': '', 'sub/big': 'x'.repeat(300_000) })
+  test('contains the files of the folder with their modes, its folders and its symlinks', async () => {
+    await writeFiles({ 'run.sh': 'hello', 'sub/empty': '', 'sub/big': 'x'.repeat(300_000) })
     await chmod(join(dir, 'run.sh'), 0o755)
     await symlink('../../etc/passwd', join(dir, 'link'))
-    const entries = await entriesOf({})
+    const entries = await readEntries({})
     assert.deepEqual(
       entries.map(({ name, type }) => [name, type]),
       [
@@ -230,8 +230,8 @@ describe('the context of a build', () => {
     assert.equal(entries[3]?.text.length, 300_000)
   })
 
-  test('is without what .dockerignore names, and with what it takes back', async () => {
-    await fill({
+  test('honours .dockerignore, including its exceptions', async () => {
+    await writeFiles({
       '.dockerignore': 'node_modules\n*.log\nsecret/*\n!secret/ok\n',
       'a.log': '',
       'b.txt': '',
@@ -239,32 +239,32 @@ describe('the context of a build', () => {
       'secret/key': '',
       'secret/ok': '',
     })
-    assert.deepEqual(await namesOf(), ['.dockerignore', 'b.txt', 'secret', 'secret/ok'])
+    assert.deepEqual(await readNames(), ['.dockerignore', 'b.txt', 'secret', 'secret/ok'])
   })
 
-  test('has a file that is taken back from a folder left out', async () => {
-    await fill({ '.dockerignore': 'secret\n!secret/ok\n', 'secret/key': '', 'secret/ok': '' })
-    assert.deepEqual(await namesOf(), ['.dockerignore', 'secret/ok'])
+  test('contains an excepted file from an ignored folder', async () => {
+    await writeFiles({ '.dockerignore': 'secret\n!secret/ok\n', 'secret/key': '', 'secret/ok': '' })
+    assert.deepEqual(await readNames(), ['.dockerignore', 'secret/ok'])
   })
 
-  test('has the files that the image needs although .dockerignore names them', async () => {
-    await fill({
+  test('contains the files that the image needs, even if they are ignored', async () => {
+    await writeFiles({
       '.dockerignore': '*\n',
       'serfnode.yml': '',
       'conf/a.env': 'A=1',
       'conf/b.env': '',
     })
     const always = ['serfnode.yml', 'conf/a.env']
-    assert.deepEqual(await namesOf({ always }), ['.dockerignore', 'conf/a.env', 'serfnode.yml'])
+    assert.deepEqual(await readNames({ always }), ['.dockerignore', 'conf/a.env', 'serfnode.yml'])
   })
 
-  test('has our text in place of a file', async () => {
-    await fill({ Dockerfile: 'FROM a\n' })
-    const [entry, ...more] = await entriesOf({ replaced: { Dockerfile: 'FROM b\n' } })
+  test('can replace the content of a file', async () => {
+    await writeFiles({ Dockerfile: 'FROM a\n' })
+    const [entry, ...more] = await readEntries({ replaced: { Dockerfile: 'FROM b\n' } })
     assert.deepEqual([entry?.name, entry?.text, more.length], ['Dockerfile', 'FROM b\n', 0])
   })
 
-  test('that cannot be read fails, and does not end as if it were whole', async () => {
+  test('fails if it cannot be read, instead of ending early', async () => {
     await assert.rejects(
       async () => {
         for await (const _ of packBuildContext({

@@ -12,7 +12,7 @@ import { createEngineFixture } from '../engine-fixture.ts'
 const { cluster, folder, ok, container: name, end } = createEngineFixture('cli-wrong')
 after(end)
 
-test('ps shows the mistake in the settings of a node that ends at each start', async () => {
+test('ps shows the settings error of a node that exits at every start', async () => {
   const file = join(folder, 'mistake.yml')
   await writeFile(file, 'children:\n  app: {image: x, enviroment: {A: b}}\n')
   const socket = ['-v', '/var/run/docker.sock:/var/run/docker.sock']
@@ -20,8 +20,8 @@ test('ps shows the mistake in the settings of a node that ends at each start', a
   const label = ['--label', `io.serfnode.test=${cluster}`]
   await docker('run', '-d', '--name', name('wrong'), ...label, ...socket, ...yaml, IMAGE)
   await eventually(async () => {
-    const all = JSON.parse(await ok('ps', '--json'))
-    const one = all.find(({ container }: { container: string }) => container === name('wrong'))
-    assert.match(one.warnings.join(), /serfnode\.yml:2:.*enviroment/)
+    const nodes = JSON.parse(await ok('ps', '--json'))
+    const node = nodes.find(({ container }: { container: string }) => container === name('wrong'))
+    assert.match(node.warnings.join(), /serfnode\.yml:2:.*enviroment/)
   })
 })

@@ -8,11 +8,11 @@ import { fetchKeyHoldouts } from '../../../src/cli/local/agent-api.ts'
 import { eventually } from '../../support/eventually.ts'
 import { serfnode } from '../harness.ts'
 
-describe('the gossip keys on the command line', () => {
+describe('serfnode keys', () => {
   let runDir: string
-  const asked: string[] = []
+  const requests: string[] = []
   const agent = createServer((request, response) => {
-    asked.push(`${request.method} ${request.url}`)
+    requests.push(`${request.method} ${request.url}`)
     // A rotation takes as long as the slowest member.
     if (request.method === 'POST') return
     response.end(JSON.stringify({ epoch: 1, epochs: [0, 1], members: 2, kept_for: ['db-1'] }))
@@ -27,16 +27,16 @@ describe('the gossip keys on the command line', () => {
     rmSync(runDir, { recursive: true })
   })
 
-  test('tell for whom older ones are kept in the words of the agent, if there is one', async () => {
+  test('learns from the agent, if there is one, for whom older keys are kept', async () => {
     const { signal } = new AbortController()
     assert.deepEqual(await fetchKeyHoldouts({ runDir, signal }), ['db-1'])
     assert.equal(await fetchKeyHoldouts({ runDir: '/nowhere', signal }), undefined)
   })
 
-  test('are not waited for after an interrupt', async () => {
+  test('stops waiting for a rotation when it is interrupted', async () => {
     const stop = new AbortController()
     const running = serfnode(['keys', 'rotate'], { inNode: true, runDir, signal: stop.signal })
-    await eventually(() => assert.equal(asked.at(-1), 'POST /v1/keys/rotate'))
+    await eventually(() => assert.equal(requests.at(-1), 'POST /v1/keys/rotate'))
     stop.abort()
     assert.equal((await running).code, 130)
   })

@@ -22,34 +22,34 @@ before(async () => {
 })
 after(setup.end)
 
-describe('a node that was started by serfnode run', () => {
-  let ran: CliResult
-  const at = ['--node', name('a')]
+describe('a node started by serfnode run', () => {
+  let result: CliResult
+  const nodeFlag = ['--node', name('a')]
 
   before(async () => {
     const argv = ['run', built, '--name', name('a'), ...ours, '-e', 'MY_PASSWORD=hunter2']
-    ran = await serfnode(argv)
-    assert.equal(ran.code, 0, ran.stderr)
+    result = await serfnode(argv)
+    assert.equal(result.code, 0, result.stderr)
   })
 
-  test('is printed as ip:port, and its docker run line without secrets', () => {
-    assert.match(ran.stdout, /^\d+\.\d+\.\d+\.\d+:\d+\n$/)
+  test('is printed as ip:port, with a docker run line that hides secrets', () => {
+    assert.match(result.stdout, /^\d+\.\d+\.\d+\.\d+:\d+\n$/)
     assert.match(
-      ran.stderr,
+      result.stderr,
       /^docker run -d --name sntest-cli-node-a .*docker\.sock.*-p \d+:\d+\/udp .*$/m,
     )
-    assert.match(ran.stderr, /MY_PASSWORD=\*{8}/)
-    assert.doesNotMatch(ran.stderr, /hunter2/)
+    assert.match(result.stderr, /MY_PASSWORD=\*{8}/)
+    assert.doesNotMatch(result.stderr, /hunter2/)
   })
 
-  test('has its gossip published under one number inside and out', async () => {
-    const port = ran.stdout.trim().split(':')[1]
+  test('publishes its gossip port under the same number', async () => {
+    const port = result.stdout.trim().split(':')[1]
     const { HostConfig } = await inspect(name('a'))
     assert.deepEqual(HostConfig.PortBindings[`${port}/tcp`], [{ HostIp: '', HostPort: port }])
     assert.deepEqual(HostConfig.PortBindings[`${port}/udp`], [{ HostIp: '', HostPort: port }])
   })
 
-  test('is joined by a second one under the next free port', async () => {
+  test('is joined by a second node on the next free port', async () => {
     const argv = [
       'run',
       IMAGE,
@@ -64,28 +64,31 @@ describe('a node that was started by serfnode run', () => {
     ]
     const { address, container } = JSON.parse(await ok(...argv))
     assert.equal(container, name('b'))
-    assert.notEqual(address.split(':')[1], ran.stdout.trim().split(':')[1])
+    assert.notEqual(address.split(':')[1], result.stdout.trim().split(':')[1])
     const listed = await eventually(async () => {
-      const all = JSON.parse(await ok('members', ...at, '--json', '--status', 'alive'))
+      const entries = JSON.parse(await ok('members', ...nodeFlag, '--json', '--status', 'alive'))
       assert.deepEqual(
-        all.map(({ role }: { role: string }) => role),
+        entries.map(({ role }: { role: string }) => role),
         ['api', 'web'],
       )
-      return all
+      return entries
     })
     assert.equal(`${listed[0].serf_ip}:${listed[0].serf_port}`, address)
   })
 
-  test('answers about its members as a table that fits', async () => {
-    const { code, stdout } = await serfnode(['members', ...at], { columns: 60 })
+  test('lists its members in a table that fits the screen', async () => {
+    const { code, stdout } = await serfnode(['members', ...nodeFlag], { columns: 60 })
     assert.equal(code, 0)
     const lines = stdout.trimEnd().split('\n')
     assert.match(lines[0] ?? '', /^NAME +ROLE +STATUS +ADDRESS/)
     for (const line of lines) assert.ok(line.length <= 60, line)
-    assert.equal((await serfnode(['members', ...at, '--role', 'nobody', '--json'])).stdout, '[]\n')
+    assert.equal(
+      (await serfnode(['members', ...nodeFlag, '--role', 'nobody', '--json'])).stdout,
+      '[]\n',
+    )
   })
 
-  test('has a name that may be its container, itself or its id, and no other', async () => {
+  test('can be named by container id or node name, but not by an unknown name', async () => {
     const { Id } = await inspect(name('a'))
     for (const node of [Id, Id.slice(0, 12), `web-${Id.slice(0, 6)}`]) {
       await ok('members', '--node', node)
@@ -95,19 +98,19 @@ describe('a node that was started by serfnode run', () => {
     assert.match(stderr, /^error: no node nobody on this engine\nnodes here: .*sntest-cli-node-a/)
   })
 
-  test('sends events, from stdin too, and passes on why not', async () => {
-    await ok('event', 'deploy', 'v1', ...at)
+  test('sends events, also from stdin, and reports why it cannot', async () => {
+    await ok('event', 'deploy', 'v1', ...nodeFlag)
     for (const stdin of ['v2', 'x'.repeat(600)]) {
-      assert.equal((await serfnode(['event', 'deploy', '-', ...at], { stdin })).code, 0)
+      assert.equal((await serfnode(['event', 'deploy', '-', ...nodeFlag], { stdin })).code, 0)
     }
     const stdin = 'x'.repeat(1_000_001)
-    const { code, stderr } = await serfnode(['event', 'deploy', '-', ...at], { stdin })
+    const { code, stderr } = await serfnode(['event', 'deploy', '-', ...nodeFlag], { stdin })
     assert.equal(code, 2)
     assert.match(stderr, /more than 1000000 bytes/)
   })
 
-  test('asks the cluster, and prints answers by name', async () => {
-    const argv = ['query', 'where', '{"role":"api"}', '--timeout', '60', ...at]
+  test('queries the cluster, and prints the answers by name', async () => {
+    const argv = ['query', 'where', '{"role":"api"}', '--timeout', '60', ...nodeFlag]
     const text = await eventually(async () => {
       const stdout = await ok(...argv)
       assert.match(stdout, /^api-[0-9a-f]{6}: \{/)
@@ -123,22 +126,22 @@ describe('a node that was started by serfnode run', () => {
     assert.deepEqual([none.code, none.stdout, none.stderr], [0, '', 'no answer\n'])
   })
 
-  test('prints its token, by which a node of no socket joins', async () => {
-    const token = await ok('token', ...at)
+  test('prints a token with which a node without a Docker socket joins', async () => {
+    const token = await ok('token', ...nodeFlag)
     assert.match(token, /^SN1-/)
-    assert.equal(JSON.parse(await ok('token', ...at, '--json')).token, token)
+    assert.equal(JSON.parse(await ok('token', ...nodeFlag, '--json')).token, token)
     await setup.start('c', { socket: false, peer: token })
     await eventually(async () => {
-      const all = JSON.parse(await ok('members', ...at, '--json', '--status', 'alive'))
-      assert.equal(all.length, 3)
+      const entries = JSON.parse(await ok('members', ...nodeFlag, '--json', '--status', 'alive'))
+      assert.equal(entries.length, 3)
     })
   })
 
-  test('is shown by ps with its children, those that cannot start too', async () => {
-    const shown = await eventually(async () => {
-      const all = JSON.parse(await ok('ps', '--json'))
-      const one = all.find(({ container }: { container: string }) => container === name('a'))
-      const states = one.children.map((child: { name: string; state: string }) => [
+  test('is listed by ps with its children, including those that cannot start', async () => {
+    const view = await eventually(async () => {
+      const entries = JSON.parse(await ok('ps', '--json'))
+      const node = entries.find(({ container }: { container: string }) => container === name('a'))
+      const states = node.children.map((child: { name: string; state: string }) => [
         child.name,
         child.state,
       ])
@@ -146,11 +149,11 @@ describe('a node that was started by serfnode run', () => {
         ['app', 'running'],
         ['missing', 'backoff'],
       ])
-      return one
+      return node
     })
-    assert.equal(shown.phase, 'up')
-    assert.match(shown.children[1].last_reason, /no-such-image/)
-    assert.doesNotMatch(JSON.stringify(shown), /hunter2/)
+    assert.equal(view.phase, 'up')
+    assert.match(view.children[1].last_reason, /no-such-image/)
+    assert.doesNotMatch(JSON.stringify(view), /hunter2/)
     const inside = JSON.parse(await docker('exec', name('a'), 'serfnode', 'ps', '--json'))
     assert.deepEqual(
       inside.map(({ container }: { container: string }) => container),
@@ -160,7 +163,7 @@ describe('a node that was started by serfnode run', () => {
     for (const line of stdout.trimEnd().split('\n')) assert.ok(line.length <= 100, line)
   })
 
-  test('has its log and those of its children printed, each line with its origin', async () => {
+  test('has its logs and those of its children printed, each line with its source', async () => {
     const lines = (await ok('logs', name('a'))).split('\n')
     assert.ok(
       lines.some((line) => /^web-[0-9a-f]{6} +\| info .*serf is up/.test(line)),
@@ -175,7 +178,7 @@ describe('a node that was started by serfnode run', () => {
     assert.match(stderr, /its children: app/)
   })
 
-  test('has the log of a child followed over its restart', async () => {
+  test('has the log of a child followed across a restart', async () => {
     const hello = 'echo hello $(cat /proc/sys/kernel/random/uuid); sleep 1d'
     const talk = { image: BASE, init: true, command: ['sh', '-c', hello] }
     const file = join(folder, 'talk.yml')
@@ -185,52 +188,52 @@ describe('a node that was started by serfnode run', () => {
     await eventually(() => ok('logs', target))
 
     const stop = new AbortController()
-    let seen = ''
+    let output = ''
     const onOutput = (text: string): void => {
-      seen = text
+      output = text
     }
     const followed = serfnode(['logs', '-f', target], { signal: stop.signal, onOutput })
-    const lives = (count: number) =>
-      eventually(() => assert.equal(new Set(seen.match(/hello \S{36}/g)).size, count, seen))
+    const waitForStarts = (count: number) =>
+      eventually(() => assert.equal(new Set(output.match(/hello \S{36}/g)).size, count, output))
     try {
-      await lives(1)
+      await waitForStarts(1)
       await docker('restart', '-t', '1', setup.child('talk', 'talk'))
-      await lives(2)
+      await waitForStarts(2)
     } finally {
       stop.abort()
     }
     const { code, stdout } = await followed
     assert.equal(code, 130)
-    // Each line once, although the engine gives the first life's log again.
+    // Each line appears once, although the engine repeats the log from before the restart.
     assert.equal(stdout.match(/hello/g)?.length, 2, stdout)
     await ok('rm', name('talk'))
   })
 
-  test('is used from a container that has the socket, as /alias does', async () => {
+  test('can be queried from a container with the Docker socket, as /alias does', async () => {
     const socket = ['-v', '/var/run/docker.sock:/var/run/docker.sock']
     const helper = ['run', '--rm', '--label', 'io.serfnode.helper=cli', ...socket, IMAGE]
-    const all = JSON.parse(await docker(...helper, 'members', ...at, '--json'))
-    assert.ok(all.length >= 2)
+    const entries = JSON.parse(await docker(...helper, 'members', ...nodeFlag, '--json'))
+    assert.ok(entries.length >= 2)
     const { code, stderr } = await tryDocker([...helper, 'members', '--node', 'nobody'])
     assert.equal(code, 1)
     assert.match(stderr, /^error: no node nobody/)
   })
 
-  test('is stopped with its children, shown so, and started again', async () => {
+  test('is stopped with its children, listed as stopped, and started again', async () => {
     assert.equal(await ok('stop', name('a')), name('a'))
     assert.equal(await containerState(name('a')), 'exited')
     assert.equal(await containerState(setup.child('a', 'app')), 'exited')
-    const all = JSON.parse(await ok('ps', '--json'))
-    const shown = all.find(({ container }: { container: string }) => container === name('a'))
-    assert.equal(shown.state, 'exited')
-    assert.equal(shown.children[0].state, 'stopped')
-    const { code, stderr } = await serfnode(['members', ...at])
+    const entries = JSON.parse(await ok('ps', '--json'))
+    const view = entries.find(({ container }: { container: string }) => container === name('a'))
+    assert.equal(view.state, 'exited')
+    assert.equal(view.children[0].state, 'stopped')
+    const { code, stderr } = await serfnode(['members', ...nodeFlag])
     assert.equal(code, 1)
     assert.match(stderr, /not running \(exited\)\nstart it: docker start sntest-cli-node-a/)
     await docker('start', name('a'))
   })
 
-  test('leaves children behind when docker rm -f removes it, which gc collects', async () => {
+  test('leaves children behind after docker rm -f, which gc collects', async () => {
     await eventually(async () =>
       assert.equal(await containerState(setup.child('a', 'app')), 'running'),
     )
@@ -240,8 +243,8 @@ describe('a node that was started by serfnode run', () => {
         state === 'gone' && children.some(({ container }) => container === setup.child('a', 'app')),
     )
     assert.ok(gone)
-    const looked = await ok('gc', '--cluster', cluster, '--dry-run')
-    assert.match(looked, /^would remove app_app_sntest-cli-node-a \(child of web-/)
+    const dryRun = await ok('gc', '--cluster', cluster, '--dry-run')
+    assert.match(dryRun, /^would remove app_app_sntest-cli-node-a \(child of web-/)
     assert.equal(await containerState(setup.child('a', 'app')), 'running')
     const [collected, ...more] = JSON.parse(await ok('gc', '--cluster', cluster, '--json'))
     assert.deepEqual(
@@ -258,7 +261,7 @@ describe('a node that was started by serfnode run', () => {
     assert.match(stderr, /cannot remove itself\non its host: serfnode rm sntest-cli-node-b/)
   })
 
-  test('leaves a volume without data when docker rm -f removes it, which gc finds', async () => {
+  test('leaves its shared volume behind after docker rm -f, which gc finds', async () => {
     const node = await setup.start('e', { peer: name('b') })
     await eventually(() => docker('exec', node, 'cat', '/serfnode/parent.json'))
     const mounts = (await inspect(node)).Mounts
@@ -266,14 +269,14 @@ describe('a node that was started by serfnode run', () => {
       ({ Destination }: { Destination: string }) => Destination === '/serfnode',
     )?.Name
     await docker('rm', '-f', node)
-    const said = await ok('gc', '--dry-run')
-    assert.match(said, new RegExp(`left: volume ${shared} \\(files that node ${node} shared`))
+    const output = await ok('gc', '--dry-run')
+    assert.match(output, new RegExp(`left: volume ${shared} \\(files that node ${node} shared`))
     const engine = connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: 60_000 })
     const createContainer = () => assert.fail('with --cluster, gc looks into no volume')
-    const ofCluster = await serfnode(['gc', '--dry-run', '--cluster', cluster], {
+    const clusterOnly = await serfnode(['gc', '--dry-run', '--cluster', cluster], {
       docker: async () => ({ ...engine, createContainer }),
     })
-    assert.equal(ofCluster.code, 0, ofCluster.stderr)
+    assert.equal(clusterOnly.code, 0, clusterOnly.stderr)
     await docker('volume', 'rm', shared)
   })
 

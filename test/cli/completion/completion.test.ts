@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { completeNames } from '../../../src/cli/completion/names.ts'
-import { loadCompletions } from '../../../src/cli/completion/spec.ts'
+import { isTopLevel, loadCompletions } from '../../../src/cli/completion/spec.ts'
 import { connectDocker } from '../../../src/drivers/docker/client.ts'
 import { serfnode } from '../harness.ts'
 import { SERFNODE_STUB } from './shell-stub.ts'
@@ -14,33 +14,44 @@ const scriptFor = async (shell: 'bash' | 'zsh'): Promise<string> => {
   return stdout
 }
 
-/** What bash offers for the last of `words`, by the script that is printed. */
+/** What bash offers for the last of `words`, using the printed script. */
 const offered = (...words: string[]): Promise<string[]> => offeredAt(words.join(' '), words)
 
-/** As bash parts the line: an address comes as several words. */
+/** `words` is the line as bash splits it: an address becomes several words. */
 const offeredAt = async (line: string, words: readonly string[]): Promise<string[]> => {
   const quoted = words.map((word) => `'${word}'`).join(' ')
-  const ask = `COMP_LINE='${line}'; COMP_WORDS=(${quoted}); COMP_CWORD=${words.length - 1}; _serfnode`
-  const text = `${SERFNODE_STUB}\n${await scriptFor('bash')}\n${ask}\nprintf '%s\\n' "\${COMPREPLY[@]}"`
+  const complete = `COMP_LINE='${line}'; COMP_WORDS=(${quoted}); COMP_CWORD=${words.length - 1}; _serfnode`
+  const text = `${SERFNODE_STUB}\n${await scriptFor('bash')}\n${complete}\nprintf '%s\\n' "\${COMPREPLY[@]}"`
   const argv = ['--norc', '--noprofile', '-c', text]
   const { stdout, stderr } = await promisify(execFile)('bash', argv, { timeout: 100_000 })
   assert.equal(stderr, '', words.join(' '))
   return stdout.split('\n').filter(Boolean)
 }
 
-describe('the completion of bash', () => {
+describe('bash completion', () => {
   test('offers every command, and every option of each', async () => {
     const commands = await loadCompletions()
-    const names = commands.map(({ name }) => name)
+    const names = commands.filter(isTopLevel).map(({ name }) => name)
     assert.deepEqual(await offered('serfnode', ''), [...names, 'help'])
     assert.deepEqual(await offered('serfnode', 'st'), ['start', 'status', 'stop'])
     for (const { name, options } of commands) {
       const flags = options.flatMap((option) => option.flags).filter((flag) => /^--/.test(flag))
-      assert.deepEqual(await offered('serfnode', name, '--'), flags)
+      assert.deepEqual(await offered('serfnode', ...name.split(' '), '--'), flags)
     }
   })
 
-  test('offers the values that an option or argument may have', async () => {
+  test('offers subcommands, and then their options', async () => {
+    const subcommands = ['ls', 'add', 'rm', 'drain', 'undrain', 'label']
+    assert.deepEqual(await offered('serfnode', 'host', ''), subcommands)
+    assert.deepEqual(await offered('serfnode', '-c', 'far', 'host', 'l'), ['ls', 'label'])
+    assert.deepEqual(await offered('serfnode', 'context', ''), ['ls'])
+    assert.deepEqual(await offered('serfnode', 'host', 'rm', 'h2', '--y'), ['--yes'])
+    assert.deepEqual(await offered('serfnode', 'host', 'add', '--peer', 'w'), ['web1', 'web2'])
+    assert.deepEqual(await offered('serfnode', 'host', 'ls', ''), [])
+    assert.deepEqual(await offered('serfnode', 'help', 'env'), ['environment'])
+  })
+
+  test('offers the choices of an option or argument', async () => {
     assert.deepEqual(await offered('serfnode', 'members', '--status', 'l'), ['leaving', 'left'])
     assert.deepEqual(await offered('serfnode', 'members', '--status', '=', 'f'), ['failed'])
     assert.deepEqual(await offered('serfnode', 'completion', ''), ['bash', 'zsh'])
@@ -55,7 +66,7 @@ describe('the completion of bash', () => {
     assert.deepEqual(await offered('serfnode', 'rm', '-v', 'web1', 'w'), ['web1', 'web2'])
   })
 
-  test('asks the engine that stands before the command', async () => {
+  test('queries the engine that is named before the command', async () => {
     const address = ['--host', 'ssh', ':', '//ops@h1', ':', '22']
     const line = 'serfnode --host ssh://ops@h1:22 status '
     assert.deepEqual(await offeredAt(line, ['serfnode', ...address, 'status', '']), ['there'])
@@ -64,19 +75,19 @@ describe('the completion of bash', () => {
     assert.deepEqual(await offered('serfnode', '--context', ''), ['far'])
   })
 
-  test('offers nothing where anything may stand, or nothing more', async () => {
+  test('offers nothing for a free-form value, or after the last argument', async () => {
     assert.deepEqual(await offered('serfnode', 'run', '--name', ''), [])
     assert.deepEqual(await offered('serfnode', 'status', 'web1', ''), [])
     assert.deepEqual(await offered('serfnode', 'nonsense', ''), [])
   })
 })
 
-describe('the completion of zsh', () => {
-  test('has every command and option, with what it means', async () => {
+describe('zsh completion', () => {
+  test('has every command and option, with its description', async () => {
     const script = await scriptFor('zsh')
     for (const { name, options } of await loadCompletions()) {
-      assert.match(script, new RegExp(`^ {4}'${name}:`, 'm'))
-      assert.match(script, new RegExp(`^ {4}${name}\\)$`, 'm'))
+      if (!name.includes(' ')) assert.match(script, new RegExp(`^ {4}'${name}:`, 'm'))
+      assert.match(script, new RegExp(`^ {4}${name.replace(' ', '/')}\\)$`, 'm'))
       for (const flag of options.flatMap(({ flags }) => flags)) {
         assert.match(script, new RegExp(`[')*]${flag}=?\\[`), `${name} ${flag}`)
       }
@@ -84,7 +95,7 @@ describe('the completion of zsh', () => {
   })
 })
 
-describe('the names for a completion', () => {
+describe('the names for completion', () => {
   const id = (letter: string): string => letter.repeat(64)
   const container = (letter: string, name: string, labels: Record<string, string>) => ({
     Id: id(letter),
@@ -98,32 +109,32 @@ describe('the names for a completion', () => {
       'io.serfnode.owner': id('a'),
       'io.serfnode.image': '1',
     })
-  const all = [
+  const containers = [
     container('a', 'web1', { 'io.serfnode.image': '1' }),
     container('b', 'mine', {}),
     child('c', 'app'),
     child('d', '$(touch /tmp/x)'),
   ]
-  const asking = (listContainers: () => Promise<unknown>) => ({
+  const withEngine = (listContainers: () => Promise<unknown>) => ({
     docker: async () => ({ listContainers }) as never,
     env: {},
     signal: new AbortController().signal,
   })
 
-  test('are those of nodes and their children, and never what a shell would run', async () => {
-    const world = asking(async () => all)
-    assert.deepEqual(await completeNames('nodes', world), ['web1'])
-    assert.deepEqual(await completeNames('targets', world), ['web1', 'web1/app'])
+  test('are those of nodes and their children, and never something that a shell would execute', async () => {
+    const context = withEngine(async () => containers)
+    assert.deepEqual(await completeNames('nodes', context), ['web1'])
+    assert.deepEqual(await completeNames('targets', context), ['web1', 'web1/app'])
   })
 
-  test('are none, soon and quietly, when the engine is away or says nothing', async () => {
+  test('are empty, quickly and silently, if the engine is down or hangs', async () => {
     const docker = async () => connectDocker({ socketPath: '/nowhere/docker.sock' })
-    const away = await serfnode(['__complete', 'nodes'], { docker })
-    assert.deepEqual(away, { code: 0, stdout: '', stderr: '' })
+    const result = await serfnode(['__complete', 'nodes'], { docker })
+    assert.deepEqual(result, { code: 0, stdout: '', stderr: '' })
     assert.deepEqual(
       await completeNames(
         'nodes',
-        asking(() => new Promise(() => {})),
+        withEngine(() => new Promise(() => {})),
       ),
       [],
     )

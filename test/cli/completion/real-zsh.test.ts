@@ -20,20 +20,29 @@ describe('the tab key in zsh', () => {
     await buildTools(TOOLS, resolve(import.meta.dirname, '../../support/zsh-tools'))
     const setup = join(cluster.folder, 'setup.zsh')
     await writeFile(setup, `${SERFNODE_STUB}\n${(await serfnode(['completion', 'zsh'])).stdout}`)
-    const own = ['--name', shell, '--label', `${TEST_LABEL}=${cluster.cluster}`]
-    await docker('run', '-d', ...own, '--network', 'none', '-v', `${setup}:/setup.zsh:ro`, TOOLS)
+    const identity = ['--name', shell, '--label', `${TEST_LABEL}=${cluster.cluster}`]
+    await docker(
+      'run',
+      '-d',
+      ...identity,
+      '--network',
+      'none',
+      '-v',
+      `${setup}:/setup.zsh:ro`,
+      TOOLS,
+    )
   })
   after(() => cluster[Symbol.dispose]())
 
-  /** What each of these lines is after a tab at its end. */
+  /** Each of these lines after a tab at its end. */
   const completed = async (...typed: string[]): Promise<string[]> => {
     const lines = ['-e', `TYPED=${typed.join('\n')}`]
     await docker('exec', '-t', ...lines, shell, 'zsh', '-i')
     return (await docker('exec', shell, 'cat', '/tmp/lines')).split('\n').map((line) => line.trim())
   }
 
-  const completes = async (wanted: Record<string, string>): Promise<void> =>
-    assert.deepEqual(await completed(...Object.keys(wanted)), Object.values(wanted))
+  const completes = async (expected: Record<string, string>): Promise<void> =>
+    assert.deepEqual(await completed(...Object.keys(expected)), Object.values(expected))
 
   test('completes commands, options and their values', () =>
     completes({
@@ -42,6 +51,14 @@ describe('the tab key in zsh', () => {
       'serfnode members --stat': 'serfnode members --status=',
       'serfnode members --status f': 'serfnode members --status failed',
       'serfnode members --status=f': 'serfnode members --status=failed',
+    }))
+
+  test('completes subcommands and their options', () =>
+    completes({
+      'serfnode host und': 'serfnode host undrain',
+      'serfnode host rm h2 --y': 'serfnode host rm h2 --yes',
+      'serfnode context ': 'serfnode context ls',
+      'serfnode help env': 'serfnode help environment',
     }))
 
   // zsh reads the options of a command only when that command is completed.
@@ -58,7 +75,7 @@ describe('the tab key in zsh', () => {
       'serfnode rm -v web1 w': 'serfnode rm -v web1 web',
     }))
 
-  test('asks the engine that stands before the command', () =>
+  test('queries the engine that is named before the command', () =>
     completes({
       'serfnode --host ssh://ops@h1:22 status ': 'serfnode --host ssh://ops@h1:22 status there',
       'serfnode -c far status ': 'serfnode -c far status far1',

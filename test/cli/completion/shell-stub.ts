@@ -1,9 +1,9 @@
-/** Stands for the command in bash and zsh: it knows a few nodes, a child and a context. */
+/** A stub of the command for bash and zsh, which knows a few nodes, a child and a context. */
 export const SERFNODE_STUB = `serfnode() { case "$*" in
   '__complete nodes') echo web1; echo web2 ;;
   '__complete targets') echo web1; echo web1/app ;;
   '__complete contexts') echo far ;;
   '--host ssh://ops@h1:22 __complete nodes') echo there ;;
   '-c far __complete nodes') echo far1 ;;
-  *) echo "asked: $*" >&2 ;;
+    *) echo "unexpected call: $*" >&2 ;;
 esac; }`

@@ -34,9 +34,9 @@ export const childContainer = (
     ...change,
   })
 
-/** An engine of these containers; files by container id and name. */
+/** An engine with these containers. `files` is keyed by container id and file name. */
 export const fakeEngine = (
-  all: ContainerSummary[],
+  containers: ContainerSummary[],
   files: Record<string, object | Error>,
   log = '',
 ) => ({
@@ -44,7 +44,7 @@ export const fakeEngine = (
     yield { stream: 'stderr', data: Buffer.from(log) }
   },
   listContainers: async ({ labels = [] as string[] } = {}) =>
-    all.filter(({ Labels }) => labels.every((label) => Object.hasOwn(Labels, label))),
+    containers.filter(({ Labels }) => labels.every((label) => Object.hasOwn(Labels, label))),
   readText: async (container: string, path: string) => {
     const file = files[`${container} ${path.split('/').at(-1)}`]
     if (file instanceof Error) throw file

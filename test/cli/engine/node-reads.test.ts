@@ -13,18 +13,18 @@ import { childContainer, container, fakeEngine, id } from './fake-engine.ts'
 const box = (letter: string, change: Partial<ContainerSummary> = {}) =>
   container({ Id: id(letter), Names: [`/box-${letter}`], ...change })
 
-/** Nodes `web-a` and so on; `read` has the letter of each node whose file was read. */
-const watched = (all: ContainerSummary[]) => {
-  const files = all.flatMap(({ Id }) => {
+/** An engine with the nodes `web-a` and so on. `read` records the letter of each node that is read. */
+const recordingEngine = (containers: ContainerSummary[]) => {
+  const files = containers.flatMap(({ Id }) => {
     const name = `web-${Id[0]}`
-    const facts = { id: `${name}.123456`, name, role: 'web', cluster: 'default', phase: 'up' }
-    return ['boot.json', 'status.json'].map((file) => [`${Id} ${file}`, facts])
+    const identity = { id: `${name}.123456`, name, role: 'web', cluster: 'default', phase: 'up' }
+    return ['boot.json', 'status.json'].map((file) => [`${Id} ${file}`, identity])
   })
-  const plain = fakeEngine(all, Object.fromEntries(files))
+  const plain = fakeEngine(containers, Object.fromEntries(files))
   const read: string[] = []
-  const readText = (of: string, path: string) => {
-    read.push(of.slice(0, 1))
-    return plain.readText(of, path)
+  const readText = (containerId: string, path: string) => {
+    read.push(containerId.slice(0, 1))
+    return plain.readText(containerId, path)
   }
   return { docker: { ...plain, readText }, read }
 }
@@ -32,24 +32,24 @@ const watched = (all: ContainerSummary[]) => {
 describe('a command that names nodes', () => {
   const three = [box('a'), box('b'), box('c')]
 
-  test('by their containers reads only those', async () => {
-    const { docker, read } = watched(three)
+  test('reads only those that are named by container', async () => {
+    const { docker, read } = recordingEngine(three)
     const nodes = await findNodes(docker, ['box-c', 'box-a', 'box-c'])
     assert.equal(resolveNode(nodes, 'box-c').name, 'web-c')
     assert.deepEqual(read, ['a', 'c'])
   })
 
-  test('in another way finds them among all', async () => {
-    const nodes = await findNodes(watched(three).docker, ['box-a', 'web-b'])
+  test('searches all nodes for any other name', async () => {
+    const nodes = await findNodes(recordingEngine(three).docker, ['box-a', 'web-b'])
     assert.equal(resolveNode(nodes, 'web-b').container, 'box-b')
     assert.equal(nodes.length, 3)
   })
 
-  test('is shown its node alone, without the children that others left', async () => {
-    const { docker, read } = watched([...three, childContainer(id('f'), 'app')])
-    const shown = await listNodeViews(docker, id('b'))
+  test('lists only the named node, without the orphans of others', async () => {
+    const { docker, read } = recordingEngine([...three, childContainer(id('f'), 'app')])
+    const views = await listNodeViews(docker, id('b'))
     assert.deepEqual(
-      shown.map(({ node }) => node),
+      views.map(({ node }) => node),
       ['web-b'],
     )
     assert.deepEqual(read, ['b'])
@@ -59,15 +59,15 @@ describe('a command that names nodes', () => {
 describe('the node in which a command runs', () => {
   const stopped = box('c', { State: 'exited' })
 
-  test('is known without reading, if it is the only one that runs or its container is named', async () => {
-    const { docker, read } = watched([stopped, box('a'), childContainer(id('a'), 'app')])
+  test('is found without a read if it is the only running one, or named by container', async () => {
+    const { docker, read } = recordingEngine([stopped, box('a'), childContainer(id('a'), 'app')])
     assert.equal(findUnambiguousNode(await listNodes(docker)), id('a'))
     assert.equal(findUnambiguousNode([box('a'), box('b')], 'box-b'), id('b'))
     assert.deepEqual(read, [])
   })
 
-  test('is not guessed among several, by another name, or if it does not run', async () => {
-    const { docker } = watched([box('a'), box('b'), stopped])
+  test('is not guessed among several, from another kind of name, or if it is stopped', async () => {
+    const { docker } = recordingEngine([box('a'), box('b'), stopped])
     for (const name of [undefined, 'web-a', 'box-c']) {
       assert.equal(findUnambiguousNode(await listNodes(docker), name), undefined, name)
     }

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { formatPublishedPorts, listNodeViews } from '../../../src/cli/engine/node-views.ts'
+import {
+  formatPublishedPorts,
+  listNodeViews,
+  withHostNames,
+} from '../../../src/cli/engine/node-views.ts'
 import { formatChildReason } from '../../../src/cli/output/node-table.ts'
 import { childContainer, container, fakeEngine, id } from './fake-engine.ts'
 
-describe('the view of an engine', () => {
+describe('the node views of an engine', () => {
   const status = {
     id: 'web-a.123456',
     name: 'web-a',
@@ -44,46 +48,46 @@ describe('the view of an engine', () => {
   const files = { [`${id('a')} status.json`]: status, [`${id('a')} boot.json`]: boot }
   const app = childContainer(id('a'), 'app', { State: 'exited' })
 
-  test('shows children as their node sees them, those that wait to be made too', async () => {
-    const [shown] = await listNodeViews(fakeEngine([container({}), app], files))
-    assert.equal(shown?.node, 'web-a')
-    assert.equal(shown?.phase, 'up')
-    assert.deepEqual(shown?.warnings, ['careful'])
+  test('show children as their node reports them, including those not created yet', async () => {
+    const [view] = await listNodeViews(fakeEngine([container({}), app], files))
+    assert.equal(view?.node, 'web-a')
+    assert.equal(view?.phase, 'up')
+    assert.deepEqual(view?.warnings, ['careful'])
     assert.deepEqual(
-      shown?.children.map(({ name, state }) => [name, state]),
+      view?.children.map(({ name, state }) => [name, state]),
       [
         ['app', 'backoff'],
         ['nginx', 'waiting'],
       ],
     )
-    assert.doesNotMatch(JSON.stringify(shown), /secret/)
+    assert.doesNotMatch(JSON.stringify(view), /secret/)
   })
 
-  test('reads one file of each node that tells its status', async () => {
-    const asked = fakeEngine([container({}), app], files)
+  test('need one file read per node that has a status', async () => {
+    const engine = fakeEngine([container({}), app], files)
     const read: string[] = []
     const readText = (container: string, path: string) => {
       read.push(path)
-      return asked.readText(container, path)
+      return engine.readText(container, path)
     }
-    const [shown] = await listNodeViews({ ...asked, readText })
-    assert.equal(shown?.id, 'web-a.123456')
+    const [view] = await listNodeViews({ ...engine, readText })
+    assert.equal(view?.id, 'web-a.123456')
     assert.deepEqual(read, ['/run/serfnode/status.json'])
   })
 
-  test('says why a node ends at each start, which cannot report it', async () => {
+  test('show why a node exits at every start, from its log', async () => {
     const log = 'serfnode: /serfnode.yml:3:5: unknown key "enviroment"\nagain\n'
-    const ends = fakeEngine([container({ State: 'restarting' as never })], {}, log)
-    const [shown] = await listNodeViews(ends)
-    assert.deepEqual(shown?.warnings, ['/serfnode.yml:3:5: unknown key "enviroment"'])
+    const crashing = fakeEngine([container({ State: 'restarting' as never })], {}, log)
+    const [view] = await listNodeViews(crashing)
+    assert.deepEqual(view?.warnings, ['/serfnode.yml:3:5: unknown key "enviroment"'])
   })
 
-  test('shows the children of a stopped node as their containers are', async () => {
-    const [shown] = await listNodeViews(fakeEngine([container({ State: 'exited' }), app], files))
-    assert.equal(shown?.state, 'exited')
-    assert.equal(shown?.phase, undefined)
+  test('show the children of a stopped node with the states of their containers', async () => {
+    const [view] = await listNodeViews(fakeEngine([container({ State: 'exited' }), app], files))
+    assert.equal(view?.state, 'exited')
+    assert.equal(view?.phase, undefined)
     assert.deepEqual(
-      shown?.children.map(({ name, state }) => [name, state]),
+      view?.children.map(({ name, state }) => [name, state]),
       [
         ['app', 'stopped'],
         ['nginx', 'not created'],
@@ -91,41 +95,50 @@ describe('the view of an engine', () => {
     )
   })
 
-  test('shows the replicas that go on while the node of their host is stopped', async () => {
+  test('show replicas that keep running while the node of their host is stopped', async () => {
     const Labels = { 'io.serfnode.replica': 'shop/app/1' }
     const replica = container({ Id: id('b'), Names: ['/app_app_a'], Command: 'run', Labels })
-    const [shown] = await listNodeViews(
-      fakeEngine([container({ State: 'exited' }), replica], files),
-    )
-    assert.equal(shown?.children[0]?.state, 'running')
+    const [view] = await listNodeViews(fakeEngine([container({ State: 'exited' }), replica], files))
+    assert.equal(view?.children[0]?.state, 'running')
   })
 
-  test('shows children whose node is gone', async () => {
-    const [shown, ...more] = await listNodeViews(fakeEngine([childContainer(id('f'), 'app')], {}))
-    assert.deepEqual([shown?.node, shown?.state, more.length], ['gone-1', 'gone', 0])
-    assert.match(shown?.warnings[0] ?? '', /serfnode gc/)
+  test('show the children of a removed node', async () => {
+    const [view, ...more] = await listNodeViews(fakeEngine([childContainer(id('f'), 'app')], {}))
+    assert.deepEqual([view?.node, view?.state, more.length], ['gone-1', 'gone', 0])
+    assert.match(view?.warnings[0] ?? '', /serfnode gc/)
   })
 
-  test('shows a node whose status is not to be understood by its containers', async () => {
-    const odd = { [`${id('a')} status.json`]: { children: 'many' } }
-    const [shown] = await listNodeViews(fakeEngine([container({}), app], odd))
+  test('fall back to the containers if the status of a node is invalid', async () => {
+    const invalid = { [`${id('a')} status.json`]: { children: 'many' } }
+    const [view] = await listNodeViews(fakeEngine([container({}), app], invalid))
     assert.deepEqual(
-      shown?.children.map(({ name }) => name),
+      view?.children.map(({ name }) => name),
       ['app'],
     )
   })
 
-  test('says why a child does not run, and when it is tried again', () => {
+  test('show why a child is not running, and when it will be retried', () => {
     const [backoff, waiting] = status.children
     const now = Date.parse('2030-01-01T00:00:00Z')
     assert.equal(formatChildReason(backoff as never, now), 'exited with code 1; next try in 10s')
     assert.equal(formatChildReason(waiting as never, now), 'waits for role mysql')
-    const again = { ...backoff, state: 'running', next_try: undefined }
-    assert.equal(formatChildReason(again as never, now), 'before: exited with code 1')
-    assert.equal(formatChildReason({ ...again, last_reason: undefined } as never, now), '')
+    const restarted = { ...backoff, state: 'running', next_try: undefined }
+    assert.equal(formatChildReason(restarted as never, now), 'before: exited with code 1')
+    assert.equal(formatChildReason({ ...restarted, last_reason: undefined } as never, now), '')
   })
 
-  test('shows each published port once', () => {
+  test("give the node of a host, and only that, the host's name", async () => {
+    const named = async (role: string) => {
+      const engine = fakeEngine([container({ State: 'exited' })], {
+        [`${id('a')} status.json`]: { ...status, role },
+        'a boot.json': { ...boot, role, host: 'h3' },
+      })
+      return (await withHostNames(engine, await listNodeViews(engine)))[0]?.node
+    }
+    assert.deepEqual([await named('host'), await named('web')], ['h3', 'web-a'])
+  })
+
+  test('show each published port once', () => {
     const port = { PrivatePort: 80, PublicPort: 8080, Type: 'tcp' }
     const Ports = [
       { ...port, IP: '0.0.0.0' },

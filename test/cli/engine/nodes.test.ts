@@ -23,10 +23,10 @@ const node = (letter: string, change: Partial<EngineNode> = {}): EngineNode => (
   ...change,
 })
 
-describe('the node that a command means', () => {
+describe('resolving a node', () => {
   const nodes = [node('a'), node('b'), node('c', { container: 'web-a', name: 'other' })]
 
-  test('is found by container name, name, member name and start of the id, in this order', () => {
+  test('tries container name, node name, member id and container id prefix, in this order', () => {
     assert.equal(resolveNode(nodes, 'box-b').containerId, id('b'))
     assert.equal(resolveNode(nodes, 'web-b').containerId, id('b'))
     assert.equal(resolveNode(nodes, 'web-b.123456').containerId, id('b'))
@@ -34,19 +34,27 @@ describe('the node that a command means', () => {
     assert.equal(resolveNode(nodes, 'web-a').containerId, id('c'))
   })
 
-  test('is an error that lists the nodes when there is none of that name', () => {
+  test("accepts the host's name for the node of a host, after all other names", () => {
+    const boot = { id: 'host-d.1', name: 'host-d', cluster: 'default', role: 'host', machine: 'h3' }
+    const hostNode = node('d', { name: 'host-d', boot })
+    assert.equal(resolveNode([...nodes, hostNode], 'h3'), hostNode)
+    assert.equal(resolveNode([...nodes, hostNode], 'host-d'), hostNode)
+    assert.equal(resolveNode([hostNode, node('e', { name: 'h3' })], 'h3').containerId, id('e'))
+  })
+
+  test('fails with a list of the nodes if none has the name', () => {
     assert.throws(() => resolveNode(nodes, 'nope'), {
       code: 'no-node',
       facts: { hint: 'nodes here: box-a, box-b, web-a' },
     })
   })
 
-  test('is an error when two have that name', () => {
+  test('fails if two nodes have the name', () => {
     const twins = [node('a', { name: 'x' }), node('b', { name: 'x' })]
     assert.throws(() => resolveNode(twins, 'x'), { code: 'usage', message: /box-a and box-b/ })
   })
 
-  test('is, when none is named, the oldest that is up', () => {
+  test('picks the oldest node that is up if none is named', () => {
     const { boot: _, ...starting } = node('a')
     assert.equal(selectRunningNode([starting, node('b')]).containerId, id('b'))
     assert.equal(selectRunningNode([starting]).containerId, id('a'))
@@ -56,18 +64,18 @@ describe('the node that a command means', () => {
     )
   })
 
-  test('has to be named when nodes of several clusters run', () => {
+  test('needs a name if nodes of several clusters are running', () => {
     const boot = { id: 'x', name: 'x', cluster: 'test', role: 'web' }
     const nodes = [node('a'), node('b', { boot })]
     assert.throws(() => selectRunningNode(nodes), { code: 'usage', message: /2 clusters/ })
     assert.equal(selectRunningNode(nodes, 'box-b').containerId, id('b'))
-    const how = 'run the command inside a node: docker exec NODE serfnode ps --node far'
-    assert.throws(() => selectRunningNode(nodes, undefined, how), {
-      facts: { hint: `${how}: box-a (default), box-b (test)` },
+    const hint = 'run the command inside a node: docker exec NODE serfnode ps --node far'
+    assert.throws(() => selectRunningNode(nodes, undefined, hint), {
+      facts: { hint: `${hint}: box-a (default), box-b (test)` },
     })
   })
 
-  test('is elsewhere when only the start of an id here is like its name', () => {
+  test('treats a short id prefix as the name of a remote node', () => {
     for (const name of ['box-b', 'web-b', 'web-b.123456', id('b'), id('b').slice(0, 12)]) {
       assert.equal(isOnEngine(nodes, name), true, name)
     }
@@ -76,7 +84,7 @@ describe('the node that a command means', () => {
     }
   })
 
-  test('has to run', () => {
+  test('needs the node to be running', () => {
     const stopped = [node('a', { state: 'exited' })]
     assert.throws(() => selectRunningNode(stopped, 'box-a'), {
       facts: { hint: 'start it: docker start box-a' },
@@ -88,7 +96,7 @@ describe('the node that a command means', () => {
   })
 })
 
-test('a command line goes into a node without its --node', () => {
+test('a command line is forwarded into a node without its --node', () => {
   const cases: [string[], string[]][] = [
     [
       ['members', '--node', 'a', '--json'],
@@ -100,11 +108,11 @@ test('a command line goes into a node without its --node', () => {
       ['event', 'x', '--', '--node', 'b'],
     ],
   ]
-  for (const [given, expected] of cases) assert.deepEqual(stripNodeOption(given), expected)
+  for (const [argv, expected] of cases) assert.deepEqual(stripNodeOption(argv), expected)
 })
 
 describe('the nodes of an engine', () => {
-  test('are not children, helpers, the CLI in a container, or steps of a build', () => {
+  test('exclude children, helpers, the CLI in a container, and build steps', () => {
     const image = { 'io.serfnode.image': '1' }
     assert.equal(isNode(container({})), true)
     assert.equal(isNode(container({ Command: '/usr/lib/serfnode/entry ps' })), false)
@@ -117,21 +125,21 @@ describe('the nodes of an engine', () => {
     assert.equal(isNode(container({ Labels: { ...image, 'io.serfnode.helper': 'cli' } })), false)
   })
 
-  test('are found although one of them cannot be read', async () => {
+  test('are found even if one of them cannot be read', async () => {
     const broken = new DockerError('server', 'read: the mount is not possible')
-    const all = [container({}), container({ Id: id('b'), Names: ['/b'] })]
-    const found = await findNodes(fakeEngine(all, { [`${id('a')} boot.json`]: broken }))
+    const containers = [container({}), container({ Id: id('b'), Names: ['/b'] })]
+    const nodes = await findNodes(fakeEngine(containers, { [`${id('a')} boot.json`]: broken }))
     assert.deepEqual(
-      found.map((one) => one.container),
+      nodes.map((node) => node.container),
       ['a', 'b'],
     )
   })
 
-  test('are not guessed when the engine is gone', async () => {
-    const gone = new DockerError('unreachable', 'no engine')
+  test('are not guessed if the engine is unreachable', async () => {
+    const unreachable = new DockerError('unreachable', 'no engine')
     await assert.rejects(
-      findNodes(fakeEngine([container({})], { [`${id('a')} boot.json`]: gone })),
-      gone,
+      findNodes(fakeEngine([container({})], { [`${id('a')} boot.json`]: unreachable })),
+      unreachable,
     )
   })
 })

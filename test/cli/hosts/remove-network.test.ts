@@ -7,7 +7,7 @@ import { LABEL } from '../../../src/runtime/labels.ts'
 
 const IN_USE = new DockerError('bad-request', 'network serfnode id bf41 has active endpoints')
 
-/** What is printed when the engine refuses. A real one cannot be made to miscount at will. */
+/** What is printed if the engine refuses. A real engine cannot be made to miscount on demand. */
 const printed = async (refusal: DockerError, users: string[]): Promise<string> => {
   const Containers = Object.fromEntries(users.map((Name) => [Name, { Name }]))
   const network = { Id: 'bf41', Labels: { [LABEL.helper]: 'network' }, Containers }
@@ -21,23 +21,23 @@ const printed = async (refusal: DockerError, users: string[]): Promise<string> =
   return lines.join('\n')
 }
 
-describe('the network of services that the engine does not remove', () => {
+describe('a service network that the engine refuses to remove', () => {
   test('is reported with the containers that use it', async () => {
     assert.match(await printed(IN_USE, ['proxy']), /^warning: .* stays: it is used by proxy; /)
   })
 
-  test('is reported as needing a restart of Docker when nothing is in it', async () => {
+  test('is reported as needing a restart of Docker if it is empty', async () => {
     assert.match(
       await printed(IN_USE, []),
       /it is empty, .*restart of Docker, run: docker network rm/,
     )
   })
 
-  test("is reported with the engine's words for any other reason", async () => {
+  test('is reported with the message of the engine for any other reason', async () => {
     assert.match(await printed(new DockerError('server', 'disk full'), []), /stays: disk full; /)
   })
 
-  test('is not reported when somebody else has removed it', async () => {
+  test('is not reported if it has already been removed', async () => {
     assert.equal(await printed(new DockerError('not-found', 'no such network'), []), '')
   })
 })

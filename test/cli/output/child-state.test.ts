@@ -7,8 +7,8 @@ import { child, NOW, RUN } from '../../runtime/reconcile-input.ts'
 
 const context = { now: NOW, nodeContainer: 'web', stoppedByHand: false, warnings: [] }
 
-/** A child of which the engine has no verdict yet. */
-const unjudged = (isChecked: boolean) => {
+/** A child whose health check the engine has not completed yet. */
+const uncheckedChild = (isChecked: boolean) => {
   const seen = container('a', { health: { status: 'starting', checkedAt: 0, output: '' } })
   const health = { status: 'starting' as const, since: 1, restarts: 0 }
   const facts = child('a', { containers: [seen], history: { health, run: { ...RUN, isChecked } } })
@@ -16,13 +16,13 @@ const unjudged = (isChecked: boolean) => {
 }
 
 test('a child whose health check has not succeeded yet is shown as starting', () => {
-  const status = unjudged(false)
+  const status = uncheckedChild(false)
   assert.equal(childState(status), 'starting')
   assert.match(formatChildReason(status, NOW), /health check has not succeeded yet/)
 })
 
 test('a child is shown as running as soon as it gets connections', () => {
-  const status = unjudged(true)
+  const status = uncheckedChild(true)
   assert.deepEqual([childState(status), formatChildReason(status, NOW)], ['running', ''])
 })
 

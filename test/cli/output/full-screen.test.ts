@@ -7,7 +7,7 @@ import { createScreen } from '../../../src/cli/output/screen.ts'
 const ENTERED = '\u001b[?1049h\u001b[?25l\u001b[?7l'
 const LEFT = '\u001b[?7h\u001b[?25h\u001b[?1049l'
 
-/** A terminal that remembers each write, and whether it is raw. */
+/** A terminal that records each write and each change of raw mode. */
 const terminal = () => {
   const writes: string[] = []
   const raw: boolean[] = []
@@ -23,26 +23,26 @@ const untilAborted = (signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
 
 describe('a frame', () => {
-  test('is drawn over the one before, and clears what that left', () => {
+  test('overwrites the previous frame, and clears the rest of it', () => {
     assert.equal(
       renderFrame('one\ntwo\n', { columns: 80, rows: 24 }),
       '\u001b[H\u001b[Kone\r\n\u001b[Ktwo\u001b[J',
     )
   })
 
-  test('never scrolls: what has no room is counted', () => {
-    const lines = Array.from({ length: 30 }, (_, at) => `line ${at}`).join('\n')
-    const shown = renderFrame(lines, { columns: 80, rows: 10 }).split('\r\n')
-    assert.equal(shown.length, 10)
-    assert.match(shown[8] ?? '', /line 8$/)
-    assert.match(shown[9] ?? '', /… 21 more lines/)
+  test('never scrolls: lines that do not fit are counted', () => {
+    const lines = Array.from({ length: 30 }, (_, index) => `line ${index}`).join('\n')
+    const frameLines = renderFrame(lines, { columns: 80, rows: 10 }).split('\r\n')
+    assert.equal(frameLines.length, 10)
+    assert.match(frameLines[8] ?? '', /line 8$/)
+    assert.match(frameLines[9] ?? '', /… 21 more lines/)
     assert.equal(renderFrame(lines, { columns: 80, rows: 30 }).split('\r\n').length, 30)
   })
 })
 
 describe('the terminal', () => {
   for (const key of ['q', 'Q', '\u0003', '\u0004']) {
-    test(`is given back at ${JSON.stringify(key)}, and not before`, async () => {
+    test(`is restored at ${JSON.stringify(key)}, and not before`, async () => {
       const { writes, raw, input, ...rest } = terminal()
       const ended = withFullScreen(
         { ...rest, signal: new AbortController().signal },
@@ -57,13 +57,13 @@ describe('the terminal', () => {
       await ended
       assert.equal(writes[0], ENTERED)
       assert.equal(writes.at(-1), LEFT)
-      // One write a frame: nothing flickers.
+      // One write per frame, so that nothing flickers.
       assert.equal(writes.length, 3)
       assert.deepEqual(raw, [true, false])
     })
   }
 
-  test('is given back when a signal ends it, and when it fails', async () => {
+  test('is restored after a signal, and after an error', async () => {
     const first = terminal()
     const stop = new AbortController()
     await withFullScreen({ ...first, signal: stop.signal }, async (_, quit) => {
@@ -81,7 +81,7 @@ describe('the terminal', () => {
     }
   })
 
-  test('needs no keys: input that is no terminal is left alone', async () => {
+  test('does not read keys from an input that is not a terminal', async () => {
     const { raw, writes, ...rest } = terminal()
     rest.stdin.isTTY = false
     await withFullScreen({ ...rest, signal: new AbortController().signal }, async (draw) =>

@@ -1,10 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import {
-  formatPorts,
-  hideFormerMembers,
-  toMemberView,
-} from '../../../src/cli/commands/inspect/members.ts'
+import { hideFormerMembers, toMemberView } from '../../../src/cli/commands/inspect/members.ts'
 import {
   formatAnswer,
   parseTags,
@@ -14,16 +10,17 @@ import { renderAgentLine } from '../../../src/cli/logs/agent-line.ts'
 import { mergeOrdered } from '../../../src/cli/logs/merge.ts'
 import { createLogPrinter } from '../../../src/cli/logs/printer.ts'
 import { createProgramLineFormatter } from '../../../src/cli/logs/program-line.ts'
+import { formatPorts } from '../../../src/cli/output/format.ts'
 import { createLineSplitter } from '../../../src/drivers/docker/log-lines.ts'
 import type { SerfMember } from '../../../src/drivers/serf/client.ts'
 
 const plain = { paint: (_: unknown, text: string): string => text, colours: false }
 
-describe('the lines of a log', () => {
+describe('log lines', () => {
   const T = '2024-05-01T10:00:00.123456789Z'
   const bytes = Buffer.from(`${T} first ä\r\n${T} \nno time here\n${T} last`)
 
-  test('are the same wherever the bytes are cut', () => {
+  test('are the same wherever the byte stream is split', () => {
     const read = (size: number) => {
       const splitter = createLineSplitter()
       const lines = []
@@ -45,7 +42,7 @@ describe('the lines of a log', () => {
     for (let size = 1; size < 20; size++) assert.deepEqual(read(size), whole)
   })
 
-  test('of one stream are not torn by the other', () => {
+  test('of one stream are not broken up by the other', () => {
     const splitter = createLineSplitter()
     assert.deepEqual(splitter.push('stdout', Buffer.from('out')), [])
     assert.deepEqual(
@@ -58,7 +55,7 @@ describe('the lines of a log', () => {
     )
   })
 
-  test('of the agent are rendered for people, others stay as they are', () => {
+  test('of the agent are rendered as text, and other lines stay unchanged', () => {
     const line = { level: 'warn', time: 'x', msg: 'peer down', peer: 'db', why: 'no route', n: 3 }
     assert.equal(
       renderAgentLine(JSON.stringify(line), plain),
@@ -70,17 +67,17 @@ describe('the lines of a log', () => {
     assert.equal(renderAgentLine('\tat main \u001b[31mred', plain), '\tat main red')
   })
 
-  test('of the agent say each thing once', () => {
-    const why = 'image shop is not here'
-    const line = { level: 'warn', msg: `child a: ${why}`, child: 'a', reason: why, container: 'x1' }
+  test('of the agent omit fields that repeat the message', () => {
+    const reason = 'image shop is not here'
+    const line = { level: 'warn', msg: `child a: ${reason}`, child: 'a', reason, container: 'x1' }
     assert.equal(
       renderAgentLine(JSON.stringify(line), plain),
-      `warn  child a: ${why} child=a container=x1`,
+      `warn  child a: ${reason} child=a container=x1`,
     )
   })
 
-  test('stand behind the name of their container, which leaves most of a terminal to them', () => {
-    const shown = (columns?: number): string[] => {
+  test('are prefixed with their source, in at most a third of the terminal', () => {
+    const render = (columns?: number): string[] => {
       const lines: string[] = []
       const out = { ...plain, columns, line: (text = '') => lines.push(text) } as never
       const printer = createLogPrinter({ out }, {}, false)
@@ -94,17 +91,17 @@ describe('the lines of a log', () => {
       }
       return lines
     }
-    assert.deepEqual(shown(80), [
+    assert.deepEqual(render(80), [
       'web-123456                 | hello',
       'the-database-…08b7fd/mysql | hello',
     ])
-    assert.deepEqual(shown(), [
+    assert.deepEqual(render(), [
       'web-123456                            | hello',
       'the-database-of-the-shop-08b7fd/mysql | hello',
     ])
   })
 
-  test('of a program look as in docker logs, without what could harm the terminal', () => {
+  test('of a program look as in docker logs, with harmful sequences escaped', () => {
     const table: [text: string, coloured: string, plain?: string][] = [
       ['\tat Main.run(Main.java:12)', '\tat Main.run(Main.java:12)'],
       ['\x1b[32minfo\x1b[39m: up', '\x1b[32minfo\x1b[39m: up', 'info: up'],
@@ -120,29 +117,29 @@ describe('the lines of a log', () => {
     }
   })
 
-  test('of a program keep a colour that goes on, and leave none to others', () => {
-    const show = createProgramLineFormatter(true)
+  test('of a program keep a colour across lines without leaking it to others', () => {
+    const format = createProgramLineFormatter(true)
     const lines = ['\x1b[1m\x1b[31mError', '\tat x', 'end\x1b[39m', 'bold\x1b[22m', 'plain']
-    assert.deepEqual(lines.map(show), [
+    assert.deepEqual(lines.map(format), [
       '\x1b[1m\x1b[31mError\x1b[0m',
       '\x1b[1;31m\tat x\x1b[0m',
       '\x1b[1;31mend\x1b[39m\x1b[0m',
       '\x1b[1mbold\x1b[22m',
       'plain',
     ])
-    show('\x1b[38;2;1;2;3;44m')
-    assert.equal(show('x'), '\x1b[38;2;1;2;3;44mx\x1b[0m')
-    assert.equal(show('\x1b[0;4mx\x1b[24m'), '\x1b[38;2;1;2;3;44m\x1b[0;4mx\x1b[24m')
+    format('\x1b[38;2;1;2;3;44m')
+    assert.equal(format('x'), '\x1b[38;2;1;2;3;44mx\x1b[0m')
+    assert.equal(format('\x1b[0;4mx\x1b[24m'), '\x1b[38;2;1;2;3;44m\x1b[0;4mx\x1b[24m')
   })
 
-  test('of several containers come in order of time', async () => {
+  test('of several containers are merged by time', async () => {
     const from = async function* (times: number[]) {
       yield* times
     }
     const merged = mergeOrdered([from([1, 4, 5]), from([]), from([2, 3, 6])], (a, b) => a < b)
-    const all = []
-    for await (const time of merged) all.push(time)
-    assert.deepEqual(all, [1, 2, 3, 4, 5, 6])
+    const times = []
+    for await (const time of merged) times.push(time)
+    assert.deepEqual(times, [1, 2, 3, 4, 5, 6])
   })
 })
 
@@ -172,7 +169,7 @@ const member = (change: Partial<SerfMember> = {}): SerfMember => ({
 })
 
 describe('a member', () => {
-  test('is shown under the names of NodeInfo', () => {
+  test('has the field names of NodeInfo', () => {
     assert.deepEqual(toMemberView(member()), {
       id: 'web-1.abcdef',
       name: 'web-1',
@@ -191,48 +188,48 @@ describe('a member', () => {
     )
   })
 
-  test('of more ports than its tags hold says how many more', () => {
+  test('with more ports than its tags hold shows how many more', () => {
     const tags = { ...member().tags, more_ports: '97.abcdefgh' }
     const { ports, more_ports } = toMemberView(member({ tags }))
     assert.equal(more_ports, 97)
     assert.equal(formatPorts(ports, more_ports), '53/udp, 8080->80 and 97 more')
   })
 
-  test('without a service, or of plain serf, is one all the same', () => {
+  test('is listed even without a service, or if it is a plain Serf agent', () => {
     const { service_ip, role, serf_ip } = toMemberView(member({ tags: {} }))
     assert.deepEqual([service_ip, role, serf_ip], [undefined, 'no_role', '172.17.0.2'])
   })
 
-  test('that left, or failed and is back, is only counted where people read', () => {
-    const of = (name: string, status: SerfMember['status'], at: number) =>
+  test('that left or has restarted is only counted on a terminal', () => {
+    const entry = (name: string, status: SerfMember['status'], at: number) =>
       toMemberView(member({ name: `${name}.00000${at}`, status, tags: { ...member().tags, name } }))
-    const [web, db] = [of('web', 'alive', 1), of('db', 'failed', 2)]
+    const [web, db] = [entry('web', 'alive', 1), entry('db', 'failed', 2)]
     assert.deepEqual(hideFormerMembers([web, db]), { current: [web, db] })
-    const { current, past } = hideFormerMembers([
-      of('web', 'failed', 3),
+    const { current, footer } = hideFormerMembers([
+      entry('web', 'failed', 3),
       web,
-      of('old', 'left', 4),
+      entry('old', 'left', 4),
       db,
-      of('old', 'left', 5),
+      entry('old', 'left', 5),
     ])
     assert.deepEqual(current, [web, db])
     assert.equal(
-      past,
-      'not listed: 2 left (--status left), 1 failed and came back (--status failed)',
+      footer,
+      'not listed: 2 left (--status left), 1 restarted since (--status unreachable)',
     )
   })
 
-  test('that sends hostile texts is shown, escaped and marked', () => {
-    const shown = toMemberView(
+  test('with control characters in its tags is listed, escaped and marked', () => {
+    const entry = toMemberView(
       member({ tags: { ...member().tags, role: 'x\n1.2.3.4 bank\u001b[2J', ip: '127.0.0.1\n' } }),
     )
-    for (const text of Object.values(shown)) assert.doesNotMatch(String(text), /[\n\u001b]/)
-    assert.ok(shown.refused)
+    for (const text of Object.values(entry)) assert.doesNotMatch(String(text), /[\n\u001b]/)
+    assert.ok(entry.refused)
   })
 })
 
 describe('a query', () => {
-  test("loses 2015's word for success from its answers, and nothing else", () => {
+  test('strips only the SUCCESS suffix of the 2015 Serfnode from its answers', () => {
     assert.equal(stripSuccessSuffix('{"ip":"1"}\n\nSUCCESS'), '{"ip":"1"}')
     assert.equal(stripSuccessSuffix('x\nSUCCESS'), 'x')
     for (const text of ['SUCCESS', 'a SUCCESS', 'x\n\nERROR', 'SUCCESS\nx']) {
@@ -240,13 +237,13 @@ describe('a query', () => {
     }
   })
 
-  test('shows an answer without the newline at its end, and nothing that a terminal obeys', () => {
+  test('prints an answer without its trailing newline, and with control characters escaped', () => {
     assert.equal(formatAnswer({ payload: '0.1 0.2\n' }), '0.1 0.2')
     assert.equal(formatAnswer({ payload: 'a\nb\u001b[2J\n' }), 'a\nb\\x1b[2J')
     assert.equal(formatAnswer({ payload_base64: '//4=' }), 'base64 //4=')
   })
 
-  test('takes tags as key=value, the first = divides', () => {
+  test('takes tags as key=value, split at the first =', () => {
     assert.deepEqual(parseTags(['zone=eu', 'x=a=b']), { zone: 'eu', x: 'a=b' })
     for (const wrong of ['zone', '=eu', 'zone='])
       assert.throws(() => parseTags([wrong]), /KEY=VALUE/)

@@ -18,7 +18,7 @@ describe('a screen', () => {
     assert.equal(createScreen(terminal(0, 0), {}).rows, undefined)
   })
 
-  test('cuts nothing where it is no terminal', () => {
+  test('has no width limit if it is not a terminal', () => {
     assert.equal(createScreen(new PassThrough(), {}).columns, undefined)
   })
 })

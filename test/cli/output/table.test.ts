@@ -8,10 +8,10 @@ import { displayWidth, truncate, truncateMiddle, wrap } from '../../../src/cli/o
 type Row = { name: string; state: string; image: string; reason: string }
 
 const columns: Column<Row>[] = [
-  { title: 'NAME', value: ({ name }) => name, rank: 0, least: 10 },
+  { title: 'NAME', value: ({ name }) => name, rank: 0, minWidth: 10 },
   { title: 'STATE', value: ({ state }) => state, style: () => 'green', rank: 1 },
-  { title: 'IMAGE', value: ({ image }) => image, rank: 3, least: 10 },
-  { title: 'REASON', value: ({ reason }) => reason, rank: 2, least: 12, optional: true },
+  { title: 'IMAGE', value: ({ image }) => image, rank: 3, minWidth: 10 },
+  { title: 'REASON', value: ({ reason }) => reason, rank: 2, minWidth: 12, optional: true },
 ]
 
 const row = (change: Partial<Row> = {}): Row => ({
@@ -78,7 +78,9 @@ describe('a table', () => {
   })
 
   test('never cuts a word that means nothing in part', () => {
-    const never = columns.map((one) => (one.title === 'STATE' ? { ...one, cut: 'never' } : one))
+    const never = columns.map((one) =>
+      one.title === 'STATE' ? { ...one, overflow: 'never' } : one,
+    )
     const rows = [row({ name: 'n'.repeat(50), state: 'backoff for now' })]
     for (let width = 27; width <= 120; width++) {
       const [, line] = renderTable(never as Column<Row>[], rows, plain(width)).split('\n')
@@ -87,7 +89,9 @@ describe('a table', () => {
   })
 
   test('has sentences below their rows as soon as one of them does not fit beside', () => {
-    const below = columns.map((one) => (one.title === 'REASON' ? { ...one, cut: 'below' } : one))
+    const below = columns.map((one) =>
+      one.title === 'REASON' ? { ...one, overflow: 'below' } : one,
+    )
     const why = 'image registry.example/team/my_web:1.2.3 is not here; next try in 3m'
     const rows = [row({ reason: why, image: 'a' }), row({ reason: '' }), row({ reason: 'short' })]
     const at = (width?: number) => renderTable(below as Column<Row>[], rows, plain(width))

@@ -8,7 +8,7 @@ import { serfnode } from '../harness.ts'
 /** A node in which commands run, and another one that it can ask; `own` is who the first one is. */
 export const twoNodes = (own: { id: string; name: string }) => {
   const [here, far] = [createFakeNode(), createFakeNode()]
-  const runDir = mkdtempSync(join(tmpdir(), 'sn-cli-far-'))
+  const runDir = mkdtempSync(join(tmpdir(), 'sn-cli-remote-'))
   const served: Awaited<ReturnType<typeof startServer>>[] = []
   return {
     here,

@@ -8,11 +8,11 @@ import { toHostPath } from '../../../src/cli/run/host-path.ts'
 import { formatPublish, parsePublish } from '../../../src/cli/run/publish.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 
-const around = { cwd: '/home/me', env: { FROM_HERE: 'here' } }
+const caller = { cwd: '/home/me', env: { FROM_HERE: 'here' } }
 const options = { image: 'my_web', restart: 'unless-stopped' }
 
 describe('serfnode run --publish', () => {
-  test('reads and writes ports as docker run does', () => {
+  test('parses and formats ports as docker run does', () => {
     for (const text of [
       '80',
       '8080:80',
@@ -31,7 +31,7 @@ describe('serfnode run --publish', () => {
     assert.deepEqual(parsePublish('0:80').map(formatPublish), ['80'])
   })
 
-  test('refuses what is no port, with what was expected', () => {
+  test('rejects an invalid port with a usage error', () => {
     for (const text of [
       '',
       'x',
@@ -48,7 +48,7 @@ describe('serfnode run --publish', () => {
     }
   })
 
-  test('adds the ports of the children, except those that were published otherwise', () => {
+  test('adds the ports of the children, unless they are already published', () => {
     const children = [
       {
         ports: [
@@ -57,11 +57,11 @@ describe('serfnode run --publish', () => {
         ],
       },
     ]
-    const all = servicePublications(parsePublish('9090:80'), { children } as never)
-    assert.deepEqual(all.map(formatPublish), ['9090:80', '53/udp'])
+    const publications = servicePublications(parsePublish('9090:80'), { children } as never)
+    assert.deepEqual(publications.map(formatPublish), ['9090:80', '53/udp'])
   })
 
-  test('is nothing that a node on another network could do', () => {
+  test('is not possible on the host network, on none, or on the network of a container', () => {
     assert.equal(canPublish(undefined), true)
     assert.equal(canPublish('my_net'), true)
     for (const network of ['host', 'none', 'container:db']) assert.equal(canPublish(network), false)
@@ -78,7 +78,7 @@ describe('the node that serfnode run starts', () => {
         cluster: 'shop',
         env: ['FROM_HERE', 'A=b=c', 'NOT_SET'],
       },
-      around,
+      caller,
     )
     assert.deepEqual(node.env, [
       'ROLE=web',
@@ -91,16 +91,16 @@ describe('the node that serfnode run starts', () => {
 
   test('refuses a variable that is given twice', () => {
     const twice = { ...options, role: 'web', env: ['ROLE=db'] }
-    assert.throws(() => desiredNode(twice, around), {
+    assert.throws(() => desiredNode(twice, caller), {
       code: 'usage',
       message: /^ROLE is given twice/,
     })
   })
 
-  test('takes paths from where it was called', () => {
+  test('resolves relative paths from the working directory', () => {
     const node = desiredNode(
       { ...options, yaml: 'a.yml', volume: ['./x:/x:ro', 'data:/d', '/anon'] },
-      around,
+      caller,
     )
     assert.equal(node.yaml, '/home/me/a.yml')
     assert.deepEqual(node.volumes, ['/home/me/x:/x:ro', 'data:/d', '/anon'])
@@ -116,7 +116,7 @@ describe('the node that serfnode run starts', () => {
   test('has each port exposed and bound', () => {
     const node = desiredNode(
       { ...options, publish: ['80', '127.0.0.1:8080:80'], restart: 'on-failure:3' },
-      around,
+      caller,
     )
     const { ExposedPorts, HostConfig } = toContainerCreate(node)
     assert.deepEqual(ExposedPorts, { '80/tcp': {} })
@@ -131,27 +131,27 @@ describe('the docker run line', () => {
   const node: NodeRunSpec = {
     ...desiredNode(
       { ...options, name: 'web', network: 'my net', env: ["MOTD=it's"], publish: ['80:80'] },
-      around,
+      caller,
     ),
   }
 
-  test('is one that a shell takes', () => {
+  test('is quoted for a shell', () => {
     assert.equal(
       formatDockerRun(node),
       `docker run -d --name web --restart unless-stopped --network 'my net' -p 80:80 -e 'MOTD=it'\\''s' my_web`,
     )
   })
 
-  test('gives the node all rights only when asked', () => {
-    const asked = desiredNode({ ...options, privileged: true }, around)
-    assert.equal(toContainerCreate(asked).HostConfig?.Privileged, true)
-    assert.match(formatDockerRun(asked), / --privileged /)
-    const usual = desiredNode(options, around)
-    assert.equal(toContainerCreate(usual).HostConfig?.Privileged, undefined)
-    assert.doesNotMatch(formatDockerRun(usual), /privileged/)
+  test('is privileged only on request', () => {
+    const privileged = desiredNode({ ...options, privileged: true }, caller)
+    assert.equal(toContainerCreate(privileged).HostConfig?.Privileged, true)
+    assert.match(formatDockerRun(privileged), / --privileged /)
+    const unprivileged = desiredNode(options, caller)
+    assert.equal(toContainerCreate(unprivileged).HostConfig?.Privileged, undefined)
+    assert.doesNotMatch(formatDockerRun(unprivileged), /privileged/)
   })
 
-  test('shows no secret', () => {
+  test('masks secrets', () => {
     const token = `SN1-0123456789abcdef-${'s'.repeat(43)}--01234567`
     const entries = [
       [`PEER=10.0.0.1,${token}`, 'PEER=10.0.0.1,SN1-********'],
@@ -162,14 +162,14 @@ describe('the docker run line', () => {
       ['SERFNODE_TOKEN_FILE=/run/token', 'SERFNODE_TOKEN_FILE=/run/token'],
       ['ROLE=web', 'ROLE=web'],
     ]
-    for (const [entry = '', shown] of entries) assert.equal(maskEnv(entry), shown)
+    for (const [entry = '', masked] of entries) assert.equal(maskEnv(entry), masked)
     const line = formatDockerRun({ ...node, env: entries.map(([entry = '']) => entry) })
     assert.doesNotMatch(line, /sss|=x|:pw/)
   })
 })
 
 describe('the gossip port', () => {
-  test('is the first one that no container has and no stopped node will want', async () => {
+  test('is the first one that no container uses and no stopped node has reserved', async () => {
     const running = {
       Id: 'r',
       Names: ['/r'],
@@ -200,8 +200,8 @@ describe('the gossip port', () => {
   })
 })
 
-describe('the place of the socket on the host', () => {
-  test('is found through the deepest mount that holds it', () => {
+describe('the path of the socket on the host', () => {
+  test('is found through the deepest mount that contains it', () => {
     const mounts = [
       { Source: '/', Destination: '/host' },
       { Source: '/wrong', Destination: '/var/run' },

@@ -6,8 +6,8 @@ import { DockerError } from '../../../src/drivers/docker/errors.ts'
 
 const quiet = { update: () => {}, rewrites: false, done: () => {} }
 
-/** An engine that sees the container in these states, one after the other. */
-const engineOf = (states: { Running: boolean; Restarting: boolean; ExitCode: number }[]) =>
+/** An engine that reports the container in these states, one after the other. */
+const fakeEngine = (states: { Running: boolean; Restarting: boolean; ExitCode: number }[]) =>
   ({
     inspectContainer: async () => ({
       State: states.length > 1 ? states.shift() : states[0],
@@ -16,18 +16,26 @@ const engineOf = (states: { Running: boolean; Restarting: boolean; ExitCode: num
     readText: async () => undefined,
   }) as unknown as Pick<Docker, 'inspectContainer' | 'readText'>
 
-describe('a node that ends at its start', () => {
-  test('has the exit code of its end, also when the engine has it running again', async () => {
-    const again = { Running: true, Restarting: false, ExitCode: 0 }
-    const docker = engineOf([again, again, { Running: true, Restarting: true, ExitCode: 2 }])
+describe('a node that exits at startup', () => {
+  test('is reported with its exit code, even if the engine has already restarted it', async () => {
+    const restarted = { Running: true, Restarting: false, ExitCode: 0 }
+    const docker = fakeEngine([
+      restarted,
+      restarted,
+      { Running: true, Restarting: true, ExitCode: 2 },
+    ])
     const { signal } = new AbortController()
-    const found = await waitUntilUp(docker, 'node', { timeoutMs: 600_000, progress: quiet, signal })
-    assert.deepEqual(found, { type: 'ended', exitCode: 2 })
+    const result = await waitUntilUp(docker, 'node', {
+      timeoutMs: 600_000,
+      progress: quiet,
+      signal,
+    })
+    assert.deepEqual(result, { type: 'ended', exitCode: 2 })
   })
 
-  test('has its own exit code also when it ends while a file of it is read', async () => {
+  test('is reported with its exit code if it exits while one of its files is read', async () => {
     for (const code of ['not-found', 'bad-request', 'server'] as const) {
-      const docker = engineOf([
+      const docker = fakeEngine([
         { Running: true, Restarting: false, ExitCode: 0 },
         { Running: false, Restarting: false, ExitCode: 2 },
       ])
@@ -35,12 +43,12 @@ describe('a node that ends at its start', () => {
         throw new DockerError(code, 'cannot exec in a stopped container')
       }
       const { signal } = new AbortController()
-      const found = await waitUntilUp(docker, 'node', {
+      const result = await waitUntilUp(docker, 'node', {
         timeoutMs: 600_000,
         progress: quiet,
         signal,
       })
-      assert.deepEqual(found, { type: 'ended', exitCode: 2 }, code)
+      assert.deepEqual(result, { type: 'ended', exitCode: 2 }, code)
     }
   })
 })

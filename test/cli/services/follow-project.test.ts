@@ -1,8 +1,54 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { followProject } from '../../../src/cli/services/follow-project.ts'
+import { describeTargets } from '../../../src/cli/commands/app/restart.ts'
+import { describeServiceState, followProject } from '../../../src/cli/services/follow-project.ts'
 
-test('without a terminal, an image on its way does not take a line for each megabyte', async (t) => {
+const updating = (previousImage: string, images: string[]) =>
+  ({
+    state: 'updating',
+    image: 'web:2',
+    previous: { image: previousImage },
+    wanted: 3,
+    ready: 3,
+    replicas: images.map((image, index) => ({
+      image,
+      state: index === 1 ? 'starting' : 'running',
+    })),
+  }) as never
+
+test('an update to another image counts the replicas that run the new version', () => {
+  assert.equal(
+    describeServiceState(updating('web:1', ['web:2', 'web:2', 'web:1'])),
+    'updating, 1 of 3 replicas on the new version',
+  )
+})
+
+test('an update that keeps the image name counts the ready replicas', () => {
+  assert.equal(
+    describeServiceState(updating('web:2', ['web:2', 'web:2', 'web:2'])),
+    'updating, 3 of 3 replicas ready',
+  )
+})
+
+test('a restart names each service once, with its hosts', () => {
+  const proxy = { project: 'shop', service: 'proxy', number: 1 }
+  const web = { project: 'shop', service: 'web', number: 2 }
+  const placement = {
+    hosts: [
+      { id: 'a', name: 'h1' },
+      { id: 'b', name: 'h2' },
+    ],
+    replicas: [
+      { ...proxy, host: 'a' },
+      { ...proxy, host: 'b' },
+      { ...web, number: 1, host: 'a' },
+      { ...web, host: 'b' },
+    ],
+  } as never
+  assert.equal(describeTargets([proxy, proxy, web], placement), 'proxy on h1, h2; web on h2')
+})
+
+test('without a terminal, an image transfer does not print a line per megabyte', async (t) => {
   let now = 0
   t.mock.method(performance, 'now', () => now)
   const web = { name: 'web', ready: 0, wanted: 1 }

@@ -7,25 +7,25 @@ import {
   requireProject,
 } from '../../services/project-options.ts'
 
-type Options = ProjectOptions & { json?: boolean }
+type ConfigCommandOptions = ProjectOptions & { json?: boolean }
 
-export const config = defineCommand<Options>({
-  summary: 'show what a Compose file says',
+export const config = defineCommand<ConfigCommandOptions>({
+  summary: 'print the resolved Compose file',
   description:
-    'Reads a Compose file as Compose does, and prints the result: with variables, other files, `extends` and `include` put in, and each value in its long form. Problems are shown as FILE:LINE:COLUMN: MESSAGE. Without --file, the compose.yaml of this folder or the nearest one above is read.',
+    'Reads a Compose file as Compose does and prints the result: variables, override files, `extends` and `include` are resolved, and each value is in its long form. Problems are reported as FILE:LINE:COLUMN: MESSAGE. Without --file, reads the compose.yaml in this folder or the nearest parent.',
   arguments: [],
   options: [...projectOptions(), jsonOption()],
   examples: [
     ['serfnode config', 'the project in this folder'],
-    ['serfnode config -f compose.yaml -f test.yaml --json', 'two files on top of each other'],
+    ['serfnode config -f compose.yaml -f test.yaml --json', 'merge two files'],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ json, ...options }, context) => {
     const project = await requireProject(options, context, 'config')
-    // What is printed is a Compose file again.
-    const shown = mapStrings(project, (text) => text.replaceAll('$', '$$$$'))
-    if (json) context.out.line(JSON.stringify(shown, null, 2))
-    else context.out.write(stringify(shown, { aliasDuplicateObjects: false }))
+    // Escape `$`, so that the output is a valid Compose file again.
+    const escaped = mapStrings(project, (text) => text.replaceAll('$', '$$$$'))
+    if (json) context.out.line(JSON.stringify(escaped, null, 2))
+    else context.out.write(stringify(escaped, { aliasDuplicateObjects: false }))
     return 0
   },
 })

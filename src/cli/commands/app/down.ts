@@ -14,9 +14,9 @@ import {
 } from '../../services/project-options.ts'
 import { readVolumeScope, removeProjectVolumes } from '../../services/project-volumes.ts'
 
-type Options = ProjectOptions & { volumes?: boolean }
+type DownCommandOptions = ProjectOptions & { volumes?: boolean }
 
-export const down = defineCommand<Options>({
+export const down = defineCommand<DownCommandOptions>({
   summary: 'stop and remove the services of a Compose file',
   description:
     'Removes the containers of the project in this folder from all hosts, dependents before their dependencies. Its volumes stay, unless --volumes is given. When no project and no other host is left, the node that managed the services is removed too.',
@@ -33,36 +33,37 @@ export const down = defineCommand<Options>({
     ['serfnode down -v', 'delete the data too'],
     ['serfnode down -p shop', 'the project shop, from any folder'],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ volumes, ...options }, context) => {
     const { err, signal } = context
-    // Its file may be gone.
+    // With a project name the Compose file is not needed; it may have been deleted.
     const name = options.projectName ?? (await requireProject(options, context, 'down')).name
     const scope = volumes ? await readVolumeScope(name, options, context) : undefined
     const docker = await context.docker()
     const node = await findHostNode(docker)
-    // It would bring the services back at its next start.
+    // A stopped node would bring the services back at its next start.
     if (node && !node.State.Running) await docker.startContainer(node.Id)
     const host = node && createHostClient(docker, node.Id, signal)
     if (host) {
-      const [left] = await followProject(
+      const [remaining] = await followProject(
         host.follow(`/v1/projects/${encodeURIComponent(name)}/down`),
         createProgress(err),
         context,
       )
-      if (left)
+      if (remaining)
         throw new CliError(
           'failed',
-          `${left.name} has not stopped: ${left.trouble?.reason ?? 'it was started again'}`,
+          `${remaining.name} has not stopped: ${remaining.trouble?.reason ?? 'it was started again'}`,
         )
-      for (const away of (await host.hosts()).hosts.filter((one) => !isHostReachable(one))) {
-        const data = volumes ? '; to remove its volumes, run this again then' : ''
+      const { hosts } = await host.hosts()
+      for (const { name } of hosts.filter((other) => !isHostReachable(other))) {
+        const hint = volumes ? '; run this command again then to delete its volumes' : ''
         err.line(
-          printable(`${away.name} is not up, and removes its containers when it is back${data}`),
+          printable(`${name} is unreachable and will remove its containers when it is back${hint}`),
         )
       }
     }
-    // Those that no node knows any more.
+    // Remove containers that no node knows about any more.
     await removeReplicas(docker, name)
     if (scope) {
       for (const engine of [docker, ...(await connectOtherEngines(host))])

@@ -5,94 +5,96 @@ import { argument, type CommandContext, defineCommand, listOption, option } from
 import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
 import { selectReplicas } from '../../services/replicas.ts'
 
-type Options = ProjectOptions & {
+type ExecCommandOptions = ProjectOptions & {
   service: string
   command: string[]
   env?: string[]
   user?: string
   tty: boolean
 }
-type Run = { cmd: string[]; env: string[]; user?: string; signal: AbortSignal }
+type ExecRequest = { cmd: string[]; env: string[]; user?: string; signal: AbortSignal }
 
-/** Both terminals become one: each key goes there as it is pressed. */
-const inTerminal = async (
+/** Connects the local terminal to the remote one in raw mode, so each key is sent as it is pressed. */
+const execWithTty = async (
   docker: Docker,
   id: string,
-  run: Run,
+  request: ExecRequest,
   { stdin, out }: CommandContext,
 ): Promise<number> => {
-  const { output, input, resize, exitCode } = await docker.execTerminal(id, run)
-  const fit = (): void => {
+  const { output, input, resize, exitCode } = await docker.execTerminal(id, request)
+  const syncSize = (): void => {
     const { columns = 80, rows = 24 } = process.stdout
     resize(columns, rows).catch(() => {
-      // It has just ended.
+      // The command has just exited.
     })
   }
-  const typing = async (): Promise<void> => {
+  const forwardStdin = async (): Promise<void> => {
     for await (const bytes of stdin) input.write(bytes)
     input.end()
   }
   stdin.setRawMode?.(true)
-  process.stdout.on('resize', fit)
+  process.stdout.on('resize', syncSize)
   try {
-    fit()
-    void typing()
+    syncSize()
+    void forwardStdin()
     for await (const data of output) await out.pass(data)
   } finally {
     stdin.setRawMode?.(false)
-    process.stdout.off('resize', fit)
+    process.stdout.off('resize', syncSize)
   }
   return exitCode()
 }
 
-const plain = async (
+const execWithPipes = async (
   docker: Docker,
   id: string,
-  run: Run,
+  request: ExecRequest,
   { stdin, out, err }: CommandContext,
 ): Promise<number> => {
   const { output, exitCode } = await docker.execStream(id, {
-    ...run,
+    ...request,
     ...(stdin.isTTY ? {} : { stdin: Readable.from(stdin) }),
   })
   for await (const { stream, data } of output) await (stream === 'stdout' ? out : err).pass(data)
   return exitCode()
 }
 
-export const exec = defineCommand<Options>({
+export const exec = defineCommand<ExecCommandOptions>({
   summary: 'run a command in a container of a service',
   description:
-    'The command runs in a replica that is up, on any host. It gets a TTY if you run it from a terminal.',
+    'Runs the command in a running replica on any host. It gets a TTY if you run it from a terminal.',
   arguments: [
-    argument(
-      '<service>',
-      'a service, PROJECT/SERVICE, a replica such as web.2, or the name of a container',
-    ),
+    argument('<service>', 'SERVICE, PROJECT/SERVICE, a replica such as web.2, or a container name'),
     argument('<command...>', 'the command with its arguments'),
   ],
   options: [
     ...projectOptions(),
     listOption('-e, --env <variable>', 'set a variable, NAME=VALUE (may be repeated)'),
     option('-u, --user <user>', 'run it as this user'),
-    option('-T, --no-tty', 'without a terminal'),
+    option('-T, --no-tty', 'do not allocate a TTY'),
   ],
   examples: [
     ['serfnode exec web sh', 'a shell in the container'],
     ['serfnode exec db psql -U postgres', 'options of the command need no --'],
   ],
-  place: 'anywhere',
-  passesOn: true,
+  runsIn: 'anywhere',
+  passThrough: true,
   run: async ({ service, command, env = [], user, tty, ...options }, context) => {
-    const found = await selectReplicas([service], options, context)
-    const replica = found.find(({ isUp }) => isUp)
+    const replicas = await selectReplicas([service], options, context)
+    const replica = replicas.find(({ isUp }) => isUp)
     if (!replica) {
-      throw new CliError('conflict', `no container of ${service} runs`, {
+      throw new CliError('conflict', `no container of ${service} is running`, {
         hint: 'see why with: serfnode ps',
       })
     }
     const { signal, stdin, out } = context
-    const run: Run = { cmd: command, env, ...(user !== undefined && { user }), signal }
+    const request: ExecRequest = { cmd: command, env, ...(user !== undefined && { user }), signal }
     const isTerminal = tty && stdin.isTTY === true && out.isTty
-    return (isTerminal ? inTerminal : plain)(replica.docker, replica.containerId, run, context)
+    return (isTerminal ? execWithTty : execWithPipes)(
+      replica.docker,
+      replica.containerId,
+      request,
+      context,
+    )
   },
 })

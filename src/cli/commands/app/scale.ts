@@ -7,42 +7,42 @@ import { findServiceFailure } from '../../services/outcome.ts'
 import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
 import { createServiceResolver } from '../../services/replicas.ts'
 
-type Options = ProjectOptions & { services: string[] }
+type ScaleCommandOptions = ProjectOptions & { services: string[] }
 
-const read = (text: string): [service: string, count: number] => {
+const parseScale = (text: string): [service: string, count: number] => {
   const [, service, count] = /^([^=]+)=(\d{1,4})$/.exec(text) ?? []
   if (service !== undefined) return [service, Number(count)]
   throw new CliError('usage', `${text}: expected SERVICE=NUMBER, such as web=3`)
 }
 
-export const scale = defineCommand<Options>({
-  summary: 'change how many replicas services have',
+export const scale = defineCommand<ScaleCommandOptions>({
+  summary: 'set the number of replicas of services',
   description:
     'The new number applies until the number in the Compose file changes. Connections to a service are spread over all its replicas.',
   arguments: [argument('<services...>', 'SERVICE=NUMBER')],
   options: projectOptions(),
   examples: [['serfnode scale web=3', 'three containers for web']],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ services, ...options }, context) => {
-    const wanted = services.map(read)
+    const counts = services.map(parseScale)
     const host = await requireHost(context)
-    const called = await createServiceResolver(host, options, context)
+    const resolveService = await createServiceResolver(host, options, context)
     const projects = new Map<string, Record<string, number>>()
-    for (const [name, count] of wanted) {
-      for (const { project, service } of called(name)) {
+    for (const [name, count] of counts) {
+      for (const { project, service } of resolveService(name)) {
         projects.set(project, { ...projects.get(project), [service]: count })
       }
     }
     for (const [project, replicas] of projects) {
       const states = host.follow(`/v1/projects/${project}/scale`, { replicas })
-      const found = await followProject(states, createProgress(context.err), context)
-      const own = found.filter(({ name }) => Object.hasOwn(replicas, name))
+      const views = await followProject(states, createProgress(context.err), context)
+      const scaled = views.filter(({ name }) => Object.hasOwn(replicas, name))
       const failure = findServiceFailure(
-        own,
-        new Map(own.map(({ name, version }) => [name, version])),
+        scaled,
+        new Map(scaled.map(({ name, version }) => [name, version])),
       )
       if (failure) throw failure
-      for (const each of own) context.out.line(`${each.name}  ${describeServiceState(each)}`)
+      for (const view of scaled) context.out.line(`${view.name}  ${describeServiceState(view)}`)
     }
     return 0
   },

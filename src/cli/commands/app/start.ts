@@ -4,16 +4,14 @@ import { type ProjectOptions, projectOptions } from '../../services/project-opti
 import { selectReplicas } from '../../services/replicas.ts'
 import { startReplicas } from '../../services/stop-start.ts'
 
-type Options = ProjectOptions & { services: string[] }
+type StartCommandOptions = ProjectOptions & { services: string[] }
 
-export const start = defineCommand<Options>({
-  summary: 'start services that were stopped',
-  arguments: [
-    argument('[services...]', 'services, or names of containers; default: all of this folder'),
-  ],
+export const start = defineCommand<StartCommandOptions>({
+  summary: 'start stopped services',
+  arguments: [argument('[services...]', 'services or container names; default: the whole project')],
   options: projectOptions(),
   examples: [['serfnode start web', 'after serfnode stop web']],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ services, ...options }, context) => {
     const host = await requireHost(context)
     const replicas = await selectReplicas(services, options, context)

@@ -1,5 +1,4 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
-import { resolveEngine } from '../../../drivers/docker/endpoint/resolve.ts'
 import { asEntries, asString, getPath, isMapping } from '../../../spec/compose/compose-value.ts'
 import type { ComposeProject } from '../../../spec/compose/project.ts'
 import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
@@ -7,7 +6,7 @@ import { findUnsupported } from '../../../spec/compose/unsupported.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
-import { defaultSocketPath } from '../../engine/choice.ts'
+import { resolveEngineAddress } from '../../engine/connect.ts'
 import { createHostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode } from '../../hosts/host-node.ts'
 import { createProgress, type Progress } from '../../output/progress.ts'
@@ -24,7 +23,7 @@ import { listReplicas, selectReplicas } from '../../services/replicas.ts'
 import { readServiceFiles } from '../../services/service-files.ts'
 import { startReplicas } from '../../services/stop-start.ts'
 
-type Options = ProjectOptions &
+type UpCommandOptions = ProjectOptions &
   ProjectImageOptions & {
     services: string[]
     removeOrphans?: boolean
@@ -32,28 +31,28 @@ type Options = ProjectOptions &
     json?: boolean
   }
 
-/** The services that are meant, with all that they need; without names all of them. */
-const chosen = (project: ComposeProject, names: readonly string[]): string[] => {
-  const all = Object.keys(project.services)
-  if (names.length === 0) return all
-  const found = new Set<string>()
-  const take = (name: string): void => {
-    if (!all.includes(name)) {
+/** The named services and their dependencies; all services if none is named. */
+const selectServices = (project: ComposeProject, names: readonly string[]): string[] => {
+  const declared = Object.keys(project.services)
+  if (names.length === 0) return declared
+  const selected = new Set<string>()
+  const select = (name: string): void => {
+    if (!declared.includes(name)) {
       throw new CliError('usage', `no service ${name} in project ${project.name}`, {
-        hint: `there are: ${all.join(', ')}`,
+        hint: `its services: ${declared.join(', ')}`,
       })
     }
-    if (found.has(name)) return
-    found.add(name)
-    for (const [other] of asEntries(getPath(project.services[name], 'depends_on'))) {
-      if (all.includes(other)) take(other)
+    if (selected.has(name)) return
+    selected.add(name)
+    for (const [dependency] of asEntries(getPath(project.services[name], 'depends_on'))) {
+      if (declared.includes(dependency)) select(dependency)
     }
   }
-  for (const name of names) take(name)
-  return all.filter((name) => found.has(name))
+  for (const name of names) select(name)
+  return declared.filter((name) => selected.has(name))
 }
 
-/** What the engine would otherwise say after the half of it was started. */
+/** Fails early on conflicts that the engine would report only after half the project has started. */
 const checkEngine = async (docker: Docker, project: ComposeProject): Promise<void> => {
   const labels = [`com.docker.compose.project=${project.name}`]
   const foreign = (await docker.listContainers({ labels })).filter(
@@ -61,42 +60,42 @@ const checkEngine = async (docker: Docker, project: ComposeProject): Promise<voi
   )
   if (foreign.length > 0) {
     throw new CliError('conflict', `project ${project.name} is run by Docker Compose`, {
-      hint: 'stop it there first; its volumes are used again: docker compose down',
+      hint: 'stop it first with: docker compose down (its volumes will be reused)',
     })
   }
-  const volumes = externalOf(project, 'volumes')
-  const networks = externalOf(project, 'networks')
-  const there = {
+  const volumes = findExternal(project, 'volumes')
+  const networks = findExternal(project, 'networks')
+  const existing = {
     volumes: volumes.length > 0 ? (await docker.listVolumes()).map(({ Name }) => Name) : [],
     networks: networks.length > 0 ? (await docker.listNetworks()).map(({ Name }) => Name) : [],
   }
   for (const { kind, key, name } of [...volumes, ...networks]) {
-    if (there[kind].includes(name)) continue
-    const what = kind.slice(0, -1)
-    throw new CliError('usage', `${kind}.${key}: there is no ${what} ${name}`, {
-      hint: `make it: docker ${what} create ${name}`,
+    if (existing[kind].includes(name)) continue
+    const noun = kind.slice(0, -1)
+    throw new CliError('usage', `${kind}.${key}: there is no ${noun} ${name}`, {
+      hint: `create it: docker ${noun} create ${name}`,
     })
   }
 }
 
-/** What others have made, and this project uses. */
-const externalOf = (project: ComposeProject, kind: 'volumes' | 'networks') =>
-  asEntries(project[kind]).flatMap(([key, one]) =>
-    isMapping(one) && one['external'] !== undefined
-      ? [{ kind, key, name: asString(one['name']) || key }]
+/** The volumes or networks that the project declares as `external`. */
+const findExternal = (project: ComposeProject, kind: 'volumes' | 'networks') =>
+  asEntries(project[kind]).flatMap(([key, resource]) =>
+    isMapping(resource) && resource['external'] !== undefined
+      ? [{ kind, key, name: asString(resource['name']) || key }]
       : [],
   )
 
-const specsOf = async (
+const buildServiceSpecs = async (
   project: ComposeProject,
   names: readonly string[],
   options: ProjectImageOptions,
-  working: { docker: Docker; progress: Progress; context: CommandContext },
+  deps: { docker: Docker; progress: Progress; context: CommandContext },
 ): Promise<Record<string, ServiceSpec>> => {
-  const images = await prepareProjectImages(project, names, options, working)
+  const images = await prepareProjectImages(project, names, options, deps)
   const specs = await Promise.all(
     names.map(async (name) => {
-      const files = await readServiceFiles(project, name, working.context.env)
+      const files = await readServiceFiles(project, name, deps.context.env)
       const image = images.get(name)
       if (!image) throw new Error(`no image for ${name}`)
       return [name, toServiceSpec(project, name, { image, files })] as const
@@ -105,11 +104,11 @@ const specsOf = async (
   return Object.fromEntries(specs)
 }
 
-export const up = defineCommand<Options>({
-  summary: 'run the services of a Compose file',
+export const up = defineCommand<UpCommandOptions>({
+  summary: 'deploy or update the services of a Compose file',
   description:
-    'Starts what the compose.yaml of this folder says, or changes what has changed since, and waits until it is ready. Services find each other by their names. An update replaces one replica after the other, so that no connection is lost, and is rolled back if it does not work. The first time, it also starts the node that looks after the services of this host. See docs/guides/compose-apps.md.',
-  arguments: [argument('[services...]', 'only these, and what they need')],
+    'Starts the services of the compose.yaml in this folder, or applies what has changed, and waits until they are ready. Services find each other by name. An update replaces one replica at a time, so that no connection is lost, and is rolled back if it fails. The first run also starts the node that manages the services of this host. See docs/guides/compose-apps.md.',
+  arguments: [argument('[services...]', 'only these services and their dependencies')],
   options: [
     ...projectOptions(),
     option('--build', 'rebuild the images'),
@@ -126,63 +125,70 @@ export const up = defineCommand<Options>({
     ['serfnode up', 'the project in this folder'],
     ['serfnode up --build web', 'rebuild web and update it'],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ services: names, build, pull, removeOrphans, json, ...options }, context) => {
     const { err, out, signal } = context
     const project = await requireProject(options, context, 'up')
-    const refused = findUnsupported(project)
-    if (refused.length > 0) {
-      throw new CliError('configuration', refused.join('\n'), {
+    const unsupported = findUnsupported(project)
+    if (unsupported.length > 0) {
+      throw new CliError('configuration', unsupported.join('\n'), {
         hint: 'see docs/guides/compose-apps.md',
       })
     }
     const docker = await context.docker()
     await checkEngine(docker, project)
     const progress = createProgress(err)
-    const working = { docker, progress, context }
-    const wanted = chosen(project, names)
+    const deps = { docker, progress, context }
+    const selected = selectServices(project, names)
     const images: ProjectImageOptions = {
       ...(build && { build }),
       ...(pull !== undefined && { pull }),
     }
-    const [node, specs, here] = await Promise.all([
+    const [node, specs, localReplicas] = await Promise.all([
       ensureHostNode(docker, context, progress),
-      specsOf(project, wanted, images, working),
+      buildServiceSpecs(project, selected, images, deps),
       listReplicas(docker),
     ])
     const host = createHostClient(docker, node.Id, signal)
     const send = (verb: string, body?: object) =>
       followProject(host.follow(`/v1/projects/${project.name}/${verb}`, body), progress, context)
     const remove = (names: string[]) => send(`down?only=${names.join()}`)
-    const clear = createOrphanRemover(project, { ...options, removeOrphans, remove }, context)
-    // First: a service that was renamed has the port and the volumes of its old self. To ask all hosts takes time.
-    await clear(
-      removeOrphans ? await host.services() : here.map((one) => ({ ...one, name: one.service })),
+    const removeOrphansAmong = createOrphanRemover(
+      project,
+      { ...options, removeOrphans, remove },
+      context,
     )
-    let found = await send('up', { services: specs })
-    const stopped = found.filter(
+    // Orphans go first: a renamed service needs the ports and volumes of its old name. Querying all
+    // hosts is slow, so without --remove-orphans only this engine is checked here.
+    await removeOrphansAmong(
+      removeOrphans
+        ? await host.services()
+        : localReplicas.map((replica) => ({ ...replica, name: replica.service })),
+    )
+    let services = await send('up', { services: specs })
+    const stopped = services.filter(
       ({ name, replicas }) =>
-        wanted.includes(name) && replicas.some(({ state }) => state === 'stopped'),
+        selected.includes(name) && replicas.some(({ state }) => state === 'stopped'),
     )
     if (stopped.length > 0) {
       const keys = stopped.map(({ name }) => `${project.name}/${name}`)
       await startReplicas(host, await selectReplicas(keys, {}, context))
-      found = await send('up', { services: {} })
+      services = await send('up', { services: {} })
     }
-    await clear(found)
-    const asked = new Map(Object.entries(specs).map(([name, { version }]) => [name, version]))
-    const failure = findServiceFailure(found, asked)
+    await removeOrphansAmong(services)
+    const requestedVersions = new Map(
+      Object.entries(specs).map(([name, { version }]) => [name, version]),
+    )
+    const failure = findServiceFailure(services, requestedVersions)
     if (failure) throw failure
-    const own = found.filter(({ name }) => asked.has(name))
-    if (json) out.line(JSON.stringify(own, null, 2))
+    const requested = services.filter(({ name }) => requestedVersions.has(name))
+    if (json) out.line(JSON.stringify(requested, null, 2))
     else {
-      const { address } = await resolveEngine(context.engine, context.env, () =>
-        defaultSocketPath(context.env),
-      )
+      const address = await resolveEngineAddress(context)
       const machine = 'host' in address ? address.host : 'localhost'
-      for (const one of own)
-        for (const place of publishedAddresses(one, machine)) out.line(`${one.name}  ${place}`)
-      if (own.every(({ open_at }) => open_at.length === 0)) out.line(`${project.name} runs`)
+      for (const service of requested)
+        for (const url of publishedAddresses(service, machine)) out.line(`${service.name}  ${url}`)
+      if (requested.every(({ open_at }) => open_at.length === 0)) out.line(`${project.name} runs`)
     }
     return 0
   },

@@ -13,13 +13,15 @@ import {
   nodeOption,
 } from '../../command.ts'
 import { fetchKeyHoldouts, isAgentDown, rotateKeysViaAgent } from '../../local/agent-api.ts'
+import { fetchMachines } from '../../local/machines.ts'
 import { openSerf } from '../../local/open-serf.ts'
+import { displayName } from '../../output/machines.ts'
 import { printable } from '../../output/printable.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 
 const ACTIONS = ['list', 'rotate', 'export'] as const
 
-type Options = { action?: (typeof ACTIONS)[number]; json?: boolean }
+type KeysCommandOptions = { action?: (typeof ACTIONS)[number]; json?: boolean }
 
 type ListedKey = {
   epoch: number
@@ -32,53 +34,65 @@ type KeyList = {
   epoch: number
   members: number
   keys: ListedKey[]
-  /** Missing members, for which older keys are kept; absent when the agent does not report them. */
+  /** Unreachable members for which older keys are kept; absent if the agent does not report them. */
   kept_for?: readonly string[]
 }
 
-const NO_SECRET =
+const NO_SECRET_HINT =
   'the node is still waiting for its cluster, or encryption is off (SERFNODE_INSECURE=1); check with: serfnode status'
 
-const readOwn = async (): Promise<SavedSecret> => {
-  const kept = await readSecret()
-  if (kept) return kept
-  throw new CliError('failed', 'read the gossip keys: this node has no secret', { hint: NO_SECRET })
+const requireSecret = async (): Promise<SavedSecret> => {
+  const saved = await readSecret()
+  if (saved) return saved
+  throw new CliError('failed', 'read the gossip keys: this node has no secret', {
+    hint: NO_SECRET_HINT,
+  })
 }
 
 const listKeys = async (context: CommandContext): Promise<KeyList> => {
-  const { secret, epoch, epochs } = await readOwn()
+  const { secret, epoch, epochs } = await requireSecret()
   using serf = await openSerf(context)
-  const all = (await serf.members()).map((one) => parseMember(one).member)
+  const allMembers = (await serf.members()).map((listed) => parseMember(listed).member)
   // A plain Serf agent does not report which key it uses.
-  const told = all
+  const epochsInUse = allMembers
     .filter(({ status, tags }) => status === 'alive' && tags['timestamp'] !== undefined)
     .map(({ tags }) => advertisedKeyEpoch(tags) ?? 0)
   const { members, held } = await createKeyCommands(() => serf, secret).list(epochs)
-  const keys = [...held].map(([one, count]) => ({
-    epoch: one,
+  const keys = [...held].map(([keyEpoch, count]) => ({
+    epoch: keyEpoch,
     members: count,
-    in_use: told.filter((each) => each === one).length,
+    in_use: epochsInUse.filter((used) => used === keyEpoch).length,
   }))
   const kept_for = await fetchKeyHoldouts(context)
   return { epoch, members, keys, ...(kept_for && { kept_for }) }
 }
 
-const columns: Column<ListedKey>[] = [
-  { title: 'EPOCH', value: ({ epoch }) => `${epoch}`, rank: 0, cut: 'never' },
-  { title: 'HELD BY', value: ({ members }) => `${members}`, rank: 1, cut: 'never' },
-  { title: 'IN USE BY', value: ({ in_use }) => `${in_use}`, rank: 2, cut: 'never' },
+const COLUMNS: Column<ListedKey>[] = [
+  { title: 'EPOCH', value: ({ epoch }) => `${epoch}`, rank: 0, overflow: 'never' },
+  { title: 'HELD BY', value: ({ members }) => `${members}`, rank: 1, overflow: 'never' },
+  { title: 'IN USE BY', value: ({ in_use }) => `${in_use}`, rank: 2, overflow: 'never' },
 ]
 
-const showList = (list: KeyList, { out }: CommandContext): void => {
-  out.write(renderTable(columns, list.keys, out))
-  if (list.keys.length < 2) return
-  const { kept_for = [] } = list
-  const names = kept_for.map(printable).join(', ')
-  const why =
+const formatHoldouts = async (
+  names: readonly string[],
+  context: CommandContext,
+): Promise<string> => {
+  const machines = await fetchMachines(context)
+  return names.map((name) => printable(displayName(machines, name))).join(', ')
+}
+
+const printKeys = async (
+  { keys, kept_for = [] }: KeyList,
+  context: CommandContext,
+): Promise<void> => {
+  const { out } = context
+  out.write(renderTable(COLUMNS, keys, out))
+  if (keys.length < 2) return
+  out.line(
     kept_for.length === 0
       ? 'older keys are removed as soon as all members use the newest one'
-      : `older keys are kept until these members are back or have left: ${names} (to remove one for good: serf force-leave ID)`
-  out.line(why)
+      : `older keys are kept until these members are back or have left: ${await formatHoldouts(kept_for, context)} (to remove one for good: serf force-leave ID)`,
+  )
 }
 
 const rotate = async (json: boolean, context: CommandContext): Promise<void> => {
@@ -93,7 +107,7 @@ const rotate = async (json: boolean, context: CommandContext): Promise<void> => 
     out.line(`epoch ${epoch}: in use by all ${members} members`)
     if (kept_for.length > 0) {
       out.line(
-        `the older key is kept until these members are back or have left: ${kept_for.map(printable).join(', ')}`,
+        `the older key is kept until these members are back or have left: ${await formatHoldouts(kept_for, context)}`,
       )
     }
   } catch (error) {
@@ -104,10 +118,10 @@ const rotate = async (json: boolean, context: CommandContext): Promise<void> => 
   }
 }
 
-export const keys = defineCommand<Options>({
-  summary: 'list the gossip keys of the cluster, rotate them, or export them',
+export const keys = defineCommand<KeysCommandOptions>({
+  summary: 'list, rotate or export the gossip keys of the cluster',
   description:
-    'Gossip keys encrypt the traffic between members. `rotate` gives all members a new key while they run. The old key is removed once all members use the new one and no member is missing. `export` prints the keys as a keyring file for a plain serf agent. Keys are numbered; the number is called the epoch. See docs/operate/security.md.',
+    'Gossip keys encrypt the traffic between members. `rotate` gives all members a new key while they run. The old key is removed once all members use the new one and none is unreachable. `export` prints the keys as a keyring file for a plain serf agent. Keys are numbered; the number is called the epoch. See docs/operate/security.md.',
   arguments: [argument('[action]', 'what to do').choices(ACTIONS).default('list')],
   options: [nodeOption(), jsonOption()],
   examples: [
@@ -118,19 +132,19 @@ export const keys = defineCommand<Options>({
       'for a plain serf agent -keyring-file=keyring.json',
     ],
   ],
-  place: 'node',
+  runsIn: 'node',
   run: async ({ action = 'list', json = false }, context) => {
     if (action === 'rotate') {
       await rotate(json, context)
       return 0
     }
     if (action === 'export') {
-      context.out.write(renderKeyring(gossipKeys(await readOwn())))
+      context.out.write(renderKeyring(gossipKeys(await requireSecret())))
       return 0
     }
     const list = await listKeys(context)
     if (json) context.out.line(JSON.stringify(list, null, 2))
-    else showList(list, context)
+    else await printKeys(list, context)
     return 0
   },
 })

@@ -12,14 +12,14 @@ import { readStdin } from '../../input/stdin.ts'
 import { callAgent } from '../../local/agent-api.ts'
 import { printable } from '../../output/printable.ts'
 
-type Options = {
+type KvCommandOptions = {
   action: 'get' | 'put' | 'rm' | 'ls' | 'watch'
   key?: string
   value?: string
   json?: boolean
 }
 
-const read = async (
+const readItems = async (
   query: Record<string, string>,
   context: CommandContext,
 ): Promise<{ index: string; items: KvItem[] }> =>
@@ -27,45 +27,47 @@ const read = async (
     await callAgent('read the store', `/v1/kv?${new URLSearchParams(query)}`, undefined, context),
   )
 
-const lineOf = ({ key, value }: { key: string; value: string | null }): string =>
+const formatItem = ({ key, value }: { key: string; value: string | null }): string =>
   printable(value === null ? `${key} was removed` : `${key}=${value}`)
 
 const watch = async (prefix: string, json: boolean, context: CommandContext): Promise<never> => {
   let known = new Map<string, number>()
   for (let index = 'first'; ; ) {
-    const found = await read({ prefix, watch: index }, context)
-    const now = new Map(found.items.map(({ key, epoch }) => [key, epoch]))
+    const result = await readItems({ prefix, watch: index }, context)
+    const epochs = new Map(result.items.map(({ key, epoch }) => [key, epoch]))
     const removed = [...known.keys()]
-      .filter((key) => !now.has(key))
+      .filter((key) => !epochs.has(key))
       .map((key) => ({ key, value: null }))
-    for (const one of [
-      ...found.items.filter(({ key, epoch }) => known.get(key) !== epoch),
+    for (const change of [
+      ...result.items.filter(({ key, epoch }) => known.get(key) !== epoch),
       ...removed,
     ]) {
-      context.out.line(json ? JSON.stringify(one) : lineOf(one))
+      context.out.line(json ? JSON.stringify(change) : formatItem(change))
     }
-    known = now
-    index = found.index
+    known = epochs
+    index = result.index
   }
 }
 
-const textToPut = async (value: string | undefined, { stdin }: CommandContext): Promise<string> => {
+const readValue = async (value: string | undefined, { stdin }: CommandContext): Promise<string> => {
   if (value === undefined)
     throw new CliError('usage', 'kv put needs a value, or - for standard input')
   if (value !== '-') return value
   const bytes = await readStdin(stdin)
   if (isUtf8(bytes)) return bytes.toString()
-  throw new CliError('usage', 'a value is text in UTF-8', { hint: 'encode other data with base64' })
+  throw new CliError('usage', 'a value must be UTF-8 text', {
+    hint: 'encode other data with base64',
+  })
 }
 
-export const kv = defineCommand<Options>({
+export const kv = defineCommand<KvCommandOptions>({
   summary: 'read and write small values that all nodes share',
   description:
-    'Every node has all values and answers from its own copy, even during a network split. The last writer wins. See docs/nodes/kv.md.',
+    'Every node has all values and answers from its own copy, even during a network partition. The last writer wins. See docs/nodes/kv.md.',
   arguments: [
     argument('<action>', 'what to do').choices(['get', 'put', 'rm', 'ls', 'watch']),
-    argument('[key]', 'the key; for ls and watch, what the keys begin with'),
-    argument('[value]', 'for put: a text of up to 64 KB, or - for standard input'),
+    argument('[key]', 'the key; for ls and watch, a key prefix'),
+    argument('[value]', 'for put: up to 64 KB of text, or - for standard input'),
   ],
   options: [nodeOption(), jsonOption()],
   examples: [
@@ -73,23 +75,24 @@ export const kv = defineCommand<Options>({
     ['serfnode kv get shop/banner', 'print it, on any host'],
     ['serfnode kv watch shop/', 'a line for each key, and for each change'],
   ],
-  place: 'node',
+  runsIn: 'node',
   readsStdin: ({ value }) => value === '-',
   run: async ({ action, key, value, json = false }, context) => {
     const { out } = context
     if (action === 'watch') return watch(key ?? '', json, context)
     if (action === 'ls') {
-      const { items } = await read({ prefix: key ?? '' }, context)
-      for (const line of json ? [JSON.stringify(items, null, 2)] : items.map(lineOf)) out.line(line)
+      const { items } = await readItems({ prefix: key ?? '' }, context)
+      for (const line of json ? [JSON.stringify(items, null, 2)] : items.map(formatItem))
+        out.line(line)
       return 0
     }
     if (key === undefined) throw new CliError('usage', `kv ${action} needs a key`)
     if (action !== 'get') {
-      const body = { key, value: action === 'rm' ? null : await textToPut(value, context) }
+      const body = { key, value: action === 'rm' ? null : await readValue(value, context) }
       await callAgent(`write ${key}`, '/v1/kv', body, context)
       return 0
     }
-    const [item] = (await read({ key }, context)).items
+    const [item] = (await readItems({ key }, context)).items
     if (!item)
       throw new CliError('not-found', `there is no key ${key}`, {
         hint: 'to list them: serfnode kv ls',

@@ -6,13 +6,13 @@ import { drainAndRemoveHost } from '../../hosts/remove-host.ts'
 import { printable } from '../../output/printable.ts'
 
 export const leave = defineCommand<object>({
-  summary: 'take this machine out of the hosts that share services',
+  summary: 'remove this machine from the cluster of hosts',
   description:
-    'Moves its replicas to the other hosts, then removes its node and everything that the node created. Images and the data of services stay. It does what serfnode deploy --stop does over ssh.',
+    'Moves its replicas to the other hosts, then removes its node and everything that the node created. Images and service data stay. To do the same over ssh: serfnode deploy --ip HOST --stop',
   arguments: [],
   options: [],
-  examples: [['serfnode leave', 'then, on another host: serfnode forget NAME']],
-  place: 'anywhere',
+  examples: [['serfnode leave', 'then, on another host: serfnode host rm NAME']],
+  runsIn: 'anywhere',
   run: async (_, context) => {
     if (context.inNode) {
       throw new CliError('usage', 'a node cannot remove itself', {
@@ -21,7 +21,7 @@ export const leave = defineCommand<object>({
     }
     const host = await requireHost(context)
     const { self, hosts } = await host.hosts()
-    if (!hosts.some((one) => one.id !== self && isHostReachable(one))) {
+    if (!hosts.some((other) => other.id !== self && isHostReachable(other))) {
       throw new CliError('conflict', 'no other host is up that could take over', {
         hint: 'to remove the services instead: serfnode down',
       })
@@ -30,7 +30,7 @@ export const leave = defineCommand<object>({
     const name = hosts.find(({ id }) => id === self)?.name ?? self
     context.err.line(
       printable(
-        `${name} has left; to drop it from the others' lists, run there: serfnode forget ${name}`,
+        `${name} has left; to remove it from the list of hosts, run on another host: serfnode host rm ${name}`,
       ),
     )
     return 0

@@ -9,7 +9,7 @@ export const rebalance = defineCommand<object>({
   arguments: [],
   options: [],
   examples: [['serfnode rebalance', 'after a host was added or has come back']],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async (_, context) => {
     await followMoves(await requireHost(context), '/v1/rebalance', undefined, context)
     return 0

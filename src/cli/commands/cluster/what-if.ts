@@ -3,18 +3,18 @@ import { findMoves, printMoves } from '../../hosts/follow-moves.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { replicaHostName, replicaName } from '../../output/replica-table.ts'
 
-type Options = { kill: string[]; json?: boolean }
+type WhatIfCommandOptions = { kill: string[]; json?: boolean }
 
-export const whatIf = defineCommand<Options>({
+export const whatIf = defineCommand<WhatIfCommandOptions>({
   summary: 'show which hosts would take over if a host died',
-  description: 'It changes nothing.',
+  description: 'This is a simulation: nothing changes.',
   arguments: [],
   options: [
     listOption('--kill <host>', 'the host that dies (may be repeated)').makeOptionMandatory(),
     jsonOption(),
   ],
   examples: [['serfnode what-if --kill h2', 'what would move, and what would wait for h2']],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ kill, json }, context) => {
     const host = await requireHost(context)
     const [before, after] = await Promise.all([host.hosts(), host.hosts({ without: kill.join() })])

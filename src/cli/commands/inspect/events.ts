@@ -12,43 +12,54 @@ import {
 import { formatEvent, formatHandlerResult } from '../../events/format-event.ts'
 import { collectEvents, readHistory } from '../../events/read-history.ts'
 import { parseSince, type SinceFilter } from '../../events/since.ts'
+import { fetchMachines } from '../../local/machines.ts'
+import { NO_MACHINES } from '../../output/machines.ts'
 import { isLocalNode, openRemoteNode, readRemoteEvents } from '../../remote/remote-node.ts'
 
-type Options = { follow?: boolean; since?: SinceFilter; node?: string; json?: boolean }
+type EventsCommandOptions = { follow?: boolean; since?: SinceFilter; node?: string; json?: boolean }
 
-const isSince = (record: EventRecord, since: SinceFilter | undefined, nowMs: number): boolean => {
+const matchesSince = (
+  record: EventRecord,
+  since: SinceFilter | undefined,
+  nowMs: number,
+): boolean => {
   if (since === undefined) return true
   if ('index' in since) return record.index > since.index
   const from = 'agoMs' in since ? nowMs - since.agoMs : since.timeMs
   return Date.parse(record.time) >= from
 }
 
-/** Prints each event once, also when the agent writes its file anew. */
-const createPrinter = ({ since, json }: Options, { out }: CommandContext) => {
+/** Prints each event once, even when the agent rewrites its journal. */
+const createEventPrinter = async (
+  { since, json }: EventsCommandOptions,
+  context: CommandContext,
+) => {
+  const { out } = context
+  const machines = json ? NO_MACHINES : await fetchMachines(context)
   const nowMs = Date.now()
-  let printed = 0
-  let first = Number.POSITIVE_INFINITY
+  let lastIndex = 0
+  let firstPrinted = Number.POSITIVE_INFINITY
   const printNew = (record: EventRecord): void => {
-    if (record.index <= printed) return
-    printed = record.index
-    if (!isSince(record, since, nowMs)) return
-    first = Math.min(first, record.index)
-    out.line(json ? JSON.stringify(record) : formatEvent(record, out))
+    if (record.index <= lastIndex) return
+    lastIndex = record.index
+    if (!matchesSince(record, since, nowMs)) return
+    firstPrinted = Math.min(firstPrinted, record.index)
+    out.line(json ? JSON.stringify(record) : formatEvent(record, out, machines))
   }
   return {
-    /** Prints the events of another node, each as a whole. */
-    whole: (records: readonly EventRecord[]): void => {
+    /** Prints complete records, as a remote node sends them. */
+    records: (records: readonly EventRecord[]): void => {
       for (const record of records) printNew(record)
     },
-    /** Prints the events that are there already. */
-    all: (entries: readonly JournalEntry[]): void => {
+    /** Prints the entries that were in the journal at the start. */
+    backlog: (entries: readonly JournalEntry[]): void => {
       for (const record of collectEvents(entries)) printNew(record)
     },
-    /** Prints events as they come; the handlers that ran come after the event. */
-    next: (entries: readonly JournalEntry[]): void => {
+    /** Prints new entries; a handler's result follows its event on a separate line. */
+    live: (entries: readonly JournalEntry[]): void => {
       for (const entry of entries) {
         if (entry.kind === 'event') printNew(entry.record)
-        if (entry.kind !== 'handled' || entry.index < first) continue
+        if (entry.kind !== 'handled' || entry.index < firstPrinted) continue
         const { index, id, handled } = entry
         out.line(
           json
@@ -60,23 +71,27 @@ const createPrinter = ({ since, json }: Options, { out }: CommandContext) => {
   }
 }
 
-const printFar = async (node: string, options: Options, context: CommandContext): Promise<void> => {
-  const printer = createPrinter(options, context)
-  const far = openRemoteNode(node, context)
+const printRemoteEvents = async (
+  node: string,
+  options: EventsCommandOptions,
+  context: CommandContext,
+): Promise<void> => {
+  const printer = await createEventPrinter(options, context)
+  const remote = openRemoteNode(node, context)
   const { signal } = context
   try {
-    for await (const records of readRemoteEvents(far, {
+    for await (const records of readRemoteEvents(remote, {
       follow: options.follow ?? false,
       signal,
     })) {
-      printer.whole(records)
+      printer.records(records)
     }
   } finally {
-    far.close()
+    remote.close()
   }
 }
 
-export const events = defineCommand<Options>({
+export const events = defineCommand<EventsCommandOptions>({
   summary: 'show the events that a node has received',
   description:
     'The last 1,000 events of the node: members that joined or left, user events, queries, and its own start, each with the handlers that ran. --json prints one object per line. With --follow, a handler that finishes later is printed as another object with the index of its event, but not for a node on another host.',
@@ -92,26 +107,26 @@ export const events = defineCommand<Options>({
   ],
   examples: [
     ['serfnode events --since 10m', 'what happened in the last ten minutes'],
-    ['serfnode events -f --json', 'all events, past and new, for a program'],
+    ['serfnode events -f --json', 'all events, past and new, as JSON'],
   ],
-  place: 'node',
-  asksOthers: true,
+  runsIn: 'node',
+  allowsRemoteNode: true,
   run: async (options, context) => {
     const { signal } = context
     const { node } = options
     if (node !== undefined && !(await isLocalNode(node, context))) {
-      await printFar(node, options, context)
+      await printRemoteEvents(node, options, context)
       return signal.aborted ? 130 : 0
     }
     const path = join(context.runDir, 'events.jsonl')
-    const printer = createPrinter(options, context)
-    let lots = 0
+    const printer = await createEventPrinter(options, context)
+    let batches = 0
     for await (const entries of readHistory(path, { follow: options.follow ?? false, signal })) {
-      if (lots++ === 0) printer.all(entries)
-      else printer.next(entries)
+      if (batches++ === 0) printer.backlog(entries)
+      else printer.live(entries)
     }
-    if (lots === 0 && !options.follow) {
-      throw new CliError('not-found', 'this node has no history of events yet', {
+    if (batches === 0 && !options.follow) {
+      throw new CliError('not-found', 'this node has no event history yet', {
         hint: 'its agent has not started yet; see why with: serfnode logs',
       })
     }

@@ -13,13 +13,15 @@ import {
 } from '../../command.ts'
 import { findNodes, isOnEngine } from '../../engine/nodes.ts'
 import { runInNode } from '../../engine/run-in-node.ts'
+import { fetchMachines } from '../../local/machines.ts'
 import { mergeOrdered } from '../../logs/merge.ts'
 import { createLogPrinter, type SourcedLogLine } from '../../logs/printer.ts'
 import { findLogEngines, type LogEngine, type LogSource } from '../../logs/sources.ts'
+import { displayName } from '../../output/machines.ts'
 import { printRemoteLogs } from '../../remote/remote-logs.ts'
 import { isLocalNode, openRemoteNode } from '../../remote/remote-node.ts'
 
-type Options = {
+type LogsCommandOptions = {
   target?: string
   node?: string
   follow?: boolean
@@ -34,70 +36,70 @@ const parseTail = (text: string): number | undefined => {
   throw new InvalidArgumentError('expected a number of lines, or "all".')
 }
 
-/** The lines of one container, up to its end or, with `follow`, its removal. */
-async function* linesOf(
+/** Reads a container's log to its end or, with `follow`, until the container stops. */
+async function* readLines(
   docker: Docker,
   source: LogSource,
   options: { follow?: boolean; tail?: number; since?: number; signal: AbortSignal },
 ): AsyncGenerator<SourcedLogLine, void, undefined> {
   const splitter = createLineSplitter()
   const { tail, since, ...rest } = options
-  const wanted = {
+  const query = {
     ...rest,
     ...(tail !== undefined && { tail }),
     ...(since !== undefined && { since }),
     timestamps: true,
   }
   try {
-    for await (const { stream, data } of docker.logs(source.containerId, wanted)) {
+    for await (const { stream, data } of docker.logs(source.containerId, query)) {
       for (const line of splitter.push(stream, data)) yield { ...line, source }
     }
   } catch (error) {
-    // This container was removed meanwhile; the others go on.
+    // This container was removed in the meantime; keep reading the others.
     if (!isDockerError(error, 'not-found')) throw error
   }
   for (const line of splitter.end()) yield { ...line, source }
 }
 
-/** Follows the containers that are there and those that are started later. */
-const follow = async (
+/** Follows the existing containers and those that start later. */
+const followLogs = async (
   { docker, find }: LogEngine,
-  { tail }: Options,
+  { tail }: LogsCommandOptions,
   context: CommandContext,
   printer: ReturnType<typeof createLogPrinter>,
 ): Promise<void> => {
   const stop = new AbortController()
   const signal = AbortSignal.any([context.signal, stop.signal])
   const reading = new Set<string>()
-  const startedAgain = new Set<string>()
-  const last = new Map<string, string>()
+  const restarted = new Set<string>()
+  const lastTimes = new Map<string, string>()
   let failure: unknown
 
   const readOnce = async (source: LogSource, from: { tail?: number }): Promise<void> => {
-    const seen = last.get(source.containerId)
-    // The engine takes seconds; what was printed of that second is dropped below.
-    const since = seen === undefined ? {} : { since: Math.floor(Date.parse(seen) / 1000) }
-    const options = { ...(seen === undefined ? from : since), follow: true, signal }
-    for await (const line of linesOf(docker, source, options)) {
-      if (seen !== undefined && line.time <= seen) continue
-      last.set(source.containerId, line.time)
+    const lastTime = lastTimes.get(source.containerId)
+    // `since` has a resolution of seconds; lines already printed are skipped below.
+    const since = lastTime === undefined ? {} : { since: Math.floor(Date.parse(lastTime) / 1000) }
+    const options = { ...(lastTime === undefined ? from : since), follow: true, signal }
+    for await (const line of readLines(docker, source, options)) {
+      if (lastTime !== undefined && line.time <= lastTime) continue
+      lastTimes.set(source.containerId, line.time)
       printer.print(line)
     }
   }
   const read = async (source: LogSource, from: { tail?: number } = {}): Promise<void> => {
     const { containerId } = source
-    // The log ends when the container stops; if it was started again meanwhile, that is a new log.
+    // A log stream ends when its container stops. After a restart it has to be opened again.
     if (reading.has(containerId)) {
-      startedAgain.add(containerId)
+      restarted.add(containerId)
       return
     }
     reading.add(containerId)
     printer.announce(source)
     try {
       do {
-        startedAgain.delete(containerId)
+        restarted.delete(containerId)
         await readOnce(source, from)
-      } while (startedAgain.has(containerId) && !signal.aborted)
+      } while (restarted.has(containerId) && !signal.aborted)
     } catch (error) {
       failure ??= error
       stop.abort()
@@ -113,7 +115,7 @@ const follow = async (
   for await (const { Actor } of events) {
     const labels = Object.keys(Actor.Attributes)
     if (!labels.some((label) => label.startsWith('io.serfnode.'))) continue
-    // The target itself may be gone by now; it may come again.
+    // The target may have been removed by now, and may come back.
     const sources = await find().catch(() => [])
     const started = sources.find(({ containerId }) => containerId === Actor.ID)
     if (started) void read(started)
@@ -121,9 +123,9 @@ const follow = async (
   if (failure !== undefined) throw failure
 }
 
-/** The log of a node on another engine; undefined when the node is on this one. */
-const logsElsewhere = async (
-  options: Options,
+/** Prints the logs of a node on another engine. Resolves to undefined if the node is local. */
+const printIfRemote = async (
+  options: LogsCommandOptions,
   context: CommandContext,
 ): Promise<number | undefined> => {
   const { node, target, follow, tail } = options
@@ -133,27 +135,28 @@ const logsElsewhere = async (
   }
   if (!context.inNode) {
     if (isOnEngine(await findNodes(await context.docker(), [node]), node)) return undefined
-    return runInNode(context.argv, { node, stdin: false, asksOthers: true }, context)
+    return runInNode(context.argv, { node, stdin: false, allowsRemoteNode: true }, context)
   }
   if (await isLocalNode(node, context)) return undefined
-  const far = openRemoteNode(node, context)
+  const remote = openRemoteNode(node, context)
   const printer = createLogPrinter(context, options, target !== undefined)
   try {
     const { signal } = context
-    const wanted = { node, child: target, tail, follow: follow ?? false, signal }
-    await printRemoteLogs(far, wanted, printer)
+    const machine = displayName(await fetchMachines(context), node)
+    const request = { node, machine, child: target, tail, follow: follow ?? false, signal }
+    await printRemoteLogs(remote, request, printer)
   } finally {
-    far.close()
+    remote.close()
   }
   return context.signal.aborted ? 130 : 0
 }
 
-const targetOf = ({ node, target }: Options): string | undefined => {
+const toTarget = ({ node, target }: LogsCommandOptions): string | undefined => {
   if (node === undefined) return target
   return target === undefined ? node : `${node}/${target}`
 }
 
-export const logs = defineCommand<Options>({
+export const logs = defineCommand<LogsCommandOptions>({
   summary: 'print the logs of nodes, children and services',
   description:
     'Prints the logs of all nodes and services on this Docker engine, of one node and its children, of one child, or of one service on all hosts.',
@@ -173,28 +176,28 @@ export const logs = defineCommand<Options>({
     ['serfnode logs web/nginx --tail 20', 'the last lines of one child'],
     ['serfnode logs --node db-1 mysql -f', 'a child of a node on any host of the cluster'],
   ],
-  place: 'anywhere',
-  asksOthers: true,
-  run: async (given, context) => {
-    const code = await logsElsewhere(given, context)
+  runsIn: 'anywhere',
+  allowsRemoteNode: true,
+  run: async (parsed, context) => {
+    const code = await printIfRemote(parsed, context)
     if (code !== undefined) return code
-    const target = targetOf(given)
-    const options = { ...given, ...(target !== undefined && { target }) }
-    const places = await findLogEngines(target, context)
-    const found = places.map(async ({ docker, find }) =>
+    const target = toTarget(parsed)
+    const options = { ...parsed, ...(target !== undefined && { target }) }
+    const engines = await findLogEngines(target, context)
+    const sourcesByEngine = engines.map(async ({ docker, find }) =>
       (await find()).map((source) => ({ docker, source })),
     )
-    const sources = (await Promise.all(found)).flat()
+    const sources = (await Promise.all(sourcesByEngine)).flat()
     const printer = createLogPrinter(context, options, /\/./.test(target ?? ''))
     if (options.follow) {
-      await Promise.all(places.map((place) => follow(place, options, context, printer)))
+      await Promise.all(engines.map((engine) => followLogs(engine, options, context, printer)))
       return context.signal.aborted ? 130 : 0
     }
     for (const { source } of sources) printer.announce(source)
     const { tail } = options
     const { signal } = context
     const readers = sources.map(({ docker, source }) =>
-      linesOf(docker, source, { signal, ...(tail !== undefined && { tail }) }),
+      readLines(docker, source, { signal, ...(tail !== undefined && { tail }) }),
     )
     for await (const line of mergeOrdered(readers, (a, b) => a.time < b.time)) printer.print(line)
     return signal.aborted ? 130 : 0

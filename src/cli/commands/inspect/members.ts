@@ -1,3 +1,5 @@
+import { machineDisplayState, machineName } from '../../../cluster/catalog/display-state.ts'
+
 import { listLeaders } from '../../../cluster/catalog/leader.ts'
 import { MEMBER_STATUSES, parseMember } from '../../../cluster/catalog/member.ts'
 import { countMorePorts } from '../../../cluster/catalog/more-ports.ts'
@@ -5,12 +7,22 @@ import type { Ports } from '../../../cluster/catalog/node-info.ts'
 import { decodePorts } from '../../../cluster/catalog/ports.ts'
 import type { SerfMember } from '../../../drivers/serf/client.ts'
 import { defineCommand, jsonOption, nodeOption, option } from '../../command.ts'
-import { formatAge } from '../../input/duration.ts'
 import { fetchChannelStates } from '../../local/agent-api.ts'
+import { fetchMachines } from '../../local/machines.ts'
 import { openSerf } from '../../local/open-serf.ts'
+import { formatAge, formatPorts } from '../../output/format.ts'
+import { type Machines, NO_MACHINES } from '../../output/machines.ts'
+import { stateStyle } from '../../output/node-table.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 
-type Options = { role?: string; status?: string; json?: boolean }
+type MembersCommandOptions = { role?: string; status?: string; json?: boolean }
+
+/** `--status` takes Serf's statuses, and also the words that the table shows for them. */
+const STATUS_BY_WORD: Record<string, string> = {
+  up: 'alive',
+  stopping: 'leaving',
+  unreachable: 'failed',
+}
 
 /** A member as `members --json` prints it: the names of NodeInfo, and Serf's status. */
 export type MemberListEntry = {
@@ -24,20 +36,20 @@ export type MemberListEntry = {
   service_ip?: string
   service_port?: string
   ports: Ports
-  /** How many more the node has than its tags had room for; its neighbours ask it for them. */
+  /** How many ports did not fit into the node's tags; other nodes query it for them. */
   more_ports?: number
   timestamp?: string
-  /** Whether the node that was asked can connect to its peer channel; absent: not known. */
+  /** Whether the queried node can connect to this member's peer channel; absent if unknown. */
   channel?: string
-  /** It leads its role; absent: it does not. */
+  /** Present if the member leads its role. */
   leader?: true
-  /** Of its claim to lead; absent: it leads as the oldest, or not at all. */
+  /** The epoch of its claim to lead; absent if it leads as the oldest member, or not at all. */
   epoch?: number
-  /** The field that is not valid; the service of such a member is ignored. */
+  /** The name of an invalid field; the service of such a member is ignored. */
   refused?: string
 }
 
-/** A member of Serf's list, every text safe to print. */
+/** Converts a member of Serf's list. Every string is safe to print. */
 export const toMemberView = (serfMember: SerfMember): MemberListEntry => {
   const { member } = parseMember(serfMember)
   const { tags } = member
@@ -58,66 +70,63 @@ export const toMemberView = (serfMember: SerfMember): MemberListEntry => {
   }
 }
 
-/** Ports as people write them: `80`, `8080->80`, `53/udp`; `more` are known by their number only. */
-export const formatPorts = (ports: Ports, more = 0): string => {
-  const known = Object.entries(ports).flatMap(([key, outside]) => {
-    const [inside, protocol] = key.split('/')
-    const suffix = protocol === 'tcp' ? '' : `/${protocol}`
-    return outside.map((port) => (port === inside ? port : `${port}->${inside}`) + suffix)
-  })
-  return known.join(', ') + (more > 0 ? ` and ${more} more` : '')
+/** A row of the table: the machine's name, and the word for its state. */
+type MemberRow = MemberListEntry & { state: string }
+
+export const toMemberRow = (entry: MemberListEntry, { hosts, members }: Machines): MemberRow => {
+  const member = { ...members.find(({ id }) => id === entry.id), ...entry }
+  return { ...entry, name: machineName(member, hosts), state: machineDisplayState(member, hosts) }
 }
 
-/** What is listed of those that lead a role, by id. */
-const leading = (all: readonly SerfMember[]) => {
-  const read = all.map(parseMember)
-  const services = read.flatMap(({ service }) => service ?? [])
-  const found = listLeaders({ members: read.map(({ member }) => member), services })
+/** The extra fields of the members that lead a role, by id. */
+const findLeaders = (memberList: readonly SerfMember[]) => {
+  const parsed = memberList.map(parseMember)
+  const services = parsed.flatMap(({ service }) => service ?? [])
+  const leaders = listLeaders({ members: parsed.map(({ member }) => member), services })
   return new Map(
-    found.map(({ service, epoch }) => [
+    leaders.map(({ service, epoch }) => [
       service.id,
       { leader: true as const, ...(epoch !== undefined && { epoch }) },
     ]),
   )
 }
 
-const columns = (nowMs: number): Column<MemberListEntry>[] => [
-  { title: 'NAME', value: ({ name }) => name, rank: 0, least: 12 },
-  { title: 'ROLE', value: ({ role }) => role, rank: 2, least: 8 },
+const memberColumns = (nowMs: number): Column<MemberRow>[] => [
+  { title: 'NAME', value: ({ name }) => name, rank: 0, minWidth: 12 },
+  { title: 'ROLE', value: ({ role }) => role, rank: 2, minWidth: 8 },
   {
     title: 'STATUS',
-    value: ({ status }) => status,
-    style: ({ status }) =>
-      status === 'alive' ? 'green' : status === 'failed' ? 'red' : ('dim' as const),
+    value: ({ state }) => state,
+    style: ({ state }) => stateStyle(state),
     rank: 1,
-    cut: 'never',
+    overflow: 'never',
   },
   {
     title: 'ADDRESS',
     value: ({ serf_ip, serf_port }) => `${serf_ip}:${serf_port}`,
     rank: 3,
-    least: 15,
+    minWidth: 15,
   },
   {
     title: 'PORTS',
     value: ({ ports, more_ports }) => formatPorts(ports, more_ports),
     rank: 6,
-    least: 8,
-    cut: 'end',
+    minWidth: 8,
+    overflow: 'end',
   },
   {
     title: 'CHANNEL',
     value: ({ channel = '' }) => channel,
     style: ({ channel }) => (channel === 'unreachable' ? 'red' : undefined),
     rank: 5,
-    cut: 'never',
+    overflow: 'never',
     optional: true,
   },
   {
     title: 'AGE',
     value: ({ timestamp }) => (timestamp ? formatAge(nowMs - Number(timestamp) * 1000) : ''),
     rank: 5,
-    cut: 'never',
+    overflow: 'never',
   },
   {
     title: 'NOTE',
@@ -128,69 +137,78 @@ const columns = (nowMs: number): Column<MemberListEntry>[] => [
     },
     style: ({ epoch }) => (epoch !== undefined ? undefined : 'yellow'),
     rank: 4,
-    cut: 'below',
+    overflow: 'below',
     optional: true,
   },
 ]
 
 /**
- * For people: without those that left, and those that failed and are back under the same name. `past`
- * counts them in one line.
+ * Hides the members that left, and unreachable ones that have since restarted under the same name.
+ * `footer` counts them.
  */
-export const hideFormerMembers = (
-  all: readonly MemberListEntry[],
-): { current: MemberListEntry[]; past?: string } => {
-  const alive = new Set(all.flatMap(({ name, status }) => (status === 'alive' ? name : [])))
-  const isBack = ({ name, status }: MemberListEntry): boolean =>
+export const hideFormerMembers = <Entry extends MemberListEntry>(
+  memberList: readonly Entry[],
+): { current: Entry[]; footer?: string } => {
+  const alive = new Set(memberList.flatMap(({ name, status }) => (status === 'alive' ? name : [])))
+  const isRestarted = ({ name, status }: MemberListEntry): boolean =>
     status === 'failed' && alive.has(name)
-  const left = all.filter(({ status }) => status === 'left').length
-  const back = all.filter(isBack).length
+  const left = memberList.filter(({ status }) => status === 'left').length
+  const restarted = memberList.filter(isRestarted).length
   const counts = [
     ...(left > 0 ? [`${left} left (--status left)`] : []),
-    ...(back > 0 ? [`${back} failed and came back (--status failed)`] : []),
+    ...(restarted > 0 ? [`${restarted} restarted since (--status unreachable)`] : []),
   ]
   return {
-    current: all.filter((one) => one.status !== 'left' && !isBack(one)),
-    ...(counts.length > 0 && { past: `not listed: ${counts.join(', ')}` }),
+    current: memberList.filter((member) => member.status !== 'left' && !isRestarted(member)),
+    ...(counts.length > 0 && { footer: `not listed: ${counts.join(', ')}` }),
   }
 }
 
-export const members = defineCommand<Options>({
+const byRoleAndName = (a: MemberListEntry, b: MemberListEntry): number =>
+  a.role === b.role ? (a.name < b.name ? -1 : 1) : a.role < b.role ? -1 : 1
+
+export const members = defineCommand<MembersCommandOptions>({
   summary: 'list the members of the cluster',
   description:
-    'Shows the members as one node sees them. Ports are listed once all children of a member run. CHANNEL shows whether this node can connect to the peer channel of the member; plain Serf agents have none. On a terminal, one line counts the members that left, and those that failed and came back under the same name.',
+    'Shows the members as one node sees them. Ports are listed once all children of a member run. CHANNEL shows whether this node can connect to the peer channel of the member; plain Serf agents have none. On a terminal, one line counts the members that left, and those that restarted under the same name. --json has the statuses of Serf: alive for up, failed for unreachable.',
   arguments: [],
   options: [
     option('--role <role>', 'only members of this role'),
-    option('--status <status>', 'only members in this state').choices(MEMBER_STATUSES),
+    option('--status <status>', 'only members in this state').choices([
+      ...Object.keys(STATUS_BY_WORD),
+      ...MEMBER_STATUSES,
+    ]),
     nodeOption(),
     jsonOption(),
   ],
   examples: [
     ['serfnode members', 'all members, as a table'],
-    ['serfnode members --role web --status alive --json', 'the live web nodes, for a program'],
+    ['serfnode members --role web --status up --json', 'the live web nodes, as JSON'],
   ],
-  place: 'node',
+  runsIn: 'node',
   run: async ({ role, status, json }, context) => {
     using serf = await openSerf(context)
-    const [all, channels] = await Promise.all([serf.members(), fetchChannelStates(context)])
-    const first = leading(all)
-    const listed = all
+    const [memberList, channels] = await Promise.all([serf.members(), fetchChannelStates(context)])
+    const leaders = findLeaders(memberList)
+    const serfStatus = status && (STATUS_BY_WORD[status] ?? status)
+    const entries = memberList
       .map(toMemberView)
-      .map((one) => ({
-        ...one,
-        ...channels.get(one.id),
-        ...first.get(one.id),
-      }))
-      .filter((one) => role === undefined || one.role === role)
-      .filter((one) => status === undefined || one.status === status)
-      .sort((a, b) => (a.role === b.role ? (a.name < b.name ? -1 : 1) : a.role < b.role ? -1 : 1))
+      .map((entry) => ({ ...entry, ...channels.get(entry.id), ...leaders.get(entry.id) }))
+      .filter((entry) => role === undefined || entry.role === role)
+      .filter((entry) => serfStatus === undefined || entry.status === serfStatus)
+      .sort(byRoleAndName)
     const { out } = context
-    const isForPeople = out.columns !== undefined && status === undefined
-    const { current, past } = isForPeople ? hideFormerMembers(listed) : { current: listed }
-    if (json) out.line(JSON.stringify(listed, null, 2))
-    else out.write(renderTable(columns(Date.now()), current, out))
-    if (past !== undefined && !json) out.line(out.paint('dim', past))
+    if (json) {
+      out.line(JSON.stringify(entries, null, 2))
+      return 0
+    }
+    // No channel states means that the agent does not answer: do not wait for it again.
+    const machines = channels.size > 0 ? await fetchMachines(context) : NO_MACHINES
+    const rows = entries.map((entry) => toMemberRow(entry, machines)).sort(byRoleAndName)
+    const hidesFormer = out.columns !== undefined && status === undefined
+    const { current, footer } = hidesFormer ? hideFormerMembers(rows) : { current: rows }
+    out.write(renderTable(memberColumns(Date.now()), current, out))
+    if (footer !== undefined) out.line(out.paint('dim', footer))
     return 0
   },
 })

@@ -8,23 +8,24 @@ import {
   jsonOption,
   option,
 } from '../../command.ts'
-import { type EngineNodeView, listNodeViews } from '../../engine/node-views.ts'
-import { findNodes, isOnEngine, resolveNode } from '../../engine/nodes.ts'
+import { type EngineNodeView, listNodeViews, withHostNames } from '../../engine/node-views.ts'
+import { findNodes, HOST_ROLE, isOnEngine, resolveNode } from '../../engine/nodes.ts'
 import { runInNode } from '../../engine/run-in-node.ts'
 import { parseStatus, type ReportedNodeStatus } from '../../node-status.ts'
+import { withMachines } from '../../output/machines.ts'
 import { NO_NODE, renderNodes } from '../../output/node-table.ts'
 
-type Options = { node?: string; cluster?: boolean; services?: boolean; json?: boolean }
+type PsCommandOptions = { node?: string; cluster?: boolean; services?: boolean; json?: boolean }
 
 /** What a node without a Docker socket knows about itself. */
-const fromFiles = async ({ runDir }: CommandContext): Promise<EngineNodeView[]> => {
+const readLocalStatus = async ({ runDir }: CommandContext): Promise<EngineNodeView[]> => {
   const status = parseStatus(await readFileIfExists(join(runDir, 'status.json')))
   if (!status)
     throw new CliError('failed', 'read the status of this node: it has not written one yet')
-  return [fromStatus(status)]
+  return [toNodeView(status)]
 }
 
-const fromStatus = (
+const toNodeView = (
   { id, name, role, cluster, phase, warnings, children }: ReportedNodeStatus,
   container = name,
 ) => ({
@@ -41,71 +42,84 @@ const fromStatus = (
   children: children.map(({ since: _, ...child }) => child),
 })
 
-/** From inside a node. What it takes is loaded only here: `ps` is called often, and has to be quick. */
-const fromMember = async (node: string, context: CommandContext): Promise<EngineNodeView[]> => {
-  const { isLocalNode: isHere, openRemoteNode: openFarNode } = await import(
-    '../../remote/remote-node.ts'
-  )
-  if (await isHere(node, context)) return nodesHere(context)
-  const { fetchRemoteStatus: farStatus } = await import('../../remote/remote-status.ts')
-  const { inferNodeContainer: containerOf } = await import('../../remote/remote-status.ts')
-  const far = openFarNode(node, context)
+/** From inside a node. Imports are deferred because `ps` is called often and must start fast. */
+const fetchMemberNode = async (
+  node: string,
+  context: CommandContext,
+): Promise<EngineNodeView[]> => {
+  const { isLocalNode, openRemoteNode } = await import('../../remote/remote-node.ts')
+  if (await isLocalNode(node, context)) return listLocalNodes(context)
+  const { fetchRemoteStatus, inferNodeContainer } = await import('../../remote/remote-status.ts')
+  const remote = openRemoteNode(node, context)
   try {
-    const status = await farStatus(far)
-    return [fromStatus(status, containerOf(status))]
+    const status = await fetchRemoteStatus(remote)
+    return [toNodeView(status, inferNodeContainer(status))]
   } finally {
-    far.close()
+    remote.close()
   }
 }
 
-const nodesHere = async (context: CommandContext): Promise<EngineNodeView[]> => {
+const listLocalNodes = async (context: CommandContext): Promise<EngineNodeView[]> => {
   const docker = await context.docker()
   if (!context.inNode) return listNodeViews(docker)
   try {
     const boot = JSON.parse((await readFileIfExists(join(context.runDir, 'boot.json'))) ?? '{}')
-    const isOwn = ({ id }: EngineNodeView): boolean => id !== undefined && id === boot.id
-    const own = (await listNodeViews(docker)).filter(isOwn)
-    if (own.length > 0) return own
+    const isSelf = ({ id }: EngineNodeView): boolean => id !== undefined && id === boot.id
+    const self = (await listNodeViews(docker)).filter(isSelf)
+    if (self.length > 0) return self
   } catch {
-    // No socket in here, or an engine that does not answer: the node's own file is enough.
+    // This node has no Docker socket, or the engine does not answer: its status file is enough.
   }
-  return fromFiles(context)
+  return readLocalStatus(context)
 }
 
-/** Undefined: the node is on another engine, and a node of this one has to ask it. */
-const nodesToShow = async (
+/** Undefined if the node is on another engine, so that a local node has to query it. */
+const selectNodes = async (
   node: string | undefined,
   context: CommandContext,
 ): Promise<EngineNodeView[] | undefined> => {
-  if (node === undefined) return nodesHere(context)
-  if (context.inNode) return fromMember(node, context)
+  if (node === undefined) return listLocalNodes(context)
+  if (context.inNode) return fetchMemberNode(node, context)
   const docker = await context.docker()
   const nodes = await findNodes(docker, [node])
   if (!isOnEngine(nodes, node)) return undefined
   return listNodeViews(docker, resolveNode(nodes, node).containerId)
 }
 
-const psOfCluster = async (
-  { node, json }: Options,
+/** For text output: gives the node of a host the host's name. */
+const nameMachines = async (
+  nodes: EngineNodeView[],
+  context: CommandContext,
+): Promise<EngineNodeView[]> => {
+  if (!nodes.some(({ role }) => role === HOST_ROLE)) return nodes
+  if (!context.inNode) return withHostNames(await context.docker(), nodes)
+  const { fetchMachines } = await import('../../local/machines.ts')
+  return withMachines(await fetchMachines(context), nodes)
+}
+
+const printCluster = async (
+  { node, json }: PsCommandOptions,
   context: CommandContext,
 ): Promise<number | undefined> => {
   if (!context.inNode) {
-    return runInNode(context.argv, { node, stdin: false, asksOthers: true }, context)
+    return runInNode(context.argv, { node, stdin: false, allowsRemoteNode: true }, context)
   }
-  const { listClusterNodes: viewCluster } = await import('../../remote/cluster-view.ts')
-  const nodes = await viewCluster(context)
+  const { listClusterNodes } = await import('../../remote/cluster-view.ts')
+  const nodes = await listClusterNodes(context)
   if (json) context.out.line(JSON.stringify(nodes, null, 2))
   else {
     const { renderCluster } = await import('../../output/cluster-table.ts')
-    context.out.write(renderCluster(nodes, context.out, Date.now()))
+    const { fetchMachines } = await import('../../local/machines.ts')
+    const named = withMachines(await fetchMachines(context), nodes)
+    context.out.write(renderCluster(named, context.out, Date.now()))
   }
   return 0
 }
 
-export const ps = defineCommand<Options>({
-  summary: 'list the nodes of this engine and their children',
+export const ps = defineCommand<PsCommandOptions>({
+  summary: 'list the nodes of this engine, their children, and the replicas of services',
   description:
-    'Lists stopped nodes and children that are not created yet, too. Where hosts share the services of Compose files, lists their replicas on all hosts. Inside a node, lists only that node. With --node, lists one node on any host of the cluster. With --cluster, lists all nodes of the cluster on all hosts, with the ports that they advertise; a node that does not answer within 5 s is listed with the reason.',
+    'Includes stopped nodes and children that are not created yet. If hosts share the services of Compose files, lists their replicas on all hosts. Inside a node, lists only that node. With --node, lists one node on any host of the cluster. With --cluster, lists all nodes of the cluster on all hosts, with the ports that they advertise; a node that does not answer within 5 s is listed with the reason.',
   arguments: [],
   options: [
     anyNodeOption(),
@@ -121,24 +135,25 @@ export const ps = defineCommand<Options>({
       'the children that keep failing',
     ],
   ],
-  place: 'anywhere',
-  asksOthers: true,
+  runsIn: 'anywhere',
+  allowsRemoteNode: true,
   run: async ({ node, cluster, services, json }, context) => {
     if (services)
       return (await import('../../services/print-services.ts')).printServices(json, context)
-    if (cluster) return psOfCluster({ ...(node !== undefined && { node }), json }, context)
-    const nodes = await nodesToShow(node, context)
+    if (cluster) return printCluster({ ...(node !== undefined && { node }), json }, context)
+    const nodes = await selectNodes(node, context)
     if (nodes === undefined) {
-      return runInNode(context.argv, { node, stdin: false, asksOthers: true }, context)
+      return runInNode(context.argv, { node, stdin: false, allowsRemoteNode: true }, context)
     }
     if (json) context.out.line(JSON.stringify(nodes, null, 2))
     else if (nodes.length === 0) context.err.line(NO_NODE)
     else if (
       node === undefined &&
-      nodes.some(({ role, phase }) => role === 'host' && phase === 'up')
+      nodes.some(({ role, phase }) => role === HOST_ROLE && phase === 'up')
     ) {
       await (await import('../../services/print-services.ts')).printNodesAndServices(nodes, context)
-    } else context.out.write(renderNodes(nodes, context.out, Date.now()))
+    } else
+      context.out.write(renderNodes(await nameMachines(nodes, context), context.out, Date.now()))
     return 0
   },
 })

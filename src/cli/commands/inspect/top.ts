@@ -3,67 +3,73 @@ import { createWaker } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, nodeOption, option } from '../../command.ts'
-import { listNodeViews } from '../../engine/node-views.ts'
+import { listNodeViews, withHostNames } from '../../engine/node-views.ts'
 import { type EngineNode, findNodes, selectRunningNode } from '../../engine/nodes.ts'
 import { captureInNode } from '../../engine/run-in-node.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { collectNodeReport } from '../../local/collect-report.ts'
+import { fetchMachinesForReport } from '../../local/machines.ts'
 import { withFullScreen } from '../../output/full-screen.ts'
 import { renderReport } from '../../output/node-report.ts'
 import { NO_NODE, renderNodes } from '../../output/node-table.ts'
 import { printable } from '../../output/printable.ts'
 import type { Screen } from '../../output/screen.ts'
 
-type Options = { node?: string; interval: number }
+type TopCommandOptions = { node?: string; interval: number }
 
-/** One frame: the status of the wanted or only running node, else all nodes of the engine. */
-const lookOnce = async (wanted: string | undefined, context: CommandContext): Promise<string> => {
-  if (context.inNode && wanted === undefined) {
-    return renderReport(await collectNodeReport(context), context.out, Date.now())
+/** The status of the named or only running node; otherwise all nodes of the engine. */
+const renderSnapshot = async (
+  name: string | undefined,
+  context: CommandContext,
+): Promise<string> => {
+  if (context.inNode && name === undefined) {
+    const report = await collectNodeReport(context)
+    const machines = await fetchMachinesForReport(report, context)
+    return renderReport(report, context.out, Date.now(), machines)
   }
   const docker = await context.docker()
-  const node = nodeToShow(await findNodes(docker, [wanted]), wanted)
+  const node = selectNode(await findNodes(docker, [name]), name)
   if (node) return captureInNode(docker, node, ['status'], context)
-  const view = await listNodeViews(docker)
-  return view.length === 0 ? NO_NODE : renderNodes(view, context.out, Date.now())
+  const nodes = await withHostNames(docker, await listNodeViews(docker))
+  return nodes.length === 0 ? NO_NODE : renderNodes(nodes, context.out, Date.now())
 }
 
-/** The named node, or the only one that runs. */
-const nodeToShow = (nodes: EngineNode[], wanted: string | undefined): EngineNode | undefined => {
-  if (wanted !== undefined) return selectRunningNode(nodes, wanted)
+/** The named node, or the only running one. */
+const selectNode = (nodes: EngineNode[], name: string | undefined): EngineNode | undefined => {
+  if (name !== undefined) return selectRunningNode(nodes, name)
   const running = nodes.filter(({ state }) => state === 'running')
   return running.length === 1 ? running[0] : undefined
 }
 
-/** What is shown, when it was read, and why there is nothing newer. */
-type Seen = { text: string; atMs: number; trouble?: string }
+/** The displayed text, when it was read, and the error that prevented a refresh. */
+type TopSnapshot = { text: string; atMs: number; error?: string }
 
-const lookAgain = async (
-  wanted: string | undefined,
-  before: Seen,
+const refresh = async (
+  name: string | undefined,
+  previous: TopSnapshot,
   context: CommandContext,
-): Promise<Seen> => {
+): Promise<TopSnapshot> => {
   try {
-    return { text: await lookOnce(wanted, context), atMs: Date.now() }
+    return { text: await renderSnapshot(name, context), atMs: Date.now() }
   } catch (error) {
-    return { ...before, trouble: describeError(error) }
+    return { ...previous, error: describeError(error) }
   }
 }
 
-const titleOf = (
-  { atMs, trouble }: Seen,
+const formatTitle = (
+  { atMs, error }: TopSnapshot,
   { interval, out: { paint } }: { interval: number; out: Screen },
 ): string => {
   const clock = new Date(atMs).toTimeString().slice(0, 8)
   const title = paint('dim', `serfnode top, every ${interval / 1000}s, q quits; as of ${clock}`)
-  return trouble === undefined ? title : `${title}\n${paint('red', printable(trouble))}`
+  return error === undefined ? title : `${title}\n${paint('red', printable(error))}`
 }
 
-export const top = defineCommand<Options>({
-  summary: 'show a node or all nodes of this engine, updated all the time',
+export const top = defineCommand<TopCommandOptions>({
+  summary: 'watch a node, or all nodes of this engine, live',
   description:
     'Shows the output of status for one node, or of ps for several, and keeps it up to date until you press q or Ctrl-C. If the node stops, it waits for its next start.',
-  arguments: [argument('[node]', 'container name, id or node name')],
+  arguments: [argument('[node]', 'container name or id, node name or host name')],
   options: [
     nodeOption(),
     option('-i, --interval <time>', 'time between updates, such as 1 or 500ms')
@@ -75,26 +81,26 @@ export const top = defineCommand<Options>({
     ['serfnode top web1 --interval 1', 'watch one node, updated every second'],
     ['docker exec -it web1 serfnode top', 'the same, on a host without the serfnode command'],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ node, interval }, context) => {
     const { out } = context
     if (!out.isTty) {
       throw new CliError('usage', 'top needs a terminal', {
-        hint: 'with docker exec, add -it; for a file or a program use serfnode status or serfnode ps',
+        hint: 'with docker exec, add -it; in a script, use serfnode status or serfnode ps',
       })
     }
-    // Fails at once for a name that no node has; only later is a missing node waited for.
-    let seen: Seen = { text: await lookOnce(node, context), atMs: Date.now() }
+    // An unknown name fails here at once; a node that disappears later is waited for.
+    let snapshot: TopSnapshot = { text: await renderSnapshot(node, context), atMs: Date.now() }
     await withFullScreen(context, async (draw, quit) => {
       const wake = createWaker()
       out.onResize(wake.now, quit)
       const ended = once(quit, 'abort')
       while (!quit.aborted) {
-        draw(`${titleOf(seen, { interval, out })}\n\n${seen.text}`)
+        draw(`${formatTitle(snapshot, { interval, out })}\n\n${snapshot.text}`)
         await wake.next(interval, quit)
-        const next = lookAgain(node, seen, { ...context, signal: quit })
+        const next = refresh(node, snapshot, { ...context, signal: quit })
         // The user can quit even while the engine hangs.
-        await Promise.race([next.then((one) => (seen = one)), ended])
+        await Promise.race([next.then((refreshed) => (snapshot = refreshed)), ended])
       }
     })
     return context.signal.aborted ? 130 : 0

@@ -24,7 +24,7 @@ import { printable } from '../../output/printable.ts'
 import { warn } from '../../output/screen.ts'
 import { projectName } from '../../project-name.ts'
 
-type Options = {
+type BuildCommandOptions = {
   dir?: string
   tag: string
   from?: string
@@ -33,55 +33,63 @@ type Options = {
   json?: boolean
 }
 
-const plan = async (dir: string, from: string | undefined) => {
-  const written = await readFileIfExists(join(dir, 'Dockerfile'))
+const planBuild = async (dir: string, from: string | undefined) => {
+  const userDockerfile = await readFileIfExists(join(dir, 'Dockerfile'))
   const hasYaml = (await readFileIfExists(join(dir, SERFNODE_YML)).catch(() => '')) !== undefined
-  // A Dockerfile may get its YAML from elsewhere; without a Dockerfile there must be a project here.
-  const project = hasYaml || written === undefined ? await readNodeProject(dir) : undefined
-  if (written !== undefined && from !== undefined) {
+  // A Dockerfile may get its YAML from elsewhere; without a Dockerfile the YAML is required.
+  const project = hasYaml || userDockerfile === undefined ? await readNodeProject(dir) : undefined
+  if (userDockerfile !== undefined && from !== undefined) {
     throw new CliError(
       'usage',
       `--from ${from}: not possible, since ${dir} has a Dockerfile; change its FROM line instead`,
     )
   }
-  const code = await planHandlers(dir, project?.handlers, written)
+  const handlers = await planHandlers(dir, project?.handlers, userDockerfile)
   const files = project ? [SERFNODE_YML, ...project.files.map((file) => relative(dir, file))] : []
-  const inFolder = (file: string): boolean => file.startsWith(`${HANDLERS_FOLDER}/`)
-  const others = [...code.files, ...Object.keys(code.bundles)].filter((file) => !inFolder(file))
-  const named = [...new Set([...files, ...others])]
-  // A node does not start when a file that its YAML names is not there.
-  const beside = named.filter((file) => file !== SERFNODE_YML && !file.startsWith('..'))
-  const added = written === undefined ? [] : findUncopiedFiles(written, beside)
-  const text =
-    written === undefined
+  const isInHandlersFolder = (file: string): boolean => file.startsWith(`${HANDLERS_FOLDER}/`)
+  const handlerFiles = [...handlers.files, ...Object.keys(handlers.bundles)].filter(
+    (file) => !isInHandlersFolder(file),
+  )
+  const requiredFiles = [...new Set([...files, ...handlerFiles])]
+  // A node does not start if a file named in its YAML is missing.
+  const copyableFiles = requiredFiles.filter(
+    (file) => file !== SERFNODE_YML && !file.startsWith('..'),
+  )
+  const added = userDockerfile === undefined ? [] : findUncopiedFiles(userDockerfile, copyableFiles)
+  const dockerfile =
+    userDockerfile === undefined
       ? generateDockerfile({
           from: from ?? 'serfnode',
-          files: named,
-          folders: code.hasFolder ? [HANDLERS_FOLDER] : [],
+          files: requiredFiles,
+          folders: handlers.hasFolder ? [HANDLERS_FOLDER] : [],
         })
-      : appendCopy(written, added)
-  const needs = findBuildkitFeatures(text)
+      : appendCopy(userDockerfile, added)
+  const buildkitFeatures = findBuildkitFeatures(dockerfile)
   return {
-    warnings: [...(project?.warnings ?? []), ...code.warnings, ...unsupportedMountWarnings(needs)],
-    buildkit: needs.length > 0,
-    replaced: { Dockerfile: appendExpose(text, project?.expose ?? []), ...code.bundles },
-    always: written === undefined ? [...new Set([...files, ...code.files])] : added,
+    warnings: [
+      ...(project?.warnings ?? []),
+      ...handlers.warnings,
+      ...unsupportedMountWarnings(buildkitFeatures),
+    ],
+    buildkit: buildkitFeatures.length > 0,
+    replaced: { Dockerfile: appendExpose(dockerfile, project?.expose ?? []), ...handlers.bundles },
+    always: userDockerfile === undefined ? [...new Set([...files, ...handlers.files])] : added,
   }
 }
 
-const assertFolder = async (dir: string, shown: string): Promise<void> => {
-  const found = await stat(dir).catch(() => undefined)
-  if (found?.isDirectory()) return
+const assertFolder = async (dir: string, displayPath: string): Promise<void> => {
+  const stats = await stat(dir).catch(() => undefined)
+  if (stats?.isDirectory()) return
   throw new CliError(
     'usage',
-    `build ${shown}: ${found ? 'this is not a folder' : 'no such folder'}`,
+    `build ${displayPath}: ${stats ? 'this is not a folder' : 'no such folder'}`,
   )
 }
 
-const buildIt = async (
+const runBuild = async (
   docker: Docker,
-  { dir, tag, pull, cache }: Options & { dir: string },
-  { replaced, always, buildkit }: Awaited<ReturnType<typeof plan>>,
+  { dir, tag, pull, cache }: BuildCommandOptions & { dir: string },
+  { replaced, always, buildkit }: Awaited<ReturnType<typeof planBuild>>,
   { err, signal }: CommandContext,
 ): Promise<string> => {
   const progress = createBuildOutput(err)
@@ -106,8 +114,8 @@ const buildIt = async (
   }
 }
 
-export const build = defineCommand<Options>({
-  summary: 'build an image from a project',
+export const build = defineCommand<BuildCommandOptions>({
+  summary: 'build a node image from a project',
   description: `Checks ${SERFNODE_YML}, then builds the image with DIR/Dockerfile. Without a Dockerfile, it uses the image serfnode and adds the YAML and handlers/. Files that the YAML names are added if the Dockerfile does not copy them, and the ports in the YAML are exposed. Handler modules are type-checked and bundled if esbuild and TypeScript are installed. A Dockerfile that needs BuildKit is built with the BuildKit of the Docker engine.`,
   arguments: [argument('[dir]', 'the project; default: the current folder')],
   options: [
@@ -124,20 +132,20 @@ export const build = defineCommand<Options>({
       'with a base image of your own',
     ],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async (options, context) => {
-    const shown = options.dir ?? '.'
-    const dir = resolve(context.cwd, shown)
-    await assertFolder(dir, shown)
-    const planned = await plan(dir, options.from)
+    const displayPath = options.dir ?? '.'
+    const dir = resolve(context.cwd, displayPath)
+    await assertFolder(dir, displayPath)
+    const plan = await planBuild(dir, options.from)
     const { err, out } = context
-    for (const warning of planned.warnings) {
+    for (const warning of plan.warnings) {
       warn(err, printable(warning))
     }
     const docker = await context.docker()
-    if (findBaseImages(planned.replaced.Dockerfile).some(isSerfnodeImage))
+    if (findBaseImages(plan.replaced.Dockerfile).some(isSerfnodeImage))
       await ensureSerfnodeImage(docker, context)
-    const id = await buildIt(docker, { ...options, dir }, planned, context)
+    const id = await runBuild(docker, { ...options, dir }, plan, context)
     const { tag } = options
     out.line(options.json ? JSON.stringify({ image: tag, id }) : tag)
     return 0

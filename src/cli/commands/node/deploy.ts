@@ -1,8 +1,3 @@
-import { access, constants } from 'node:fs/promises'
-import { connectDocker, type Docker } from '../../../drivers/docker/client.ts'
-import { parseEngineAddress } from '../../../drivers/docker/endpoint/address.ts'
-import { connectSshHost, type SshHost } from '../../../drivers/docker/endpoint/ssh.ts'
-import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { removeNode } from '../../../runtime/children/remove-node.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, listOption, option } from '../../command.ts'
@@ -11,114 +6,61 @@ import { deployHost, stopHost } from '../../deploy/deploy-host.ts'
 import { findDeployedNode } from '../../deploy/ensure-node.ts'
 import { installDocker } from '../../deploy/install-docker.ts'
 import { currentImageName, findImageToDeploy } from '../../deploy/local-image.ts'
-import { localRegistryLogins, REMOTE_TIMEOUT_MS } from '../../engine/connect.ts'
+import { type SshLoginOptions, sshLoginOptions, withSshEngine } from '../../engine/ssh-engine.ts'
+import { nodeStopTimeoutS } from '../../engine/stop-timeout.ts'
 import { findHostNode } from '../../hosts/host-node.ts'
 import { isSerfnodeImage } from '../../image/base-image.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { createProgress } from '../../output/progress.ts'
 import { projectName } from '../../project-name.ts'
-import { nodeStopTimeoutS } from '../app/stop.ts'
 
-type Options = DeployNodeOptions & {
-  ip: string
-  user: string
-  key?: string
-  acceptNew?: boolean
-  deploy?: boolean
-  stop?: boolean
-  docker?: boolean
-}
-
-type Place = { host: SshHost; docker: Docker }
-
-/** A container keeps no known_hosts file, and has no shell in which to try ssh by hand. */
-const inOurWords = (error: unknown): unknown => {
-  if (!isDockerError(error) || error.facts['hostKey'] !== 'unknown') return error
-  return new CliError('failed', error.message, {
-    hint: 'compare it with the fingerprint on that host: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub\nthen add --accept-new, or mount your known hosts: -v ~/.ssh/known_hosts:/root/.ssh/known_hosts:ro',
-  })
-}
-
-/** Ssh would only warn of it, and try others. */
-const assertReadable = async (key: string): Promise<void> => {
-  await access(key, constants.R_OK).catch((cause: unknown) => {
-    throw new CliError('usage', `read the key ${key}`, {
-      cause,
-      hint: 'inside a container, mount the key and give its path there: -v ~/.ssh/id_ed25519:/key:ro ... --key /key',
-    })
-  })
-}
-
-/** Logs in for as long as `use` takes. */
-const onHost = async <T>(
-  { ip, user, key, acceptNew }: Options,
-  { signal, env }: CommandContext,
-  use: (place: Place) => Promise<T>,
-): Promise<T> => {
-  if (ip.includes('@')) {
-    throw new CliError('usage', `--ip ${ip}: expected only a host`, {
-      hint: 'give the user with --user',
-    })
+type DeployCommandOptions = DeployNodeOptions &
+  SshLoginOptions & {
+    deploy?: boolean
+    stop?: boolean
+    docker?: boolean
   }
-  if (key !== undefined) await assertReadable(key)
-  const address = parseEngineAddress(`ssh://${encodeURIComponent(user)}@${ip}`)
-  if (address.type !== 'ssh')
-    throw new CliError('usage', `--ip ${ip}: this is not a host name or address`)
-  const login = { signal, ...(key && { key }), ...(acceptNew && { acceptNew }) }
-  const host = await connectSshHost(address, login).catch((error: unknown) => {
-    throw inOurWords(error)
-  })
-  try {
-    return await use({
-      host,
-      docker: connectDocker({
-        endpoint: host.endpoint,
-        timeoutMs: REMOTE_TIMEOUT_MS,
-        logins: localRegistryLogins(env),
-      }),
-    })
-  } finally {
-    await host.close()
-  }
-}
 
-/** Without an image of one's own, the other machine is to share the services of this one. */
-const isForServices = async (
-  { image, name, role, peer, tokenFile }: Options,
+/** Without a node image of the user's, the machine becomes a host that shares this one's services. */
+const targetsHost = async (
+  { image, name, role, peer, tokenFile }: DeployCommandOptions,
   context: CommandContext,
 ): Promise<boolean> => {
   if ((image ?? name ?? role) !== undefined) return false
-  const here = await context.docker()
-  const own = await currentImageName(here)
-  if (own === undefined && (peer ?? tokenFile) !== undefined) return true
-  return (own === undefined || isSerfnodeImage(own)) && (await findHostNode(here)) !== undefined
+  const local = await context.docker()
+  const currentImage = await currentImageName(local)
+  if (currentImage === undefined && (peer ?? tokenFile) !== undefined) return true
+  return (
+    (currentImage === undefined || isSerfnodeImage(currentImage)) &&
+    (await findHostNode(local)) !== undefined
+  )
 }
 
-const stopNode = async (options: Options, context: CommandContext): Promise<void> => {
-  if (await isForServices(options, context)) {
-    const was = await onHost(options, context, ({ docker }) => stopHost(docker, context))
+const stopNode = async (options: DeployCommandOptions, context: CommandContext): Promise<void> => {
+  if (await targetsHost(options, context)) {
+    const wasHost = await withSshEngine(options, context, ({ docker }) => stopHost(docker, context))
     return context.err.line(
-      `${options.ip} ${was ? 'is no longer a host of the cluster' : 'runs no services'}`,
+      `${options.ip} ${wasHost ? 'is no longer a host of the cluster' : 'runs no services'}`,
     )
   }
   const image = async () => (await findImageToDeploy(await context.docker(), undefined)).name
   const name = options.name ?? projectName(options.image ?? (await image()))
-  await onHost(options, context, async ({ docker, host }) => {
-    const found = await findDeployedNode(docker, name)
+  await withSshEngine(options, context, async ({ docker, host }) => {
+    const node = await findDeployedNode(docker, name)
     const progress = createProgress(context.err)
-    if (!found) return context.err.line(`no node ${name} on ${host.at}`)
+    if (!node) return context.err.line(`no node ${name} on ${host.at}`)
     progress.update(`stopping ${name} on ${host.at}`)
-    const timeoutS = await nodeStopTimeoutS(docker, { containerId: found.Id })
-    await removeNode(docker, found.Id, { volumes: false, timeoutS })
+    const timeoutS = await nodeStopTimeoutS(docker, { containerId: node.Id })
+    await removeNode(docker, node.Id, { volumes: false, timeoutS })
     progress.done()
     context.err.line(`removed ${name} from ${host.at}`)
   })
 }
 
-export const deploy = defineCommand<Options>({
-  summary: 'copy an image to another host and start a node there',
+export const deploy = defineCommand<DeployCommandOptions>({
+  summary: 'copy a node image to another machine and start a node there',
   description:
-    'Works over ssh and needs no registry. Copies the image and the images of its children from this Docker engine to the other host, unless they are there already. The node joins the cluster of the nodes here, and its address is printed. If nothing has changed, a second run does nothing. Without this command, the image does the same: docker run --rm -v /var/run/docker.sock:/var/run/docker.sock IMAGE --deploy --ip HOST',
+    'Works over ssh and needs no registry. Copies the image and the images of its children from this Docker engine to the other machine, unless they are there already. The node joins the cluster of the nodes here, and its address is printed. If nothing has changed, a second run does nothing. Without an image, after serfnode up, this is serfnode host add. A node image can also deploy itself: docker run --rm -v /var/run/docker.sock:/var/run/docker.sock IMAGE --deploy --ip HOST',
   arguments: [
     argument(
       '[image]',
@@ -127,9 +69,7 @@ export const deploy = defineCommand<Options>({
   ],
   options: [
     option('--ip <host>', 'the host, HOST[:PORT]').makeOptionMandatory(),
-    option('--user <user>', 'the user to log in as').default('root'),
-    option('--key <path>', 'a private key; default: the keys that ssh finds, or a password'),
-    option('--accept-new', 'trust the host if its key is not known here yet'),
+    ...sshLoginOptions(),
     option('--deploy', 'start the node; the default, needed only with --docker'),
     option('--stop', 'remove the node there, with its children'),
     option('--docker', 'install Docker on the host (Debian, Ubuntu)'),
@@ -149,7 +89,6 @@ export const deploy = defineCommand<Options>({
       .default(60_000, '60s'),
   ],
   examples: [
-    ['serfnode deploy --ip 10.0.0.5', 'after serfnode up: that machine shares the work'],
     ['serfnode deploy my_web --ip 10.0.0.5 --role web', 'start a node on that host'],
     [
       'serfnode deploy my_web --ip 10.0.0.5 --user ops --docker --deploy',
@@ -157,7 +96,7 @@ export const deploy = defineCommand<Options>({
     ],
     ['serfnode deploy my_web --ip 10.0.0.5 --stop', 'remove the node again'],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async (options, context) => {
     if (options.stop && (options.deploy || options.docker)) {
       throw new CliError('usage', '--stop cannot be used with --deploy or --docker')
@@ -165,14 +104,14 @@ export const deploy = defineCommand<Options>({
     if (options.stop) return stopNode(options, context).then(() => 0)
     if (options.docker) {
       const progress = createProgress(context.err)
-      await onHost(options, context, ({ host }) => installDocker(host, progress, context))
+      await withSshEngine(options, context, ({ host }) => installDocker(host, progress, context))
       if (!options.deploy) return 0
     }
-    const here = await context.docker()
-    const isHost = await isForServices(options, context)
-    // Logs in again: the first login does not have the rights of the new group `docker` yet.
-    const address = await onHost(options, context, (place) =>
-      isHost ? deployHost(place, options, context) : deployNode(place, here, options, context),
+    const local = await context.docker()
+    const isHost = await targetsHost(options, context)
+    // A new login: the first one does not have the rights of the new group `docker` yet.
+    const address = await withSshEngine(options, context, (target) =>
+      isHost ? deployHost(target, options, context) : deployNode(target, local, options, context),
     )
     context.out.line(address)
     return 0

@@ -11,11 +11,11 @@ import { readStdin } from '../../input/stdin.ts'
 import { emitViaAgent, isAgentDown } from '../../local/agent-api.ts'
 import { openSerf } from '../../local/open-serf.ts'
 
-type Options = { name: string; payload?: string }
+type EventCommandOptions = { name: string; payload?: string }
 
-export const event = defineCommand<Options>({
+export const event = defineCommand<EventCommandOptions>({
   summary: 'send a user event to all members',
-  description: `Gossip carries ${MAX_USER_EVENT_BYTES} bytes for name and payload, ${maxPayloadBytes('8 long..')} of them for the payload if the name has 8 characters. Nodes fetch larger payloads, up to ${MAX_LARGE_PAYLOAD_BYTES} bytes, over the peer channel. A node can send ${EVENTS_PER_SECOND} events a second, and ${EVENT_BURST} at once; it refuses more. Events may arrive in another order.`,
+  description: `Gossip carries ${MAX_USER_EVENT_BYTES} bytes for name and payload, ${maxPayloadBytes('8 long..')} of them for the payload if the name has 8 characters. Nodes fetch larger payloads, up to ${MAX_LARGE_PAYLOAD_BYTES} bytes, over the peer channel. A node can send ${EVENTS_PER_SECOND} events a second, in bursts of up to ${EVENT_BURST}; it refuses more. Events may arrive out of order.`,
   arguments: [
     argument('<name>', '1 to 64 printable characters without spaces'),
     argument('[payload]', 'the payload; - reads it from stdin'),
@@ -28,7 +28,7 @@ export const event = defineCommand<Options>({
       'with a payload that does not appear on the command line',
     ],
   ],
-  place: 'node',
+  runsIn: 'node',
   readsStdin: ({ payload }) => payload === '-',
   run: async ({ name, payload }, context) => {
     const bytes = payload === '-' ? await readStdin(context.stdin) : Buffer.from(payload ?? '')
@@ -39,16 +39,16 @@ export const event = defineCommand<Options>({
       throw new CliError('usage', 'send the event', { cause })
     }
     try {
-      // The agent counts all events that the node sends, for the limit.
+      // Go through the agent, which enforces the rate limit for the whole node.
       await emitViaAgent(name, bytes, context)
       return 0
     } catch (error) {
       if (!isAgentDown(error)) throw error
     }
     if (isLarge) {
-      const most = `only ${maxPayloadBytes(name)} are possible with this name while the agent of this node does not answer`
-      const what = `event ${name}: the payload has ${bytes.length} bytes, ${most}`
-      throw new CliError('usage', `send the event: ${what}`)
+      const limit = `only ${maxPayloadBytes(name)} are possible with this name while the agent of this node does not answer`
+      const problem = `event ${name}: the payload has ${bytes.length} bytes, ${limit}`
+      throw new CliError('usage', `send the event: ${problem}`)
     }
     using serf = await openSerf(context)
     await serf.event(name, bytes, { coalesce: false })

@@ -14,7 +14,7 @@ import { findOrphanedHelpers, removeOrphanedHelper } from '../../gc/orphaned-hel
 import { findLeftoverSharedVolumes } from '../../gc/shared-volumes.ts'
 import { confirm } from '../../input/confirm.ts'
 
-type Options = {
+type GcCommandOptions = {
   cluster?: string
   volumes?: boolean
   dryRun?: boolean
@@ -22,8 +22,8 @@ type Options = {
   after?: string
 }
 
-/** What `gc --json` prints of one container. */
-type Collected = {
+/** A container in the output of `gc --json`. */
+type CollectedContainer = {
   container: string
   /** The node and child that it belonged to; a helper container has neither. */
   node?: string
@@ -33,15 +33,20 @@ type Collected = {
   error?: string
 }
 
-/** What `gc --volumes --json` prints of one volume besides. */
+/** A volume in the output of `gc --volumes --json`. */
 type CollectedVolume = Pick<LeftOver, 'volume' | 'node' | 'child' | 'target'> & {
   removed: boolean
   error?: string
 }
 
-const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
+const SILENT_LOG: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 
-const collected = ({ name, node, child, state }: Orphan): Omit<Collected, 'removed'> => ({
+const toCollectedContainer = ({
+  name,
+  node,
+  child,
+  state,
+}: Orphan): Omit<CollectedContainer, 'removed'> => ({
   container: name,
   node,
   child,
@@ -50,63 +55,75 @@ const collected = ({ name, node, child, state }: Orphan): Omit<Collected, 'remov
 
 const collectContainers = async (
   docker: Docker,
-  isWanted: (one: { cluster: string }) => boolean,
+  isSelected: (item: { cluster: string }) => boolean,
   dryRun: boolean,
-): Promise<Collected[]> => {
-  // Somebody else is about to remove the others.
-  const orphans = (await findOrphans(docker)).filter((one) => isWanted(one) && !one.isGoing)
-  const helpers = (await findOrphanedHelpers(docker, Date.now() / 1000)).filter(isWanted)
-  const failures = dryRun ? [] : await removeOrphans(docker, orphans, silent)
-  const errorOf = new Map(failures.map(({ orphan, error }) => [orphan.id, describeError(error)]))
+): Promise<CollectedContainer[]> => {
+  // Skip orphans that another process is about to remove.
+  const orphans = (await findOrphans(docker)).filter(
+    (orphan) => isSelected(orphan) && !orphan.isGoing,
+  )
+  const helpers = (await findOrphanedHelpers(docker, Date.now() / 1000)).filter(isSelected)
+  const failures = dryRun ? [] : await removeOrphans(docker, orphans, SILENT_LOG)
+  const errors = new Map(failures.map(({ orphan, error }) => [orphan.id, describeError(error)]))
   return [
     ...orphans.map((orphan) => {
-      const error = errorOf.get(orphan.id)
+      const error = errors.get(orphan.id)
       const removed = !dryRun && error === undefined
-      return { ...collected(orphan), removed, ...(error !== undefined && { error }) }
+      return { ...toCollectedContainer(orphan), removed, ...(error !== undefined && { error }) }
     }),
     ...(await Promise.all(helpers.map((helper) => removeOrphanedHelper(docker, helper, dryRun)))),
   ]
 }
 
-const showContainer = (
-  { container, node, error }: Collected,
+const printContainer = (
+  { container, node, error }: CollectedContainer,
   dryRun: boolean,
-  at: CommandContext,
+  context: CommandContext,
 ) => {
-  const whose = node
-    ? ` (child of ${node}, which is gone)`
+  const origin = node
+    ? ` (child of ${node}, which was removed)`
     : ' (a helper container that was left behind)'
-  const deed = dryRun ? 'would remove' : error === undefined ? 'removed' : 'cannot remove'
-  const line = `${deed} ${container}${whose}${error === undefined ? '' : `: ${error}`}`
-  if (error === undefined) at.out.line(line)
-  else at.err.line(line)
+  const verb = dryRun ? 'would remove' : error === undefined ? 'removed' : 'cannot remove'
+  const line = `${verb} ${container}${origin}${error === undefined ? '' : `: ${error}`}`
+  if (error === undefined) context.out.line(line)
+  else context.err.line(line)
 }
 
-/** Those that may go; the others are shown as well, and why they stay. */
-const showVolumes = (left: readonly LeftOver[], { out }: CommandContext): LeftOver[] => {
-  for (const one of left) {
-    const why = one.isAwaited ? '; kept, since its node may want it again' : ''
-    out.line(`left: ${describeLeftover(one)}${why}`)
+/** Prints all leftover volumes, and returns those that may be removed. */
+const printVolumes = (leftovers: readonly LeftOver[], { out }: CommandContext): LeftOver[] => {
+  for (const leftover of leftovers) {
+    const why = leftover.isAwaited ? '; kept, since its node may need it again' : ''
+    out.line(`left: ${describeLeftover(leftover)}${why}`)
   }
-  return left.filter(({ isAwaited }) => !isAwaited)
+  return leftovers.filter(({ isAwaited }) => !isAwaited)
 }
 
-const mayRemove = async (going: readonly LeftOver[], context: CommandContext): Promise<boolean> => {
-  const what = going.length === 1 ? 'this volume' : `these ${going.length} volumes`
+const confirmRemoval = async (
+  removable: readonly LeftOver[],
+  context: CommandContext,
+): Promise<boolean> => {
+  const what = removable.length === 1 ? 'this volume' : `these ${removable.length} volumes`
   const answer = await confirm(`remove ${what} with all data?`, context)
   if (answer === undefined) context.err.line('to remove them with all data: serfnode gc --volumes')
   return answer ?? false
 }
 
-const removeVolumes = (docker: Docker, going: readonly LeftOver[]): Promise<CollectedVolume[]> =>
+const removeVolumes = (
+  docker: Docker,
+  removable: readonly LeftOver[],
+): Promise<CollectedVolume[]> =>
   Promise.all(
-    going.map(async (one) => {
-      const error = await removeLeftover(docker, one)
-      return { ...asKept(one), removed: error === undefined, ...(error !== undefined && { error }) }
+    removable.map(async (leftover) => {
+      const error = await removeLeftover(docker, leftover)
+      return {
+        ...toCollectedVolume(leftover),
+        removed: error === undefined,
+        ...(error !== undefined && { error }),
+      }
     }),
   )
 
-export const gc = defineCommand<Options>({
+export const gc = defineCommand<GcCommandOptions>({
   summary: 'remove containers and volumes left behind by removed nodes',
   description:
     'Children are left behind if a node is removed with docker rm -f, or if a task of Docker Swarm is killed. Their volumes stay for the next node of the same name. Volumes are removed only if you say yes, or with --volumes; named volumes are always kept.',
@@ -116,47 +133,51 @@ export const gc = defineCommand<Options>({
     option('--volumes', 'also remove the volumes that are left, with all data, without asking'),
     option('--dry-run', 'only show what would be removed'),
     jsonOption(),
-    // The work of the helper that a node with `--rm` starts at its end.
+    // Used by the helper container that a node started with `--rm` launches when it exits.
     option('--after <life>', 'only the children of this node, once it is gone').hideHelp(),
   ],
   examples: [
     ['serfnode gc --dry-run', 'show what would be removed'],
     ['serfnode gc', 'stop and remove these children, and ask about the volumes that are left'],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ cluster, volumes = false, dryRun = false, json, after }, context) => {
     const docker = await context.docker()
     if (after !== undefined) {
-      await removeChildrenAfterNode(docker, after, silent, context.signal)
+      await removeChildrenAfterNode(docker, after, SILENT_LOG, context.signal)
       return 0
     }
-    const isWanted = (one: { cluster: string }): boolean =>
-      cluster === undefined || one.cluster === cluster
-    const all = await collectContainers(docker, isWanted, dryRun)
-    if (!json) for (const one of all) showContainer(one, dryRun, context)
+    const isSelected = (item: { cluster: string }): boolean =>
+      cluster === undefined || item.cluster === cluster
+    const containers = await collectContainers(docker, isSelected, dryRun)
+    if (!json) for (const container of containers) printContainer(container, dryRun, context)
 
-    const left = (await findLeftovers(docker)).filter(isWanted)
-    // These volumes do not show which cluster they were of.
-    if (cluster === undefined) left.push(...(await findLeftoverSharedVolumes(docker)))
-    const going = json ? left.filter(({ isAwaited }) => !isAwaited) : showVolumes(left, context)
-    const areGoing =
-      !dryRun && going.length > 0 && (volumes || (!json && (await mayRemove(going, context))))
-    const gone = areGoing ? await removeVolumes(docker, going) : []
+    const leftovers = (await findLeftovers(docker)).filter(isSelected)
+    // Shared volumes do not record their cluster.
+    if (cluster === undefined) leftovers.push(...(await findLeftoverSharedVolumes(docker)))
+    const removable = json
+      ? leftovers.filter(({ isAwaited }) => !isAwaited)
+      : printVolumes(leftovers, context)
+    const shouldRemove =
+      !dryRun &&
+      removable.length > 0 &&
+      (volumes || (!json && (await confirmRemoval(removable, context))))
+    const removed = shouldRemove ? await removeVolumes(docker, removable) : []
     if (json) {
-      const shown = dryRun ? going.map(asKept) : gone
-      context.out.line(JSON.stringify([...all, ...(volumes ? shown : [])], null, 2))
+      const reported = dryRun ? removable.map(toCollectedVolume) : removed
+      context.out.line(JSON.stringify([...containers, ...(volumes ? reported : [])], null, 2))
     } else {
-      for (const { volume, error } of gone) {
+      for (const { volume, error } of removed) {
         if (error === undefined) context.out.line(`removed volume ${volume}`)
         else context.err.line(`cannot remove volume ${volume}: ${error}`)
       }
-      if (all.length + left.length === 0) context.err.line('nothing to remove')
+      if (containers.length + leftovers.length === 0) context.err.line('nothing to remove')
     }
-    return [...all, ...gone].some(({ error }) => error !== undefined) ? 1 : 0
+    return [...containers, ...removed].some(({ error }) => error !== undefined) ? 1 : 0
   },
 })
 
-const asKept = ({ volume, node, child, target }: LeftOver): CollectedVolume => ({
+const toCollectedVolume = ({ volume, node, child, target }: LeftOver): CollectedVolume => ({
   volume,
   node,
   ...(child !== undefined && { child }),

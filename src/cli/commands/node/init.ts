@@ -5,34 +5,34 @@ import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand } from '../../command.ts'
 import { findInstalledFile } from '../../installed-files.ts'
 
-type Options = { dir?: string }
+type InitCommandOptions = { dir?: string }
 
-/** The schema that the template's first line points editors to; generated, so it is never outdated. */
+/** The template's first line points editors to this file. It is generated, so it is never outdated. */
 const SCHEMA_FILE = 'serfnode.schema.json'
 
 const templatesDir = (): string => {
-  const found = findInstalledFile('templates/serfnode.yml')
-  if (found) return dirname(found)
+  const template = findInstalledFile('templates/serfnode.yml')
+  if (template) return dirname(template)
   throw new CliError(
     'failed',
     'find the templates: they are missing in this installation of Serfnode',
   )
 }
 
-const filesBelow = async (dir: string): Promise<string[]> => {
+const listFiles = async (dir: string): Promise<string[]> => {
   const entries = await readdir(dir, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile())
   return files.map(({ parentPath, name }) => relative(dir, join(parentPath, name))).sort()
 }
 
-const isThere = (path: string): Promise<boolean> =>
+const exists = (path: string): Promise<boolean> =>
   lstat(path).then(
     () => true,
     () => false,
   )
 
-export const init = defineCommand<Options>({
-  summary: 'write a small commented project to begin with',
+export const init = defineCommand<InitCommandOptions>({
+  summary: 'create a small, commented node project',
   description: 'Never overwrites a file: if one of the files exists, nothing is written.',
   arguments: [
     argument(
@@ -48,31 +48,31 @@ export const init = defineCommand<Options>({
       'the same, on a host that has only Docker',
     ],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ dir = '.' }, { cwd, out }) => {
     const target = resolve(cwd, dir)
     const templates = templatesDir()
-    const texts = new Map<string, string>()
-    for (const name of await filesBelow(templates)) {
-      texts.set(name, await readFile(join(templates, name), 'utf8'))
+    const contents = new Map<string, string>()
+    for (const name of await listFiles(templates)) {
+      contents.set(name, await readFile(join(templates, name), 'utf8'))
     }
-    texts.set(SCHEMA_FILE, `${JSON.stringify(serfnodeSchema(), null, 2)}\n`)
+    contents.set(SCHEMA_FILE, `${JSON.stringify(serfnodeSchema(), null, 2)}\n`)
 
-    const there: string[] = []
-    for (const name of texts.keys()) if (await isThere(join(target, name))) there.push(name)
-    if (there.length > 0) {
+    const existing: string[] = []
+    for (const name of contents.keys()) if (await exists(join(target, name))) existing.push(name)
+    if (existing.length > 0) {
       throw new CliError(
         'exists',
-        `write a project into ${dir}: these files exist already: ${there.join(', ')}`,
+        `write a project into ${dir}: these files exist already: ${existing.join(', ')}`,
         {
           hint: 'nothing was written; choose another folder: serfnode init DIR',
         },
       )
     }
     await mkdir(target, { recursive: true })
-    for (const [name, text] of texts) {
+    for (const [name, text] of contents) {
       await mkdir(dirname(join(target, name)), { recursive: true })
-      // A script that is a handler has to be executable, whatever became of the template's mode.
+      // Handler scripts must be executable even if the installation lost the template's mode.
       const mode = text.startsWith('#!') ? 0o777 : 0o666
       await writeFile(join(target, name), text, { flag: 'wx', mode })
       out.line(relative(cwd, join(target, name)) || name)

@@ -17,10 +17,12 @@ import {
 } from '../../command.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { readStdin } from '../../input/stdin.ts'
+import { fetchMachines } from '../../local/machines.ts'
 import { queryMembers } from '../../local/query-members.ts'
+import { displayName, type Machines, NO_MACHINES, toMemberName } from '../../output/machines.ts'
 import { printable, printableLines } from '../../output/printable.ts'
 
-type Options = {
+type QueryCommandOptions = {
   name: string
   payload?: string
   role?: string
@@ -30,85 +32,92 @@ type Options = {
   json?: boolean
 }
 
-/** The answer without the word SUCCESS, which the handlers of 2015 appended. */
+/** Removes the trailing SUCCESS that handlers of the 2015 Serfnode appended. */
 export const stripSuccessSuffix = (text: string): string => text.replace(/\n{1,2}SUCCESS\n?$/, '')
 
-/** The `key=value` pairs of `--tag` as an object. Throws CliError `usage`. */
-export const parseTags = (given: readonly string[]): Record<string, string> =>
+/** Parses the `key=value` pairs of `--tag`. Throws CliError `usage`. */
+export const parseTags = (pairs: readonly string[]): Record<string, string> =>
   Object.fromEntries(
-    given.map((text) => {
-      const at = text.indexOf('=')
-      if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]
+    pairs.map((text) => {
+      const separator = text.indexOf('=')
+      if (separator > 0 && separator < text.length - 1)
+        return [text.slice(0, separator), text.slice(separator + 1)]
       throw new CliError('usage', `expected --tag KEY=VALUE, found ${JSON.stringify(text)}`)
     }),
   )
 
-const filterOf = ({ role, nodeFilter, tag }: Options): MemberQueryFilter => ({
-  ...(nodeFilter && { nodes: nodeFilter }),
+const toFilter = (
+  { role, nodeFilter, tag }: QueryCommandOptions,
+  machines: Machines,
+): MemberQueryFilter => ({
+  ...(nodeFilter && { nodes: nodeFilter.map((name) => toMemberName(machines, name)) }),
   ...(role !== undefined && { role }),
   ...(tag && { tags: parseTags(tag) }),
 })
 
-const NO_MEMBER = 'list the members with: serfnode members'
+const NO_MEMBER_HINT = 'list the members with: serfnode members'
 
 const asCliError = (error: unknown): unknown => {
   if (error instanceof CliError && error.code === 'not-found') {
-    return new CliError('not-found', error.message, { hint: NO_MEMBER })
+    return new CliError('not-found', error.message, { hint: NO_MEMBER_HINT })
   }
   if (!(error instanceof EventError)) return error
   if (error.code === 'no-member') {
-    return new CliError('not-found', error.message, { hint: NO_MEMBER })
+    return new CliError('not-found', error.message, { hint: NO_MEMBER_HINT })
   }
   const code = error.code === 'lost' ? 'failed' : 'usage'
-  return new CliError(code, 'ask the members', { cause: error })
+  return new CliError(code, 'query the members', { cause: error })
 }
 
-type Answer = Extract<MemberQueryRecord, { type: 'answer' }>
-type End = Extract<MemberQueryRecord, { type: 'end' }>
+type QueryAnswerRecord = Extract<MemberQueryRecord, { type: 'answer' }>
+type QueryEndRecord = Extract<MemberQueryRecord, { type: 'end' }>
+type QueryOutput = { json: boolean | undefined; machines: Machines }
 
-/** The answer for a terminal, without the newline that ends the output of a script. */
-export const formatAnswer = (said: PayloadFields): string =>
-  'payload' in said
-    ? printableLines(stripSuccessSuffix(said.payload).replace(/\r?\n$/, ''))
-    : `base64 ${said.payload_base64}`
+/** Formats an answer for a terminal, without the trailing newline of a script's output. */
+export const formatAnswer = (fields: PayloadFields): string =>
+  'payload' in fields
+    ? printableLines(stripSuccessSuffix(fields.payload).replace(/\r?\n$/, ''))
+    : `base64 ${fields.payload_base64}`
 
 const printAnswer = (
-  { id, name, payload }: Answer,
+  { id, name, payload }: QueryAnswerRecord,
   { out }: CommandContext,
-  json = false,
+  { json, machines }: QueryOutput,
 ): void => {
-  const said = toPayloadFields(payload)
+  const fields = toPayloadFields(payload)
   if (!json) {
-    out.line(`${out.paint('bold', `${printable(name)}:`)} ${formatAnswer(said)}`)
+    out.line(
+      `${out.paint('bold', `${printable(displayName(machines, name))}:`)} ${formatAnswer(fields)}`,
+    )
     return
   }
-  if ('payload' in said) said.payload = stripSuccessSuffix(said.payload)
-  out.line(JSON.stringify({ id, name, ...said }))
+  if ('payload' in fields) fields.payload = stripSuccessSuffix(fields.payload)
+  out.line(JSON.stringify({ id, name, ...fields }))
 }
 
 const printEnd = (
-  { answered, none, silent }: End,
+  { answered, none, silent }: QueryEndRecord,
   { out, err }: CommandContext,
-  json = false,
+  { json, machines }: QueryOutput,
 ): void => {
   if (json) out.line(JSON.stringify({ answered, none, silent }))
   else if (answered === 0) err.line('no answer')
-  const names = silent.map(({ name }) => printable(name)).join(', ')
+  const names = silent.map(({ name }) => printable(displayName(machines, name))).join(', ')
   if (!json && silent.length > 0) err.line(`silent: ${names}`)
 }
 
-export const query = defineCommand<Options>({
-  summary: 'ask the members and print their answers',
+export const query = defineCommand<QueryCommandOptions>({
+  summary: 'query the members and print their answers',
   description:
-    'Prints each answer when it arrives, until all members have answered or the time is over, and then the members that did not respond. Members that have no handler for the query are not shown. Plain serf agents are waited for only if you name them. --json prints one object per line; the last one lists the members that did not respond.',
+    'Prints each answer as it arrives, until all members have answered or the timeout expires, and then the members that did not respond. Members without a handler for the query are not shown. Plain serf agents are waited for only if you name them. --json prints one object per line; the last one lists the members that did not respond.',
   arguments: [
     argument('<name>', 'the name of the query, for example where or ports'),
     argument('[payload]', 'the payload; - reads it from stdin'),
   ],
   options: [
-    option('--role <role>', 'ask only members of this role'),
-    listOption('--node-filter <name>', 'ask only this member (may be repeated)'),
-    listOption('--tag <key=value>', 'ask only members with this tag (may be repeated)'),
+    option('--role <role>', 'query only members of this role'),
+    listOption('--node-filter <name>', 'query only this member (may be repeated)'),
+    listOption('--tag <key=value>', 'query only members with this tag (may be repeated)'),
     option('--timeout <time>', 'how long to wait for answers, such as 5 or 500ms').argParser(
       parseDurationOption,
     ),
@@ -119,21 +128,22 @@ export const query = defineCommand<Options>({
     ['serfnode query where \'{"role": "mysql"}\'', 'the addresses of the mysql nodes'],
     ['serfnode query ports --role web --timeout 2 --json', 'the ports of the web nodes, as JSON'],
   ],
-  place: 'node',
+  runsIn: 'node',
   readsStdin: ({ payload }) => payload === '-',
   run: async (options, context) => {
     const { name, payload, timeout, json } = options
     const { signal } = context
+    const machines = json && !options.nodeFilter ? NO_MACHINES : await fetchMachines(context)
     const request: MemberQueryRequest = {
       name,
       payload: payload === '-' ? await readStdin(context.stdin) : Buffer.from(payload ?? ''),
-      filter: filterOf(options),
+      filter: toFilter(options, machines),
       ...(timeout !== undefined && { timeoutMs: timeout }),
     }
     try {
       for await (const record of queryMembers(request, context)) {
-        if (record.type === 'answer') printAnswer(record, context, json)
-        else printEnd(record, context, json)
+        if (record.type === 'answer') printAnswer(record, context, { json, machines })
+        else printEnd(record, context, { json, machines })
       }
     } catch (error) {
       throw asCliError(error)

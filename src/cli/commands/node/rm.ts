@@ -4,26 +4,26 @@ import { removeNode } from '../../../runtime/children/remove-node.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 import { type EngineNode, findNodes, resolveNode } from '../../engine/nodes.ts'
+import { nodeStopTimeoutS } from '../../engine/stop-timeout.ts'
 import { HOST_NODE, runsServices } from '../../hosts/host-node.ts'
 import { createProgress } from '../../output/progress.ts'
-import { nodeStopTimeoutS } from '../app/stop.ts'
 
-type Options = { nodes: string[]; volumes?: boolean; force?: boolean }
+type RmCommandOptions = { nodes: string[]; volumes?: boolean; force?: boolean }
 
-const REMEMBERED = `the services of this host keep running; to remove those of a project: serfnode down
+const HOST_STATE_NOTICE = `the services of this host keep running; to remove those of a project: serfnode down
 the volume ${HOST_NODE} remembers them and the other hosts for the next serfnode up; to forget them: docker volume rm ${HOST_NODE}`
 
-/** It would end with the node, before anything is removed. */
-const inItself = ({ container }: EngineNode): CliError =>
+/** The command would die with the node before anything is removed. */
+const selfRemovalError = ({ container }: EngineNode): CliError =>
   new CliError('usage', `remove ${container}: a node cannot remove itself`, {
     hint: `on its host: serfnode rm ${container}`,
   })
 
-export const rm = defineCommand<Options>({
+export const rm = defineCommand<RmCommandOptions>({
   summary: 'remove nodes with their children',
   description:
     'A running node first stops its children and leaves the cluster. Volumes stay, and the next node of the same name gets them. Named volumes are kept even with --volumes.',
-  arguments: [argument('<nodes...>', 'container name, id or node name')],
+  arguments: [argument('<nodes...>', 'container name or id, node name or host name')],
   options: [
     option('-v, --volumes', 'also remove the anonymous volumes of the node and its children'),
     option(
@@ -35,31 +35,34 @@ export const rm = defineCommand<Options>({
     ['serfnode rm web', 'stop and remove a node and its children'],
     ['serfnode rm -v web1 web2', 'also remove the data in their anonymous volumes'],
   ],
-  place: 'anywhere',
-  run: async ({ nodes: wanted, volumes = false, force = false }, context) => {
+  runsIn: 'anywhere',
+  run: async ({ nodes: names, volumes = false, force = false }, context) => {
     const docker = await context.docker()
-    const nodes = await findNodes(docker, wanted)
-    const chosen = new Set<EngineNode>()
-    for (const name of wanted) {
+    const nodes = await findNodes(docker, names)
+    const selected = new Set<EngineNode>()
+    for (const name of names) {
       try {
-        chosen.add(resolveNode(nodes, name))
+        selected.add(resolveNode(nodes, name))
       } catch (error) {
         const isMissing = error instanceof CliError && error.code === 'no-node'
         if (!force || !isMissing) throw error
         context.err.line(`no node ${name} on this engine`)
       }
     }
-    const own = context.inNode ? await getSelfContainerId(docker) : undefined
-    for (const node of chosen) if (node.containerId === own) throw inItself(node)
+    const selfId = context.inNode ? await getSelfContainerId(docker) : undefined
+    for (const node of selected) if (node.containerId === selfId) throw selfRemovalError(node)
     const containers = await Promise.all(
-      [...chosen].map(({ containerId }) => inspectIfExists(docker, containerId)),
+      [...selected].map(({ containerId }) => inspectIfExists(docker, containerId)),
     )
-    const hasMemory = containers.some(
-      (one) => one && runsServices(one) && one.Mounts.some(({ Name }) => Name === HOST_NODE),
+    const keepsHostState = containers.some(
+      (container) =>
+        container &&
+        runsServices(container) &&
+        container.Mounts.some(({ Name }) => Name === HOST_NODE),
     )
     const progress = createProgress(context.err)
-    // One after the other, since nodes may share volumes.
-    for (const node of chosen) {
+    // One at a time, since nodes may share volumes.
+    for (const node of selected) {
       progress.update(`removing ${node.container}`)
       await removeNode(docker, node.containerId, {
         volumes,
@@ -71,7 +74,7 @@ export const rm = defineCommand<Options>({
       })
     }
     progress.done()
-    if (hasMemory) context.err.line(REMEMBERED)
+    if (keepsHostState) context.err.line(HOST_STATE_NOTICE)
     return 0
   },
 })

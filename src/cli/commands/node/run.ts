@@ -1,5 +1,4 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
-import { resolveEngine } from '../../../drivers/docker/endpoint/resolve.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
 import { CliError } from '../../cli-error.ts'
@@ -7,7 +6,7 @@ import { argument, defineCommand, jsonOption, listOption, option } from '../../c
 import { recoverBackup } from '../../deploy/backup-node.ts'
 import { replaceNode } from '../../deploy/replace-node.ts'
 import { createUndoLog } from '../../deploy/undo-log.ts'
-import { defaultSocketPath } from '../../engine/choice.ts'
+import { resolveEngineAddress } from '../../engine/connect.ts'
 import { listNodes, primaryContainerName } from '../../engine/nodes.ts'
 import { ensureSerfnodeImage, isSerfnodeImage } from '../../image/base-image.ts'
 import { parseDurationOption } from '../../input/duration.ts'
@@ -24,7 +23,7 @@ import { withoutLocalPaths } from '../../run/local-paths.ts'
 import { startNode } from '../../run/start-node.ts'
 import { waitUntilUp } from '../../run/wait-until-up.ts'
 
-type Options = NodeRunOptions & {
+type RunCommandOptions = NodeRunOptions & {
   timeout: number
   replace?: boolean
   wait?: boolean
@@ -47,7 +46,7 @@ const requireImage = async (
     await docker.pullImage(image, { onProgress, signal }).catch((cause: unknown) => {
       throw new CliError('failed', `start a node from ${image}`, {
         cause,
-        // Else the registry has it, and wants a login.
+        // `denied` means that the registry needs a login, so this hint would mislead.
         ...(!isDockerError(cause, 'denied') && {
           hint: 'check the name with: docker images; or build the image with: serfnode build',
         }),
@@ -55,17 +54,17 @@ const requireImage = async (
     })
     progress.done()
   }
-  const found = await docker.inspectImage(image)
-  if (!found)
+  const inspected = await docker.inspectImage(image)
+  if (!inspected)
     throw new CliError('failed', `start a node from ${image}: the image was removed meanwhile`)
-  assertNodeImage(image, found)
-  return found
+  assertNodeImage(image, inspected)
+  return inspected
 }
 
-export const run = defineCommand<Options>({
+export const run = defineCommand<RunCommandOptions>({
   summary: 'start a node and print its address',
   description:
-    "Checks the settings, then starts the node with the Docker socket mounted. Publishes the ports for gossip (7946, or the next free one), for the channel between nodes (7947) and for names (7840), and the ports in the image's serfnode.yml. Prints the equivalent docker run line on stderr, and a warning if a child exits at once. For the variables of a node, see: serfnode --help",
+    "Checks the settings, then starts the node with the Docker socket mounted. Publishes the ports for gossip (7946, or the next free one), the peer channel (7947) and the proxy (7840), and the ports in the image's serfnode.yml. Prints the equivalent docker run line on stderr, and a warning if a child exits at once. For the variables of a node, see: serfnode help environment",
   arguments: [
     argument('<image>', 'an image built on serfnode'),
     argument('[yaml]', "a serfnode.yml to use in place of the image's"),
@@ -84,7 +83,7 @@ export const run = defineCommand<Options>({
     listOption('-l, --label <label>', 'a label of the container (may be repeated)'),
     option('--network <network>', 'the network of the node'),
     option('--restart <policy>', "Docker's restart policy for the node").default('unless-stopped'),
-    option('--privileged', 'give the node itself all rights of root on the host'),
+    option('--privileged', 'run the node itself as a privileged container'),
     option('--timeout <time>', 'how long to wait until it is up')
       .argParser(parseDurationOption)
       .default(60_000, '60s'),
@@ -101,51 +100,55 @@ export const run = defineCommand<Options>({
     ['serfnode run my_web --name web --replace', 'update a node to the new image of that name'],
     ['serfnode run serfnode ./serfnode.yml', 'without building an image: the YAML is mounted'],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async (options, context) => {
     const { out, err, signal, env, cwd } = context
     const docker = await context.docker()
-    const { address } = await resolveEngine(context.engine, env, () => defaultSocketPath(env))
-    const given = desiredNode(options, { cwd, env })
+    const address = await resolveEngineAddress(context)
+    const requested = desiredNode(options, { cwd, env })
     const progress = createProgress(err)
-    if (isSerfnodeImage(given.image)) await ensureSerfnodeImage(docker, context)
-    const image = await requireImage(docker, given.image, progress, signal)
-    const { settings, warnings } = await checkNode(docker, given, image.Config.Env)
+    if (isSerfnodeImage(requested.image)) await ensureSerfnodeImage(docker, context)
+    const image = await requireImage(docker, requested.image, progress, signal)
+    const { settings, warnings } = await checkNode(docker, requested, image.Config.Env)
     for (const warning of warnings) {
       warn(err, printable(warning))
     }
-    const wanted = await withoutLocalPaths(given, options.volume ?? [], address)
+    const portable = await withoutLocalPaths(requested, options.volume ?? [], address)
     const mounts = [
       `${await findHostSocketPath(docker, address)}:${DEFAULT_DOCKER_SOCKET}`,
-      ...wanted.volumes,
+      ...portable.volumes,
     ]
-    const whole = { ...wanted, volumes: mounts }
-    const tell = (up: { id: string; container: string; address: string }): void =>
+    const spec = { ...portable, volumes: mounts }
+    const printResult = (up: { id: string; container: string; address: string }): void =>
       out.line(options.json ? JSON.stringify(up) : up.address)
-    const { name: own } = whole
-    const takesPlace = options.replace && own !== undefined
-    // What an interrupted run has set aside.
-    if (takesPlace) await recoverBackup(docker, own, await inspectIfExists(docker, own))
-    const before =
-      takesPlace && (await listNodes(docker)).find((one) => primaryContainerName(one) === own)
-    if (before) {
+    const { name: requestedName } = spec
+    const isReplacing = options.replace && requestedName !== undefined
+    // An interrupted replacement may have left a backup of the old node.
+    if (isReplacing)
+      await recoverBackup(docker, requestedName, await inspectIfExists(docker, requestedName))
+    const oldNode =
+      isReplacing &&
+      (await listNodes(docker)).find(
+        (container) => primaryContainerName(container) === requestedName,
+      )
+    if (oldNode) {
       const { timeout: timeoutMs, wait } = options
-      const place = { settings, timeoutMs, wait, before: before.Id }
-      const node = { ...whole, name: own }
+      const replacement = { settings, timeoutMs, wait, before: oldNode.Id }
+      const node = { ...spec, name: requestedName }
       const undo = createUndoLog(context)
       try {
-        const up = await replaceNode(docker, { ...place, node }, { undo, progress }, context)
-        tell({ id: up.id, container: node.name, address: up.address })
+        const up = await replaceNode(docker, { ...replacement, node }, { undo, progress }, context)
+        printResult({ id: up.id, container: node.name, address: up.address })
         return 0
       } catch (error) {
         progress.done()
         await undo.run('this engine')
-        const old = await inspectIfExists(docker, before.Id)
-        if (old?.State.Running) err.line(`the old node runs again: ${old.Name.slice(1)}`)
+        const old = await inspectIfExists(docker, oldNode.Id)
+        if (old?.State.Running) err.line(`the old node is running again: ${old.Name.slice(1)}`)
         throw error
       }
     }
-    const { id, node } = await startNode(docker, whole, settings)
+    const { id, node } = await startNode(docker, spec, settings)
     const name = (await docker.inspectContainer(id)).Name.slice(1)
     err.line(formatDockerRun({ ...node, name }))
     for (const file of node.files ?? []) err.line(`with ${options.yaml} copied to /${file.name}`)
@@ -156,11 +159,11 @@ export const run = defineCommand<Options>({
     if (result.type === 'up') {
       const isNeeded = options.wait ?? false
       const up = { id, container: name, address: result.address }
-      if (!isNeeded) tell(up)
+      if (!isNeeded) printResult(up)
       const timeoutMs = options.timeout - (performance.now() - started)
       const hint = (isOver: boolean) => nextStepHint(name, isOver)
       await checkChildren(docker, { id, name }, { timeoutMs, isNeeded, progress, hint }, context)
-      if (isNeeded) tell(up)
+      if (isNeeded) printResult(up)
       return 0
     }
     if (result.type === 'interrupted') {

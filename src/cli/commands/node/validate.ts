@@ -11,36 +11,37 @@ import { argument, defineCommand, jsonOption } from '../../command.ts'
 import { printable } from '../../output/printable.ts'
 import { warn } from '../../output/screen.ts'
 
-type Options = { path?: string; json?: boolean }
+type ValidateCommandOptions = { path?: string; json?: boolean }
 
 const isFolder = (path: string): Promise<boolean> =>
   stat(path).then(
-    (found) => found.isDirectory(),
+    (stats) => stats.isDirectory(),
     () => false,
   )
 
-/** The project at `path`, a folder or a YAML file. Throws ConfigError, with paths as given. */
-export const readProjectAt = async (cwd: string, path: string): Promise<NodeProject> => {
-  const whole = resolve(cwd, path)
-  const shown = relative(cwd, whole) || '.'
-  // From here on up the path gets longer than the whole one.
-  const known = shown.startsWith('..') || cwd !== process.cwd() ? whole : shown
-  return (await isFolder(whole)) || !/\.ya?ml$/.test(path)
-    ? readNodeProject(known)
-    : readNodeProjectFile(known)
+/** Reads the project at `path`, a folder or a YAML file. Throws ConfigError, with paths as given. */
+const readProjectAt = async (cwd: string, path: string): Promise<NodeProject> => {
+  const absolutePath = resolve(cwd, path)
+  const relativePath = relative(cwd, absolutePath) || '.'
+  // Outside the current folder, the absolute path is easier to read than the relative one.
+  const displayPath =
+    relativePath.startsWith('..') || cwd !== process.cwd() ? absolutePath : relativePath
+  return (await isFolder(absolutePath)) || !/\.ya?ml$/.test(path)
+    ? readNodeProject(displayPath)
+    : readNodeProjectFile(displayPath)
 }
 
-export const validate = defineCommand<Options>({
+export const validate = defineCommand<ValidateCommandOptions>({
   summary: 'check a serfnode.yml and its handlers',
   description:
-    'Prints each problem on a line of its own as FILE:LINE:COLUMN: MESSAGE. The exit code is then 2.',
+    'Prints each problem as FILE:LINE:COLUMN: MESSAGE, and exits with 2 if there are any.',
   arguments: [argument('[path]', 'a folder or a file; default: the current folder')],
   options: [jsonOption()],
   examples: [
     ['serfnode validate', 'check ./serfnode.yml'],
-    ['serfnode validate web/serfnode.yml --json', 'the result as JSON, for a program'],
+    ['serfnode validate web/serfnode.yml --json', 'the result as JSON'],
   ],
-  place: 'anywhere',
+  runsIn: 'anywhere',
   run: async ({ path = '.', json }, { cwd, out, err }) => {
     try {
       const project = await readProjectAt(cwd, path)
@@ -50,12 +51,12 @@ export const validate = defineCommand<Options>({
       const names = children.map(({ name }) => name)
       if (json) {
         const images = [...new Set(children.map(({ image }) => image))]
-        const found = { ok: true, file, role, children: names, images, expose, warnings }
-        out.line(JSON.stringify(found, null, 2))
+        const result = { ok: true, file, role, children: names, images, expose, warnings }
+        out.line(JSON.stringify(result, null, 2))
       } else {
         for (const warning of warnings) warn(err, warning)
-        const what = names.length > 0 ? `children ${names.join(', ')}` : 'no children'
-        out.line(`${out.paint('green', 'OK')} ${printable(`${file}: role ${role}, ${what}`)}`)
+        const summary = names.length > 0 ? `children ${names.join(', ')}` : 'no children'
+        out.line(`${out.paint('green', 'OK')} ${printable(`${file}: role ${role}, ${summary}`)}`)
       }
       return 0
     } catch (error) {

@@ -1,0 +1,105 @@
+// `serfnode host ...`: the machines that share the services of Compose files.
+
+import { CliError } from '../../cli-error.ts'
+import { argument, defineCommand, jsonOption, option } from '../../command.ts'
+import { isHostReachable } from '../../hosts/engines.ts'
+import { followMoves, hostPath, setHostDrained } from '../../hosts/follow-moves.ts'
+import { requireHost } from '../../hosts/host-node.ts'
+import { confirm } from '../../input/confirm.ts'
+import { renderHosts, replicaName } from '../../output/replica-table.ts'
+
+export const hostLs = defineCommand<{ json?: boolean }>({
+  summary: 'list the hosts of the cluster',
+  description:
+    'A host is up, starting, drained, unreachable, or has left. --json prints the hosts as GET /v1/hosts returns them.',
+  arguments: [],
+  options: [jsonOption()],
+  examples: [['serfnode host ls', 'each host with its state, replicas and labels']],
+  runsIn: 'anywhere',
+  run: async ({ json }, context) => {
+    const host = await requireHost(context)
+    const { hosts } = await host.hosts()
+    if (json) context.out.line(JSON.stringify(hosts, null, 2))
+    else context.out.write(renderHosts(await host.machines(hosts), context.out))
+    return 0
+  },
+})
+
+export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
+  summary: 'remove a host that will not come back',
+  description:
+    'Services whose data is on that host start on another one, with empty volumes. A host that is still up is refused: first run serfnode leave there.',
+  arguments: [argument('<name>', 'the host')],
+  options: [option('-y, --yes', 'do not ask for confirmation')],
+  examples: [['serfnode host rm h2', 'after its disk has died']],
+  runsIn: 'anywhere',
+  run: async ({ name, yes }, context) => {
+    const host = await requireHost(context)
+    const { hosts, replicas } = await host.hosts()
+    const lost = hosts.find(
+      (candidate) => [candidate.id, candidate.name].includes(name) && !isHostReachable(candidate),
+    )
+    const hosted = replicas.filter((replica) => replica.host === lost?.id)
+    const waiting = hosted.filter((replica) => replica.stuck).map(replicaName)
+    // A stopped replica, or one whose host has only just become unreachable, may have data and not wait.
+    const affected = waiting.join(', ') || (hosted.length > 0 && `services with data on ${name}`)
+    const consequence = affected
+      ? `${affected} will start elsewhere with empty volumes`
+      : `${name} will be removed; no service waits for its data`
+    if (lost && !yes && !(await confirm(`${consequence}. Continue?`, context))) {
+      throw new CliError('usage', consequence, {
+        hint: `to confirm: serfnode host rm ${name} --yes`,
+      })
+    }
+    await followMoves(host, hostPath(name), { forget: true }, context)
+    return 0
+  },
+})
+
+export const hostDrain = defineCommand<{ name: string }>({
+  summary: 'move the replicas off a host',
+  description:
+    'The host stays in the cluster and gets no new replicas. Replicas with data stay where they are.',
+  arguments: [argument('<name>', 'the host')],
+  options: [],
+  examples: [['serfnode host drain h2', 'before maintenance; then: serfnode host undrain h2']],
+  runsIn: 'anywhere',
+  run: async ({ name }, context) => {
+    await setHostDrained(await requireHost(context), name, true, context)
+    return 0
+  },
+})
+
+export const hostUndrain = defineCommand<{ name: string }>({
+  summary: 'let a drained host run replicas again',
+  arguments: [argument('<name>', 'the host')],
+  options: [],
+  examples: [['serfnode host undrain h2', 'then, to move replicas back: serfnode rebalance']],
+  runsIn: 'anywhere',
+  run: async ({ name }, context) => {
+    await setHostDrained(await requireHost(context), name, false, context)
+    return 0
+  },
+})
+
+const parseLabel = (text: string): [key: string, value: string] => {
+  const [, key, value = ''] = /^([\w./-]{1,128})=(.*)$/.exec(text) ?? []
+  if (key !== undefined) return [key, value]
+  throw new CliError('usage', `${text}: expected KEY=VALUE, such as disk=ssd`)
+}
+
+export const hostLabel = defineCommand<{ name: string; labels: string[] }>({
+  summary: 'set labels of a host, for placement constraints',
+  arguments: [
+    argument('<name>', 'the host'),
+    argument('<labels...>', 'KEY=VALUE; KEY= removes a label'),
+  ],
+  options: [],
+  examples: [['serfnode host label h2 disk=ssd', 'for services with node.labels.disk == ssd']],
+  runsIn: 'anywhere',
+  run: async ({ name, labels }, context) => {
+    const body = { labels: Object.fromEntries(labels.map(parseLabel)) }
+    await followMoves(await requireHost(context), hostPath(name), body, context)
+    return 0
+  },
+})

@@ -1,0 +1,70 @@
+import { CliError } from '../../cli-error.ts'
+import { argument, type CommandContext, defineCommand } from '../../command.ts'
+import { findNodes, isOnEngine, resolveNode } from '../../engine/nodes.ts'
+import { runInNode } from '../../engine/run-in-node.ts'
+import { setHostDrained } from '../../hosts/follow-moves.ts'
+import { findHost, isHostNode } from '../../hosts/host-node.ts'
+import { drainViaAgent } from '../../local/agent-api.ts'
+import { isLocalNode } from '../../remote/remote-node.ts'
+
+type DrainCommandOptions = { node?: string }
+
+/** The host that `name` refers to; undefined if it refers to another node of this engine. */
+const findTargetHost = async (name: string | undefined, context: CommandContext) => {
+  if (context.inNode && !isHostNode(context.env)) return undefined
+  const client = await findHost(context)
+  if (!client) return undefined
+  const nodes = await findNodes(client.docker)
+  if (name !== undefined && !isOnEngine(nodes, name)) return { client, name }
+  const isLocalHost =
+    name === undefined
+      ? context.inNode || nodes.length === 1
+      : resolveNode(nodes, name).containerId === client.id
+  return isLocalHost ? { client, name: (await client.hosts()).self } : undefined
+}
+
+/** A node is drained by its own agent, so for a node the command is forwarded into it. */
+const createRun =
+  (verb: 'drain' | 'undrain') =>
+  async ({ node }: DrainCommandOptions, context: CommandContext): Promise<number> => {
+    const host = await findTargetHost(node, context)
+    if (host) {
+      await setHostDrained(host.client, host.name, verb === 'drain', context)
+      return 0
+    }
+    if (!context.inNode) return runInNode([verb], { node, stdin: false }, context)
+    if (!(await isLocalNode(node, context))) {
+      throw new CliError('usage', `this command runs inside a node other than ${node}`, {
+        hint: `on its host: serfnode ${verb} ${node}`,
+      })
+    }
+    await drainViaAgent(verb, context)
+    return 0
+  }
+
+const nodeArgument = () =>
+  argument(
+    '[node]',
+    'container name, id or node name, or a host; optional if there is only one node',
+  )
+
+export const drain = defineCommand<DrainCommandOptions>({
+  summary: 'take a node out of service',
+  description:
+    'Other nodes stop using its service at once. Its children are stopped after SERFNODE_DRAIN, so that requests in flight can finish. The node itself stays in the cluster. With the name of a host, this is serfnode host drain.',
+  arguments: [nodeArgument()],
+  options: [],
+  examples: [['serfnode drain web', 'before maintenance; then: serfnode undrain web']],
+  runsIn: 'anywhere',
+  run: createRun('drain'),
+})
+
+export const undrain = defineCommand<DrainCommandOptions>({
+  summary: 'put a drained node back into service',
+  description: 'With the name of a host, this is serfnode host undrain.',
+  arguments: [nodeArgument()],
+  options: [],
+  examples: [['serfnode undrain web', 'starts its children; other nodes find it once all run']],
+  runsIn: 'anywhere',
+  run: createRun('undrain'),
+})

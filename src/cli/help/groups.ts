@@ -1,0 +1,64 @@
+import type { CommandName } from '../registry.ts'
+
+/** A section of `--help`. Related commands share a line, so that all fit on one screen. */
+export type HelpGroup = {
+  title: string
+  rows: readonly [commands: readonly CommandName[], purpose: string][]
+}
+
+export const HELP_GROUPS: readonly HelpGroup[] = [
+  {
+    title: 'Apps',
+    rows: [
+      [['up', 'down'], 'deploy or update a Compose project; remove it'],
+      [['scale', 'rollback'], 'set the number of replicas; undo an update'],
+      [['start', 'stop', 'restart'], 'start, stop or restart services'],
+      [['exec'], 'run a command in a container of a service'],
+      [['config'], 'print the resolved Compose file'],
+    ],
+  },
+  {
+    title: 'Hosts',
+    rows: [
+      [['host ls', 'host label'], 'list the hosts; set their labels'],
+      [['host add', 'host rm', 'leave'], 'add a machine; remove a lost one, or this one'],
+      [['host drain', 'host undrain'], 'move the replicas off a host; use it again'],
+      [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],
+      [['token', 'keys', 'kv'], 'the join token, gossip keys and shared values'],
+      [['context ls'], 'list the Docker contexts'],
+    ],
+  },
+  {
+    title: 'Node images',
+    rows: [
+      [['init', 'validate', 'build'], 'create, check and build a node project'],
+      [['run', 'deploy'], 'start a node here, or over ssh'],
+      [['drain', 'undrain'], 'take a node out of service; put it back'],
+      [['rm', 'gc'], 'remove nodes; remove what they left behind'],
+      [['event', 'query', 'lead'], 'send an event or a query; choose a leader'],
+    ],
+  },
+  {
+    title: 'Inspection',
+    rows: [
+      [['ps', 'top'], 'list nodes, children and replicas; watch them'],
+      [['logs'], 'print the logs of nodes, children and services'],
+      [['status', 'members'], 'show one node; list the members of the cluster'],
+      [['explain'], 'show why a replica runs where it does'],
+      [['events', 'handlers'], "show a node's events and its handlers"],
+      [['open'], 'open the dashboard in a browser'],
+    ],
+  },
+  {
+    title: 'Other',
+    rows: [[['completion', 'version'], 'print the shell completion; print the versions']],
+  },
+]
+
+/** The options that go before the command. */
+export const ENGINE_OPTIONS: readonly [flags: string, purpose: string][] = [
+  ['-H, --host ADDRESS', 'unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST'],
+  ['-c, --context NAME', 'a name from: serfnode context ls'],
+]
+
+export const USAGE = 'serfnode [-H ADDRESS | -c NAME] COMMAND [OPTIONS]'

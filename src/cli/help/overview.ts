@@ -1,0 +1,29 @@
+import { ALIASES } from '../registry.ts'
+import { ENGINE_OPTIONS, HELP_GROUPS, USAGE } from './groups.ts'
+
+const NAME_WIDTH = 28
+
+const formatRow = (names: string, purpose: string): string =>
+  `  ${names.padEnd(NAME_WIDTH)}${purpose}`
+
+/** The text of `serfnode --help`: one screen of 80 columns. */
+export const renderOverview = (): string => {
+  const groups = HELP_GROUPS.map(({ title, rows }) => [
+    `${title}:`,
+    ...rows.map(([names, purpose]) => formatRow(names.join(', '), purpose)),
+  ])
+  const aliases = Object.entries(ALIASES).map(([alias, name]) => `${alias} (${name})`)
+  const sections = [
+    [`Usage: ${USAGE}`, 'Runs Compose apps and node images on a cluster of Docker hosts.'],
+    ...groups,
+    [
+      'Another Docker engine (default: DOCKER_HOST, or the current Docker context):',
+      ...ENGINE_OPTIONS.map(([flags, purpose]) => formatRow(flags, purpose)),
+    ],
+    [
+      `Older spellings: ${aliases.join(', ')}`,
+      'More: serfnode help COMMAND; for the variables: serfnode help environment',
+    ],
+  ]
+  return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`
+}

@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, test } from 'node:test'
+import { parseSshAddress } from '../../../src/cli/commands/cluster/host-add.ts'
+import type { Docker } from '../../../src/drivers/docker/client.ts'
+import { container, fakeEngine, id } from '../engine/fake-engine.ts'
+import { serfnode } from '../harness.ts'
+
+const host = (name: string, state: string) => ({
+  id: `id-${name}`,
+  name,
+  member: `host-${name}.000001`,
+  state,
+  labels: {},
+  replicas: 0,
+  fetching: [],
+  warnings: [],
+})
+
+const HOSTS = [host('h1', 'drained'), host('h2', 'missing'), host('h3', 'gone'), host('h4', 'gone')]
+const DB = { project: 'shop', service: 'db', number: 1, host: 'id-h3', stuck: 'waits', unfit: {} }
+const RESPONSES: Record<string, object> = {
+  '/v1/hosts': { index: '1', self: 'id-h1', hosts: HOSTS, replicas: [DB], notices: [] },
+  '/v1/members': { members: [{ id: 'host-h4.000001', name: 'host-h4', status: 'left' }] },
+}
+
+/** Runs a command on an engine whose only node is that of h1; `posts` are its changes to the cluster. */
+const run = async (...argv: string[]) => {
+  const identity = { id: 'host-h1.000001', name: 'host-h1', role: 'host', cluster: 'default' }
+  const boot = { ...identity, host: 'h1' }
+  const posts: string[] = []
+  const engine = {
+    ...fakeEngine([container({})], {
+      [`${id('a')} status.json`]: { ...identity, phase: 'up' },
+      [`${id('a')} boot.json`]: boot,
+      'a boot.json': boot,
+    }),
+    inspectContainer: async () => ({
+      Id: id('a'),
+      State: { Running: true },
+      Config: { Env: ['SERFNODE_HOST=1'] },
+    }),
+    execStream: async (_id: string, { cmd, stdin }: { cmd: string[]; stdin?: string }) => {
+      const [, method, path = ''] = cmd
+      if (method === 'POST') posts.push(`${path} ${stdin}`)
+      const data = Buffer.from(`${JSON.stringify(RESPONSES[path.replace(/\?.*/, '')])}\n`)
+      return {
+        output: method === 'GET' ? [{ stream: 'stdout', data }] : [],
+        exitCode: async () => 0,
+      }
+    },
+  }
+  return { ...(await serfnode(argv, { docker: async () => engine as unknown as Docker })), posts }
+}
+
+describe('serfnode host', () => {
+  test('ls has one word for a dead host, and another for one that left', async () => {
+    const { code, stdout } = await run('host', 'ls')
+    assert.equal(code, 0)
+    assert.match(
+      stdout,
+      /^HOST +STATE +REPLICAS\nh1 +drained .*\nh2 +unreachable .*\nh3 +unreachable .*\nh4 +left /,
+    )
+  })
+
+  test('ls --json prints the hosts as the API has them', async () => {
+    assert.deepEqual(JSON.parse((await run('host', 'ls', '--json')).stdout), HOSTS)
+  })
+
+  const operations: [current: string, older: string, post: string][] = [
+    ['host drain h2', 'drain h2', '/v1/hosts/h2 {"drained":true}'],
+    ['host undrain h2', 'undrain h2', '/v1/hosts/h2 {"drained":false}'],
+    ['host label h2 a=b c=', 'label h2 a=b c=', '/v1/hosts/h2 {"labels":{"a":"b","c":""}}'],
+    ['host rm h3 --yes', 'forget h3 --yes', '/v1/hosts/h3 {"forget":true}'],
+  ]
+  for (const [current, older, post] of operations) {
+    test(`${current} does the same as ${older}`, async () => {
+      const result = await run(...current.split(' '))
+      assert.deepEqual([result.code, result.posts], [0, [post]])
+      assert.deepEqual(await run(...older.split(' ')), result)
+    })
+  }
+
+  test('rm names the data that would be lost, and changes nothing without --yes', async () => {
+    const { code, stderr, posts } = await run('host', 'rm', 'h3')
+    assert.deepEqual([code, posts], [2, []])
+    assert.match(
+      stderr,
+      /shop\/db\.1 will start elsewhere with empty volumes\n.*serfnode host rm h3 --yes/,
+    )
+  })
+
+  test('add takes the user from the address, or else from --user', () => {
+    assert.deepEqual(parseSshAddress('ops@h2:2222', 'root'), { user: 'ops', ip: 'h2:2222' })
+    assert.deepEqual(parseSshAddress('ssh://h2', 'root'), { user: 'root', ip: 'h2' })
+    for (const invalid of ['', 'ops@', 'a@b@c', 'tcp://h2'])
+      assert.throws(() => parseSshAddress(invalid, 'root'), { code: 'usage' }, invalid)
+  })
+
+  test('add fails before it logs in if this machine is not a host', async () => {
+    const docker = async () => fakeEngine([], {}) as unknown as Docker
+    // The missing key would stop it before ssh, too, with another message.
+    const argv = ['host', 'add', 'localhost', '--docker', '--key', '/nowhere/key']
+    const { code, stderr } = await serfnode(argv, { docker })
+    assert.equal(code, 1)
+    assert.match(stderr, /no node runs services on this host\n.*serfnode up/)
+  })
+})
+
+describe('serfnode ps on a host', () => {
+  test("uses the host's name and state for its node, and the words of host ls", async () => {
+    const { stdout } = await run('ps')
+    assert.match(stdout, /^NODE .*\nh1 +drained /)
+    assert.ok(stdout.includes((await run('host', 'ls')).stdout))
+    assert.doesNotMatch(stdout, /host-h1|gone|missing/)
+  })
+
+  test('keeps the names and states of the API in JSON', async () => {
+    const [{ node, phase }] = JSON.parse((await run('ps', '--json')).stdout)
+    assert.deepEqual([node, phase], ['host-h1', 'up'])
+    assert.deepEqual(JSON.parse((await run('ps', '--services', '--json')).stdout).hosts, HOSTS)
+  })
+})
+
+test('serfnode context ls lists the engines, as serfnode hosts does', async (t) => {
+  const home = await mkdtemp(join(tmpdir(), 'sntest-context-'))
+  t.after(() => rm(home, { recursive: true }))
+  const env = { HOME: home, DOCKER_CONFIG: home }
+  const result = await serfnode(['context', 'ls'], { env })
+  assert.match(result.stdout, /^default \* +unix:/m)
+  assert.deepEqual(await serfnode(['hosts'], { env }), result)
+})
