@@ -7,7 +7,7 @@ import { stopNodeContainer } from '../../runtime/children/stop-node-container.ts
 import { LABEL } from '../../runtime/labels.ts'
 import { toObservedContainer } from '../../runtime/observed-container.ts'
 import { markLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
-import { nodeStopTimeoutS } from '../commands/app/stop.ts'
+import { nodeStopTimeoutS } from '../engine/stop-timeout.ts'
 import type { UndoLog } from './undo-log.ts'
 
 const ASIDE = '_before'

@@ -2,10 +2,10 @@ import { InvalidArgumentError } from 'commander'
 import { parseDuration } from '../../spec/units.ts'
 import { parseDurationOption } from '../input/duration.ts'
 
-/** From where events are shown. */
+/** The value of `--since`. */
 export type SinceFilter = { index: number } | { agoMs: number } | { timeMs: number }
 
-/** `42` is an index, `10m` a time ago, `2030-01-31T12:00:00Z` a time. Throws InvalidArgumentError. */
+/** `42` is an index, `10m` an age, `2030-01-31T12:00:00Z` a time. Throws InvalidArgumentError. */
 export const parseSince = (text: string): SinceFilter => {
   if (/^\d{1,15}$/.test(text)) return { index: Number(text) }
   const timeMs = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN
@@ -16,6 +16,8 @@ export const parseSince = (text: string): SinceFilter => {
   try {
     return { agoMs: parseDurationOption(text) }
   } catch {
-    throw new InvalidArgumentError('expected an index such as 42, a time, or a span such as 10m.')
+    throw new InvalidArgumentError(
+      'expected an index such as 42, a time, or a duration such as 10m.',
+    )
   }
 }

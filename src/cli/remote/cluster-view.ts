@@ -37,8 +37,11 @@ export const listClusterNodes = async (context: AgentContext): Promise<ClusterNo
       ? toNodeView(answer.status)
       : toUnreachableView(member, answer.reason, isOnHosts),
   )
-  return views.sort((a, b) => compare(a.host, b.host) || compare(a.node, b.node))
+  return views.sort(byHostAndName)
 }
+
+export const byHostAndName = (a: ClusterNodeView, b: ClusterNodeView): number =>
+  compare(a.host, b.host) || compare(a.node, b.node)
 
 type StatusResult = { status: ReportedNodeStatus } | { reason: string }
 

@@ -31,7 +31,7 @@ const lines = (rows: Row[], width?: number): string[] =>
   renderTable(columns, rows, plain(width)).split('\n').slice(0, -1)
 
 describe('a table', () => {
-  test('without a terminal is cut nowhere', () => {
+  test('is not truncated without a terminal', () => {
     assert.deepEqual(lines([row()]), [
       'NAME  STATE    IMAGE                               REASON',
       'web   running  registry.example/team/my_web:1.2.3  waits for role mysql',
@@ -46,7 +46,7 @@ describe('a table', () => {
     }
   })
 
-  test('cuts the least important column first', () => {
+  test('shrinks the least important column first', () => {
     const [, line] = lines([row()], 60)
     assert.match(
       line ?? '',
@@ -54,32 +54,32 @@ describe('a table', () => {
     )
   })
 
-  test('leaves the least important column out where even its narrowest does not fit', () => {
+  test('drops the least important column if even its minimum width does not fit', () => {
     assert.deepEqual(lines([row()], 36), [
       'NAME  STATE    REASON',
       'web   running  waits for role mysql',
     ])
   })
 
-  test('keeps any other column that no row fills', () => {
+  test('keeps an empty column that is not optional', () => {
     assert.match(lines([row({ image: '' })])[0] ?? '', /^NAME {2}STATE {4}IMAGE {2}REASON$/)
   })
 
-  test('leaves out an optional column that no row fills', () => {
+  test('drops an empty optional column', () => {
     assert.deepEqual(lines([row({ image: 'a', reason: '' })]), [
       'NAME  STATE    IMAGE',
       'web   running  a',
     ])
   })
 
-  test('keeps a hostile name on its line and away from the terminal', () => {
+  test('escapes control characters in a value', () => {
     const [, line] = lines([row({ name: 'x\n\u001b[2J\u202e1.2.3.4 bank', reason: '' })])
     assert.match(line ?? '', /^x\\x0a\\x1b\[2J\\u\{202e\}1\.2\.3\.4 bank {2}running/)
   })
 
-  test('never cuts a word that means nothing in part', () => {
-    const never = columns.map((one) =>
-      one.title === 'STATE' ? { ...one, overflow: 'never' } : one,
+  test('never truncates a column whose overflow is "never"', () => {
+    const never = columns.map((column) =>
+      column.title === 'STATE' ? { ...column, overflow: 'never' } : column,
     )
     const rows = [row({ name: 'n'.repeat(50), state: 'backoff for now' })]
     for (let width = 27; width <= 120; width++) {
@@ -88,28 +88,28 @@ describe('a table', () => {
     }
   })
 
-  test('has sentences below their rows as soon as one of them does not fit beside', () => {
-    const below = columns.map((one) =>
-      one.title === 'REASON' ? { ...one, overflow: 'below' } : one,
+  test('moves sentences below their rows as soon as one of them does not fit', () => {
+    const below = columns.map((column) =>
+      column.title === 'REASON' ? { ...column, overflow: 'below' } : column,
     )
-    const why = 'image registry.example/team/my_web:1.2.3 is not here; next try in 3m'
-    const rows = [row({ reason: why, image: 'a' }), row({ reason: '' }), row({ reason: 'short' })]
-    const at = (width?: number) => renderTable(below as Column<Row>[], rows, plain(width))
-    assert.equal(at(120).split('\n').length, 5)
-    assert.ok(at(120).includes(`  ${why}\n`))
-    assert.deepEqual(at(60).split('\n').slice(0, 4), [
+    const reason = 'image registry.example/team/my_web:1.2.3 is not here; next try in 3m'
+    const rows = [row({ reason, image: 'a' }), row({ reason: '' }), row({ reason: 'short' })]
+    const render = (width?: number) => renderTable(below as Column<Row>[], rows, plain(width))
+    assert.equal(render(120).split('\n').length, 5)
+    assert.ok(render(120).includes(`  ${reason}\n`))
+    assert.deepEqual(render(60).split('\n').slice(0, 4), [
       'NAME  STATE    IMAGE',
       'web   running  a',
       '    image registry.example/team/my_web:1.2.3 is not here;',
       '    next try in 3m',
     ])
     for (let width = 8; width <= 120; width++) {
-      const words = at(width).replace(/\s+/g, '')
-      assert.ok(words.includes(why.replace(/\s+/g, '')), `${width}: ${at(width)}`)
+      const words = render(width).replace(/\s+/g, '')
+      assert.ok(words.includes(reason.replace(/\s+/g, '')), `${width}: ${render(width)}`)
     }
   })
 
-  test('lines up names of wide letters', () => {
+  test('aligns wide characters', () => {
     const [, first, second] = lines([row({ name: '日本' }), row({ name: 'abcd' })])
     assert.equal(
       displayWidth(first?.split('running')[0] ?? ''),
@@ -119,8 +119,8 @@ describe('a table', () => {
   })
 })
 
-describe('a text that is too long', () => {
-  test('is cut at its end, and a name in its middle, since names begin alike', () => {
+describe('text that is too long', () => {
+  test('is truncated at its end, or in its middle for names', () => {
     assert.equal(truncate('the-database-08b7fd', 12), 'the-databas…')
     assert.equal(truncateMiddle('the-database-08b7fd', 12), 'the-da…8b7fd')
     assert.equal(truncateMiddle('日本語日本語', 8), '日本…語')
@@ -129,7 +129,7 @@ describe('a text that is too long', () => {
     }
   })
 
-  test('is wrapped between words, and within one that is wider than the screen', () => {
+  test('is wrapped between words, or inside a word that is wider than the screen', () => {
     assert.deepEqual(wrap('a bc def', 4), ['a bc', 'def'])
     assert.deepEqual(wrap('see abcdefghij now', 4), ['see', 'abcd', 'efgh', 'ij', 'now'])
     assert.deepEqual(wrap('日本', 1), ['日', '本'])
@@ -137,8 +137,8 @@ describe('a text that is too long', () => {
   })
 })
 
-describe('text of others', () => {
-  test('keeps its lines and tabs where lines are wanted, and nothing else that moves', () => {
+describe('untrusted text', () => {
+  test('can keep its newlines and tabs, but no other control characters', () => {
     assert.equal(printableLines('a\n\tb\r\u0007'), 'a\n\tb\\x0d\\x07')
     assert.equal(printable('tschüß 日本'), 'tschüß 日本')
   })
@@ -157,7 +157,7 @@ describe('a screen', () => {
     assert.notEqual(createScreen(pipe, { FORCE_COLOR: '1' }).paint('red', 'x'), 'x')
   })
 
-  test('has the width of COLUMNS, else of the terminal, else none', () => {
+  test('takes its width from COLUMNS, else from the terminal, else has none', () => {
     assert.equal(createScreen(terminal, { COLUMNS: '72' }).columns, 72)
     assert.equal(createScreen(terminal, { COLUMNS: 'x' }).columns, 100)
     assert.equal(createScreen(pipe, {}).columns, undefined)

@@ -15,11 +15,11 @@ const REMOTE_ID = 'db-1.00000f'
 
 describe('a command with --node', () => {
   const {
-    local: here,
-    remote: far,
+    here: local,
+    far: remote,
     runDir,
     start,
-    queryRemote,
+    askFar: queryRemote,
     run,
     end,
   } = twoNodes({ id: 'own.000001', name: 'own' })

@@ -112,11 +112,7 @@ export const up = defineCommand<UpCommandOptions>({
   options: [
     ...projectOptions(),
     option('--build', 'rebuild the images'),
-    option('--pull <policy>', 'pull images: always, missing or never').choices([
-      'always',
-      'missing',
-      'never',
-    ]),
+    option('--pull <policy>', 'when to pull images').choices(['always', 'missing', 'never']),
     option('--remove-orphans', 'remove services that are no longer in the file, without asking'),
     option('-d, --detach', 'has no effect: services always run in the background'),
     jsonOption(),

@@ -104,13 +104,13 @@ const printCluster = async (
   if (!context.inNode) {
     return runInNode(context.argv, { node, stdin: false, allowsRemoteNode: true }, context)
   }
-  const { listClusterNodes } = await import('../../remote/cluster-view.ts')
+  const { byHostAndName, listClusterNodes } = await import('../../remote/cluster-view.ts')
   const nodes = await listClusterNodes(context)
   if (json) context.out.line(JSON.stringify(nodes, null, 2))
   else {
     const { renderCluster } = await import('../../output/cluster-table.ts')
     const { fetchMachines } = await import('../../local/machines.ts')
-    const named = withMachines(await fetchMachines(context), nodes)
+    const named = withMachines(await fetchMachines(context), nodes).sort(byHostAndName)
     context.out.write(renderCluster(named, context.out, Date.now()))
   }
   return 0
