@@ -3,7 +3,7 @@ import { pause } from '../src/lib/time.ts'
 import { findRegion, regionText } from '../test/support/browser.ts'
 import { untilMatch } from '../test/support/eventually.ts'
 import { openLab } from '../test/support/lab/lab.ts'
-import { fetchShop as answerOf } from '../test/support/lab/shop.ts'
+import { fetchShop } from '../test/support/lab/shop.ts'
 import { openWorkstation } from '../test/support/lab/workstation.ts'
 import { ensureChromium } from './setup/chromium.ts'
 import { ROOT } from './setup/paths.ts'
@@ -12,8 +12,8 @@ import { stopSignal } from './setup/stop-signal.ts'
 
 // node scripts/with-deps.mjs scripts/dashboard-screenshots.ts [MINUTES]
 //
-// Makes the pictures in docs/pictures of three hosts of the lab, which get requests for some minutes first. It needs
-// root, and an engine with the image: node scripts/with-deps.mjs scripts/image.ts
+// Takes the screenshots in docs/pictures, of three lab hosts that first get requests for some minutes.
+// Needs root, and an engine with the image: node scripts/with-deps.mjs scripts/image.ts
 const minutes = Number(process.argv[2] ?? 10)
 const [signal, steps] = [stopSignal(), createSteps()]
 await ensureChromium(steps, signal)
@@ -22,7 +22,7 @@ const { browser, open } = await steps.step('start the cluster', () => openWorkst
 try {
   await steps.step(`send requests for ${minutes} minutes`, async () => {
     for (const end = Date.now() + minutes * 60_000; Date.now() < end; signal.throwIfAborted()) {
-      await answerOf(lab.host('h1'), '/api')
+      await fetchShop(lab.host('h1'), '/api')
       await pause(1_500 + 1_000 * Math.sin(Date.now() / 60_000))
     }
   })

@@ -24,37 +24,41 @@ const USAGE = `usage: npm run demo                        set up and start the e
 const signal = stopSignal()
 const steps = createSteps()
 
-/** What an interrupted run has to take back. */
-const mine: { docker?: DockerCli; nodes: string[]; engine: boolean } = { nodes: [], engine: false }
+/** What this run has started, and must remove if it is interrupted. */
+const started: { docker?: DockerCli; nodes: string[]; engine: boolean } = {
+  nodes: [],
+  engine: false,
+}
 
 const start = async (demo: Demo): Promise<void> => {
   const arch = LOCAL_ARCH
   const { docker, isOurs } = await ensureEngine(steps, 'demo', signal)
-  Object.assign(mine, { docker, engine: isOurs })
+  Object.assign(started, { docker, engine: isOurs })
   await checkAvailable(docker, demo)
   const { name, base } = await ensureImage({ docker, arch, steps }, signal)
   await ensureExample(demo.example, { docker, steps, base, name }, signal)
-  const typed = new Set<string>()
-  const begun = (lines: string[], made?: string) => {
-    if (made !== undefined) mine.nodes.push(made)
-    // A variable is set once.
-    for (const line of lines) if (!typed.has(line)) steps.say(`     $ ${line}`)
-    for (const line of lines) typed.add(line)
+  const printed = new Set<string>()
+  const onStart = (lines: string[], created?: string) => {
+    if (created !== undefined) started.nodes.push(created)
+    // Print a variable assignment only once.
+    for (const line of lines) if (!printed.has(line)) steps.print(`     $ ${line}`)
+    for (const line of lines) printed.add(line)
   }
-  const nodes = await startNodes(docker, demo, begun, signal)
+  const nodes = await startNodes(docker, demo, onStart, signal)
   console.log(await demo.show(docker, nodes, steps, signal))
 }
 
-const takeBack = async (demo: Demo): Promise<void> => {
-  if (mine.docker === undefined) return
+const undo = async (demo: Demo): Promise<void> => {
+  if (started.docker === undefined) return
   console.log('Interrupted; removing what this run started.')
-  if (mine.nodes.length > 0 || demo.remove) await removeDemo(mine.docker, demo, steps, mine.nodes)
-  if (mine.engine) await stopEngineIfOurs(mine.docker, 'demo', steps)
+  if (started.nodes.length > 0 || demo.remove)
+    await removeDemo(started.docker, demo, steps, started.nodes)
+  if (started.engine) await stopEngineIfOurs(started.docker, 'demo', steps)
 }
 
-const wanted = (names: string[]): Demo[] =>
+const findDemos = (names: string[]): Demo[] =>
   names.map((name) => {
-    const demo = DEMOS.find((each) => each.name === name)
+    const demo = DEMOS.find((candidate) => candidate.name === name)
     if (demo === undefined) throw new TypeError(`there is no demo ${name}`)
     return demo
   })
@@ -62,9 +66,9 @@ const wanted = (names: string[]): Demo[] =>
 const main = async (): Promise<number> => {
   const options = { stop: { type: 'boolean' }, images: { type: 'boolean' } } as const
   const { values, positionals } = parseArgs({ options, allowPositionals: true })
-  if (values.images && !values.stop) throw new TypeError('--images goes with --stop')
-  if (positionals.length > 1) throw new TypeError('one demo at a time')
-  const named = wanted(positionals)
+  if (values.images && !values.stop) throw new TypeError('--images needs --stop')
+  if (positionals.length > 1) throw new TypeError('name at most one demo')
+  const named = findDemos(positionals)
   if (values.stop) {
     const demos = named.length > 0 ? named : DEMOS
     await stopDemos(demos, steps, { images: values.images ?? false })
@@ -76,7 +80,7 @@ const main = async (): Promise<number> => {
     return 0
   } catch (error) {
     if (!signal.aborted) throw error
-    await takeBack(demo)
+    await undo(demo)
     return 130
   }
 }

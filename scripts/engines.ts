@@ -16,29 +16,29 @@ const STORY_MS = 900_000
 const signal = stopSignal()
 const steps = createSteps()
 
-const isName = (name: string): name is EngineName => Object.hasOwn(ENGINES, name)
+const isEngineName = (name: string): name is EngineName => Object.hasOwn(ENGINES, name)
 
 const readNames = (): EngineName[] => {
   const { positionals } = parseArgs({ allowPositionals: true })
-  const unknown = positionals.find((name) => !isName(name))
+  const unknown = positionals.find((name) => !isEngineName(name))
   if (unknown !== undefined) {
     throw new TypeError(`there is no engine ${unknown}, only ${Object.keys(ENGINES).join(', ')}`)
   }
-  const all = positionals.length > 0 ? positionals : Object.keys(ENGINES)
-  return all.filter(isName)
+  const names = positionals.length > 0 ? positionals : Object.keys(ENGINES)
+  return names.filter(isEngineName)
 }
 
-/** Runs the story on one engine, and gives a line for the table. */
+/** Runs the story on one engine, prints a line with the result, and returns whether it passed. */
 const tryEngine = async (name: EngineName, socket: string): Promise<boolean> => {
   const env = { DOCKER_HOST: `unix://${socket}`, SERFNODE_TEST_ENGINE: name }
   const args = ['--import', 'tsx', '--test', '--test-reporter', 'spec', STORY]
-  const ran = await steps.step(`the story on ${name}`, (onLine) =>
+  const result = await steps.step(`the story on ${name}`, (onLine) =>
     tryRun(process.execPath, args, { cwd: ROOT, env, timeoutMs: STORY_MS, signal, onLine }),
   )
-  const [, engine = name] = /^engine \S+: (.*)$/m.exec(ran.stdout) ?? []
-  if (ran.code !== 0) steps.say(ran.stdout.trimEnd())
-  steps.say(`${ran.code === 0 ? 'ok  ' : 'FAIL'} ${engine}`)
-  return ran.code === 0
+  const [, engine = name] = /^engine \S+: (.*)$/m.exec(result.stdout) ?? []
+  if (result.code !== 0) steps.print(result.stdout.trimEnd())
+  steps.print(`${result.code === 0 ? 'ok  ' : 'FAIL'} ${engine}`)
+  return result.code === 0
 }
 
 const main = async (): Promise<number> => {
@@ -46,8 +46,8 @@ const main = async (): Promise<number> => {
   const unlock = await lockTests()
   let engine: TestEngine | undefined
   try {
-    const { docker } = await setUp(steps, signal, (found) => {
-      engine = found
+    const { docker } = await setUp(steps, signal, (started) => {
+      engine = started
     })
     const arch = LOCAL_ARCH
     let failed = 0

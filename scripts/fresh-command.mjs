@@ -1,5 +1,5 @@
-// Makes dist/cli.cjs, the command as one file, anew when a source has changed. Plain JavaScript, since a
-// compiler is loaded only then.
+// Rebuilds dist/cli.cjs, the CLI as one file, when a source has changed. Plain JavaScript, so that a
+// compiler is loaded only in that case.
 import { readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url'
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
 
 /**
- * Whether every file in dist/cli.sources, which `bundle` writes, still has the time that stands there.
- * Another time counts, also an earlier one.
+ * Whether every file in dist/cli.sources, which `bundle` writes, still has its recorded modification time.
+ * An earlier time counts as a change too.
  */
 const isFresh = () => {
   try {
@@ -22,7 +22,7 @@ const isFresh = () => {
   }
 }
 
-/** Loads TypeScript from here on; false when what that takes is not installed. */
+/** Enables importing TypeScript. Returns false if tsx is not installed. */
 export const loadTypeScript = async () => {
   try {
     const { register } = await import('tsx/esm/api')
@@ -33,7 +33,7 @@ export const loadTypeScript = async () => {
   }
 }
 
-/** Returns the path of the command's program: the bundle, or its source where nothing can be written. */
+/** Returns the path of the CLI: the bundle, or its source if dist/ is not writable. */
 export const freshCommand = async () => {
   const bundled = join(root, 'dist/cli.cjs')
   if (isFresh()) return bundled

@@ -8,13 +8,13 @@ import { stopSignal } from './setup/stop-signal.ts'
 
 const NAMES = EXAMPLES.map(({ folder }) => folder).join(', ')
 
-/** Without an example, the image `serfnode` alone. */
-const readWish = () => {
+/** Without an example, only the image `serfnode` is built. */
+const parseOptions = () => {
   const options = { arch: { type: 'string', default: process.arch } } as const
   const { values, positionals } = parseArgs({ options, allowPositionals: true })
   const arch = values.arch === 'amd64' ? 'x64' : values.arch
   if (arch !== 'x64' && arch !== 'arm64') {
-    throw new TypeError(`--arch ${arch}: x64 (amd64) or arm64 is possible`)
+    throw new TypeError(`--arch ${arch}: must be x64 (amd64) or arm64`)
   }
   const examples = positionals.map((name) => {
     const example = EXAMPLES.find(({ folder }) => folder === name)
@@ -27,10 +27,10 @@ const readWish = () => {
 const signal = stopSignal()
 const steps = createSteps()
 try {
-  const { arch, examples } = readWish()
+  const { arch, examples } = parseOptions()
   const { docker } = await ensureEngine(steps, 'demo', signal)
   const { name, base } = await ensureImage({ docker, arch, steps }, signal)
-  for (const example of examples.flatMap((each) => [...(each.uses ?? []), each])) {
+  for (const example of examples.flatMap((named) => [...(named.uses ?? []), named])) {
     await ensureExample(example, { docker, steps, base, name }, signal)
   }
 } catch (error) {

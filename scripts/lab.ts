@@ -24,10 +24,10 @@ const COMMANDS: LabCommand[] = [
   down,
   ls,
 ]
-const DEFAULT = 'hand'
+const DEFAULT_LAB = 'hand'
 
 const USAGE = [
-  'Several Docker hosts on this machine, and what may befall them. Needs root.',
+  'Runs several Docker hosts on this machine and injects faults. Needs root.',
   '',
   'usage: npm run lab -- [--lab NAME] COMMAND [argument...]',
   '',
@@ -36,19 +36,19 @@ const USAGE = [
     `      ${about}`,
   ]),
   '',
-  `Hosts are h1, h2, ... Without --lab it is the lab "${DEFAULT}".`,
+  `Hosts are named h1, h2, ... The default lab is "${DEFAULT_LAB}".`,
 ].join('\n')
 
 const main = async (argv: string[]): Promise<number> => {
   const args = [...argv]
-  let lab = DEFAULT
+  let lab = DEFAULT_LAB
   if (args[0] === '--lab') [, lab = ''] = args.splice(0, 2)
   const [name, ...rest] = args
   if (name === undefined || name === 'help' || name === '--help' || name === '-h') {
     console.log(USAGE)
     return name === undefined ? 2 : 0
   }
-  const command = COMMANDS.find((each) => each.name === name)
+  const command = COMMANDS.find((candidate) => candidate.name === name)
   if (command === undefined) throw new TypeError(`there is no command ${name}`)
   if (name !== 'exec' && rest.includes('--help')) {
     console.log(`usage: npm run lab -- ${`${name} ${command.usage}`.trim()}\n${command.about}`)

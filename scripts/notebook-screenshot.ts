@@ -12,26 +12,26 @@ import { run } from './setup/run.ts'
 
 // node scripts/with-deps.mjs scripts/notebook-screenshot.ts
 //
-// Makes the picture of examples/notebooks/README.md again. It needs the demo, running (npm run demo --
-// notebooks), and Debian's packages chromium and fonts-dejavu-core.
+// Takes the screenshot in examples/notebooks/README.md. Needs the running demo (npm run demo -- notebooks)
+// and the Debian packages chromium and fonts-dejavu-core.
 const FILE = join(ROOT, 'examples/notebooks/notebook.png')
 const SIZE = '960,1360'
 const LIMIT_KB = 200
 
-const startAgain = async (docker: DockerCli): Promise<void> => {
+const restartRabbit = async (docker: DockerCli): Promise<void> => {
   await docker(['stop', 'rabbit'])
   const node = notebooks.nodes.find(({ name }) => name === 'rabbit')
   if (node !== undefined) await docker((await node.run(docker)).args)
 }
 
-/** Runs both notebooks and starts `rabbit` again meanwhile, so that the picture shows it. */
+/** Runs both notebooks and restarts `rabbit` meanwhile, so that the screenshot shows the reconnect. */
 const runBoth = async (docker: DockerCli): Promise<void> => {
-  let again: Promise<void> | undefined
-  const look = (line: string) => {
-    if (line.endsWith('received 3')) again ??= startAgain(docker)
+  let restarted: Promise<void> | undefined
+  const onLine = (line: string) => {
+    if (line.endsWith('received 3')) restarted ??= restartRabbit(docker)
   }
-  await runNotebooks(docker, look, AbortSignal.timeout(60_000))
-  await again
+  await runNotebooks(docker, onLine, AbortSignal.timeout(60_000))
+  await restarted
 }
 
 const takePicture = async (link: string): Promise<void> => {
@@ -42,7 +42,7 @@ const takePicture = async (link: string): Promise<void> => {
     '--hide-scrollbars',
     // Chromium's own sandbox does not work for root.
     ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []),
-    // The page has drawn itself when as much of its own time has passed.
+    // Enough virtual time for the page to render.
     '--virtual-time-budget=10000',
     `--window-size=${SIZE}`,
     `--screenshot=${FILE}`,

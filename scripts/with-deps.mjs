@@ -1,6 +1,6 @@
-// Runs a script of this project from a bare clone: checks Node, installs what package-lock.json
-// pins when that is missing or out of date, then starts the script through tsx. Plain JavaScript
-// without dependencies, since it runs before there are any.
+// Runs a script of this project from a fresh clone: checks the Node.js version, installs the dependencies
+// if they are missing or out of date, then starts the script through tsx. Plain JavaScript without
+// dependencies, because it runs before there are any.
 import { spawn } from 'node:child_process'
 import { statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -14,7 +14,7 @@ if (major < 20 || (major === 20 && minor < 6)) {
 }
 
 const modifiedMs = (path) => statSync(join(root, path), { throwIfNoEntry: false })?.mtimeMs
-// npm writes package-lock.json a moment after the list of what it installed.
+// npm writes package-lock.json shortly after its list of installed packages.
 const slackMs = 10_000
 const installedMs = modifiedMs('node_modules/.package-lock.json')
 const outdated =
@@ -23,7 +23,7 @@ const outdated =
 const run = (command, args) =>
   new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd: root, stdio: 'inherit' })
-    // A terminal sends Ctrl-C to both; the child decides when to end.
+    // The terminal sends Ctrl-C to both processes; the child decides when to exit.
     const forward = (signal) => child.kill(signal)
     const ignore = () => {}
     process.on('SIGTERM', forward).on('SIGINT', ignore)
@@ -40,7 +40,7 @@ if (outdated) {
   // Without scripts: `prepare` would build the whole package, and each program here builds what it needs.
   const code = await run('npm', ['ci', '--ignore-scripts', '--no-fund', '--no-audit'])
   if (code !== 0) {
-    console.error('npm ci failed; what it said stands above.')
+    console.error('npm ci failed; see its output above.')
     process.exit(code)
   }
   console.log(`Dependencies: done (${((Date.now() - started) / 1000).toFixed(1)} s)`)

@@ -11,13 +11,13 @@ const isFree = (port: number): Promise<boolean> =>
     server.listen(port, () => server.close(() => resolve(true)))
   })
 
-const whoHas = async (docker: DockerCli, port: number): Promise<string> => {
+const describePortUser = async (docker: DockerCli, port: number): Promise<string> => {
   const format = ['--format', '{{.Names}}', '--filter', `publish=${port}`]
   const [name] = await dockerLines(docker, ['ps', ...format])
   return name === undefined ? 'another program' : `the container ${name}`
 }
 
-/** A port on the host for the node, or nothing when it publishes none. */
+/** A free host port for the node, or undefined if it publishes none. */
 export const freePort = async (
   docker: DockerCli,
   { name, port }: DemoNode,
@@ -25,20 +25,21 @@ export const freePort = async (
   if (port === undefined) return undefined
   const { host, step } = port
   const last = step === undefined ? host : host + 9 * step
-  for (let each = host; each <= last; each += step ?? 1) if (await isFree(each)) return each
-  const text =
+  for (let candidate = host; candidate <= last; candidate += step ?? 1)
+    if (await isFree(candidate)) return candidate
+  const problem =
     step === undefined
-      ? `port ${host}, which ${name} needs, is in use by ${await whoHas(docker, host)}`
+      ? `port ${host}, which ${name} needs, is in use by ${await describePortUser(docker, host)}`
       : `ports ${host}, ${host + step}, ... are all in use`
-  throw new SetupError('not_ready', `${text}: stop it, then try again`)
+  throw new SetupError('not_ready', `${problem}: stop it, then try again`)
 }
 
-/** Fails when somebody else has a name or a port that the demo needs. */
+/** Throws if a container name or a port that the demo needs is used by something else. */
 export const checkAvailable = async (docker: DockerCli, demo: Demo): Promise<void> => {
   for (const node of demo.nodes) {
-    const found = await findContainer(docker, demo, node.name)
-    if (found === undefined) await freePort(docker, node)
-    else if (!found.isOurs) {
+    const container = await findContainer(docker, demo, node.name)
+    if (container === undefined) await freePort(docker, node)
+    else if (!container.isOurs) {
       const hint = `docker rename ${node.name} OTHER, then try again`
       throw new SetupError(
         'name_taken',

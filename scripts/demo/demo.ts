@@ -2,33 +2,32 @@ import type { DockerCli } from '../setup/docker.ts'
 import type { Example } from '../setup/example.ts'
 import type { Steps } from '../setup/steps.ts'
 
-/** A command of `docker`, and how a person would type it. */
+/** The arguments of a `docker` command, and the lines that a user would type for it. */
 export type DockerCommand = { args: string[]; lines: string[] }
 
-/** A node of a demo. */
 export type DemoNode = {
   /** The container's name. */
   name: string
   image: string
-  /** What is published; with `step`, the next ports are tried while one is in use. */
+  /** The published port. With `step`, higher ports are tried while one is in use. */
   port?: { inside: number; host: number; step?: number }
   run(docker: DockerCli, port?: number): Promise<DockerCommand>
 }
 
 export type RunningNode = { name: string; port?: number }
 
-/** Starting and stopping is the same for all; what there is to see is not. */
+/** All demos are started and stopped in the same way, but each has its own report. */
 export type Demo = {
   name: string
   example: Example
-  /** The value of the label `io.serfnode.demo` that its nodes have. */
+  /** The value of the label `io.serfnode.demo` on its nodes. */
   mark: string
   nodes: DemoNode[]
   /** Labels of its nodes' children. */
   childLabels: string[]
-  /** Volumes with a name, which its serfnode.yml files give. */
+  /** The named volumes in its serfnode.yml files. */
   volumes: string[]
-  /** Waits until all is up, and tells what a person wants to see of it. */
+  /** Waits until everything is up, and returns the report for the user. */
   show(docker: DockerCli, nodes: RunningNode[], steps: Steps, signal: AbortSignal): Promise<string>
   /** Removes what it runs besides nodes. */
   remove?(docker: DockerCli): Promise<void>
@@ -36,5 +35,4 @@ export type Demo = {
 
 export const LABEL_DEMO = 'io.serfnode.demo'
 
-/** For reports. */
 export const indent = (text: string) => text.trimEnd().replace(/^/gm, '    ')

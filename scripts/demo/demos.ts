@@ -4,5 +4,5 @@ import { jobs } from './jobs/demo.ts'
 import { mysqlNginx } from './mysql-nginx/demo.ts'
 import { notebooks } from './notebooks/demo.ts'
 
-/** The first is what `npm run demo` runs. */
+/** The first is the default of `npm run demo`. */
 export const DEMOS: [Demo, ...Demo[]] = [mysqlNginx, compose, notebooks, jobs]

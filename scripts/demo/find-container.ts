@@ -1,25 +1,25 @@
 import { type DockerCli, dockerLines } from '../setup/docker.ts'
 import { type Demo, LABEL_DEMO } from './demo.ts'
 
-type Found = {
+type DemoContainer = {
   id: string
   isOurs: boolean
   isRunning: boolean
   /** The image's id. */
   image: string
-  /** The first port that is published. */
+  /** The first published port. */
   port?: number
 }
 
-/** The container of this name, and whether it is the demo's. */
+/** Finds a container by name, and whether it belongs to the demo. */
 export const findContainer = async (
   docker: DockerCli,
   { mark }: Demo,
   name: string,
-): Promise<Found | undefined> => {
+): Promise<DemoContainer | undefined> => {
   const [id] = await dockerLines(docker, ['ps', '-aq', '--no-trunc', '--filter', `name=^/${name}$`])
   if (id === undefined) return undefined
-  const [facts] = JSON.parse(await docker(['inspect', id])) as [
+  const [details] = JSON.parse(await docker(['inspect', id])) as [
     {
       Image: string
       State: { Running: boolean }
@@ -27,12 +27,12 @@ export const findContainer = async (
       HostConfig: { PortBindings?: Record<string, { HostPort: string }[]> }
     },
   ]
-  const port = Object.values(facts.HostConfig.PortBindings ?? {})[0]?.[0]?.HostPort
+  const port = Object.values(details.HostConfig.PortBindings ?? {})[0]?.[0]?.HostPort
   return {
     id,
-    isOurs: facts.Config.Labels?.[LABEL_DEMO] === mark,
-    isRunning: facts.State.Running,
-    image: facts.Image,
+    isOurs: details.Config.Labels?.[LABEL_DEMO] === mark,
+    isRunning: details.State.Running,
+    image: details.Image,
     ...(port ? { port: Number(port) } : {}),
   }
 }

@@ -1,8 +1,8 @@
 import type { DemoNode } from './demo.ts'
 
 /**
- * Makes nodes of one cluster that are started by a plain `docker run`, as the pages show it. `label`:
- * where their images have none by which the demo knows its containers.
+ * Defines nodes of one cluster that are started with a plain `docker run`, as in the docs. `label` is for
+ * images that lack the label by which the demo recognizes its containers.
  */
 export const plainNode =
   ({ cluster, label }: { cluster: string; label?: string }) =>

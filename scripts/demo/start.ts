@@ -5,35 +5,35 @@ import { findContainer } from './find-container.ts'
 import { removeNodes } from './remove.ts'
 
 /**
- * Starts the nodes that do not run yet, and those anew whose image was built again. `started` is
- * called before each with the lines that start it, and with its name when it is made by them.
+ * Starts the nodes that are not running, and recreates those whose image was rebuilt. `onStart` is called
+ * before each with the commands to show, and with the node's name if a container is created.
  */
 export const startNodes = async (
   docker: DockerCli,
   demo: Demo,
-  started: (lines: string[], made?: string) => void,
+  onStart: (lines: string[], created?: string) => void,
   signal: AbortSignal,
 ): Promise<RunningNode[]> => {
   const running: RunningNode[] = []
   for (const node of demo.nodes) {
     signal.throwIfAborted()
     const { name } = node
-    const found = await findContainer(docker, demo, name)
-    const isCurrent = found?.image === (await imageId(docker, node.image))
-    if (found && isCurrent) {
-      if (!found.isRunning) {
-        started([`docker start ${name}`])
+    const existing = await findContainer(docker, demo, name)
+    const isCurrent = existing?.image === (await imageId(docker, node.image))
+    if (existing && isCurrent) {
+      if (!existing.isRunning) {
+        onStart([`docker start ${name}`])
         await docker(['start', name])
       }
-      running.push({ name, ...(found.port ? { port: found.port } : {}) })
+      running.push({ name, ...(existing.port ? { port: existing.port } : {}) })
       continue
     }
-    if (found) await removeNodes(docker, demo, [name])
+    if (existing) await removeNodes(docker, demo, [name])
     const port = await freePort(docker, node)
     const { args, lines } = await node.run(docker, port)
-    started(lines, name)
-    // Cut short, its container would come after those of this run were taken back.
-    await docker(args, { apart: true })
+    onStart(lines, name)
+    // If Ctrl-C interrupted this, the container could appear after the cleanup.
+    await docker(args, { detached: true })
     running.push({ name, ...(port ? { port } : {}) })
   }
   return running

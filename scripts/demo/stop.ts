@@ -9,29 +9,31 @@ import type { Demo } from './demo.ts'
 import { DEMOS } from './demos.ts'
 import { removeDemo } from './remove.ts'
 
-/** What the images of all demos are made of. */
-const COMMON = ['serfnode', 'serfnode-base:trixie']
+/** The images that all demos are built from. */
+const BASE_IMAGES = ['serfnode', 'serfnode-base:trixie']
 
 const removeImages = async (
   docker: DockerCli,
   demos: Demo[],
-  { step, say }: Steps,
+  { step, print }: Steps,
 ): Promise<void> => {
-  const own = demos.flatMap(({ example }) => exampleImages(example).toReversed())
+  const demoImages = demos.flatMap(({ example }) => exampleImages(example).toReversed())
   const kept: string[] = []
   await step('remove the images', async (note) => {
-    for (const name of demos.length === DEMOS.length ? [...own, ...COMMON] : own) {
+    for (const name of demos.length === DEMOS.length
+      ? [...demoImages, ...BASE_IMAGES]
+      : demoImages) {
       note(name)
       if ((await imageId(docker, name)) === undefined) continue
       await docker(['rmi', name]).catch(() => kept.push(name))
     }
-    // What the builder keeps of the stage in which Node is stripped, and images that lost their name
-    // to a newer one while they were in use.
+    // Prune the cached stage in which Node is stripped, and images that lost their tag to a newer one
+    // while they were in use.
     for (const label of ['io.serfnode.stage', INPUTS_LABEL]) {
       await docker(['image', 'prune', '--force', '--filter', `label=${label}`])
     }
   })
-  if (kept.length > 0) say(`     still in use, and kept: ${kept.join(', ')}`)
+  if (kept.length > 0) print(`     kept, because still in use: ${kept.join(', ')}`)
 }
 
 /** `npm run demo -- --stop`. */
@@ -43,15 +45,15 @@ export const stopDemos = async (
   const socket = (await findEngineHost(process.env)).replace(/^unix:\/\//, '')
   const state = await probeEngine(socket)
   if (state.type === 'absent' || state.type === 'silent') {
-    steps.say('No Docker engine runs, so nothing of the demo does.')
+    steps.print('No Docker engine is running, so there is nothing to stop.')
     return
   }
   if (state.type === 'denied') {
-    throw new SetupError('engine_denied', `no right to use Docker's socket ${socket}`)
+    throw new SetupError('engine_denied', `permission denied for the Docker socket ${socket}`)
   }
   const docker = createDockerCli(socket)
   for (const demo of demos) await removeDemo(docker, demo, steps)
   if (images) await removeImages(docker, demos, steps)
-  else steps.say('     images are kept; npm run demo -- --stop --images removes them too')
+  else steps.print('     images are kept; npm run demo -- --stop --images removes them too')
   await stopEngineIfOurs(docker, 'demo', steps)
 }

@@ -4,9 +4,9 @@ import type { ReportProgress } from '../setup/steps.ts'
 import type { RunningNode } from './demo.ts'
 
 export type WaitUntilUpOptions = {
-  /** For all of them together. */
+  /** For all nodes together. */
   withinMs: number
-  /** Throws as long as the node is not up, with what it says. */
+  /** Throws, with the reason, while the node is not up. */
   check(node: { name: string; port: number }): Promise<void>
   note: ReportProgress
   signal: AbortSignal
@@ -27,12 +27,12 @@ export const waitUntilUp = async (
         break
       } catch (cause) {
         signal.throwIfAborted()
-        const text = cause instanceof Error ? cause.message : String(cause)
-        note(`${name}: ${text}`)
+        const reason = cause instanceof Error ? cause.message : String(cause)
+        note(`${name}: ${reason}`)
         if (Date.now() > deadline) {
-          const hint = `docker logs ${name}, and docker exec ${name} serfnode ps, say more`
-          const late = `${name} is not up after ${withinMs / 1000} s`
-          throw new SetupError('not_ready', `${late}: ${text}\n${hint}`)
+          const hint = `for details: docker logs ${name}, and docker exec ${name} serfnode ps`
+          const problem = `${name} is not up after ${withinMs / 1000} s`
+          throw new SetupError('not_ready', `${problem}: ${reason}\n${hint}`)
         }
         await pause(300, signal)
       }

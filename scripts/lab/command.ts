@@ -1,18 +1,18 @@
-/** A command of `npm run lab`, by hand. */
+/** A subcommand of `npm run lab`. */
 export type LabCommand = {
   name: string
-  /** Its arguments. */
+  /** The syntax of its arguments. */
   usage: string
   about: string
-  /** Gives the exit code. */
+  /** Returns the exit code. */
   run(lab: string, args: string[]): Promise<number>
 }
 
-/** Names as people write several: `h1,h2`. */
+/** Parses `h1,h2`. */
 export const parseHostList = (text: string | undefined): string[] =>
   (text ?? '').split(',').filter(Boolean)
 
-/** The arguments, when they are as many as the command takes. */
+/** Returns the arguments, or throws if there are not exactly `count`. */
 export const expectArgs = (count: number, args: readonly string[]): string[] => {
   if (args.length < count) throw new TypeError('an argument is missing')
   if (args.length > count) throw new TypeError(`one argument too many: ${args[count]}`)

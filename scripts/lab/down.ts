@@ -5,7 +5,7 @@ import { expectArgs, type LabCommand } from './command.ts'
 export const down: LabCommand = {
   name: 'down',
   usage: '',
-  about: 'remove the lab, and what killed tests have left',
+  about: 'remove the lab, and the labs of killed tests',
   run: async (id, args) => {
     expectArgs(0, args)
     const swept = await sweepLabs()
@@ -17,7 +17,7 @@ export const down: LabCommand = {
 export const logs: LabCommand = {
   name: 'logs',
   usage: 'FOLDER',
-  about: 'write the logs of all engines and containers, a folder for each host',
+  about: 'save the logs of all engines and containers, in one folder per host',
   run: async (id, args) => {
     const [folder = ''] = expectArgs(1, args)
     await (await attachLab(id)).logs(folder)

@@ -7,7 +7,7 @@ import type { LabCommand } from './command.ts'
 export const exec: LabCommand = {
   name: 'exec',
   usage: 'HOST [PROGRAM [argument...]]',
-  about: 'run something on a host as root there, or a shell; ends as that does',
+  about: 'run a program or a shell as root on a host, and return its exit code',
   run: async (id, [name, ...line]) => {
     if (name === undefined) throw new TypeError('exec: which host?')
     const lab = await attachLab(id)
@@ -16,7 +16,7 @@ export const exec: LabCommand = {
       stdio: 'inherit',
       env: { ...process.env, ...hostEnv(), PS1: `${name}# ` },
     })
-    // A terminal sends Ctrl-C to the program too, which decides what it means.
+    // The terminal also sends Ctrl-C to the program, which decides what to do.
     process.on('SIGINT', () => {})
     return new Promise((resolve, reject) => {
       child.once('error', reject)

@@ -9,9 +9,9 @@ const options = {
   to: { type: 'string' },
 } as const
 
-type Options = { [Name in keyof typeof options]?: string | undefined }
+type CutFlags = { [Name in keyof typeof options]?: string | undefined }
 
-const cutOf = (host: string, { how, from, to }: Options): LinkCut => {
+const parseCut = (host: string, { how, from, to }: CutFlags): LinkCut => {
   const kind = how ?? (from !== undefined ? 'input' : to !== undefined ? 'output' : 'link')
   if (from !== undefined && kind !== 'input') throw new TypeError('--from goes with --how input')
   if (to !== undefined && kind !== 'output') throw new TypeError('--to goes with --how output')
@@ -24,11 +24,11 @@ const cutOf = (host: string, { how, from, to }: Options): LinkCut => {
 export const cut: LabCommand = {
   name: 'cut',
   usage: 'HOST [--how link|input|output] [--from HOSTS | --to HOSTS]',
-  about: 'its card is down; or it does not hear others, or cannot send to them (h1,h2 or all)',
+  about: 'take its link down, or drop its incoming or outgoing packets (for some hosts or all)',
   run: async (id, args) => {
     const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
     const [host = ''] = expectArgs(1, positionals)
-    await (await attachLab(id)).cut(cutOf(host, values))
+    await (await attachLab(id)).cut(parseCut(host, values))
     return 0
   },
 }
@@ -36,10 +36,10 @@ export const cut: LabCommand = {
 export const split: LabCommand = {
   name: 'split',
   usage: 'HOSTS HOSTS',
-  about: 'neither side hears the other: split h1,h2 h3',
+  about: 'partition the network: split h1,h2 h3',
   run: async (id, args) => {
-    const [one, other] = expectArgs(2, args).map(parseHostList)
-    await (await attachLab(id)).split(one ?? [], other ?? [])
+    const [left, right] = expectArgs(2, args).map(parseHostList)
+    await (await attachLab(id)).split(left ?? [], right ?? [])
     return 0
   },
 }
@@ -47,7 +47,7 @@ export const split: LabCommand = {
 export const loss: LabCommand = {
   name: 'loss',
   usage: 'PERCENT [HOST]',
-  about: 'a share of what comes in is lost, on one host or on all; 0 ends it',
+  about: 'drop a percentage of incoming packets, on one host or all; 0 turns it off',
   run: async (id, args) => {
     const [text = '', host] = args.length === 2 ? args : expectArgs(1, args)
     const percent = text === '' ? Number.NaN : Number(text)
@@ -59,7 +59,7 @@ export const loss: LabCommand = {
 export const heal: LabCommand = {
   name: 'heal',
   usage: '[HOST]',
-  about: 'take back cuts and loss, of one host or of all',
+  about: 'remove cuts and loss, from one host or all',
   run: async (id, args) => {
     const [host] = args.length === 0 ? [] : expectArgs(1, args)
     await (await attachLab(id)).heal(host)

@@ -13,14 +13,20 @@ const onHost = (name: 'kill' | 'stop' | 'boot', about: string): LabCommand => ({
   },
 })
 
-export const kill = onHost('kill', 'a power cut: silent at once, all that ran on it is gone')
-export const stop = onHost('stop', 'a shutdown: the engine stops its containers first')
-export const boot = onHost('boot', 'switch it on, or start its engine when only that has ended')
+export const kill = onHost(
+  'kill',
+  'cut the power: the host goes silent at once and its processes die',
+)
+export const stop = onHost('stop', 'shut the host down: the engine stops its containers first')
+export const boot = onHost(
+  'boot',
+  'switch the host on, or start its engine if only that has stopped',
+)
 
 export const readdress: LabCommand = {
   name: 'readdress',
   usage: 'HOST [ADDRESS]',
-  about: 'give the host another address while it runs; prints it',
+  about: 'change the address of a running host, and print it',
   run: async (id, args) => {
     const [host = '', address] = args.length === 2 ? args : expectArgs(1, args)
     console.log(await (await attachLab(id)).readdress(host, address))

@@ -7,34 +7,36 @@ import { labFolders, readRecord } from '../../test/support/lab/state.ts'
 import { expectArgs, type LabCommand } from './command.ts'
 
 const options = { json: { type: 'boolean' } } as const
-const ENGINE_MS = 5_000
+const ENGINE_TIMEOUT_MS = 5_000
 
 type HostStatus = {
   name: string
   address: string
   state: 'off' | 'no engine' | 'on'
-  /** Running ones. */
+  /** Running containers. */
   containers: string[]
   faults: string[]
 }
 
-const statusOf = async (lab: Lab, name: string): Promise<HostStatus> => {
+const readHostStatus = async (lab: Lab, name: string): Promise<HostStatus> => {
   const host = lab.host(name)
   const faults = describeFaults(await lab.faults(), name)
   const status = { name, address: host.address, containers: [], faults }
   if (!(await host.isOn())) return { ...status, state: 'off' }
   const line = ['docker', 'ps', '--format', '{{.Names}}']
-  const { code, stdout } = await host.tryExec(line, { timeoutMs: ENGINE_MS })
+  const { code, stdout } = await host.tryExec(line, { timeoutMs: ENGINE_TIMEOUT_MS })
   if (code !== 0) return { ...status, state: 'no engine' }
   return { ...status, state: 'on', containers: stdout.split('\n').filter(Boolean) }
 }
 
 const table = (rows: string[][]): string => {
-  const widths = (rows[0] ?? []).map((_, at) => Math.max(...rows.map((row) => row[at]!.length)))
+  const widths = (rows[0] ?? []).map((_, column) =>
+    Math.max(...rows.map((row) => row[column]!.length)),
+  )
   return rows
     .map((row) =>
       row
-        .map((cell, at) => cell.padEnd(widths[at]!))
+        .map((cell, column) => cell.padEnd(widths[column]!))
         .join('  ')
         .trimEnd(),
     )
@@ -50,11 +52,11 @@ const isJson = (args: string[]): boolean => {
 export const status: LabCommand = {
   name: 'status',
   usage: '[--json]',
-  about: 'the hosts, what runs on them and what is wrong with their links',
+  about: 'list the hosts with their containers and network faults',
   run: async (id, args) => {
     const json = isJson(args)
     const lab = await attachLab(id)
-    const hosts = await Promise.all(lab.hosts.map(({ name }) => statusOf(lab, name)))
+    const hosts = await Promise.all(lab.hosts.map(({ name }) => readHostStatus(lab, name)))
     if (json) console.log(JSON.stringify({ lab: id, hosts }))
     else {
       const rows = hosts.map(({ name, address, state, containers, faults }) => [
@@ -73,7 +75,7 @@ export const status: LabCommand = {
 export const ls: LabCommand = {
   name: 'ls',
   usage: '[--json]',
-  about: 'all labs of this machine, those of tests too',
+  about: 'list all labs on this machine, including those of tests',
   run: async (_, args) => {
     const json = isJson(args)
     const labs = []
@@ -87,7 +89,10 @@ export const ls: LabCommand = {
     if (json) console.log(JSON.stringify(labs))
     else
       console.log(
-        table([['LAB', 'HOSTS', 'BY'], ...labs.map((l) => [l.lab, `${l.hosts.length}`, l.by])]),
+        table([
+          ['LAB', 'HOSTS', 'BY'],
+          ...labs.map((entry) => [entry.lab, `${entry.hosts.length}`, entry.by]),
+        ]),
       )
     return 0
   },

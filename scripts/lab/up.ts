@@ -13,7 +13,7 @@ const options = {
   'no-image': { type: 'boolean' },
 } as const
 
-const built = async (steps: Steps, signal: AbortSignal): Promise<string[]> => {
+const buildImages = async (steps: Steps, signal: AbortSignal): Promise<string[]> => {
   const arch = LOCAL_ARCH
   const { docker } = await ensureEngine(steps, 'demo', signal)
   const { name, base } = await ensureImage({ docker, arch, steps }, signal)
@@ -23,13 +23,13 @@ const built = async (steps: Steps, signal: AbortSignal): Promise<string[]> => {
 export const up: LabCommand = {
   name: 'up',
   usage: '[HOSTS] [--image NAME]... [--no-image]',
-  about: 'make a lab of 3 hosts, or as many as you say; every engine gets serfnode and its base',
+  about: 'create a lab, with 3 hosts by default; every engine gets serfnode and its base image',
   run: async (id, args) => {
     const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
     if (positionals.length > 1) throw new TypeError(`one argument too many: ${positionals[1]}`)
     const hosts = Number(positionals[0] ?? 3)
     if (!Number.isInteger(hosts)) throw new TypeError(`${positionals[0]} is not a number of hosts`)
-    // Before an image is built for nothing.
+    // Validate first, so that no image is built in vain.
     hostNames(hosts)
     checkMachine()
 
@@ -37,8 +37,8 @@ export const up: LabCommand = {
     process.once('SIGINT', () => stop.abort())
     process.once('SIGTERM', () => stop.abort())
     const steps = createSteps()
-    const given = values['no-image'] ? [] : values.image
-    const images = given ?? (await built(steps, stop.signal))
+    const requested = values['no-image'] ? [] : values.image
+    const images = requested ?? (await buildImages(steps, stop.signal))
     const lab = await steps.step(`${hosts} hosts`, () =>
       openLab({ hosts, images, id, stays: true }),
     )
@@ -46,9 +46,9 @@ export const up: LabCommand = {
       await lab.close()
       return 130
     }
-    for (const { name, address } of lab.hosts) steps.say(`     ${name} ${address}`)
+    for (const { name, address } of lab.hosts) steps.print(`     ${name} ${address}`)
     const option = id === 'hand' ? '' : ` --lab ${id}`
-    steps.say(
+    steps.print(
       `     npm run lab --${option} exec h1 docker ps; at the end npm run lab --${option} down`,
     )
     return 0

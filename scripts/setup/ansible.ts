@@ -21,7 +21,7 @@ export const ensureAnsibleImage = async (
   const build = {
     name: IMAGES[which],
     context: join(ROOT, 'test/support/ansible', which),
-    facts: [(await imageId(docker, base)) ?? base],
+    extraInputs: [(await imageId(docker, base)) ?? base],
     args: { BASE: base },
   }
   await ensureBuilt(build, { docker, steps }, signal)

@@ -3,10 +3,10 @@ import { run, tryRun } from './run.ts'
 import type { ReportProgress } from './steps.ts'
 
 const env = { DEBIAN_FRONTEND: 'noninteractive' }
-// Another apt may be at work, as after a boot.
-const wait = ['-o', 'DPkg::Lock::Timeout=120']
+// Another apt may hold the lock, for example after a boot.
+const WAIT_FOR_LOCK = ['-o', 'DPkg::Lock::Timeout=120']
 
-/** Whether this machine is Debian or a child of it, with apt. */
+/** Whether this machine is Debian or a derivative, with apt. */
 export const hasApt = (): Promise<boolean> =>
   access('/usr/bin/apt-get').then(
     () => true,
@@ -17,8 +17,8 @@ const isKnown = async (name: string): Promise<boolean> =>
   (await tryRun('apt-cache', ['show', '--no-all-versions', name])).stdout !== ''
 
 /**
- * Installs packages. `optional` ones only where the release has them. A repository that cannot be
- * reached does not stop the update: what we want may well come from another.
+ * Installs packages, and the `optional` ones if the release has them. An unreachable repository does not
+ * fail the update, because the packages may come from another one.
  */
 export const aptInstall = async (
   names: string[],
@@ -30,12 +30,16 @@ export const aptInstall = async (
 ): Promise<void> => {
   note('apt-get update')
   const options = { env, signal, onLine: note, timeoutMs: 300_000 }
-  await tryRun('apt-get', [...wait, 'update'], options)
+  await tryRun('apt-get', [...WAIT_FOR_LOCK, 'update'], options)
   const extra: string[] = []
   for (const name of optional) if (await isKnown(name)) extra.push(name)
   const packages = [...names, ...extra]
-  await run('apt-get', [...wait, 'install', '-y', '--no-install-recommends', ...packages], {
-    ...options,
-    timeoutMs: 900_000,
-  })
+  await run(
+    'apt-get',
+    [...WAIT_FOR_LOCK, 'install', '-y', '--no-install-recommends', ...packages],
+    {
+      ...options,
+      timeoutMs: 900_000,
+    },
+  )
 }

@@ -11,10 +11,10 @@ import type { ReportProgress, Steps } from './steps.ts'
 
 const DEFAULT_BASE = 'debian:trixie-slim'
 const PULL_TIMEOUT_MS = 180_000
-// Without a registry Docker says so at once; a network that swallows packets should not cost more.
-const FIRST_WORD_MS = 20_000
+// Docker reports a missing registry at once. A network that drops packets should not take much longer.
+const FIRST_OUTPUT_TIMEOUT_MS = 20_000
 
-/** Debian and Docker call it alike. */
+/** Debian and Docker use the same names. */
 const debianArch = (arch: Arch): string => (arch === 'x64' ? 'amd64' : arch)
 
 const pull = async (
@@ -22,11 +22,11 @@ const pull = async (
   name: string,
   { arch, note, signal }: { arch: Arch; note: ReportProgress; signal: AbortSignal },
 ): Promise<string | undefined> => {
-  const silent = AbortSignal.timeout(FIRST_WORD_MS)
-  let heard = false
+  const noOutput = AbortSignal.timeout(FIRST_OUTPUT_TIMEOUT_MS)
+  let hasOutput = false
   const abort = new AbortController()
-  silent.addEventListener('abort', () => {
-    if (!heard) abort.abort()
+  noOutput.addEventListener('abort', () => {
+    if (!hasOutput) abort.abort()
   })
   const args = ['pull', '--platform', `linux/${debianArch(arch)}`, name]
   const options = {
@@ -34,28 +34,29 @@ const pull = async (
     signal: AbortSignal.any([signal, abort.signal]),
     env: { DOCKER_HOST: `unix://${docker.socket}` },
     onLine: (line: string) => {
-      heard = true
+      hasOutput = true
       note(line)
     },
   }
   const { code, stderr } = await tryRun('docker', args, options)
   if (code === 0) return undefined
-  return heard ? stderr.trim().split('\n').at(-1) : 'no answer in 20 s'
+  return hasOutput ? stderr.trim().split('\n').at(-1) : 'no answer in 20 s'
 }
 
-type Sources = { main: string | undefined; security: string | undefined }
+type AptMirrors = { main: string | undefined; security: string | undefined }
 
-/** The Debian mirrors an apt configuration names. */
-export const parseMirrors = (sources: string): Sources => {
+/** Finds the Debian mirrors in an apt configuration. */
+export const parseMirrors = (sources: string): AptMirrors => {
   const uris = sources.match(/https?:\/\/\S+/g) ?? []
-  const ends = (suffix: string) => uris.find((uri) => uri.replace(/\/$/, '').endsWith(suffix))
+  const findBySuffix = (suffix: string) =>
+    uris.find((uri) => uri.replace(/\/$/, '').endsWith(suffix))
   return {
-    main: ends('/debian'),
-    security: ends('/debian-security'),
+    main: findBySuffix('/debian'),
+    security: findBySuffix('/debian-security'),
   }
 }
 
-const readMirrors = async (): Promise<Sources> => {
+const readMirrors = async (): Promise<AptMirrors> => {
   const files = ['/etc/apt/sources.list', '/etc/apt/sources.list.d/debian.sources']
   const texts = await Promise.all(files.map((file) => readFileIfExists(file)))
   const lines = texts.join('\n').split('\n')
@@ -64,18 +65,18 @@ const readMirrors = async (): Promise<Sources> => {
 
 export type Suite = 'bookworm' | 'trixie' | 'sid'
 
-/** A base that is made here, not in a registry. */
+/** The name of a base image that is built locally instead of pulled. */
 export const baseImageName = (suite: Suite): string => `serfnode-base:${suite}`
 
-/** Makes the image `name` from Debian's archive; `refused` says why it could not be pulled. */
+/** Builds the image `name` from Debian's archive. `refused` is the reason why it could not be pulled. */
 const bootstrap = async (
   docker: DockerCli,
   name: string,
-  wish: { arch: Arch; suite: Suite; refused: string; note: ReportProgress; signal: AbortSignal },
+  options: { arch: Arch; suite: Suite; refused: string; note: ReportProgress; signal: AbortSignal },
 ): Promise<void> => {
-  const { arch, suite, refused, note, signal } = wish
+  const { arch, suite, refused, note, signal } = options
   if (process.getuid?.() !== 0 || !(await hasApt())) {
-    throw new SetupError('no_base', explain(refused))
+    throw new SetupError('no_base', withBootstrapHint(refused))
   }
   const present = await tryRun('mmdebstrap', ['--version']).catch(() => undefined)
   if (present?.code !== 0) {
@@ -87,19 +88,19 @@ const bootstrap = async (
   const debian = debianArch(arch)
   const keyring = 'signed-by=/usr/share/keyrings/debian-archive-keyring.gpg'
   const excluded = ['doc', 'locale', 'man'].map((d) => `--dpkgopt=path-exclude=/usr/share/${d}/*`)
-  // Debian's newest has neither updates nor a security archive, and a mirror's copy may be some days old.
+  // Debian unstable has no updates or security suite, and a mirror of it may be days old.
   const isRelease = suite !== 'sid'
-  const empty = 'rm -rf "$1"/var/lib/apt/lists/* "$1"/var/cache/apt/*'
+  const clearAptCache = 'rm -rf "$1"/var/lib/apt/lists/* "$1"/var/cache/apt/*'
   const args = [
     '--variant=minbase',
     `--architectures=${debian}`,
     ...excluded,
     '--aptopt=Acquire::Languages "none"',
-    `--customize-hook=${empty}`,
+    `--customize-hook=${clearAptCache}`,
     ...(isRelease ? [] : ['--aptopt=Acquire::Check-Valid-Until "false"']),
     suite,
     tar,
-    // Without a mirror of this machine, mmdebstrap takes Debian's own.
+    // If this machine has no mirror configured, mmdebstrap uses Debian's default.
     ...(main ? [`deb [${keyring}] ${main} ${suite} main`] : []),
     ...(main && isRelease ? [`deb [${keyring}] ${main} ${suite}-updates main`] : []),
     ...(main && security && isRelease
@@ -114,48 +115,60 @@ const bootstrap = async (
   await rm(tar)
 }
 
-const explain = (reason: string): string => {
-  if (process.getuid?.() !== 0) return `${reason}; to make it from Debian's archive, run as root`
-  return `${reason}; to make it from Debian's archive, a Debian or Ubuntu machine is needed`
+const withBootstrapHint = (reason: string): string => {
+  if (process.getuid?.() !== 0) return `${reason}; to build it from Debian's archive, run as root`
+  return `${reason}; building it from Debian's archive needs a Debian or Ubuntu machine`
 }
 
 /**
- * The Debian image that `serfnode` is built from: SERFNODE_BASE, or Debian's from the registry, or
- * without one a base made from Debian's archive. Returns its name.
+ * Ensures the Debian image that `serfnode` is built from, and returns its name: SERFNODE_BASE, or Debian's
+ * image from the registry, or without a registry one built from Debian's archive.
  */
 export const ensureBase = async (
   { docker, arch, steps }: { docker: DockerCli; arch: Arch; steps: Steps },
   signal: AbortSignal,
 ): Promise<string> => {
-  const wanted = process.env['SERFNODE_BASE']
+  const configured = process.env['SERFNODE_BASE']
   const suffix = arch === 'arm64' && process.arch !== 'arm64' ? '-arm64' : ''
-  const own = `${baseImageName('trixie')}${suffix}`
-  for (const name of wanted ? [wanted] : suffix === '' ? [DEFAULT_BASE, own] : [own]) {
+  const localName = `${baseImageName('trixie')}${suffix}`
+  for (const name of configured
+    ? [configured]
+    : suffix === ''
+      ? [DEFAULT_BASE, localName]
+      : [localName]) {
     if ((await imageId(docker, name)) !== undefined) {
-      steps.say(`ok   base image ${name}, there already`)
+      steps.print(`ok   base image ${name}, already present`)
       return name
     }
   }
-  const name = wanted ?? DEFAULT_BASE
+  const name = configured ?? DEFAULT_BASE
   return steps.step('base image', async (note) => {
     const refused = await pull(docker, name, { arch, note, signal })
     signal.throwIfAborted()
     if (refused === undefined) {
-      steps.say(`     base image ${name}: pulled`)
-      // The name is for this machine's architecture.
-      if (suffix !== '') await docker(['tag', name, own])
+      steps.print(`     base image ${name}: pulled`)
+      // The original tag is reserved for this machine's architecture.
+      if (suffix !== '') await docker(['tag', name, localName])
       if (suffix !== '') await docker(['rmi', name])
-      return suffix === '' ? name : own
+      return suffix === '' ? name : localName
     }
-    if (wanted) throw new SetupError('no_base', `pull SERFNODE_BASE ${wanted}: ${refused}`)
-    const why = `pull ${name}: ${refused}`
-    await bootstrap(docker, own, { arch, suite: 'trixie', refused: why, note, signal })
-    steps.say(`     base image ${own}: made from Debian's archive (no registry: ${refused})`)
-    return own
+    if (configured) throw new SetupError('no_base', `pull SERFNODE_BASE ${configured}: ${refused}`)
+    const pullFailure = `pull ${name}: ${refused}`
+    await bootstrap(docker, localName, {
+      arch,
+      suite: 'trixie',
+      refused: pullFailure,
+      note,
+      signal,
+    })
+    steps.print(
+      `     base image ${localName}: built from Debian's archive (no registry: ${refused})`,
+    )
+    return localName
   })
 }
 
-/** Another Debian than that of `serfnode`, for engines that tests run in containers. */
+/** Ensures another Debian release, for the engines that tests run in containers. */
 export const ensureDebian = async (
   suite: Suite,
   { docker, arch, steps }: { docker: DockerCli; arch: Arch; steps: Steps },

@@ -7,50 +7,50 @@ import type { Steps } from './steps.ts'
 
 export type ImageBuild = {
   name: string
-  /** The folder with the Dockerfile; all of it goes into the build and into the hash. */
+  /** The folder with the Dockerfile. All of it goes into the build and into the hash. */
   context: string
-  /** What else the image depends on, such as the ids of images it is made from. */
-  facts: string[]
+  /** Other inputs of the image, such as the ids of the images that it is built from. */
+  extraInputs: string[]
   args?: Record<string, string>
   labels?: Record<string, string>
 }
 
 /** All files below a folder, in a fixed order. */
-const filesIn = async (folder: string): Promise<string[]> => {
+const listFiles = async (folder: string): Promise<string[]> => {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile())
   return files.map((entry) => join(entry.parentPath, entry.name)).sort()
 }
 
-/** One hash over all that goes into an image: same hash, same image. */
-const hashInputs = async (wish: ImageBuild): Promise<string> => {
-  const { context, facts, args, labels } = wish
+/** A hash of all inputs of an image. */
+const hashInputs = async (build: ImageBuild): Promise<string> => {
+  const { context, extraInputs, args, labels } = build
   const hash = createHash('sha256').update(
-    JSON.stringify([facts, args, ...(labels ? [labels] : [])]),
+    JSON.stringify([extraInputs, args, ...(labels ? [labels] : [])]),
   )
-  for (const path of await filesIn(context)) {
+  for (const path of await listFiles(context)) {
     const name = path.slice(context.length + 1)
     hash.update(`\n${name}\n`).update(await readFile(path))
   }
   return hash.digest('hex').slice(0, 16)
 }
 
-/** Docker's own progress, the lines a person can use. */
+/** The lines of Docker's output that are useful as progress. */
 const isStep = (line: string) => /^(Step \d|#\d+ \[)/.test(line)
 
-/** Builds the image when the one of this name was made from anything else. */
+/** Builds the image unless the existing one was built from the same inputs. */
 export const ensureBuilt = async (
-  wish: ImageBuild,
+  build: ImageBuild,
   { docker, steps }: { docker: DockerCli; steps: Steps },
   signal: AbortSignal,
 ): Promise<void> => {
-  const { name, context, args = {}, labels = {} } = wish
-  const inputs = await hashInputs(wish)
+  const { name, context, args = {}, labels = {} } = build
+  const inputs = await hashInputs(build)
   if ((await imageLabel(docker, name, INPUTS_LABEL)) === inputs) {
-    steps.say(`ok   image ${name}, unchanged`)
+    steps.print(`ok   image ${name}, unchanged`)
     return
   }
-  const before = await imageId(docker, name)
+  const previousId = await imageId(docker, name)
   const flags = Object.entries(args).flatMap(([key, value]) => ['--build-arg', `${key}=${value}`])
   for (const [key, value] of Object.entries({ ...labels, [INPUTS_LABEL]: inputs })) {
     flags.push('--label', `${key}=${value}`)
@@ -62,10 +62,10 @@ export const ensureBuilt = async (
       onLine: (line) => isStep(line) && note(line),
     }),
   )
-  await removeReplaced(docker, before)
+  await removeReplaced(docker, previousId)
 }
 
-// The image of before lost its name; containers may still use it, then it stays.
+// The previous image has lost its tag. It stays if containers still use it.
 const removeReplaced = async (docker: DockerCli, id: string | undefined): Promise<void> => {
   if (id === undefined) return
   const format = '{{len .RepoTags}}'

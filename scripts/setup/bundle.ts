@@ -8,34 +8,34 @@ import { DIST, ROOT } from './paths.ts'
 // CommonJS has no import.meta.
 const BANNER = "const __url = require('node:url').pathToFileURL(__filename).href;"
 
-type Name = keyof typeof BUNDLES
+type BundleName = keyof typeof BUNDLES
 
-/** When each file was changed, by its path in the checkout. */
-type Times = Record<string, number>
+/** Modification times by path in the checkout. */
+type ModifiedTimes = Record<string, number>
 
-const timeOf = async (file: string): Promise<number> => (await stat(file)).mtimeMs
+const modifiedMs = async (file: string): Promise<number> => (await stat(file)).mtimeMs
 
-/** Notes the time of each file before it is read, so that a change meanwhile is seen later. */
-const noteTimes = (times: Times): Plugin => ({
-  name: 'note times',
+/** Records the time of each file before it is read, so that a change during the build is detected later. */
+const recordTimes = (times: ModifiedTimes): Plugin => ({
+  name: 'record times',
   setup: ({ onLoad }) => {
     onLoad({ filter: /./ }, async ({ path }) => {
-      times[relative(ROOT, path)] = await timeOf(path)
+      times[relative(ROOT, path)] = await modifiedMs(path)
       return undefined
     })
   },
 })
 
-/** Others may be reading the file of before, or making it anew too. */
-const replace = async (file: string, contents: Uint8Array, times: Times): Promise<void> => {
-  const beside = join(DIST, `${basename(file)}.${process.pid}`)
-  await writeFile(beside, contents)
-  times[relative(ROOT, file)] = await timeOf(beside)
-  await rename(beside, file)
+/** Replaces a file atomically: other processes may be reading or rebuilding it. */
+const replace = async (file: string, contents: Uint8Array, times: ModifiedTimes): Promise<void> => {
+  const temporary = join(DIST, `${basename(file)}.${process.pid}`)
+  await writeFile(temporary, contents)
+  times[relative(ROOT, file)] = await modifiedMs(temporary)
+  await rename(temporary, file)
 }
 
-/** What `serfnode open` sends to the browser, in dist/page. */
-const bundlePage = async (times: Times): Promise<void> => {
+/** Bundles the dashboard into dist/page, which `serfnode open` serves. */
+const bundleDashboard = async (times: ModifiedTimes): Promise<void> => {
   const outdir = join(DIST, 'page')
   await mkdir(outdir, { recursive: true })
   const { outputFiles } = await build({
@@ -49,23 +49,23 @@ const bundlePage = async (times: Times): Promise<void> => {
     format: 'esm',
     loader: { '.html': 'copy' },
     banner: { js: '/*! Includes Preact: MIT License, Copyright (c) 2015-present Jason Miller */' },
-    plugins: [noteTimes(times)],
+    plugins: [recordTimes(times)],
     logLevel: 'silent',
   })
   for (const { path, contents } of outputFiles) await replace(path, contents, times)
 }
 
 /**
- * Bundles each, dependencies included, into one file: dist/agent.cjs, dist/cli.cjs and so on. Beside
- * it, dist/cli.sources tells `scripts/fresh-command.mjs` of what it was made, and when that was changed.
- * As ES modules they would need 11 MB more: importing `node:http` reads all its exports, and one of
- * them loads a WebSocket client.
+ * Bundles each program with its dependencies into one file: dist/agent.cjs, dist/cli.cjs and so on.
+ * dist/cli.sources lists the sources with their modification times, for `scripts/fresh-command.mjs`.
+ * The format is CommonJS because ES modules would need 11 MB more memory: importing `node:http` reads all
+ * its exports, and one of them loads a WebSocket client.
  */
-export const bundle = async (names = Object.keys(BUNDLES) as Name[]): Promise<void> => {
+export const bundle = async (names = Object.keys(BUNDLES) as BundleName[]): Promise<void> => {
   await mkdir(DIST, { recursive: true })
-  const maker = fileURLToPath(import.meta.url)
+  const thisFile = fileURLToPath(import.meta.url)
   for (const name of names) {
-    const times: Times = { [relative(ROOT, maker)]: await timeOf(maker) }
+    const times: ModifiedTimes = { [relative(ROOT, thisFile)]: await modifiedMs(thisFile) }
     const outfile = join(DIST, `${name}.cjs`)
     const { outputFiles } = await build({
       entryPoints: [join(ROOT, 'src', BUNDLES[name], 'main.ts')],
@@ -75,24 +75,24 @@ export const bundle = async (names = Object.keys(BUNDLES) as Name[]): Promise<vo
       bundle: true,
       platform: 'node',
       format: 'cjs',
-      // The command also runs on the Node of whoever has installed it.
+      // The CLI also runs on the user's Node.js.
       target: name === 'cli' ? 'node20' : 'node24',
       minifyWhitespace: true,
       minifySyntax: true,
-      // With short names V8 takes almost twice as long to read the command, at every call.
+      // With minified names V8 takes almost twice as long to load the CLI, at every call.
       minifyIdentifiers: name !== 'cli',
-      // The command tells errors by their names. In the agent all names would take 1.7 MB.
+      // The CLI distinguishes errors by name. In the agent, keeping names would cost 1.7 MB.
       keepNames: name !== 'agent',
-      // The licences of what is bundled ask for it.
+      // Required by the licences of the bundled packages.
       legalComments: 'eof',
       banner: { js: BANNER },
       define: { 'import.meta.url': '__url' },
-      // Where they are there, `serfnode build` bundles handlers with it.
+      // `serfnode build` uses it to bundle handlers, if it is installed.
       external: ['esbuild'],
-      plugins: [noteTimes(times)],
+      plugins: [recordTimes(times)],
       logLevel: 'silent',
     })
-    if (name === 'cli') await bundlePage(times)
+    if (name === 'cli') await bundleDashboard(times)
     for (const { contents } of outputFiles) await replace(outfile, contents, times)
     await writeFile(join(DIST, `${name}.sources`), JSON.stringify(times))
   }

@@ -7,11 +7,11 @@ import { DIST, ROOT } from './paths.ts'
 
 const SOURCE = join(ROOT, 'src/api/client/index.ts')
 
-/** Makes what `import ... from 'serfnode'` needs outside a checkout: one module, and its types. */
-export const buildClient = async (into = join(DIST, 'client')): Promise<void> => {
+/** Builds the module and the types for `import ... from 'serfnode'` outside a checkout. */
+export const buildClient = async (outDir = join(DIST, 'client')): Promise<void> => {
   await build({
     entryPoints: [SOURCE],
-    outfile: join(into, 'index.js'),
+    outfile: join(outDir, 'index.js'),
     bundle: true,
     platform: 'node',
     format: 'esm',
@@ -20,11 +20,15 @@ export const buildClient = async (into = join(DIST, 'client')): Promise<void> =>
   })
   const require = createRequire(import.meta.url)
   const compiler = join(dirname(require.resolve('typescript/package.json')), 'bin/tsc')
-  const how = ['--ignoreConfig', '--declaration', '--emitDeclarationOnly', '--types', 'node']
+  const output = ['--ignoreConfig', '--declaration', '--emitDeclarationOnly', '--types', 'node']
   const language = ['--module', 'nodenext', '--target', 'es2023', '--strict']
-  const imports = ['--rewriteRelativeImportExtensions', '--outDir', into]
-  await promisify(execFile)(process.execPath, [compiler, SOURCE, ...how, ...language, ...imports], {
-    cwd: ROOT,
-    timeout: 120_000,
-  })
+  const imports = ['--rewriteRelativeImportExtensions', '--outDir', outDir]
+  await promisify(execFile)(
+    process.execPath,
+    [compiler, SOURCE, ...output, ...language, ...imports],
+    {
+      cwd: ROOT,
+      timeout: 120_000,
+    },
+  )
 }

@@ -1,10 +1,10 @@
 import { type ProcessOptions, run, tryRun } from './run.ts'
 
-/** Docker's own client, as a reader of our README would type it, against the engine we found. */
+/** The `docker` command, bound to one engine. */
 export type DockerCli = {
   /** The engine's socket on this machine. */
   socket: string
-  /** Prints of a command that succeeded; its failure is an error with the last lines. */
+  /** Returns the output. A failure is an error with the last lines. */
   (args: readonly string[], options?: ProcessOptions): Promise<string>
 }
 
@@ -15,7 +15,7 @@ export const createDockerCli = (socket: string): DockerCli => {
   return Object.assign(docker, { socket })
 }
 
-/** The image's id, or undefined when the engine does not have it. */
+/** The image's id, or undefined if the engine does not have it. */
 export const imageId = async (docker: DockerCli, name: string): Promise<string | undefined> => {
   // Without a tag, `docker images` would list all tags of the name.
   const tagged = /[:@][^/]*$/.test(name) ? name : `${name}:latest`
@@ -23,7 +23,7 @@ export const imageId = async (docker: DockerCli, name: string): Promise<string |
   return ids.split('\n')[0] || undefined
 }
 
-/** The image's label, or undefined when the image or the label is not there. */
+/** The value of a label, or undefined if the image or the label is missing. */
 export const imageLabel = async (
   docker: DockerCli,
   name: string,
@@ -34,12 +34,12 @@ export const imageLabel = async (
   return (await docker(['image', 'inspect', '--format', format, name])).trim() || undefined
 }
 
-/** Non-empty lines of what a command prints. */
+/** The non-empty lines of a command's output. */
 export const dockerLines = async (docker: DockerCli, args: readonly string[]): Promise<string[]> =>
   (await docker(args)).split('\n').filter((line) => line !== '')
 
-/** Whether the machine has Docker's client. */
+/** Whether the `docker` command is installed. */
 export const hasClient = async (): Promise<boolean> => {
-  const ran = await tryRun('docker', ['--version'], { timeoutMs: 10_000 }).catch(() => undefined)
-  return ran?.code === 0
+  const result = await tryRun('docker', ['--version'], { timeoutMs: 10_000 }).catch(() => undefined)
+  return result?.code === 0
 }

@@ -7,33 +7,33 @@ export type EngineState =
   | { type: 'absent' }
   | { type: 'silent'; reason: string }
 
-/** Asks the engine behind a unix socket for a sign of life, for two seconds at most. */
+/** Pings the engine at a unix socket, for at most two seconds. */
 export const probeEngine = (socketPath: string): Promise<EngineState> =>
   new Promise((resolve) => {
-    const asked = request({ socketPath, path: '/_ping', timeout: 2_000 }, (answer) => {
-      answer.resume()
+    const ping = request({ socketPath, path: '/_ping', timeout: 2_000 }, (response) => {
+      response.resume()
       resolve(
-        answer.statusCode === 200
+        response.statusCode === 200
           ? { type: 'ready' }
-          : { type: 'silent', reason: `it answers ${answer.statusCode}` },
+          : { type: 'silent', reason: `it answers ${response.statusCode}` },
       )
     })
-    asked.on('timeout', () => asked.destroy(new Error('no answer in 2 s')))
-    asked.on('error', (error: NodeJS.ErrnoException) => {
+    ping.on('timeout', () => ping.destroy(new Error('no answer in 2 s')))
+    ping.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') resolve({ type: 'absent' })
       else if (error.code === 'EACCES' || error.code === 'EPERM') resolve({ type: 'denied' })
       else resolve({ type: 'silent', reason: error.message })
     })
-    asked.end()
+    ping.end()
   })
 
-/** Where Docker's own client would look: DOCKER_HOST, then its context, then the usual place. */
+/** The engine that the `docker` command would use: DOCKER_HOST, then its context, then the default socket. */
 export const findEngineHost = async (env: NodeJS.ProcessEnv): Promise<string> => {
   if (env['DOCKER_HOST']) return env['DOCKER_HOST']
   const format = '{{.Endpoints.docker.Host}}'
-  const asked = await tryRun('docker', ['context', 'inspect', '--format', format], {
+  const context = await tryRun('docker', ['context', 'inspect', '--format', format], {
     timeoutMs: 10_000,
   }).catch(() => undefined)
-  const host = asked?.code === 0 ? asked.stdout.trim() : ''
+  const host = context?.code === 0 ? context.stdout.trim() : ''
   return host === '' ? 'unix:///var/run/docker.sock' : host
 }

@@ -16,10 +16,10 @@ import { run, tryRun } from './run.ts'
 import type { ReportProgress, Steps } from './steps.ts'
 import { systemPath } from './system-path.ts'
 
-const USUAL_SOCKET = '/var/run/docker.sock'
+const DEFAULT_SOCKET = '/var/run/docker.sock'
 
 const isRoot = () => process.getuid?.() === 0
-const fail = (text: string) => new SetupError('no_engine', text)
+const fail = (message: string) => new SetupError('no_engine', message)
 
 const isInstalled = (program: string): boolean =>
   systemPath()
@@ -39,47 +39,47 @@ const awaitReady = async (socket: string, withinMs: number, signal: AbortSignal)
 const install = async (note: ReportProgress, signal: AbortSignal) => {
   if (!(await hasApt())) {
     const hint = 'see https://docs.docker.com/engine/install/, then try again'
-    throw fail(`no Docker engine, and this is no Debian or Ubuntu: ${hint}`)
+    throw fail(`no Docker engine, and this machine is not Debian or Ubuntu: ${hint}`)
   }
   // Debian 13 ships the client in a package of its own.
   const optional = ['docker-cli']
   await aptInstall(['docker.io', 'iptables'], { optional, note, signal })
 }
 
-// With systemd the engine is the machine's own service, and stays; else it is ours to stop.
+// With systemd the engine is a system service and keeps running. Otherwise we have to stop it.
 const start = async (purpose: EnginePurpose, signal: AbortSignal): Promise<boolean> => {
   if (!existsSync('/run/systemd/system')) {
     await startDockerd(dockerdConfig(purpose), signal)
     return true
   }
   await run('systemctl', ['start', 'docker'], { timeoutMs: 90_000, signal })
-  if (!(await awaitReady(USUAL_SOCKET, 30_000, signal))) {
+  if (!(await awaitReady(DEFAULT_SOCKET, 30_000, signal))) {
     const log = await tryRun('journalctl', ['-u', 'docker', '-n', '15', '--no-pager'])
     throw fail(`start docker.service: not ready after 30 s\n${log.stdout}`)
   }
   return false
 }
 
-const whyNot = (): SetupError => {
+const notRunningError = (): SetupError => {
   if (isInstalled('dockerd')) {
     return fail(
-      'the Docker engine is installed but does not run: start it (sudo systemctl start docker), or run this as root',
+      'the Docker engine is installed but not running: start it (sudo systemctl start docker), or run this as root',
     )
   }
   return fail('there is no Docker engine: run this as root to have it installed, or install it')
 }
 
-/** Installs the engine's package when it is missing and starts it; tells whether it is ours. */
+/** Installs the engine if it is missing, and starts it. Returns whether we have to stop it. */
 const bringUp = async (
   { step }: Steps,
   purpose: EnginePurpose,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  if (!isRoot()) throw whyNot()
+  if (!isRoot()) throw notRunningError()
   if (!isInstalled('dockerd')) {
     await step('install Docker from the distribution', (note) => install(note, signal))
     // The package may have started it.
-    if (await awaitReady(USUAL_SOCKET, 3_000, signal)) return false
+    if (await awaitReady(DEFAULT_SOCKET, 3_000, signal)) return false
   }
   return step('start Docker', () => start(purpose, signal))
 }
@@ -90,8 +90,8 @@ const describe = async (docker: DockerCli): Promise<string> => {
 }
 
 /**
- * A Docker engine to work with: the one that Docker's client would use, or the distribution's,
- * installed and started when we may. `isOurs`: it was started by hand for this purpose.
+ * Ensures a Docker engine: the one that the `docker` command would use, or as root the distribution's,
+ * installed and started. `isOurs` means that this project started it for `purpose`.
  */
 export const ensureEngine = async (
   steps: Steps,
@@ -100,20 +100,21 @@ export const ensureEngine = async (
 ): Promise<{ docker: DockerCli; isOurs: boolean }> => {
   const host = await findEngineHost(process.env)
   if (!host.startsWith('unix://')) {
-    const text = `the engine at ${host} is not on this machine; nodes need its socket here`
-    throw fail(`${text} (unset DOCKER_HOST, or docker context use default)`)
+    const message = `the engine at ${host} is not on this machine; nodes need its socket here`
+    throw fail(`${message} (unset DOCKER_HOST, or docker context use default)`)
   }
   const socket = host.slice('unix://'.length)
   const state = await probeEngine(socket)
-  // One that a killed run of ours has left is ours as well.
+  // An engine left by a killed run counts as ours too.
   let isOurs = (await findDockerdPid(dockerdConfig(purpose))) !== undefined
   if (state.type === 'denied') {
-    const text = `no right to use Docker's socket ${socket}: run this as root or join the group`
-    throw new SetupError('engine_denied', `${text} of the socket (usually: docker)`)
+    const message = `permission denied for the Docker socket ${socket}: run this as root or join the group`
+    throw new SetupError('engine_denied', `${message} of the socket (usually: docker)`)
   }
   if (state.type !== 'ready') {
-    const usual = [USUAL_SOCKET, '/run/docker.sock'].includes(socket)
-    if (!usual) throw fail(`no engine answers at ${socket} (from DOCKER_HOST or docker context)`)
+    const isDefault = [DEFAULT_SOCKET, '/run/docker.sock'].includes(socket)
+    if (!isDefault)
+      throw fail(`no engine answers at ${socket} (from DOCKER_HOST or docker context)`)
     isOurs = await bringUp(steps, purpose, signal)
   }
   if (!(await hasClient())) {
@@ -124,26 +125,26 @@ export const ensureEngine = async (
     if (!(await hasClient())) throw fail("Docker's client (docker) is not on the PATH")
   }
   const docker = createDockerCli(socket)
-  steps.say(`ok   ${await describe(docker)}`)
+  steps.print(`ok   ${await describe(docker)}`)
   return { docker, isOurs }
 }
 
-/** Ends the engine when it was started for this purpose and nothing else runs on it. */
+/** Stops the engine if it was started for this purpose and nothing else uses it. */
 export const stopEngineIfOurs = async (
   docker: DockerCli,
   purpose: EnginePurpose,
-  { step, say }: Steps,
+  { step, print }: Steps,
 ): Promise<void> => {
-  const own = dockerdConfig(purpose)
-  if ((await findDockerdPid(own)) === undefined) return
+  const config = dockerdConfig(purpose)
+  if ((await findDockerdPid(config)) === undefined) return
   if ((await findLockHolder()) !== undefined) {
-    say('     the Docker engine runs on: npm test or npm run bench needs it')
+    print('     the Docker engine keeps running: npm test or npm run bench needs it')
     return
   }
   const others = await dockerLines(docker, ['ps', '-q'])
   if (others.length > 0) {
-    say(`     the Docker engine runs on: ${others.length} other containers need it`)
+    print(`     the Docker engine keeps running: ${others.length} other containers need it`)
     return
   }
-  await step(`stop the Docker engine that the ${purpose} had started`, () => stopDockerd(own))
+  await step(`stop the Docker engine that the ${purpose} had started`, () => stopDockerd(config))
 }

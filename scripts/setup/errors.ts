@@ -12,5 +12,5 @@ export type SetupErrorCode =
   | 'bad_usage'
   | 'not_ready'
 
-/** What went wrong while the machine, the images or the demo were being set up. */
+/** A failure while setting up the machine, the images or the demo. */
 export class SetupError extends SerfnodeError<SetupErrorCode> {}

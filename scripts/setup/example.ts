@@ -96,18 +96,22 @@ export const ensureExample = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const resolveId = async (image: string) => (await imageId(docker, image)) ?? image
-  const build = (image: string, from: string, rest: { facts: string[]; args?: { BASE: string } }) =>
+  const build = (
+    image: string,
+    from: string,
+    rest: { extraInputs: string[]; args?: { BASE: string } },
+  ) =>
     ensureBuilt(
       { name: image, context: join(ROOT, 'examples', folder, from), labels, ...rest },
       { docker, steps },
       signal,
     )
-  const facts = [await resolveId(base)]
+  const extraInputs = [await resolveId(base)]
   for (const [image, from] of Object.entries(wrapped)) {
-    await build(image, from, { facts, args: { BASE: base } })
+    await build(image, from, { extraInputs, args: { BASE: base } })
   }
   for (const [image, { folder: from, wraps }] of Object.entries(nodes)) {
     // Rebuild a node image when a wrapped image has changed, so that its children are recreated.
-    await build(image, from, { facts: await Promise.all([name, ...wraps].map(resolveId)) })
+    await build(image, from, { extraInputs: await Promise.all([name, ...wraps].map(resolveId)) })
   }
 }

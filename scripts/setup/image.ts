@@ -12,10 +12,10 @@ import { SetupError } from './errors.ts'
 import { CACHE, ROOT } from './paths.ts'
 import type { Steps } from './steps.ts'
 
-/** There when the kernel hands arm64 programs to qemu. */
+/** Exists if the kernel runs arm64 programs through qemu. */
 const EMULATOR = '/proc/sys/fs/binfmt_misc/qemu-aarch64'
 
-/** Unpacked megabytes above the base that the image may have. */
+/** How much the unpacked image may add to its base. */
 const LIMIT_MB = 140
 
 const sizeMb = async (docker: DockerCli, name: string): Promise<number> =>
@@ -28,8 +28,8 @@ const checkSize = async (docker: DockerCli, name: string, base: string): Promise
 }
 
 /**
- * Builds `serfnode` from this checkout, or says that it is there already. On another machine than
- * arm64, `serfnode:arm64` needs an engine that can run arm64 programs (binfmt and qemu).
+ * Builds `serfnode` from this checkout unless it is up to date. On another architecture, `serfnode:arm64`
+ * needs an engine that can run arm64 programs (binfmt and qemu).
  */
 export const ensureImage = async (
   { docker, arch, steps }: { docker: DockerCli; arch: Arch; steps: Steps },
@@ -46,20 +46,20 @@ export const ensureImage = async (
     fetchNodeRuntime({ root: ROOT, folder: CACHE, arch }, { note, signal }),
   )
   await steps.step('bundles of agent and CLI', () => bundle())
-  const wish = { name, root: ROOT, base, arch, node }
+  const build = { name, root: ROOT, base, arch, node }
   const { built, inputs } = await steps.step(`image ${name}`, (note) =>
     buildBaseImage(
       connectDocker({ socketPath: docker.socket }),
-      { ...wish, ...(foreign && { platform: 'linux/arm64' }) },
+      { ...build, ...(foreign && { platform: 'linux/arm64' }) },
       { note, signal },
     ),
   )
-  steps.say(built ? `     ${name}: ${await checkSize(docker, name, base)}` : '     unchanged')
+  steps.print(built ? `     ${name}: ${await checkSize(docker, name, base)}` : '     unchanged')
   if (!foreign) await copySerf(docker, name, inputs)
   return { name, base }
 }
 
-/** The packaged serf on this machine, for the tests that talk to a real one. */
+/** Copies the Serf binary out of the image, for the tests that run a real one. */
 const copySerf = async (docker: DockerCli, name: string, inputs: string): Promise<void> => {
   const folder = join(CACHE, 'serf')
   const stamp = join(folder, 'inputs')
@@ -67,7 +67,7 @@ const copySerf = async (docker: DockerCli, name: string, inputs: string): Promis
   await mkdir(folder, { recursive: true })
   const id = (await docker(['create', '--label', 'io.serfnode.helper=copy', name])).trim()
   try {
-    // A test may be running the binary of before.
+    // A test may be running the previous binary.
     await docker(['cp', `${id}:/usr/bin/serf`, join(folder, 'serf.new')])
     await rename(join(folder, 'serf.new'), join(folder, 'serf'))
   } finally {

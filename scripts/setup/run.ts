@@ -5,12 +5,12 @@ export type ProcessOptions = {
   cwd?: string
   env?: Record<string, string | undefined>
   input?: string
-  /** The whole run's deadline; 60 s unless told. */
+  /** Defaults to 60 s. */
   timeoutMs?: number
   signal?: AbortSignal
-  /** In a session of its own: Ctrl-C at the terminal does not reach it. */
-  apart?: boolean
-  /** Each line of output as it comes, stdout and stderr alike. */
+  /** Runs in its own session, so that Ctrl-C at the terminal does not reach it. */
+  detached?: boolean
+  /** Called with each line of stdout and stderr as it arrives. */
   onLine?: (line: string) => void
 }
 
@@ -27,18 +27,18 @@ const lineReader = (onLine: (line: string) => void): ((text: string) => void) =>
   }
 }
 
-/** Runs a program without a shell and tells how it ended; throws only when it cannot be started. */
+/** Runs a program without a shell and returns its result. Throws only if it cannot be started. */
 export const tryRun = (
   command: string,
   args: readonly string[],
   options: ProcessOptions = {},
 ): Promise<ProcessResult> => {
-  const { cwd, env, input, timeoutMs = 60_000, signal, apart = false, onLine } = options
+  const { cwd, env, input, timeoutMs = 60_000, signal, detached = false, onLine } = options
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
       ...(cwd === undefined ? {} : { cwd }),
       env: { ...process.env, ...env },
-      detached: apart,
+      detached,
       stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
     })
     const out = { stdout: '', stderr: '' }
@@ -51,7 +51,7 @@ export const tryRun = (
     }
     let timedOut = false
     let killTimer: NodeJS.Timeout | undefined
-    // First the kind way: apt and mmdebstrap clean up after themselves.
+    // SIGTERM first, so that apt and mmdebstrap can clean up.
     const kill = () => {
       child.kill('SIGTERM')
       killTimer ??= setTimeout(() => child.kill('SIGKILL'), KILL_AFTER_MS)
@@ -69,7 +69,7 @@ export const tryRun = (
     }
     child.on('error', (cause) => {
       end()
-      const text = `${command}: it cannot be started; is it installed and on the PATH?`
+      const text = `${command}: cannot be started; is it installed and on the PATH?`
       reject(new SetupError('command_missing', text, { cause }))
     })
     child.on('close', (code) => {
@@ -77,7 +77,7 @@ export const tryRun = (
       resolve({ code: code ?? 1, ...out, timedOut })
     })
     child.stdin?.on('error', () => {
-      // The program ended without reading all of its input; its exit code says how it went.
+      // The program exited without reading all its input. Its exit code decides.
     })
     child.stdin?.end(input)
   })
@@ -86,7 +86,7 @@ export const tryRun = (
 const tail = (text: string, lines: number): string =>
   text.trimEnd().split('\n').slice(-lines).join('\n')
 
-/** Runs a program and returns what it printed; anything but exit 0 is an error with its last lines. */
+/** Runs a program and returns its stdout. A non-zero exit code is an error with its last lines. */
 export const run = async (
   command: string,
   args: readonly string[],

@@ -7,40 +7,40 @@ import { CACHE } from './paths.ts'
 import { run, tryRun } from './run.ts'
 import type { ReportProgress } from './steps.ts'
 
-/** sshd, what it is linked with, and the programs that make and use keys. */
+/** sshd, a library that it needs, and the client programs. */
 const PACKAGES = ['openssh-server', 'openssh-client', 'libwrap0']
 
-/** Where the programs of OpenSSH are, below which `usr` is laid out as in Debian. */
+/** Where OpenSSH is unpacked, with `usr` laid out as in Debian. */
 export const SSH = join(CACHE, 'ssh')
 
 /**
- * Debian's OpenSSH, unpacked and not installed: to install it would open port 22 of this machine.
- * What was fetched before is used again.
+ * Downloads and unpacks Debian's OpenSSH unless it is cached. It is not installed, because that would open
+ * port 22 on this machine.
  */
 export const ensureSsh = async (note: ReportProgress, signal: AbortSignal): Promise<string> => {
   if (existsSync(join(SSH, 'usr/sbin/sshd'))) return SSH
   if (!(await hasApt())) {
-    throw new SetupError('not_ready', 'fetch OpenSSH: this is no Debian or Ubuntu, which has it')
+    throw new SetupError('not_ready', 'fetch OpenSSH: needs a Debian or Ubuntu machine')
   }
   await mkdir(CACHE, { recursive: true })
-  const beside = await mkdtemp(`${SSH}.new-`)
-  await chmod(beside, 0o755)
-  const options = { cwd: beside, onLine: note, signal, timeoutMs: 120_000 }
+  const temporary = await mkdtemp(`${SSH}.new-`)
+  await chmod(temporary, 0o755)
+  const options = { cwd: temporary, onLine: note, signal, timeoutMs: 120_000 }
   const fetched = await tryRun('apt-get', ['download', ...PACKAGES], options)
   if (fetched.code !== 0) {
-    // Lists may be old, or there may be none yet.
+    // The package lists may be missing or out of date.
     await tryRun('apt-get', ['update'], options)
     await run('apt-get', ['download', ...PACKAGES], options)
   }
-  for (const name of await readdir(beside)) {
+  for (const name of await readdir(temporary)) {
     if (!name.endsWith('.deb')) continue
     await run('dpkg-deb', ['--extract', name, '.'], options)
-    await rm(join(beside, name))
+    await rm(join(temporary, name))
   }
-  // Two tests at once: the other was quicker.
-  await rename(beside, SSH).catch((error) => {
+  // Another test may have finished first.
+  await rename(temporary, SSH).catch((error) => {
     if (!existsSync(SSH)) throw error
   })
-  await rm(beside, { recursive: true, force: true })
+  await rm(temporary, { recursive: true, force: true })
   return SSH
 }

@@ -1,23 +1,23 @@
 export type ReportProgress = (text: string) => void
 
-/** Prints what is being done, so that a person sees where the time goes. */
+/** Prints the steps of a setup, so that the user sees where the time goes. */
 export type Steps = {
-  /** Runs `work` under a title; what it passes to `note` shows as its progress. */
+  /** Runs `work` under a title, and shows what it passes to `note` as its progress. */
   step<T>(title: string, work: (note: ReportProgress) => Promise<T>): Promise<T>
-  say(text: string): void
+  print(text: string): void
 }
 
 const HEARTBEAT_MS = 5_000
 
 /**
- * Steps on stdout: one changing line each on a terminal; elsewhere a plain line at the end, and
- * one every five seconds while it lasts.
+ * On a terminal each step is one line that updates in place. Elsewhere it prints a line every five seconds
+ * and one at its end.
  */
 export const createSteps = (out: NodeJS.WriteStream = process.stdout): Steps => {
   const seconds = (since: number) => `${((performance.now() - since) / 1000).toFixed(1)} s`
-  const cut = (text: string) => text.slice(0, (out.columns ?? 100) - 1)
+  const truncate = (text: string) => text.slice(0, (out.columns ?? 100) - 1)
   const show = (text: string) => {
-    if (out.isTTY) out.write(`\r\u001b[2K${cut(text)}`)
+    if (out.isTTY) out.write(`\r\u001b[2K${truncate(text)}`)
   }
   const write = (text: string) => out.write(`${out.isTTY ? '\r\u001b[2K' : ''}${text}\n`)
 
@@ -26,7 +26,10 @@ export const createSteps = (out: NodeJS.WriteStream = process.stdout): Steps => 
     let last = ''
     const line = () => `..   ${title} (${seconds(started)})${last === '' ? '' : `: ${last}`}`
     show(`..   ${title}`)
-    const beat = setInterval(() => (out.isTTY ? show(line()) : write(cut(line()))), HEARTBEAT_MS)
+    const heartbeat = setInterval(
+      () => (out.isTTY ? show(line()) : write(truncate(line()))),
+      HEARTBEAT_MS,
+    )
     try {
       const result = await work((text) => {
         last = text.trim()
@@ -38,8 +41,8 @@ export const createSteps = (out: NodeJS.WriteStream = process.stdout): Steps => 
       write(`FAIL ${title} (${seconds(started)})`)
       throw error
     } finally {
-      clearInterval(beat)
+      clearInterval(heartbeat)
     }
   }
-  return { step, say: (text) => write(text) }
+  return { step, print: (text) => write(text) }
 }

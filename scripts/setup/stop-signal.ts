@@ -1,10 +1,9 @@
-/** As close together, two signals are one wish; on a busy machine its copies come late. */
-const SAME_MS = 3_000
+/** Signals this close together count as one request. On a busy machine its copies arrive late. */
+const DUPLICATE_WINDOW_MS = 3_000
 
 /**
- * Aborts on Ctrl-C and SIGTERM, so that what was begun is taken back. One wish may come several
- * times: to the whole process group, and again from npm and with-deps.mjs, which hand it on. A later
- * one is impatience and ends the process at once.
+ * Aborts on Ctrl-C and SIGTERM, so that the caller can clean up. One request may arrive several times: it is
+ * sent to the whole process group, and npm and with-deps.mjs forward it. A later signal exits at once.
  */
 export const stopSignal = (): AbortSignal => {
   const stop = new AbortController()
@@ -12,7 +11,7 @@ export const stopSignal = (): AbortSignal => {
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
     process.on(name, () => {
       if (!stop.signal.aborted) firstMs = performance.now()
-      else if (performance.now() - firstMs > SAME_MS) process.exit(130)
+      else if (performance.now() - firstMs > DUPLICATE_WINDOW_MS) process.exit(130)
       stop.abort()
     })
   }

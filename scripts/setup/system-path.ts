@@ -1,2 +1,2 @@
-/** A root shell may lack the folders dockerd and its helpers live in. */
+/** The PATH of a root shell may lack the folders of dockerd and its helpers. */
 export const systemPath = (): string => `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin:/usr/bin:/bin`

@@ -20,7 +20,7 @@ const sweep = async (
 ): Promise<void> => {
   const others = await otherTestRuns()
   if (others.length > 0) {
-    steps.say(`     nothing swept: other tests are running in process ${others.join(', ')}`)
+    steps.print(`     nothing swept: other tests are running in process ${others.join(', ')}`)
     return
   }
   // A container that an interrupted test had requested may appear only after the first sweep.
@@ -28,7 +28,7 @@ const sweep = async (
     if (attempt > 0) await pause(SWEEP_PAUSE_MS)
     const swept = await sweepTests(docker, until)
     if (swept.length === 0) return
-    steps.say(`     swept ${when}: ${swept.join(', ')}`)
+    steps.print(`     swept ${when}: ${swept.join(', ')}`)
   }
 }
 

@@ -11,11 +11,11 @@ import { sendRequests } from './requests.ts'
 
 const FOLDER = join(ROOT, 'examples/compose')
 const COMMAND = join(ROOT, 'bin/serfnode.mjs')
-const WITHIN_MS = 300_000
+const TIMEOUT_MS = 300_000
 /** Long enough to see that the other container takes over. */
 const WATCH_MS = 3_000
 
-/** Runs `serfnode` in the example's folder, as a person would, and gives what it prints. */
+/** Runs `serfnode` in the example's folder and returns its output. */
 const serfnode = async (
   docker: DockerCli,
   argv: readonly string[],
@@ -24,35 +24,41 @@ const serfnode = async (
   const { stdout } = await promisify(execFile)(process.execPath, [COMMAND, ...argv], {
     cwd: FOLDER,
     env: { ...process.env, DOCKER_HOST: `unix://${docker.socket}`, ...env },
-    timeout: WITHIN_MS,
+    timeout: TIMEOUT_MS,
   })
   return stdout.trim()
 }
 
 const show = async (docker: DockerCli, { step }: Steps): Promise<string> => {
-  const opened = await step('serfnode up', () => serfnode(docker, ['up']))
-  const page = opened.replace(/^\S+\s+/, '')
+  const upOutput = await step('serfnode up', () => serfnode(docker, ['up']))
+  const page = upOutput.replace(/^\S+\s+/, '')
   const requests = sendRequests(page)
   await step('an update: VERSION=2 serfnode up', () => {
     return serfnode(docker, ['up'], { VERSION: '2' })
   })
   const label = 'label=com.docker.compose.service=web'
-  const [one = ''] = await dockerLines(docker, ['ps', '--format', '{{.Names}}', '--filter', label])
-  await step(`docker kill ${one}`, async () => {
-    await docker(['kill', one])
+  const [replica = ''] = await dockerLines(docker, [
+    'ps',
+    '--format',
+    '{{.Names}}',
+    '--filter',
+    label,
+  ])
+  await step(`docker kill ${replica}`, async () => {
+    await docker(['kill', replica])
     await pause(WATCH_MS)
   })
-  const { asked, repeated, lost } = await requests.end()
-  const again = repeated > 0 ? ` ${repeated} of the requests broke off and were sent again.` : ''
-  const all = await serfnode(docker, ['ps'])
+  const { sent, retried, lost } = await requests.end()
+  const retries = retried > 0 ? ` ${retried} were interrupted and retried.` : ''
+  const psOutput = await serfnode(docker, ['ps'])
   return `
 The page
     ${page}
 
-Meanwhile it was asked for ${asked} times, and ${lost.length === 0 ? 'always answered' : `${lost.length} times it did not answer: ${lost[0]}`}.${again}
+Meanwhile ${sent} requests were sent, and ${lost.length === 0 ? 'all were answered' : `${lost.length} failed: ${lost[0]}`}.${retries}
 
 What runs
-${indent(all)}
+${indent(psOutput)}
 
 Go on
     cd examples/compose
@@ -62,7 +68,7 @@ Go on
 `
 }
 
-/** A Compose file, run by `serfnode up`. */
+/** A Compose file, run with `serfnode up`. */
 export const compose: Demo = {
   name: 'compose',
   example: { ...MYSQL_NGINX, nodes: {} },

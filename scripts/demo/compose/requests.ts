@@ -1,39 +1,39 @@
 import { pause } from '../../../src/lib/time.ts'
 
-const EVERY_MS = 20
-const ANSWER_MS = 15_000
+const INTERVAL_MS = 20
+const TIMEOUT_MS = 15_000
 
-export type RequestCounts = { asked: number; repeated: number; lost: string[] }
+export type RequestCounts = { sent: number; retried: number; lost: string[] }
 
-/** Asks for the page all the time, each time by a new connection. `end` gives how often, and what was lost. */
+/** Requests the URL continuously, each time over a new connection, until `end` is called. */
 export const sendRequests = (url: string): { end(): Promise<RequestCounts> } => {
-  const counted: RequestCounts = { asked: 0, repeated: 0, lost: [] }
-  let isOver = false
-  const once = async (): Promise<void> => {
+  const counts: RequestCounts = { sent: 0, retried: 0, lost: [] }
+  let stopped = false
+  const request = async (): Promise<void> => {
     const headers = { connection: 'close' }
-    const answer = await fetch(url, { headers, signal: AbortSignal.timeout(ANSWER_MS) })
-    await answer.text()
-    if (!answer.ok) throw new Error(`status ${answer.status}`)
+    const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) })
+    await response.text()
+    if (!response.ok) throw new Error(`status ${response.status}`)
   }
   const loop = async (): Promise<void> => {
-    while (!isOver) {
-      counted.asked++
-      // Like a browser: a killed container may have had the request, and cannot answer any more.
-      await once()
+    while (!stopped) {
+      counts.sent++
+      // Retry once, like a browser: a killed container may have received the request.
+      await request()
         .catch(() => {
-          counted.repeated++
-          return once()
+          counts.retried++
+          return request()
         })
-        .catch((error: Error) => counted.lost.push(error.message))
-      await pause(EVERY_MS)
+        .catch((error: Error) => counts.lost.push(error.message))
+      await pause(INTERVAL_MS)
     }
   }
-  const asking = loop()
+  const running = loop()
   return {
     end: async () => {
-      isOver = true
-      await asking
-      return counted
+      stopped = true
+      await running
+      return counts
     },
   }
 }

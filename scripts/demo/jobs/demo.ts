@@ -9,7 +9,7 @@ const node = plainNode({ cluster: CLUSTER })
 const WORKERS = ['jobs-worker1', 'jobs-worker2']
 const UP_WITHIN_MS = 60_000
 
-/** An API that takes jobs, a queue, and two workers. */
+/** An API that accepts jobs, a queue, and two workers. */
 export const jobs: Demo = {
   name: 'jobs',
   example: JOBS,
@@ -24,12 +24,12 @@ export const jobs: Demo = {
   show: async (_docker, nodes, { step }, signal) => {
     const check = async ({ port }: { port: number }): Promise<void> => {
       const options = { signal: AbortSignal.timeout(5_000) }
-      const answer = await fetch(`http://127.0.0.1:${port}/workers`, options)
-      const text = await answer.text()
+      const response = await fetch(`http://127.0.0.1:${port}/workers`, options)
+      const text = await response.text()
       if (JSON.parse(text).live !== WORKERS.length) throw new Error(text.trim())
     }
     const options = { withinMs: UP_WITHIN_MS, check, signal }
-    await step('the workers are there', (note) => waitUntilUp(nodes, { ...options, note }))
+    await step('the workers are up', (note) => waitUntilUp(nodes, { ...options, note }))
     return await report(nodes, signal)
   },
 }

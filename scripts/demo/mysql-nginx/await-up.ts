@@ -4,27 +4,26 @@ import { waitUntilUp } from '../wait-until-up.ts'
 
 const UP_WITHIN_MS = 90_000
 
-/** What a page of the example says. */
 export type PageResponse = { status: number; text: string }
 
-/** Fetches a page of a node; a node that does not answer yet has status 0. */
+/** Fetches a page of a node. Status 0 means that the node does not answer yet. */
 export const fetchPage = async (
   port: number,
   path: string,
   { method = 'GET' }: { method?: string } = {},
 ): Promise<PageResponse> => {
   try {
-    const answer = await fetch(`http://127.0.0.1:${port}${path}`, {
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, {
       method,
       signal: AbortSignal.timeout(5_000),
     })
-    return { status: answer.status, text: (await answer.text()).trim() }
+    return { status: response.status, text: (await response.text()).trim() }
   } catch (error) {
     return { status: 0, text: error instanceof Error ? error.message : String(error) }
   }
 }
 
-/** Waits until each web node shows the row, fetched from the database by its role's name. */
+/** Waits until each web node shows the row that it reads from the database by role name. */
 export const awaitUp = (
   nodes: RunningNode[],
   note: ReportProgress,

@@ -3,10 +3,10 @@ import type { DockerCli } from '../../setup/docker.ts'
 import { indent, type RunningNode } from '../demo.ts'
 import { fetchPage } from './await-up.ts'
 
-/** A page may be there a moment before its name: a node tells of its children when all have stayed up. */
+/** A page can be up just before its name resolves: a node publishes its role once all children stay up. */
 const NAMES_WITHIN_MS = 15_000
 
-const resolved = async (docker: DockerCli, child: string, role: string): Promise<string> => {
+const resolveRole = async (docker: DockerCli, child: string, role: string): Promise<string> => {
   for (const end = Date.now() + NAMES_WITHIN_MS; ; await pause(200)) {
     try {
       return await docker(['exec', child, 'getent', 'ahostsv4', role])
@@ -17,12 +17,12 @@ const resolved = async (docker: DockerCli, child: string, role: string): Promise
 }
 
 const namesInside = async (docker: DockerCli, child: string): Promise<string> => {
-  const lines = await Promise.all(['mysql', 'web'].map((role) => resolved(docker, child, role)))
+  const lines = await Promise.all(['mysql', 'web'].map((role) => resolveRole(docker, child, role)))
   const addresses = lines.map((text) => text.split(/\s/)[0])
   return `mysql -> ${addresses[0]}   web -> ${addresses[1]}`
 }
 
-/** What a person wants to see of the running cluster, and what to try next. */
+/** Describes the running cluster and suggests what to try next. */
 export const report = async (docker: DockerCli, nodes: RunningNode[]): Promise<string> => {
   const members = await docker(['exec', 'mysql', 'serfnode', 'members'])
   const children = nodes.map(({ name }) =>
@@ -50,8 +50,8 @@ The page: a row written through one node, read through the other
 
 Look around
     open http://localhost:${first} and http://localhost:${second}
-    npx serfnode ps                   children of all nodes, and how they are
-    npx serfnode logs                 what nodes and children say
+    npx serfnode ps                   the children of all nodes, with their state
+    npx serfnode logs                 the logs of nodes and children
     docker exec mysql serf members    Serf itself
     docker restart mysql              then look at the page again
 

@@ -8,7 +8,7 @@ const MARK = 'notebooks'
 const FIRST = 'ipython1'
 const ADDRESS = `docker exec ${FIRST} /me`
 
-/** The lines of the talk, word for word; `PEER` is what the first node says. */
+/** Uses the commands of the 2015 talk verbatim. `PEER` is the address that the first node prints. */
 const node = (name: string, line: string, port?: number): DemoNode => ({
   name,
   image: line.split(' ').at(-1) ?? '',
@@ -43,12 +43,12 @@ export const notebooks: Demo = {
       'run -d --rm -it -v /:/host -e ROLE=rabbit --name rabbit -e PEER=$PEER serfnode-rabbitmq',
     ),
   ],
-  // The cluster may have nodes of others, with these names too.
+  // The default cluster may have other nodes with the same names.
   childLabels: ['io.serfnode.cluster=default', `${LABEL_DEMO}=${MARK}`],
   volumes: [],
   show: async (docker, nodes, { step }, signal) => {
     await step('the cluster is up', (note) => awaitUp(docker, nodes, note, signal))
-    const said = await step('the notebooks run', (note) => runNotebooks(docker, note, signal))
-    return await report(docker, nodes, said)
+    const output = await step('the notebooks run', (note) => runNotebooks(docker, note, signal))
+    return await report(docker, nodes, output)
   },
 }

@@ -3,7 +3,7 @@ import { SetupError } from '../../setup/errors.ts'
 import type { RunningNode } from '../demo.ts'
 import { serverContainer } from './await-up.ts'
 
-/** A link to a notebook, with the token that Jupyter made when it started. */
+/** The URL of a notebook, with the token that Jupyter generated at its start. */
 export const notebookUrl = async (
   docker: DockerCli,
   { name, port }: RunningNode,

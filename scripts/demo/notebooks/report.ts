@@ -4,7 +4,7 @@ import { resolve, serverContainer } from './await-up.ts'
 import { notebookUrl } from './link.ts'
 import { CONSUMER, type NotebookOutput, PRODUCER } from './run-notebooks.ts'
 
-/** What a person wants to see of the running cluster, and what to try next. */
+/** Describes the running cluster and suggests what to try next. */
 export const report = async (
   docker: DockerCli,
   nodes: RunningNode[],
@@ -20,7 +20,7 @@ export const report = async (
   )
   const files = ['producer.ipynb', 'consumer.ipynb']
   const links = await Promise.all(
-    servers.map((server, at) => notebookUrl(docker, server, files[at] ?? '')),
+    servers.map((server, index) => notebookUrl(docker, server, files[index] ?? '')),
   )
   return `
 Members
@@ -41,7 +41,7 @@ ${indent(links.join('\n'))}
     In each page choose Cell > Run All, and meanwhile
     docker stop rabbit
     docker run --rm -it -v /:/host -e ROLE=rabbit --name rabbit -e PEER=${peer} serfnode-rabbitmq
-    npx serfnode ps                                all children, and how they are
+    npx serfnode ps                                all children, with their state
 
 Stop
     npm run demo -- notebooks --stop               removes the containers, keeps the images

@@ -5,10 +5,9 @@ import { serverContainer } from './await-up.ts'
 export const PRODUCER = 'run-notebook producer.ipynb'
 export const CONSUMER = 'run-notebook consumer.ipynb'
 
-/** What the two notebooks printed. */
 export type NotebookOutput = { producer: string; consumer: string }
 
-/** Runs both notebooks at once, each in its server, and shows each line as it comes. */
+/** Runs both notebooks at once, each in its server, and reports each line as progress. */
 export const runNotebooks = async (
   docker: DockerCli,
   note: ReportProgress,
