@@ -5,18 +5,23 @@ import { test } from 'node:test'
 import { ROOT } from '../../scripts/setup/paths.ts'
 import { findTests } from '../../scripts/test/find-tests.ts'
 
-const NAMED = /\b(?:testCluster\(|engineTest\(|const SUITE = )'([^']+)'/g
+const CLUSTER_NAME = /\b(?:testCluster\(|engineTest\(|const SUITE = )'([^']+)'/g
 
-// A test removes what begins with the name of its cluster: `dns` would take the volumes of `dns-off`.
-test('no two test files have clusters that are taken for each other when one is removed', async () => {
+// Cleanup goes by name prefix, so the cluster `dns` would remove the volumes of `dns-off`.
+test("no test cluster's name is a prefix of that in another file", async () => {
   const clusters = (await findTests()).flatMap((file) =>
-    [...readFileSync(join(ROOT, file), 'utf8').matchAll(NAMED)].map(([, name]) => ({ file, name })),
+    [...readFileSync(join(ROOT, file), 'utf8').matchAll(CLUSTER_NAME)].map(([, name]) => ({
+      file,
+      name,
+    })),
   )
   assert.notEqual(clusters.length, 0)
-  const clashes = clusters.flatMap((one) =>
+  const clashes = clusters.flatMap((cluster) =>
     clusters
-      .filter(({ file, name }) => file !== one.file && `${name}-`.startsWith(`${one.name}-`))
-      .map(({ file, name }) => `${one.name} of ${one.file} and ${name} of ${file}`),
+      .filter(
+        ({ file, name }) => file !== cluster.file && `${name}-`.startsWith(`${cluster.name}-`),
+      )
+      .map(({ file, name }) => `${cluster.name} of ${cluster.file} and ${name} of ${file}`),
   )
   assert.deepEqual(clashes, [])
 })

@@ -24,66 +24,66 @@ const dockerd = systemPath()
   .find((path) => existsSync(path))
 const skip = process.getuid?.() !== 0 || dockerd === undefined ? 'needs root and dockerd' : false
 
-describe('an engine that is started by hand', { skip }, () => {
+describe('a dockerd started without a service manager', { skip }, () => {
   let folder = ''
-  let own: DockerdConfig
+  let config: DockerdConfig
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sntest-engine-'))
-    // Apart: a dockerd without a bridge deletes docker0 of its network, and it leaves mounts.
+    // In its own namespaces: a dockerd without a bridge deletes docker0, and it leaves mounts behind.
     await mkdir(join(folder, 'bin'))
-    const apart = `#!/bin/sh\nexec unshare --net --mount ${dockerd} "$@"\n`
-    await writeFile(join(folder, 'bin/dockerd'), apart, { mode: 0o755 })
+    const wrapper = `#!/bin/sh\nexec unshare --net --mount ${dockerd} "$@"\n`
+    await writeFile(join(folder, 'bin/dockerd'), wrapper, { mode: 0o755 })
     process.env['PATH'] = `${join(folder, 'bin')}:${process.env['PATH']}`
     const roots = ['--data-root', join(folder, 'data'), '--exec-root', join(folder, 'exec')]
-    own = {
+    config = {
       socket: join(folder, 'docker.sock'),
       folder: join(folder, 'run'),
       args: [...roots, '--bridge', 'none', '--iptables=false', '--ip-forward=false'],
     }
   })
   after(async () => {
-    await stopDockerd(own)
+    await stopDockerd(config)
     await rm(folder, { recursive: true, force: true })
   })
 
-  test('answers, is known as ours and is not started twice', async () => {
-    await startDockerd(own, signal)
-    assert.deepEqual(await probeEngine(own.socket), { type: 'ready' })
-    const pid = await findDockerdPid(own)
+  test('answers, is recognized as ours, and is not started twice', async () => {
+    await startDockerd(config, signal)
+    assert.deepEqual(await probeEngine(config.socket), { type: 'ready' })
+    const pid = await findDockerdPid(config)
     assert.ok(pid)
     const networks = await Promise.all(
-      [pid, process.pid].map((each) => readlink(`/proc/${each}/ns/net`)),
+      [pid, process.pid].map((id) => readlink(`/proc/${id}/ns/net`)),
     )
     assert.notEqual(networks[0], networks[1], 'it leaves the network of this machine alone')
-    await startDockerd(own, signal)
-    assert.equal(await findDockerdPid(own), pid)
+    await startDockerd(config, signal)
+    assert.equal(await findDockerdPid(config), pid)
   })
 
-  test('is stopped, and leaves no file that says it runs', async () => {
-    const pid = await findDockerdPid(own)
-    assert.equal(await stopDockerd(own), true)
+  test('stops and leaves no pid file', async () => {
+    const pid = await findDockerdPid(config)
+    assert.equal(await stopDockerd(config), true)
     assert.ok(pid)
-    // A connection may still come to its end.
-    await untilEqual(() => probeEngine(own.socket), { type: 'absent' })
-    assert.equal(existsSync(own.folder), false)
-    assert.equal(await stopDockerd(own), false)
+    // The socket may stay open for a moment.
+    await untilEqual(() => probeEngine(config.socket), { type: 'absent' })
+    assert.equal(existsSync(config.folder), false)
+    assert.equal(await stopDockerd(config), false)
   })
 
-  test('is not taken for a process that has got its number', async () => {
+  test('is not confused with a process that reuses its pid', async () => {
     const other = spawn('sleep', ['60'])
     try {
-      await mkdir(own.folder)
-      await writeFile(join(own.folder, 'dockerd.pid'), String(other.pid))
-      assert.equal(await findDockerdPid(own), undefined)
-      assert.equal(await stopDockerd(own), false)
+      await mkdir(config.folder)
+      await writeFile(join(config.folder, 'dockerd.pid'), String(other.pid))
+      assert.equal(await findDockerdPid(config), undefined)
+      assert.equal(await stopDockerd(config), false)
       assert.equal(other.exitCode, null)
     } finally {
       other.kill()
     }
   })
 
-  test('shows the end of its log when it does not come up', async () => {
-    const bad = { ...own, folder: join(folder, 'bad'), args: ['--no-such-option'] }
+  test('shows the end of its log when it fails to start', async () => {
+    const bad = { ...config, folder: join(folder, 'bad'), args: ['--no-such-option'] }
     await assert.rejects(startDockerd(bad, signal), /unknown flag: --no-such-option/)
   })
 })

@@ -11,7 +11,7 @@ import { ROOT } from '../../scripts/setup/paths.ts'
 
 const COPIED = ['bin', 'package.json', 'scripts', 'src', 'templates']
 
-describe('the command of a checkout', () => {
+describe('the CLI of a checkout', () => {
   let root = ''
 
   const run = async (...args: string[]) =>
@@ -25,7 +25,7 @@ describe('the command of a checkout', () => {
   })
   after(() => rm(root, { recursive: true, force: true }))
 
-  test('that lacks its dependencies can be installed, tells its version, and says what is missing', async () => {
+  test('without dependencies installs, prints its version, and says what is missing', async () => {
     const { stderr } = await run('scripts/prepare.mjs')
     assert.match(stderr, /dist\/ is not built.*`npm ci`/)
     const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
@@ -36,7 +36,7 @@ describe('the command of a checkout', () => {
     )
   })
 
-  test('is bundled when it is called first, and again only after a change', async () => {
+  test('is bundled at its first call, and again only after a change', async () => {
     await symlink(join(ROOT, 'node_modules'), join(root, 'node_modules'))
     assert.match(await serfnode('version'), /^serfnode /)
     const first = await bundledMs()
@@ -47,15 +47,15 @@ describe('the command of a checkout', () => {
     assert.match(await serfnode('version'), /^changed\n/)
   })
 
-  test('is not bundled again after all bundles were made', async () => {
+  test('is not bundled again after a full build', async () => {
     const bundle = "import('./scripts/setup/bundle.ts').then(({ bundle }) => bundle())"
     await run('--import', 'tsx', '-e', bundle)
-    const made = await bundledMs()
+    const built = await bundledMs()
     await serfnode('version')
-    assert.equal(await bundledMs(), made)
+    assert.equal(await bundledMs(), built)
   })
 
-  test('is that of the version in package.json', async () => {
+  test('has the version in package.json', async () => {
     const manifest = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
     await writeFile(join(root, 'package.json'), JSON.stringify({ ...manifest, version: '9.9.9' }))
     assert.equal(await serfnode('--version'), '9.9.9\n')

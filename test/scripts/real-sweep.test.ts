@@ -7,13 +7,13 @@ import { docker, sweep, TEST_LABEL, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
 import { BASE } from '../support/images.ts'
 
-describe('the clean-up of a test', () => {
+describe('the cleanup of a test', () => {
   const { cluster, container, [Symbol.dispose]: remove } = testCluster('cleaned')
   after(remove)
 
-  test('waits for a container that somebody else is removing', async () => {
+  test('waits for a container that another client is removing', async () => {
     const slow = container('slow')
-    // The engine needs much longer to remove these folders than to answer.
+    // Removing these folders takes the engine much longer than answering a request.
     const fill = 'mkdir /many && cd /many && seq 10000 | xargs mkdir'
     const label = ['--label', `${TEST_LABEL}=${cluster}`]
     await docker('run', '--name', slow, ...label, '--network', 'none', BASE, 'sh', '-c', fill)

@@ -6,15 +6,15 @@ import { run, tryRun } from '../../scripts/setup/run.ts'
 const node = (code: string) => ['-e', code]
 
 describe('running a program', () => {
-  test('gives its output, and each line as it comes', async () => {
-    const seen: string[] = []
+  test('returns its output, and reports each line as it arrives', async () => {
+    const lines: string[] = []
     const code = 'console.log("one"); console.error("two"); process.stdout.write("three\\n")'
-    const out = await run(process.execPath, node(code), { onLine: (line) => seen.push(line) })
+    const out = await run(process.execPath, node(code), { onLine: (line) => lines.push(line) })
     assert.equal(out, 'one\nthree\n')
-    assert.deepEqual(seen.sort(), ['one', 'three', 'two'])
+    assert.deepEqual(lines.sort(), ['one', 'three', 'two'])
   })
 
-  test('fails with its last lines when it does', async () => {
+  test('throws with its last lines when it fails', async () => {
     const code = 'console.error("no such thing"); process.exit(3)'
     await assert.rejects(run(process.execPath, node(code)), (error) => {
       assert.ok(error instanceof SetupError)
@@ -24,23 +24,23 @@ describe('running a program', () => {
     })
   })
 
-  test('ends it at its deadline', async () => {
+  test('kills it at the timeout', async () => {
     const endless = node('setInterval(() => {}, 1e6)')
     await assert.rejects(run(process.execPath, endless, { timeoutMs: 300 }), /not done after 0.3 s/)
   })
 
-  test('ends it when the whole is aborted, before or after it has begun', async () => {
+  test('kills it on abort, before or after it has started', async () => {
     const endless = node('setInterval(() => {}, 1e6)')
     for (const signal of [AbortSignal.abort(), AbortSignal.timeout(200)]) {
       await assert.rejects(run(process.execPath, endless, { signal }), /abort/i)
     }
   })
 
-  test('says that a program is not there', async () => {
+  test('reports a missing program', async () => {
     await assert.rejects(tryRun('no-such-program-at-all', []), /is it installed/)
   })
 
-  test('takes input that nobody reads', async () => {
+  test('tolerates input that it does not read', async () => {
     const input = 'x'.repeat(1_000_000)
     assert.equal((await tryRun(process.execPath, node(''), { input })).code, 0)
   })

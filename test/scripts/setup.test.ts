@@ -11,7 +11,7 @@ import { probeEngine } from '../../scripts/setup/engine-socket.ts'
 
 describe('the mirrors for the base image', () => {
   test('are those of the machine', () => {
-    const found = parseMirrors(`
+    const mirrors = parseMirrors(`
 Types: deb
 URIs: http://mirror.example/debian/
 Suites: bookworm bookworm-updates
@@ -19,7 +19,7 @@ Suites: bookworm bookworm-updates
 Types: deb
 URIs: http://mirror.example/debian-security
 `)
-    assert.deepEqual(found, {
+    assert.deepEqual(mirrors, {
       main: 'http://mirror.example/debian/',
       security: 'http://mirror.example/debian-security',
     })
@@ -27,14 +27,14 @@ URIs: http://mirror.example/debian-security
     assert.equal(parseMirrors(line).main, 'https://mirror.example/debian')
   })
 
-  test('are left to mmdebstrap on another system', () => {
+  test('are left to mmdebstrap on another distribution', () => {
     const none = { main: undefined, security: undefined }
     assert.deepEqual(parseMirrors('deb http://mirror.example/ubuntu noble main'), none)
     assert.deepEqual(parseMirrors(''), none)
   })
 })
 
-describe('looking for an engine', () => {
+describe('probing an engine', () => {
   let folder = ''
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sntest-probe-'))
@@ -53,12 +53,12 @@ describe('looking for an engine', () => {
     assert.deepEqual(await probeEngine(engine.path), { type: 'ready' })
   })
 
-  test('tells no socket, a dead socket and a sick engine apart', async () => {
+  test('distinguishes a missing socket, a dead socket and a failing engine', async () => {
     assert.deepEqual(await probeEngine(join(folder, 'none')), { type: 'absent' })
-    using sick = await serve('sick', 500)
-    assert.deepEqual(await probeEngine(sick.path), { type: 'silent', reason: 'it answers 500' })
+    using failing = await serve('sick', 500)
+    assert.deepEqual(await probeEngine(failing.path), { type: 'silent', reason: 'it answers 500' })
     const dead = join(folder, 'dead')
-    // A socket whose owner was killed stays as a file.
+    // The socket file of a killed process stays.
     const listen = `require('net').createServer().listen('${dead}', () => process.kill(process.pid, 9))`
     spawnSync(process.execPath, ['-e', listen])
     assert.equal((await probeEngine(dead)).type, 'silent')

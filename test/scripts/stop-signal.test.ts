@@ -10,11 +10,11 @@ import { after, describe, test } from 'node:test'
 import { ROOT } from '../../scripts/setup/paths.ts'
 import { eventually } from '../support/eventually.ts'
 
-/** Needs a moment to take back what it has begun, or, told so, never comes to it. */
+/** Takes a moment to clean up, or with the argument `hang` never finishes. */
 const SCRIPT = `
 import { stopSignal } from '${join(ROOT, 'scripts/setup/stop-signal.ts')}'
 const hold = setInterval(() => {}, 1e6)
-// One wish comes several times, on a busy machine far apart: here no time passes in between.
+// One request arrives several times, on a busy machine far apart. Freeze the clock.
 if (process.argv[2] !== 'hang') performance.now = () => 0
 stopSignal().addEventListener('abort', () => {
   console.log('stopping')
@@ -33,7 +33,7 @@ describe('a script that is asked to stop', () => {
     try {
       process.kill(group, signal)
     } catch {
-      // It has ended.
+      // Already exited.
     }
   }
   after(() => {
@@ -41,8 +41,8 @@ describe('a script that is asked to stop', () => {
     rmSync(folder, { recursive: true })
   })
 
-  /** In a process group of its own, as `timeout` and shells start it. */
-  const begin = async (...args: string[]) => {
+  /** Starts the script in its own process group, as `timeout` and shells do. */
+  const start = async (...args: string[]) => {
     const command = [join(ROOT, 'scripts/with-deps.mjs'), relative(ROOT, path), ...args]
     const child = spawn(process.execPath, command, {
       detached: true,
@@ -50,29 +50,29 @@ describe('a script that is asked to stop', () => {
     })
     const group = -(child.pid ?? 0)
     groups.push(group)
-    let said = ''
+    let output = ''
     child.stdout.on('data', (data) => {
-      said += data
+      output += data
     })
-    const untilSaid = (what: RegExp) => eventually(() => assert.match(said, what))
-    await untilSaid(/began/)
-    return { group, untilSaid, ended: once(child, 'close'), said: () => said }
+    const untilPrinted = (pattern: RegExp) => eventually(() => assert.match(output, pattern))
+    await untilPrinted(/began/)
+    return { group, untilPrinted, ended: once(child, 'close'), output: () => output }
   }
 
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    test(`by ${signal} to all of its process group takes back what it has begun`, async () => {
-      const script = await begin()
+    test(`by ${signal} to its process group cleans up first`, async () => {
+      const script = await start()
       kill(script.group, signal)
       assert.deepEqual(await script.ended, [0, null])
-      assert.equal(script.said(), 'began\nstopping\nclean\n')
+      assert.equal(script.output(), 'began\nstopping\nclean\n')
     })
   }
 
-  test('and asked again, later, ends at once', async () => {
-    const script = await begin('hang')
+  test('a second time, later, exits at once', async () => {
+    const script = await start('hang')
     kill(script.group, 'SIGTERM')
-    await script.untilSaid(/stopping/)
-    // A second one counts as the first for a while.
+    await script.untilPrinted(/stopping/)
+    // For a while, further signals count as duplicates of the first.
     const again = setInterval(() => kill(script.group, 'SIGTERM'), 500)
     const ended = await script.ended
     clearInterval(again)

@@ -3,7 +3,7 @@ import { docker, tryDocker } from './docker.ts'
 import { eventually } from './eventually.ts'
 import { buildTools } from './tools-image.ts'
 
-/** An image with curl and Python: stock programs, nothing of ours. */
+/** An image with only stock programs: curl and Python. */
 export const API_TOOLS = 'serfnode-test-api-tools'
 
 export const buildApiTools = (): Promise<void> =>
@@ -11,15 +11,15 @@ export const buildApiTools = (): Promise<void> =>
 
 export type HttpResult = { status: number; text: string }
 
-/** What curl says in a container; status 0: it reached nobody. */
+/** Runs curl in a container. Status 0 means that there was no response. */
 export const curl = async (container: string, ...args: string[]): Promise<HttpResult> => {
-  const all = ['exec', container, 'curl', '-s', '-w', '\n%{http_code}', ...args]
-  const { stdout } = await tryDocker(all)
-  const at = stdout.lastIndexOf('\n')
-  return { status: Number(stdout.slice(at + 1)), text: stdout.slice(0, at) }
+  const command = ['exec', container, 'curl', '-s', '-w', '\n%{http_code}', ...args]
+  const { stdout } = await tryDocker(command)
+  const lastLine = stdout.lastIndexOf('\n')
+  return { status: Number(stdout.slice(lastLine + 1)), text: stdout.slice(0, lastLine) }
 }
 
-/** Waits until the agent of a node sees so many live members, too: it may be a moment behind its serf. */
+/** Waits until the agent of a node lists `count` live members. It may lag a moment behind its Serf. */
 export const untilAgentSees = (node: string, count: number): Promise<void> =>
   eventually(
     async () => {
@@ -30,7 +30,7 @@ export const untilAgentSees = (node: string, count: number): Promise<void> =>
     { every: 100 },
   )
 
-const CALL = `
+const REQUEST_SCRIPT = `
 const [path, method, body] = process.argv.slice(1)
 const options = { socketPath: '/run/serfnode/control.sock', path, method, headers: body ? { 'content-type': 'application/json' } : {} }
 require('node:http').request(options, (answer) => {
@@ -39,14 +39,17 @@ require('node:http').request(options, (answer) => {
   answer.on('end', () => console.log(text + '\\n' + answer.statusCode))
 }).end(body)`
 
-/** A call at a node's control socket, by the node's own Node. */
+/** Sends a request to a node's control socket, using the Node.js inside the node. */
 export const control = async (
   node: string,
   path: string,
   { method = 'GET', body }: { method?: string; body?: object } = {},
 ): Promise<HttpResult> => {
   const args = [path, method, ...(body ? [JSON.stringify(body)] : [])]
-  const stdout = await docker('exec', node, 'node', '-e', CALL, ...args)
-  const at = stdout.lastIndexOf('\n')
-  return { status: Number(stdout.slice(at + 1)), text: stdout.slice(0, Math.max(0, at)) }
+  const stdout = await docker('exec', node, 'node', '-e', REQUEST_SCRIPT, ...args)
+  const lastLine = stdout.lastIndexOf('\n')
+  return {
+    status: Number(stdout.slice(lastLine + 1)),
+    text: stdout.slice(0, Math.max(0, lastLine)),
+  }
 }

@@ -10,25 +10,25 @@ import { inside, tryInside } from './inside.ts'
 export type TestNodeOptions = {
   role?: string
   peer?: string
-  /** Text of serfnode.yml, mounted read-only. */
+  /** The content of serfnode.yml, mounted read-only. */
   yml?: string
   env?: Record<string, string>
   /** More arguments of `docker run`. */
   args?: string[]
-  /** Whether the node gets the Docker socket; it does unless told otherwise. */
+  /** Whether the node gets the Docker socket. Defaults to true. */
   socket?: boolean
   image?: string
 }
 
 /**
- * A cluster of its own for one test file: every node started through it has its name in front, and
- * all is removed at the end, or by the sweep of the next run.
+ * A private cluster for one test file. Its name prefixes every node started through it. Everything is removed
+ * when it is disposed of, or by the sweep of the next run.
  */
 export const testCluster = (name: string) => {
   const cluster = `${TEST_PREFIX}${name}`
   sweep(cluster)
   const folder = mkdtempSync(join(tmpdir(), `${cluster}-`))
-  const endLook = printOnFailure(() => clusterLogs(cluster))
+  const stopPrinting = printOnFailure(() => clusterLogs(cluster))
   let files = 0
 
   const runArgs = (node: string, options: TestNodeOptions): string[] => {
@@ -58,11 +58,11 @@ export const testCluster = (name: string) => {
       await docker('run', '-d', ...runArgs(node, options))
       return `${cluster}-${node}`
     },
-    /** In the foreground, for nodes that end by themselves. */
+    /** Runs a node in the foreground, for nodes that exit by themselves. */
     runToEnd: (node: string, options: TestNodeOptions = {}) =>
       tryDocker(['run', '--rm', ...runArgs(node, options)]),
     [Symbol.dispose]: (): void => {
-      void endLook()
+      void stopPrinting()
       sweep(cluster)
       rmSync(folder, { recursive: true, force: true })
     },
@@ -71,7 +71,7 @@ export const testCluster = (name: string) => {
 
 export type TestCluster = ReturnType<typeof testCluster>
 
-/** Names of live members as `serf members` inside a node lists them, in the order of letters. */
+/** The sorted names of the live members, as `serf members` lists them inside a node. */
 export const aliveMembers = async (node: string): Promise<string[]> => {
   const members = await inside(node, 'serf', 'members', '-status=alive')
   return members
@@ -93,8 +93,8 @@ export const untilMembers = (node: string, count: number) =>
   )
 
 /**
- * What a name resolves to in a container, by its libc; undefined when the hosts file does not know
- * it: libc would go on to ask DNS, which has nothing to say about us and may take 10 s to say so.
+ * Resolves a name in a container through libc, using only the hosts file. For an unknown name libc would
+ * otherwise query DNS, which may take 10 s to fail.
  */
 export const resolveFromHostsFile = async (
   container: string,
@@ -107,8 +107,8 @@ export const resolveFromHostsFile = async (
 export const untilResolved = (container: string, name: string, address: string | undefined) =>
   eventually(
     async () => {
-      const found = await resolveFromHostsFile(container, name)
-      if (found !== address) throw new Error(`${name} is ${found ?? 'unknown'} in ${container}`)
+      const actual = await resolveFromHostsFile(container, name)
+      if (actual !== address) throw new Error(`${name} is ${actual ?? 'unknown'} in ${container}`)
     },
     { every: 100 },
   )
@@ -124,8 +124,8 @@ export const containerState = async (container: string): Promise<string> => {
 export const untilState = (container: string, state: string) =>
   eventually(
     async () => {
-      const found = await containerState(container)
-      if (found !== state) throw new Error(`${container} is ${found}`)
+      const actual = await containerState(container)
+      if (actual !== state) throw new Error(`${container} is ${actual}`)
     },
     { every: 100 },
   )

@@ -1,4 +1,4 @@
 import { connectSerf as connect } from '../../src/drivers/serf/client.ts'
 
-/** As the agent connects, but with time for a serf that gets no processor for a while. */
+/** Connects like the agent, but with a long timeout for a Serf that is starved of processor time. */
 export const connectSerf: typeof connect = (options) => connect({ timeoutMs: 60_000, ...options })

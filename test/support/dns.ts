@@ -3,7 +3,7 @@ import { docker, tryDocker } from './docker.ts'
 import { eventually } from './eventually.ts'
 import { buildTools } from './tools-image.ts'
 
-/** An image with dig, and `lookup-glibc` and `lookup-musl` of dns-tools/lookup.c. */
+/** An image with dig, and with dns-tools/lookup.c built as `lookup-glibc` and `lookup-musl`. */
 export const DNS_TOOLS = 'serfnode-test-dns-tools'
 
 export const buildDnsTools = (): Promise<void> =>
@@ -11,7 +11,7 @@ export const buildDnsTools = (): Promise<void> =>
 
 export type DigResult = { status: string; answers: string[]; text: string }
 
-/** What dig says in a container: the status, and the answers as `TTL TYPE DATA` in their order. */
+/** Runs dig in a container. The answers are `TTL TYPE DATA`, in the order received. */
 export const dig = async (container: string, ...query: string[]): Promise<DigResult> => {
   const options = ['+tries=1', '+time=30', '+noall', '+comments', '+answer', '+authority']
   const { stdout: text } = await tryDocker(['exec', container, 'dig', ...options, ...query])
@@ -22,13 +22,13 @@ export const dig = async (container: string, ...query: string[]): Promise<DigRes
     .map((line) =>
       line
         .split(/\s+/)
-        .filter((_, at) => at !== 0 && at !== 2)
+        .filter((_, column) => column !== 0 && column !== 2)
         .join(' '),
     )
   return { status: /status: (\w+)/.exec(text)?.[1] ?? text.trim(), answers, text }
 }
 
-/** The data of the answers, in the order of their letters. */
+/** The data of the answers, sorted. */
 export const digAnswers = async (container: string, ...query: string[]): Promise<string[]> =>
   (await dig(container, ...query)).answers
     .map((answer) => answer.split(' ').slice(2).join(' '))
@@ -36,7 +36,7 @@ export const digAnswers = async (container: string, ...query: string[]): Promise
 
 export type Resolver = 'glibc' | 'musl' | 'getent'
 
-/** The addresses that a C library finds (glibc's `getent` in any child), in the order of their letters; none when it finds none. */
+/** The sorted addresses that a C library finds, if any. `getent` works in any child with glibc. */
 export const lookUp = async (
   container: string,
   libc: Resolver,
@@ -44,20 +44,20 @@ export const lookUp = async (
 ): Promise<string[]> => {
   const command = libc === 'getent' ? ['getent', 'ahostsv4'] : [`lookup-${libc}`]
   const { stdout } = await tryDocker(['exec', container, ...command, name])
-  const found = stdout.split('\n').map((line) => line.split(' ')[0] ?? '')
-  return [...new Set(found.filter(Boolean))].sort()
+  const addresses = stdout.split('\n').map((line) => line.split(' ')[0] ?? '')
+  return [...new Set(addresses.filter(Boolean))].sort()
 }
 
 export type LookupStats = {
   lookups: number
   failures: number
-  /** The last one. */
+  /** The last error. */
   error: string
-  /** How long they took in microseconds, a thousand of them at most, from short to long. */
+  /** The durations in microseconds, sorted, at most a thousand. */
   us: number[]
 }
 
-/** Looks a name up for `ms`, with a pause after each. */
+/** Looks a name up repeatedly for `ms`, with a pause after each lookup. */
 export const lookUpFor = async (
   container: string,
   libc: 'glibc' | 'musl',
@@ -77,9 +77,9 @@ export const untilLookup = (
   eventually(
     async () => {
       const found = await lookUp(container, libc, name)
-      const wanted = [...addresses].sort()
-      if (found.join() !== wanted.join()) {
-        throw new Error(`${name} is at ${found.join(', ') || 'nowhere'} in ${container}`)
+      const expected = [...addresses].sort()
+      if (found.join() !== expected.join()) {
+        throw new Error(`${name} resolves to ${found.join(', ') || 'nothing'} in ${container}`)
       }
     },
     { every: 100 },

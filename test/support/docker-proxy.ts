@@ -11,44 +11,44 @@ import type { Duplex } from 'node:stream'
 import { deferred } from '../../src/lib/async.ts'
 
 export type ProxyFault =
-  /** The engine is asked only after `ms`. */
+  /** The request is forwarded after `ms`. */
   | { type: 'delay'; ms: number }
-  /** Answered in the engine's place. */
+  /** The proxy answers instead of the engine. */
   | { type: 'status'; status: number; message?: string }
-  /** Taken and never answered; the engine does not see it. */
+  /** The request is accepted but never answered or forwarded. */
   | { type: 'hang' }
-  /** The engine's answer ends, with its connection, after `bytes` of the body. */
+  /** The connection is closed after `bytes` of the response body. */
   | { type: 'truncate'; bytes: number }
-  /** The connection is cut; the engine does not see the request. */
+  /** The connection is closed without forwarding the request. */
   | { type: 'drop' }
-  /** The engine does what was asked, but the connection is cut before the answer. */
+  /** The engine handles the request, but the connection is closed before the response. */
   | { type: 'lose-answer' }
 
 export type FaultRule = {
   method?: string
-  /** Against path and query without the version: `/containers/json?all=true`. */
+  /** Matched against path and query without the API version: `/containers/json?all=true`. */
   path: RegExp
   fault: ProxyFault
-  /** How many requests it meets; absent: all. */
+  /** How many requests it applies to. Defaults to all. */
   times?: number
 }
 
 export type DockerProxy = {
   socketPath: string
-  /** Every request so far, faulty ones too: `GET /containers/json?all=true`. */
+  /** Every request so far, including those with a fault: `GET /containers/json?all=true`. */
   seen: string[]
-  /** Rules are tried in order, the first that fits counts; returns what takes it back. */
+  /** Adds a rule; the first matching rule applies. Returns a function that removes it. */
   fault(rule: FaultRule): () => void
-  /** No faults any more; who hangs goes on hanging. */
+  /** Removes all rules. Requests that hang keep hanging. */
   heal(): void
-  /** Cuts all connections that are open now, event streams for example. */
+  /** Closes all open connections, such as event streams. */
   cut(): void
   close(): Promise<void>
 }
 
 /**
- * A proxy in front of the engine at `upstream` that does harm when told to. Streams and upgraded
- * connections (exec, attach) pass. Containers may get its socket mounted.
+ * A fault-injecting proxy in front of the engine at `upstream`. It passes streams and upgraded connections
+ * (exec, attach). Its socket can be mounted into containers.
  */
 export const startDockerProxy = async ({
   socketPath,
@@ -61,7 +61,7 @@ export const startDockerProxy = async ({
   const seen: string[] = []
   let rules: FaultRule[] = []
 
-  const faultOf = (request: IncomingMessage): ProxyFault | undefined => {
+  const matchFault = (request: IncomingMessage): ProxyFault | undefined => {
     const path = (request.url ?? '').replace(/^\/v[\d.]+/, '')
     seen.push(`${request.method} ${path}`)
     const rule = rules.find(
@@ -73,14 +73,14 @@ export const startDockerProxy = async ({
   }
 
   const server = createServer((request, response) => {
-    const fault = faultOf(request)
+    const fault = matchFault(request)
     if (fault?.type === 'hang') return
     if (fault?.type === 'drop') return void request.socket.destroy()
     if (fault?.type === 'status') return void refuse(request, response, fault)
     afterDelay(fault, () => forward(request, response, upstream, fault))
   })
   server.on('upgrade', (request: IncomingMessage, client: Socket, head: Buffer) => {
-    const fault = faultOf(request)
+    const fault = matchFault(request)
     client.on('error', () => client.destroy())
     if (fault?.type === 'hang') return
     if (fault?.type === 'drop') return void client.destroy()
@@ -95,7 +95,7 @@ export const startDockerProxy = async ({
     sockets.add(socket)
     socket.on('close', () => sockets.delete(socket))
   })
-  // Requests may take as long as the engine likes.
+  // Requests may take as long as the engine needs.
   server.requestTimeout = 0
   server.headersTimeout = 0
 
@@ -112,10 +112,10 @@ export const startDockerProxy = async ({
     socketPath,
     seen,
     fault(rule) {
-      const own = { ...rule }
-      rules.push(own)
+      const added = { ...rule }
+      rules.push(added)
       return () => {
-        rules = rules.filter((one) => one !== own)
+        rules = rules.filter((candidate) => candidate !== added)
       }
     },
     heal() {
@@ -131,9 +131,9 @@ export const startDockerProxy = async ({
   }
 }
 
-const afterDelay = (fault: ProxyFault | undefined, go: () => void): void => {
-  if (fault?.type === 'delay') setTimeout(go, fault.ms)
-  else go()
+const afterDelay = (fault: ProxyFault | undefined, proceed: () => void): void => {
+  if (fault?.type === 'delay') setTimeout(proceed, fault.ms)
+  else proceed()
 }
 
 const refuse = (
@@ -146,11 +146,11 @@ const refuse = (
   response.end(JSON.stringify({ message }))
 }
 
-const optionsOf = (request: IncomingMessage, socketPath: string): RequestOptions => ({
+const upstreamOptions = (request: IncomingMessage, socketPath: string): RequestOptions => ({
   socketPath,
   method: request.method,
   path: request.url,
-  // Asked to close, the engine may do so before we have sent all, and its answer be lost.
+  // With `Connection: close` the engine may close before we have sent everything, losing its response.
   headers: { ...request.headers, connection: 'keep-alive' },
   agent: false,
 })
@@ -161,28 +161,28 @@ const forward = (
   upstream: string,
   fault: ProxyFault | undefined,
 ): void => {
-  const onward = httpRequest(optionsOf(request, upstream))
-  onward.on('error', () => request.socket.destroy())
-  response.on('close', () => onward.destroy())
-  onward.on('response', (answer) => {
+  const upstreamRequest = httpRequest(upstreamOptions(request, upstream))
+  upstreamRequest.on('error', () => request.socket.destroy())
+  response.on('close', () => upstreamRequest.destroy())
+  upstreamRequest.on('response', (upstreamResponse) => {
     if (fault?.type === 'lose-answer') return void request.socket.destroy()
-    response.writeHead(answer.statusCode ?? 502, answer.headers)
+    response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers)
     response.flushHeaders()
-    answer.on('error', () => request.socket.destroy())
-    if (fault?.type !== 'truncate') return void answer.pipe(response)
-    let left = fault.bytes
-    answer.on('data', (chunk: Buffer) => {
-      response.write(chunk.subarray(0, left), () => {
-        if (left <= 0) request.socket.destroy()
+    upstreamResponse.on('error', () => request.socket.destroy())
+    if (fault?.type !== 'truncate') return void upstreamResponse.pipe(response)
+    let remaining = fault.bytes
+    upstreamResponse.on('data', (chunk: Buffer) => {
+      response.write(chunk.subarray(0, remaining), () => {
+        if (remaining <= 0) request.socket.destroy()
       })
-      left -= chunk.length
+      remaining -= chunk.length
     })
-    answer.on('end', () => request.socket.destroy())
+    upstreamResponse.on('end', () => request.socket.destroy())
   })
-  request.pipe(onward)
+  request.pipe(upstreamRequest)
 }
 
-/** As bytes: the connection carries them both ways from here on, and each way ends by itself. */
+/** Pipes raw bytes in both directions, each of which ends on its own. */
 const tunnel = (
   request: IncomingMessage,
   client: Socket,
@@ -194,16 +194,16 @@ const tunnel = (
   engine.on('error', () => client.destroy())
   engine.on('close', () => client.destroy())
   client.on('close', () => engine.destroy())
-  engine.write(headOf(request))
+  engine.write(formatHead(request))
   engine.write(head)
   client.pipe(engine)
   if (fault?.type === 'lose-answer') engine.once('data', () => client.destroy())
   else engine.pipe(client)
 }
 
-const headOf = ({ method, url, rawHeaders }: IncomingMessage): string => {
-  const lines = rawHeaders.flatMap((text, at) =>
-    at % 2 === 0 ? [`${text}: ${rawHeaders[at + 1]}\r\n`] : [],
+const formatHead = ({ method, url, rawHeaders }: IncomingMessage): string => {
+  const lines = rawHeaders.flatMap((text, index) =>
+    index % 2 === 0 ? [`${text}: ${rawHeaders[index + 1]}\r\n`] : [],
   )
   return `${method} ${url} HTTP/1.1\r\n${lines.join('')}\r\n`
 }

@@ -3,7 +3,7 @@ import { PATIENCE_MS } from './eventually.ts'
 
 export type ExecResult = { code: number; stdout: string; stderr: string }
 
-/** Runs the docker command as a user would; never rejects, so that a test can look at failures. */
+/** Runs the docker command. Never rejects, so that a test can inspect failures. */
 export const tryDocker = (args: readonly string[], timeoutMs = 300_000): Promise<ExecResult> =>
   new Promise((resolve) => {
     const options = { timeout: timeoutMs, maxBuffer: 16 * 1024 * 1024 }
@@ -13,7 +13,7 @@ export const tryDocker = (args: readonly string[], timeoutMs = 300_000): Promise
     })
   })
 
-/** Runs the docker command and gives its output, trimmed; rejects with what it wrote to stderr. */
+/** Runs the docker command and returns its trimmed output. Rejects with its stderr. */
 export const docker = async (...args: string[]): Promise<string> => {
   const { code, stdout, stderr } = await tryDocker(args)
   if (code !== 0) throw new Error(`docker ${args.join(' ')}: exit ${code}: ${stderr || stdout}`)
@@ -23,7 +23,7 @@ export const docker = async (...args: string[]): Promise<string> => {
 export const inspect = async (container: string) =>
   JSON.parse(await docker('inspect', container))[0]
 
-/** What tests and their nodes leave; by label and by the clusters' names, never by anything broad. */
+/** Leftovers of tests are found only by this label and this prefix, never by anything broader. */
 export const TEST_LABEL = 'io.serfnode.test'
 export const TEST_PREFIX = 'sntest-'
 
@@ -31,16 +31,16 @@ const lines = (args: string[]): string[] =>
   execFileSync('docker', args, { encoding: 'utf8', timeout: 300_000 }).split('\n').filter(Boolean)
 
 /**
- * Removes what tests made, of this run or of one that was killed. `cluster` limits it to one test,
- * so that files which run side by side leave each other alone.
+ * Removes what tests created, in this run or in a killed one. `cluster` limits it to one test, so that
+ * files running in parallel leave each other alone.
  */
 export const sweep = (cluster?: string): void => {
   removeContainers(cluster)
-  // The volumes of `founding` are not those of `found`.
+  // The cluster `found` must not match the volumes of `founding`.
   const name = cluster ? `${cluster}([^a-z]|$)` : TEST_PREFIX
-  const ours = ['volume', 'ls', '--filter', `name=^${name}`, '--format']
-  // Some are notes about an anonymous volume.
-  const volumes = lines([...ours, '{{.Name}}\n{{.Label "io.serfnode.left"}}'])
+  const listVolumes = ['volume', 'ls', '--filter', `name=^${name}`, '--format']
+  // Some volumes are markers that name an anonymous volume in a label.
+  const volumes = lines([...listVolumes, '{{.Name}}\n{{.Label "io.serfnode.left"}}'])
   if (volumes.length > 0) {
     execFileSync('docker', ['volume', 'rm', '-f', ...volumes], { stdio: 'ignore' })
   }
@@ -53,9 +53,9 @@ export const sweep = (cluster?: string): void => {
 
 const LOG_LINES = 40
 
-/** The end of what the containers of a test have logged, its nodes and their children. */
+/** The last log lines of a test's containers: its nodes and their children. */
 export const clusterLogs = (cluster: string): string =>
-  containersOf(cluster)
+  listContainers(cluster)
     .map((id) => {
       const format = '{{.Name}} ({{.State.Status}}, exit code {{.State.ExitCode}})'
       const [head = ''] = lines(['inspect', '-f', format, id])
@@ -65,34 +65,34 @@ export const clusterLogs = (cluster: string): string =>
     })
     .join('\n')
 
-const containersOf = (cluster?: string): string[] => {
+const listContainers = (cluster?: string): string[] => {
   const format = '{{.ID}} {{.Label "io.serfnode.cluster"}} {{.Label "io.serfnode.test"}}'
-  const mine = lines(['ps', '-a', '--filter', `label=${TEST_LABEL}`, '--format', format])
+  const labelled = lines(['ps', '-a', '--filter', `label=${TEST_LABEL}`, '--format', format])
   const children = lines(['ps', '-a', '--filter', 'label=io.serfnode.cluster', '--format', format])
   const ids = new Set<string>()
-  for (const line of [...mine, ...children]) {
-    const [id = '', first = '', second = ''] = line.split(' ')
+  for (const line of [...labelled, ...children]) {
+    const [id = '', clusterLabel = '', testLabel = ''] = line.split(' ')
     const isOurs = cluster
-      ? first === cluster || second === cluster
-      : first.startsWith(TEST_PREFIX) || mine.includes(line)
+      ? clusterLabel === cluster || testLabel === cluster
+      : clusterLabel.startsWith(TEST_PREFIX) || labelled.includes(line)
     if (isOurs) ids.add(id)
   }
   return [...ids]
 }
 
 /**
- * Removes the containers of a test, until none is there. One `docker rm` is not enough: a node that still lives
- * makes a child meanwhile, or is removing its founding lock or a helper, and the engine fails to remove a
- * container of which somebody reads a file just then.
+ * Removes the containers of a test until none is left. One `docker rm` is not enough: a running node may create
+ * a child meanwhile, or be removing its founding lock or a helper, and the engine fails to remove a container
+ * while one of its files is being read.
  */
 export const removeContainers = (cluster?: string): void => {
   const deadline = performance.now() + PATIENCE_MS
-  let refusal = ''
-  for (let ids = containersOf(cluster); ids.length > 0; ids = containersOf(cluster)) {
+  let lastError = ''
+  for (let ids = listContainers(cluster); ids.length > 0; ids = listContainers(cluster)) {
     if (performance.now() > deadline) {
-      throw new Error(`not removed within ${PATIENCE_MS / 1000} s: ${ids.join(' ')}\n${refusal}`)
+      throw new Error(`not removed within ${PATIENCE_MS / 1000} s: ${ids.join(' ')}\n${lastError}`)
     }
     const options = { encoding: 'utf8', timeout: 300_000 } as const
-    refusal = spawnSync('docker', ['rm', '-fv', ...ids], options).stderr
+    lastError = spawnSync('docker', ['rm', '-fv', ...ids], options).stderr
   }
 }

@@ -1,20 +1,20 @@
 import { eventually } from './eventually.ts'
 
-/** Three seconds after its serf is up a node hears all (docs/nodes/events.md); its timer may come late. */
-const HEARS_ALL_MS = 4_000
+/** A node receives all events three seconds after its Serf is up (docs/nodes/events.md). Its timer may be late. */
+const READY_AFTER_MS = 4_000
 
 type RunDocker = (...args: string[]) => Promise<string>
 
-/** When the serf of a node came up in the present life of its container, by the engine's clock. */
+/** When a node's Serf came up since its container last started, by the engine's clock. */
 const upSince = async (docker: RunDocker, container: string): Promise<number> => {
   const started = await docker('inspect', '-f', '{{.State.StartedAt}}', container)
   const log = await docker('logs', '--timestamps', '--since', started.trim(), container)
-  const [, at] = [...log.matchAll(/^(\S+) .*serf is up/gm)].at(-1) ?? []
-  if (at === undefined) throw new Error(`the serf of ${container} is not up`)
-  return Date.parse(at)
+  const [, timestamp] = [...log.matchAll(/^(\S+) .*serf is up/gm)].at(-1) ?? []
+  if (timestamp === undefined) throw new Error(`the serf of ${container} is not up`)
+  return Date.parse(timestamp)
 }
 
-/** Waits until nodes that have just started hear all that is raised; `docker` of their host. */
+/** Waits until newly started nodes receive all events. `docker` runs on their host. */
 export const untilReceivingEvents = async (
   docker: RunDocker,
   containers: readonly string[],
@@ -23,7 +23,7 @@ export const untilReceivingEvents = async (
     await eventually(
       async () => {
         const ageMs = Date.now() - (await upSince(docker, container))
-        if (ageMs < HEARS_ALL_MS) throw new Error(`${container} has been up for ${ageMs} ms`)
+        if (ageMs < READY_AFTER_MS) throw new Error(`${container} has been up for ${ageMs} ms`)
       },
       { every: 200 },
     )

@@ -2,7 +2,7 @@ import type { EventRecord } from '../../src/events/bus/types.ts'
 import { eventually } from './eventually.ts'
 import { inside } from './inside.ts'
 
-/** The history of a node, as its own command tells it. */
+/** The history of a node, from `serfnode events`. */
 export const eventHistory = async (node: string): Promise<EventRecord[]> => {
   const text = await inside(node, 'serfnode', 'events', '--json')
   return text
@@ -11,7 +11,7 @@ export const eventHistory = async (node: string): Promise<EventRecord[]> => {
     .map((line) => JSON.parse(line))
 }
 
-/** Waits until the node has heard an event for which `test` holds, and gives all that it heard. */
+/** Waits until the node has received an event that passes `test`, and returns its whole history. */
 export const untilEvent = (
   node: string,
   test: (record: EventRecord) => boolean,
@@ -20,12 +20,12 @@ export const untilEvent = (
     async () => {
       const records = await eventHistory(node)
       if (records.some(test)) return records
-      throw new Error(`${node} heard ${JSON.stringify(records.slice(-5))}`)
+      throw new Error(`the last events of ${node} are ${JSON.stringify(records.slice(-5))}`)
     },
     { every: 100 },
   )
 
-/** A query asked by the node's own command, as its --json tells it; it has 45 s. */
+/** Runs `serfnode query --json` in a node, for at most 45 s. */
 export const runQuery = async (
   node: string,
   ...args: string[]

@@ -2,26 +2,24 @@ import assert from 'node:assert/strict'
 import { pause } from '../../src/lib/time.ts'
 
 /**
- * How long a condition may take to come true. It only ends a test that would wait for ever: how quick
- * something is depends on the machine, and is measured in bench/. An event may be a minute late by nature
- * (docs/nodes/events.md). What takes longer has a `within` of its own, and nothing has less.
+ * How long a condition may take to come true. It only ends a test that would hang: speed depends on the
+ * machine and is measured in bench/. An event may legitimately be a minute late (docs/nodes/events.md).
+ * A wait may pass a longer `within`, but never a shorter one.
  */
 export const PATIENCE_MS = Number(process.env['TEST_PATIENCE_MS'] ?? 180_000)
 
-/**
- * Looking costs time of the processor, which others need: the longer the wait lasts, and the longer a look
- * takes, the less often.
- */
-const SELDOM = 0.1
-const LOOKS = 2
-const MOST_PAUSE_MS = 1_000
+// Polling costs processor time that other tests need, so the pause grows with the time waited so far and
+// with the duration of a probe.
+const PAUSE_PER_WAITED = 0.1
+const PAUSE_PER_PROBE = 2
+const MAX_PAUSE_MS = 1_000
 
 let waiting = 0
 let since = 0
-/** The runner's reporter reads it: it is the time that a quicker processor would not save. */
-const counted = Object.assign(globalThis, { waitedForConditionsMs: 0 })
+/** Read by the runner's reporter. This is the time that a faster processor would not save. */
+const totals = Object.assign(globalThis, { waitedForConditionsMs: 0 })
 
-/** Several conditions that are waited for at the same time count once. */
+/** Overlapping waits count once. */
 const countWait = async <T>(wait: () => Promise<T>): Promise<T> => {
   if (waiting === 0) since = performance.now()
   waiting += 1
@@ -29,15 +27,14 @@ const countWait = async <T>(wait: () => Promise<T>): Promise<T> => {
     return await wait()
   } finally {
     waiting -= 1
-    if (waiting === 0) counted.waitedForConditionsMs += performance.now() - since
+    if (waiting === 0) totals.waitedForConditionsMs += performance.now() - since
   }
 }
 
 /**
- * Calls `probe` until it returns without throwing and hands its value on; after `within` ms the
- * last error is thrown with the time waited, so a failed wait says what it last saw. Not with
- * `assert.ok(condition)`: for its message it reads and parses this very file at each failure, for
- * seconds at worst, while nothing else runs.
+ * Calls `probe` until it returns without throwing, and returns its value. After `within` ms it throws the
+ * last error, so a failed wait says what it last saw. Do not probe with a bare `assert.ok(condition)`: to
+ * build its message, Node parses the source file at each failure, which can block for seconds.
  */
 export const eventually = <T>(
   probe: () => T | Promise<T>,
@@ -46,7 +43,7 @@ export const eventually = <T>(
   countWait(async () => {
     const start = performance.now()
     for (;;) {
-      const looked = performance.now()
+      const probeStart = performance.now()
       try {
         return await probe()
       } catch (error) {
@@ -56,22 +53,25 @@ export const eventually = <T>(
           const text = `not within ${within / 1000} s: ${(error as Error).message}`
           throw new Error(text, { cause: error })
         }
-        const rest = Math.max(waited * SELDOM, (now - looked) * LOOKS)
-        await pause(Math.max(every, Math.min(rest, MOST_PAUSE_MS)))
+        const backoff = Math.max(waited * PAUSE_PER_WAITED, (now - probeStart) * PAUSE_PER_PROBE)
+        await pause(Math.max(every, Math.min(backoff, MAX_PAUSE_MS)))
       }
     }
   })
 
-/** Waits until what `look` gives is `wanted`. */
-export const untilEqual = <T>(look: () => T | Promise<T>, wanted: NoInfer<T>): Promise<void> =>
-  eventually(async () => assert.deepEqual(await look(), wanted), { every: 100 })
+/** Waits until `read` returns `expected`. */
+export const untilEqual = <T>(read: () => T | Promise<T>, expected: NoInfer<T>): Promise<void> =>
+  eventually(async () => assert.deepEqual(await read(), expected), { every: 100 })
 
-/** Waits until the text that `look` gives matches, and gives it. */
-export const untilMatch = (look: () => string | Promise<string>, wanted: RegExp): Promise<string> =>
+/** Waits until the text that `read` returns matches, and returns it. */
+export const untilMatch = (
+  read: () => string | Promise<string>,
+  expected: RegExp,
+): Promise<string> =>
   eventually(
     async () => {
-      const text = await look()
-      assert.match(text, wanted)
+      const text = await read()
+      assert.match(text, expected)
       return text
     },
     { every: 100 },

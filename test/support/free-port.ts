@@ -1,6 +1,6 @@
 import { type FreePortOptions, holdPort } from '../../src/network/advertise/free-port.ts'
 
-/** Below the ports that the kernel gives to outgoing connections. */
+/** Below the range that the kernel uses for outgoing connections. */
 export const randomPort = (): number => 15_000 + Math.floor(Math.random() * 16_000)
 
 /** The port that `holdPort` finds, released again. */
@@ -11,8 +11,8 @@ export const firstFree = async (first: number, options?: FreePortOptions): Promi
 }
 
 /**
- * A port of 127.0.0.1 that is free for TCP and UDP. Not one that the kernel chooses: a connection of another
- * test may get it next, or may have had it, which blocks it for a minute.
+ * A port of 127.0.0.1 that is free for TCP and UDP. It is not chosen by the kernel: another test's connection
+ * could get such a port next, or could just have used it, which blocks it for a minute.
  */
 export const freePort = (): Promise<number> =>
   firstFree(randomPort(), { host: '127.0.0.1', udp: true })

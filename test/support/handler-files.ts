@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { inside } from './inside.ts'
 
-/** Writes handlers into `folder`; gives the arguments that mount it. What has a `#!` is executable. */
+/** Writes handlers into `folder` and returns the arguments that mount them. Files with `#!` are executable. */
 export const handlerFiles = (folder: string, files: Readonly<Record<string, string>>): string[] => {
   const dir = join(folder, 'handlers')
   mkdirSync(dir)

@@ -4,10 +4,10 @@ import type { ContainerInspect } from '../../src/drivers/docker/container-types.
 import { type ExecResult, tryDocker } from './docker.ts'
 
 const NAMESPACES = ['--mount', '--uts', '--ipc', '--net', '--pid', '--root', '--wd']
-/** For a program, as `docker exec` has it here; and for a call to the engine. */
-const [DEADLINE_MS, ENGINE_MS] = [300_000, 60_000]
+/** Timeouts for a program, the same as for `docker exec` here, and for a request to the engine. */
+const [PROGRAM_TIMEOUT_MS, ENGINE_TIMEOUT_MS] = [300_000, 60_000]
 
-/** Nodes run as root; a child may have another user, and never has all rights. */
+/** Nodes run as root. A child may have another user, and never has all capabilities. */
 const isNode = ({ Config, State }: ContainerInspect): boolean =>
   State.Running &&
   !Config.User &&
@@ -15,30 +15,30 @@ const isNode = ({ Config, State }: ContainerInspect): boolean =>
   Config.Labels['io.serfnode.child'] === undefined
 
 /**
- * The command line that runs a program in a node as `docker exec` would, but at a tenth of the cost, since
- * the engine takes no part. Undefined when the container is no node that runs.
+ * The command prefix that runs a program in a node like `docker exec`, but at a tenth of the cost, because the
+ * engine is not involved. Undefined if the container is not a running node.
  */
 export const enterNodeCommand = async (
   engine: Pick<Docker, 'inspectContainer'>,
   container: string,
 ): Promise<string[] | undefined> => {
-  const found = await engine.inspectContainer(container).catch(() => undefined) // exec says why
-  if (!found || !isNode(found)) return undefined
-  const { State, Config } = found
+  const inspected = await engine.inspectContainer(container).catch(() => undefined) // docker exec reports the error
+  if (!inspected || !isNode(inspected)) return undefined
+  const { State, Config } = inspected
   const variables = [...(Config.Env ?? []), `HOSTNAME=${Config.Hostname}`, 'HOME=/root']
   return ['env', '-i', ...variables, 'nsenter', '--target', `${State.Pid}`, ...NAMESPACES]
 }
 
-const engine = connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: ENGINE_MS })
+const engine = connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: ENGINE_TIMEOUT_MS })
 
 const mayEnter = (): boolean => process.getuid?.() === 0 && process.env['DOCKER_HOST'] === undefined
 
-/** Runs a program in a container; never rejects, so that a test can look at failures. */
+/** Runs a program in a container. Never rejects, so that a test can inspect failures. */
 export const tryInside = async (container: string, ...command: string[]): Promise<ExecResult> => {
-  const into = mayEnter() ? await enterNodeCommand(engine, container) : undefined
-  if (!into) return tryDocker(['exec', container, ...command])
-  const [program = '', ...args] = [...into, ...command]
-  const options = { timeout: DEADLINE_MS, maxBuffer: 16 * 1024 * 1024 }
+  const prefix = mayEnter() ? await enterNodeCommand(engine, container) : undefined
+  if (!prefix) return tryDocker(['exec', container, ...command])
+  const [program = '', ...args] = [...prefix, ...command]
+  const options = { timeout: PROGRAM_TIMEOUT_MS, maxBuffer: 16 * 1024 * 1024 }
   return new Promise((resolve) => {
     execFile(program, args, options, (error, stdout, stderr) => {
       const code = error ? (typeof error.code === 'number' ? error.code : 1) : 0
@@ -47,7 +47,7 @@ export const tryInside = async (container: string, ...command: string[]): Promis
   })
 }
 
-/** Runs a program in a container, for output; rejects with what it wrote to stderr. */
+/** Runs a program in a container and returns its trimmed output. Rejects with its stderr. */
 export const inside = async (container: string, ...command: string[]): Promise<string> => {
   const { code, stdout, stderr } = await tryInside(container, ...command)
   if (code === 0) return stdout.trim()

@@ -6,7 +6,7 @@ const LISTS = {
   network: ['network', 'ls', '--format', '{{.Name}}'],
 }
 
-/** All that is on the engine, such as `container web`, in the order of letters. */
+/** Everything on the engine, such as `container web`, sorted. */
 export const inventory = async (): Promise<string[]> => {
   const lists = Object.entries(LISTS).map(async ([kind, args]) =>
     (await docker(...args))

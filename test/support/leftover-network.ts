@@ -1,6 +1,6 @@
 /**
- * The network of services, if it was left on an engine; else ''. Call it once, since it tries to remove it.
- * An empty one that the engine refuses to remove does not count: nobody can (docs/reference/engines.md).
+ * The id of the services' network if it is still on an engine, else ''. Call it only once: it tries to remove
+ * the network. An empty one that the engine refuses to remove does not count (docs/reference/engines.md).
  */
 export const leftoverNetwork = async (docker: (...args: string[]) => Promise<string>) => {
   const id = await docker('network', 'ls', '-q', '--filter', 'name=^serfnode$')

@@ -1,35 +1,34 @@
-/** What came of many requests to one address. */
 export type RequestTally = {
-  /** How often each text was the answer. */
+  /** How often each body was returned. */
   answers: Record<string, number>
-  /** How often each error came instead, by its code. */
+  /** How often each error code occurred. */
   errors: Record<string, number>
-  /** Of the slowest that was answered. */
+  /** The duration of the slowest successful request. */
   slowestMs: number
 }
 
 const SCRIPT = `
 const { Agent, get } = require('node:http')
-const [url, wanted, atOnce] = process.argv.slice(1)
-const found = { answers: {}, errors: {}, slowestMs: 0 }
+const [url, total, atOnce] = process.argv.slice(1)
+const tally = { answers: {}, errors: {}, slowestMs: 0 }
 const count = (into, key) => { into[key] = (into[key] ?? 0) + 1 }
-const ask = () => new Promise((done) => {
+const request = () => new Promise((done) => {
   const began = performance.now()
-  const fail = (error) => { count(found.errors, error.code ?? error.message); done() }
-  get(url, { agent: false, timeout: 20000 }, async (answer) => {
+  const fail = (error) => { count(tally.errors, error.code ?? error.message); done() }
+  get(url, { agent: false, timeout: 20000 }, async (response) => {
     let text = ''
-    for await (const part of answer) text += part
-    count(found.answers, text)
-    found.slowestMs = Math.max(found.slowestMs, Math.round(performance.now() - began))
+    for await (const part of response) text += part
+    count(tally.answers, text)
+    tally.slowestMs = Math.max(tally.slowestMs, Math.round(performance.now() - began))
     done()
   }).on('error', fail).on('timeout', function () { this.destroy(new Error('timeout')) })
 })
-let left = Number(wanted)
-const work = async () => { while (left-- > 0) await ask() }
-Promise.all(Array.from({ length: Number(atOnce) }, work)).then(() => console.log(JSON.stringify(found)))
+let left = Number(total)
+const work = async () => { while (left-- > 0) await request() }
+Promise.all(Array.from({ length: Number(atOnce) }, work)).then(() => console.log(JSON.stringify(tally)))
 `
 
-/** Asks `url` so many times from a container, each time by a new connection. */
+/** Requests `url` `count` times from a container, each time over a new connection. */
 export const manyRequests = async (
   inside: (...command: string[]) => Promise<string>,
   url: string,

@@ -3,7 +3,7 @@ import { docker } from './docker.ts'
 export const NODES = ['ipython1', 'ipython2', 'rabbit']
 export const CHILDREN = ['ipython_app_ipython1', 'ipython_app_ipython2', 'rabbitmq_app_rabbit']
 
-/** Containers with the demo's names, somebody's demo perhaps. */
+/** Existing containers with the demo's names. They may belong to a demo that somebody is running. */
 export const existingDemoContainers = async (): Promise<string[]> => {
   const filters = [...NODES, ...CHILDREN].flatMap((name) => ['--filter', `name=^/${name}$`])
   const names = await docker('ps', '-a', '--format', '{{.Names}}', ...filters)

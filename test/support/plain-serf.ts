@@ -6,16 +6,16 @@ import { IMAGE } from './images.ts'
 import { inside } from './inside.ts'
 
 export type PlainSerfMember = {
-  /** Serf's member name, unchecked. */
+  /** Serf's member name, not validated. */
   member: string
   tags?: Record<string, string>
-  /** Shell lines by Serf's filter, such as `user`. */
+  /** Shell commands by Serf's event filter, such as `user`. */
   handlers?: Record<string, string>
 }
 
 /**
- * Plain serfs in one container, with the key of the node `of` and nothing of ours: strangers that
- * became members, or somebody who only listens. Gives the container's name.
+ * Starts plain Serf agents in one container, with the gossip key of the node `of` but no Serfnode agent.
+ * They act as foreign members or as listeners. Returns the container's name.
  */
 export const startPlainSerfs = async (
   cluster: TestCluster,
@@ -26,28 +26,28 @@ export const startPlainSerfs = async (
   const seed = `${await containerAddress(of)}:7946`
   const folder = join(cluster.folder, name)
   mkdirSync(folder)
-  for (const [at, { member, tags = {}, handlers = {} }] of members.entries()) {
+  for (const [index, { member, tags = {}, handlers = {} }] of members.entries()) {
     const config = {
       node_name: member,
       tags,
       encrypt_key,
-      bind: `0.0.0.0:${7946 + at}`,
-      rpc_addr: `127.0.0.1:${7300 + at}`,
+      bind: `0.0.0.0:${7946 + index}`,
+      rpc_addr: `127.0.0.1:${7300 + index}`,
       retry_join: [seed],
       retry_interval: '1s',
       event_handlers: Object.entries(handlers).map(([filter, script]) => `${filter}=${script}`),
     }
-    writeFileSync(join(folder, `${at}.json`), JSON.stringify(config))
+    writeFileSync(join(folder, `${index}.json`), JSON.stringify(config))
   }
   const container = cluster.container(name)
-  const all = 'for file in /serf/*.json; do serf agent -config-file="$file" & done; wait'
+  const startAll = 'for file in /serf/*.json; do serf agent -config-file="$file" & done; wait'
   await docker(
     'run',
     '-d',
     '--init',
     '--name',
     container,
-    // Of the image, but no node.
+    // The helper label says that this container of the image is not a node.
     '--label',
     `${TEST_LABEL}=${cluster.cluster}`,
     '--label',
@@ -58,7 +58,7 @@ export const startPlainSerfs = async (
     '/bin/sh',
     IMAGE,
     '-c',
-    all,
+    startAll,
   )
   return container
 }

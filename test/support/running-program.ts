@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { eventually } from './eventually.ts'
 import { ROOT } from './readme.ts'
 
-/** A program that runs, and what it has printed so far. */
+/** A running program, with its output so far. */
 export type RunningProgram = {
   said: () => string
   type: (keys: string) => void
@@ -36,11 +36,12 @@ export const startProgram = (
   }
 }
 
-/** A line as typed at a terminal: with a pty of its own. */
+/** Runs a shell command on its own pseudo-terminal. */
 export const atTerminal = (line: string, env: Record<string, string> = {}): RunningProgram =>
   startProgram('script', ['-qfec', line, '/dev/null'], env)
 
-export const untilPrinted = (program: RunningProgram, what: RegExp): Promise<void> =>
+export const untilPrinted = (program: RunningProgram, pattern: RegExp): Promise<void> =>
   eventually(() => {
-    if (!what.test(program.said())) throw new Error(`not ${what} but:\n${program.said()}`)
+    if (!pattern.test(program.said()))
+      throw new Error(`the output does not match ${pattern}:\n${program.said()}`)
   })

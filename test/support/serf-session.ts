@@ -1,7 +1,7 @@
 import { createSerfSession, type SerfSessionOptions } from '../../src/agent/serf/serf-session.ts'
 import { recordingLogger } from './recording-logger.ts'
 
-/** A session of which one part at most is asked for more than to be there. */
+/** A Serf session with inert defaults for every option that is not given. */
 export const createTestSession = (
   part: Pick<SerfSessionOptions, 'port' | 'signal'> & Partial<SerfSessionOptions>,
 ) =>
@@ -24,7 +24,7 @@ export const createTestSession = (
     ...part,
   })
 
-/** A session that runs until it is disposed of, and the names of what it hears. */
+/** A session that runs until it is disposed of, with the names of the events that it receives. */
 export const runningSession = (part: Omit<Parameters<typeof createTestSession>[0], 'signal'>) => {
   const ended = new AbortController()
   const heard: string[] = []

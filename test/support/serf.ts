@@ -6,14 +6,14 @@ import { eventually } from './eventually.ts'
 import { randomPort } from './free-port.ts'
 
 export type StartSerfOptions = {
-  /** Unique unless given. */
+  /** Defaults to a unique name. */
   name?: string
   tags?: Record<string, string>
   /** Serf's `rpc_auth`. */
   authKey?: string
   /** Base64 of 16, 24 or 32 bytes. */
   encryptKey?: string
-  /** `local` unless given, since it is quickest. */
+  /** Defaults to `local`, the fastest. */
   profile?: 'lan' | 'wan' | 'local'
   /** Any other key of Serf's configuration file. */
   config?: Record<string, unknown>
@@ -23,7 +23,7 @@ export type RunningSerf = {
   name: string
   pid: number
   rpcPort: number
-  /** Where it gossips: what others join. */
+  /** Its gossip address, which others join. */
   address: string
   log: () => string
   kill: (signal?: NodeJS.Signals) => void
@@ -31,21 +31,21 @@ export type RunningSerf = {
   [Symbol.asyncDispose]: () => Promise<void>
 }
 
-/** The real serf, as the image has it; the test runner puts it there. */
+/** The Serf binary of the image, which the test runner copies to the cache. */
 export const serfBinary = (): string =>
   process.env['SERF_BINARY'] ?? join(import.meta.dirname, '../../.cache/serf/serf')
 
-/** Starts a real agent on loopback and waits until it runs. It dies with this process. */
+/** Starts a real Serf agent on loopback and waits until it runs. It dies with this process. */
 export const startSerf = async (options: StartSerfOptions = {}): Promise<RunningSerf> => {
   await access(serfBinary()).catch((cause) => {
     throw new Error(`no serf at ${serfBinary()}: npm test puts it there`, { cause })
   })
-  // Free ports cannot be reserved for another process, so a clash is met by other ports.
+  // A free port cannot be reserved for another process, so retry with other ports after a clash.
   for (let attempt = 0; ; attempt += 1) {
     const started = await tryStart(options)
     if ('serf' in started) return started.serf
     if (attempt === 5 || !/address already in use/.test(started.log)) {
-      throw new Error(`serf ended at once:\n${started.log}`)
+      throw new Error(`serf exited at once:\n${started.log}`)
     }
   }
 }
@@ -75,12 +75,12 @@ const tryStart = async (
   const env = { ...process.env, TZ: 'UTC' }
   const child = spawn('setpriv', args, { stdio: ['ignore', 'pipe', 'pipe'], env })
   let log = ''
-  const keep = (chunk: Buffer) => {
+  const append = (chunk: Buffer) => {
     log += chunk
   }
-  child.stdout.on('data', keep)
-  child.stderr.on('data', keep)
-  const exited = exitOf(child)
+  child.stdout.on('data', append)
+  child.stderr.on('data', append)
+  const exited = waitForExit(child)
   try {
     await eventually(() => {
       if (child.exitCode === null && !log.includes('Serf agent running')) {
@@ -91,7 +91,7 @@ const tryStart = async (
     await rm(directory, { recursive: true })
   }
   if (child.exitCode !== null) {
-    // Its last words may still be on their way.
+    // Its last output may still be in the pipe.
     await exited
     return { log }
   }
@@ -114,7 +114,7 @@ const tryStart = async (
   }
 }
 
-const exitOf = (child: ChildProcess): RunningSerf['exited'] =>
+const waitForExit = (child: ChildProcess): RunningSerf['exited'] =>
   new Promise((resolve, reject) => {
     child.once('error', reject)
     child.once('close', (code, signal) => resolve({ code, signal }))

@@ -1,11 +1,10 @@
 import type { TestContext } from 'node:test'
 
 /**
- * From now on `performance.now()` gives the same number until the test ends. Code that waits until a time
- * is over then waits for ever: the test ends only if that code does not wait, however slow the machine is.
- * Timers go on.
+ * Freezes `performance.now()` until the test ends; timers keep running. Code that waits for a deadline then
+ * waits forever, so the test passes only if the code does not wait, however slow the machine is.
  */
 export const stopClock = (t: TestContext): void => {
-  const at = performance.now()
-  t.mock.method(performance, 'now', () => at)
+  const frozen = performance.now()
+  t.mock.method(performance, 'now', () => frozen)
 }

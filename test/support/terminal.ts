@@ -5,43 +5,46 @@ import { ROOT } from './readme.ts'
 const HOME = '\u001b[H'
 const STYLES = /\u001b\[[0-9;?]*[A-Za-z]/g
 
-type Size = { columns: number; rows: number }
+type TerminalSize = { columns: number; rows: number }
 
-/** A `serfnode` command line on a real terminal. */
-export const onTerminal = (argv: readonly string[], size: Size, more: NodeJS.ProcessEnv = {}) =>
-  programOnTerminal(['node', join(ROOT, 'bin/serfnode.mjs'), ...argv], size, more)
+/** Runs `serfnode` on a real terminal. */
+export const onTerminal = (
+  argv: readonly string[],
+  size: TerminalSize,
+  extraEnv: NodeJS.ProcessEnv = {},
+) => programOnTerminal(['node', join(ROOT, 'bin/serfnode.mjs'), ...argv], size, extraEnv)
 
-/** Any program on a real terminal (a pty of util-linux's script). */
+/** Runs any program on a real terminal (a pty from util-linux's `script`). */
 export const programOnTerminal = (
   line: readonly string[],
-  size: Size,
-  more: NodeJS.ProcessEnv = {},
+  size: TerminalSize,
+  extraEnv: NodeJS.ProcessEnv = {},
 ) => {
-  const words = line.map((word) => `'${word}'`).join(' ')
-  const command = `echo at $(tty) $$; stty cols ${size.columns} rows ${size.rows}; exec ${words}`
-  const { COLUMNS: _, ...others } = process.env
-  const env = { ...others, TERM: 'xterm', SHELL: '/bin/sh', ...more }
+  const quoted = line.map((word) => `'${word}'`).join(' ')
+  const command = `echo at $(tty) $$; stty cols ${size.columns} rows ${size.rows}; exec ${quoted}`
+  const { COLUMNS: _, ...inherited } = process.env
+  const env = { ...inherited, TERM: 'xterm', SHELL: '/bin/sh', ...extraEnv }
   const child = spawn('script', ['-qefc', command, '/dev/null'], { env })
   let output = ''
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     output += text
   })
   const ended = new Promise<number>((resolve) => child.on('close', (code) => resolve(code ?? 1)))
-  const place = (): [tty: string, pid: number] => {
+  const findTerminal = (): [tty: string, pid: number] => {
     const [, tty, pid] = /at (\S+) (\d+)/.exec(output) ?? []
     if (tty === undefined) throw new Error(`no terminal yet: ${output}`)
     return [tty, Number(pid)]
   }
   return {
-    /** All that was written to the terminal. */
+    /** Everything that was written to the terminal. */
     output: () => output,
-    /** The lines that stand there now, without their colours. */
+    /** The lines on the screen now, without colours. */
     lines: (): string[] =>
       output.slice(output.lastIndexOf(HOME)).replace(STYLES, '').split(/\r*\n/),
     type: (keys: string) => child.stdin.write(keys),
-    resize: ({ columns, rows }: Size) =>
-      execFileSync('stty', ['-F', place()[0], 'cols', `${columns}`, 'rows', `${rows}`]),
-    kill: (signal: NodeJS.Signals) => process.kill(place()[1], signal),
+    resize: ({ columns, rows }: TerminalSize) =>
+      execFileSync('stty', ['-F', findTerminal()[0], 'cols', `${columns}`, 'rows', `${rows}`]),
+    kill: (signal: NodeJS.Signals) => process.kill(findTerminal()[1], signal),
     /** Resolves to the exit code. */
     ended,
     [Symbol.dispose]: () => child.kill('SIGKILL'),

@@ -10,7 +10,7 @@ import { ansibleImage } from './images.ts'
 
 const LABEL = ['--label', `${TEST_LABEL}=bare`]
 
-/** All of a machine of its own but the kernel; ends with the shell that starts it. */
+/** Boots a chroot with its own mounts and sshd. It ends with the shell that starts it. */
 const START = `
 set -e
 mount --bind "$1" "$1"
@@ -23,16 +23,16 @@ hostname bare
 cp /etc/resolv.conf "$1/etc/resolv.conf"
 chroot "$1" /usr/sbin/sshd -D`
 
-/** A Debian without Docker and without Python, in a network from which it reaches Debian's archive. */
+/** A Debian machine without Docker or Python, on a network from which it can reach Debian's archive. */
 export type BareHost = {
   network: string
   address: string
   key: string
   knownHosts: string
-  /** Runs a shell line there, as root. */
+  /** Runs a shell command on it, as root. */
   exec(line: string): Promise<string>
-  /** Cuts it off from all but its own network, and gives it its way out back. */
-  setInternetAccess(isThere: boolean): Promise<void>
+  /** Adds or removes its default route. */
+  setInternetAccess(enabled: boolean): Promise<void>
   close(): Promise<void>
 }
 
@@ -47,14 +47,14 @@ export const openBareHost = async (): Promise<BareHost> => {
       machine.kill('SIGKILL')
       await new Promise((resolve) => machine?.once('close', resolve))
     }
-    await docker('rm', '-fv', network).catch(() => undefined) // it was never made
+    await docker('rm', '-fv', network).catch(() => undefined) // it may never have been created
     await docker('network', 'rm', network).catch(() => undefined)
     await rm(folder, { recursive: true, force: true })
   }
   try {
     const image = await ansibleImage('bare')
     await docker('network', 'create', ...LABEL, network)
-    // Holds the network; the machine itself needs more rights than a container gets.
+    // This container only holds the network: the machine needs more privileges than a container has.
     await docker(
       'run',
       '-d',
@@ -100,12 +100,16 @@ export const openBareHost = async (): Promise<BareHost> => {
     await writeFile(knownHosts, `${address} ${await readFile(`${hostKey}.pub`, 'utf8')}`)
 
     const net = `--net=/proc/${await inspect('{{.State.Pid}}')}/ns/net`
-    const own = ['unshare', '--mount', '--pid', '--uts', '--fork', '--kill-child']
-    // Ends with this process, however that ends.
-    const bound = ['--pdeathsig', 'KILL', 'nsenter']
-    machine = spawn('setpriv', [...bound, net, ...own, 'sh', '-c', START, 'sh', root], {
-      stdio: 'ignore',
-    })
+    const namespaces = ['unshare', '--mount', '--pid', '--uts', '--fork', '--kill-child']
+    // Dies with this process, however that ends.
+    const dieWithParent = ['--pdeathsig', 'KILL', 'nsenter']
+    machine = spawn(
+      'setpriv',
+      [...dieWithParent, net, ...namespaces, 'sh', '-c', START, 'sh', root],
+      {
+        stdio: 'ignore',
+      },
+    )
     await eventually(() => runLocally('nsenter', [net, 'bash', '-c', ': </dev/tcp/127.0.0.1/22']))
     return {
       network,
@@ -116,8 +120,8 @@ export const openBareHost = async (): Promise<BareHost> => {
         const options = ['-F', 'none', '-i', key, '-o', `UserKnownHostsFile=${knownHosts}`]
         return runLocally(join(SSH, 'usr/bin/ssh'), [...options, `root@${address}`, line])
       },
-      setInternetAccess: async (isThere) => {
-        const line = ['ip', 'route', isThere ? 'add' : 'del', 'default', 'via', gateway]
+      setInternetAccess: async (enabled) => {
+        const line = ['ip', 'route', enabled ? 'add' : 'del', 'default', 'via', gateway]
         await runLocally('nsenter', [net, ...line])
       },
       close,

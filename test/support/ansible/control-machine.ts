@@ -9,36 +9,44 @@ import type { SshAccess } from '../lab/ssh.ts'
 import { ansibleImage } from './images.ts'
 
 const PROJECT = '/root/project'
-/** Where the hosts reach it. */
+/** Its address in the lab's network. */
 export const CONTROL_MACHINE_ADDRESS = `${SUBNET}.2`
-/** Only ends what would never end. */
-const RUN_MS = 1_200_000
+/** Only meant to end a command that hangs. */
+const RUN_TIMEOUT_MS = 1_200_000
 
 /**
- * The operator's desk: a machine with Ansible, ssh and Docker's client. It has a copy of `deploy`, and
+ * The operator's machine, with Ansible, ssh and the docker command. It has a copy of `deploy/` and uses
  * this machine's engine with its images.
  */
 export type ControlMachine = {
   container: string
-  /** Runs a shell line in the project, as typed there. */
+  /** Runs a shell command in the project folder. */
   run(line: string): Promise<ExecResult>
   write(path: string, text: string): Promise<void>
   close(): Promise<void>
 }
 
-/** `key` and `knownHosts` are in its home, where ssh finds them by itself. */
+/** `key` and `knownHosts` are copied to ~/.ssh, where ssh finds them by default. */
 export const startControlMachine = async (
   network: string,
   { key, knownHosts }: Pick<SshAccess, 'key' | 'knownHosts'>,
 ): Promise<ControlMachine> => {
   const image = await ansibleImage('control-machine')
-  const container = `sntest-desk-${randomBytes(3).toString('hex')}`
-  const args = ['--name', container, '--label', `${TEST_LABEL}=desk`, '--init', '-w', PROJECT]
+  const container = `sntest-control-${randomBytes(3).toString('hex')}`
+  const args = [
+    '--name',
+    container,
+    '--label',
+    `${TEST_LABEL}=control-machine`,
+    '--init',
+    '-w',
+    PROJECT,
+  ]
   const mounts = [...SOCKET, '-v', `${ROOT}/deploy:/deploy:ro`]
   await docker('run', '-d', ...args, '--network', network, ...mounts, image, 'sleep', '1d')
-  const desk: ControlMachine = {
+  const machine: ControlMachine = {
     container,
-    run: (line) => tryDocker(['exec', container, 'sh', '-c', line], RUN_MS),
+    run: (line) => tryDocker(['exec', container, 'sh', '-c', line], RUN_TIMEOUT_MS),
     write: async (path, text) => {
       await docker('exec', container, 'sh', '-c', 'printf %s "$1" >"$0"', path, text)
     },
@@ -47,34 +55,34 @@ export const startControlMachine = async (
     },
   }
   try {
-    await desk.run('cp -R /deploy . && mkdir -m 700 /root/.ssh')
+    await machine.run('cp -R /deploy . && mkdir -m 700 /root/.ssh')
     await docker('cp', key, `${container}:/root/.ssh/id_ed25519`)
     await docker('cp', knownHosts, `${container}:/root/.ssh/known_hosts`)
-    return desk
+    return machine
   } catch (error) {
-    await desk.close()
+    await machine.close()
     throw error
   }
 }
 
-/** A desk with a card in the lab's switch. */
+/** Starts a control machine that is connected to the lab's switch. */
 export const openControlMachine = async (lab: Lab, access: SshAccess): Promise<ControlMachine> => {
-  const desk = await startControlMachine('none', access)
-  await plugIn(lab, desk.container).catch(async (error: unknown) => {
-    await desk.close()
+  const machine = await startControlMachine('none', access)
+  await plugIn(lab, machine.container).catch(async (error: unknown) => {
+    await machine.close()
     throw error
   })
-  return desk
+  return machine
 }
 
-/** The card goes with the container. */
+/** The interface is removed with the container. */
 const plugIn = async (lab: Lab, container: string): Promise<void> => {
   const pid = await docker('inspect', '-f', '{{.State.Pid}}', container)
   const ip = (args: string[], lines: string[]) =>
     runLocally(args[0] ?? '', [...args.slice(1), '-batch', '-'], { input: `${lines.join('\n')}\n` })
   await ip(
     ['ip', '-n', labNames(lab.id).netns],
-    [`link add desk type veth peer name eth0 netns ${pid}`, 'link set desk master br0 up'],
+    [`link add control type veth peer name eth0 netns ${pid}`, 'link set control master br0 up'],
   )
   await ip(
     ['nsenter', '--target', pid, '--net', 'ip'],
@@ -86,6 +94,6 @@ const plugIn = async (lab: Lab, container: string): Promise<void> => {
   )
 }
 
-/** Bytes that the desk has sent to the hosts until now. */
+/** The bytes that the control machine has sent to the hosts so far. */
 export const bytesSent = async ({ container }: ControlMachine): Promise<number> =>
   Number(await docker('exec', container, 'cat', '/sys/class/net/eth0/statistics/tx_bytes'))

@@ -4,11 +4,11 @@ import { findEngineHost } from '../../../scripts/setup/engine-socket.ts'
 import { createSteps } from '../../../scripts/setup/steps.ts'
 import { BASE } from '../images.ts'
 
-const BUILD_MS = 900_000
+const BUILD_TIMEOUT_MS = 900_000
 
-/** Built by the first test that needs it. */
+/** Returns the name of the image. Builds it if the test runner has not. */
 export const ansibleImage = async (which: 'control-machine' | 'bare'): Promise<string> => {
   const socket = (await findEngineHost(process.env)).replace(/^unix:\/\//, '')
-  const given = { docker: createDockerCli(socket), steps: createSteps(), base: BASE }
-  return ensureAnsibleImage(which, given, AbortSignal.timeout(BUILD_MS))
+  const context = { docker: createDockerCli(socket), steps: createSteps(), base: BASE }
+  return ensureAnsibleImage(which, context, AbortSignal.timeout(BUILD_TIMEOUT_MS))
 }

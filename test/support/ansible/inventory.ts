@@ -1,8 +1,8 @@
 import type { Lab } from '../lab/lab.ts'
 
 /**
- * Hosts of the lab share the folder that is the default, and each has its own /srv. They also share a
- * processor with other tests, so that nodes may take long to start.
+ * Lab hosts share the default folder, but each has its own /srv. They also share the processor with other
+ * tests, so nodes may take long to start.
  */
 const VARIABLES = {
   ansible_user: 'root',
@@ -12,24 +12,26 @@ const VARIABLES = {
 
 type Variables = Record<string, string>
 
-const inWords = (variables: Variables): string[] =>
+const toAssignments = (variables: Variables): string[] =>
   Object.entries(variables).map(([name, value]) => `${name}=${value}`)
 
-/** An inventory as in deploy/hosts.example; each of `hosts` is a line of its own variables. */
+/** An inventory like deploy/hosts.example, with one line of variables for each of `hosts`. */
 export const inventory = (hosts: Record<string, Variables>, variables: Variables = {}): string =>
   [
     '[serfnodes]',
-    ...Object.entries(hosts).map(([host, own]) => [host, ...inWords(own)].join(' ')),
+    ...Object.entries(hosts).map(([host, hostVariables]) =>
+      [host, ...toAssignments(hostVariables)].join(' '),
+    ),
     '[serfnodes:vars]',
-    ...inWords({ ...VARIABLES, ...variables }),
+    ...toAssignments({ ...VARIABLES, ...variables }),
     '',
   ].join('\n')
 
-/** The hosts of a lab, each by its name. */
+/** The hosts of a lab, by name. */
 export const inventoryHosts = (lab: Lab): Record<string, Variables> =>
   Object.fromEntries(lab.hosts.map(({ name, address }) => [name, { ansible_host: address }]))
 
-/** `changed=N` for each host, as Ansible's recap has it. */
+/** The `changed=N` of each host in Ansible's recap. */
 export const parseChangeCounts = (output: string): Record<string, number> =>
   Object.fromEntries(
     [...output.matchAll(/^(\S+) +: ok=\d+ +changed=(\d+)/gm)].map(([, host, count]) => [
@@ -38,11 +40,11 @@ export const parseChangeCounts = (output: string): Record<string, number> =>
     ]),
   )
 
-/** What the report at the end says of each host that is missing. */
+/** The reason for each missing host in the final report. */
 export const parseMissingHosts = (output: string): Record<string, string> => {
   const report =
     /TASK \[serfnode : Report the addresses of the nodes\][\s\S]*?\n\n/.exec(output)?.[0] ?? ''
-  // A long text is broken into lines.
+  // Long messages are wrapped.
   const lines = report.replace(/\n {8}/g, ' ').matchAll(/^ +- '?(\S+): MISSING: (.*?)'?$/gm)
-  return Object.fromEntries([...lines].map(([, host, why]) => [host ?? '', why ?? '']))
+  return Object.fromEntries([...lines].map(([, host, reason]) => [host ?? '', reason ?? '']))
 }

@@ -1,4 +1,4 @@
-# What the API tests run as children: stock programs, nothing of ours.
+# The child of the API tests: only stock programs.
 ARG BASE=serfnode-base:trixie
 FROM ${BASE}
 RUN apt-get update \

@@ -1,4 +1,4 @@
-# What the DNS tests run in a child: dig, and one program with the resolvers of glibc and of musl.
+# The child of the DNS tests: dig, and one program built against both glibc and musl.
 ARG BASE=serfnode-base:trixie
 FROM ${BASE} AS build
 LABEL io.serfnode.stage=dns-tools

@@ -1,6 +1,6 @@
 import type { Suite } from '../../../scripts/setup/base.ts'
 
-/** An engine that runs in a container of its own, made of Debian's packages. */
+/** An engine from Debian's packages that runs in its own container. */
 export type EngineKind = {
   title: string
   suite: Suite
@@ -12,9 +12,9 @@ export type EngineKind = {
 const DOCKER = ['docker.io', 'iptables']
 const PODMAN = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'nftables']
 
-/** Containers get a cgroup beside that of the engine. */
+/** Containers get a cgroup next to that of the engine. */
 const dockerd =
-  (...more: string[]) =>
+  (...flags: string[]) =>
   (socket: string): string[] => [
     'dockerd',
     '-H',
@@ -23,10 +23,10 @@ const dockerd =
     'native.cgroupdriver=cgroupfs',
     '--cgroup-parent',
     '/serfnode-test-engine',
-    ...more,
+    ...flags,
   ]
 
-/** Podman takes a machine for one of cgroup v2 where systemd has mounted that too. */
+/** Podman assumes cgroup v2 if systemd has mounted the unified hierarchy too. */
 const podman = (socket: string): string[] => {
   const unmount = 'umount /sys/fs/cgroup/unified 2>/dev/null'
   return ['sh', '-c', `${unmount}; exec podman system service --time=0 "$0"`, `unix://${socket}`]

@@ -8,15 +8,14 @@ import { BASE, IMAGE } from '../images.ts'
 import { buildTools } from '../tools-image.ts'
 import { ENGINES, type EngineKind, type EngineName } from './engines.ts'
 
-/** What an engine needs of `--privileged`, which asks for more than some machines have to give. */
-const RIGHTS = [
-  ...['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE', 'DAC_READ_SEARCH', 'IPC_LOCK'].flatMap((right) => [
-    '--cap-add',
-    right,
-  ]),
-  ...['seccomp', 'apparmor', 'systempaths'].flatMap((what) => [
+/** The part of `--privileged` that an engine needs. Some machines cannot grant all of it. */
+const PRIVILEGES = [
+  ...['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE', 'DAC_READ_SEARCH', 'IPC_LOCK'].flatMap(
+    (capability) => ['--cap-add', capability],
+  ),
+  ...['seccomp', 'apparmor', 'systempaths'].flatMap((option) => [
     '--security-opt',
-    `${what}=unconfined`,
+    `${option}=unconfined`,
   ]),
   '--device-cgroup-rule',
   'a *:* rwm',
@@ -26,31 +25,31 @@ const RIGHTS = [
   '/sys/fs/cgroup:/sys/fs/cgroup',
 ]
 
-/** Nodes find the socket at its usual place. The shell stays, since somebody must reap what engines leave. */
-const BOTH_PLACES = 'ln -s "$0" /run/docker.sock; "$@" & wait'
+/** Nodes expect the socket at its default path. The shell stays to reap the engine's orphans. */
+const LINK_SOCKET_AND_RUN = 'ln -s "$0" /run/docker.sock; "$@" & wait'
 
 export type OtherEngine = {
   /** For DOCKER_HOST. */
   host: string
   version: string
-  /** Files in it are at the same place for the engine: what tests mount. */
+  /** Has the same path inside the engine's container, so tests can mount files from it. */
   folder: string
   close(): Promise<void>
 }
 
-/** The Debian that the engine's image is made of; that of `trixie` is there, `npm run engines` makes others. */
-const baseOf = ({ suite }: Pick<EngineKind, 'suite'>): string =>
+/** The base of the engine's image. That of `trixie` always exists; `npm run engines` builds the others. */
+const baseImage = ({ suite }: Pick<EngineKind, 'suite'>): string =>
   suite === 'trixie' ? BASE : baseImageName(suite)
 
 const buildEngine = async (name: EngineName): Promise<string> => {
   const kind = ENGINES[name]
   const image = `serfnode-test-engine:${name}`
-  const args = { BASE: baseOf(kind), PACKAGES: kind.packages.join(' ') }
+  const args = { BASE: baseImage(kind), PACKAGES: kind.packages.join(' ') }
   await buildTools(image, import.meta.dirname, args)
   return image
 }
 
-/** Starts the engine with the images that tests need; it ends with its container. */
+/** Starts the engine in a container and loads the images that tests need. */
 export const startOtherEngine = async (name: EngineName): Promise<OtherEngine> => {
   const image = await buildEngine(name)
   const folder = mkdtempSync(join(tmpdir(), `${TEST_PREFIX}engine-`))
@@ -70,8 +69,8 @@ export const startOtherEngine = async (name: EngineName): Promise<OtherEngine> =
       container,
       '--label',
       `${TEST_LABEL}=${container}`,
-      ...RIGHTS,
-      // What an engine keeps cannot be in an overlay.
+      ...PRIVILEGES,
+      // The engine's data cannot be on an overlay file system.
       '-v',
       '/var/lib/docker',
       '-v',
@@ -81,7 +80,7 @@ export const startOtherEngine = async (name: EngineName): Promise<OtherEngine> =
       image,
       'sh',
       '-c',
-      BOTH_PLACES,
+      LINK_SOCKET_AND_RUN,
       socket,
       ...ENGINES[name].serve(socket),
     )

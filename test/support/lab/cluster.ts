@@ -7,39 +7,39 @@ const TOKEN_FILE = '/srv/cluster.token'
 const PEER_CHANNEL = ['-p', '7947:7947']
 
 export type LabClusterOptions = {
-  /** Variables of every node. */
+  /** Environment variables of every node. */
   env?: Record<string, string>
   /** Arguments of every node's `docker run`. */
   args?: readonly string[]
-  /** Whether the nodes are told where the first one is, besides its token. */
+  /** Whether the nodes get the first one's address as PEER, in addition to its token. */
   hasPeer?: boolean
 }
 
-/** One node on each host, `n1` on `h1`, in one cluster; resolves when all see all. */
+/** Starts one node per host (`n1` on `h1`) in one cluster, and waits until all see each other. */
 export const startCluster = async (
   lab: Lab,
   { env = {}, args = [], hasPeer = true }: LabClusterOptions = {},
 ): Promise<LabNode[]> => {
   const [first, ...rest] = lab.hosts
   if (!first) throw new RangeError('a lab without a host')
-  const start = (host: (typeof lab.hosts)[number], more: Record<string, string> = {}) => {
+  const start = (host: (typeof lab.hosts)[number], extraEnv: Record<string, string> = {}) => {
     const published = publishedAt(host)
     const mounts = host === first ? [] : ['-v', `${TOKEN_FILE}:/token:ro`]
     return startNode(host, {
       role: host.name.replace('h', 'n'),
       args: [...published.args, ...PEER_CHANNEL, ...mounts, ...args],
-      env: { ...published.env, ...env, ...more },
+      env: { ...published.env, ...env, ...extraEnv },
     })
   }
-  const one = await start(first)
-  await one.inside('/me')
-  const token = await one.inside('serfnode', 'token')
+  const founder = await start(first)
+  await founder.inside('/me')
+  const token = await founder.inside('serfnode', 'token')
   const others = rest.map(async (host) => {
     await host.write(TOKEN_FILE, token)
     const peer = hasPeer && { PEER: first.address }
     return start(host, { SERFNODE_TOKEN_FILE: '/token', ...peer })
   })
-  const nodes = [one, ...(await Promise.all(others))]
+  const nodes = [founder, ...(await Promise.all(others))]
   await untilConnected(nodes)
   return nodes
 }
@@ -48,30 +48,30 @@ export const startCluster = async (
 export const readPartition = async (node: LabNode): Promise<Partition> =>
   JSON.parse(await node.inside('cat', '/serfnode/partition.json'))
 
-/** Waits until the node's partition is as wanted, and gives it. */
+/** Waits until the node's partition state has these fields, and returns it. */
 export const untilPartition = async (
   node: LabNode,
-  wanted: Partial<Partition>,
+  expected: Partial<Partition>,
   within = PATIENCE_MS,
 ): Promise<Partition> =>
   eventually(
     async () => {
-      const found = await readPartition(node)
-      for (const [key, value] of Object.entries(wanted)) {
-        if (JSON.stringify(found[key as keyof Partition]) === JSON.stringify(value)) continue
-        const text = JSON.stringify(found)
-        throw new Error(`${node.container}: ${text}; wanted ${JSON.stringify(wanted)}`)
+      const partition = await readPartition(node)
+      for (const [key, value] of Object.entries(expected)) {
+        if (JSON.stringify(partition[key as keyof Partition]) === JSON.stringify(value)) continue
+        const text = JSON.stringify(partition)
+        throw new Error(`${node.container}: ${text}; wanted ${JSON.stringify(expected)}`)
       }
-      return found
+      return partition
     },
     { within, every: 100 },
   )
 
-/** Waits until every node sees all of them and misses nobody. */
+/** Waits until every node sees all the others and misses none. */
 export const untilConnected = async (
   nodes: readonly LabNode[],
   within = PATIENCE_MS,
 ): Promise<void> => {
-  const whole = { split: false, isolated: false, seen: nodes.length, known: nodes.length }
-  await Promise.all(nodes.map((node) => untilPartition(node, whole, within)))
+  const connected = { split: false, isolated: false, seen: nodes.length, known: nodes.length }
+  await Promise.all(nodes.map((node) => untilPartition(node, connected, within)))
 }

@@ -7,38 +7,38 @@ import { enterHostArgs } from './engine.ts'
 import type { LabHost } from './host.ts'
 import { hostEnv } from './programs.ts'
 
-const lineOf = (argv: readonly string[], env: Record<string, string>): string[] => {
+const cliCommand = (argv: readonly string[], env: Record<string, string>): string[] => {
   const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
-  // The lab's DOCKER_HOST would hide contexts, and this machine's certificates only slow the start.
+  // The lab's DOCKER_HOST would hide contexts, and this machine's certificates only slow down the start.
   const unset = ['-u', 'DOCKER_HOST', '-u', 'NODE_EXTRA_CA_CERTS']
   return ['env', ...unset, ...variables, 'node', join(DIST, 'cli.cjs'), ...argv]
 }
 
-/** The command on a host, as the image has it: without the second that a checkout's takes to start. */
+/** Runs the bundled CLI on a host, which saves the second that a checkout's wrapper needs to start. */
 export const commandOn = (
   host: LabHost,
   argv: readonly string[],
   env: Record<string, string> = {},
-): Promise<ProcessResult> => host.tryExec(lineOf(argv, env))
+): Promise<ProcessResult> => host.tryExec(cliCommand(argv, env))
 
-/** The same for one that runs until its host is off. */
+/** Spawns the CLI on a host, where it runs until the host is switched off. */
 export const spawnCommand = async (
   host: LabHost,
   argv: readonly string[],
   env: Record<string, string>,
 ) =>
-  spawn('nsenter', [...enterHostArgs(await host.pid()), ...lineOf(argv, env)], {
+  spawn('nsenter', [...enterHostArgs(await host.pid()), ...cliCommand(argv, env)], {
     env: { ...process.env, ...hostEnv() },
   })
 
-/** The same on a terminal there. */
+/** Runs the CLI on a terminal of a host. */
 export const commandOnTerminal = (
   host: LabHost,
   argv: readonly string[],
   env: Record<string, string> = {},
-) => terminalOnHost(host, lineOf(argv, env))
+) => terminalOnHost(host, cliCommand(argv, env))
 
-/** Any program on a terminal of a host. */
+/** Runs any program on a terminal of a host. */
 export const terminalOnHost = async (host: LabHost, line: readonly string[]) =>
   programOnTerminal(['nsenter', ...enterHostArgs(await host.pid()), ...line], {
     columns: 100,

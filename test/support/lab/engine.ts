@@ -8,7 +8,7 @@ import { readTail } from './state.ts'
 
 const NAMESPACES = ['--net', '--uts', '--mount', '--pid']
 
-/** Arguments for nsenter: all that makes the host, in root's home, where a login leads. */
+/** The nsenter arguments that enter all namespaces of a host, in root's home like a login. */
 export const enterHostArgs = (pid: number): string[] => [
   '--target',
   `${pid}`,
@@ -16,12 +16,12 @@ export const enterHostArgs = (pid: number): string[] => [
   '--wd=/root',
 ]
 
-/** The engine's socket as it is seen from this machine, for what must not cost an nsenter. */
+/** The path of the host's Docker socket on this machine, for calls that should not need nsenter. */
 export const engineSocket = (pid: number): string => `/proc/${pid}/root/run/docker.sock`
 
-const pidFileOf = (pid: number): string => `/proc/${pid}/root/run/docker.pid`
+const pidFile = (pid: number): string => `/proc/${pid}/root/run/docker.pid`
 
-/** A dockerd of the host's own PID 1; its log is in the host's folder. */
+/** Starts dockerd under the host's PID 1, with its log in the host's folder. */
 export const startEngine = async ({
   name,
   folder,
@@ -34,7 +34,7 @@ export const startEngine = async ({
   cgroup: string
 }): Promise<void> => {
   const log = join(folder, 'dockerd.log')
-  // With a parent of its own no container leaves a cgroup that nobody knows of.
+  // A cgroup parent per host lets the cleanup find the cgroups of all containers.
   const cgroups = ['--exec-opt', 'native.cgroupdriver=cgroupfs', '--cgroup-parent', cgroup]
   const script = 'log=$1; shift; setsid "$@" </dev/null >>"$log" 2>&1 &'
   const line = ['sh', '-c', script, 'sh', log, 'dockerd', ...cgroups]
@@ -49,13 +49,13 @@ export const startEngine = async ({
   })
 }
 
-/** As at a shutdown: containers get their stop signal, and the time Docker gives them. */
+/** Stops the engine as at a shutdown: containers get their stop signal and their grace period. */
 export const stopEngine = async (name: string, pid: number): Promise<void> => {
-  if (!existsSync(pidFileOf(pid))) return
+  if (!existsSync(pidFile(pid))) return
   await runLocally('nsenter', [...enterHostArgs(pid), 'sh', '-c', 'kill "$(cat /run/docker.pid)"'])
   await eventually(
     () => {
-      if (existsSync(pidFileOf(pid))) throw new Error(`the engine of ${name} still runs`)
+      if (existsSync(pidFile(pid))) throw new Error(`the engine of ${name} still runs`)
     },
     { every: 20 },
   )

@@ -13,5 +13,5 @@ export type LabErrorCode =
   | 'command_failed'
   | 'not_ready'
 
-/** What went wrong with a lab, its hosts or the links between them. */
+/** A failure of a lab, its hosts or their links. */
 export class LabError extends SerfnodeError<LabErrorCode> {}

@@ -18,21 +18,21 @@ const rules = (faults: LinkFaults, host: string) =>
     .split('\n')
     .filter((line) => line.startsWith('-A'))
 
-describe('faults of links', () => {
-  test('are rules on the card of the host that they befall, and of no other', () => {
+describe('link faults', () => {
+  test('become iptables rules on the affected host only', () => {
     const faults = withCut(NO_FAULTS, { host: 'h3', how: 'input' })
     assert.deepEqual(rules(faults, 'h3'), ['-A LAB-IN -j DROP'])
     assert.deepEqual(rules(faults, 'h1'), [])
-    const deaf = withCut(NO_FAULTS, { host: 'h3', how: 'input', from: ['h1', 'h2'] })
-    assert.deepEqual(rules(deaf, 'h3'), [
+    const inputCut = withCut(NO_FAULTS, { host: 'h3', how: 'input', from: ['h1', 'h2'] })
+    assert.deepEqual(rules(inputCut, 'h3'), [
       '-A LAB-IN -s 10.77.0.11 -j DROP',
       '-A LAB-IN -s 10.77.0.12 -j DROP',
     ])
-    const mute = withCut(NO_FAULTS, { host: 'h1', how: 'output', to: ['h2'] })
-    assert.deepEqual(rules(mute, 'h1'), ['-A LAB-OUT -d 10.77.0.12 -j DROP'])
+    const outputCut = withCut(NO_FAULTS, { host: 'h1', how: 'output', to: ['h2'] })
+    assert.deepEqual(rules(outputCut, 'h1'), ['-A LAB-OUT -d 10.77.0.12 -j DROP'])
   })
 
-  test('add up, the same one once', () => {
+  test('accumulate, without duplicates', () => {
     const once = withCut(NO_FAULTS, { host: 'h1', how: 'input' })
     assert.equal(withCut(once, { host: 'h1', how: 'input' }), once)
     const both = withLoss(withCut(once, { host: 'h1', how: 'output' }), 12.5, ['h1', 'h2'])
@@ -49,13 +49,13 @@ describe('faults of links', () => {
     assert.deepEqual(rules(withLoss(both, 0, ['h2']), 'h2'), [])
   })
 
-  test('take a card down without a rule', () => {
+  test('take a link down without a rule', () => {
     const faults = withCut(NO_FAULTS, { host: 'h2', how: 'link' })
     assert.deepEqual([linkIsUp(faults, 'h1'), linkIsUp(faults, 'h2')], [true, false])
     assert.deepEqual(rules(faults, 'h2'), [])
   })
 
-  test('split hosts in two sides that do not hear each other', () => {
+  test('partition the hosts into two sides', () => {
     const faults = partitionCuts(['h1', 'h2'], ['h3']).reduce(withCut, NO_FAULTS)
     assert.deepEqual(rules(faults, 'h1'), ['-A LAB-IN -s 10.77.0.13 -j DROP'])
     assert.deepEqual(rules(faults, 'h3'), [
@@ -64,7 +64,7 @@ describe('faults of links', () => {
     ])
   })
 
-  test('are taken back for one host or for all', () => {
+  test('can be removed for one host or for all', () => {
     const cut = withCut(NO_FAULTS, { host: 'h1', how: 'input', from: ['h2'] })
     const faults = withLoss(withCut(cut, { host: 'h2', how: 'link' }), 10, ['h1', 'h2'])
     assert.deepEqual(describeFaults(withoutFaults(faults, 'h2'), 'h1'), [
@@ -75,20 +75,20 @@ describe('faults of links', () => {
     assert.deepEqual(withoutFaults(faults), NO_FAULTS)
   })
 
-  test('that make no sense are refused', () => {
-    const wrong = [
+  test('are refused if they are invalid', () => {
+    const invalid = [
       () => withCut(NO_FAULTS, { host: 'h1', how: 'input', from: ['h1'] }),
       () => withCut(NO_FAULTS, { host: 'h1', how: 'input', from: [] }),
       () => partitionCuts(['h1', 'h2'], ['h2']),
       () => withLoss(NO_FAULTS, 101, ['h1']),
       () => withLoss(NO_FAULTS, Number.NaN, ['h1']),
     ]
-    for (const make of wrong) assert.throws(make, { name: 'LabError', code: 'bad_fault' })
+    for (const make of invalid) assert.throws(make, { name: 'LabError', code: 'bad_fault' })
   })
 })
 
-describe('names of a lab', () => {
-  test('come from its id, which is letters and digits', () => {
+describe('the names in a lab', () => {
+  test('derive from its id, which consists of letters and digits', () => {
     assert.equal(labNames('a1').netns, 'snlab-a1')
     assert.notEqual(labNames('a1').folder, labNames('a2').folder)
     for (const id of ['', '../x', 'a b', 'x'.repeat(21)]) {
@@ -96,23 +96,30 @@ describe('names of a lab', () => {
     }
   })
 
-  test('give each host its address, on the network and on the card', () => {
+  test('give each host a unique IP and MAC address', () => {
     assert.deepEqual(hostNames(3), ['h1', 'h2', 'h3'])
     for (const count of [0, 100, 1.5, Number.NaN]) {
       assert.throws(() => hostNames(count), { code: 'bad_name' })
     }
-    const all = hostNames(99)
-    assert.equal(new Set(all.map(firstAddress)).size, 99)
-    assert.equal(new Set(all.map(macAddress)).size, 99)
-    assert.ok(all.every((host) => /^02(:[0-9a-f]{2}){5}$/.test(macAddress(host))))
+    const hosts = hostNames(99)
+    assert.equal(new Set(hosts.map(firstAddress)).size, 99)
+    assert.equal(new Set(hosts.map(macAddress)).size, 99)
+    assert.ok(hosts.every((host) => /^02(:[0-9a-f]{2}){5}$/.test(macAddress(host))))
   })
 
-  test('give a host that moves an address that nobody has', () => {
+  test('give a readdressed host an unused address', () => {
     const taken = hostNames(99).map(firstAddress)
     assert.ok(!taken.includes(nextAddress(taken)))
     assert.equal(nextAddress(taken, '10.77.0.200'), '10.77.0.200')
-    for (const wrong of ['10.77.0.1', '10.77.0.255', '10.77.1.5', '10.77.0.', 'x', '10.77.0.11']) {
-      assert.throws(() => nextAddress(taken, wrong), { code: 'bad_fault' })
+    for (const invalid of [
+      '10.77.0.1',
+      '10.77.0.255',
+      '10.77.1.5',
+      '10.77.0.',
+      'x',
+      '10.77.0.11',
+    ]) {
+      assert.throws(() => nextAddress(taken, invalid), { code: 'bad_fault' })
     }
   })
 })

@@ -1,22 +1,22 @@
 import type { LabNode } from './nodes.ts'
 
-const LIFE = '{{.Name}} {{.Id}} {{.State.StartedAt}} {{.RestartCount}}'
+const IDENTITY_FORMAT = '{{.Name}} {{.Id}} {{.State.StartedAt}} {{.RestartCount}}'
 const PIDS = 'for s in agent serf; do s6-svstat -o pid /run/service/$s; done'
 
 /**
- * What makes a node, its processes and the containers of its children the same ones that were never
- * started again, as text to compare; `children` by their names in serfnode.yml.
+ * A string that changes when a node, its agent, its Serf or one of its children is restarted. `children` are
+ * the names in serfnode.yml.
  */
 export const nodeFingerprint = async (
   node: LabNode,
   children: readonly string[],
 ): Promise<string> => {
   const containers = children.map((child) => `${child}_app_${node.container}`)
-  const [lives, pids] = await Promise.all([
-    node.host.docker('inspect', '-f', LIFE, node.container, ...containers),
+  const [identities, pids] = await Promise.all([
+    node.host.docker('inspect', '-f', IDENTITY_FORMAT, node.container, ...containers),
     node.inside('sh', '-c', PIDS),
   ])
-  return `${lives}\n${pids}`
+  return `${identities}\n${pids}`
 }
 
 export const nodeFingerprints = (

@@ -1,13 +1,13 @@
-# PID 1 of a host: ends with all its processes at once, as by a power cut, when it is killed.
-# $1: the host's folder, $2: its name, $3: what its engine keeps, $4: the list of what is made here on
-# this machine itself, and goes with the last lab.
+# PID 1 of a lab host. Killing it ends all processes of the host at once, like a power loss.
+# $1: the host's folder, $2: its name, $3: its engine's data folder, $4: a file that lists the folders
+# created on this machine, which are removed with the last lab.
 set -e
-# /proc is still the one of outside, and tells this process's number there.
+# /proc is still the outer one, so it shows this process's pid on the real machine.
 read -r pid _ </proc/self/stat
 mount -t proc proc /proc
 hostname "$2"
 
-# What the host has for itself; the rest of the file system it shares with this machine.
+# The host's private folders. It shares the rest of the file system with this machine.
 resolv=$(readlink -f /etc/resolv.conf || true)
 mount -t tmpfs -o mode=755 tmpfs /run
 for each in /etc/docker /var/lib/docker /srv; do
@@ -32,5 +32,5 @@ esac
 
 echo "$pid" >"$1/pid.new"
 mv "$1/pid.new" "$1/pid"
-# A shell reaps what is left to it while it waits.
+# A waiting shell reaps the orphans that it inherits.
 while :; do sleep 86400; done

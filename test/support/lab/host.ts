@@ -8,36 +8,36 @@ import { readAddress } from './state.ts'
 
 export type HostExecOptions = {
   input?: string
-  /** A minute unless told; then the program is killed. */
+  /** The program is killed after this time. Defaults to five minutes. */
   timeoutMs?: number
 }
 
-/** A Docker host of the lab, as somebody who is logged in there as root sees it. */
+/** A Docker host of the lab, as root sees it when logged in there. */
 export type LabHost = {
   /** `h1`; also its hostname. */
   name: string
   /** Where other hosts reach it. */
   address: string
   isOn(): Promise<boolean>
-  /** The number of its PID 1 on this machine; throws when it is off. */
+  /** The pid of its init process on this machine. Throws if the host is off. */
   pid(): Promise<number>
-  /** Runs a program and tells how it ended, for tests that look at failures. */
+  /** Runs a program and returns its result, for tests that inspect failures. */
   tryExec(line: readonly string[], options?: HostExecOptions): Promise<ProcessResult>
-  /** Runs a program and gives what it printed, trimmed. */
+  /** Runs a program and returns its trimmed output. */
   exec(line: readonly string[], options?: HostExecOptions): Promise<string>
-  /** Docker's client, with the host's own engine. */
+  /** Runs the docker command against the host's engine. */
   docker(...args: string[]): Promise<string>
-  /** The command of a host that has only Docker: the image's `/alias`. */
+  /** Runs the CLI as on a host that has only Docker: through the image's `/alias`. */
   serfnode(...args: string[]): Promise<string>
   /**
-   * A file on the host. No other host has it when it is below /srv, which outlives a power cut, or
-   * below /run, which does not.
+   * Writes a file. It is private to the host if it is under /srv, which survives a power loss, or under /run,
+   * which does not.
    */
   write(path: string, text: string): Promise<void>
 }
 
 const KILL_AFTER_S = 2
-/** For nsenter itself, beyond what the program gets. */
+/** Extra time for nsenter itself. */
 const SLACK_MS = 5_000
 
 const SERFNODE = `
@@ -45,25 +45,25 @@ alias=$(docker run --rm "$SERFNODE_IMAGE" /alias)
 eval "$alias"
 serfnode "$@"`
 
-/** `image`: what `serfnode` runs. */
+/** `image` is the one that `serfnode` runs. */
 export const createHost = (name: string, labFolder: string, image: string): LabHost => {
   const folder = join(labFolder, name)
 
   const pid = async (): Promise<number> => {
-    const found = await initPid(folder)
-    if (found === undefined) throw new LabError('host_down', `host ${name} is off`)
-    return found
+    const initProcess = await initPid(folder)
+    if (initProcess === undefined) throw new LabError('host_down', `host ${name} is off`)
+    return initProcess
   }
 
   const tryExec: LabHost['tryExec'] = async (line, { input, timeoutMs = 300_000 } = {}) => {
-    // Killed on the host: to end nsenter would leave the program behind.
+    // The timeout runs on the host: killing nsenter would leave the program running.
     const limited = ['timeout', `--kill-after=${KILL_AFTER_S}`, `${timeoutMs / 1000}`, ...line]
-    const ran = await tryRun('nsenter', [...enterHostArgs(await pid()), ...limited], {
+    const result = await tryRun('nsenter', [...enterHostArgs(await pid()), ...limited], {
       env: { ...hostEnv(), SERFNODE_IMAGE: image },
       timeoutMs: timeoutMs + KILL_AFTER_S * 1000 + SLACK_MS,
       ...(input === undefined ? {} : { input }),
     })
-    return { ...ran, timedOut: ran.timedOut || ran.code === 124 || ran.code === 137 }
+    return { ...result, timedOut: result.timedOut || result.code === 124 || result.code === 137 }
   }
 
   const exec: LabHost['exec'] = async (line, options) =>

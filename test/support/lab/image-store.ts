@@ -13,16 +13,16 @@ import { killInit } from './processes.ts'
 import { hostEnv, runLocally } from './programs.ts'
 import { createHostFolder } from './state.ts'
 
-/** Of what an engine keeps, all that belongs to images; the rest every engine makes for itself. */
-const KEPT = ['image', 'overlay2', 'containerd']
-/** Files of layers are never changed in place, so hosts may share them. */
+/** The parts of an engine's data that hold images. Each engine creates the rest itself. */
+const IMAGE_FOLDERS = ['image', 'overlay2', 'containerd']
+/** Layer files are never modified in place, so hosts can share them. */
 const LAYERS = 'overlay2'
-const MOST_STORES = 3
+const MAX_STORES = 3
 const IN_USE_MS = 10 * 60_000
-/** Gigabytes on a slow disk. */
-const CARRY_MS = 5 * 60_000
+/** Enough for gigabytes on a slow disk. */
+const TRANSFER_TIMEOUT_MS = 5 * 60_000
 
-/** `docker save` of a name without a tag would carry all its tags. */
+/** `docker save` of a name without a tag would save all its tags. */
 const tagged = (image: string): string => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`)
 
 const machineEngine = async (): Promise<DockerCli> => {
@@ -30,60 +30,65 @@ const machineEngine = async (): Promise<DockerCli> => {
   return createDockerCli(host.replace(/^unix:\/\//, ''))
 }
 
-const keyOf = async (docker: DockerCli, images: readonly string[]): Promise<string> => {
+const storeKey = async (docker: DockerCli, images: readonly string[]): Promise<string> => {
   const ids = await Promise.all(images.map((image) => imageId(docker, image)))
-  const missing = images.filter((_, at) => ids[at] === undefined)
+  const missing = images.filter((_, index) => ids[index] === undefined)
   if (missing.length > 0) {
     const text = `the engine of this machine has no image ${missing.join(', ')}`
     throw new LabError('image_missing', `${text}; npm run demo builds serfnode`)
   }
-  const text = images.map((image, at) => `${image} ${ids[at]}\n`).sort()
+  const text = images.map((image, index) => `${image} ${ids[index]}\n`).sort()
   return createHash('sha256').update(text.join('')).digest('hex').slice(0, 16)
 }
 
-/** `docker save | docker load`, without a file between. */
-const carry = (images: readonly string[], from: string, to: string): Promise<void> =>
+/** `docker save | docker load`, without a temporary file. */
+const transferImages = (images: readonly string[], from: string, to: string): Promise<void> =>
   new Promise((resolve, reject) => {
-    const options = { env: { ...process.env, ...hostEnv() }, timeout: CARRY_MS }
+    const options = { env: { ...process.env, ...hostEnv() }, timeout: TRANSFER_TIMEOUT_MS }
     const save = spawn('docker', ['-H', `unix://${from}`, 'save', ...images], options)
     const load = spawn('docker', ['-H', `unix://${to}`, 'load', '--quiet'], options)
-    let said = ''
+    let errors = ''
     for (const { stderr } of [save, load]) {
       stderr.setEncoding('utf8').on('data', (text: string) => {
-        said += text
+        errors += text
       })
     }
     save.stdout.pipe(load.stdin)
     load.stdin.on('error', () => {
-      // Its end says why.
+      // The exit of `docker load` reports the reason.
     })
     const fail = (cause?: unknown) => {
       save.kill()
       load.kill()
-      reject(new LabError('command_failed', `load ${images.join(', ')}: ${said}`, { cause }))
+      reject(new LabError('command_failed', `load ${images.join(', ')}: ${errors}`, { cause }))
     }
-    for (const each of [save, load]) each.once('error', fail)
+    for (const child of [save, load]) child.once('error', fail)
     save.once('close', (code) => code !== 0 && fail())
     load.once('close', (code) => (code === 0 ? resolve() : fail()))
   })
 
-type Place = { folder: string; data: string; cgroup: string }
+type LabLocation = { folder: string; data: string; cgroup: string }
 
-/** A host without a network loads them once; what it keeps becomes the store. */
-const make = async (store: string, images: readonly string[], from: DockerCli, place: Place) => {
+/** Loads the images once on a host without a network. That engine's data becomes the store. */
+const createStore = async (
+  store: string,
+  images: readonly string[],
+  from: DockerCli,
+  lab: LabLocation,
+) => {
   const name = 'store'
-  const folder = await createHostFolder(place.folder, name)
-  const data = join(place.data, name)
+  const folder = await createHostFolder(lab.folder, name)
+  const data = join(lab.data, name)
   const pid = await powerOn({ name, folder, data })
   try {
-    await startEngine({ name, folder, pid, cgroup: `/${place.cgroup}/${name}` })
-    await carry(images, from.socket, engineSocket(pid))
+    await startEngine({ name, folder, pid, cgroup: `/${lab.cgroup}/${name}` })
+    await transferImages(images, from.socket, engineSocket(pid))
     await stopEngine(name, pid)
   } finally {
     await killInit(folder)
   }
   await mkdir(STORES, { recursive: true })
-  // Somebody else may have been quicker.
+  // Another lab may have finished first.
   await rename(data, store).catch((error) => {
     if (!existsSync(store)) throw error
   })
@@ -91,39 +96,39 @@ const make = async (store: string, images: readonly string[], from: DockerCli, p
 
 const prune = async (used: string): Promise<void> => {
   const paths = (await readdir(STORES)).map((name) => join(STORES, name))
-  const usedMsOf = async (path: string): Promise<number> =>
-    (await stat(path).catch(() => undefined))?.mtimeMs ?? 0 // another lab was quicker
+  const lastUsedMs = async (path: string): Promise<number> =>
+    (await stat(path).catch(() => undefined))?.mtimeMs ?? 0 // pruned by another lab
   const dated = await Promise.all(
-    paths.map(async (path) => ({ path, usedMs: await usedMsOf(path) })),
+    paths.map(async (path) => ({ path, usedMs: await lastUsedMs(path) })),
   )
-  const old = dated.sort((a, b) => b.usedMs - a.usedMs).slice(MOST_STORES)
+  const old = dated.sort((a, b) => b.usedMs - a.usedMs).slice(MAX_STORES)
   for (const { path, usedMs } of old) {
     if (path !== used && Date.now() - usedMs > IN_USE_MS)
       await runLocally('rm', ['-rf', '--', path])
   }
 }
 
-/** A folder that holds `images` as an engine keeps them; made when there is none for their ids. */
+/** Returns a folder with `images` in the engine's format, and creates it if none exists for their ids. */
 export const prepareStore = async (
   names: readonly string[],
-  place: Place,
+  lab: LabLocation,
 ): Promise<string | undefined> => {
   if (names.length === 0) return undefined
   const images = names.map(tagged)
   const docker = await machineEngine()
-  const store = join(STORES, await keyOf(docker, images))
-  if (!existsSync(store)) await make(store, images, docker, place)
+  const store = join(STORES, await storeKey(docker, images))
+  if (!existsSync(store)) await createStore(store, images, docker, lab)
   const now = new Date()
   await utimes(store, now, now)
   await prune(store)
   return store
 }
 
-/** What a new host's engine keeps: nothing but the images. */
+/** Initializes the data of a new host's engine with only the images. */
 export const fillData = async (data: string, store: string | undefined): Promise<void> => {
   await mkdir(data, { recursive: true })
   if (store === undefined) return
-  for (const name of KEPT) {
+  for (const name of IMAGE_FOLDERS) {
     const path = join(store, name)
     if (!existsSync(path)) continue
     await runLocally('cp', [name === LAYERS ? '-al' : '-a', path, data])

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { docker } from '../docker.ts'
 import { IMAGE } from '../images.ts'
 
-/** An image for nodes, with a serfnode.yml of its own, on this machine's engine. */
+/** Builds a node image with this serfnode.yml on this machine's engine. */
 export const buildNodeImage = async (name: string, yml: object): Promise<void> => {
   const folder = await mkdtemp(join(tmpdir(), 'sntest-image-'))
   try {

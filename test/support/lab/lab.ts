@@ -1,3 +1,6 @@
+// A lab is several Docker hosts on this machine. Each host is a set of namespaces with its own dockerd, and
+// all are connected by a private switch. Tests can cut links, drop packets and switch hosts off.
+
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { IMAGE } from '../images.ts'
@@ -26,34 +29,33 @@ import { sweepLabs } from './sweep.ts'
 
 export type LabOptions = {
   hosts: number
-  /** Images of this machine's engine that every host gets; serfnode unless told. */
+  /** Images of this machine's engine that every host gets. Defaults to serfnode. */
   images?: readonly string[]
-  /** Random unless given. */
+  /** Defaults to a random id. */
   id?: string
-  /** Whether the lab stays when this process ends; for labs that are up by hand. */
+  /** Whether the lab outlives this process, as with `npm run lab`. */
   stays?: boolean
 }
 
-/** Several Docker hosts on this machine, and what may befall them. */
 export type Lab = Links & {
   id: string
   hosts: LabHost[]
   host(name: string): LabHost
-  /** A power cut: silent at once, and all that ran is gone. */
+  /** Cuts the power: the host goes silent at once and all its processes die. */
   kill(host: string): Promise<void>
-  /** A shutdown: its engine stops the containers first. */
+  /** Shuts the host down: its engine stops the containers first. */
   stop(host: string): Promise<void>
-  /** Switches the host on, or starts its engine when only that has ended. */
+  /** Switches the host on, or starts its engine if only that has stopped. */
   boot(host: string): Promise<void>
-  /** Another address, from one moment to the next or at its next start; gives the new one. */
+  /** Changes the address, at once or at the next boot, and returns the new one. */
   readdress(host: string, address?: string): Promise<string>
-  /** Writes the logs of all engines and containers into a folder for each host. */
+  /** Saves the logs of all engines and containers, in one folder per host. */
   logs(folder: string): Promise<void>
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** Makes a lab, after sweeping what killed tests have left. */
+/** Creates a lab, after sweeping the labs of killed tests. */
 export const openLab = async (options: LabOptions): Promise<Lab> => {
   checkMachine()
   await sweepLabs()
@@ -78,8 +80,8 @@ export const openLab = async (options: LabOptions): Promise<Lab> => {
         await lab.boot(host)
       }),
     )
-    for (const each of started) if (each.status === 'rejected') throw each.reason
-    // Only now: one that was cut short while it was made is a leftover.
+    for (const result of started) if (result.status === 'rejected') throw result.reason
+    // Only now, so that a lab whose creation was interrupted gets swept.
     if (options.stays) await disown(record)
     return lab
   } catch (error) {
@@ -88,13 +90,13 @@ export const openLab = async (options: LabOptions): Promise<Lab> => {
   }
 }
 
-/** A lab that another process has made. */
+/** Opens a lab that another process has created. */
 export const attachLab = async (id: string): Promise<Lab> => {
   checkMachine()
   const { folder } = labNames(id)
   const record = await readRecord(folder)
   if (record === undefined) {
-    throw new LabError('unknown_lab', `there is no lab ${id} (npm run lab -- up 3 makes one)`)
+    throw new LabError('unknown_lab', `there is no lab ${id} (npm run lab -- up 3 creates one)`)
   }
   return createLab(record, folder)
 }
@@ -106,12 +108,12 @@ const createLab = (record: LabRecord, folder: string): Lab => {
   const hosts = record.hosts.map((name) => createHost(name, folder, image))
 
   const host = (name: string): LabHost => {
-    const found = hosts.find((each) => each.name === name)
-    if (found) return found
+    const match = hosts.find((candidate) => candidate.name === name)
+    if (match) return match
     const text = `there is no host ${name} in lab ${id}, only ${record.hosts.join(', ')}`
     throw new LabError('unknown_host', text)
   }
-  const folderOf = (name: string): string => join(folder, host(name).name)
+  const hostFolder = (name: string): string => join(folder, host(name).name)
 
   const { links, apply, applyAll } = createLinks(folder, record.hosts, host)
 
@@ -121,34 +123,34 @@ const createLab = (record: LabRecord, folder: string): Lab => {
     host,
     ...links,
     kill: async (name) => {
-      const own = folderOf(name)
-      // First the cable: the kernel would close the connections of what dies.
+      const dir = hostFolder(name)
+      // Unplug first: otherwise the kernel would close the connections of the dying processes.
       await unplug(netns, name)
-      await killInit(own)
+      await killInit(dir)
     },
     stop: async (name) => {
-      const own = folderOf(name)
-      const pid = await initPid(own)
+      const dir = hostFolder(name)
+      const pid = await initPid(dir)
       if (pid !== undefined) await stopEngine(name, pid)
       await unplug(netns, name)
-      await killInit(own)
+      await killInit(dir)
     },
     boot: async (name) => {
-      const own = folderOf(name)
-      let pid = await initPid(own)
+      const dir = hostFolder(name)
+      let pid = await initPid(dir)
       if (pid === undefined) {
         await unplug(netns, name)
-        pid = await powerOn({ name, folder: own, data: join(data, name) })
+        pid = await powerOn({ name, folder: dir, data: join(data, name) })
         await plugIn(netns, { host: name, pid, address: readAddress(folder, name) })
         await apply(name)
       }
-      await startEngine({ name, folder: own, pid, cgroup: `/${cgroup}/${name}` })
+      await startEngine({ name, folder: dir, pid, cgroup: `/${cgroup}/${name}` })
     },
-    readdress: async (name, wanted) => {
-      const pid = await initPid(folderOf(name))
+    readdress: async (name, requested) => {
+      const pid = await initPid(hostFolder(name))
       const address = nextAddress(
-        hosts.map((each) => each.address),
-        wanted,
+        hosts.map((labHost) => labHost.address),
+        requested,
       )
       await writeAddress(folder, name, address)
       if (pid !== undefined) await setAddress(pid, address)
@@ -156,7 +158,7 @@ const createLab = (record: LabRecord, folder: string): Lab => {
       return address
     },
     logs: async (to) => {
-      const save = (name: string) => saveLogs(folderOf(name), join(data, name), join(to, name))
+      const save = (name: string) => saveLogs(hostFolder(name), join(data, name), join(to, name))
       await Promise.all(record.hosts.map(save))
     },
     close: () => removeLab(record, folder),

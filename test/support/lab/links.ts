@@ -14,37 +14,37 @@ import { setLink, setRules } from './network.ts'
 import { initPid } from './processes.ts'
 import { readAddress, readFaults, writeFaults } from './state.ts'
 
-/** What may befall the links between the hosts of a lab. */
+/** Fault injection for the links between the hosts of a lab. */
 export type Links = {
   cut(cut: LinkCut): Promise<void>
-  /** Neither side hears the other. */
-  split(one: readonly string[], other: readonly string[]): Promise<void>
-  /** Loses a share of what comes in, on one host or on all; 0 ends it. */
+  /** Partitions the network into two sides. */
+  split(left: readonly string[], right: readonly string[]): Promise<void>
+  /** Drops a percentage of incoming packets, on one host or on all. 0 turns it off. */
   loss(percent: number, host?: string): Promise<void>
-  /** Takes back cuts and loss, of one host or of all. */
+  /** Removes cuts and loss, from one host or from all. */
   heal(host?: string): Promise<void>
   faults(): Promise<LinkFaults>
 }
 
-/** `known` throws for a host that the lab does not have. */
+/** `checkHost` throws for a host that the lab does not have. */
 export const createLinks = (
   folder: string,
   hosts: readonly string[],
-  known: (host: string) => unknown,
+  checkHost: (host: string) => unknown,
 ) => {
-  /** Makes rules and card of the host as the faults have them, if it is on. */
+  /** Applies the faults to the rules and the interface of a host, if it is on. */
   const apply = async (host: string, faults?: LinkFaults): Promise<void> => {
     const pid = await initPid(join(folder, host))
     if (pid === undefined) return
-    const wanted = faults ?? (await readFaults(folder))
+    const current = faults ?? (await readFaults(folder))
     await setRules(
       pid,
-      iptablesRules(wanted, host, (each) => readAddress(folder, each)),
+      iptablesRules(current, host, (peer) => readAddress(folder, peer)),
     )
-    await setLink(pid, linkIsUp(wanted, host))
+    await setLink(pid, linkIsUp(current, host))
   }
 
-  // One after the other: each is made of the one before.
+  // Changes are serialized, because each builds on the previous one.
   let last: Promise<unknown> = Promise.resolve()
   const change = (edit: (faults: LinkFaults) => LinkFaults): Promise<void> => {
     const next = last.then(async () => {
@@ -52,25 +52,25 @@ export const createLinks = (
       await writeFaults(folder, faults)
       await Promise.all(hosts.map((host) => apply(host, faults)))
     })
-    last = next.catch(() => undefined) // told to whom asked for it
+    last = next.catch(() => undefined) // the caller gets the error through `next`
     return next
   }
 
   const cutAll = async (cuts: readonly LinkCut[]): Promise<void> => {
-    for (const each of cuts)
-      for (const host of [each.host, ...(affectedPeers(each) ?? [])]) known(host)
+    for (const cut of cuts)
+      for (const host of [cut.host, ...(affectedPeers(cut) ?? [])]) checkHost(host)
     await change((faults) => cuts.reduce(withCut, faults))
   }
 
   const links: Links = {
-    cut: (one) => cutAll([one]),
-    split: async (one, other) => cutAll(partitionCuts(one, other)),
+    cut: (cut) => cutAll([cut]),
+    split: async (left, right) => cutAll(partitionCuts(left, right)),
     loss: async (percent, host) => {
-      if (host !== undefined) known(host)
+      if (host !== undefined) checkHost(host)
       await change((faults) => withLoss(faults, percent, host === undefined ? hosts : [host]))
     },
     heal: async (host) => {
-      if (host !== undefined) known(host)
+      if (host !== undefined) checkHost(host)
       await change((faults) => withoutFaults(faults, host))
     },
     faults: () => readFaults(folder),

@@ -2,7 +2,7 @@ import { copyFile, mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readFileIfExists } from '../../../src/lib/files.ts'
 
-/** `docker logs` of a container whose engine may hang or be off: from the files it keeps. */
+/** Reads a container's log from the engine's files, because the engine may hang or be off. */
 const logText = (json: string): string =>
   json
     .split('\n')
@@ -11,7 +11,7 @@ const logText = (json: string): string =>
       try {
         return JSON.parse(line).log
       } catch {
-        return line // cut short by a power cut
+        return line // truncated by a power loss
       }
     })
     .join('')
@@ -24,7 +24,7 @@ const saveContainer = async (from: string, to: string, id: string): Promise<void
   await writeFile(join(to, `${Name.replaceAll('/', '')}.log`), logText(json ?? ''))
 }
 
-/** Puts the logs of a host's engine and of all its containers, stopped ones too, into `to`. */
+/** Saves the logs of a host's engine and of all its containers, including stopped ones, into `to`. */
 export const saveLogs = async (folder: string, data: string, to: string): Promise<void> => {
   await mkdir(to, { recursive: true })
   for (const name of ['dockerd.log', 'init.log']) {

@@ -4,24 +4,24 @@ import type { LabNode } from './nodes.ts'
 
 const CATALOG = '/serfnode/serfnodes_by_id.json'
 
-/** Waits until each of `nodes` resolves the roles as wanted; undefined: it does not know the name. */
+/** Waits until each node resolves the roles as expected. Undefined means that the name is unknown. */
 export const untilNames = (
   nodes: readonly LabNode[],
-  wanted: Readonly<Record<string, string | undefined>>,
+  expected: Readonly<Record<string, string | undefined>>,
 ): Promise<void> =>
   eventually(
     async () => {
       for (const node of nodes) {
-        const roles = Object.keys(wanted)
-        const found = await Promise.all(roles.map((role) => node.resolved(role)))
-        const pairs = roles.map((role, at) => [role, found[at]])
-        assert.deepEqual(Object.fromEntries(pairs), wanted, node.container)
+        const roles = Object.keys(expected)
+        const addresses = await Promise.all(roles.map((role) => node.resolved(role)))
+        const pairs = roles.map((role, index) => [role, addresses[index]])
+        assert.deepEqual(Object.fromEntries(pairs), expected, node.container)
       }
     },
     { every: 300 },
   )
 
-/** Waits until the nodes show their children the same services, byte for byte, and so many. */
+/** Waits until the nodes' catalog files are identical, byte for byte, and list `services` entries. */
 export const untilSameCatalogs = (nodes: readonly LabNode[], services: number): Promise<void> =>
   eventually(
     async () => {

@@ -1,7 +1,7 @@
 import { GATEWAY, macAddress } from './names.ts'
 import { runLocally } from './programs.ts'
 
-/** Chains of the host, in the table that Docker leaves alone. */
+/** The host's chains, in the table that Docker does not touch. */
 const CHAINS = `*mangle
 :LAB-IN - [0:0]
 :LAB-OUT - [0:0]
@@ -13,13 +13,13 @@ COMMIT
 const ipIn = (netns: string, lines: string[]): Promise<string> =>
   runLocally('ip', ['-n', netns, '-batch', '-'], { input: `${lines.join('\n')}\n` })
 
-/** In the mount namespace too: there is the lock that iptables and the host's Docker share. */
-const inNetworkOf = (pid: number, script: string, input = ''): Promise<string> =>
+/** Enters the mount namespace too, which has the lock that iptables shares with the host's Docker. */
+const runInHostNetwork = (pid: number, script: string, input = ''): Promise<string> =>
   runLocally('nsenter', ['--target', `${pid}`, '--net', '--mount', 'sh', '-ec', script], { input })
 
 /**
- * The switch: a network namespace with a bridge and nothing else. Since it is not in this machine's
- * own network, nobody's iptables rules, routes and settings meet those of the lab.
+ * Creates the switch: a network namespace with only a bridge. Because it is separate from this machine's
+ * network, their iptables rules, routes and settings cannot interfere.
  */
 export const createSwitch = async (netns: string): Promise<void> => {
   await runLocally('ip', ['netns', 'add', netns])
@@ -28,7 +28,7 @@ export const createSwitch = async (netns: string): Promise<void> => {
     'link add br0 type bridge',
     `addr add ${GATEWAY}/24 dev br0`,
     'link set br0 up',
-    // Whoever asks for something outside learns at once that it cannot be reached.
+    // Connections to the outside fail at once.
     'route add unreachable default',
   ])
   const settings =
@@ -44,12 +44,12 @@ const hasSwitch = async (netns: string): Promise<boolean> =>
 export const removeSwitch = async (netns: string): Promise<void> => {
   if (!(await hasSwitch(netns))) return
   await runLocally('ip', ['netns', 'del', netns]).catch(async (error) => {
-    // Two sweeps at once: the other was quicker.
+    // A concurrent sweep may have removed it.
     if (await hasSwitch(netns)) throw error
   })
 }
 
-/** Gives the host, whose PID 1 is `pid`, its card and its address. */
+/** Gives the host whose init process is `pid` its interface and address. */
 export const plugIn = async (
   netns: string,
   { host, pid, address }: { host: string; pid: number; address: string },
@@ -58,19 +58,19 @@ export const plugIn = async (
     `link add ${host} type veth peer name eth0 address ${macAddress(host)} netns ${pid}`,
     `link set ${host} master br0 up`,
   ])
-  // Faults are made for IPv4; what else a card does by itself would slip through.
-  const quiet = 'echo 1 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6'
+  // Faults apply only to IPv4, so automatic IPv6 traffic would bypass them.
+  const disableIpv6 = 'echo 1 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6'
   const lines = [
     'link set lo up',
     `addr add ${address}/24 dev eth0`,
     'link set eth0 up',
     `route add default via ${GATEWAY}`,
   ]
-  await inNetworkOf(pid, `${quiet}; ip -batch -`, `${lines.join('\n')}\n`)
-  await inNetworkOf(pid, 'iptables-restore --wait --noflush', CHAINS)
+  await runInHostNetwork(pid, `${disableIpv6}; ip -batch -`, `${lines.join('\n')}\n`)
+  await runInHostNetwork(pid, 'iptables-restore --wait --noflush', CHAINS)
 }
 
-/** Takes the card out: from now on the host is neither heard nor hears. */
+/** Removes the host's interface, so that it can neither send nor receive. */
 export const unplug = async (netns: string, host: string): Promise<void> => {
   const links = await runLocally('ip', ['-n', netns, '-oneline', 'link', 'show'])
   if (new RegExp(`^\\d+: ${host}[@:]`, 'm').test(links)) await ipIn(netns, [`link del ${host}`])
@@ -82,18 +82,18 @@ export const setAddress = async (pid: number, address: string): Promise<void> =>
     `addr add ${address}/24 dev eth0`,
     `route replace default via ${GATEWAY}`,
   ]
-  await inNetworkOf(pid, 'ip -batch -', `${lines.join('\n')}\n`)
+  await runInHostNetwork(pid, 'ip -batch -', `${lines.join('\n')}\n`)
 }
 
-/** Puts `rules` (iptables-restore's words) in the place of those before, in one step. */
+/** Replaces the rules atomically. `rules` is input for iptables-restore. */
 export const setRules = async (pid: number, rules: string): Promise<void> => {
-  await inNetworkOf(pid, 'iptables-restore --wait --noflush', rules)
+  await runInHostNetwork(pid, 'iptables-restore --wait --noflush', rules)
 }
 
 export const setLink = async (pid: number, isUp: boolean): Promise<void> => {
-  // The kernel forgets the routes of a card that is down.
+  // The kernel drops the routes of an interface that is down.
   const lines = isUp
     ? ['link set eth0 up', `route replace default via ${GATEWAY}`]
     : ['link set eth0 down']
-  await inNetworkOf(pid, 'ip -batch -', `${lines.join('\n')}\n`)
+  await runInHostNetwork(pid, 'ip -batch -', `${lines.join('\n')}\n`)
 }

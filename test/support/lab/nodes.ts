@@ -8,34 +8,34 @@ import { orThrow } from './programs.ts'
 
 export type LabNodeOptions = {
   role: string
-  /** More variables. */
+  /** More environment variables. */
   env?: Record<string, string>
   /** More arguments of `docker run`. */
   args?: readonly string[]
 }
 
-/** As `serf members -format=json` tells it. */
+/** From `serf members -format=json`. */
 export type ListedMember = { name: string; address: string; status: string }
 
 /** A node on a host of the lab. */
 export type LabNode = {
   host: LabHost
   container: string
-  /** `docker exec` on its host. */
+  /** Runs a program in the node, like `docker exec` on its host. */
   inside(...command: string[]): Promise<string>
   log(): Promise<string>
-  /** Serf's word for each member. */
+  /** The members as Serf lists them. */
   members(): Promise<ListedMember[]>
-  /** What its hosts file says of a name; undefined when nothing. */
+  /** The address of a name in its hosts file, if any. */
   resolved(name: string): Promise<string | undefined>
 }
 
-/** Takes up a node that runs already, as after its host was off. */
+/** Wraps a node that already exists, for example after its host rebooted. */
 export const labNode = (host: LabHost, container: string): LabNode => {
   const tryInside = async (...command: string[]) => {
     const engine = connectDocker({ socketPath: engineSocket(await host.pid()), timeoutMs: 20_000 })
-    const into = (await enterNodeCommand(engine, container)) ?? ['docker', 'exec', container]
-    return host.tryExec([...into, ...command])
+    const prefix = (await enterNodeCommand(engine, container)) ?? ['docker', 'exec', container]
+    return host.tryExec([...prefix, ...command])
   }
   const inside = async (...command: string[]) =>
     orThrow(`in ${container}: ${command.join(' ')}`, await tryInside(...command)).trim()
@@ -59,45 +59,48 @@ export const labNode = (host: LabHost, container: string): LabNode => {
   }
 }
 
-/** Gossip published by hand, and the host's address told to others: what reach needs by itself. */
+/** Publishes the gossip port and advertises the host's address manually, instead of through a relay. */
 export const publishedAt = (host: LabHost): { args: string[]; env: Record<string, string> } => ({
   args: ['-p', '7946:7946', '-p', '7946:7946/udp'],
   env: { SERF_IP: host.address },
 })
 
-/** `docker run` on the host; the container has the name of the role. */
+/** Starts a node with `docker run`. The container is named after the role. */
 export const startNode = async (
   host: LabHost,
   { role, env = {}, args = [] }: LabNodeOptions,
 ): Promise<LabNode> => {
-  const variables = Object.entries({ ROLE: role, ...env }).flatMap(([k, v]) => ['-e', `${k}=${v}`])
+  const variables = Object.entries({ ROLE: role, ...env }).flatMap(([name, value]) => [
+    '-e',
+    `${name}=${value}`,
+  ])
   const options = [...TIME_TO_STOP, ...SOCKET, ...variables, ...args]
   await host.docker('run', '-d', '--name', role, ...options, IMAGE)
   return labNode(host, role)
 }
 
-/** `alive` or not for each address; a node that was restarted is there with its earlier life too. */
+/** The status at each address. `alive` wins, because a restarted node is also listed under its old id. */
 const byAddress = (members: readonly ListedMember[]): Record<string, string> => {
-  const found: Record<string, string> = {}
+  const statuses: Record<string, string> = {}
   for (const { address, status } of members) {
-    if (found[address] !== 'alive') found[address] = status
+    if (statuses[address] !== 'alive') statuses[address] = status
   }
-  return found
+  return statuses
 }
 
-const inWords = (statuses: Record<string, string>): string =>
+const formatStatuses = (statuses: Record<string, string>): string =>
   Object.entries(statuses)
     .sort()
     .map(([address, status]) => `${address} ${status}`)
     .join(', ')
 
-/** Waits until the node's serf has exactly these addresses, in these states. */
-export const untilStatuses = (node: LabNode, wanted: Record<string, string>): Promise<void> =>
+/** Waits until the node's Serf lists exactly these addresses, with these statuses. */
+export const untilStatuses = (node: LabNode, expected: Record<string, string>): Promise<void> =>
   eventually(
     async () => {
-      const found = inWords(byAddress(await node.members()))
-      const text = inWords(wanted)
-      if (found !== text) throw new Error(`on ${node.host.name}: ${found}; wanted ${text}`)
+      const actual = formatStatuses(byAddress(await node.members()))
+      const text = formatStatuses(expected)
+      if (actual !== text) throw new Error(`on ${node.host.name}: ${actual}; wanted ${text}`)
     },
     { every: 200 },
   )

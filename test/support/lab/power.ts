@@ -12,8 +12,8 @@ import { readTail } from './state.ts'
 const NAMESPACES = ['--net', '--uts', '--mount', '--pid', '--fork']
 
 /**
- * Starts a host: fresh namespaces of network, hostname, mounts and processes, and a PID 1 that
- * outlives this process. Gives the number of that PID 1 on this machine.
+ * Starts a host: new network, hostname, mount and pid namespaces, with an init process that outlives this
+ * one. Returns the pid of that init process on this machine.
  */
 export const powerOn = async ({
   name,
@@ -21,7 +21,7 @@ export const powerOn = async ({
   data,
 }: {
   name: string
-  /** The host's own. */
+  /** The host's folder. */
   folder: string
   data: string
 }): Promise<number> => {
@@ -42,7 +42,7 @@ export const powerOn = async ({
   )
   closeSync(log)
   child.unref()
-  const ended = new Promise<never>((_, reject) => {
+  const exited = new Promise<never>((_, reject) => {
     const fail = async (cause?: unknown) => {
       const text = `start host ${name}: ${await readTail(logFile)}`
       reject(new LabError('not_ready', text, { cause }))
@@ -50,8 +50,8 @@ export const powerOn = async ({
     child.once('error', fail)
     child.once('exit', () => fail())
   })
-  ended.catch(() => {
-    // A host that ends later, when it is killed, ends as it should.
+  exited.catch(() => {
+    // A later exit is expected: the host was killed.
   })
   const up = eventually(
     async () => {
@@ -61,5 +61,5 @@ export const powerOn = async ({
     },
     { every: 10 },
   )
-  return Promise.race([up, ended])
+  return Promise.race([up, exited])
 }

@@ -2,7 +2,7 @@ import { type ProcessOptions, type ProcessResult, tryRun } from '../../../script
 import { systemPath } from '../../../scripts/setup/system-path.ts'
 import { LabError } from './errors.ts'
 
-/** The variables of a shell on a host: none that lead Docker's client to another engine. */
+/** The environment of a shell on a host, without variables that would point docker at another engine. */
 export const hostEnv = (): Record<string, string | undefined> => ({
   PATH: systemPath(),
   DOCKER_HOST: 'unix:///var/run/docker.sock',
@@ -10,24 +10,24 @@ export const hostEnv = (): Record<string, string | undefined> => ({
   DOCKER_TLS_VERIFY: undefined,
 })
 
-/** Runs a program on this machine; anything but exit 0 is an error with what it wrote. */
+/** Runs a program on this machine. A non-zero exit code is an error with its output. */
 export const runLocally = async (
   command: string,
   args: readonly string[],
   options: ProcessOptions = {},
 ): Promise<string> => {
   const env = { PATH: systemPath(), ...options.env }
-  const ran = await tryRun(command, args, { ...options, env })
-  return orThrow([command, ...args].join(' '), ran)
+  const result = await tryRun(command, args, { ...options, env })
+  return orThrow([command, ...args].join(' '), result)
 }
 
-/** What a program printed, or an error in its own words. */
+/** Returns a program's stdout, or throws with its last lines if it failed. */
 export const orThrow = (
   line: string,
   { code, stdout, stderr, timedOut }: ProcessResult,
 ): string => {
   if (code === 0) return stdout
-  const how = timedOut ? 'not done in time' : `exit ${code}`
-  const said = (stderr.trim() || stdout.trim()).split('\n').slice(-20).join('\n')
-  throw new LabError('command_failed', `${line}: ${how}: ${said}`)
+  const reason = timedOut ? 'timed out' : `exit ${code}`
+  const output = (stderr.trim() || stdout.trim()).split('\n').slice(-20).join('\n')
+  throw new LabError('command_failed', `${line}: ${reason}: ${output}`)
 }

@@ -18,16 +18,16 @@ const removeTree = async (folder: string): Promise<void> => {
   await rmdir(folder)
 }
 
-/** One hierarchy (version 2) or one per controller (version 1). */
+/** Handles one hierarchy (cgroup v2) and one per controller (v1). */
 const removeCgroups = async (cgroup: string): Promise<void> => {
   const hierarchies = await readdir(CGROUPS).catch(() => []) // not mounted here
   for (const path of [CGROUPS, ...hierarchies.map((name) => join(CGROUPS, name))]) {
-    // A cgroup is busy for a moment after its last process.
+    // A cgroup stays busy for a moment after its last process has exited.
     await eventually(() => removeTree(join(path, cgroup)), { every: 20 })
   }
 }
 
-/** Removes all that a lab has on this machine, whatever of it is still there. */
+/** Removes whatever is left of a lab on this machine. */
 export const removeLab = async (
   { id, data }: Pick<LabRecord, 'id' | 'data'>,
   folder: string,
@@ -37,15 +37,15 @@ export const removeLab = async (
   await removeSwitch(netns)
   await removeCgroups(cgroup)
   await runLocally('rm', ['-rf', '--', data])
-  // Last: as long as it is there, a sweep finds the rest.
+  // Last: as long as this folder exists, a sweep finds the rest.
   await runLocally('rm', ['-rf', '--', folder])
-  if ((await labFolders()).length === 0) await removeMade()
+  if ((await labFolders()).length === 0) await removeCreatedFolders()
 }
 
-/** What the machine did not have before there were labs, unless somebody has put something there. */
-const removeMade = async (): Promise<void> => {
-  const made = (await readFileIfExists(CREATED_FOLDERS_FILE))?.split('\n').filter(Boolean) ?? []
-  for (const path of made) {
+/** Removes the mount points that hosts created on this machine, if they are empty. */
+const removeCreatedFolders = async (): Promise<void> => {
+  const created = (await readFileIfExists(CREATED_FOLDERS_FILE))?.split('\n').filter(Boolean) ?? []
+  for (const path of created) {
     await rmdir(path).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOTEMPTY' && error.code !== 'ENOENT') throw error
     })

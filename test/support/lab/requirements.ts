@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { systemPath } from '../../../scripts/setup/system-path.ts'
 import { LabError } from './errors.ts'
 
-/** Each with the package that has it on Debian and Ubuntu. */
+/** The required programs, each with its Debian and Ubuntu package. */
 const PROGRAMS: Record<string, string> = {
   docker: 'docker.io',
   dockerd: 'docker.io',
@@ -16,7 +16,7 @@ const PROGRAMS: Record<string, string> = {
   timeout: 'coreutils',
 }
 
-const isThere = (program: string): boolean =>
+const isInstalled = (program: string): boolean =>
   systemPath()
     .split(':')
     .filter(Boolean)
@@ -29,10 +29,10 @@ const isThere = (program: string): boolean =>
       }
     })
 
-/** Why there can be no lab; what the machine is like may be given. */
+/** Why this machine cannot run a lab, if so. The parameters are for tests. */
 export const findUnmetRequirement = ({
   uid = process.getuid?.(),
-  has = isThere,
+  has = isInstalled,
 }: {
   uid?: number | undefined
   has?: (program: string) => boolean
@@ -47,10 +47,10 @@ export const findUnmetRequirement = ({
   return new LabError('program_missing', text)
 }
 
-/** For `describe(..., { skip })`: why there can be no lab on this machine, or false. */
+/** For `describe(..., { skip })`: why this machine cannot run a lab, or false. */
 export const noLab = (): string | false => findUnmetRequirement()?.message ?? false
 
 export const checkMachine = (): void => {
-  const why = findUnmetRequirement()
-  if (why) throw why
+  const problem = findUnmetRequirement()
+  if (problem) throw problem
 }

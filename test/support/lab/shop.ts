@@ -7,7 +7,7 @@ import type { LabHost } from './host.ts'
 
 export const SHOP_FILE = '/srv/shop/compose.yaml'
 
-/** Answers at port 80 with its text and container; `/db` is the answer of the service `db`. */
+/** Answers on port 80 with $TEXT and its hostname. `/db` returns the answer of the service `db`. */
 const SERVER = `
 use IO::Socket;
 $| = 1; $SIG{CHLD} = 'IGNORE'; $SIG{TERM} = sub { exit 0 };
@@ -30,7 +30,7 @@ while (1) {
   exit;
 }`
 
-/** A service of a Compose file that answers with this text, and fails without one. */
+/** A Compose service that answers with this text, and exits if the text is empty. */
 export const serving = (text: string) => ({
   image: IMAGE,
   entrypoint: ['perl', '-e', SERVER.replaceAll('$', '$$$$')],
@@ -39,7 +39,7 @@ export const serving = (text: string) => ({
   tmpfs: ['/serfnode'],
 })
 
-/** What `serfnode` prints on a host; it has to succeed. */
+/** Runs `serfnode` on a host, asserts that it succeeds, and returns its output. */
 export const run = async (host: LabHost, ...argv: string[]): Promise<string> => {
   const { code, stdout, stderr } = await commandOn(host, argv, {
     HOME: '/srv/home/root',
@@ -54,7 +54,7 @@ export const up = async (host: LabHost, file: object): Promise<string> => {
   return run(host, 'up', '-f', SHOP_FILE)
 }
 
-/** Waits until a host sees so many hosts up, and these replicas ready; without a name, all. */
+/** Waits until a host sees `count` hosts up, and the replicas of `service`, or of all services, ready. */
 export const untilSettled = (
   host: LabHost,
   count: number,
@@ -62,20 +62,25 @@ export const untilSettled = (
 ): Promise<PlacementView> =>
   eventually(
     async () => {
-      const shown: PlacementView = JSON.parse(await run(host, 'ps', '--services', '--json'))
-      const there = shown.hosts.filter(
+      const view: PlacementView = JSON.parse(await run(host, 'ps', '--services', '--json'))
+      const upHosts = view.hosts.filter(
         ({ state, fetching }) => state === 'up' && fetching.length === 0,
       )
-      const open = shown.replicas.filter(
-        (one) => one.service === (service ?? one.service) && (!one.ready || one.moving),
+      const unsettled = view.replicas.filter(
+        (replica) =>
+          replica.service === (service ?? replica.service) && (!replica.ready || replica.moving),
       )
-      assert.deepEqual([there.length, open], [count, []], JSON.stringify([shown.hosts, open]))
-      return shown
+      assert.deepEqual(
+        [upHosts.length, unsettled],
+        [count, []],
+        JSON.stringify([view.hosts, unsettled]),
+      )
+      return view
     },
     { every: 1_000 },
   )
 
-/** Has other hosts share the work of the first, by Docker alone. */
+/** Joins other hosts to the first one's cluster, using only Docker. */
 export const joinHosts = async (first: LabHost, others: readonly LabHost[]): Promise<void> => {
   const token = await run(first, 'token')
   const options = ['--name', 'serfnode-host', '--restart', 'unless-stopped', ...SOCKET]
@@ -87,25 +92,25 @@ export const joinHosts = async (first: LabHost, others: readonly LabHost[]): Pro
   for (const host of [...others, first]) await untilSettled(host, others.length + 1)
 }
 
-/** The replicas that run, as the engines have them: `h1 shop-web-1 <id> <start>`. */
+/** The running replicas, as the engines list them: `h1 shop-web-1 <id> <start>`. */
 export const replicasOn = async (hosts: readonly LabHost[]): Promise<string[]> => {
   const script = `docker ps -q --filter name=^/shop- | xargs -r docker inspect -f '{{slice .Name 1}} {{.Config.Hostname}} {{.State.StartedAt}}'`
-  const found = hosts.map(async (host) =>
+  const perHost = hosts.map(async (host) =>
     (await host.exec(['sh', '-c', script]))
       .split('\n')
       .filter(Boolean)
       .map((line) => `${host.name} ${line}`),
   )
-  return (await Promise.all(found)).flat().sort()
+  return (await Promise.all(perHost)).flat().sort()
 }
 
 export const fetchShop = (host: LabHost, path = '/'): Promise<string> =>
   host.exec(['curl', '-sS', '--noproxy', '*', '-m', '30', `http://127.0.0.1:8080${path}`])
 
-/** A request: when it began and ended in Unix ms, and its answer if it got one. */
+/** The start and end of a request in Unix ms, and its answer if it got one. */
 export type TimedRequest = { at: number; end: number; text?: string }
 
-/** Asks for a URL every 50 ms, without waiting for earlier answers, until a file is there or ten minutes are over. */
+/** Requests a URL every 50 ms, without waiting for earlier answers, until a file exists or for ten minutes. */
 export const CLIENT = `
 const [url, file, ms] = process.argv.slice(1), until = Date.now() + 6e5
 const timer = setInterval(() => {
@@ -115,19 +120,19 @@ const timer = setInterval(() => {
     .on('error', () => {}).on('close', () => console.log(JSON.stringify({ at, end: Date.now(), text })))
 }, 50)`
 
-/** The requests of a client on this host while `work` goes on. */
+/** Sends requests from this host while `work` runs, and returns them. */
 export const recordRequests = async (
   host: LabHost,
   work: () => Promise<unknown>,
 ): Promise<TimedRequest[]> => {
-  const file = `/run/asked-${Date.now()}`
-  const asking = host.exec(['node', '-e', CLIENT, 'http://127.0.0.1:8080', file, '30000'], {
+  const file = `/run/stop-requests-${Date.now()}`
+  const client = host.exec(['node', '-e', CLIENT, 'http://127.0.0.1:8080', file, '30000'], {
     timeoutMs: 700_000,
   })
   await work().finally(() => host.exec(['touch', file]))
-  return (await asking).split('\n').map((line) => JSON.parse(line))
+  return (await client).split('\n').map((line) => JSON.parse(line))
 }
 
-/** Those without an answer, of the requests that began after a time. */
-export const lostRequests = (asked: readonly TimedRequest[], after = 0): TimedRequest[] =>
-  asked.filter(({ at, text }) => at > after && text === undefined)
+/** The unanswered requests among those that started after `after`. */
+export const lostRequests = (requests: readonly TimedRequest[], after = 0): TimedRequest[] =>
+  requests.filter(({ at, text }) => at > after && text === undefined)

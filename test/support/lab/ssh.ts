@@ -7,27 +7,27 @@ import type { Lab } from './lab.ts'
 import { labNames } from './names.ts'
 import { runLocally } from './programs.ts'
 
-/** Somebody who may log in on the hosts, besides root; by the key too. */
+/** An account besides root. It can log in with the key too. */
 export type Account = { name: string; password: string }
 
-/** How to log in on the hosts of a lab; nothing of it is good anywhere else. */
+/** The credentials for the hosts of one lab. They are valid nowhere else. */
 export type SshAccess = {
   /** The folder of these files, and of `authorized_keys`. */
   folder: string
-  /** A private key of which every account of every host has the public one. */
+  /** A private key that every account on every host accepts. */
   key: string
   /** The public keys of the hosts, by address. */
   knownHosts: string
 }
 
 const KEYGEN = join(SSH, 'usr/bin/ssh-keygen')
-const FETCH_MS = 300_000
+const FETCH_TIMEOUT_MS = 300_000
 /** Libraries of the unpacked sshd that this machine may lack. */
 const LIBRARIES = `LD_LIBRARY_PATH=$(dirname "$(find ${SSH}/usr/lib ${SSH}/lib -name 'libwrap.so*' | head -1)")`
 
 /**
- * Accounts of the host alone, with homes below /srv: what logs in there must neither see nor change
- * those of this machine.
+ * Gives the host its own accounts, with homes under /srv: a login there must neither see nor change the
+ * accounts of this machine.
  */
 const ACCOUNTS = `
 if mountpoint -q /etc/passwd; then exit; fi
@@ -46,7 +46,7 @@ while read -r name hash; do
 done
 for file in passwd shadow group; do mount --bind /run/$file /etc/$file; done`
 
-const configOf = (hostKey: string): string => `
+const sshdConfig = (hostKey: string): string => `
 HostKey ${hostKey}
 AuthorizedKeysFile /run/authorized_keys
 PidFile /run/sshd.pid
@@ -55,11 +55,11 @@ UsePAM no
 Subsystem sftp internal-sftp
 `
 
-const makeKey = async (file: string): Promise<void> => {
+const generateKey = async (file: string): Promise<void> => {
   await runLocally(KEYGEN, ['-q', '-t', 'ed25519', '-N', '', '-C', '', '-f', file])
 }
 
-/** Lets people log in on a host. After the host was off it is to be called again. */
+/** Starts sshd on a host. Call it again after the host has rebooted. */
 export const startSshd = async (
   host: LabHost,
   access: SshAccess,
@@ -77,18 +77,18 @@ export const startSshd = async (
   await eventually(() => host.exec(['cat', '/run/sshd.pid']), { every: 20 })
 }
 
-/** Makes throw-away keys for a lab, and lets root and `accounts` log in on all its hosts. */
+/** Generates throwaway keys for a lab, and lets root and `accounts` log in on all its hosts. */
 export const openSsh = async (lab: Lab, accounts: readonly Account[] = []): Promise<SshAccess> => {
-  await ensureSsh(() => {}, AbortSignal.timeout(FETCH_MS))
+  await ensureSsh(() => {}, AbortSignal.timeout(FETCH_TIMEOUT_MS))
   const folder = join(labNames(lab.id).folder, 'ssh')
   await mkdir(folder, { mode: 0o755 })
   const access = { folder, key: join(folder, 'key'), knownHosts: join(folder, 'known_hosts') }
-  await makeKey(access.key)
+  await generateKey(access.key)
   const known: string[] = []
   for (const { name, address } of lab.hosts) {
     const hostKey = join(folder, `${name}.key`)
-    await makeKey(hostKey)
-    await writeFile(join(folder, `${name}.conf`), configOf(hostKey))
+    await generateKey(hostKey)
+    await writeFile(join(folder, `${name}.conf`), sshdConfig(hostKey))
     known.push(`${address} ${await runLocally('cat', [`${hostKey}.pub`])}`)
   }
   await writeFile(access.knownHosts, known.join(''))

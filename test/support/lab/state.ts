@@ -8,22 +8,22 @@ import { type LinkFaults, NO_FAULTS } from './faults.ts'
 import { firstAddress, GATEWAY, LAB_FOLDERS, labNames } from './names.ts'
 import type { ProcessIdentity } from './processes.ts'
 
-/** What never changes in the life of a lab. */
+/** The immutable description of a lab. */
 export type LabRecord = {
   id: string
   hosts: string[]
-  /** Image names that every host got. */
+  /** The images that every host got. */
   images: string[]
-  /** Where the engines keep their things. */
+  /** The folder of the engines' data. */
   data: string
-  /** The test that has opened it: without that process it is a leftover. None: up by hand. */
+  /** The test process that opened it; once that is gone, the lab is swept. Absent for `npm run lab`. */
   owner?: ProcessIdentity
 }
 
 const recordFile = (folder: string) => join(folder, 'lab.json')
 const faultsFile = (folder: string) => join(folder, 'faults.json')
 
-/** The folder is the claim of the name: who makes it has it. */
+/** Creating the folder claims the lab's name atomically. */
 export const createState = async (record: LabRecord): Promise<string> => {
   const { folder } = labNames(record.id)
   await mkdir(folder, { mode: 0o700 }).catch((cause: NodeJS.ErrnoException) => {
@@ -35,32 +35,34 @@ export const createState = async (record: LabRecord): Promise<string> => {
   return folder
 }
 
-/** From now on the lab outlives its maker. */
+/** Lets the lab outlive the process that created it. */
 export const disown = async ({ owner: _, ...record }: LabRecord): Promise<void> => {
   await writeAtomic(recordFile(labNames(record.id).folder), JSON.stringify(record))
 }
 
-/** A host's folder, with what the host needs at its start. */
+/** Creates a host's folder, with what it needs to boot. */
 export const createHostFolder = async (folder: string, host: string): Promise<string> => {
-  const own = join(folder, host)
-  await mkdir(own)
-  // The gateway refuses at once: a name nobody knows is not waited for.
-  await writeFile(join(own, 'resolv.conf'), `nameserver ${GATEWAY}\n`)
-  return own
+  const hostFolder = join(folder, host)
+  await mkdir(hostFolder)
+  // The gateway refuses DNS at once, so an unknown name causes no wait.
+  await writeFile(join(hostFolder, 'resolv.conf'), `nameserver ${GATEWAY}\n`)
+  return hostFolder
 }
 
-/** undefined: there is no such lab, or it is just being made. */
+/** Undefined if there is no such lab, or it is still being created. */
 export const readRecord = async (folder: string): Promise<LabRecord | undefined> => {
   const text = await readFileIfExists(recordFile(folder))
   return text === undefined ? undefined : JSON.parse(text)
 }
 
-/** Folders of labs that root has made: others may write to the OS's temporary folder too. */
+/** Only folders owned by root, because anybody can write to the temporary folder. */
 export const labFolders = async (): Promise<string[]> => {
   const names = await readdir(tmpdir())
-  const paths = names.filter((name) => name.startsWith(LAB_FOLDERS)).map((n) => join(tmpdir(), n))
+  const paths = names
+    .filter((name) => name.startsWith(LAB_FOLDERS))
+    .map((name) => join(tmpdir(), name))
   const stats = await Promise.all(paths.map((path) => lstat(path).catch(() => undefined)))
-  return paths.filter((_, at) => stats[at]?.isDirectory() && stats[at].uid === 0)
+  return paths.filter((_, index) => stats[index]?.isDirectory() && stats[index].uid === 0)
 }
 
 export const readFaults = async (folder: string): Promise<LinkFaults> =>
@@ -77,6 +79,6 @@ export const readAddress = (folder: string, host: string): string => {
 export const writeAddress = (folder: string, host: string, address: string): Promise<void> =>
   writeAtomic(join(folder, host, 'address'), address)
 
-/** The last lines of a file, for an error. */
+/** The last lines of a file, for an error message. */
 export const readTail = async (file: string, lines = 15): Promise<string> =>
   (await readFile(file, 'utf8').catch(() => '')).trimEnd().split('\n').slice(-lines).join('\n')

@@ -5,12 +5,12 @@ import { isAlive } from './processes.ts'
 import { removeLab } from './remove.ts'
 import { labFolders, readRecord } from './state.ts'
 
-/** A lab whose record is not written is being made, or its maker was killed at that moment. */
-const BEING_MADE_MS = 60_000
+/** A lab without a record is still being created, or its creator was killed at that moment. */
+const CREATION_GRACE_MS = 60_000
 
 /**
- * Removes labs whose test is gone, by its process: those of others that run just now, and those that
- * are up by hand, stay. Gives their names.
+ * Removes the labs whose test process is gone, and returns their names. Labs of running tests and those of
+ * `npm run lab` stay.
  */
 export const sweepLabs = async (): Promise<string[]> => {
   if (process.getuid?.() !== 0) return []
@@ -20,10 +20,10 @@ export const sweepLabs = async (): Promise<string[]> => {
     const record = await readRecord(folder)
     if (record === undefined) {
       const age = Date.now() - (await stat(folder).catch(() => ({ mtimeMs: Date.now() }))).mtimeMs
-      if (age < BEING_MADE_MS) continue
+      if (age < CREATION_GRACE_MS) continue
     } else if (record.owner === undefined || (await isAlive(record.owner))) continue
     const lab = record ?? (isLabId(id) ? { id, data: labNames(id).data } : undefined)
-    // A folder that only begins like one of ours.
+    // A foreign folder with our prefix.
     if (lab === undefined) continue
     await removeLab(lab, folder)
     swept.push(id)

@@ -3,7 +3,7 @@ import type { LabHost } from './host.ts'
 
 const PORT = 2376
 
-/** A CA of its own, and what server and client show each other; in /srv/tls of the host. */
+/** Creates a private CA with a server and a client certificate, in /srv/tls of the host. */
 const CERTIFICATES = `
 mkdir -p /srv/tls; cd /srv/tls
 key() { openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout $1 -out $2 -subj /CN=$3 2>/dev/null; }
@@ -13,14 +13,14 @@ echo "subjectAltName=IP:$0" >server.ext; echo 'extendedKeyUsage=clientAuth' >cli
 key server-key.pem server.csr server; sign server.csr server.ext server.pem
 key key.pem client.csr client; sign client.csr client.ext cert.pem`
 
-/** A second engine on the host, which only whoever has a certificate may use; ends with the host. */
+/** A second engine on the host, which requires a client certificate. It ends with the host. */
 const ENGINE = `
 cd /srv/tls
 setsid dockerd --data-root /srv/tls/data --exec-root /srv/tls/exec --pidfile /srv/tls/pid \\
   --bridge none --iptables=false --ip-forward=false --host tcp://0.0.0.0:${PORT} --tlsverify \\
   --tlscacert ca.pem --tlscert server.pem --tlskey server-key.pem </dev/null >log 2>&1 &`
 
-/** Starts it and copies what a client needs into `folder` of the host `client`; gives its address. */
+/** Starts the engine, copies the client's certificates into `folder` on `client`, and returns its address. */
 export const startTlsEngine = async (
   host: LabHost,
   client: LabHost,

@@ -4,37 +4,37 @@ import type { LabHost } from './host.ts'
 
 export const ECHO_PORT = 7007
 
-/** Gives back what it gets, over TCP and UDP. */
+/** An echo server for TCP and UDP. */
 const ECHO = `
   const port = ${ECHO_PORT}
   require('net').createServer((s) => s.on('error', () => {}).pipe(s)).listen(port)
   const udp = require('dgram').createSocket('udp4').bind(port)
   udp.on('message', (text, from) => udp.send(text, from.port, from.address))`
 
-/** Says how much of it came back: one byte every 10 ms over one connection that stays open. */
-const TALK = `
+/** Sends one byte every 10 ms over one connection, and records how many came back. */
+const STREAM = `
   const [host, port] = process.argv.slice(1)
-  require('fs').writeFileSync('/run/talk.pid', '' + process.pid)
-  let heard = 0, end = ''
+  require('fs').writeFileSync('/run/stream.pid', '' + process.pid)
+  let echoed = 0, end = ''
   const socket = require('net').connect(port, host)
-  socket.on('data', (bytes) => { heard += bytes.length })
+  socket.on('data', (bytes) => { echoed += bytes.length })
   socket.on('end', () => { end = 'end' }).on('error', ({ code }) => { end = code })
   setInterval(() => socket.write('.'), 10)
-  setInterval(() => require('fs').writeFileSync('/run/talk', heard + ' ' + end), 50)`
+  setInterval(() => require('fs').writeFileSync('/run/stream', echoed + ' ' + end), 50)`
 
 const COUNT = `
   const [host, port, count] = process.argv.slice(1)
   const udp = require('dgram').createSocket('udp4')
-  let heard = 0, sent = 0
-  udp.on('message', () => { heard += 1 })
+  let echoed = 0, sent = 0
+  udp.on('message', () => { echoed += 1 })
   const timer = setInterval(() => {
     for (let at = 0; at < 20 && sent < count; at += 1, sent += 1) udp.send('x', port, host)
     if (sent < count) return
     clearInterval(timer)
-    setTimeout(() => { console.log(heard); process.exit() }, 300)
+    setTimeout(() => { console.log(echoed); process.exit() }, 300)
   }, 5)`
 
-/** A container of this name that echoes, at a published port of its host. */
+/** Starts an echo container on a published port of the host. */
 export const startEcho = async (host: LabHost, name: string): Promise<void> => {
   const ports = ['tcp', 'udp'].flatMap((kind) => ['-p', `${ECHO_PORT}:${ECHO_PORT}/${kind}`])
   const args = ['--name', name, '--restart', 'always', '--init', ...ports, '--entrypoint', 'node']
@@ -43,7 +43,7 @@ export const startEcho = async (host: LabHost, name: string): Promise<void> => {
 
 const CONNECT_MS = 700
 
-/** Whether a new connection to the echo at `address` comes about: from the host, or a container. */
+/** Whether a new connection to the echo server at `address` succeeds, from the host or from a container. */
 export const reaches = async (
   from: LabHost,
   address: string,
@@ -56,7 +56,7 @@ export const reaches = async (
   return (await from.tryExec(full, { timeoutMs })).code === 0
 }
 
-/** Datagrams that come back, of `count`. */
+/** Sends `count` datagrams and returns how many came back. */
 export const countEchoes = async (
   from: LabHost,
   address: string,
@@ -67,35 +67,41 @@ export const countEchoes = async (
 }
 
 export const stopStream = async (from: LabHost): Promise<void> => {
-  const script = 'if [ -e /run/talk.pid ]; then kill "$(cat /run/talk.pid)"; rm /run/talk*; fi'
+  const script =
+    'if [ -e /run/stream.pid ]; then kill "$(cat /run/stream.pid)"; rm /run/stream*; fi'
   await from.exec(['sh', '-c', script])
 }
 
-/** Talks over one connection until it is stopped or the host is off. */
+/** Streams bytes over one connection until `stopStream`, or until the host is off. */
 export const startStream = async (from: LabHost, address: string): Promise<void> => {
   await stopStream(from)
   const script = 'setsid "$@" </dev/null >/dev/null 2>&1 &'
-  const line = [process.execPath, '-e', TALK, address, `${ECHO_PORT}`]
+  const line = [process.execPath, '-e', STREAM, address, `${ECHO_PORT}`]
   await from.exec(['sh', '-c', script, 'sh', ...line])
 }
 
-/** What the talk heard until now, and how its connection ended, if it did. */
-export const streamStatus = async (from: LabHost): Promise<{ heard: number; end: string }> => {
-  const [heard, end = ''] = (await from.exec(['cat', '/run/talk'])).split(' ')
-  return { heard: Number(heard), end }
+/** The bytes echoed so far, and how the connection ended, if it did. */
+export const streamStatus = async (from: LabHost): Promise<{ echoed: number; end: string }> => {
+  const [echoed, end = ''] = (await from.exec(['cat', '/run/stream'])).split(' ')
+  return { echoed: Number(echoed), end }
 }
 
 const WINDOW_MS = 300
 
-/** Waits until the talk is heard, or until it is not any more. */
-export const untilStream = async (from: LabHost, wanted: 'flowing' | 'stalled'): Promise<void> => {
-  let before = { heard: -1, at: 0 }
+/** Waits until bytes are coming back, or until they have stopped. */
+export const untilStream = async (
+  from: LabHost,
+  expected: 'flowing' | 'stalled',
+): Promise<void> => {
+  let before = { echoed: -1, at: 0 }
   await eventually(async () => {
-    const { heard } = await streamStatus(from)
+    const { echoed } = await streamStatus(from)
     const at = performance.now()
-    if (before.heard >= 0 && wanted === 'flowing' && heard > before.heard) return
-    if (heard !== before.heard) before = { heard, at }
-    if (wanted === 'stalled' && at - before.at > WINDOW_MS) return
-    throw new Error(`the talk of ${from.name}: ${heard} bytes came back, wanted ${wanted}`)
+    if (before.echoed >= 0 && expected === 'flowing' && echoed > before.echoed) return
+    if (echoed !== before.echoed) before = { echoed, at }
+    if (expected === 'stalled' && at - before.at > WINDOW_MS) return
+    throw new Error(
+      `the stream of ${from.name}: ${echoed} bytes came back, expected it to be ${expected}`,
+    )
   })
 }

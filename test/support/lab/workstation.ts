@@ -6,7 +6,7 @@ import type { Lab } from './lab.ts'
 import { joinHosts, serving, untilSettled, up } from './shop.ts'
 import { openSsh } from './ssh.ts'
 
-/** A page before an API before a database, whose data is on h2. */
+/** A web tier, an API and a database whose data is on h2. */
 export const threeTiers = (version: string) => ({
   services: {
     web: { ...serving(version), ports: ['8080:80'], scale: 2, depends_on: ['api'] },
@@ -20,12 +20,12 @@ export const threeTiers = (version: string) => ({
   volumes: { data: {} },
 })
 
-/** Has all hosts but the last run `threeTiers`. The last is somebody's desk, with a browser and ssh to h1. */
+/** Runs `threeTiers` on all hosts but the last, which is a user's workstation with a browser and ssh to h1. */
 export const openWorkstation = async (lab: Lab) => {
-  const [h1, desk] = [lab.host('h1'), lab.hosts.at(-1) as LabHost]
+  const [h1, host] = [lab.host('h1'), lab.hosts.at(-1) as LabHost]
   const { key, knownHosts } = await openSsh(lab)
   const ssh = '/srv/home/root/.ssh'
-  await desk.exec([
+  await host.exec([
     'sh',
     '-ec',
     `mkdir -m 700 ${ssh}; cp ${key} ${ssh}/id_ed25519; cp ${knownHosts} ${ssh}`,
@@ -34,29 +34,29 @@ export const openWorkstation = async (lab: Lab) => {
   await joinHosts(h1, lab.hosts.slice(1, -1))
   await up(h1, threeTiers('one'))
   await untilSettled(h1, lab.hosts.length - 1)
-  const browser = await openBrowser(await desk.pid())
+  const browser = await openBrowser(await host.pid())
 
-  /** Runs `serfnode open` until the lab ends; gives what presses Enter there and reads the new address. */
+  /** Runs `serfnode open` until the lab closes. Returns a function that presses Enter and reads the new URL. */
   const open = async (...flags: string[]): Promise<() => Promise<string>> => {
     const argv = ['--host', `ssh://root@${h1.address}`, 'open', '--no-browser', ...flags]
-    const { stdin, stdout, stderr } = await spawnCommand(desk, argv, {
+    const { stdin, stdout, stderr } = await spawnCommand(host, argv, {
       HOME: '/srv/home/root',
       TMPDIR: '/srv',
     })
-    let said = ''
+    let output = ''
     for (const stream of [stdout, stderr])
       stream.on('data', (text) => {
-        said += text
+        output += text
       })
     stderr.pipe(process.stderr)
-    const next = () =>
-      untilMatch(() => said, /^http\S+\n/m).then((text) => /^http\S+/m.exec(text)![0])
-    await next()
+    const nextUrl = () =>
+      untilMatch(() => output, /^http\S+\n/m).then((text) => /^http\S+/m.exec(text)![0])
+    await nextUrl()
     return () => {
-      said = ''
+      output = ''
       stdin.write('\n')
-      return next()
+      return nextUrl()
     }
   }
-  return { host: desk, browser, open }
+  return { host, browser, open }
 }

@@ -1,4 +1,4 @@
-# Redis and its Sentinel, as the page about leaders runs them.
+# Redis and Sentinel, as the guide on leaders runs them.
 ARG BASE=serfnode-base:trixie
 FROM ${BASE}
 RUN apt-get update \

@@ -1,4 +1,4 @@
-# A zsh that types each line of $TYPED and a tab by itself, and writes what it has then into /tmp/lines.
+# A zsh that types each line of $TYPED followed by a tab, and writes the completed lines to /tmp/lines.
 ARG BASE=serfnode-base:trixie
 FROM ${BASE}
 RUN apt-get update \

@@ -1,4 +1,4 @@
-# The operator's desk: Debian's own Ansible, ssh and Docker's client, and a registry.
+# The Ansible control machine: Debian's Ansible, ssh, the docker command and a registry.
 ARG BASE=debian:trixie-slim
 FROM ${BASE}
 RUN apt-get update \
