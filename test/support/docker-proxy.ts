@@ -36,7 +36,7 @@ export type FaultRule = {
 export type DockerProxy = {
   socketPath: string
   /** Every request so far, including those with a fault: `GET /containers/json?all=true`. */
-  seen: string[]
+  requests: string[]
   /** Adds a rule; the first matching rule applies. Returns a function that removes it. */
   fault(rule: FaultRule): () => void
   /** Removes all rules. Requests that hang keep hanging. */
@@ -58,12 +58,12 @@ export const startDockerProxy = async ({
   upstream?: string
 }): Promise<DockerProxy> => {
   const sockets = new Set<Duplex>()
-  const seen: string[] = []
+  const requests: string[] = []
   let rules: FaultRule[] = []
 
   const matchFault = (request: IncomingMessage): ProxyFault | undefined => {
     const path = (request.url ?? '').replace(/^\/v[\d.]+/, '')
-    seen.push(`${request.method} ${path}`)
+    requests.push(`${request.method} ${path}`)
     const rule = rules.find(
       ({ method, path: pattern, times }) =>
         times !== 0 && (!method || method === request.method) && pattern.test(path),
@@ -110,7 +110,7 @@ export const startDockerProxy = async ({
   }
   return {
     socketPath,
-    seen,
+    requests,
     fault(rule) {
       const added = { ...rule }
       rules.push(added)

@@ -4,7 +4,7 @@ import { ROOT } from './readme.ts'
 
 /** A running program, with its output so far. */
 export type RunningProgram = {
-  said: () => string
+  output: () => string
   type: (keys: string) => void
   kill: () => void
   /** Resolves to the exit code. */
@@ -29,7 +29,7 @@ export const startProgram = (
     child.on('close', (code) => resolve(code ?? 1))
   })
   return {
-    said: () => text,
+    output: () => text,
     type: (keys) => child.stdin.write(keys),
     kill: () => child.kill(),
     ended,
@@ -42,6 +42,6 @@ export const atTerminal = (line: string, env: Record<string, string> = {}): Runn
 
 export const untilPrinted = (program: RunningProgram, pattern: RegExp): Promise<void> =>
   eventually(() => {
-    if (!pattern.test(program.said()))
-      throw new Error(`the output does not match ${pattern}:\n${program.said()}`)
+    if (!pattern.test(program.output()))
+      throw new Error(`the output does not match ${pattern}:\n${program.output()}`)
   })

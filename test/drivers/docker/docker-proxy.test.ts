@@ -55,7 +55,7 @@ describe('the fault proxy', () => {
     await docker.writeFiles(NAME, '/', [{ name: 'a', content: 'b', mode: 0o644 }])
     assert.equal(await docker.readFile(NAME, '/a'), 'b')
     await assert.rejects(docker.inspectContainer(`${NAME}-none`), { code: 'not-found' })
-    assert.ok(proxy.seen.includes(`GET /containers/${NAME}/json`))
+    assert.ok(proxy.requests.includes(`GET /containers/${NAME}/json`))
   })
 
   test('cuts what is open, and only that', async () => {

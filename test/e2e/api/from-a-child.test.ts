@@ -173,7 +173,7 @@ describe('the HTTP API, used from a child with only curl', () => {
     writeFileSync(join(cluster.folder, 'use.mjs'), snippet('js'))
     await docker('cp', join(cluster.folder, 'use.mjs'), `${web}:/try/use.mjs`)
     const node = await inside(web, 'node', '/try/use.mjs')
-    for (const output of [...following.map(({ said }) => said()), node]) {
+    for (const output of [...following.map((program) => program.output()), node]) {
       assert.match(output, new RegExp(address.replaceAll('.', '\\.')))
       assert.match(output, /"?role\\?"?: ?\\?"web/)
     }

@@ -119,10 +119,10 @@ describe('a node whose Docker socket is faulty', () => {
     await inside(existing, '/me')
     const readPaths = /^\/containers\/\w+\/(archive|exec)/
     proxy.fault({ path: readPaths, fault: { type: 'status', status: 500 } })
-    const before = proxy.seen.length
+    const before = proxy.requests.length
     const name = await start()
     await eventually(() => {
-      const paths = proxy.seen.slice(before).map((request) => request.split(' ')[1] ?? '')
+      const paths = proxy.requests.slice(before).map((request) => request.split(' ')[1] ?? '')
       const tries = paths.filter((path) => readPaths.test(path)).length
       assert.ok(tries > 10, `${tries} tries to read`)
     })

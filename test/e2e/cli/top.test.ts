@@ -83,8 +83,8 @@ describe('serfnode top on a terminal', () => {
     using top = onTerminal(['top', web, '-i', '200ms'], { columns: 80, rows: 24 }, env)
     await untilScreen(top, /^state +up, /m)
     proxy.fault({ path: /./, fault: { type: 'hang' } })
-    const requestCount = proxy.seen.length
-    await eventually(() => assert.equal(proxy.seen.length > requestCount, true))
+    const requestCount = proxy.requests.length
+    await eventually(() => assert.equal(proxy.requests.length > requestCount, true))
     top.type('q')
     assert.equal(await top.ended, 0)
     await proxy.close()

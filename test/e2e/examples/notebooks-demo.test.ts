@@ -71,7 +71,7 @@ describe(DEMO, () => {
     await untilPrinted(terminal, /\$ docker run -d --rm -it/)
     terminal.type('\u0003')
     await terminal.ended
-    assert.match(terminal.said(), /removing what this run started/)
+    assert.match(terminal.output(), /removing what this run started/)
     assert.deepEqual(await existingDemoContainers(), [])
   })
 

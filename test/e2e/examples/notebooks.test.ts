@@ -97,7 +97,7 @@ describe('the demo of the 2015 talk', () => {
     await untilPrinted(consumer, /received 5\n/)
 
     await docker('stop', '-t', '60', 'rabbit')
-    assert.equal(await rabbit?.ended, 0, rabbit?.said())
+    assert.equal(await rabbit?.ended, 0, rabbit?.output())
     for (const server of [PRODUCER, CONSUMER]) await untilResolved(server, 'rabbit', undefined)
     for (const program of [producer, consumer])
       await untilPrinted(program, /no host is called rabbit/)
@@ -106,17 +106,17 @@ describe('the demo of the 2015 talk', () => {
       async () => (await existingDemoContainers()).includes('rabbitmq_app_rabbit'),
       false,
     )
-    assert.ok(!producer.said().includes(`sent ${COUNT}\n`))
+    assert.ok(!producer.output().includes(`sent ${COUNT}\n`))
 
     await startRabbit()
-    assert.deepEqual([await producer.ended, await consumer.ended], [0, 0], consumer.said())
-    const received = [...consumer.said().matchAll(/^received (\d+)$/gm)].map(([, n]) => Number(n))
+    assert.deepEqual([await producer.ended, await consumer.ended], [0, 0], consumer.output())
+    const received = [...consumer.output().matchAll(/^received (\d+)$/gm)].map(([, n]) => Number(n))
     const expected = Array.from({ length: COUNT }, (_, index) => index + 1)
     const missing = expected.filter((number) => !received.includes(number))
     // One number may have been in the broker when it stopped.
-    assert.ok(missing.length <= 1 && received.at(-1) === COUNT, consumer.said())
-    assert.equal(producer.said().match(/connected to rabbit/g)?.length, 2)
-    assert.match(consumer.said(), new RegExp(`rabbit +${address} +5672/tcp`))
+    assert.ok(missing.length <= 1 && received.at(-1) === COUNT, consumer.output())
+    assert.equal(producer.output().match(/connected to rabbit/g)?.length, 2)
+    assert.match(consumer.output(), new RegExp(`rabbit +${address} +5672/tcp`))
   })
 
   test('shows the numbers in the notebook that was run', async () => {

@@ -54,7 +54,7 @@ describe('an engine that misbehaves', { concurrency: 2 }, () => {
     const run = node.supervise([sleeper('app')], engine)
     await eventually(() => assert.match(run.view().trouble ?? '', /fault/))
     await eventually(() =>
-      assert.ok(engine.proxy.seen.length > 8, `${engine.proxy.seen.length} calls`),
+      assert.ok(engine.proxy.requests.length > 8, `${engine.proxy.requests.length} calls`),
     )
     engine.proxy.heal()
     await run.until('app', { state: 'running' })
@@ -88,7 +88,7 @@ describe('an engine that misbehaves', { concurrency: 2 }, () => {
     await eventually(
       () =>
         assert.equal(
-          engine.proxy.seen.some((call) => /\/start/.test(call)),
+          engine.proxy.requests.some((call) => /\/start/.test(call)),
           true,
         ),
       {
