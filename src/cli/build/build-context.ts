@@ -10,33 +10,35 @@ const IGNORE_FILE = '.dockerignore'
 
 export type BuildContextOptions = {
   dir: string
-  /** Files that go in whatever .dockerignore says, relative to `dir`. */
+  /** Files to include even if .dockerignore excludes them, relative to `dir`. */
   always: readonly string[]
-  /** Files with a text of our own, in place of those of the folder. */
+  /** Generated content by path, which replaces any file of that path in the directory. */
   replaced: Readonly<Record<string, string>>
 }
 
 /**
- * The folder as the tar that the engine builds from, without what its .dockerignore names. Paths
- * of files that are neither files, folders nor links (sockets, devices) are left out, as Docker's
- * client does. A file that cannot be read destroys the stream with that error.
+ * Packs a directory as a Docker build context, honouring its .dockerignore. Sockets and devices are
+ * skipped, as Docker's client does. An unreadable file destroys the stream with that error.
  */
 export const packBuildContext = (options: BuildContextOptions): Readable => {
   const tar = pack()
-  fill(tar, options).then(
+  addEntries(tar, options).then(
     () => tar.finalize(),
     (error: Error) => tar.destroy(error),
   )
   return Readable.from(tar)
 }
 
-const fill = async (tar: Pack, { dir, always, replaced }: BuildContextOptions): Promise<void> => {
+const addEntries = async (
+  tar: Pack,
+  { dir, always, replaced }: BuildContextOptions,
+): Promise<void> => {
   const rules = (await readFileIfExists(join(dir, IGNORE_FILE))) ?? ''
   const ignore = dockerignore.default({ ignorecase: false }).add(rules)
-  const kept = new Set([...always.map((file) => posix.normalize(file)), IGNORE_FILE])
-  // An ignored folder is looked into only when a rule or a wanted file may bring something back.
-  const mayHold = (folder: string): boolean =>
-    /^\s*!/m.test(rules) || [...kept].some((file) => file.startsWith(`${folder}/`))
+  const forced = new Set([...always.map((file) => posix.normalize(file)), IGNORE_FILE])
+  // Descend into an ignored directory only if a `!` rule or a forced file may re-include something.
+  const mayReinclude = (folder: string): boolean =>
+    /^\s*!/m.test(rules) || [...forced].some((file) => file.startsWith(`${folder}/`))
 
   for (const [name, text] of Object.entries(replaced))
     await addText(tar, { name, mode: 0o644 }, text)
@@ -46,13 +48,13 @@ const fill = async (tar: Pack, { dir, always, replaced }: BuildContextOptions): 
     for (const name of names.map((entry) => posix.join(folder, entry))) {
       if (Object.hasOwn(replaced, name)) continue
       const stat = await lstat(join(dir, name))
-      const ignored = ignore.ignores(name) && !kept.has(name)
+      const ignored = ignore.ignores(name) && !forced.has(name)
       const common = { name, mode: stat.mode & 0o7777, mtime: stat.mtime }
       if (stat.isDirectory()) {
         if (!ignored) await addText(tar, { ...common, type: 'directory' })
-        if (!ignored || mayHold(name)) await visit(name)
+        if (!ignored || mayReinclude(name)) await visit(name)
       } else if (ignored) {
-        // Left out.
+        // Excluded by .dockerignore.
       } else if (stat.isSymbolicLink()) {
         const linkname = await readlink(join(dir, name))
         await addText(tar, { ...common, type: 'symlink', linkname })

@@ -3,50 +3,55 @@ import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CliError } from '../cli-error.ts'
 import { findBuildkitFeatures, findSyntaxDirective } from './needs-buildkit.ts'
 
-type Failed = { tag: string; dockerfile: string; step: string | undefined }
+type FailedBuild = { tag: string; dockerfile: string; step: string | undefined }
 
-const NEWER = '# syntax=docker/dockerfile:1'
+const SYNTAX_DIRECTIVE = '# syntax=docker/dockerfile:1'
 
-/** Which line the engine's builder did not understand, though a newer one may. */
-const tooNew = (words: string, dockerfile: string): string | undefined => {
-  const [, unknown, refused] =
-    /unknown flag: (?:--)?([\w-]+)|--([\w-]+) option requires BuildKit/i.exec(words) ?? []
-  const flag = unknown ?? refused
-  const isText = /unknown instruction/i.test(words)
-  const line = Number(/line (\d+)/.exec(words)?.[1] ?? Number.POSITIVE_INFINITY)
-  const need = findBuildkitFeatures(dockerfile).findLast(
-    ({ what, line: at }) =>
-      at <= line && (flag ? what.includes(` --${flag}`) : isText && what.includes('<<')),
+/** A hint for a line that this engine's builder does not understand but a newer one would. */
+const unsupportedFeatureHint = (message: string, dockerfile: string): string | undefined => {
+  const [, unknownFlag, buildkitFlag] =
+    /unknown flag: (?:--)?([\w-]+)|--([\w-]+) option requires BuildKit/i.exec(message) ?? []
+  const flag = unknownFlag ?? buildkitFlag
+  const mayBeHeredoc = /unknown instruction/i.test(message)
+  const line = Number(/line (\d+)/.exec(message)?.[1] ?? Number.POSITIVE_INFINITY)
+  const feature = findBuildkitFeatures(dockerfile).findLast(
+    ({ what, line: featureLine }) =>
+      featureLine <= line &&
+      (flag ? what.includes(` --${flag}`) : mayBeHeredoc && what.includes('<<')),
   )
-  if (!need) return undefined
-  const place = `Dockerfile:${need.line}: ${need.what}`
-  if (refused)
-    return `${place}: needs BuildKit, which this engine does not have: update Docker there`
+  if (!feature) return undefined
+  const location = `Dockerfile:${feature.line}: ${feature.what}`
+  if (buildkitFlag)
+    return `${location}: needs BuildKit, which this engine does not have: update Docker there`
   if (findSyntaxDirective(dockerfile)) return undefined
-  return `${place}: is newer than this engine's BuildKit. Put this line first in the Dockerfile, so that the engine pulls a newer Dockerfile frontend:\n${NEWER}`
+  return `${location}: is newer than this engine's BuildKit. Put this line first in the Dockerfile, so that the engine pulls a newer Dockerfile frontend:\n${SYNTAX_DIRECTIVE}`
 }
 
-const hintFor = (words: string, { dockerfile, step }: Failed): string | undefined => {
+const findHint = (message: string, { dockerfile, step }: FailedBuild): string | undefined => {
   const syntax = findSyntaxDirective(dockerfile)
-  if (syntax && step === undefined && words.includes('docker/dockerfile')) {
+  if (syntax && step === undefined && message.includes('docker/dockerfile')) {
     return `Dockerfile:${syntax.line}: the engine cannot pull ${syntax.value}. Without this line, the engine uses its built-in Dockerfile frontend`
   }
-  if (requiresLogin(words) && !words.includes('does not exist')) {
+  if (requiresLogin(message) && !message.includes('does not exist')) {
     return 'its base image needs a login: docker login REGISTRY, then build again'
   }
-  const missing = /no such host|connection refused|not found|denied|does not exist/i.test(words)
-  if (missing && (step === undefined || / : FROM /i.test(step))) {
+  const isImageMissing = /no such host|connection refused|not found|denied|does not exist/i.test(
+    message,
+  )
+  if (isImageMissing && (step === undefined || / : FROM /i.test(step))) {
     return 'its base image is not on this engine: build or load it, or choose another with --from'
   }
-  return tooNew(words, dockerfile)
+  return unsupportedFeatureHint(message, dockerfile)
 }
 
-/** What the user is told when the engine did not build the image; other errors stay as they are. */
-export const explainBuildFailure = (cause: unknown, failed: Failed): unknown => {
+/** Turns a failed build into a CliError with a hint. Other errors are returned unchanged. */
+export const explainBuildFailure = (cause: unknown, failed: FailedBuild): unknown => {
   if (!isDockerError(cause) || cause.code === 'unreachable' || cause.code === 'denied') return cause
   const step = (cause.facts['step'] as string | undefined) ?? failed.step
-  const words = String(cause.facts['message'] ?? cause.message)
-  const at = step === undefined ? '' : ` at ${step}`
-  const hint = hintFor(words, { ...failed, step })
-  return new CliError('failed', `build ${failed.tag}${at}: ${words}`, { ...(hint && { hint }) })
+  const message = String(cause.facts['message'] ?? cause.message)
+  const stepSuffix = step === undefined ? '' : ` at ${step}`
+  const hint = findHint(message, { ...failed, step })
+  return new CliError('failed', `build ${failed.tag}${stepSuffix}: ${message}`, {
+    ...(hint && { hint }),
+  })
 }

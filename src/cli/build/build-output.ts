@@ -3,7 +3,7 @@ import { printableLines } from '../output/printable.ts'
 import { createProgress } from '../output/progress.ts'
 import type { Screen } from '../output/screen.ts'
 
-/** Shows what the engine says during a build: its steps and their output, pulls in one line. */
+/** Prints the progress of a build: its steps with their output, and pulls on a single line. */
 export const createBuildOutput = (screen: Screen) => {
   const progress = createProgress(screen)
   let step: string | undefined
@@ -11,21 +11,21 @@ export const createBuildOutput = (screen: Screen) => {
   return {
     line({ stream, status, id }: BuildProgress): void {
       if (status !== undefined && status !== '') {
-        // On paper a pull's bars would be thousands of lines.
-        const bar = id !== undefined && !screen.isTty
-        if (!bar) progress.update([id, status].filter(Boolean).join(': '))
+        // Without a terminal, the progress bars of a pull would become thousands of lines.
+        const isHiddenBar = id !== undefined && !screen.isTty
+        if (!isHiddenBar) progress.update([id, status].filter(Boolean).join(': '))
         return
       }
       const text = printableLines((stream ?? '').replaceAll('\r', ''))
       if (text.trim() === '' && !started) return
       started = true
       progress.done()
-      const found = /^Step (?:.+ )?\d+\/\d+ : .*/.exec(text)
-      if (found) step = found[0]
-      screen.write(screen.paint(found ? 'bold' : 'dim', text.replace(/\n$/, '')))
+      const stepMatch = /^Step (?:.+ )?\d+\/\d+ : .*/.exec(text)
+      if (stepMatch) step = stepMatch[0]
+      screen.write(screen.paint(stepMatch ? 'bold' : 'dim', text.replace(/\n$/, '')))
       if (text.endsWith('\n')) screen.write('\n')
     },
-    /** The step that is under way, or was last. */
+    /** The current or most recent step. */
     step: (): string | undefined => step,
     done: (): void => progress.done(),
   }

@@ -8,16 +8,16 @@ type Esbuild = typeof import('esbuild')
 const findEsbuild = (dir: string): Esbuild | undefined =>
   findInstalled(dir, (require) => require('esbuild'))
 
-// A CommonJS package that a module imports may load Node's own modules with `require`.
+// A bundled CommonJS dependency may `require` built-in modules, which an ES module cannot do by itself.
 const BANNER =
   "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
 
-const NO_DEFAULT =
+const NO_DEFAULT_EXPORT =
   "exports no handlers: expected export default { 'user:deploy'(event, node) {} }; if this file is not a handler, begin its name with _"
 
 /**
- * Each module of the project in `dir`, bundled into one file with all its imports, by its path;
- * undefined when there is no bundler here. Throws ConfigError with the places of what is wrong.
+ * Bundles each handler module with its imports and returns the bundles by path, or undefined if
+ * esbuild is not installed. Throws ConfigError with the position of each error.
  */
 export const bundleModules = async (
   dir: string,
@@ -25,7 +25,7 @@ export const bundleModules = async (
 ): Promise<Record<string, string> | undefined> => {
   const esbuild = findEsbuild(dir)
   if (!esbuild) return undefined
-  const own = clientModulePath()
+  const clientPath = clientModulePath()
   const bundles: Record<string, string> = {}
   const problems: ConfigProblem[] = []
   for (const module of modules) {
@@ -41,28 +41,31 @@ export const bundleModules = async (
         platform: 'node',
         format: 'esm',
         target: 'node24',
-        // Errors then tell the place in the source.
+        // Lets stack traces point into the source.
         sourcemap: 'inline',
         sourcesContent: false,
         banner: { js: BANNER },
-        ...(own !== undefined && { alias: { serfnode: own } }),
+        ...(clientPath !== undefined && { alias: { serfnode: clientPath } }),
         logLevel: 'silent',
       })
       bundles[target] = outputFiles[0]?.text ?? ''
       const exported = Object.values(metafile.outputs).flatMap((output) => output.exports)
-      if (!exported.includes('default')) problems.push({ file: module, message: NO_DEFAULT })
+      if (!exported.includes('default')) problems.push({ file: module, message: NO_DEFAULT_EXPORT })
     } catch (error) {
-      problems.push(...problemsOf(error, dir))
+      problems.push(...toProblems(error, dir))
     }
   }
   if (problems.length > 0) throw new ConfigError(problems)
   return bundles
 }
 
-type Found = { text: string; location: { file: string; line: number; column: number } | null }
+type EsbuildMessage = {
+  text: string
+  location: { file: string; line: number; column: number } | null
+}
 
-const problemsOf = (error: unknown, dir: string): ConfigProblem[] => {
-  const { errors } = error as { errors?: Found[] }
+const toProblems = (error: unknown, dir: string): ConfigProblem[] => {
+  const { errors } = error as { errors?: EsbuildMessage[] }
   if (!errors) throw error
   return errors.map(({ text, location }) => ({
     file: location ? relative(dir, join(dir, location.file)) : 'handlers',

@@ -5,41 +5,41 @@ import type { NodeProject } from '../../spec/node-file/project.ts'
 
 export const HANDLERS_FOLDER = 'handlers'
 
-/** The handlers of a project; paths are relative to its folder. */
+/** The handlers of a project. Paths are relative to its directory. */
 export type ProjectHandlers = {
   hasFolder: boolean
-  /** All of their files, also of those that are not run: the node looks for what its YAML names. */
+  /** Includes handlers that will not run, because the node checks that every declared file exists. */
   files: string[]
-  /** Those that are modules. */
+  /** The files that are JavaScript or TypeScript modules. */
   modules: string[]
-  /** What the node would not run. */
+  /** Why the node would not run some of them. */
   warnings: string[]
 }
 
-/** The handlers in the folder `handlers` of the project in `dir`, and those that its YAML names. */
+/** Finds the handlers in the project's `handlers` folder and those declared in its serfnode.yml. */
 export const findProjectHandlers = async (
   dir: string,
-  written: NodeProject['handlers'] = [],
+  declared: NodeProject['handlers'] = [],
 ): Promise<ProjectHandlers> => {
   const folder = join(dir, HANDLERS_FOLDER)
-  const found = await stat(folder).catch(() => undefined)
-  // What an absolute path names is in the image already.
-  const own = written.filter(({ file }) => !relative(dir, file).startsWith('..'))
-  const { specs, warnings } = await findHandlers(folder, own)
+  const folderStat = await stat(folder).catch(() => undefined)
+  // A handler outside the project is expected in the base image.
+  const inProject = declared.filter(({ file }) => !relative(dir, file).startsWith('..'))
+  const { specs, warnings } = await findHandlers(folder, inProject)
   for (const { file } of specs.filter((spec) => dirname(spec.file) === folder)) {
-    if (!(await leadsOut(folder, file))) continue
+    if (!(await pointsOutside(folder, file))) continue
     warnings.push(
       `handler ${basename(file)} is a symbolic link: its target must be in the image too`,
     )
   }
   return {
-    hasFolder: found?.isDirectory() ?? false,
-    files: [...new Set([...own, ...specs].map(({ file }) => relative(dir, file)))],
+    hasFolder: folderStat?.isDirectory() ?? false,
+    files: [...new Set([...inProject, ...specs].map(({ file }) => relative(dir, file)))],
     modules: specs.filter(({ kind }) => kind === 'module').map(({ file }) => relative(dir, file)),
     warnings,
   }
 }
 
-/** A folder is copied with its links as they are. */
-const leadsOut = async (folder: string, file: string): Promise<boolean> =>
+/** COPY keeps symbolic links as they are, so a link out of the folder may dangle in the image. */
+const pointsOutside = async (folder: string, file: string): Promise<boolean> =>
   relative(await realpath(folder), await realpath(file)).startsWith('..')

@@ -3,31 +3,31 @@ import { join } from 'node:path'
 import { findInstalledFile } from '../installed-files.ts'
 
 /**
- * What `find` gets from the packages of the project in `dir`, else from those of this installation;
- * undefined where it throws or finds nothing in either, as in the image.
+ * Calls `find` with the `require` of the project in `dir`, then with that of this installation.
+ * Undefined if it throws or finds nothing in both, as happens inside the Serfnode image.
  */
-export const findInstalled = <Found>(
+export const findInstalled = <T>(
   dir: string,
-  find: (require: NodeJS.Require) => Found | undefined,
-): Found | undefined => {
+  find: (require: NodeJS.Require) => T | undefined,
+): T | undefined => {
   for (const from of [join(dir, 'package.json'), import.meta.url]) {
     try {
-      const found = find(createRequire(from))
-      if (found !== undefined) return found
+      const result = find(createRequire(from))
+      if (result !== undefined) return result
     } catch {
-      // Not installed there.
+      // Not installed here; try the next location.
     }
   }
   return undefined
 }
 
-/** What `import ... from 'serfnode'` means in a checkout: the source, types and all. */
-const source = (): string | undefined => findInstalledFile('src/api/client/index.ts')
+/** In a checkout, `import ... from 'serfnode'` resolves to the TypeScript source. */
+const clientSourcePath = (): string | undefined => findInstalledFile('src/api/client/index.ts')
 
-/** The same for the bundler; undefined in the image, which has neither source nor package. */
+/** The client module for the bundler. Undefined inside the image, which has neither source nor package. */
 export const clientModulePath = (): string | undefined =>
-  source() ?? findInstalledFile('dist/client/index.js')
+  clientSourcePath() ?? findInstalledFile('dist/client/index.js')
 
-/** The same for the compiler, which finds no types beside a module that a path leads to. */
+/** The client's types for the compiler, which does not find them next to a module mapped by `paths`. */
 export const clientTypesPath = (): string | undefined =>
-  source() ?? findInstalledFile('dist/client/index.d.ts')
+  clientSourcePath() ?? findInstalledFile('dist/client/index.d.ts')

@@ -3,30 +3,32 @@ import { clusterId } from '../../cluster/secret/secret.ts'
 import { decodeToken } from '../../cluster/secret/token.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import { type EngineNode, findNodes, selectRunningNode } from '../engine/nodes.ts'
+import { findNodes, selectRunningNode } from '../engine/nodes.ts'
 
-const TOKEN = /^SN\d-/
-/** The node of a host opens its ports first. */
-const ASK_MS = 120_000
+const TOKEN_PREFIX = /^SN\d-/
+/** Generous, because a host's node opens its ports before it has a token. */
+const TOKEN_TIMEOUT_MS = 120_000
 
-/** Which cluster a node is to join: its token, name and public id, and an address that was named. */
+/** The cluster for a new node: its token, name and public id, and the peer address if the user gave one. */
 export type ClusterToJoin = { token?: string; name?: string; id?: string; peer?: string }
 
-type Wish = { peer?: string; tokenFile?: string; cluster?: string }
+type JoinOptions = { peer?: string; tokenFile?: string; cluster?: string }
 
 /**
- * The cluster of the token that is given, as `peer` or in a file, else that of the nodes on this engine,
- * where `peer` may be an address; none when there is no node, and then the new one founds its own.
+ * Uses the token in `peer` or `tokenFile`, or else asks a node on this engine for it; `peer` may then be
+ * an address. Empty if there is no such node, in which case the new node starts a cluster.
  */
 export const findClusterToJoin = async (
   docker: Docker,
-  { peer, tokenFile, cluster }: Wish,
+  { peer, tokenFile, cluster }: JoinOptions,
 ): Promise<ClusterToJoin> => {
-  const isToken = peer !== undefined && TOKEN.test(peer)
-  const given = isToken ? peer : tokenFile && (await readToken(tokenFile))
+  const isToken = peer !== undefined && TOKEN_PREFIX.test(peer)
+  const explicitToken = isToken ? peer : tokenFile && (await readToken(tokenFile))
   const address = isToken ? undefined : peer
-  const found = given ? { token: given } : await tokenHere(docker, cluster, address)
-  const { token } = found
+  const credentials = explicitToken
+    ? { token: explicitToken }
+    : await fetchLocalToken(docker, cluster, address)
+  const { token } = credentials
   if (!token && address !== undefined) {
     throw new CliError(
       'usage',
@@ -37,7 +39,7 @@ export const findClusterToJoin = async (
     )
   }
   const id = token ? clusterId(decodeToken(token).secret) : undefined
-  return { ...found, ...(id && { id }), ...(address && { peer: address }) }
+  return { ...credentials, ...(id && { id }), ...(address && { peer: address }) }
 }
 
 const readToken = async (path: string): Promise<string> => {
@@ -48,40 +50,40 @@ const readToken = async (path: string): Promise<string> => {
   }
 }
 
-/** The warning or error that a command printed in a node, without its progress messages. */
+/** The warning or error in a command's stderr, without its progress messages. */
 export const extractErrorMessage = (stderr: string): string =>
   /^(?:warning|error): (.*)/ms.exec(stderr)?.[1]?.trim() ?? ''
 
-/** Has a running node print the token of its cluster. */
+/** Runs `serfnode token` in a running node. */
 export const requestToken = (docker: Pick<Docker, 'exec'>, containerId: string) =>
-  docker.exec(containerId, { cmd: ['/usr/local/bin/serfnode', 'token'], timeoutMs: ASK_MS })
+  docker.exec(containerId, {
+    cmd: ['/usr/local/bin/serfnode', 'token'],
+    timeoutMs: TOKEN_TIMEOUT_MS,
+  })
 
-/** Asked of a node, since only a node knows its secret and who its members are. */
-const tokenHere = async (
+/** Only a node knows its cluster's secret and members, so the token has to come from one. */
+const fetchLocalToken = async (
   docker: Docker,
   cluster: string | undefined,
   address: string | undefined,
 ): Promise<Pick<ClusterToJoin, 'token' | 'name'>> => {
-  // A node that is just starting counts too: its command waits until it has a token.
+  // A node that is still starting counts too: `serfnode token` waits for it.
   const nodes = (await findNodes(docker)).filter(
     ({ state, boot }) =>
       state === 'running' && (!boot || cluster === undefined || boot.cluster === cluster),
   )
   if (nodes.length === 0) return {}
   const node = selectRunningNode(nodes, undefined, 'choose with --cluster NAME')
-  const ran = await requestToken(docker, node.containerId)
-  const [what = '', ...more] = extractErrorMessage(ran.stderr).split('\n')
-  // The command warns when no other host could join with this token.
-  if (ran.exitCode === 0 && (what === '' || address !== undefined)) {
-    const boot = node.boot ?? (await findNodes(docker)).find(isSame(node))?.boot
-    return { token: ran.stdout.trim(), ...(boot && { name: boot.cluster }) }
+  const result = await requestToken(docker, node.containerId)
+  const [problem = '', ...details] = extractErrorMessage(result.stderr).split('\n')
+  // The command warns if no other host could join with this token.
+  if (result.exitCode === 0 && (problem === '' || address !== undefined)) {
+    const boot =
+      node.boot ??
+      (await findNodes(docker)).find(({ containerId }) => containerId === node.containerId)?.boot
+    return { token: result.stdout.trim(), ...(boot && { name: boot.cluster }) }
   }
-  throw new CliError('failed', `get the token of node ${node.container}: ${what}`, {
-    ...(more.length > 0 && { hint: more.join('\n') }),
+  throw new CliError('failed', `get the token of node ${node.container}: ${problem}`, {
+    ...(details.length > 0 && { hint: details.join('\n') }),
   })
 }
-
-const isSame =
-  ({ containerId }: Pick<EngineNode, 'containerId'>) =>
-  (other: EngineNode): boolean =>
-    other.containerId === containerId

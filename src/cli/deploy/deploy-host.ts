@@ -20,36 +20,36 @@ import { createProgress } from '../output/progress.ts'
 import { requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
 
-const JOIN_MS = 60_000
+const JOIN_TIMEOUT_MS = 60_000
 
-/** Makes another machine a host that shares the services of this one. Resolves to its node's `ip:port`. */
+/** Adds another machine as a host that runs this cluster's services. Resolves to its node's `ip:port`. */
 export const deployHost = async (
-  place: Parameters<typeof deploy>[0],
+  target: Parameters<typeof deploy>[0],
   options: DeployNodeOptions,
   context: CommandContext,
 ): Promise<string> => {
-  const here = await context.docker()
-  const isGiven = options.peer !== undefined || options.tokenFile !== undefined
-  const own = isGiven ? undefined : await requireHost(context)
-  const there = await findHostNode(place.docker)
-  if (there && there.Name !== `/${HOST_NODE}`) {
+  const local = await context.docker()
+  const hasExplicitCluster = options.peer !== undefined || options.tokenFile !== undefined
+  const localHost = hasExplicitCluster ? undefined : await requireHost(context)
+  const existing = await findHostNode(target.docker)
+  if (existing && existing.Name !== `/${HOST_NODE}`) {
     throw new CliError(
       'exists',
-      `${place.host.at} is already a host: it runs the node ${there.Name.slice(1)}`,
+      `${target.host.at} is already a host: it runs the node ${existing.Name.slice(1)}`,
     )
   }
   const progress = createProgress(context.err)
   progress.update('getting the token of this cluster')
-  const peer = own && (await requestToken(here, own.id)).stdout.trim()
+  const peer = localHost && (await requestToken(local, localHost.id)).stdout.trim()
   progress.done()
   if (peer === '')
     throw new CliError('failed', 'the node of this host has no token', {
       hint: 'see why with: serfnode token',
     })
-  const cluster = (await findNodes(here)).find(({ containerId }) => containerId === own?.id)?.boot
-    ?.cluster
-  await ensureSerfnodeImage(here, context)
-  const wanted = {
+  const cluster = (await findNodes(local)).find(({ containerId }) => containerId === localHost?.id)
+    ?.boot?.cluster
+  await ensureSerfnodeImage(local, context)
+  const nodeOptions = {
     name: HOST_NODE,
     ...(cluster && { cluster }),
     ...options,
@@ -58,25 +58,35 @@ export const deployHost = async (
     env: [...HOST_ENV, ...(options.env ?? [])],
     volume: [HOST_VOLUME, ...(options.volume ?? [])],
   }
-  const address = await deploy(place, here, wanted, context)
-  const added = createHostClient(place.docker, HOST_NODE, context.signal)
-  if (own) await untilHelps(own, (await added.hosts()).self, context)
+  const address = await deploy(target, local, nodeOptions, context)
+  const added = createHostClient(target.docker, HOST_NODE, context.signal)
+  if (localHost) await waitUntilReady(localHost, (await added.hosts()).self, context)
   return address
 }
 
-/** Waits until the new host is known here, and has the images that it needs to take over. */
-const untilHelps = async (own: HostClient, id: string, { err }: CommandContext): Promise<void> => {
+/** Waits until this host sees the new one, and the new one has fetched the images it needs to take over. */
+const waitUntilReady = async (
+  localHost: HostClient,
+  id: string,
+  { err }: CommandContext,
+): Promise<void> => {
   const progress = createProgress(err)
-  let [until, last] = [performance.now() + JOIN_MS, '']
-  for (let now = await own.hosts(); ; now = await own.hosts({ watch: now.index })) {
-    const host = now.hosts.find(
-      (one) => one.id === id && isHostReachable(one) && one.state !== 'starting',
+  let [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, '']
+  for (
+    let snapshot = await localHost.hosts();
+    ;
+    snapshot = await localHost.hosts({ watch: snapshot.index })
+  ) {
+    const host = snapshot.hosts.find(
+      (candidate) =>
+        candidate.id === id && isHostReachable(candidate) && candidate.state !== 'starting',
     )
-    const doing = host?.fetching.join(', ') ?? ''
-    if (doing !== last) [until, last] = [performance.now() + JOIN_MS, doing]
-    if ((!host || doing) && performance.now() < until) {
+    const fetching = host?.fetching.join(', ') ?? ''
+    if (fetching !== lastFetching)
+      [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, fetching]
+    if ((!host || fetching) && performance.now() < deadline) {
       progress.update(
-        host ? printable(`${host.name} is fetching ${doing}`) : 'waiting for it to join',
+        host ? printable(`${host.name} is fetching ${fetching}`) : 'waiting for it to join',
       )
       continue
     }
@@ -95,16 +105,20 @@ const untilHelps = async (own: HostClient, id: string, { err }: CommandContext):
   }
 }
 
-/** Moves the replicas of a host to the others, and removes it from the cluster. False: it is no host. */
-export const stopHost = async (there: Docker, context: CommandContext): Promise<boolean> => {
-  const self = await drainAndRemoveHost(there, context)
-  if (self === undefined) return false
-  const own = await findHost(context)
-  const until = performance.now() + JOIN_MS
-  for (let now = await own?.hosts(); own && now; now = await own.hosts({ watch: now.index })) {
-    const host = now.hosts.find(({ id }) => id === self)
-    if (host && isHostReachable(host) && performance.now() < until) continue
-    if (host) await own.post(hostPath(self), { forget: true })
+/** Drains a host and removes it from the cluster. Resolves to false if the machine is not a host. */
+export const stopHost = async (remote: Docker, context: CommandContext): Promise<boolean> => {
+  const hostId = await drainAndRemoveHost(remote, context)
+  if (hostId === undefined) return false
+  const localHost = await findHost(context)
+  const deadline = performance.now() + JOIN_TIMEOUT_MS
+  for (
+    let snapshot = await localHost?.hosts();
+    localHost && snapshot;
+    snapshot = await localHost.hosts({ watch: snapshot.index })
+  ) {
+    const host = snapshot.hosts.find(({ id }) => id === hostId)
+    if (host && isHostReachable(host) && performance.now() < deadline) continue
+    if (host) await localHost.post(hostPath(hostId), { forget: true })
     break
   }
   return true

@@ -25,63 +25,71 @@ export type DeployNodeOptions = Omit<NodeRunOptions, 'image' | 'peer' | 'yaml'> 
   timeout: number
 }
 
-const assertFits = async ({ name, image }: LocalImage, there: Docker, at: string) => {
-  const { Arch } = await there.version()
+const assertSameArchitecture = async (
+  { name, image }: LocalImage,
+  remote: Docker,
+  hostName: string,
+) => {
+  const { Arch } = await remote.version()
   if (Arch === image.Architecture) return
-  throw new CliError('usage', `${name} is built for ${image.Architecture}, but ${at} is ${Arch}`, {
-    hint: 'build the image for that processor, or on a machine that has one',
-  })
+  throw new CliError(
+    'usage',
+    `${name} is built for ${image.Architecture}, but ${hostName} is ${Arch}`,
+    {
+      hint: 'build the image for that processor, or on a machine that has one',
+    },
+  )
 }
 
 /**
- * Copies an image to a host and starts a node there. What was begun there is
- * undone when it fails. Resolves to the node's `ip:port`.
+ * Copies an image to a remote host and starts a node there, undoing its changes if that fails.
+ * Resolves to the node's `ip:port`.
  */
 export const deploy = async (
-  { docker: there, host }: { docker: Docker; host: SshHost },
-  here: Docker,
-  { image: wantedImage, peer, tokenFile, timeout, ...options }: DeployNodeOptions,
+  { docker: remote, host }: { docker: Docker; host: SshHost },
+  local: Docker,
+  { image: requestedImage, peer, tokenFile, timeout, ...options }: DeployNodeOptions,
   context: CommandContext,
 ): Promise<string> => {
   const { err, env, cwd, signal } = context
   const progress = createProgress(err)
-  const own = await findImageToDeploy(here, wantedImage)
-  const member = await findClusterToJoin(here, {
+  const nodeImage = await findImageToDeploy(local, requestedImage)
+  const cluster = await findClusterToJoin(local, {
     ...(peer !== undefined && { peer }),
     ...(tokenFile !== undefined && { tokenFile }),
     ...(options.cluster !== undefined && { cluster: options.cluster }),
   })
-  const name = options.name ?? projectName(own.name)
-  const asked = {
-    ...(member.name && member.name !== 'default' && { cluster: member.name }),
+  const name = options.name ?? projectName(nodeImage.name)
+  const runOptions = {
+    ...(cluster.name && cluster.name !== 'default' && { cluster: cluster.name }),
     ...options,
-    image: own.name,
+    image: nodeImage.name,
     name,
-    ...(member.peer && { peer: [member.peer] }),
+    ...(cluster.peer && { peer: [cluster.peer] }),
   }
-  const given = desiredNode(asked, { cwd, env })
+  const spec = desiredNode(runOptions, { cwd, env })
   const node = {
-    ...(await withoutLocalPaths(given, options.volume ?? [], parseEngineAddress(host.at))),
+    ...(await withoutLocalPaths(spec, options.volume ?? [], parseEngineAddress(host.at))),
     name,
   }
-  const { settings, warnings } = await checkNode(here, node, own.image.Config.Env)
+  const { settings, warnings } = await checkNode(local, node, nodeImage.image.Config.Env)
   for (const warning of warnings) {
     warn(err, printable(warning))
   }
-  if (!member.token)
+  if (!cluster.token)
     err.line('no node is running on this Docker engine, so the new node starts a new cluster')
 
-  await assertFits(own, there, host.at)
+  await assertSameArchitecture(nodeImage, remote, host.at)
   const undo = createUndoLog(context)
   try {
-    const engines = { here, there, progress, signal }
-    const lacking = await findMissingImages(own, settings.children, engines)
-    const work = { here, there, at: host.at, progress, undo }
-    await transferImages(lacking, work, context)
+    const engines = { local, remote, progress, signal }
+    const missing = await findMissingImages(nodeImage, settings.children, engines)
+    const transfer = { local, remote, hostName: host.at, progress, undo }
+    await transferImages(missing, transfer, context)
     const volumes = [`${DEFAULT_DOCKER_SOCKET}:${DEFAULT_DOCKER_SOCKET}`, ...node.volumes]
-    const images = await imageFingerprints(own, settings.children, here)
-    const wanted = { node: { ...node, volumes }, settings, images, member, timeoutMs: timeout }
-    return await ensureNode(there, wanted, { undo, progress }, context)
+    const images = await imageFingerprints(nodeImage, settings.children, local)
+    const deployment = { node: { ...node, volumes }, settings, images, cluster, timeoutMs: timeout }
+    return await ensureNode(remote, deployment, { undo, progress }, context)
   } catch (error) {
     progress.done()
     await undo.run(host.at)

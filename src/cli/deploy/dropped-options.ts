@@ -6,41 +6,50 @@ import type { NodeRunSpec } from '../run/docker-run-line.ts'
 import { GOSSIP_PORT } from '../run/gossip-port.ts'
 import { formatPublish } from '../run/publish.ts'
 
-type Old = Pick<ContainerInspect, 'Mounts' | 'HostConfig' | 'Config'> & {
-  /** The variables of its image, which nobody gave as options. */
+type PreviousContainer = Pick<ContainerInspect, 'Mounts' | 'HostConfig' | 'Config'> & {
+  /** The variables that come from the image rather than from `-e`. */
   imageEnv: readonly string[]
 }
 
-/** The command itself chooses these, or hands over what they stood for. */
-const OURS = ['NODE_NAME', 'SERF_PORT', 'PEER', 'SERFNODE_TOKEN', 'SERFNODE_TOKEN_FILE']
+/** Variables that the command sets itself, or whose effect it carries over. */
+const MANAGED_VARIABLES = [
+  'NODE_NAME',
+  'SERF_PORT',
+  'PEER',
+  'SERFNODE_TOKEN',
+  'SERFNODE_TOKEN_FILE',
+]
 /** Podman sets these in every container. */
-const PODMANS = ['container', 'HOME', 'HOSTNAME', 'TERM']
-const USUAL_NETWORKS = ['', 'default', 'bridge']
+const PODMAN_VARIABLES = ['container', 'HOME', 'HOSTNAME', 'TERM']
+const DEFAULT_NETWORKS = ['', 'default', 'bridge']
 
-const nameOf = (variable: string): string => variable.split('=')[0] ?? ''
+const variableName = (variable: string): string => variable.split('=')[0] ?? ''
 
 /**
- * The options of `docker run` that the old container had and its successor lacks. A forgotten `-v` starts a
- * database without its data. Variables have no values here, since these may be secrets.
+ * The `docker run` options that the old container had and its successor lacks; a forgotten `-v` would
+ * start a database without its data. Variables are listed without values, which may be secrets.
  */
 export const findDroppedOptions = (
-  old: Old,
+  previous: PreviousContainer,
   node: NodeRunSpec,
   settings: Pick<Settings, 'peer_port' | 'forwarder_port'>,
 ): string[] => {
-  const { NetworkMode = '', Privileged } = old.HostConfig
-  const hadNetwork = node.network === undefined && !USUAL_NETWORKS.includes(NetworkMode)
+  const { NetworkMode = '', Privileged } = previous.HostConfig
+  const hadNetwork = node.network === undefined && !DEFAULT_NETWORKS.includes(NetworkMode)
   return [
-    ...lostMounts(old, node),
-    ...lostPorts(old, node, [settings.peer_port, settings.forwarder_port]),
-    ...lostVariables(old, node),
+    ...droppedMounts(previous, node),
+    ...droppedPorts(previous, node, [settings.peer_port, settings.forwarder_port]),
+    ...droppedVariables(previous, node),
     ...(hadNetwork ? [`--network ${NetworkMode}`] : []),
     ...(Privileged && !node.privileged ? ['--privileged'] : []),
   ]
 }
 
-const lostMounts = ({ Mounts }: Old, { volumes, yaml, files = [] }: NodeRunSpec): string[] => {
-  const places = [
+const droppedMounts = (
+  { Mounts }: PreviousContainer,
+  { volumes, yaml, files = [] }: NodeRunSpec,
+): string[] => {
+  const targets = [
     SHARED_DIR,
     ...volumes.map((volume) => volume.split(':')[1] ?? volume),
     ...files.map(({ name }) => `/${name}`),
@@ -48,27 +57,35 @@ const lostMounts = ({ Mounts }: Old, { volumes, yaml, files = [] }: NodeRunSpec)
   ].map(normalizeMountPath)
   return Mounts.filter(
     ({ Type, Destination }) =>
-      Type !== 'tmpfs' && !places.includes(normalizeMountPath(Destination)),
+      Type !== 'tmpfs' && !targets.includes(normalizeMountPath(Destination)),
   ).map(({ Name, Source, Destination }) => `-v ${Name || Source}:${Destination}`)
 }
 
-const lostPorts = ({ HostConfig, Config }: Old, node: NodeRunSpec, own: number[]): string[] => {
-  const gossip = Config.Env?.find((one) => nameOf(one) === 'SERF_PORT')?.split('=')[1]
-  const ours = [Number(gossip ?? GOSSIP_PORT), ...own]
+const droppedPorts = (
+  { HostConfig, Config }: PreviousContainer,
+  node: NodeRunSpec,
+  agentPorts: number[],
+): string[] => {
+  const gossip = Config.Env?.find((entry) => variableName(entry) === 'SERF_PORT')?.split('=')[1]
+  const managedPorts = [Number(gossip ?? GOSSIP_PORT), ...agentPorts]
   return Object.entries(HostConfig.PortBindings ?? {})
-    .filter(([port]) => !ours.includes(Number.parseInt(port, 10)))
+    .filter(([port]) => !managedPorts.includes(Number.parseInt(port, 10)))
     .flatMap(([port, bindings]) => (bindings ?? []).map((binding) => ({ port, binding })))
     .filter(({ port, binding: { HostPort } }) =>
       node.publish.every(
-        (one) => one.port !== port || (HostPort && one.binding.HostPort !== HostPort),
+        (publication) =>
+          publication.port !== port || (HostPort && publication.binding.HostPort !== HostPort),
       ),
     )
-    .map((one) => `-p ${formatPublish(one)}`)
+    .map((publication) => `-p ${formatPublish(publication)}`)
 }
 
-const lostVariables = ({ Config, imageEnv }: Old, { env }: NodeRunSpec): string[] => {
-  const known = [...OURS, ...PODMANS, ...env.map(nameOf)]
+const droppedVariables = (
+  { Config, imageEnv }: PreviousContainer,
+  { env }: NodeRunSpec,
+): string[] => {
+  const known = [...MANAGED_VARIABLES, ...PODMAN_VARIABLES, ...env.map(variableName)]
   return (Config.Env ?? [])
-    .filter((one) => !imageEnv.includes(one) && !known.includes(nameOf(one)))
-    .map((one) => `-e ${nameOf(one)}`)
+    .filter((entry) => !imageEnv.includes(entry) && !known.includes(variableName(entry)))
+    .map((entry) => `-e ${variableName(entry)}`)
 }

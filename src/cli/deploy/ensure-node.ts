@@ -14,22 +14,22 @@ import { type DeploySession, replaceNode } from './replace-node.ts'
 export type NodeDeployment = {
   node: NodeRunSpec & { name: string }
   settings: Settings
-  /** What tells its image and those of its children from others. */
+  /** The fingerprints of the node's image and its children's images. */
   images: readonly string[]
-  member: ClusterToJoin
+  cluster: ClusterToJoin
   timeoutMs: number
 }
 
 /**
- * The node that `deploy` put there under this name, brought back should a run that was cut off have set
- * it aside. Throws `exists` when it is somebody else's.
+ * Finds the node that `deploy` created under this name, restoring it if an interrupted run left it
+ * backed up. Throws CliError `exists` if the name belongs to another container.
  */
 export const findDeployedNode = async (
   docker: Docker,
   name: string,
 ): Promise<ContainerInspect | undefined> => {
-  const found = await inspectIfExists(docker, name)
-  if (found && found.Config.Labels[LABEL.deployed] === undefined) {
+  const container = await inspectIfExists(docker, name)
+  if (container && container.Config.Labels[LABEL.deployed] === undefined) {
     throw new CliError(
       'exists',
       `the container ${name} exists there and was not created by deploy`,
@@ -38,18 +38,21 @@ export const findDeployedNode = async (
       },
     )
   }
-  return recoverBackup(docker, name, found)
+  return recoverBackup(docker, name, container)
 }
 
-/** Seeds and epoch of a token change from day to day and do not count. */
-const hashOf = ({ node, images, member }: NodeDeployment): string =>
+/**
+ * Stored in a label, so changing what is hashed redeploys every node. It covers the cluster's id rather
+ * than the token, whose seeds and key epoch change over time.
+ */
+const hashDeployment = ({ node, images, cluster }: NodeDeployment): string =>
   createHash('sha256')
-    .update(JSON.stringify([node, images, member.id ?? null]))
+    .update(JSON.stringify([node, images, cluster.id ?? null]))
     .digest('hex')
     .slice(0, 16)
 
-/** The address of the node that is there already; a stopped node is started. */
-const addressOf = async (
+/** Starts an existing node if it is stopped, and resolves to its address. */
+const startExisting = async (
   docker: Docker,
   { node: { name }, timeoutMs }: NodeDeployment,
   id: string,
@@ -63,23 +66,23 @@ const addressOf = async (
 }
 
 /**
- * Has the node run there as it is wanted, in place of an older one, and resolves to its `ip:port`. One
- * that is so already is left as it is.
+ * Makes the deployment run, replacing an older node of that name, and resolves to its `ip:port`. A node
+ * that already matches is left alone.
  */
 export const ensureNode = async (
   docker: Docker,
-  wanted: NodeDeployment,
-  work: DeploySession,
+  deployment: NodeDeployment,
+  session: DeploySession,
   context: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<string> => {
-  const { node, settings, member, timeoutMs } = wanted
-  const before = await findDeployedNode(docker, node.name)
-  if (before?.Config.Labels[LABEL.deployed] === hashOf(wanted)) {
-    return addressOf(docker, wanted, before.Id)
+  const { node, settings, cluster, timeoutMs } = deployment
+  const existing = await findDeployedNode(docker, node.name)
+  if (existing?.Config.Labels[LABEL.deployed] === hashDeployment(deployment)) {
+    return startExisting(docker, deployment, existing.Id)
   }
-  const token = { name: TOKEN_FILE, content: `${member.token}\n`, mode: 0o400 }
-  const labels = [...node.labels, `${LABEL.deployed}=${hashOf(wanted)}`]
-  const given = { ...node, labels, files: member.token ? [token] : [] }
-  const place = { node: given, settings, timeoutMs, before: before?.Id }
-  return (await replaceNode(docker, place, work, context)).address
+  const token = { name: TOKEN_FILE, content: `${cluster.token}\n`, mode: 0o400 }
+  const labels = [...node.labels, `${LABEL.deployed}=${hashDeployment(deployment)}`]
+  const labelled = { ...node, labels, files: cluster.token ? [token] : [] }
+  const replacement = { node: labelled, settings, timeoutMs, before: existing?.Id }
+  return (await replaceNode(docker, replacement, session, context)).address
 }

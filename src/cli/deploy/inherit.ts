@@ -1,3 +1,5 @@
+// What a node inherits from the node that it replaces: its name, its token and its anonymous volumes.
+
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -7,72 +9,66 @@ import type { EngineNode } from '../engine/nodes.ts'
 import type { NodeRunSpec } from '../run/docker-run-line.ts'
 import { requestToken } from './cluster-token.ts'
 
-/**
- * Gives the node the name of the one that it replaces, since programs on other nodes may know it by that. A name
- * that somebody chose for it stays.
- */
-export const inheritName = <Node extends Pick<NodeRunSpec, 'env'>>(
-  node: Node,
+/** Keeps the old node's name, which programs on other nodes may use, unless the role or NODE_NAME says otherwise. */
+export const inheritName = <Spec extends Pick<NodeRunSpec, 'env'>>(
+  node: Spec,
   {
     settings,
     old,
   }: { settings: Pick<Settings, 'node_name' | 'role'>; old: EngineNode | undefined },
-): Node => {
+): Spec => {
   const { name, role } = old?.boot ?? {}
-  const isOther = name === undefined || role !== settings.role
-  if (isOther || settings.node_name !== undefined) return node
+  const isDifferentNode = name === undefined || role !== settings.role
+  if (isDifferentNode || settings.node_name !== undefined) return node
   return { ...node, env: [...node.env, `NODE_NAME=${name}`] }
 }
 
-/** Where a node finds its token without being told; only root can read it there. */
+/** Where a node looks for its token by default. Only root can read it there. */
 export const TOKEN_FILE = 'run/secrets/serfnode_token'
 
 /**
- * The node with the token of the one that it replaces, unless it is to join another cluster. Its secret
- * alone would be found on the engine, but not where the members on other hosts are.
+ * Passes on the old node's token, unless the new one is to join another cluster. The new node could find
+ * the secret on the engine, but not the addresses of the members on other hosts.
  */
-export const inheritToken = async <Node extends Pick<NodeRunSpec, 'files' | 'env' | 'volumes'>>(
+export const inheritToken = async <Spec extends Pick<NodeRunSpec, 'files' | 'env' | 'volumes'>>(
   docker: Docker,
-  node: Node,
+  node: Spec,
   { settings, old }: { settings: Settings; old: EngineNode | undefined },
-): Promise<Node> => {
-  const isGiven = node.files?.some(({ name }) => name === TOKEN_FILE) ?? false
-  // What is mounted, or whose folder is, cannot be written.
+): Promise<Spec> => {
+  const hasTokenFile = node.files?.some(({ name }) => name === TOKEN_FILE) ?? false
+  // The file cannot be written if it or a parent directory is mounted.
   const isMounted = node.volumes.some((volume) =>
     `/${TOKEN_FILE}/`.startsWith(`${volume.split(':')[1]}/`),
   )
-  const isNamed = node.env.some((entry) => /^(PEER|SERFNODE_TOKEN(_FILE)?)=/.test(entry))
-  const isSame = old?.boot?.cluster === settings.cluster
-  if (isGiven || isMounted || isNamed || !old || !isSame) return node
-  const ran = await requestToken(docker, old.containerId).catch((error: unknown) => {
-    // It does not run: then the engine's other nodes are asked, as for any new one.
+  const hasJoinVariable = node.env.some((entry) => /^(PEER|SERFNODE_TOKEN(_FILE)?)=/.test(entry))
+  const isSameCluster = old?.boot?.cluster === settings.cluster
+  if (hasTokenFile || isMounted || hasJoinVariable || !old || !isSameCluster) return node
+  const result = await requestToken(docker, old.containerId).catch((error: unknown) => {
+    // The old node is not running, so the new one asks the engine's other nodes, like any new node.
     if (!isDockerError(error)) throw error
   })
-  const token = ran?.exitCode === 0 ? ran.stdout.trim() : ''
+  const token = result?.exitCode === 0 ? result.stdout.trim() : ''
   if (token === '') return node
   const file = { name: TOKEN_FILE, content: `${token}\n`, mode: 0o400 }
   return { ...node, files: [...(node.files ?? []), file] }
 }
 
-/**
- * The node with the anonymous volumes that the container of its predecessor has from nobody else, unless
- * something else is mounted in their places.
- */
-export const inheritAnonymousVolumes = <Node extends Pick<NodeRunSpec, 'volumes' | 'labels'>>(
-  node: Node,
+/** Mounts the old node's own anonymous volumes, except where the new node mounts something else. */
+export const inheritAnonymousVolumes = <Spec extends Pick<NodeRunSpec, 'volumes' | 'labels'>>(
+  node: Spec,
   old: Pick<ContainerInspect, 'Mounts' | 'HostConfig' | 'Config'>,
-): Node => {
-  const taken = new Set(node.volumes.flatMap((volume) => volume.split(':')[1] ?? []))
-  const own = findOwnedVolumes(old).filter(({ target }) => !taken.has(target))
-  if (own.length === 0) return node
-  const places = new Set(own.map(({ target }) => target))
+): Spec => {
+  const mountedTargets = new Set(node.volumes.flatMap((volume) => volume.split(':')[1] ?? []))
+  const inherited = findOwnedVolumes(old).filter(({ target }) => !mountedTargets.has(target))
+  if (inherited.length === 0) return node
+  const inheritedTargets = new Set(inherited.map(({ target }) => target))
   return {
     ...node,
     volumes: [
-      ...node.volumes.filter((volume) => !places.has(volume)),
-      ...own.map(({ name, target }) => `${name}:${target}`),
+      ...node.volumes.filter((volume) => !inheritedTargets.has(volume)),
+      ...inherited.map(({ name, target }) => `${name}:${target}`),
     ],
-    // By which the next one knows that nobody has asked for them by name.
-    labels: [...node.labels, `${LABEL.inherited}=${own.map(({ name }) => name).join(',')}`],
+    // The label tells the next successor that these volumes are anonymous although they are mounted by name.
+    labels: [...node.labels, `${LABEL.inherited}=${inherited.map(({ name }) => name).join(',')}`],
   }
 }

@@ -4,8 +4,8 @@ import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
 import type { Progress } from '../output/progress.ts'
 
-/** Exit codes of the script, beyond those of apt. */
-const ENDS: Record<number, [what: string, hint: string]> = {
+/** The script's own exit codes. Any other comes from apt. */
+const EXIT_CODES: Record<number, [what: string, hint: string]> = {
   80: ['the host runs neither Debian nor Ubuntu', 'install Docker on it by hand'],
   81: [
     'this user needs a password to become root',
@@ -15,9 +15,10 @@ const ENDS: Record<number, [what: string, hint: string]> = {
 }
 
 /**
- * The distribution's own packages. Its client is a package of its own in newer ones, and ssh needs it.
- * What was cut short is taken up by the next run. The shell reads this from its input, where apt and dpkg
- * would take the rest of it for answers; files of settings that are there already are kept, unasked.
+ * Installs the distribution's Docker packages. Newer releases ship the client separately, and engine
+ * access over ssh needs it. An interrupted installation is resumed by the next run. The shell reads the
+ * script from stdin, so `main` gets /dev/null, or apt and dpkg would consume the rest as answers.
+ * Existing configuration files are kept without prompting.
  */
 export const INSTALL_SCRIPT = `
 main() {
@@ -56,23 +57,23 @@ export const installDocker = async (
   progress: Progress,
   { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<void> => {
-  const last: string[] = []
+  const recentLines: string[] = []
   progress.update(`installing Docker on ${host.at}`)
   const onLine = (line: string): void => {
-    last.push(printable(line))
-    if (last.length > 10) last.shift()
+    recentLines.push(printable(line))
+    if (recentLines.length > 10) recentLines.shift()
     if (progress.rewrites) progress.update(printable(line))
   }
   const code = await host.run(INSTALL_SCRIPT, onLine, signal)
   progress.done()
   if (code === 0) {
-    err.line(`${host.at}: ${last.at(-1)}`)
+    err.line(`${host.at}: ${recentLines.at(-1)}`)
     return
   }
-  const [what, hint] = ENDS[code] ?? [
+  const [problem, hint] = EXIT_CODES[code] ?? [
     `apt exited with code ${code}`,
     'the last lines of its output are above; the next run continues where this one stopped',
   ]
-  if (!(code in ENDS)) for (const line of last) err.line(`  ${line}`)
-  throw new CliError('failed', `install Docker on ${host.at}: ${what}`, { hint })
+  if (!(code in EXIT_CODES)) for (const line of recentLines) err.line(`  ${line}`)
+  throw new CliError('failed', `install Docker on ${host.at}: ${problem}`, { hint })
 }

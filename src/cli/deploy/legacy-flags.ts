@@ -1,15 +1,15 @@
 import { CliError } from '../cli-error.ts'
 
-const DEEDS = ['--deploy', '--stop', '--docker']
-const OTHERS = ['--ip', '--user', '--key', '--peer']
+const ACTION_FLAGS = ['--deploy', '--stop', '--docker']
+const OPTION_FLAGS = ['--ip', '--user', '--key', '--peer']
 
 /**
- * The command line of an image in 2015's words, `--deploy --ip HOST`, as the command `deploy`; any
- * other stays as it is. Throws CliError `usage` when it says everything but what to do.
+ * Translates the flags of Serfnode 2015, such as `--deploy --ip HOST`, to the `deploy` command. Other
+ * command lines are unchanged. Throws CliError `usage` if the flags name no action.
  */
 export const translateLegacyFlags = (argv: readonly string[]): readonly string[] => {
   const [first = ''] = argv
-  if (![...DEEDS, ...OTHERS].includes(first.replace(/=.*$/s, ''))) return argv
-  if (argv.some((word) => DEEDS.includes(word))) return ['deploy', ...argv]
+  if (![...ACTION_FLAGS, ...OPTION_FLAGS].includes(first.replace(/=.*$/s, ''))) return argv
+  if (argv.some((word) => ACTION_FLAGS.includes(word))) return ['deploy', ...argv]
   throw new CliError('usage', 'expected one of --deploy, --stop or --docker')
 }

@@ -3,15 +3,15 @@ import { getSelfContainerId } from '../../drivers/docker/self-container.ts'
 import { CliError } from '../cli-error.ts'
 import { assertNodeImage } from '../run/check-node.ts'
 
-/** An image of the engine here, and the name it has on other engines too. */
+/** An image on the local engine, with the name that it gets on other engines too. */
 export type LocalImage = { name: string; image: ImageInspect }
 
-/** The image `wanted`, else the one that this very command runs from. */
+/** The requested image, or else the one that this command is running from. */
 export const findImageToDeploy = async (
   docker: Pick<Docker, 'inspectContainer' | 'inspectImage' | 'listContainers'>,
-  wanted: string | undefined,
+  requested: string | undefined,
 ): Promise<LocalImage> => {
-  const name = wanted ?? (await currentImageName(docker))
+  const name = requested ?? (await currentImageName(docker))
   if (name === undefined) {
     throw new CliError('usage', 'deploy: no image given', {
       hint: 'serfnode deploy IMAGE --ip HOST, or docker run ... IMAGE --deploy --ip HOST\nto share the services of a Compose file, start them here first: serfnode up',
@@ -27,13 +27,13 @@ export const findImageToDeploy = async (
   return { name, image }
 }
 
-/** Undefined: the command runs in no container. */
+/** Undefined if the command is not running in a container. */
 export const currentImageName = async (
   docker: Pick<Docker, 'inspectContainer' | 'listContainers'>,
 ): Promise<string | undefined> => {
   const id = await getSelfContainerId(docker).catch(() => undefined)
   if (id === undefined) return undefined
   const { Config, Image } = await docker.inspectContainer(id)
-  // The name may belong to another image by now, which must not be sent instead.
+  // If the container was created from an id, keep the id: a name may refer to another image by now.
   return Config.Image.startsWith('sha256:') ? Image : Config.Image
 }

@@ -4,57 +4,60 @@ import type { ChildSettings } from '../../spec/types.ts'
 import type { Progress } from '../output/progress.ts'
 import type { LocalImage } from './local-image.ts'
 
-type Engines = {
-  here: Pick<Docker, 'inspectImage'>
-  there: Pick<Docker, 'inspectImage' | 'pullImage'>
+type DeployEngines = {
+  local: Pick<Docker, 'inspectImage'>
+  remote: Pick<Docker, 'inspectImage' | 'pullImage'>
   progress: Pick<Progress, 'update'>
   signal: AbortSignal
 }
 
-const isSame = (local: ImageInspect, far: ImageInspect | undefined): boolean =>
-  far !== undefined && imageFingerprint(local) === imageFingerprint(far)
+const isSameImage = (local: ImageInspect, remote: ImageInspect | undefined): boolean =>
+  remote !== undefined && imageFingerprint(local) === imageFingerprint(remote)
 
 /**
- * Which of a node's images have to be carried to an engine: its own and those of its children that are
- * here and are not the same there. Others are pulled there, as are those that are pulled at each start.
+ * The images that must be transferred: those of the node and its children that exist locally and differ
+ * on the remote engine. Images that are not local, or have `pull: always`, are pulled there instead.
  */
 export const findMissingImages = async (
   node: LocalImage,
   children: readonly Pick<ChildSettings, 'image' | 'pull'>[],
-  { here, there, progress, signal }: Engines,
+  { local, remote, progress, signal }: DeployEngines,
 ): Promise<LocalImage[]> => {
-  const lacking: LocalImage[] = []
-  if (!isSame(node.image, await there.inspectImage(node.name))) lacking.push(node)
-  const pulls = new Map(children.map(({ image, pull }) => [image, pull]))
-  for (const [name, pull] of pulls) {
-    const [local, far] = await Promise.all([here.inspectImage(name), there.inspectImage(name)])
-    if (local ? isSame(local, far) : far) continue
-    const isPulled = async () => {
+  const missing: LocalImage[] = []
+  if (!isSameImage(node.image, await remote.inspectImage(node.name))) missing.push(node)
+  const pullPolicies = new Map(children.map(({ image, pull }) => [image, pull]))
+  for (const [name, pull] of pullPolicies) {
+    const [localImage, remoteImage] = await Promise.all([
+      local.inspectImage(name),
+      remote.inspectImage(name),
+    ])
+    if (localImage ? isSameImage(localImage, remoteImage) : remoteImage) continue
+    const tryPull = async () => {
       progress.update(`pulling ${name} on that host`)
-      return there.pullImage(name, { signal }).then(
+      return remote.pullImage(name, { signal }).then(
         () => true,
         () => false,
       )
     }
-    // A registry may have another image by the name of one that was built here.
-    const mayPull = local ? pull === 'always' : pull !== 'never'
-    if (mayPull && (await isPulled())) continue
+    // A registry may have a different image under the name of a locally built one.
+    const mayPull = localImage ? pull === 'always' : pull !== 'never'
+    if (mayPull && (await tryPull())) continue
     signal.throwIfAborted()
-    // If the image cannot be pulled, the node reports it and tries again.
-    if (local) lacking.push({ name, image: local })
+    // An image that is neither local nor pullable is left to the node, which reports it and retries.
+    if (localImage) missing.push({ name, image: localImage })
   }
-  return lacking
+  return missing
 }
 
-/** What a node and its children run, to tell a change by: marks of what is here, else names. */
+/** Identifies the images of a node and its children, to detect changes: by fingerprint if local, else by name. */
 export const imageFingerprints = async (
   node: LocalImage,
   children: readonly Pick<ChildSettings, 'image'>[],
-  here: Pick<Docker, 'inspectImage'>,
+  local: Pick<Docker, 'inspectImage'>,
 ): Promise<string[]> => {
-  const ofChildren = children.map(async ({ image }) => {
-    const found = await here.inspectImage(image)
-    return found ? imageFingerprint(found) : image
+  const childFingerprints = children.map(async ({ image }) => {
+    const localImage = await local.inspectImage(image)
+    return localImage ? imageFingerprint(localImage) : image
   })
-  return [imageFingerprint(node.image), ...(await Promise.all(ofChildren))]
+  return [imageFingerprint(node.image), ...(await Promise.all(childFingerprints))]
 }

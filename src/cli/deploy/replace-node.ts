@@ -21,100 +21,114 @@ import { findDroppedOptions } from './dropped-options.ts'
 import { inheritAnonymousVolumes, inheritName, inheritToken } from './inherit.ts'
 import type { UndoLog } from './undo-log.ts'
 
-const REMOVED = 'the new node was removed again'
-const LONGER = `${REMOVED}; to wait longer, add: --timeout 5m`
+const REMOVED_HINT = 'the new node was removed again'
+const TIMEOUT_HINT = `${REMOVED_HINT}; to wait longer, add: --timeout 5m`
 
-const whatNext = (isOver: boolean): string => (isOver ? REMOVED : LONGER)
+const failureHint = (hasGivenUp: boolean): string => (hasGivenUp ? REMOVED_HINT : TIMEOUT_HINT)
 
 export type DeploySession = { undo: UndoLog; progress: Progress }
 
-type Wanted = {
+type NodeReplacement = {
   node: NodeRunSpec & { name: string }
   settings: Settings
   timeoutMs: number
-  /** Whether it is up only when all its children are. */
+  /** Whether to wait until all children are up. */
   wait?: boolean | undefined
-  /** Id of the node that it replaces. */
+  /** The container id of the node to replace. */
   before?: string | undefined
 }
 
-/** Whether a node runs with all its children. */
-const isWhole = async (docker: Docker, id: string, status?: ReportedNodeStatus): Promise<boolean> =>
+/** Whether a node and all its children are running. */
+const isFullyUp = async (
+  docker: Docker,
+  id: string,
+  status?: ReportedNodeStatus,
+): Promise<boolean> =>
   areChildrenUp(status) && (await inspectIfExists(docker, id))?.State.Running === true
 
-/** Nobody should find out by an empty database that a node is not as its predecessor was. */
-const differences = async (
+/** Warns about what the new node lacks, so that the user does not find out from an empty database. */
+const replacementWarnings = async (
   docker: Docker,
   { old, wasDrained }: { old: ContainerInspect; wasDrained: boolean },
   node: NodeRunSpec & { name: string },
   settings: Settings,
 ): Promise<string[]> => {
   const imageEnv = (await docker.inspectImage(old.Image))?.Config.Env ?? []
-  const lost = findDroppedOptions({ ...old, imageEnv }, node, settings).join(', ')
-  const again = 'if the new one needs them, add them and run this command again'
+  const dropped = findDroppedOptions({ ...old, imageEnv }, node, settings).join(', ')
+  const remedy = 'if the new one needs them, add them and run this command again'
   const drained = `the old node was drained, and the new one is not; to drain it: serfnode drain ${node.name}`
   return [
-    ...(lost === '' ? [] : [`only the old node had the options ${lost}; ${again}`]),
+    ...(dropped === '' ? [] : [`only the old node had the options ${dropped}; ${remedy}`]),
     ...(wasDrained ? [drained] : []),
   ]
 }
 
 /**
- * Starts a node in place of the one of before, which is removed when the new one is up, and which
- * `undo` brings back when it is not. If all children of the old one were up, those of the new one must
- * come up too.
+ * Starts a node in place of an old one, which is removed once the new node is up and restored by `undo`
+ * otherwise. If all children of the old node were up, those of the new node must come up too.
  */
 export const replaceNode = async (
   docker: Docker,
-  { node, settings, timeoutMs, wait = false, before }: Wanted,
+  { node, settings, timeoutMs, wait = false, before }: NodeReplacement,
   { undo, progress }: DeploySession,
   context: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<{ id: string; address: string }> => {
   const { name } = node
   const status = before === undefined ? undefined : await fetchNodeStatus(docker, before)
-  const needsAll = wait || (before !== undefined && (await isWhole(docker, before, status)))
-  let whole = node
+  const requiresChildren =
+    wait || (before !== undefined && (await isFullyUp(docker, before, status)))
+  let spec = node
   let replaced: { old: ContainerInspect; wasDrained: boolean } | undefined
   let removeOld: (() => Promise<void>) | undefined
   if (before !== undefined) {
-    // It can be asked only while it runs.
+    // The old node can be asked for its name and token only while it is running.
     const old = (await findNodes(docker)).find(({ containerId }) => containerId === before)
-    whole = await inheritToken(docker, inheritName(node, { settings, old }), { settings, old })
+    spec = await inheritToken(docker, inheritName(node, { settings, old }), { settings, old })
     removeOld = await backUpNode(docker, { id: before, name }, undo)
     replaced = {
       old: await docker.inspectContainer(before),
       wasDrained: status?.phase === 'drained',
     }
-    whole = inheritAnonymousVolumes(whole, replaced.old)
+    spec = inheritAnonymousVolumes(spec, replaced.old)
   }
-  const { id, node: made } = await startNode(docker, whole, settings, before)
+  const { id, node: started } = await startNode(docker, spec, settings, before)
   undo.add(`node ${name}`, async () => {
-    // Its children may have the data of the old ones.
+    // Keep the volumes: its children may be using the data of the old ones.
     if (await inspectIfExists(docker, id)) await removeNode(docker, id, { volumes: false })
   })
-  context.err.line(formatDockerRun({ ...made, name }))
+  context.err.line(formatDockerRun({ ...started, name }))
   if (replaced) {
-    for (const text of await differences(docker, replaced, { ...made, name }, settings)) {
-      warn(context.err, printable(text))
+    for (const warning of await replacementWarnings(
+      docker,
+      replaced,
+      { ...started, name },
+      settings,
+    )) {
+      warn(context.err, printable(warning))
     }
   }
   const { signal } = context
-  const started = performance.now()
+  const startTime = performance.now()
   const result = await waitUntilUp(docker, id, { timeoutMs, progress, signal })
   progress.done()
   if (result.type === 'interrupted') throw signal.reason
   if (result.type !== 'up') {
-    const why = await explainStartFailure(docker, { id, name }, result, context)
-    if (result.type === 'ended') throw why
-    throw new CliError('failed', why.message, {
-      hint: LONGER,
+    const failure = await explainStartFailure(docker, { id, name }, result, context)
+    if (result.type === 'ended') throw failure
+    throw new CliError('failed', failure.message, {
+      hint: TIMEOUT_HINT,
     })
   }
-  const leftMs = timeoutMs - (performance.now() - started)
-  const children = { timeoutMs: leftMs, isNeeded: needsAll, progress, hint: whatNext }
+  const remainingMs = timeoutMs - (performance.now() - startTime)
+  const children = {
+    timeoutMs: remainingMs,
+    isNeeded: requiresChildren,
+    progress,
+    hint: failureHint,
+  }
   await checkChildren(docker, { id, name }, children, context)
   await removeOld?.().catch((error: unknown) => {
-    // The new one is up and stays; the next run finds what is left of the old one.
+    // The new node is up, so keep it. The next run cleans up what remains of the old one.
     warn(context.err, `the old node could not be removed: ${printable(describeError(error))}`)
   })
   return { id, address: result.address }

@@ -6,67 +6,77 @@ import type { Progress } from '../output/progress.ts'
 import type { LocalImage } from './local-image.ts'
 import type { UndoLog } from './undo-log.ts'
 
-/** Layers compress to two fifths; more effort would only hold up a fast network. */
-const LEVEL = 1
-const SAY_EVERY = { terminal: 0.01, log: 0.25 }
+/** Level 1 shrinks layers to about 40%; a higher level would only slow down a fast network. */
+const GZIP_LEVEL = 1
+/** The share of the total size between two progress messages. */
+const PROGRESS_STEP = { terminal: 0.01, log: 0.25 }
 
-type Work = { here: Docker; there: Docker; at: string; progress: Progress; undo: UndoLog }
+type ImageTransfer = {
+  local: Docker
+  remote: Docker
+  hostName: string
+  progress: Progress
+  undo: UndoLog
+}
 
 const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`
 
-/** Reports how many bytes have passed so far. */
-async function* counted(
+/** Passes the chunks through and reports the running byte count. */
+async function* countBytes(
   bytes: AsyncIterable<Buffer>,
-  tell: (size: number) => void,
+  onCount: (size: number) => void,
 ): AsyncGenerator<Buffer> {
   let size = 0
   for await (const chunk of bytes) {
     size += chunk.length
-    tell(size)
+    onCount(size)
     yield chunk
   }
 }
 
-/** Hands images from one engine to another, compressed, without a file in between. */
+/** Streams images from one engine to another, compressed, without a temporary file. */
 export const transferImages = async (
   images: readonly LocalImage[],
-  { here, there, at, progress, undo }: Work,
+  { local, remote, hostName, progress, undo }: ImageTransfer,
   { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<void> => {
   if (images.length === 0) return
   const names = images.map(({ name }) => name)
   for (const { name, image } of images) {
-    const [before, had] = [await there.inspectImage(name), await there.inspectImage(image.Id)]
+    const [previous, existingById] = [
+      await remote.inspectImage(name),
+      await remote.inspectImage(image.Id),
+    ]
     undo.add(`image ${name}`, async () => {
-      const now = await there.inspectImage(name)
-      // If the image did not arrive, the name still leads to the old one.
-      if (!now || now.Id === before?.Id) return
-      if (before) await there.tagImage(before.Id, name)
-      else await there.removeImage(name)
-      const left = had ? undefined : await there.inspectImage(now.Id)
-      if (left?.RepoTags.length === 0) await there.removeImage(left.Id)
+      const current = await remote.inspectImage(name)
+      // If the image never arrived, the name still refers to the old one.
+      if (!current || current.Id === previous?.Id) return
+      if (previous) await remote.tagImage(previous.Id, name)
+      else await remote.removeImage(name)
+      const untagged = existingById ? undefined : await remote.inspectImage(current.Id)
+      if (untagged?.RepoTags.length === 0) await remote.removeImage(untagged.Id)
     })
   }
   const started = performance.now()
   const total = images.reduce((sum, { image }) => sum + image.Size, 0)
-  const what = `sending ${names.join(', ')} to ${at}`
-  const step = total * (progress.rewrites ? SAY_EVERY.terminal : SAY_EVERY.log)
-  let next = 0
-  const tell = (size: number): void => {
-    if (size < next) return
-    next = size + step
-    progress.update(`${what}: ${megabytes(size)} of about ${megabytes(total)}`)
+  const label = `sending ${names.join(', ')} to ${hostName}`
+  const step = total * (progress.rewrites ? PROGRESS_STEP.terminal : PROGRESS_STEP.log)
+  let nextReport = 0
+  const reportProgress = (size: number): void => {
+    if (size < nextReport) return
+    nextReport = size + step
+    progress.update(`${label}: ${megabytes(size)} of about ${megabytes(total)}`)
   }
   let sent = 0
-  const gzip = createGzip({ level: LEVEL })
-  const packed = pipeline(counted(await here.saveImages(names, signal), tell), gzip)
+  const gzip = createGzip({ level: GZIP_LEVEL })
+  const packed = pipeline(countBytes(await local.saveImages(names, signal), reportProgress), gzip)
   packed.catch(() => {
-    // The reader of the archive gets the same error.
+    // Handled below: `loadImages` gets the same error from the stream.
   })
-  const archive = counted(gzip, (size) => {
+  const archive = countBytes(gzip, (size) => {
     sent = size
   })
-  await there.loadImages(archive, signal)
+  await remote.loadImages(archive, signal)
   progress.done()
   const seconds = ((performance.now() - started) / 1000).toFixed(1)
   err.line(`sent ${names.join(', ')}: ${megabytes(sent)} in ${seconds} s`)

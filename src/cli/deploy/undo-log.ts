@@ -2,26 +2,28 @@ import { describeError } from '../../lib/errors.ts'
 import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
 
-type Step = { what: string; back: () => Promise<unknown> }
+type UndoStep = { description: string; revert: () => Promise<unknown> }
 
-/** What was done on a host, and how each of it is taken back. */
+/** Records the changes made on a host, each with a function that reverts it. */
 export type UndoLog = {
-  add(what: string, back: Step['back']): void
-  /** Undoes the last step first. A step that cannot be undone is reported, and the others go on. */
-  run(at: string): Promise<void>
+  add(description: string, revert: UndoStep['revert']): void
+  /** Reverts the steps in reverse order. A step that fails is reported, and the rest still run. */
+  run(hostName: string): Promise<void>
 }
 
 export const createUndoLog = ({ err }: Pick<CommandContext, 'err'>): UndoLog => {
-  const steps: Step[] = []
+  const steps: UndoStep[] = []
   return {
-    add: (what, back) => void steps.push({ what, back }),
-    async run(at) {
-      if (steps.length > 0) err.line(`undoing the changes on ${at}`)
-      for (const { what, back } of steps.reverse()) {
+    add: (description, revert) => void steps.push({ description, revert }),
+    async run(hostName) {
+      if (steps.length > 0) err.line(`undoing the changes on ${hostName}`)
+      for (const { description, revert } of steps.reverse()) {
         try {
-          await back()
+          await revert()
         } catch (error) {
-          err.line(printable(`could not undo, ${what}: ${describeError(error)}`))
+          err.line(
+            printable(`could not undo the change to ${description}: ${describeError(error)}`),
+          )
         }
       }
     },

@@ -8,68 +8,69 @@ import { childVolumeScope, SHARED_DIR } from '../../runtime/volumes/owned-volume
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { primaryContainerName } from '../engine/nodes.ts'
 
-/** A volume with data that no container has, as `gc --volumes --json` prints it. */
+/** A volume that a removed container left behind, as `gc --volumes` lists it. */
 export type LeftOver = {
   volume: string
-  /** The container name of the node whose it was, and its child, unless the node itself had it. */
+  /** The container name of the node that owned it. `child` is absent for the node's own volumes. */
   node: string
   child?: string
-  /** Where it was mounted; empty: nowhere, since it is only a note. */
+  /** Where it was mounted. Empty for a marker volume, which is never mounted. */
   target: string
   cluster: string
-  /** Its node is there and has no container of that child: it may be about to make one. */
+  /** True if the node exists but the child does not: the node may be about to recreate it. */
   isAwaited: boolean
+  /** The marker volumes that describe it, which are removed with it. */
   notes: string[]
 }
 
-/** What removed containers have left; `dangling`: the volumes that no container has. */
+/** Selects the volumes that removed containers left behind. `dangling` names those that no container uses. */
 export const selectLeftovers = (
-  all: readonly DockerVolume[],
+  volumes: readonly DockerVolume[],
   dangling: ReadonlySet<string>,
   containers: readonly ContainerSummary[],
 ): LeftOver[] => {
   const nodes = new Set(
-    containers.flatMap((one) =>
-      [primaryContainerName(one), swarmTaskSlot(one.Labels) ?? []].flat(),
+    containers.flatMap((container) =>
+      [primaryContainerName(container), swarmTaskSlot(container.Labels) ?? []].flat(),
     ),
   )
   const children = new Set(
     containers.map(({ Labels }) => `${Labels[LABEL.child]} of ${childVolumeScope(Labels)}`),
   )
-  const found = new Map<string, LeftOver>()
-  for (const one of findLeftoverVolumes(all).sort(childrenFirst)) {
-    const { name: volume, note, home: node, child, target, cluster } = one
-    const known = found.get(volume)
-    known?.notes.push(note)
-    if (known || !dangling.has(volume)) continue
+  const byName = new Map<string, LeftOver>()
+  for (const leftover of findLeftoverVolumes(volumes).sort(childrenFirst)) {
+    const { name: volume, note, home: node, child, target, cluster } = leftover
+    const existing = byName.get(volume)
+    existing?.notes.push(note)
+    if (existing || !dangling.has(volume)) continue
     const isAwaited = child !== undefined && nodes.has(node) && !children.has(`${child} of ${node}`)
-    const whose = { node, ...(child !== undefined && { child }) }
-    found.set(volume, { volume, ...whose, target, cluster, isAwaited, notes: [note] })
+    const owner = { node, ...(child !== undefined && { child }) }
+    byName.set(volume, { volume, ...owner, target, cluster, isAwaited, notes: [note] })
   }
-  const founded = findFoundingMarkers(all).filter(({ home }) => !nodes.has(home))
+  const foundingMarkers = findFoundingMarkers(volumes).filter(({ home }) => !nodes.has(home))
   return [
-    ...found.values(),
-    ...founded.map(({ name: volume, home: node, cluster }) => {
+    ...byName.values(),
+    ...foundingMarkers.map(({ name: volume, home: node, cluster }) => {
       return { volume, node, target: '', cluster, isAwaited: false, notes: [] }
     }),
   ]
 }
 
-/** A child's volume may be known as one of its node, too. */
+/** A child's volume may also be recorded as its node's; the child's record is the more precise. */
 const childrenFirst = (a: LeftoverVolume, b: LeftoverVolume): number =>
   Number(a.child === undefined) - Number(b.child === undefined)
 
 export const findLeftovers = async (
   docker: Pick<Docker, 'listVolumes' | 'listContainers'>,
 ): Promise<LeftOver[]> => {
-  const all = await docker.listVolumes()
-  if (findLeftoverVolumes(all).length + findFoundingMarkers(all).length === 0) return []
+  const volumes = await docker.listVolumes()
+  if (findLeftoverVolumes(volumes).length + findFoundingMarkers(volumes).length === 0) return []
   const dangling = await docker.listVolumes({ dangling: true })
   const containers = await docker.listContainers({ all: true })
-  return selectLeftovers(all, new Set(dangling.map(({ Name }) => Name)), containers)
+  return selectLeftovers(volumes, new Set(dangling.map(({ Name }) => Name)), containers)
 }
 
-/** Resolves to why it could not be removed. A volume that a container has got meanwhile stays. */
+/** Resolves to the reason if the volume was not removed. A volume that is in use again is kept. */
 export const removeLeftover = async (
   docker: Pick<Docker, 'removeVolume'>,
   { volume, notes }: LeftOver,
@@ -84,10 +85,10 @@ export const removeLeftover = async (
 }
 
 export const describeLeftover = ({ volume, node, child, target }: LeftOver): string => {
-  const whose = child === undefined ? `node ${node}` : `child ${child} of node ${node}`
+  const owner = child === undefined ? `node ${node}` : `child ${child} of node ${node}`
   if (target === '')
-    return `volume ${volume} (marks that the database cluster of ${whose} is already initialized)`
+    return `volume ${volume} (marks that the database cluster of ${owner} is already initialized)`
   if (target === SHARED_DIR)
-    return `volume ${volume} (files that ${whose} shared with its children)`
-  return `volume ${volume} (data of ${whose}, at ${target})`
+    return `volume ${volume} (files that ${owner} shared with its children)`
+  return `volume ${volume} (data of ${owner}, at ${target})`
 }

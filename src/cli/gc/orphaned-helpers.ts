@@ -6,23 +6,23 @@ import { primaryContainerName } from '../engine/nodes.ts'
 
 export type OrphanedHelper = { id: string; container: string; cluster: string; state: string }
 
-/** `serfnode run` needs such a container for less than this. */
-const READING_S = 60
+/** `serfnode run` keeps a `reading` helper for less than this. */
+const MAX_READER_AGE_S = 60
 
-/** Helper containers whose node, or `serfnode run`, is gone. */
+/** Finds helper containers whose node, or whose `serfnode run`, is gone. */
 export const findOrphanedHelpers = async (
   docker: Pick<Docker, 'listContainers'>,
   nowS: number,
 ): Promise<OrphanedHelper[]> => {
-  const all = await docker.listContainers({ all: true })
-  const ids = new Set(all.map(({ Id }) => Id))
-  return all.flatMap((one) => {
-    const { Id, Labels, State, Created } = one
+  const containers = await docker.listContainers({ all: true })
+  const ids = new Set(containers.map(({ Id }) => Id))
+  return containers.flatMap((summary) => {
+    const { Id, Labels, State, Created } = summary
     const { [LABEL.helper]: helper, [LABEL.owner]: owner } = Labels
-    const forgotten = helper === 'reading' && nowS - Created > READING_S
-    const orphan = helper !== undefined && owner !== undefined && !ids.has(owner)
-    if (!forgotten && !orphan) return []
-    const container = primaryContainerName(one)
+    const isStale = helper === 'reading' && nowS - Created > MAX_READER_AGE_S
+    const isOrphaned = helper !== undefined && owner !== undefined && !ids.has(owner)
+    if (!isStale && !isOrphaned) return []
+    const container = primaryContainerName(summary)
     return [{ id: Id, container, cluster: Labels[LABEL.cluster] ?? '', state: State }]
   })
 }
@@ -33,11 +33,11 @@ export const removeOrphanedHelper = async (
   dryRun: boolean,
 ) => {
   const { id, container, state } = helper
-  const shown = { container, state }
+  const report = { container, state }
   try {
     if (!dryRun) await ignoreNotFound(docker.removeContainer(id, { force: true, volumes: true }))
-    return { ...shown, removed: !dryRun }
+    return { ...report, removed: !dryRun }
   } catch (error) {
-    return { ...shown, removed: false, error: describeError(error) }
+    return { ...report, removed: false, error: describeError(error) }
   }
 }

@@ -5,41 +5,41 @@ import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
 import type { LeftOver } from './leftover-volumes.ts'
 
-type Asked = Pick<
+type VolumeInspector = Pick<
   Docker,
   'listVolumes' | 'listImages' | 'createContainer' | 'startContainer' | 'logs' | 'removeContainer'
 >
 
-/** Prints the number of each volume with such files, and what they tell of the node, which is one line. */
+/** For each volume that has a parent.json, prints the volume's index and that one-line file. */
 const SCRIPT =
-  'cd /looked-at; for at in *; do if [ -f "$at/parent.json" ]; then echo "$at $(cat "$at/parent.json")"; fi; done'
-const LOOK_MS = 60_000
+  'cd /volumes; for index in *; do if [ -f "$index/parent.json" ]; then echo "$index $(cat "$index/parent.json")"; fi; done'
+const TIMEOUT_MS = 60_000
 
 /**
- * Volumes in which nodes that are gone had shared files with their children. `docker rm -f` leaves them, and
- * nothing but their content tells whose they are.
+ * Finds the /serfnode volumes of nodes that no longer exist. `docker rm -f` leaves them behind, and only
+ * their content shows whose they were.
  */
-export const findLeftoverSharedVolumes = async (docker: Asked): Promise<LeftOver[]> => {
-  // Notes are among them: no container has one.
+export const findLeftoverSharedVolumes = async (docker: VolumeInspector): Promise<LeftOver[]> => {
+  // Marker volumes are never mounted, so they are among the dangling ones.
   const dangling = await docker.listVolumes({ dangling: true })
-  const noted = new Set(findLeftoverVolumes(dangling).map(({ name }) => name))
-  const unknown = dangling
+  const marked = new Set(findLeftoverVolumes(dangling).map(({ name }) => name))
+  const candidates = dangling
     .map(({ Name }) => Name)
-    .filter((name) => isAnonymousVolume(name) && !noted.has(name))
-  const [image] = unknown.length > 0 ? await docker.listImages({ labels: [LABEL.image] }) : []
+    .filter((name) => isAnonymousVolume(name) && !marked.has(name))
+  const [image] = candidates.length > 0 ? await docker.listImages({ labels: [LABEL.image] }) : []
   if (!image) return []
-  const lines = await lookInto(docker, image.Id, unknown)
+  const lines = await readParentFiles(docker, image.Id, candidates)
   return lines.flatMap(({ text }) => {
-    const at = text.indexOf(' ')
-    const volume = unknown[Number(text.slice(0, at))]
-    const parent = parentIn(text.slice(at))
+    const space = text.indexOf(' ')
+    const volume = candidates[Number(text.slice(0, space))]
+    const parent = parseParent(text.slice(space))
     if (volume === undefined || !parent) return []
     return { ...parent, volume, target: SHARED_DIR, isAwaited: false, notes: [] }
   })
 }
 
-const lookInto = async (
-  docker: Asked,
+const readParentFiles = async (
+  docker: VolumeInspector,
   image: string,
   volumes: readonly string[],
 ): Promise<ContainerLogLine[]> => {
@@ -49,31 +49,31 @@ const lookInto = async (
     Labels: { [LABEL.helper]: 'reading' },
     HostConfig: {
       NetworkMode: 'none',
-      Mounts: volumes.map((name, at) => {
-        return { Type: 'volume', Source: name, Target: `/looked-at/${at}`, ReadOnly: true }
+      Mounts: volumes.map((name, index) => {
+        return { Type: 'volume', Source: name, Target: `/volumes/${index}`, ReadOnly: true }
       }),
-      // Its own volume would be left behind.
+      // Cover the image's own volume, or this container would leave one behind too.
       Tmpfs: { [SHARED_DIR]: 'size=4k' },
     },
   })
   try {
     await docker.startContainer(Id)
     const lines: ContainerLogLine[] = []
-    const signal = AbortSignal.timeout(LOOK_MS)
+    const signal = AbortSignal.timeout(TIMEOUT_MS)
     for await (const line of logLines(docker.logs(Id, { follow: true, signal }))) lines.push(line)
     return lines
   } finally {
-    // Not with its volumes: Podman would take those that are looked at.
+    // Without `volumes: true`, which in Podman would remove the inspected volumes.
     await docker.removeContainer(Id, { force: true })
   }
 }
 
-/** Its cluster is not in there. */
-const parentIn = (text: string): { node: string; cluster: string } | undefined => {
+/** parent.json does not name the cluster. */
+const parseParent = (text: string): { node: string; cluster: string } | undefined => {
   try {
     return { node: String(JSON.parse(text).inspect.Name).slice(1), cluster: '' }
   } catch {
-    // Of another program.
+    // The file belongs to another program.
     return undefined
   }
 }

@@ -14,40 +14,40 @@ import { type Arch, fetchNodeRuntime } from './node-runtime.ts'
 /** The image that nodes are built on. */
 export const SERFNODE_IMAGE = 'serfnode'
 
-/** Debian's own, and the one that this project's scripts make where there is no registry. */
-const BASES = ['debian:trixie-slim', 'serfnode-base:trixie']
+/** The official Debian image, and the one that this project's scripts build where there is no registry. */
+const DEBIAN_IMAGES = ['debian:trixie-slim', 'serfnode-base:trixie']
 
-const ARCHS: Record<string, Arch> = { amd64: 'x64', arm64: 'arm64' }
+const NODE_ARCH_BY_DOCKER_ARCH: Record<string, Arch> = { amd64: 'x64', arm64: 'arm64' }
 
 export const isSerfnodeImage = (name: string): boolean =>
   name === SERFNODE_IMAGE || name === `${SERFNODE_IMAGE}:latest`
 
-type Making = Pick<CommandContext, 'env' | 'err' | 'signal'>
+type BuildEnvironment = Pick<CommandContext, 'env' | 'err' | 'signal'>
 
 /**
- * Makes the image `serfnode` from what this installation holds, if the engine has none. In the image
- * itself there is nothing to make it from: then nothing happens.
+ * Builds the `serfnode` image from this installation's files if the engine does not have it. Does nothing
+ * inside the image itself, which lacks those files.
  */
 export const ensureSerfnodeImage = async (
   docker: Docker,
-  { env, err, signal }: Making,
-  wanted: 'any' | 'of this version' = 'any',
+  { env, err, signal }: BuildEnvironment,
+  required: 'any' | 'of this version' = 'any',
 ): Promise<void> => {
   const dockerfile = findInstalledFile('image/Dockerfile')
   if (dockerfile === undefined) return
-  const found = await docker.inspectImage(SERFNODE_IMAGE)
-  const version = found?.Config.Labels[LABEL.image] ?? ''
-  // An older command on another laptop must not take a host back.
+  const existing = await docker.inspectImage(SERFNODE_IMAGE)
+  const version = existing?.Config.Labels[LABEL.image] ?? ''
+  // Never downgrade: an older CLI on another machine may manage the same host.
   const isOlder = () =>
     version !== VERSION && version.localeCompare(VERSION, 'en', { numeric: true }) < 0
-  if (found && (wanted === 'any' || !isOlder())) return
-  const name = found ? `${SERFNODE_IMAGE} of version ${VERSION}` : SERFNODE_IMAGE
+  if (existing && (required === 'any' || !isOlder())) return
+  const name = existing ? `${SERFNODE_IMAGE} of version ${VERSION}` : SERFNODE_IMAGE
   err.line(`This engine has no image ${name} yet. It is made once, which takes a minute or two.`)
   const progress = createProgress(err)
   const folder = await mkdtemp(join(tmpdir(), 'serfnode-image-'))
   try {
     const root = dirname(dirname(dockerfile))
-    const arch = await archOf(docker)
+    const arch = await engineArch(docker)
     const base = await findBase(docker, env['SERFNODE_BASE'], { progress, signal })
     const control = { note: progress.update, signal }
     const node = await fetchNodeRuntime({ root, folder, arch }, control)
@@ -59,22 +59,22 @@ export const ensureSerfnodeImage = async (
   }
 }
 
-const archOf = async (docker: Docker): Promise<Arch> => {
+const engineArch = async (docker: Docker): Promise<Arch> => {
   const { Arch } = await docker.version()
-  const arch = ARCHS[Arch]
+  const arch = NODE_ARCH_BY_DOCKER_ARCH[Arch]
   if (arch) return arch
   throw new CliError('failed', `make the image ${SERFNODE_IMAGE}: this engine runs on ${Arch}`, {
     hint: 'Serfnode runs on amd64 and arm64',
   })
 }
 
-/** The first of the bases that the engine has; else the first one is pulled. */
+/** The first base image that the engine has. If it has none, pulls the first. */
 const findBase = async (
   docker: Docker,
-  wanted: string | undefined,
+  requested: string | undefined,
   { progress, signal }: { progress: Progress; signal: AbortSignal },
 ): Promise<string> => {
-  const names = wanted ? [wanted] : BASES
+  const names = requested ? [requested] : DEBIAN_IMAGES
   for (const name of names) if ((await docker.inspectImage(name)) !== undefined) return name
   const [name = ''] = names
   progress.update(`pulling ${name}`)

@@ -5,25 +5,25 @@ import { buildImage } from './build-image.ts'
 import { hashImageInputs, listImageFiles, packImageFiles } from './image-files.ts'
 import { type Arch, readNodePin } from './node-runtime.ts'
 
-/** The label with the hash of all that went into an image. */
+/** The label that holds the hash of an image's inputs. */
 export const INPUTS_LABEL = 'io.serfnode.inputs'
 
 export type BaseImageSpec = {
   name: string
   /** A checkout with its bundles, or an installed package. */
   root: string
-  /** The Debian image to build on; the engine has it. */
+  /** The Debian image to build on, which must exist on the engine. */
   base: string
   arch: Arch
-  /** Node's binary on this machine. */
+  /** The local path of the Node.js binary. */
   node: string
-  /** Given when it is not the engine's own. */
+  /** Set only when building for a platform other than the engine's. */
   platform?: string
 }
 
 /**
- * Builds the image that nodes are made of, unless the one of this name was made from the same. `inputs`
- * is the hash of what it is made from.
+ * Builds the base image of all nodes, unless the image of this name was built from the same inputs.
+ * `inputs` in the result is their hash.
  */
 export const buildBaseImage = async (
   docker: Docker,
@@ -31,10 +31,10 @@ export const buildBaseImage = async (
   { note, signal }: { note: (step: string) => void; signal: AbortSignal },
 ): Promise<{ built: boolean; inputs: string }> => {
   const files = await listImageFiles(root)
-  const under = (await docker.inspectImage(base))?.Id ?? base
-  const inputs = await hashImageInputs(files, [under, await readNodePin(root), arch, VERSION])
-  const before = await docker.inspectImage(name)
-  if (before?.Config.Labels[INPUTS_LABEL] === inputs) return { built: false, inputs }
+  const baseId = (await docker.inspectImage(base))?.Id ?? base
+  const inputs = await hashImageInputs(files, [baseId, await readNodePin(root), arch, VERSION])
+  const previous = await docker.inspectImage(name)
+  if (previous?.Config.Labels[INPUTS_LABEL] === inputs) return { built: false, inputs }
   const context = () => packImageFiles([...files, { path: node, name: 'node', mode: 0o755 }])
   const options = {
     tag: name,
@@ -46,14 +46,14 @@ export const buildBaseImage = async (
     if (/^Step \d/.test(stream)) note(stream.trimEnd())
   }
   await buildImage(docker, context, options, { onProgress, signal })
-  if (before) await removeReplaced(docker, before.Id)
+  if (previous) await removeReplaced(docker, previous.Id)
   return { built: true, inputs }
 }
 
-/** The image of before has lost its name. While containers use it, it stays. */
+/** Removes the previous image, now untagged. Docker keeps it while containers use it. */
 const removeReplaced = async (docker: Docker, id: string): Promise<void> => {
-  const found = await docker.inspectImage(id)
-  if (found === undefined || found.RepoTags.length > 0) return
+  const image = await docker.inspectImage(id)
+  if (image === undefined || image.RepoTags.length > 0) return
   await docker.removeImage(id).catch((error: unknown) => {
     if (!isDockerError(error)) throw error
   })

@@ -1,4 +1,4 @@
-/** The bundles that the image runs, `dist/NAME.cjs`, each by the folder of its main.ts in `src`. */
+/** The bundles that the image runs (`dist/NAME.cjs`), each mapped to the folder of its main.ts under `src`. */
 export const BUNDLES = {
   agent: 'agent',
   cli: 'cli',

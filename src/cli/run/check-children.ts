@@ -5,23 +5,23 @@ import type { Progress } from '../output/progress.ts'
 import { describeChildProblem, explainChildren } from './explain-failure.ts'
 import { hasGivenUp, QUICK_CHECK_MS, watchChildren } from './watch-children.ts'
 
-type Wish = {
+type CheckChildrenOptions = {
   timeoutMs: number
-  /** Whether the node is worth nothing without all its children. */
+  /** Whether the start fails unless all children come up. */
   isNeeded: boolean
   progress: Progress
-  /** What to do when they do not come up; `isOver`: one of them is not tried again. */
-  hint(isOver: boolean): string
+  /** The hint to show if they do not come up. `isPermanent` means that a child will not be restarted. */
+  hint(isPermanent: boolean): string
 }
 
 /**
- * Looks at the children of a node that has just come up, and says on stderr which do not. Where they are
- * needed it waits for all of them, and rejects with CliError when they are not up in time.
+ * Checks the children of a node that has just come up, and reports on stderr those that are down. If they
+ * are required, waits for all of them and throws CliError on timeout.
  */
 export const checkChildren = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
-  { timeoutMs, isNeeded, progress, hint }: Wish,
+  { timeoutMs, isNeeded, progress, hint }: CheckChildrenOptions,
   { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<void> => {
   const { isUp, down } = await watchChildren(docker, id, {
@@ -34,9 +34,9 @@ export const checkChildren = async (
   signal.throwIfAborted()
   if (isUp) return
   await explainChildren(docker, down, { err })
-  const [first = 'it came up, but does not run any more'] = down.map(describeChildProblem)
+  const [problem = 'it came up, but does not run any more'] = down.map(describeChildProblem)
   if (isNeeded) {
-    throw new CliError('failed', `start node ${name}: ${first}`, {
+    throw new CliError('failed', `start node ${name}: ${problem}`, {
       hint: hint(down.some(hasGivenUp)),
     })
   }

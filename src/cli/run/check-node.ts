@@ -16,7 +16,7 @@ const readYaml = async (path: string | undefined) => {
   }
 }
 
-const asRecord = (entries: readonly string[]): Record<string, string> =>
+const parseEnvEntries = (entries: readonly string[]): Record<string, string> =>
   Object.fromEntries(
     entries.map((entry): [string, string] => {
       const [name = '', ...value] = entry.split('=')
@@ -24,14 +24,14 @@ const asRecord = (entries: readonly string[]): Record<string, string> =>
     }),
   )
 
-/** The settings that `node` will start with, all checked. Throws ConfigError as the node would. */
+/** Loads and validates the settings that `node` will start with. Throws ConfigError as the node would. */
 export const checkNode = async (
   docker: Docker,
   node: NodeRunSpec,
   imageEnv: string[],
 ): Promise<LoadedSettings> => {
-  const env = { ...asRecord(imageEnv), ...asRecord(node.env) }
-  // The token's file comes by a mount: only the node itself can read it.
+  const env = { ...parseEnvEntries(imageEnv), ...parseEnvEntries(node.env) }
+  // The token file is mounted, so only the running node can read it.
   delete env['SERFNODE_TOKEN_FILE']
   const yaml = await readYaml(node.yaml)
   const mounted = node.volumes.map((volume) => {
@@ -41,7 +41,7 @@ export const checkNode = async (
   return loadImageSettings(docker, { image: node.image, env, mounted, ...(yaml && { yaml }) })
 }
 
-/** Throws CliError `usage` unless nodes can be started of the image. */
+/** Throws CliError `usage` unless the image is based on the Serfnode image. */
 export const assertNodeImage = (name: string, { Config }: ImageInspect): void => {
   if (Config.Labels[LABEL.image] !== undefined) return
   throw new CliError(

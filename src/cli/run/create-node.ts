@@ -18,36 +18,36 @@ export const toContainerCreate = (node: NodeRunSpec): ContainerCreate => {
     ...(node.yaml === undefined ? [] : [`${node.yaml}:/serfnode.yml:ro`]),
   ]
   const anonymous = node.volumes.filter((volume) => !isBind(volume))
-  const asObject = (keys: string[]) => Object.fromEntries(keys.map((key) => [key, {}]))
+  const toKeySet = (keys: string[]) => Object.fromEntries(keys.map((key) => [key, {}]))
   return {
     Image: node.image,
     Env: node.env,
-    Labels: Object.fromEntries(node.labels.map(pair)),
-    ExposedPorts: asObject(Object.keys(bindings)),
-    ...(anonymous.length > 0 && { Volumes: asObject(anonymous) }),
+    Labels: Object.fromEntries(node.labels.map(splitLabel)),
+    ExposedPorts: toKeySet(Object.keys(bindings)),
+    ...(anonymous.length > 0 && { Volumes: toKeySet(anonymous) }),
     HostConfig: {
       NetworkMode: node.network ?? 'default',
       Binds: binds,
       ...(node.privileged && { Privileged: true }),
       PortBindings: bindings,
-      RestartPolicy: restartPolicy(node.restart),
+      RestartPolicy: parseRestartPolicy(node.restart),
     },
   }
 }
 
-const pair = (text: string): [string, string] => {
-  const at = text.indexOf('=')
-  return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)]
+const splitLabel = (text: string): [string, string] => {
+  const equals = text.indexOf('=')
+  return equals < 0 ? [text, ''] : [text.slice(0, equals), text.slice(equals + 1)]
 }
 
-const restartPolicy = (text: string): { Name: string; MaximumRetryCount: number } => {
+const parseRestartPolicy = (text: string): { Name: string; MaximumRetryCount: number } => {
   const [name = 'no', count = '0'] = text.split(':')
   return { Name: name, MaximumRetryCount: Number(count) }
 }
 
 /**
- * Creates the node's container and starts it; what cannot be started is removed again. Resolves to
- * the container's id, or to the host port that turned out to be taken.
+ * Creates and starts the node's container, and removes it again if it does not start. Resolves to its id,
+ * or to the host port that was already taken.
  */
 export const createNode = async (
   docker: Docker,
@@ -67,8 +67,8 @@ export const createNode = async (
     return { id: Id }
   } catch (error) {
     await docker.removeContainer(Id, { force: true, volumes: true })
-    const taken = parsePortConflict(error)
-    if (!taken) throw error
-    return { taken: taken.port, message: taken.message }
+    const conflict = parsePortConflict(error)
+    if (!conflict) throw error
+    return { taken: conflict.port, message: conflict.message }
   }
 }

@@ -20,12 +20,12 @@ export type NodeRunOptions = {
   privileged?: boolean
 }
 
-type Surroundings = { cwd: string; env: NodeJS.ProcessEnv }
+type ShellContext = { cwd: string; env: NodeJS.ProcessEnv }
 
 const RESTART = /^(no|always|unless-stopped|on-failure(:\d+)?)$/
 
-/** The node as the options alone describe it. Throws CliError `usage`. */
-export const desiredNode = (options: NodeRunOptions, around: Surroundings): NodeRunSpec => {
+/** Builds a node's spec from the command-line options alone. Throws CliError `usage`. */
+export const desiredNode = (options: NodeRunOptions, shell: ShellContext): NodeRunSpec => {
   const { image, yaml, name, network, restart, privileged, volume = [], publish = [] } = options
   if (!RESTART.test(restart)) {
     throw new CliError(
@@ -40,29 +40,29 @@ export const desiredNode = (options: NodeRunOptions, around: Surroundings): Node
     image,
     ...(name !== undefined && { name }),
     ...(network !== undefined && { network }),
-    ...(yaml !== undefined && { yaml: resolve(around.cwd, yaml) }),
+    ...(yaml !== undefined && { yaml: resolve(shell.cwd, yaml) }),
     restart,
     ...(privileged && { privileged }),
-    env: environment(options, around.env),
-    // As Docker's own client has it: what begins with a dot is a path from here.
-    volumes: volume.map((one) => {
-      const [source = '', ...rest] = one.split(':')
+    env: toEnvEntries(options, shell.env),
+    // As in Docker's client, a source that starts with a dot is relative to the working directory.
+    volumes: volume.map((mount) => {
+      const [source = '', ...rest] = mount.split(':')
       return source.startsWith('.') && rest.length > 0
-        ? [resolve(around.cwd, source), ...rest].join(':')
-        : one
+        ? [resolve(shell.cwd, source), ...rest].join(':')
+        : mount
     }),
     publish: publish.flatMap(parsePublish),
     labels: options.label ?? [],
   }
 }
 
-const environment = (options: NodeRunOptions, env: NodeJS.ProcessEnv): string[] => {
-  const ofFlags = [
+const toEnvEntries = (options: NodeRunOptions, env: NodeJS.ProcessEnv): string[] => {
+  const fromFlags = [
     ['ROLE', options.role],
     ['PEER', options.peer?.join(',')],
     ['SERFNODE_CLUSTER', options.cluster],
   ].flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]))
-  const given = (options.env ?? []).flatMap((entry) => {
+  const fromEnvOption = (options.env ?? []).flatMap((entry) => {
     if (/^[^=\s]+=/.test(entry)) return [entry]
     if (/[=\s]/.test(entry) || entry === '') {
       throw new CliError('usage', `--env ${JSON.stringify(entry)}: expected NAME=VALUE or NAME`)
@@ -70,44 +70,45 @@ const environment = (options: NodeRunOptions, env: NodeJS.ProcessEnv): string[] 
     const value = env[entry]
     return value === undefined ? [] : [`${entry}=${value}`]
   })
-  const all = [...ofFlags, ...given]
-  const names = all.map((entry) => entry.slice(0, entry.indexOf('=')))
-  const twice = names.find((name, at) => names.indexOf(name) !== at)
-  if (twice !== undefined) throw new CliError('usage', `${twice} is given twice; keep one`)
-  return all
+  const entries = [...fromFlags, ...fromEnvOption]
+  const names = entries.map((entry) => entry.slice(0, entry.indexOf('=')))
+  const duplicate = names.find((name, index) => names.indexOf(name) !== index)
+  if (duplicate !== undefined) throw new CliError('usage', `${duplicate} is given twice; keep one`)
+  return entries
 }
 
-/** Whether ports can be published: a node on another's or the host's network has none of its own. */
+/** A container on the host's network, on another container's or on none cannot publish ports. */
 export const canPublish = (network: string | undefined): boolean =>
   network === undefined || !/^(host|none|container:.*)$/.test(network)
 
 /**
- * What the node publishes besides its gossip: what the user asked for, and the `ports` of its
- * children, except those that the user published otherwise.
+ * The ports that a node publishes for its services: those given with `-p`, and the `ports` of its
+ * children unless `-p` already covers them.
  */
 export const servicePublications = (
-  asked: readonly PortPublication[],
+  requested: readonly PortPublication[],
   { children }: Pick<Settings, 'children'>,
 ): PortPublication[] => {
-  const ofChildren = children
+  const childPorts = children
     .flatMap(({ ports }) => ports)
     .map(({ container, protocol, host, address }) => ({
       port: `${container}/${protocol}`,
       binding: { ...(address && { HostIp: address }), HostPort: host ? String(host) : '' },
     }))
-  const isAsked = (port: string): boolean => asked.some((one) => one.port === port)
-  return [...asked, ...ofChildren.filter(({ port }) => !isAsked(port))]
+  const isRequested = (port: string): boolean =>
+    requested.some((publication) => publication.port === port)
+  return [...requested, ...childPorts.filter(({ port }) => !isRequested(port))]
 }
 
-/** Gossip has the same port inside and outside, since Serf advertises only one. */
+/** Gossip uses the same port in the container and on the host, because Serf advertises only one. */
 export const gossipPublications = (port: number): PortPublication[] =>
   ['tcp', 'udp'].map((protocol) => ({
     port: `${port}/${protocol}`,
     binding: { HostPort: String(port) },
   }))
 
-/** The channel between agents; the node finds out its outside port and advertises it. */
-export const peerPublication = (inside: number, outside: number): PortPublication => ({
-  port: `${inside}/tcp`,
-  binding: { HostPort: String(outside) },
+/** A TCP port between agents. The node discovers the host port and advertises it. */
+export const peerPublication = (containerPort: number, hostPort: number): PortPublication => ({
+  port: `${containerPort}/tcp`,
+  binding: { HostPort: String(hostPort) },
 })

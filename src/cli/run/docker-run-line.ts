@@ -1,13 +1,12 @@
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
-import type { PortPublication } from './publish.ts'
-import { formatPublish } from './publish.ts'
+import { formatPublish, type PortPublication } from './publish.ts'
 
-/** The node to start, in the words of `docker run`. */
+/** A node container in terms of `docker run`. `deploy` hashes this object: renaming a field redeploys every node. */
 export type NodeRunSpec = {
   image: string
   name?: string
   env: string[]
-  /** `-v` as Docker takes it. */
+  /** In the syntax of `-v`. */
   volumes: string[]
   publish: PortPublication[]
   /** `NAME=VALUE` or `NAME`. */
@@ -15,16 +14,16 @@ export type NodeRunSpec = {
   network?: string
   restart: string
   privileged?: boolean
-  /** A YAML file to mount over the image's. */
+  /** A file to mount over the image's serfnode.yml. */
   yaml?: string
-  /** Written into the container before it starts, by their path without the first slash. */
+  /** Files to copy into the container before it starts. Their paths have no leading slash. */
   files?: FileToWrite[]
 }
 
-const quoted = (word: string): string =>
+const shellQuote = (word: string): string =>
   /^[\w@%+=:,./[\]-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
-/** The `docker run` line that starts `node`, fit for a shell; secrets are masked. */
+/** Formats the equivalent `docker run` command, quoted for a shell and with secrets masked. */
 export const formatDockerRun = (node: NodeRunSpec): string => {
   const pairs: [string, string][] = [
     ...(node.name === undefined ? [] : [['--name', node.name] as [string, string]]),
@@ -35,12 +34,12 @@ export const formatDockerRun = (node: NodeRunSpec): string => {
     ...(node.yaml === undefined
       ? []
       : [['-v', `${node.yaml}:/serfnode.yml:ro`] as [string, string]]),
-    ...node.publish.map((one): [string, string] => ['-p', formatPublish(one)]),
+    ...node.publish.map((publication): [string, string] => ['-p', formatPublish(publication)]),
     ...node.env.map((entry): [string, string] => ['-e', maskEnv(entry)]),
   ]
   const words = pairs.filter(([flag, value]) => flag !== '--restart' || value !== 'no').flat()
   const privileged = node.privileged ? ['--privileged'] : []
-  return ['docker', 'run', '-d', ...privileged, ...words, node.image].map(quoted).join(' ')
+  return ['docker', 'run', '-d', ...privileged, ...words, node.image].map(shellQuote).join(' ')
 }
 
 const SECRET_NAME = /PASSW|SECRET|TOKEN|KEY|CREDENTIAL|AUTH/i
@@ -49,14 +48,14 @@ const TOKEN = /SN1-[^\s"',;]*/gi
 const URL_PASSWORD = /(:\/\/[^/\s:@]*:)[^@\s/]+@/g
 
 /**
- * An environment entry as it may be shown: the value masked when the name says that it is a
- * secret, tokens and passwords in URLs masked in any value.
+ * Masks a `NAME=value` entry for display: the whole value if the name suggests a secret, and otherwise
+ * any token or URL password in it.
  */
 export const maskEnv = (entry: string): string => {
-  const at = entry.indexOf('=')
-  if (at < 0) return entry
-  const [name, value] = [entry.slice(0, at), entry.slice(at + 1)]
-  // A path to a secret is none.
+  const equals = entry.indexOf('=')
+  if (equals < 0) return entry
+  const [name, value] = [entry.slice(0, equals), entry.slice(equals + 1)]
+  // The path of a secret is not itself secret.
   if (SECRET_NAME.test(name) && !name.endsWith('_FILE') && value !== '') return `${name}=********`
   return `${name}=${value.replace(TOKEN, 'SN1-********').replace(URL_PASSWORD, '$1********@')}`
 }

@@ -8,21 +8,20 @@ import { createProgramLineFormatter } from '../logs/program-line.ts'
 import type { ReportedChild } from '../node-status.ts'
 import { formatChildReason } from '../output/node-table.ts'
 import { printable } from '../output/printable.ts'
-import type { Screen } from '../output/screen.ts'
-import { warn } from '../output/screen.ts'
+import { type Screen, warn } from '../output/screen.ts'
 import type { NodeStartResult } from './wait-until-up.ts'
 import { fetchNodeStatus, hasFailed } from './watch-children.ts'
 
-const keepsTrying = (name: string): string =>
+const retryingHint = (name: string): string =>
   `it keeps trying; watch it with: serfnode logs -f ${name}; to remove it: serfnode rm ${name}`
 
-const givesUp = (name: string): string =>
+const gaveUpHint = (name: string): string =>
   `it is not tried again; for its log: serfnode logs ${name}; to remove the node: serfnode rm ${name}`
 
-export const nextStepHint = (name: string, isOver: boolean): string =>
-  isOver ? givesUp(name) : keepsTrying(name)
+export const nextStepHint = (name: string, isPermanent: boolean): string =>
+  isPermanent ? gaveUpHint(name) : retryingHint(name)
 
-/** Why a node is not up, its log first; one that ended by itself is removed. */
+/** Prints the log of a node that did not come up and returns the error to throw. Removes a node that has exited. */
 export const explainStartFailure = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
@@ -30,20 +29,20 @@ export const explainStartFailure = async (
   context: Pick<CommandContext, 'err'>,
 ): Promise<CliError> => {
   const phase = result.type === 'late' ? (await fetchNodeStatus(docker, id))?.phase : undefined
-  const slow =
+  const notUpYet =
     phase === undefined ? 'it has not come up yet' : `it has not come up yet (phase: ${phase})`
-  const [first = slow] = result.type === 'late' ? result.warnings : []
+  const [reason = notUpYet] = result.type === 'late' ? result.warnings : []
   if (result.type === 'ended' || result.warnings.length === 0) {
     context.err.line('the last lines of its log:')
     const { err } = context
     await printLogTail(docker, id, { err, lines: 20, render: (text) => renderAgentLine(text, err) })
   }
   if (result.type === 'late') {
-    return new CliError('failed', `start node ${name}: ${first}`, {
-      hint: keepsTrying(name),
+    return new CliError('failed', `start node ${name}: ${reason}`, {
+      hint: retryingHint(name),
     })
   }
-  // It was never a member, so there is nothing to keep, and its restart policy would start it for ever.
+  // It never joined, so there is nothing to keep, and its restart policy would restart it forever.
   await docker.removeContainer(id, { force: true, volumes: true })
   const { exitCode } = result
   const code = exitCode === 2 ? 'configuration' : 'failed'
@@ -52,13 +51,13 @@ export const explainStartFailure = async (
   })
 }
 
-const LINES = 10
+const CHILD_LOG_LINES = 10
 
-/** One child that is not up, in a line: `app: exited with code 1; next try in 2s`. */
+/** One line about a child that is down: `child app: exited with code 1; next try in 2s`. */
 export const describeChildProblem = (child: ReportedChild): string =>
   printable(`child ${child.name}: ${formatChildReason(child, Date.now()) || child.state}`)
 
-/** Says on stderr which children are not up and why, with the end of the log of each that has failed. */
+/** Reports on stderr which children are down and why, with the last log lines of each failed one. */
 export const explainChildren = async (
   docker: Pick<Docker, 'logs'>,
   children: readonly ReportedChild[],
@@ -71,15 +70,16 @@ export const explainChildren = async (
     }
     warn(err, describeChildProblem(child))
     const render = createProgramLineFormatter(err.colours)
-    await printLogTail(docker, child.container, { err, lines: LINES, render }).catch((error) => {
-      // Without an image there is no container, and so no log.
-      if (!isDockerError(error)) throw error
-    })
+    await printLogTail(docker, child.container, { err, lines: CHILD_LOG_LINES, render }).catch(
+      (error) => {
+        // If the image is missing, there is no container and so no log.
+        if (!isDockerError(error)) throw error
+      },
+    )
   }
 }
 
-/** The end of a container's log, on stderr. */
-export const printLogTail = async (
+const printLogTail = async (
   docker: Pick<Docker, 'logs'>,
   id: string,
   { err, lines, render }: { err: Screen; lines: number; render: (text: string) => string },

@@ -5,23 +5,24 @@ import type { MountPoint } from '../../drivers/docker/container-types.ts'
 import type { EngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import { getSelfContainerId } from '../../drivers/docker/self-container.ts'
 
-/** Where an engine has its socket. */
 export const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock'
 
-/** Where `path` of a container lies on the host; undefined when it is in no mount. */
+/** Maps a path in a container to its path on the host. Undefined if it is not inside a mount. */
 export const toHostPath = (
   mounts: readonly Pick<MountPoint, 'Source' | 'Destination'>[],
   path: string,
 ): string | undefined => {
-  const holds = ({ Destination: folder }: { Destination: string }): boolean =>
+  const containsPath = ({ Destination: folder }: { Destination: string }): boolean =>
     path === folder || folder === '/' || path.startsWith(`${folder}/`)
-  const [deepest] = mounts.filter(holds).sort((a, b) => b.Destination.length - a.Destination.length)
+  const [deepest] = mounts
+    .filter(containsPath)
+    .sort((a, b) => b.Destination.length - a.Destination.length)
   return deepest && join(deepest.Source, path.slice(deepest.Destination.length))
 }
 
 /**
- * The host's path of the engine's socket, which a new node has to mount: in a container, ours is
- * only where somebody mounted it.
+ * The host path of the Docker socket, for a new node to mount. If this command runs in a container, its
+ * own socket path is only a mount target.
  */
 export const findHostSocketPath = async (
   docker: Pick<Docker, 'inspectContainer' | 'listContainers'>,
@@ -30,10 +31,10 @@ export const findHostSocketPath = async (
   if (address.type !== 'unix')
     return (address.type === 'ssh' && address.socket) || DEFAULT_DOCKER_SOCKET
   const socketPath = address.path
-  const own = await getSelfContainerId(docker).catch(() => undefined)
-  if (own === undefined) return socketPath
-  // Of another engine than the one we are asked to use: then its paths are ours.
-  const inspect = await docker.inspectContainer(own).catch(() => undefined)
+  const selfId = await getSelfContainerId(docker).catch(() => undefined)
+  if (selfId === undefined) return socketPath
+  // If our container runs on another engine than the one in use, our paths need no mapping.
+  const inspect = await docker.inspectContainer(selfId).catch(() => undefined)
   const real = await realpath(socketPath).catch(() => socketPath)
   const mounts = inspect?.Mounts ?? []
   return toHostPath(mounts, socketPath) ?? toHostPath(mounts, real) ?? socketPath

@@ -5,25 +5,25 @@ import { type LoadedSettings, loadSettings } from '../../spec/node-file/load-set
 
 export type ImageSettingsInput = {
   image: string
-  /** As the node will have it, without the file of its token. */
+  /** The node's environment, without SERFNODE_TOKEN_FILE. */
   env: Record<string, string>
-  /** A YAML that is mounted over the image's. */
+  /** A file that is mounted over the image's serfnode.yml. */
   yaml?: { path: string; text: string }
-  /** Paths in the node that mounts bring in, which the image does not have. */
+  /** Mount targets in the node. Files below them are not in the image. */
   mounted: readonly string[]
 }
 
 const PROJECT_FILE = '/serfnode.yml'
 
 /**
- * The settings that a node of `image` will start with, its own serfnode.yml read out of it. Throws
- * ConfigError, as the node would, but before anything is started.
+ * Loads the settings that a node of `image` will start with, reading serfnode.yml from the image. Throws
+ * ConfigError as the node would, but before anything starts.
  */
 export const loadImageSettings = async (
   docker: Docker,
   { image, env, yaml, mounted }: ImageSettingsInput,
 ): Promise<LoadedSettings> => {
-  // Never started: only a container's files can be read, not an image's.
+  // Docker can read files only from a container, so create one. It is never started.
   const { Id } = await docker.createContainer('', {
     Image: image,
     Labels: { [LABEL.helper]: 'reading' },
@@ -35,8 +35,8 @@ export const loadImageSettings = async (
     const readFile = async (file: string): Promise<string> => {
       const inNode = posix.join('/', posix.relative(posix.dirname(path), file))
       if (mounted.some((target) => inNode === target || inNode.startsWith(`${target}/`))) return ''
-      const found = await docker.readFile(Id, inNode)
-      if (found !== undefined) return found
+      const content = await docker.readFile(Id, inNode)
+      if (content !== undefined) return content
       const hint = yaml ? '; only serfnode.yml itself is mounted: build an image with both' : ''
       const reason = `no ${inNode} in image ${image}${hint}`
       throw Object.assign(new Error(reason), { code: 'ENOENT', reason })

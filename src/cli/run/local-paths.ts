@@ -4,21 +4,21 @@ import { CliError } from '../cli-error.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
 
 /**
- * An engine elsewhere mounts what is there: a YAML of this machine is written into the container, and
- * a volume by a path from here is refused.
+ * A remote engine cannot mount local paths. A local serfnode.yml is copied into the container instead,
+ * and a volume with a relative path is rejected.
  */
 export const withoutLocalPaths = async (
   node: NodeRunSpec,
-  given: readonly string[],
+  volumeOptions: readonly string[],
   address: EngineAddress,
 ): Promise<NodeRunSpec> => {
   if (address.type === 'unix') return node
-  const ours = given.find((volume) => /^\..*:/.test(volume))
-  if (ours !== undefined) {
-    const at = formatEngineAddress(address)
+  const localVolume = volumeOptions.find((volume) => /^\..*:/.test(volume))
+  if (localVolume !== undefined) {
+    const engine = formatEngineAddress(address)
     throw new CliError(
       'usage',
-      `--volume ${ours}: this path is on this machine, but the Docker engine is at ${at}`,
+      `--volume ${localVolume}: this path is on this machine, but the Docker engine is at ${engine}`,
       {
         hint: 'give the absolute path of a folder on that host, or the name of a volume',
       },

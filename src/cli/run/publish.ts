@@ -1,44 +1,48 @@
 import type { PortBinding } from '../../drivers/docker/container-types.ts'
 import { CliError } from '../cli-error.ts'
 
-/** A container port and where it is published: `80/tcp` at `{ HostPort: '8080' }`. */
+/** A container port and its host binding, such as `80/tcp` and `{ HostPort: '8080' }`. */
 export type PortPublication = { port: string; binding: PortBinding }
 
-const SHAPE =
-  /^(?:(?:(?<ip>\[[0-9a-fA-F:.]+\]|\d+\.\d+\.\d+\.\d+):)?(?<host>[\d-]*):)?(?<inside>[\d-]+)(?:\/(?<protocol>tcp|udp))?$/
+const PUBLISH_SYNTAX =
+  /^(?:(?:(?<ip>\[[0-9a-fA-F:.]+\]|\d+\.\d+\.\d+\.\d+):)?(?<host>[\d-]*):)?(?<container>[\d-]+)(?:\/(?<protocol>tcp|udp))?$/
 
 /**
- * Reads one `-p` in Docker's words: `80`, `8080:80`, `127.0.0.1:8080:80/udp`, `8000-8009:80-89`.
+ * Parses one `-p` value: `80`, `8080:80`, `127.0.0.1:8080:80/udp` or `8000-8009:80-89`.
  * Throws CliError `usage`.
  */
 export const parsePublish = (text: string): PortPublication[] => {
-  const groups = SHAPE.exec(text)?.groups
-  if (!groups) throw bad(text, 'expected [IP:][HOST-PORT:]PORT[/udp]')
-  const inside = range(text, groups['inside'] ?? '')
-  const host = groups['host'] ? range(text, groups['host'], 0) : undefined
-  if (host && host.length !== inside.length) throw bad(text, 'the two ranges differ in length')
+  const groups = PUBLISH_SYNTAX.exec(text)?.groups
+  if (!groups) throw invalidPublish(text, 'expected [IP:][HOST-PORT:]PORT[/udp]')
+  const containerPorts = parseRange(text, groups['container'] ?? '')
+  const hostPorts = groups['host'] ? parseRange(text, groups['host'], 0) : undefined
+  if (hostPorts && hostPorts.length !== containerPorts.length)
+    throw invalidPublish(text, 'the two ranges differ in length')
   const ip = groups['ip']?.replace(/^\[|\]$/g, '')
-  return inside.map((port, at) => ({
+  return containerPorts.map((port, index) => ({
     port: `${port}/${groups['protocol'] ?? 'tcp'}`,
-    // Port 0 is Docker's word for any.
-    binding: { ...(ip && { HostIp: ip }), HostPort: host?.[at] ? String(host[at]) : '' },
+    // To Docker, host port 0 means any free port.
+    binding: {
+      ...(ip && { HostIp: ip }),
+      HostPort: hostPorts?.[index] ? String(hostPorts[index]) : '',
+    },
   }))
 }
 
-const range = (text: string, ports: string, least = 1): number[] => {
+const parseRange = (text: string, ports: string, min = 1): number[] => {
   const [from = '', to = from, ...rest] = ports.split('-')
   const [first, last] = [Number(from || Number.NaN), Number(to || Number.NaN)]
-  const valid = (port: number) => Number.isInteger(port) && port >= least && port <= 65_535
-  if (!valid(first) || !valid(last) || last < first || rest.length > 0) {
-    throw bad(text, `${ports} is not a port from 1 to 65535`)
+  const isValid = (port: number) => Number.isInteger(port) && port >= min && port <= 65_535
+  if (!isValid(first) || !isValid(last) || last < first || rest.length > 0) {
+    throw invalidPublish(text, `${ports} is not a port from 1 to 65535`)
   }
-  return Array.from({ length: last - first + 1 }, (_, at) => first + at)
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index)
 }
 
-const bad = (text: string, why: string): CliError =>
-  new CliError('usage', `--publish ${text}: ${why}`)
+const invalidPublish = (text: string, reason: string): CliError =>
+  new CliError('usage', `--publish ${text}: ${reason}`)
 
-/** A publication as `docker run -p` takes it. */
+/** Formats a publication as a `-p` value. */
 export const formatPublish = ({ port, binding }: PortPublication): string => {
   const { HostIp: ip, HostPort: host } = binding
   const address = ip ? `${ip.includes(':') ? `[${ip}]` : ip}:` : ''

@@ -12,70 +12,71 @@ import type { NodeRunSpec } from './docker-run-line.ts'
 import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from './gossip-port.ts'
 import type { PortPublication } from './publish.ts'
 
-/** Ports that are tried when others take them at the same moment, or when the host has them. */
-const MOST_TRIES = 20
-/** When it is not known which one is taken: it may be one that cannot be another. */
-const MOST_UNNAMED = 3
+/** Attempts with other ports, for when a host process or a concurrent start has taken one. */
+const MAX_ATTEMPTS = 20
+/** Fewer attempts if the engine does not name the port, because it may be one that cannot be changed. */
+const MAX_ATTEMPTS_FOR_UNKNOWN_PORT = 3
 
 /**
- * Starts `wanted` with the ports of its children, of gossip and of the peer channel published. When
- * the usual gossip port is taken the next free one is used, inside and out; it may take those of the
- * stopped node `replaced`. Resolves to the container's id and to the node as it was started.
+ * Starts a node and publishes the ports of its children, gossip, the peer channel and the proxy. If the
+ * default gossip port is taken, the next free one is used in the container and on the host. The ports of
+ * the stopped node `replaced` may be reused. Resolves to the container id and the spec as started.
  */
 export const startNode = async (
   docker: Docker,
-  wanted: NodeRunSpec,
+  desired: NodeRunSpec,
   settings: Settings,
   replaced?: string,
 ): Promise<{ id: string; node: NodeRunSpec }> => {
   const { serf_port, peer_port, forwarder_port, insecure, reach } = settings
-  const hasPorts = settings.children.some((one) => [...one.ports, ...one.expose].length > 0)
-  const publish = canPublish(wanted.network) ? servicePublications(wanted.publish, settings) : []
-  const ours = new Set(publish.map(({ port }) => Number.parseInt(port, 10)))
+  const hasPorts = settings.children.some((child) => [...child.ports, ...child.expose].length > 0)
+  const publish = canPublish(desired.network) ? servicePublications(desired.publish, settings) : []
+  const servicePorts = new Set(publish.map(({ port }) => Number.parseInt(port, 10)))
   // A port that the user chose or published is never changed.
-  const chosen = serf_port !== GOSSIP_PORT || wanted.env.some((one) => one.startsWith('SERF_PORT='))
+  const isGossipFixed =
+    serf_port !== GOSSIP_PORT || desired.env.some((entry) => entry.startsWith('SERF_PORT='))
   const taken = await findUsedHostPorts(docker, replaced)
-  for (let tries = 0; ; tries++) {
-    // Inside, the channel has its port already.
-    const port = chosen ? serf_port : firstFreePort(new Set([...taken, peer_port]))
-    const peer = firstFreePort(new Set([...taken, port]), peer_port)
-    const forwarder = firstFreePort(new Set([...taken, port, peer]), forwarder_port)
-    const forOthers = [
-      ...(ours.has(port) ? [] : gossipPublications(port)),
-      ...(ours.has(peer_port) || insecure ? [] : [peerPublication(peer_port, peer)]),
-      ...(hasPorts && !insecure ? [peerPublication(forwarder_port, forwarder)] : []),
+  for (let attempt = 0; ; attempt++) {
+    // The gossip port is also used inside the container, where the peer channel has its port already.
+    const gossip = isGossipFixed ? serf_port : firstFreePort(new Set([...taken, peer_port]))
+    const peer = firstFreePort(new Set([...taken, gossip]), peer_port)
+    const proxy = firstFreePort(new Set([...taken, gossip, peer]), forwarder_port)
+    const clusterPorts = [
+      ...(servicePorts.has(gossip) ? [] : gossipPublications(gossip)),
+      ...(servicePorts.has(peer_port) || insecure ? [] : [peerPublication(peer_port, peer)]),
+      ...(hasPorts && !insecure ? [peerPublication(forwarder_port, proxy)] : []),
     ]
-    // On its own engine others reach it without a port of the host.
-    const own = reach === 'engine' ? [] : forOthers
+    // Nodes on the same engine reach it without host ports.
+    const agentPorts = reach === 'engine' ? [] : clusterPorts
     const node: NodeRunSpec = {
-      ...wanted,
-      env: port === serf_port ? wanted.env : [...wanted.env, `SERF_PORT=${port}`],
-      publish: canPublish(wanted.network) ? [...own, ...publish] : publish,
+      ...desired,
+      env: gossip === serf_port ? desired.env : [...desired.env, `SERF_PORT=${gossip}`],
+      publish: canPublish(desired.network) ? [...agentPorts, ...publish] : publish,
     }
-    const started = await createNode(docker, node)
-    if ('id' in started) return { id: started.id, node }
-    // An engine that does not say which port it is may mean either.
-    const isUnnamed = started.taken === undefined
-    const isGossip = started.taken === port && !ours.has(port)
-    const movesGossip = (isGossip || isUnnamed) && !chosen
-    const movesPeer = (started.taken === peer || isUnnamed) && !ours.has(peer_port)
-    const movesForwarder = started.taken === forwarder || isUnnamed
-    const isOver = tries >= (isUnnamed ? MOST_UNNAMED : MOST_TRIES)
-    if (isOver || !(movesGossip || movesPeer || movesForwarder))
-      throw portTaken(started, isGossip, publish)
-    if (movesGossip) taken.add(port)
+    const result = await createNode(docker, node)
+    if ('id' in result) return { id: result.id, node }
+    // If the engine does not name the port, it may be any of them.
+    const isPortUnknown = result.taken === undefined
+    const isGossip = result.taken === gossip && !servicePorts.has(gossip)
+    const movesGossip = (isGossip || isPortUnknown) && !isGossipFixed
+    const movesPeer = (result.taken === peer || isPortUnknown) && !servicePorts.has(peer_port)
+    const movesProxy = result.taken === proxy || isPortUnknown
+    const isExhausted = attempt >= (isPortUnknown ? MAX_ATTEMPTS_FOR_UNKNOWN_PORT : MAX_ATTEMPTS)
+    if (isExhausted || !(movesGossip || movesPeer || movesProxy))
+      throw portConflictError(result, isGossip, publish)
+    if (movesGossip) taken.add(gossip)
     if (movesPeer) taken.add(peer)
-    if (movesForwarder) taken.add(forwarder)
+    if (movesProxy) taken.add(proxy)
   }
 }
 
-const portTaken = (
+const portConflictError = (
   { taken, message }: { taken: number | undefined; message: string },
   isGossip: boolean,
   publish: readonly PortPublication[],
 ): CliError => {
-  const inside = publish.find(({ binding }) => Number(binding.HostPort) === taken)
-  const port = inside?.port.replace('/tcp', '') ?? 'PORT'
+  const conflicting = publish.find(({ binding }) => Number(binding.HostPort) === taken)
+  const port = conflicting?.port.replace('/tcp', '') ?? 'PORT'
   return new CliError('failed', `start the node: ${message}`, {
     hint: isGossip
       ? 'choose another gossip port: -e SERF_PORT=7950'

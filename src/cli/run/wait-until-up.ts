@@ -5,16 +5,16 @@ import { pause } from '../../lib/time.ts'
 import { parseStatus } from '../node-status.ts'
 import type { Progress } from '../output/progress.ts'
 
-const LOOK_EVERY_MS = 200
+const POLL_MS = 200
 
-/** How the start of a node went. `address` is its `ip:port`. */
+/** The outcome of starting a node. `address` is its `ip:port`. */
 export type NodeStartResult =
   | { type: 'up'; address: string }
   | { type: 'ended'; exitCode: number }
   | { type: 'late'; warnings: string[] }
   | { type: 'interrupted' }
 
-/** Watches a node that was started until it is up, has ended, or `timeoutMs` are over. */
+/** Polls a started node until it is up, has exited, or `timeoutMs` has passed. */
 export const waitUntilUp = async (
   docker: Pick<Docker, 'inspectContainer' | 'readText'>,
   id: string,
@@ -23,12 +23,12 @@ export const waitUntilUp = async (
   const start = performance.now()
   let warnings: string[] = []
   for (;;) {
-    let trouble: unknown
+    let readError: unknown
     try {
-      const found = await inspectIfExists(docker, id)
-      if (!found) return { type: 'ended', exitCode: 1 }
-      const { State } = found
-      // While a restart policy starts it again, its exit code is not known; it soon ends once more.
+      const container = await inspectIfExists(docker, id)
+      if (!container) return { type: 'ended', exitCode: 1 }
+      const { State } = container
+      // While Docker restarts the container its exit code is unknown, but it will soon exit again.
       if (!State.Running || State.Restarting) return { type: 'ended', exitCode: State.ExitCode }
       if ((await docker.readText(id, '/agent_up')) !== undefined) {
         const address = (await docker.readText(id, '/run/serfnode/me'))?.trim()
@@ -38,18 +38,18 @@ export const waitUntilUp = async (
       warnings = status?.warnings ?? []
       progress.update([`node is ${status?.phase ?? 'starting'}`, ...warnings].join('; '))
     } catch (error) {
-      // Its files cannot be read between two starts, nor when it ends while it is read. Engines have many
-      // words for that, so the next look at the container tells.
+      // Reading fails between restarts, and if the container exits meanwhile. Engines report that in many
+      // ways, so let the next poll decide.
       if (!isDockerError(error)) throw error
-      const isPassing = error.retryable || error.code === 'not-found'
-      if (!isPassing && ['unreachable', 'denied'].includes(error.code)) throw error
-      if (!isPassing) trouble = error
+      const isTransient = error.retryable || error.code === 'not-found'
+      if (!isTransient && ['unreachable', 'denied'].includes(error.code)) throw error
+      if (!isTransient) readError = error
     }
     if (signal.aborted) return { type: 'interrupted' }
     if (performance.now() - start > timeoutMs) {
-      if (trouble !== undefined) throw trouble
+      if (readError !== undefined) throw readError
       return { type: 'late', warnings }
     }
-    await pause(LOOK_EVERY_MS, signal)
+    await pause(POLL_MS, signal)
   }
 }

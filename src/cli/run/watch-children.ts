@@ -4,42 +4,42 @@ import { readNodeFile } from '../engine/nodes.ts'
 import { parseStatus, type ReportedChild, type ReportedNodeStatus } from '../node-status.ts'
 import type { Progress } from '../output/progress.ts'
 
-const LOOK_EVERY_MS = 200
-/** A program with a mistake in its settings has ended by then. */
+const POLL_MS = 200
+/** A misconfigured program usually exits within this time. */
 const STEADY_MS = 1_000
-/** So long a look is taken at children for which nobody waits. */
+/** How long to watch children that the command does not wait for. */
 export const QUICK_CHECK_MS = 3_000
 
-type Reading = Pick<Docker, 'readText'>
+type FileReader = Pick<Docker, 'readText'>
 
-/** The status of a node of the engine; undefined while its files cannot be read. */
+/** Reads a node's status file. Undefined while it cannot be read. */
 export const fetchNodeStatus = async (
-  docker: Reading,
+  docker: FileReader,
   id: string,
 ): Promise<ReportedNodeStatus | undefined> =>
   parseStatus(await readNodeFile(docker, id, 'status.json'))
 
-/** Whether all children run: only then a node tells others of its service. */
+/** A node advertises its service address only while all its children are running. */
 export const areChildrenUp = (status: ReportedNodeStatus | undefined): boolean =>
   status?.service_ip !== undefined
 
-/** It has ended at least once, or could not be started. */
+/** Whether the child has exited at least once, or could not be started. */
 export const hasFailed = ({ state, last_reason }: ReportedChild): boolean =>
   state !== 'done' && last_reason !== undefined
 
-/** It is not tried again. */
+/** Whether the node has stopped restarting the child. */
 export const hasGivenUp = ({ state }: Pick<ReportedChild, 'state'>): boolean => state === 'failed'
 
 const isDown = ({ state, health }: ReportedChild): boolean =>
   state !== 'done' && (state !== 'running' || (health?.status ?? 'healthy') !== 'healthy')
 
 /**
- * Watches the children of a node that is up until all of them have run for a moment, or `timeoutMs` are
- * over; with `endsAtFailure`, or until one has failed. Resolves to those that are not up: none are known
- * of a node whose files cannot be read (any more).
+ * Polls a node's children until all have stayed up briefly or `timeoutMs` has passed; with
+ * `endsAtFailure`, also until one fails. `down` lists those that are not up, and is empty if the node's
+ * status cannot be read.
  */
 export const watchChildren = async (
-  docker: Reading,
+  docker: FileReader,
   id: string,
   options: { timeoutMs: number; endsAtFailure: boolean; progress: Progress; signal: AbortSignal },
 ): Promise<{ isUp: boolean; down: ReportedChild[] }> => {
@@ -54,18 +54,18 @@ export const watchChildren = async (
     const { children = [] } = status ?? {}
     const isSteady = children.length === 0 || now - (upSince ?? now) >= STEADY_MS
     if (upSince !== undefined && isSteady) return { isUp: true, down: [] }
-    // One that has just been started again runs, too.
-    const late = children.filter((one) => isDown(one) || hasFailed(one))
-    down = late.length > 0 ? late : children
+    // A child that has just been restarted is running too, so also look at past failures.
+    const suspects = children.filter((child) => isDown(child) || hasFailed(child))
+    down = suspects.length > 0 ? suspects : children
     if (endsAtFailure && down.some(hasFailed)) return { isUp: false, down: down.filter(hasFailed) }
-    // Nothing would change any more.
+    // Such a child is not restarted, so there is no point in waiting.
     if (down.some(hasGivenUp)) return { isUp: false, down: down.filter(hasGivenUp) }
     if (signal.aborted || now - start > timeoutMs) {
       return upSince === undefined ? { isUp: false, down } : { isUp: true, down: [] }
     }
-    // A log would have a line for each start of a child that ends again and again.
-    const whom = down.map(({ name, state }) => (progress.rewrites ? `${name} (${state})` : name))
-    if (progress.rewrites || !endsAtFailure) progress.update(`waiting for ${whom.join(', ')}`)
-    await pause(LOOK_EVERY_MS, signal)
+    // Without a terminal, showing states would log a line for each restart of a crash-looping child.
+    const pending = down.map(({ name, state }) => (progress.rewrites ? `${name} (${state})` : name))
+    if (progress.rewrites || !endsAtFailure) progress.update(`waiting for ${pending.join(', ')}`)
+    await pause(POLL_MS, signal)
   }
 }

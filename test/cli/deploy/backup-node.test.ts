@@ -7,26 +7,26 @@ import { inspectIfExists } from '../../../src/drivers/docker/inspect.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { Labels, realEngine } from '../../drivers/docker/real-engine.ts'
 
-const { docker, prefix, create, run } = realEngine('set-aside')
+const { docker, prefix, create, run } = realEngine('backup-node')
 const DEPLOYED = { ...Labels, [LABEL.deployed]: 'hash' }
 
-describe('a node that a run which was cut off has set aside', () => {
-  test('gets its name back, and those of its children', async () => {
+describe('a backup that an interrupted deploy left behind', () => {
+  test('gets its name back, and so do its children', async () => {
     const id = await create('web_before', { Labels: DEPLOYED })
-    const ofNode = { ...Labels, [LABEL.owner]: id, [LABEL.child]: 'app' }
-    const child = await create('app_before', { Labels: ofNode })
+    const childLabels = { ...Labels, [LABEL.owner]: id, [LABEL.child]: 'app' }
+    const child = await create('app_before', { Labels: childLabels })
     assert.equal((await findDeployedNode(docker, `${prefix}-web`))?.Id, id)
     assert.equal((await docker.inspectContainer(child)).Name, `/${prefix}-app`)
   })
 
-  test('is removed when its successor is there', async () => {
+  test('is removed if its successor exists', async () => {
     const successor = await create('api', { Labels: DEPLOYED })
     const id = await create('api_before', { Labels: DEPLOYED })
     assert.equal((await findDeployedNode(docker, `${prefix}-api`))?.Id, successor)
     assert.equal(await inspectIfExists(docker, id), undefined)
   })
 
-  test('is not one that runs, or that somebody else has made', async () => {
+  test('is not confused with a running container, or one that deploy did not create', async () => {
     await run('db_before', { Labels: DEPLOYED })
     await create('mq_before')
     for (const name of ['db', 'mq']) {

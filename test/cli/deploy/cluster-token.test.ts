@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { extractErrorMessage } from '../../../src/cli/deploy/cluster-token.ts'
 
-test('a node that had to be waited for has complained of nothing', () => {
+test('progress messages of serfnode token are not mistaken for an error', () => {
   const waited = 'waiting up to 20 s for the node to start\n'
   assert.equal(extractErrorMessage(waited), '')
   assert.equal(

@@ -24,7 +24,7 @@ const old = {
   imageEnv: ['PATH=/bin'],
 }
 
-test('the options that a successor lacks are named, variables without their values', () => {
+test('the options that a successor lacks are listed, and variables without their values', () => {
   assert.deepEqual(findDroppedOptions(old, bare, settings), [
     '-v rows:/data',
     '-p 8080:80',
@@ -35,7 +35,7 @@ test('the options that a successor lacks are named, variables without their valu
   ])
 })
 
-test('an option that is given again is not lost, also with another value', () => {
+test('an option that is repeated is not dropped, even with another value', () => {
   const node = {
     ...bare,
     env: ['PASSWORD=other'],
@@ -47,7 +47,7 @@ test('an option that is given again is not lost, also with another value', () =>
   assert.deepEqual(findDroppedOptions(old, node, settings), [])
 })
 
-test('a port of the host is lost when the successor publishes its service at another one', () => {
-  const lost = findDroppedOptions(old, { ...bare, publish: parsePublish('80') }, settings)
-  assert.ok(lost.includes('-p 8080:80'), lost.join())
+test('a host port counts as dropped if the successor publishes the service on another', () => {
+  const dropped = findDroppedOptions(old, { ...bare, publish: parsePublish('80') }, settings)
+  assert.ok(dropped.includes('-p 8080:80'), dropped.join())
 })

@@ -3,14 +3,14 @@ import { test } from 'node:test'
 import { inheritName } from '../../../src/cli/deploy/inherit.ts'
 import type { EngineNode } from '../../../src/cli/engine/nodes.ts'
 
-test('a node has the name of the one that it replaces, unless it has another role or a name of its own', () => {
+test('a node inherits the name of its predecessor, unless it has another role or a NODE_NAME', () => {
   const old = {
     boot: { id: 'db-a.123456', name: 'db-a', role: 'db', cluster: 'shop' },
   } as EngineNode
-  const envOf = (settings: { role: string; node_name?: string }, before?: EngineNode) =>
-    inheritName({ env: ['A=1'] }, { settings, old: before }).env
-  assert.deepEqual(envOf({ role: 'db' }, old), ['A=1', 'NODE_NAME=db-a'])
-  assert.deepEqual(envOf({ role: 'web' }, old), ['A=1'])
-  assert.deepEqual(envOf({ role: 'db', node_name: 'db-{host}' }, old), ['A=1'])
-  assert.deepEqual(envOf({ role: 'db' }), ['A=1'])
+  const resultingEnv = (settings: { role: string; node_name?: string }, predecessor?: EngineNode) =>
+    inheritName({ env: ['A=1'] }, { settings, old: predecessor }).env
+  assert.deepEqual(resultingEnv({ role: 'db' }, old), ['A=1', 'NODE_NAME=db-a'])
+  assert.deepEqual(resultingEnv({ role: 'web' }, old), ['A=1'])
+  assert.deepEqual(resultingEnv({ role: 'db', node_name: 'db-{host}' }, old), ['A=1'])
+  assert.deepEqual(resultingEnv({ role: 'db' }), ['A=1'])
 })

@@ -9,7 +9,7 @@ import { container, fakeEngine, id } from '../engine/fake-engine.ts'
 
 const boot = { id: 'db-a.123456', name: 'db-a', role: 'db', cluster: 'shop' }
 
-describe('the token of a node that is replaced', () => {
+describe('the token of a replaced node', () => {
   const docker = {
     ...fakeEngine([container({})], { [`${id('a')} boot.json`]: boot }),
     exec: async () => ({ exitCode: 0, stdout: 'SN1-x\n', stderr: '' }),
@@ -26,11 +26,11 @@ describe('the token of a node that is replaced', () => {
     return files.map(({ name }) => name)
   }
 
-  test('goes to its successor, which finds the members on other hosts by it', async () => {
+  test('is passed to its successor, which needs it to find members on other hosts', async () => {
     assert.deepEqual(await tokenFor({ volumes: ['/srv/data:/data'] }), [TOKEN_FILE])
   })
 
-  test('does not when the successor has one, or joins another cluster', async () => {
+  test('is not passed on if the successor has a token or joins another cluster', async () => {
     assert.deepEqual(await tokenFor({ volumes: ['/srv/token:/run/secrets/serfnode_token:ro'] }), [])
     assert.deepEqual(await tokenFor({ volumes: ['/srv/secrets:/run/secrets'] }), [])
     assert.deepEqual(await tokenFor({ env: ['PEER=10.0.0.5'] }), [])

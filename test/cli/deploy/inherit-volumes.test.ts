@@ -7,9 +7,9 @@ import { ANONYMOUS, inspected, volume } from '../../runtime/fixtures.ts'
 const SHARED = 'e'.repeat(64)
 const mounts = [volume(ANONYMOUS, '/data'), volume(SHARED, '/serfnode'), volume('named', '/named')]
 
-test('a node in the place of another one has its anonymous volumes, and so has the next', () => {
-  const wanted = { volumes: ['/data', 'named:/named'], labels: ['mine'] }
-  const first = inheritAnonymousVolumes(wanted, inspected({ Mounts: mounts }))
+test('a node inherits the anonymous volumes of its predecessor and passes them on', () => {
+  const desired = { volumes: ['/data', 'named:/named'], labels: ['mine'] }
+  const first = inheritAnonymousVolumes(desired, inspected({ Mounts: mounts }))
   assert.deepEqual(first, {
     volumes: ['named:/named', `${ANONYMOUS}:/data`],
     labels: ['mine', `${LABEL.inherited}=${ANONYMOUS}`],
@@ -20,10 +20,10 @@ test('a node in the place of another one has its anonymous volumes, and so has t
     Config: { ...Config, Labels: { [LABEL.inherited]: ANONYMOUS } },
     HostConfig: { ...HostConfig, Binds: first.volumes },
   })
-  assert.deepEqual(inheritAnonymousVolumes(wanted, second), first)
+  assert.deepEqual(inheritAnonymousVolumes(desired, second), first)
 })
 
-test('a node keeps what it is given in the place of such a volume', () => {
-  const wanted = { volumes: ['other:/data'], labels: [] }
-  assert.equal(inheritAnonymousVolumes(wanted, inspected({ Mounts: mounts })), wanted)
+test('an explicit mount takes precedence over an inherited volume', () => {
+  const desired = { volumes: ['other:/data'], labels: [] }
+  assert.equal(inheritAnonymousVolumes(desired, inspected({ Mounts: mounts })), desired)
 })

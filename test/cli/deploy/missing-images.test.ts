@@ -3,8 +3,8 @@ import { describe, test } from 'node:test'
 import { findMissingImages, imageFingerprints } from '../../../src/cli/deploy/missing-images.ts'
 import type { ImageInspect } from '../../../src/drivers/docker/client.ts'
 
-/** As an engine tells of it: `store` is how that counts ids, `layer` what is in the image. */
-const imageOf = (store: string, layer: string): ImageInspect => ({
+/** An inspect result. The id depends on the image `store`; `layer` stands for the content. */
+const inspectResult = (store: string, layer: string): ImageInspect => ({
   Id: `sha256:${store}-${layer}`,
   RepoTags: [],
   RepoDigests: store === 'containerd' ? [`one@sha256:${layer}`] : [],
@@ -19,46 +19,46 @@ const imageOf = (store: string, layer: string): ImageInspect => ({
 const engine = (store: string, layers: Record<string, string>) => {
   const pulled: string[] = []
   const inspectImage = async (name: string) =>
-    layers[name] === undefined ? undefined : imageOf(store, layers[name])
+    layers[name] === undefined ? undefined : inspectResult(store, layers[name])
   const pullImage = async (name: string) => void pulled.push(name)
   return { pulled, inspectImage, pullImage }
 }
 
-const here = engine('containerd', { node: 'n1', own: 'o2', same: 's1', always: 'a1' })
-const node = { name: 'node', image: imageOf('containerd', 'n1') }
+const local = engine('containerd', { node: 'n1', built: 'o2', same: 's1', always: 'a1' })
+const node = { name: 'node', image: inspectResult('containerd', 'n1') }
 const signal = new AbortController().signal
 const progress = { update: () => {} }
 
-const lacking = async (there: ReturnType<typeof engine>, ...images: string[]) => {
+const missingNames = async (remote: ReturnType<typeof engine>, ...images: string[]) => {
   const children = images.map((image) => ({
     image,
     pull: image === 'always' ? ('always' as const) : ('missing' as const),
   }))
-  const found = await findMissingImages(node, children, { here, there, progress, signal })
-  return found.map(({ name }) => name)
+  const missing = await findMissingImages(node, children, { local, remote, progress, signal })
+  return missing.map(({ name }) => name)
 }
 
-describe('the images that a host lacks', () => {
-  test('are none that it has, though it counts their ids in another way', async () => {
-    const there = engine('overlay2', { node: 'n1', same: 's1' })
-    assert.deepEqual(await lacking(there, 'same'), [])
+describe('the images to transfer to a host', () => {
+  test('exclude those that it has, even if its image store gives them other ids', async () => {
+    const remote = engine('overlay2', { node: 'n1', same: 's1' })
+    assert.deepEqual(await missingNames(remote, 'same'), [])
   })
 
-  test('are those that are here, which no registry is asked for', async () => {
-    const there = engine('containerd', { node: 'n0', own: 'o1' })
-    assert.deepEqual(await lacking(there, 'own', 'same'), ['node', 'own', 'same'])
-    assert.deepEqual(there.pulled, [])
+  test('include local images that differ there, without asking a registry', async () => {
+    const remote = engine('containerd', { node: 'n0', built: 'o1' })
+    assert.deepEqual(await missingNames(remote, 'built', 'same'), ['node', 'built', 'same'])
+    assert.deepEqual(remote.pulled, [])
   })
 
-  test('are pulled there when they are not here, or are to be pulled at each start', async () => {
-    const there = engine('containerd', { node: 'n1', far: 'f1' })
-    assert.deepEqual(await lacking(there, 'far', 'elsewhere', 'always'), [])
-    assert.deepEqual(there.pulled, ['elsewhere', 'always'])
+  test('exclude those that the host can pull, if they are not local or have pull: always', async () => {
+    const remote = engine('containerd', { node: 'n1', remoteOnly: 'f1' })
+    assert.deepEqual(await missingNames(remote, 'remoteOnly', 'elsewhere', 'always'), [])
+    assert.deepEqual(remote.pulled, ['elsewhere', 'always'])
   })
 
-  test('tell a node from one whose child was built anew', async () => {
+  test('have other fingerprints once the image of a child is rebuilt', async () => {
     const run = (layer: string) =>
-      imageFingerprints(node, [{ image: 'own' }], engine('containerd', { own: layer }))
+      imageFingerprints(node, [{ image: 'built' }], engine('containerd', { built: layer }))
     assert.notDeepEqual(await run('o1'), await run('o2'))
     assert.deepEqual(await run('o1'), await run('o1'))
   })

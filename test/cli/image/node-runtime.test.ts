@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { ROOT } from '../../../scripts/setup/paths.ts'
 import { hasIntegrity, readNodePin } from '../../../src/cli/image/node-runtime.ts'
 
-describe('the Node runtime', () => {
+describe('the Node.js runtime', () => {
   test('is pinned for both architectures', async () => {
     const { version, integrity } = await readNodePin(ROOT)
     assert.match(version, /^24\.\d+\.\d+$/)
@@ -11,7 +11,7 @@ describe('the Node runtime', () => {
     assert.notEqual(integrity.x64, integrity.arm64)
   })
 
-  test('is refused when its package is not the pinned one', () => {
+  test('is rejected if its package does not match the pinned hash', () => {
     // printf serfnode | openssl dgst -sha512 -binary | base64
     const integrity =
       'sha512-fxIWhqnSFQ5OPnlhFpCKsuzd7pKyAc8jrEnzmFcBL2232/u7SusdJWwMLwQYoagUc7vyWNfOzgviiwUyJ6tAoQ=='
