@@ -8,13 +8,13 @@ import { docker, tryDocker } from '../support/docker.ts'
 import { untilEqual } from '../support/eventually.ts'
 import { ROOT, readTour, runShown, shapeOf } from '../support/readme.ts'
 
-/** The sh block of the README that contains `part`, a command a line, comments taken off. */
+const GUIDE = readFileSync(join(ROOT, 'docs/getting-started.md'), 'utf8')
+
+/** The commands of the guide's sh block that contains `part`, without their comments. */
 const shBlock = (part: string): string[] => {
-  const blocks = [
-    ...readFileSync(join(ROOT, 'README.md'), 'utf8').matchAll(/```sh\n([\s\S]*?)```/g),
-  ]
+  const blocks = [...GUIDE.matchAll(/```sh\n([\s\S]*?)```/g)]
   const block = blocks.map(([, text = '']) => text).find((text) => text.includes(part))
-  assert.ok(block, `the README has a block with ${part}`)
+  assert.ok(block, `the guide has a block with ${part}`)
   return block
     .trimEnd()
     .split('\n')
@@ -24,20 +24,23 @@ const shBlock = (part: string): string[] => {
 const MY_NODE = join(ROOT, 'my-node')
 const DATA = 'serfnode-example-mysql-data'
 
-/** What somebody who follows the README has, and what the commands in it would change or remove. */
-const inTheWay = async (): Promise<string[]> => {
+/** Leftovers of a reader who followed the guide, which its commands would change or remove. */
+const findConflicts = async (): Promise<string[]> => {
   const list = async (kind: string, ...args: string[]): Promise<string[]> =>
     (await docker(...args)).split('\n').flatMap((name) => (name ? `${kind} ${name}` : []))
-  const names = ['mysql', 'web1', 'web2', 'first'].flatMap((one) => ['--filter', `name=^/${one}$`])
+  const names = ['mysql', 'web1', 'web2', 'first'].flatMap((name) => [
+    '--filter',
+    `name=^/${name}$`,
+  ])
   const containers = ['ps', '-a', '--format', '{{.Names}}']
-  const there = [
+  const conflicts = [
     ...(await list('container', ...containers, ...names)),
     ...(await list('container', ...containers, '--filter', 'label=io.serfnode.cluster=demo')),
     ...(await list('volume', 'volume', 'ls', '-q', '--filter', `name=^${DATA}$`)),
     ...(await list('image', 'images', '--format', '{{.Repository}}', 'my_serfnode')),
     ...(existsSync(MY_NODE) ? [`folder ${MY_NODE}`] : []),
   ]
-  return [...new Set(there)]
+  return [...new Set(conflicts)]
 }
 
 const succeeds = async (command: string): Promise<string> => {
@@ -46,10 +49,10 @@ const succeeds = async (command: string): Promise<string> => {
   return output
 }
 
-describe('the README', () => {
+describe('the getting-started guide', () => {
   let isOurs = false
   before(async () => {
-    const found = await inTheWay()
+    const found = await findConflicts()
     const hint = 'remove them (npm run demo -- --stop) or rename them, then try again'
     assert.deepEqual(found, [], `may be in use, and are left alone: ${found.join(', ')}; ${hint}`)
     isOurs = true
@@ -63,12 +66,12 @@ describe('the README', () => {
     await runShown('npm run demo -- --stop')
   })
 
-  const tour = readTour()
+  const tour = readTour(GUIDE)
   test('has a tour', () => assert.ok(tour.length >= 8))
 
   for (const { command, output } of tour) {
-    test(`shows what really comes of: ${command}`, async () => {
-      // A cluster that has just come up may have more to say in a moment.
+    test(`shows the real output of: ${command}`, async () => {
+      // The output settles shortly after the cluster has come up.
       await untilEqual(
         async () => (await succeeds(command)).split('\n').map(shapeOf).filter(Boolean).sort(),
         output.map(shapeOf).filter(Boolean).sort(),
@@ -77,19 +80,18 @@ describe('the README', () => {
   }
 
   test('shows the YAML that the example really has', () => {
-    const readme = readFileSync(join(ROOT, 'README.md'), 'utf8')
     const yml = readFileSync(join(ROOT, 'examples/mysql-nginx/web/serfnode.yml'), 'utf8')
     for (const line of ['role: web', 'needs: [mysql]', 'image: serfnode-example-nginx']) {
-      assert.ok(readme.includes(line) && yml.includes(line), line)
+      assert.ok(GUIDE.includes(line) && yml.includes(line), line)
     }
   })
 
-  test('makes a node of your own, command by command', async () => {
+  test('builds and runs a node image, command by command', async () => {
     for (const command of shBlock('serfnode init')) await succeeds(command)
     assert.equal(await docker('ps', '-aq', '--filter', 'name=^/first$'), '')
   })
 
-  test('gives a host that has only Docker the command', async () => {
+  test('provides the command on a host that has only Docker', async () => {
     const commands = shBlock('/alias')
     assert.match(await succeeds(commands.join('\n')), /mysql-/)
   })

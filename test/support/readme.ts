@@ -6,8 +6,8 @@ export const ROOT = resolve(import.meta.dirname, '../..')
 
 export type Shown = { command: string; output: string[] }
 
-/** The console blocks below a `tour` mark: every command with the output that stands below it. */
-export const readTour = (text = readFileSync(join(ROOT, 'README.md'), 'utf8')): Shown[] =>
+/** The console blocks below a `tour` mark: every command with the output below it. */
+export const readTour = (text: string): Shown[] =>
   [...text.matchAll(/<!-- tour -->\n```console\n([\s\S]*?)```/g)].flatMap(([, block = '']) => {
     const shown: Shown[] = []
     for (const line of block.trimEnd().split('\n')) {
@@ -26,7 +26,7 @@ export const snippet = (page: string, heading: string, language: string): string
   return found
 }
 
-/** What differs from run to run taken out: numbers, ids, the order of tags, the width of columns. */
+/** Removes what differs between runs: numbers, ids, the order of tags, the width of columns. */
 export const shapeOf = (line: string): string =>
   line
     .replace(/\b\w+=\S+/g, (tags) => tags.split(',').sort().join(','))
@@ -36,22 +36,22 @@ export const shapeOf = (line: string): string =>
     .replace(/\s+/g, ' ')
     .trim()
 
-/** Only ends what would never end: some commands start a whole cluster. */
-const SHOWN_MS = 600_000
+/** Generous, because some commands start a whole cluster. */
+const COMMAND_TIMEOUT_MS = 600_000
 
-/** Runs one command as it stands, in the checkout, and gives its output and exit code. */
+/** Runs a command of the docs verbatim in the checkout. */
 export const runShown = (command: string): Promise<{ code: number; output: string }> =>
   new Promise((done) => {
     const plain = {
       npm_config_loglevel: 'error',
       npm_config_update_notifier: 'false',
-      // Npm turns a wheel on a terminal, where it is not in CI.
+      // Outside CI, npm shows a spinner on a terminal.
       npm_config_progress: 'false',
       NO_COLOR: '1',
     }
     const env = { ...process.env, ...plain, COLUMNS: '100', SHELL: '/bin/sh' }
-    const options = { cwd: ROOT, env, timeout: SHOWN_MS }
-    // On a terminal, as a reader has it.
+    const options = { cwd: ROOT, env, timeout: COMMAND_TIMEOUT_MS }
+    // A reader runs it on a terminal.
     const onTerminal = ['-qec', command, '/dev/null']
     execFile('script', onTerminal, options, (error, stdout) => {
       const code = error ? (typeof error.code === 'number' ? error.code : 1) : 0

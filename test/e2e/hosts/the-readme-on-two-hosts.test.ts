@@ -10,21 +10,21 @@ import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { ROOT } from '../../support/readme.ts'
 
-/** The sh blocks of the section, as they stand. */
+/** The sh blocks of the guide's section on node images. */
 const blocks = (): string[] => {
-  const readme = readFileSync(join(ROOT, 'README.md'), 'utf8')
-  const [section = ''] = (readme.split('\n## Several hosts\n')[1] ?? '').split('\n### ')
+  const guide = readFileSync(join(ROOT, 'docs/guides/adding-hosts.md'), 'utf8')
+  const section = guide.split('\n## Hosts for node images\n')[1] ?? ''
   return [...section.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, text = '']) => text)
 }
 
-describe('the two hosts of the README', { skip: noLab() }, () => {
+describe('the guide to adding hosts', { skip: noLab() }, () => {
   let lab: Lab
   before(async () => {
     lab = await openLab({ hosts: 2, images: [IMAGE, ...exampleImages(MYSQL_NGINX)] })
   })
   after(() => lab?.close())
 
-  test('end in the page that counts visits, command by command', async () => {
+  test('connects the demo app to its database on another host', async () => {
     const [first = '', second = ''] = blocks()
     const printed = await lab.host('h1').exec(['sh', '-ec', first])
     const token = printed.split('\n').at(-1) ?? ''
