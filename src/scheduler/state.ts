@@ -94,7 +94,7 @@ export type HostRecord = HostFacts & {
 export type HostSpec = {
   isDrained?: boolean
   labels?: Readonly<Record<string, string>>
-  /** Set by `serfnode forget`. If the host returns, claims it made up to this time lose to all others. */
+  /** Set by `serfnode host rm`. If the host returns, claims it made up to this time lose to all others. */
   forgottenUntil?: number
 }
 

@@ -60,7 +60,7 @@ const reportUnknownVariables = (env: Environment, diagnostics: Diagnostics): voi
   }
 }
 
-const SEE_HELP = '; see "serfnode run --help" for all of them'
+const SEE_HELP = '; see "serfnode help environment" for all of them'
 
 /** Compares names without their common prefix. `SERFNODE_ROLE` suggests `ROLE`. */
 const suggestVariable = (name: string, known: string[]): string => {

@@ -84,7 +84,7 @@ describe('commands on a remote engine over ssh', { skip: noLab() }, () => {
       'mine',
     ])
     assert.match(started, new RegExp(`^${lab.host('h2').address}:\\d+\n$`))
-    await untilMatch(() => succeed(['--host', remote, 'members']), /from-here +alive/)
+    await untilMatch(() => succeed(['--host', remote, 'members']), /from-here +up/)
     const localPath = await command(['--host', remote, 'run', 'serfnode', '-v', './data:/data'])
     assert.equal(localPath.code, 2)
     assert.match(localPath.stderr, /this path is on this machine/)

@@ -161,7 +161,7 @@ describe('inspecting a node on another host', { skip: noLab() }, () => {
         .host('h1')
         .tryExec(['docker', 'exec', one.container, 'serfnode', 'status', '--node', 'two'])
       assert.equal(failed.code, 1)
-      assert.match(failed.stderr, /ask node two: .*no answer within 10000 ms/)
+      assert.match(failed.stderr, /query node two: .*no answer within 10000 ms/)
       assert.match(failed.stderr, /column CHANNEL/)
       await one.inside('serfnode', 'event', 'deploy', 'small')
       const digest = createHash('sha256').update('small\n').digest('hex')

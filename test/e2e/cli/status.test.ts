@@ -86,7 +86,7 @@ describe('the status of a node', () => {
     await inside(web, 's6-svc', '-wD', '-T', '60000', '-d', '/run/service/serf')
     const bothDown = await status()
     assert.equal(bothDown.serf.state, 'down')
-    assert.match(bothDown.serf.reason, /^ask serf: /)
+    assert.match(bothDown.serf.reason, /^query serf: /)
     assert.equal(bothDown.members, undefined)
     assert.equal(bothDown.children.length, 2)
     await inside(web, 's6-svc', '-u', '/run/service/agent')

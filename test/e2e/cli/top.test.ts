@@ -41,7 +41,7 @@ describe('serfnode top on a terminal', () => {
   test('shows a node until q, adapts to a resize, and restores the terminal', async () => {
     // A resize refreshes at once instead of after the interval of a minute.
     using top = onTerminal(['top', web, '-i', '1m'], { columns: 80, rows: 24 })
-    await untilScreen(top, /^state +up, /m, /^app +running /m, /^cluster .*: 2 alive$/m)
+    await untilScreen(top, /^state +up, /m, /^app +running /m, /^cluster .*: 2 up$/m)
     top.resize({ columns: 40, rows: 6 })
     // Six lines, none too long.
     await untilScreen(top, /… \d+ more lines/, /^.*(\n.{0,40}){5}$/)

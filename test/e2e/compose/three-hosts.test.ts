@@ -67,7 +67,7 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
       await run(h2, 'ps'),
       /shop\/db\.1 +h1 +running +its data stays where serfnode up was called/,
     )
-    assert.match(await run(h2, 'explain', 'web.3'), /running on h[23].*\n +why there: \w/)
+    assert.match(await run(h2, 'explain', 'web.3'), /running on h[23].*\n +placement: \w/)
     assert.match(
       await run(h2, 'what-if', '--kill', 'h1'),
       /^shop\/db\.1 +waits for h1, which has its data\nshop\/web\.1 +h1 -> h[23]$/,
@@ -133,6 +133,16 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     await untilEqual(async () => (await replicasOn([h2, h3])).length, 3)
   })
 
+  test('have one name and one word for their state in every command', async () => {
+    for (const command of [['ps'], ['ps', '--cluster'], ['host', 'ls'], ['members']]) {
+      const text = await untilMatch(() => run(h2, ...command), /\bh1 +(host +)?unreachable/)
+      assert.match(text, /\bh3 +(host +)?up/)
+    }
+    const status = await run(h2, 'status', 'h3')
+    assert.match(status, /^node +h3$/m)
+    assert.match(status, /1 unreachable \(h1\)/)
+  })
+
   test('name the host that a service waits for in logs and restart', async () => {
     for (const command of ['logs', 'restart']) {
       await assert.rejects(run(h2, command, 'db'), /shop\/db\.1 has no container .*: waits for h1/)
@@ -145,7 +155,10 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     await untilEqual(() => h3.exec(['sh', '-ec', listLeftovers]), '')
     assert.equal(await leftoverNetwork(h3.docker), '')
     await untilSettled(h2, 1, 'web')
-    await eventually(() => assert.rejects(run(h2, 'forget', 'h3'), /no service waits for its data/))
+    await untilMatch(() => run(h2, 'host', 'ls'), /^h3 +left /m)
+    await eventually(() =>
+      assert.rejects(run(h2, 'host', 'rm', 'h3'), /no service waits for its data/),
+    )
     await run(h2, 'forget', 'h3', '--yes')
     await assert.rejects(run(h2, 'leave'), /no other host is up/)
     assert.match(await fetchShop(h2), /^two /)

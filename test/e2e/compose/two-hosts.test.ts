@@ -50,13 +50,21 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  test('are joined by deploy without losing a request, and the built image is copied', async () => {
-    assert.deepEqual(lostRequests(await recordRequests(h1, deploy)), [])
+  test('are joined by host add without losing a request, and the built image is copied', async () => {
+    const add = () => run(h1, 'host', 'add', `root@${h2.address}`)
+    assert.deepEqual(lostRequests(await recordRequests(h1, add)), [])
     await untilEqual(
       () => h2.docker('images', '-q', 'my-web'),
       await h1.docker('images', '-q', 'my-web'),
     )
     await untilEqual(() => fetchShop(h2), await fetchShop(h1))
+  })
+
+  test('stay as they are when deploy, the older spelling, is run again', async () => {
+    const nodeId = () => h2.docker('inspect', '--format', '{{.Id}}', 'serfnode-host')
+    const before = await nodeId()
+    await deploy()
+    assert.equal(await nodeId(), before)
   })
 
   test('run commands on a replica of the other host', async () => {

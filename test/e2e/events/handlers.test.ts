@@ -179,7 +179,7 @@ children: {deaf: {image: '${BASE}', command: sleep 1d}}`,
       assert.equal((who?.p50_ms ?? 0) > 0, true)
     })
     const table = () => inside(a, 'serfnode', 'handlers')
-    assert.match(await table(), /^NAME +HEARS +STATE +RUNS +FAILED +QUEUE +/)
+    assert.match(await table(), /^NAME +EVENTS +STATE +RUNS +FAILED +QUEUE +/)
     await untilMatch(table, /^state\.ts +user:add, query:sum, .* idle /m)
   })
   test('receive the stop event of the node', async () => {

@@ -41,8 +41,8 @@ describe('npm run demo', { skip }, () => {
 
   test('starts the cluster and prints a report', async () => {
     const report = await demo()
-    assert.match(report, /mysql-\w{6}\s+mysql\s+alive/)
-    assert.equal(report.match(/web-\w{6}\s+web\s+alive/g)?.length, 2)
+    assert.match(report, /mysql-\w{6}\s+mysql\s+up/)
+    assert.equal(report.match(/web-\w{6}\s+web\s+up/g)?.length, 2)
     const [, address] = /in app_app_web2: mysql -> ([\d.]+)/.exec(report) ?? []
     const page = `"db_address": "${address}", "hits": 1`
     assert.equal(report.split(page).length - 1, 2, 'written through one node, read through another')

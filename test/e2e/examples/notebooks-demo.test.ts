@@ -38,7 +38,7 @@ describe(DEMO, () => {
   test('prints the transferred numbers and links to the notebooks', async () => {
     const report = await demo()
     for (const role of ['ipython1', 'ipython2', 'rabbit']) {
-      assert.match(report, new RegExp(`${role}-\\w{6} +${role} +alive`))
+      assert.match(report, new RegExp(`${role}-\\w{6} +${role} +up`))
     }
     assert.match(
       report,

@@ -20,7 +20,7 @@ const untilReach = (node: LabNode, reach: 'engine' | 'hosts') =>
 const untilChannelOk = (from: LabNode, role: string) =>
   untilMatch(
     () => from.inside('serfnode', 'members'),
-    new RegExp(`^${role}-\\S+ .* alive .* ok `, 'm'),
+    new RegExp(`^${role}-\\S+ .* up .* ok `, 'm'),
   )
 
 const addressOn = (host: LabHost, container: string, network = 'bridge') => {

@@ -83,7 +83,7 @@ describe('two hosts', { skip: noLab() }, () => {
             const status = await node.inside('serfnode', 'status')
             assert.match(
               status,
-              /this node sees 1 of 2 members; \S+ last seen \d+s ago, cut or dead/,
+              /this node sees 1 of 2 members; \S+ unreachable for \d+s \(no answer\)/,
             )
           },
           { every: 500 },

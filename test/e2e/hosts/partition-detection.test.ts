@@ -54,9 +54,9 @@ describe('partition detection on three hosts', { skip: noLab() }, () => {
       const status = (index: number) => nodeAt(index).inside('serfnode', 'status')
       await untilMatch(
         () => status(0),
-        /this node sees 2 of 3 members; n3-\S+ last seen \d+s ago, (cut or dead|not reached)/,
+        /this node sees 2 of 3 members; n3-\S+ unreachable for \d+s \((no answer|only other members reach it)\)/,
       )
-      await untilMatch(() => status(2), /this node itself is cut off/)
+      await untilMatch(() => status(2), /this node itself is isolated/)
       await lab.heal()
       await untilConnected(nodes)
     })

@@ -33,7 +33,7 @@ const invalid: Record<string, [Record<string, string>, ...string[]]> = {
   ],
   'an unknown variable': [
     { SERFNODE_FOO: '' },
-    'environment: unknown variable SERFNODE_FOO; see "serfnode run --help" for all of them',
+    'environment: unknown variable SERFNODE_FOO; see "serfnode help environment" for all of them',
   ],
   'one port for gossip and the peer channel': [
     { SERFNODE_PEER_PORT: '7946' },

@@ -78,7 +78,7 @@ export const resolveEngine = async (
   const where = existsSync(config) ? config : `${config}, which is not there`
   throw new DockerError('bad-address', `there is no context ${name} in ${where}`, {
     facts: {
-      hint: 'serfnode hosts lists them; docker context create NAME --docker host=ssh://USER@HOST',
+      hint: 'serfnode context ls lists them; docker context create NAME --docker host=ssh://USER@HOST',
     },
   })
 }
