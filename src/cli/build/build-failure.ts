@@ -15,12 +15,12 @@ const unsupportedFeatureHint = (message: string, dockerfile: string): string | u
   const mayBeHeredoc = /unknown instruction/i.test(message)
   const line = Number(/line (\d+)/.exec(message)?.[1] ?? Number.POSITIVE_INFINITY)
   const feature = findBuildkitFeatures(dockerfile).findLast(
-    ({ what, line: featureLine }) =>
+    ({ snippet, line: featureLine }) =>
       featureLine <= line &&
-      (flag ? what.includes(` --${flag}`) : mayBeHeredoc && what.includes('<<')),
+      (flag ? snippet.includes(` --${flag}`) : mayBeHeredoc && snippet.includes('<<')),
   )
   if (!feature) return undefined
-  const location = `Dockerfile:${feature.line}: ${feature.what}`
+  const location = `Dockerfile:${feature.line}: ${feature.snippet}`
   if (buildkitFlag)
     return `${location}: needs BuildKit, which this engine does not have: update Docker there`
   if (findSyntaxDirective(dockerfile)) return undefined

@@ -2,7 +2,7 @@
 export type BuildkitFeature = {
   line: number
   /** `RUN --mount=type=cache,target=/c`, `COPY <<EOF`, `ARG TARGETARCH`. */
-  what: string
+  snippet: string
 }
 
 const DIRECTIVE = /^\s*#\s*(\w+)\s*=\s*(\S+)/
@@ -64,7 +64,7 @@ export const findBuildkitFeatures = (dockerfile: string): BuildkitFeature[] => {
   const continuation = directives.get('escape')?.value === '`' ? /`[ \t]*$/ : /\\[ \t]*$/
   const features: BuildkitFeature[] = []
   if (syntax && !STANDARD_SYNTAX.test(syntax.value)) {
-    features.push({ line: syntax.line, what: `syntax=${syntax.value}` })
+    features.push({ line: syntax.line, snippet: `syntax=${syntax.value}` })
   }
   for (let index = 0; index < lines.length; ) {
     const line = index + 1
@@ -80,13 +80,13 @@ export const findBuildkitFeatures = (dockerfile: string): BuildkitFeature[] => {
     }
     const [, word = '', rest = ''] = /^\s*(?:ONBUILD\s+)?(\w+)\s+(.*)$/is.exec(text) ?? []
     const name = word.toUpperCase()
-    for (const what of instructionFeatures(name, rest))
-      features.push({ line, what: `${name} ${what}` })
+    for (const snippet of instructionFeatures(name, rest))
+      features.push({ line, snippet: `${name} ${snippet}` })
     if (!['RUN', 'COPY', 'ADD'].includes(name) || rest.startsWith('[')) continue
     for (const heredoc of rest.matchAll(HEREDOC)) {
       const end = findHeredocEnd(lines, index, heredoc)
       if (end === undefined) break
-      features.push({ line, what: `${name} ${heredoc[0].trim()}` })
+      features.push({ line, snippet: `${name} ${heredoc[0].trim()}` })
       index = end
     }
   }
@@ -96,8 +96,8 @@ export const findBuildkitFeatures = (dockerfile: string): BuildkitFeature[] => {
 /** Warns about secret and ssh mounts, which only `docker buildx build` can supply. The step may fail or misbehave. */
 export const unsupportedMountWarnings = (features: readonly BuildkitFeature[]): string[] =>
   features
-    .filter(({ what }) => /^RUN --mount=\S*\btype=(secret|ssh)\b/.test(what))
+    .filter(({ snippet }) => /^RUN --mount=\S*\btype=(secret|ssh)\b/.test(snippet))
     .map(
-      ({ line, what }) =>
-        `Dockerfile:${line}: ${what}: serfnode build has no secrets and no ssh keys to give; build with: docker buildx build --secret ... --ssh ...`,
+      ({ line, snippet }) =>
+        `Dockerfile:${line}: ${snippet}: serfnode build cannot supply secrets or ssh keys; build with: docker buildx build --secret ... --ssh ...`,
     )

@@ -10,8 +10,8 @@ export type PlannedHandlers = ProjectHandlers & {
 }
 
 const INSTALL_COMMAND = 'npm install -D esbuild typescript @types/node'
-const NO_BUNDLER_WARNING = `esbuild is not installed: handler modules are copied as they are, without a check and without the packages that they import; to have both: ${INSTALL_COMMAND}`
-const NO_COMPILER_WARNING = `the types of handler modules are not checked, which needs typescript and @types/node: ${INSTALL_COMMAND}`
+const NO_BUNDLER_WARNING = `esbuild is not installed: handler modules are copied unchecked and without the packages that they import; to bundle and check them: ${INSTALL_COMMAND}`
+const NO_COMPILER_WARNING = `the types of handler modules are not checked, because typescript or @types/node is missing: ${INSTALL_COMMAND}`
 
 /** Finds, bundles and type-checks a project's handlers. Throws ConfigError for errors in modules. */
 export const planHandlers = async (

@@ -10,14 +10,14 @@ import { markLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { nodeStopTimeoutS } from '../engine/stop-timeout.ts'
 import type { UndoLog } from './undo-log.ts'
 
-const ASIDE = '_before'
-/** Ten seconds in all; then the successor takes other ports. */
-const RELAY_LOOKS = 100
-const RELAY_MS = 100
+const BACKUP_SUFFIX = '_before'
+/** Ten seconds in total; after that the successor takes other ports. */
+const RELAY_POLL_COUNT = 100
+const RELAY_POLL_MS = 100
 
 /**
- * Stops a node that is to be replaced, and frees its container name and those of its children.
- * Resolves to a function that removes it. Until then it can be brought back as it was.
+ * Stops a node that is about to be replaced, and renames it and its children to free their names.
+ * Resolves to a function that removes the backup; until then, `undo` can restore it.
  */
 export const backUpNode = async (
   docker: Docker,
@@ -29,44 +29,46 @@ export const backUpNode = async (
   await stopNodeContainer(docker, id, timeoutS)
   await removeRelay(docker, id)
   const children = await inspectChildren(docker, id)
-  // The children of the new node go on with them.
+  // Mark the children's anonymous volumes so that the new node's children inherit them.
   for (const child of children) await markLeftoverVolumes(docker, toObservedContainer(child))
-  const all = [id, ...children.map(({ Id }) => Id)]
-  for (const one of all) {
-    const now = (await docker.inspectContainer(one)).Name.slice(1)
-    undo.add(`container ${now}`, () => docker.renameContainer(one, now))
-    await docker.renameContainer(one, `${now}${ASIDE}`)
+  const containerIds = [id, ...children.map(({ Id }) => Id)]
+  for (const containerId of containerIds) {
+    const originalName = (await docker.inspectContainer(containerId)).Name.slice(1)
+    undo.add(`container ${originalName}`, () => docker.renameContainer(containerId, originalName))
+    await docker.renameContainer(containerId, `${originalName}${BACKUP_SUFFIX}`)
   }
   return () => removeNode(docker, id, { volumes: false })
 }
 
-/** It ends with its node, but holds the ports that the successor wants until the engine has removed it. */
+/** The relay exits with its node, but holds the ports that the successor needs until Docker removes it. */
 const removeRelay = async (docker: Docker, node: string): Promise<void> => {
-  for (let looks = 0; looks < RELAY_LOOKS; looks++) {
+  for (let attempt = 0; attempt < RELAY_POLL_COUNT; attempt++) {
     if ((await removeHelpers(docker, node)) === 0) return
-    await pause(RELAY_MS)
+    await pause(RELAY_POLL_MS)
   }
 }
 
 /**
- * Cleans up after an interrupted run: a node that is still set aside gets its names back, or is
- * removed when there is a successor. Resolves to the one that has the name now.
+ * Cleans up after an interrupted run: restores the names of a backed-up node, or removes it if it has
+ * a successor. Resolves to the container that now has the name.
  */
 export const recoverBackup = async (
   docker: Docker,
   name: string,
   successor: ContainerInspect | undefined,
 ): Promise<ContainerInspect | undefined> => {
-  const old = await inspectIfExists(docker, `${name}${ASIDE}`)
-  // A running node was never set aside: it just has such a name.
-  if (!old || old.State.Running || old.Config.Labels[LABEL.deployed] === undefined) return successor
+  const backup = await inspectIfExists(docker, `${name}${BACKUP_SUFFIX}`)
+  // A running container is not a backup; its name just happens to have the suffix.
+  if (!backup || backup.State.Running || backup.Config.Labels[LABEL.deployed] === undefined)
+    return successor
   if (successor) {
-    await removeNode(docker, old.Id, { volumes: false })
+    await removeNode(docker, backup.Id, { volumes: false })
     return successor
   }
-  // The node comes last: by its name the next run would find the others.
-  for (const { Id, Name } of [...(await inspectChildren(docker, old.Id)), old]) {
-    if (Name.endsWith(ASIDE)) await docker.renameContainer(Id, Name.slice(1, -ASIDE.length))
+  // Rename the node last: if this is interrupted too, the next run finds the children through it.
+  for (const { Id, Name } of [...(await inspectChildren(docker, backup.Id)), backup]) {
+    if (Name.endsWith(BACKUP_SUFFIX))
+      await docker.renameContainer(Id, Name.slice(1, -BACKUP_SUFFIX.length))
   }
-  return docker.inspectContainer(old.Id)
+  return docker.inspectContainer(backup.Id)
 }

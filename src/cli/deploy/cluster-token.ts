@@ -34,7 +34,7 @@ export const findClusterToJoin = async (
       'usage',
       `join ${address}: no node on this Docker engine is in that cluster, so its token is not known`,
       {
-        hint: 'print the token with "serfnode token" on any node of that cluster, and give it with --token-file FILE',
+        hint: 'print the token with "serfnode token" on any node of that cluster, and pass it with --token-file FILE',
       },
     )
   }

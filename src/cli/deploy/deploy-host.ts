@@ -93,11 +93,13 @@ const waitUntilReady = async (
     progress.done()
     if (host)
       return err.line(
-        printable(`${host.name} shares the work; to move replicas there: serfnode rebalance`),
+        printable(
+          `${host.name} has joined the cluster; to move replicas to it: serfnode rebalance`,
+        ),
       )
     throw new CliError(
       'failed',
-      'the node runs there, but this host does not see it in the cluster',
+      'the node is running there, but this host does not see it in the cluster',
       {
         hint: 'open the ports 7946 (TCP and UDP), 7947 and 7840 between the hosts',
       },
@@ -106,7 +108,10 @@ const waitUntilReady = async (
 }
 
 /** Drains a host and removes it from the cluster. Resolves to false if the machine is not a host. */
-export const stopHost = async (remote: Docker, context: CommandContext): Promise<boolean> => {
+export const removeDeployedHost = async (
+  remote: Docker,
+  context: CommandContext,
+): Promise<boolean> => {
   const hostId = await drainAndRemoveHost(remote, context)
   if (hostId === undefined) return false
   const localHost = await findHost(context)

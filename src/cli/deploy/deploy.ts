@@ -36,7 +36,7 @@ const assertSameArchitecture = async (
     'usage',
     `${name} is built for ${image.Architecture}, but ${hostName} is ${Arch}`,
     {
-      hint: 'build the image for that processor, or on a machine that has one',
+      hint: 'build the image for that architecture, or on a machine that has it',
     },
   )
 }

@@ -60,7 +60,7 @@ const startExisting = async (
   await docker.startContainer(id)
   const { exitCode, stdout, stderr } = await docker.exec(id, { cmd: ['/me'], timeoutMs })
   if (exitCode === 0) return stdout.trim()
-  throw new CliError('failed', `node ${name} runs there but is not up: ${stderr.trim()}`, {
+  throw new CliError('failed', `node ${name} is running there but is not up: ${stderr.trim()}`, {
     hint: `see why with: serfnode --host ssh://USER@HOST logs ${name}`,
   })
 }
@@ -83,6 +83,6 @@ export const ensureNode = async (
   const token = { name: TOKEN_FILE, content: `${cluster.token}\n`, mode: 0o400 }
   const labels = [...node.labels, `${LABEL.deployed}=${hashDeployment(deployment)}`]
   const labelled = { ...node, labels, files: cluster.token ? [token] : [] }
-  const replacement = { node: labelled, settings, timeoutMs, before: existing?.Id }
+  const replacement = { node: labelled, settings, timeoutMs, oldNodeId: existing?.Id }
   return (await replaceNode(docker, replacement, session, context)).address
 }

@@ -6,7 +6,7 @@ import type { Progress } from '../output/progress.ts'
 
 /** The script's own exit codes. Any other comes from apt. */
 const EXIT_CODES: Record<number, [what: string, hint: string]> = {
-  80: ['the host runs neither Debian nor Ubuntu', 'install Docker on it by hand'],
+  80: ['the host runs neither Debian nor Ubuntu', 'install Docker on it manually'],
   81: [
     'this user needs a password to become root',
     'log in as root, or let the user become root without a password: echo "USER ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/USER',
@@ -22,7 +22,7 @@ const EXIT_CODES: Record<number, [what: string, hint: string]> = {
  */
 export const INSTALL_SCRIPT = `
 main() {
-  if docker version >/dev/null 2>&1; then echo 'Docker is installed already'; exit 0; fi
+  if docker version >/dev/null 2>&1; then echo 'Docker is already installed'; exit 0; fi
   . /etc/os-release
   case " $ID $ID_LIKE " in *' debian '*|*' ubuntu '*) ;; *) exit 80 ;; esac
   as_root=

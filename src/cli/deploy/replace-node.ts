@@ -21,7 +21,7 @@ import { findDroppedOptions } from './dropped-options.ts'
 import { inheritAnonymousVolumes, inheritName, inheritToken } from './inherit.ts'
 import type { UndoLog } from './undo-log.ts'
 
-const REMOVED_HINT = 'the new node was removed again'
+const REMOVED_HINT = 'the new node was removed'
 const TIMEOUT_HINT = `${REMOVED_HINT}; to wait longer, add: --timeout 5m`
 
 const failureHint = (hasGivenUp: boolean): string => (hasGivenUp ? REMOVED_HINT : TIMEOUT_HINT)
@@ -35,7 +35,7 @@ type NodeReplacement = {
   /** Whether to wait until all children are up. */
   wait?: boolean | undefined
   /** The container id of the node to replace. */
-  before?: string | undefined
+  oldNodeId?: string | undefined
 }
 
 /** Whether a node and all its children are running. */
@@ -69,29 +69,29 @@ const replacementWarnings = async (
  */
 export const replaceNode = async (
   docker: Docker,
-  { node, settings, timeoutMs, wait = false, before }: NodeReplacement,
+  { node, settings, timeoutMs, wait = false, oldNodeId }: NodeReplacement,
   { undo, progress }: DeploySession,
   context: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<{ id: string; address: string }> => {
   const { name } = node
-  const status = before === undefined ? undefined : await fetchNodeStatus(docker, before)
+  const status = oldNodeId === undefined ? undefined : await fetchNodeStatus(docker, oldNodeId)
   const requiresChildren =
-    wait || (before !== undefined && (await isFullyUp(docker, before, status)))
+    wait || (oldNodeId !== undefined && (await isFullyUp(docker, oldNodeId, status)))
   let spec = node
   let replaced: { old: ContainerInspect; wasDrained: boolean } | undefined
   let removeOld: (() => Promise<void>) | undefined
-  if (before !== undefined) {
+  if (oldNodeId !== undefined) {
     // The old node can be asked for its name and token only while it is running.
-    const old = (await findNodes(docker)).find(({ containerId }) => containerId === before)
+    const old = (await findNodes(docker)).find(({ containerId }) => containerId === oldNodeId)
     spec = await inheritToken(docker, inheritName(node, { settings, old }), { settings, old })
-    removeOld = await backUpNode(docker, { id: before, name }, undo)
+    removeOld = await backUpNode(docker, { id: oldNodeId, name }, undo)
     replaced = {
-      old: await docker.inspectContainer(before),
+      old: await docker.inspectContainer(oldNodeId),
       wasDrained: status?.phase === 'drained',
     }
     spec = inheritAnonymousVolumes(spec, replaced.old)
   }
-  const { id, node: started } = await startNode(docker, spec, settings, before)
+  const { id, node: started } = await startNode(docker, spec, settings, oldNodeId)
   undo.add(`node ${name}`, async () => {
     // Keep the volumes: its children may be using the data of the old ones.
     if (await inspectIfExists(docker, id)) await removeNode(docker, id, { volumes: false })
@@ -114,7 +114,7 @@ export const replaceNode = async (
   if (result.type === 'interrupted') throw signal.reason
   if (result.type !== 'up') {
     const failure = await explainStartFailure(docker, { id, name }, result, context)
-    if (result.type === 'ended') throw failure
+    if (result.type === 'exited') throw failure
     throw new CliError('failed', failure.message, {
       hint: TIMEOUT_HINT,
     })
@@ -122,7 +122,7 @@ export const replaceNode = async (
   const remainingMs = timeoutMs - (performance.now() - startTime)
   const children = {
     timeoutMs: remainingMs,
-    isNeeded: requiresChildren,
+    requireAll: requiresChildren,
     progress,
     hint: failureHint,
   }

@@ -9,7 +9,7 @@ import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { primaryContainerName } from '../engine/nodes.ts'
 
 /** A volume that a removed container left behind, as `gc --volumes` lists it. */
-export type LeftOver = {
+export type CollectableVolume = {
   volume: string
   /** The container name of the node that owned it. `child` is absent for the node's own volumes. */
   node: string
@@ -20,7 +20,7 @@ export type LeftOver = {
   /** True if the node exists but the child does not: the node may be about to recreate it. */
   isAwaited: boolean
   /** The marker volumes that describe it, which are removed with it. */
-  notes: string[]
+  markers: string[]
 }
 
 /** Selects the volumes that removed containers left behind. `dangling` names those that no container uses. */
@@ -28,7 +28,7 @@ export const selectLeftovers = (
   volumes: readonly DockerVolume[],
   dangling: ReadonlySet<string>,
   containers: readonly ContainerSummary[],
-): LeftOver[] => {
+): CollectableVolume[] => {
   const nodes = new Set(
     containers.flatMap((container) =>
       [primaryContainerName(container), swarmTaskSlot(container.Labels) ?? []].flat(),
@@ -37,21 +37,21 @@ export const selectLeftovers = (
   const children = new Set(
     containers.map(({ Labels }) => `${Labels[LABEL.child]} of ${childVolumeScope(Labels)}`),
   )
-  const byName = new Map<string, LeftOver>()
+  const byName = new Map<string, CollectableVolume>()
   for (const leftover of findLeftoverVolumes(volumes).sort(childrenFirst)) {
     const { name: volume, note, home: node, child, target, cluster } = leftover
     const existing = byName.get(volume)
-    existing?.notes.push(note)
+    existing?.markers.push(note)
     if (existing || !dangling.has(volume)) continue
     const isAwaited = child !== undefined && nodes.has(node) && !children.has(`${child} of ${node}`)
     const owner = { node, ...(child !== undefined && { child }) }
-    byName.set(volume, { volume, ...owner, target, cluster, isAwaited, notes: [note] })
+    byName.set(volume, { volume, ...owner, target, cluster, isAwaited, markers: [note] })
   }
   const foundingMarkers = findFoundingMarkers(volumes).filter(({ home }) => !nodes.has(home))
   return [
     ...byName.values(),
     ...foundingMarkers.map(({ name: volume, home: node, cluster }) => {
-      return { volume, node, target: '', cluster, isAwaited: false, notes: [] }
+      return { volume, node, target: '', cluster, isAwaited: false, markers: [] }
     }),
   ]
 }
@@ -62,7 +62,7 @@ const childrenFirst = (a: LeftoverVolume, b: LeftoverVolume): number =>
 
 export const findLeftovers = async (
   docker: Pick<Docker, 'listVolumes' | 'listContainers'>,
-): Promise<LeftOver[]> => {
+): Promise<CollectableVolume[]> => {
   const volumes = await docker.listVolumes()
   if (findLeftoverVolumes(volumes).length + findFoundingMarkers(volumes).length === 0) return []
   const dangling = await docker.listVolumes({ dangling: true })
@@ -73,18 +73,18 @@ export const findLeftovers = async (
 /** Resolves to the reason if the volume was not removed. A volume that is in use again is kept. */
 export const removeLeftover = async (
   docker: Pick<Docker, 'removeVolume'>,
-  { volume, notes }: LeftOver,
+  { volume, markers }: CollectableVolume,
 ): Promise<string | undefined> => {
   try {
     if (!(await removeVolumeIfFree(docker, volume))) return 'a container is using it again'
-    for (const note of notes) await removeVolumeIfFree(docker, note)
+    for (const note of markers) await removeVolumeIfFree(docker, note)
     return undefined
   } catch (error) {
     return describeError(error)
   }
 }
 
-export const describeLeftover = ({ volume, node, child, target }: LeftOver): string => {
+export const describeLeftover = ({ volume, node, child, target }: CollectableVolume): string => {
   const owner = child === undefined ? `node ${node}` : `child ${child} of node ${node}`
   if (target === '')
     return `volume ${volume} (marks that the database cluster of ${owner} is already initialized)`

@@ -3,7 +3,7 @@ import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.
 import { isAnonymousVolume, LABEL } from '../../runtime/labels.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
-import type { LeftOver } from './leftover-volumes.ts'
+import type { CollectableVolume } from './leftover-volumes.ts'
 
 type VolumeInspector = Pick<
   Docker,
@@ -19,7 +19,9 @@ const TIMEOUT_MS = 60_000
  * Finds the /serfnode volumes of nodes that no longer exist. `docker rm -f` leaves them behind, and only
  * their content shows whose they were.
  */
-export const findLeftoverSharedVolumes = async (docker: VolumeInspector): Promise<LeftOver[]> => {
+export const findLeftoverSharedVolumes = async (
+  docker: VolumeInspector,
+): Promise<CollectableVolume[]> => {
   // Marker volumes are never mounted, so they are among the dangling ones.
   const dangling = await docker.listVolumes({ dangling: true })
   const marked = new Set(findLeftoverVolumes(dangling).map(({ name }) => name))
@@ -34,7 +36,7 @@ export const findLeftoverSharedVolumes = async (docker: VolumeInspector): Promis
     const volume = candidates[Number(text.slice(0, space))]
     const parent = parseParent(text.slice(space))
     if (volume === undefined || !parent) return []
-    return { ...parent, volume, target: SHARED_DIR, isAwaited: false, notes: [] }
+    return { ...parent, volume, target: SHARED_DIR, isAwaited: false, markers: [] }
   })
 }
 

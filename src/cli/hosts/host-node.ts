@@ -94,7 +94,7 @@ const isOutdated = async (
   { Image }: ContainerInspect,
   context: CommandContext,
 ): Promise<boolean> => {
-  await ensureSerfnodeImage(docker, context, 'of this version')
+  await ensureSerfnodeImage(docker, context, 'current-version')
   const image = await docker.inspectImage(SERFNODE_IMAGE)
   return image !== undefined && image.Id !== Image
 }
@@ -114,7 +114,7 @@ const createHostNode = async (
   // Remove what an interrupted replacement left behind.
   if (oldNode && oldNode.Name !== `/${name}`)
     await ignoreNotFound(docker.removeContainer(name, { force: true, volumes: true }))
-  await ensureSerfnodeImage(docker, context, 'of this version')
+  await ensureSerfnodeImage(docker, context, 'current-version')
   const address = await resolveEngineAddress(context)
   const body = {
     Image: SERFNODE_IMAGE,

@@ -31,7 +31,7 @@ type BuildEnvironment = Pick<CommandContext, 'env' | 'err' | 'signal'>
 export const ensureSerfnodeImage = async (
   docker: Docker,
   { env, err, signal }: BuildEnvironment,
-  required: 'any' | 'of this version' = 'any',
+  required: 'any-version' | 'current-version' = 'any-version',
 ): Promise<void> => {
   const dockerfile = findInstalledFile('image/Dockerfile')
   if (dockerfile === undefined) return
@@ -40,9 +40,11 @@ export const ensureSerfnodeImage = async (
   // Never downgrade: an older CLI on another machine may manage the same host.
   const isOlder = () =>
     version !== VERSION && version.localeCompare(VERSION, 'en', { numeric: true }) < 0
-  if (existing && (required === 'any' || !isOlder())) return
+  if (existing && (required === 'any-version' || !isOlder())) return
   const name = existing ? `${SERFNODE_IMAGE} of version ${VERSION}` : SERFNODE_IMAGE
-  err.line(`This engine has no image ${name} yet. It is made once, which takes a minute or two.`)
+  err.line(
+    `This engine has no image ${name} yet. Building it takes a minute or two and happens only once.`,
+  )
   const progress = createProgress(err)
   const folder = await mkdtemp(join(tmpdir(), 'serfnode-image-'))
   try {
@@ -52,7 +54,7 @@ export const ensureSerfnodeImage = async (
     const control = { note: progress.update, signal }
     const node = await fetchNodeRuntime({ root, folder, arch }, control)
     await buildBaseImage(docker, { name: SERFNODE_IMAGE, root, base, arch, node }, control)
-    progress.update(`image ${SERFNODE_IMAGE} is made`)
+    progress.update(`built the image ${SERFNODE_IMAGE}`)
   } finally {
     progress.done()
     await rm(folder, { recursive: true, force: true })
@@ -63,7 +65,7 @@ const engineArch = async (docker: Docker): Promise<Arch> => {
   const { Arch } = await docker.version()
   const arch = NODE_ARCH_BY_DOCKER_ARCH[Arch]
   if (arch) return arch
-  throw new CliError('failed', `make the image ${SERFNODE_IMAGE}: this engine runs on ${Arch}`, {
+  throw new CliError('failed', `build the image ${SERFNODE_IMAGE}: this engine runs on ${Arch}`, {
     hint: 'Serfnode runs on amd64 and arm64',
   })
 }
@@ -80,9 +82,9 @@ const findBase = async (
   progress.update(`pulling ${name}`)
   await docker.pullImage(name, { signal }).catch((cause: unknown) => {
     signal.throwIfAborted()
-    throw new CliError('failed', `make the image ${SERFNODE_IMAGE}`, {
+    throw new CliError('failed', `build the image ${SERFNODE_IMAGE}`, {
       cause,
-      hint: 'it needs a Debian 13 to build on: load one with docker load, and give its name in SERFNODE_BASE',
+      hint: 'it needs a Debian 13 base image: load one with docker load, and set its name in SERFNODE_BASE',
     })
   })
   return name

@@ -60,9 +60,13 @@ export const fetchNodeRuntime = async (
   await run('npm', args, { timeout: DOWNLOAD_TIMEOUT_MS, signal })
   if (!hasIntegrity(await readFile(archive), integrity[arch])) {
     await rm(archive)
-    throw new CliError('failed', `fetch ${name}@${version}: its hash is not the expected one`, {
-      hint: 'try again; if it fails again, the registry that npm uses serves a different package',
-    })
+    throw new CliError(
+      'failed',
+      `fetch ${name}@${version}: the package does not match the pinned hash`,
+      {
+        hint: 'try again; if it fails again, the registry that npm uses serves a different package',
+      },
+    )
   }
   note('unpacking Node.js')
   const stagingDir = `${installDir}.new`

@@ -8,7 +8,7 @@ import { hasGivenUp, QUICK_CHECK_MS, watchChildren } from './watch-children.ts'
 type CheckChildrenOptions = {
   timeoutMs: number
   /** Whether the start fails unless all children come up. */
-  isNeeded: boolean
+  requireAll: boolean
   progress: Progress
   /** The hint to show if they do not come up. `isPermanent` means that a child will not be restarted. */
   hint(isPermanent: boolean): string
@@ -21,12 +21,12 @@ type CheckChildrenOptions = {
 export const checkChildren = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
-  { timeoutMs, isNeeded, progress, hint }: CheckChildrenOptions,
+  { timeoutMs, requireAll, progress, hint }: CheckChildrenOptions,
   { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
 ): Promise<void> => {
   const { isUp, down } = await watchChildren(docker, id, {
-    timeoutMs: isNeeded ? timeoutMs : QUICK_CHECK_MS,
-    endsAtFailure: !isNeeded,
+    timeoutMs: requireAll ? timeoutMs : QUICK_CHECK_MS,
+    stopOnFailure: !requireAll,
     progress,
     signal,
   })
@@ -34,8 +34,8 @@ export const checkChildren = async (
   signal.throwIfAborted()
   if (isUp) return
   await explainChildren(docker, down, { err })
-  const [problem = 'it came up, but does not run any more'] = down.map(describeChildProblem)
-  if (isNeeded) {
+  const [problem = 'it came up but is no longer running'] = down.map(describeChildProblem)
+  if (requireAll) {
     throw new CliError('failed', `start node ${name}: ${problem}`, {
       hint: hint(down.some(hasGivenUp)),
     })

@@ -48,7 +48,7 @@ export const assertNodeImage = (name: string, { Config }: ImageInspect): void =>
     'usage',
     `start a node from ${name}: this image is not based on the image serfnode`,
     {
-      hint: 'make a project with "serfnode init", name your image in its serfnode.yml, and build it with: serfnode build -t NAME',
+      hint: 'create a project with "serfnode init", name your image in its serfnode.yml, and build it with: serfnode build -t NAME',
     },
   )
 }

@@ -57,9 +57,13 @@ export const createNode = async (
     .createContainer(node.name ?? '', toContainerCreate(node))
     .catch((cause: unknown) => {
       if (!isDockerError(cause, 'conflict')) throw cause
-      throw new CliError('exists', `start the node: a container ${node.name} exists already`, {
-        hint: `to put the new one in its place: --replace; else choose another --name, or remove it: serfnode rm ${node.name}`,
-      })
+      throw new CliError(
+        'exists',
+        `start the node: a container named ${node.name} already exists`,
+        {
+          hint: `replace it with --replace, choose another --name, or remove it: serfnode rm ${node.name}`,
+        },
+      )
     })
   try {
     if (node.files) await docker.writeFiles(Id, '/', node.files)

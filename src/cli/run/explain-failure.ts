@@ -16,7 +16,7 @@ const retryingHint = (name: string): string =>
   `it keeps trying; watch it with: serfnode logs -f ${name}; to remove it: serfnode rm ${name}`
 
 const gaveUpHint = (name: string): string =>
-  `it is not tried again; for its log: serfnode logs ${name}; to remove the node: serfnode rm ${name}`
+  `the child will not be restarted; to see the log: serfnode logs ${name}; to remove the node: serfnode rm ${name}`
 
 export const nextStepHint = (name: string, isPermanent: boolean): string =>
   isPermanent ? gaveUpHint(name) : retryingHint(name)
@@ -28,16 +28,16 @@ export const explainStartFailure = async (
   result: Exclude<NodeStartResult, { type: 'up' | 'interrupted' }>,
   context: Pick<CommandContext, 'err'>,
 ): Promise<CliError> => {
-  const phase = result.type === 'late' ? (await fetchNodeStatus(docker, id))?.phase : undefined
+  const phase = result.type === 'timeout' ? (await fetchNodeStatus(docker, id))?.phase : undefined
   const notUpYet =
     phase === undefined ? 'it has not come up yet' : `it has not come up yet (phase: ${phase})`
-  const [reason = notUpYet] = result.type === 'late' ? result.warnings : []
-  if (result.type === 'ended' || result.warnings.length === 0) {
+  const [reason = notUpYet] = result.type === 'timeout' ? result.warnings : []
+  if (result.type === 'exited' || result.warnings.length === 0) {
     context.err.line('the last lines of its log:')
     const { err } = context
     await printLogTail(docker, id, { err, lines: 20, render: (text) => renderAgentLine(text, err) })
   }
-  if (result.type === 'late') {
+  if (result.type === 'timeout') {
     return new CliError('failed', `start node ${name}: ${reason}`, {
       hint: retryingHint(name),
     })

@@ -20,7 +20,7 @@ export const withoutLocalPaths = async (
       'usage',
       `--volume ${localVolume}: this path is on this machine, but the Docker engine is at ${engine}`,
       {
-        hint: 'give the absolute path of a folder on that host, or the name of a volume',
+        hint: 'use the absolute path of a folder on that host, or the name of a volume',
       },
     )
   }

@@ -10,8 +10,8 @@ const POLL_MS = 200
 /** The outcome of starting a node. `address` is its `ip:port`. */
 export type NodeStartResult =
   | { type: 'up'; address: string }
-  | { type: 'ended'; exitCode: number }
-  | { type: 'late'; warnings: string[] }
+  | { type: 'exited'; exitCode: number }
+  | { type: 'timeout'; warnings: string[] }
   | { type: 'interrupted' }
 
 /** Polls a started node until it is up, has exited, or `timeoutMs` has passed. */
@@ -26,10 +26,10 @@ export const waitUntilUp = async (
     let readError: unknown
     try {
       const container = await inspectIfExists(docker, id)
-      if (!container) return { type: 'ended', exitCode: 1 }
+      if (!container) return { type: 'exited', exitCode: 1 }
       const { State } = container
       // While Docker restarts the container its exit code is unknown, but it will soon exit again.
-      if (!State.Running || State.Restarting) return { type: 'ended', exitCode: State.ExitCode }
+      if (!State.Running || State.Restarting) return { type: 'exited', exitCode: State.ExitCode }
       if ((await docker.readText(id, '/agent_up')) !== undefined) {
         const address = (await docker.readText(id, '/run/serfnode/me'))?.trim()
         if (address) return { type: 'up', address }
@@ -48,7 +48,7 @@ export const waitUntilUp = async (
     if (signal.aborted) return { type: 'interrupted' }
     if (performance.now() - start > timeoutMs) {
       if (readError !== undefined) throw readError
-      return { type: 'late', warnings }
+      return { type: 'timeout', warnings }
     }
     await pause(POLL_MS, signal)
   }

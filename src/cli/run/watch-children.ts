@@ -35,15 +35,15 @@ const isDown = ({ state, health }: ReportedChild): boolean =>
 
 /**
  * Polls a node's children until all have stayed up briefly or `timeoutMs` has passed; with
- * `endsAtFailure`, also until one fails. `down` lists those that are not up, and is empty if the node's
+ * `stopOnFailure`, also until one fails. `down` lists those that are not up, and is empty if the node's
  * status cannot be read.
  */
 export const watchChildren = async (
   docker: FileReader,
   id: string,
-  options: { timeoutMs: number; endsAtFailure: boolean; progress: Progress; signal: AbortSignal },
+  options: { timeoutMs: number; stopOnFailure: boolean; progress: Progress; signal: AbortSignal },
 ): Promise<{ isUp: boolean; down: ReportedChild[] }> => {
-  const { timeoutMs, endsAtFailure, progress, signal } = options
+  const { timeoutMs, stopOnFailure, progress, signal } = options
   const start = performance.now()
   let upSince: number | undefined
   let down: ReportedChild[] = []
@@ -57,7 +57,7 @@ export const watchChildren = async (
     // A child that has just been restarted is running too, so also look at past failures.
     const suspects = children.filter((child) => isDown(child) || hasFailed(child))
     down = suspects.length > 0 ? suspects : children
-    if (endsAtFailure && down.some(hasFailed)) return { isUp: false, down: down.filter(hasFailed) }
+    if (stopOnFailure && down.some(hasFailed)) return { isUp: false, down: down.filter(hasFailed) }
     // Such a child is not restarted, so there is no point in waiting.
     if (down.some(hasGivenUp)) return { isUp: false, down: down.filter(hasGivenUp) }
     if (signal.aborted || now - start > timeoutMs) {
@@ -65,7 +65,7 @@ export const watchChildren = async (
     }
     // Without a terminal, showing states would log a line for each restart of a crash-looping child.
     const pending = down.map(({ name, state }) => (progress.rewrites ? `${name} (${state})` : name))
-    if (progress.rewrites || !endsAtFailure) progress.update(`waiting for ${pending.join(', ')}`)
+    if (progress.rewrites || !stopOnFailure) progress.update(`waiting for ${pending.join(', ')}`)
     await pause(POLL_MS, signal)
   }
 }

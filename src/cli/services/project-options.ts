@@ -40,7 +40,7 @@ export const findProject = async (
   { file, projectName, envFile, profile }: ProjectOptions,
   { cwd, env, err }: Pick<CommandContext, 'cwd' | 'env' | 'err'>,
 ): Promise<ComposeProject | undefined> => {
-  const findings = createDiagnostics()
+  const diagnostics = createDiagnostics()
   const project = await openProject({
     folder: cwd,
     files: file,
@@ -50,12 +50,12 @@ export const findProject = async (
     env,
     home: env['HOME'] ?? homedir(),
     readFile: readIfExists,
-    findings,
+    diagnostics,
   })
-  for (const warning of findings.warnings()) {
+  for (const warning of diagnostics.warnings()) {
     warn(err, warning)
   }
-  findings.throwIfAny()
+  diagnostics.throwIfAny()
   return project
 }
 

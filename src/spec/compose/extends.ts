@@ -52,7 +52,7 @@ const resolveService = async (
   const [base, file] = [asString(reference['service']), asString(reference['file'])]
   const path = ['services', name, 'extends']
   const report = (message: string): ComposeValue => {
-    context.findings.problem({
+    context.diagnostics.problem({
       ...(document.locations.get(locationKey(path)) ?? { file: context.file }),
       message,
     })

@@ -7,22 +7,22 @@ export type ComposeLoadOptions = {
   lookup: VariableLookup
   /** Resolves to undefined if the file does not exist. */
   readFile(path: string): Promise<string | undefined>
-  findings: Diagnostics
+  diagnostics: Diagnostics
 }
 
 /** Reads the documents of a file (usually one) and interpolates variables. Empty after a reported problem. */
 export const loadFile = async (
   file: string,
-  { lookup, readFile, findings }: ComposeLoadOptions,
+  { lookup, readFile, diagnostics }: ComposeLoadOptions,
 ): Promise<ComposeDocument[]> => {
   const text = await readFile(file)
   if (text === undefined) {
-    findings.problem({ file, message: 'no such file' })
+    diagnostics.problem({ file, message: 'no such file' })
     return []
   }
-  const documents = parseDocuments(file, text, findings) ?? []
+  const documents = parseDocuments(file, text, diagnostics) ?? []
   if (documents.some(({ tree }) => tree !== null && !isMapping(tree))) {
-    findings.problem({ file, message: 'expected a map with services' })
+    diagnostics.problem({ file, message: 'expected a map with services' })
     return []
   }
   const unset = new Set<string>()
@@ -33,12 +33,12 @@ export const loadFile = async (
         if (unset.has(name)) return
         unset.add(name)
         const location = document.locations.get(locationKey(path)) ?? { file }
-        findings.warning({ ...location, message: `${name} is not set; using an empty string` })
+        diagnostics.warning({ ...location, message: `${name} is not set; using an empty string` })
       }
       const result = interpolate(raw, { lookup, onUnset })
       if ('text' in result) return result.text
       const location = document.locations.get(locationKey(path)) ?? { file }
-      findings.problem({ ...location, message: `${path.join('.')}: ${result.problem}` })
+      diagnostics.problem({ ...location, message: `${path.join('.')}: ${result.problem}` })
       return raw
     }
   return documents.map((document) => ({

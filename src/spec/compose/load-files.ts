@@ -53,7 +53,7 @@ const loadIncludes = async (
     const files = paths.map((path) => resolve(dirname(file), path))
     const cycle = files.find((path) => chain.includes(path))
     if (cycle !== undefined) {
-      options.findings.problem({ file, message: `include: ${cycle} includes itself` })
+      options.diagnostics.problem({ file, message: `include: ${cycle} includes itself` })
       continue
     }
     const project = await loadFiles(files, options, chain)

@@ -16,7 +16,7 @@ export type OpenProjectOptions = {
   home: string
   /** Resolves to undefined if the file does not exist. */
   readFile(path: string): Promise<string | undefined>
-  findings: Diagnostics
+  diagnostics: Diagnostics
 }
 
 const DEFAULT_FILE_NAMES = [
@@ -30,7 +30,7 @@ const DEFAULT_FILE_NAMES = [
 export const openProject = async (
   options: OpenProjectOptions,
 ): Promise<ComposeProject | undefined> => {
-  const { folder, env, home, readFile, findings } = options
+  const { folder, env, home, readFile, diagnostics } = options
   const fromEnv: VariableLookup = (name) => env[name]
   const requested =
     options.files ?? splitList(env['COMPOSE_FILE'], env['COMPOSE_PATH_SEPARATOR'] ?? ':')
@@ -44,10 +44,10 @@ export const openProject = async (
     const path = resolve(folder, file)
     const text = await readFile(path)
     if (text === undefined) {
-      if (options.envFiles) findings.problem({ file: path, message: 'no such file' })
+      if (options.envFiles) diagnostics.problem({ file: path, message: 'no such file' })
       continue
     }
-    for (const [name, value] of parseComposeEnvFile(path, text, { lookup: fromEnv, findings })) {
+    for (const [name, value] of parseComposeEnvFile(path, text, { lookup: fromEnv, diagnostics })) {
       fromFiles.set(name, value)
     }
   }
@@ -60,7 +60,7 @@ export const openProject = async (
     lookup,
     readFile,
     home,
-    findings,
+    diagnostics,
   })
 }
 

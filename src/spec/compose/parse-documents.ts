@@ -24,14 +24,14 @@ const OVERRIDE = '!override'
 export const parseDocuments = (
   file: string,
   text: string,
-  findings: Pick<Diagnostics, 'problem' | 'warning'>,
+  diagnostics: Pick<Diagnostics, 'problem' | 'warning'>,
 ): ComposeDocument[] | undefined =>
   parseYamlDocuments({
     file,
     text,
     tags: [RESET, OVERRIDE],
-    report: findings.problem,
-    warn: findings.warning,
+    report: diagnostics.problem,
+    warn: diagnostics.warning,
   })?.map((root) => toDocument(root, file))
 
 const toDocument = (root: YamlValue, file: string): ComposeDocument => {

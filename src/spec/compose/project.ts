@@ -30,7 +30,7 @@ export type ComposeProjectOptions = {
   lookup: VariableLookup
   readFile: ComposeLoadOptions['readFile']
   home: string
-  findings: Diagnostics
+  diagnostics: Diagnostics
 }
 
 /** A Compose project in the form that `docker compose config` prints. */
@@ -40,10 +40,10 @@ export type ComposeProject = ComposeMapping & { name: string; services: ComposeM
 export const readComposeProject = async (
   options: ComposeProjectOptions,
 ): Promise<ComposeProject> => {
-  const { files, lookup, readFile, findings, home } = options
-  const { tree, locations } = await loadFiles(files, { lookup, readFile, findings })
+  const { files, lookup, readFile, diagnostics, home } = options
+  const { tree, locations } = await loadFiles(files, { lookup, readFile, diagnostics })
   const folder = dirname(files[0] ?? '.')
-  const report = createReporter(locations, findings, files[0] ?? '')
+  const report = createReporter(locations, diagnostics, files[0] ?? '')
   const context: NormalizeContext = {
     // An absolute path is kept exactly as written.
     resolve: (path) =>

@@ -14,7 +14,7 @@ import type { NormalizeContext } from './normalizers.ts'
 type EnvironmentOptions = {
   lookup: VariableLookup
   readFile(path: string): Promise<string | undefined>
-  findings: Diagnostics
+  diagnostics: Diagnostics
   context: NormalizeContext
 }
 
@@ -22,7 +22,7 @@ type EnvironmentOptions = {
 export const parseComposeEnvFile = (
   file: string,
   text: string,
-  { lookup, findings }: Pick<EnvironmentOptions, 'lookup' | 'findings'>,
+  { lookup, diagnostics }: Pick<EnvironmentOptions, 'lookup' | 'diagnostics'>,
 ): Map<string, string | null> => {
   const replace = (raw: string, earlier: readonly EnvLine[]): string => {
     const lookUpEarlier: VariableLookup = (variable) =>
@@ -30,7 +30,7 @@ export const parseComposeEnvFile = (
     const result = interpolate(raw, { lookup: lookUpEarlier })
     return 'text' in result ? result.text : raw
   }
-  const reporters = { report: findings.problem, warn: findings.warning }
+  const reporters = { report: diagnostics.problem, warn: diagnostics.warning }
   const lines = parseEnvFile(file, text, { ...reporters, replace })
   return new Map(lines.map(({ name, value }) => [name, value ?? lookup(name) ?? null]))
 }
@@ -39,7 +39,7 @@ export const parseComposeEnvFile = (
 export const resolveServiceEnvironment = async (
   service: ComposeMapping,
   path: KeyPath,
-  { lookup, readFile, findings, context }: EnvironmentOptions,
+  { lookup, readFile, diagnostics, context }: EnvironmentOptions,
 ): Promise<ComposeMapping | undefined> => {
   const variables = new Map<string, string | null>()
   for (const entry of asList(service['env_file'])) {
@@ -50,7 +50,7 @@ export const resolveServiceEnvironment = async (
       if (isRequired) context.report([...path, 'env_file'], `no such file: ${file}`)
       continue
     }
-    for (const [name, value] of parseComposeEnvFile(file, text, { lookup, findings }))
+    for (const [name, value] of parseComposeEnvFile(file, text, { lookup, diagnostics }))
       variables.set(name, value)
   }
   for (const [name, value] of asEntries(service['environment'])) {

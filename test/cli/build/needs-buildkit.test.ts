@@ -9,7 +9,7 @@ import { CliError } from '../../../src/cli/cli-error.ts'
 import { DockerError } from '../../../src/drivers/docker/client.ts'
 
 const features = (...lines: string[]) =>
-  findBuildkitFeatures(lines.join('\n')).map(({ line, what }) => `${line} ${what}`)
+  findBuildkitFeatures(lines.join('\n')).map(({ line, snippet }) => `${line} ${snippet}`)
 
 describe('the detection of BuildKit features', () => {
   test('reports each feature with its line, across continuations and heredocs', () => {

@@ -30,7 +30,7 @@ describe('a node that exits at startup', () => {
       progress: quiet,
       signal,
     })
-    assert.deepEqual(result, { type: 'ended', exitCode: 2 })
+    assert.deepEqual(result, { type: 'exited', exitCode: 2 })
   })
 
   test('is reported with its exit code if it exits while one of its files is read', async () => {
@@ -48,7 +48,7 @@ describe('a node that exits at startup', () => {
         progress: quiet,
         signal,
       })
-      assert.deepEqual(result, { type: 'ended', exitCode: 2 }, code)
+      assert.deepEqual(result, { type: 'exited', exitCode: 2 }, code)
     }
   })
 })

@@ -9,7 +9,7 @@ const node = { id: 'web.1', name: 'web', role: 'web', cluster: 'c', phase: 'up',
 const app = { name: 'app', container: 'app_app_web', image: 'x', restarts: 0, warnings: [] }
 
 /** The result of the first check of a node with this status. */
-const watch = (status: object | undefined, options = { timeoutMs: -1, endsAtFailure: false }) => {
+const watch = (status: object | undefined, options = { timeoutMs: -1, stopOnFailure: false }) => {
   const readText = async (): Promise<string> => {
     if (status === undefined) throw new DockerError('conflict', 'the container is not running')
     return JSON.stringify({ ...node, ...status })
@@ -29,7 +29,7 @@ describe('the children of a node that has come up', () => {
     const up = { ...app, name: 'db', state: 'running' }
     const { isUp, down } = await watch({ children: [up, restarted, waiting] })
     assert.deepEqual([isUp, down.map(({ name }) => name)], [false, ['app', 'late']])
-    const soon = { timeoutMs: 60_000, endsAtFailure: true }
+    const soon = { timeoutMs: 60_000, stopOnFailure: true }
     const failed = await watch({ children: [up, restarted, waiting] }, soon)
     assert.deepEqual(failed.down, [restarted])
   })

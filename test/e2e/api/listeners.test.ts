@@ -71,7 +71,7 @@ describe('the listeners of the HTTP API', () => {
       env: { SERFNODE_API_PUBLISH: '7381' },
       args: ['--stop-timeout', '1'],
     })
-    assert.match(stderr, /SERFNODE_API_PUBLISH needs a token: give SERFNODE_API_TOKEN_FILE/)
+    assert.match(stderr, /SERFNODE_API_PUBLISH needs a token: set SERFNODE_API_TOKEN_FILE/)
     assert.equal(code, 2)
   })
 

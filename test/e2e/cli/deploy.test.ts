@@ -136,7 +136,7 @@ describe('an image that deploys itself', { skip: noLab() }, () => {
   test('installs Docker only if it is missing and the user may', async () => {
     const installed = await run(['--key', '/key', '--docker'])
     assert.deepEqual([installed.code, installed.stdout], [0, ''])
-    assert.match(installed.stderr, /Docker is installed already/)
+    assert.match(installed.stderr, /Docker is already installed/)
     const ops = await run(['--key', '/key', '--docker', '--user', 'ops'])
     assert.equal(ops.code, 1)
     assert.match(ops.stderr, /needs a password to become root\n.*NOPASSWD/)

@@ -202,7 +202,7 @@ describe('software built on the Serfnode of 2015', () => {
     assert.equal(Config.WorkingDir, '/tmp')
     const data = Mounts.find(({ Destination }: { Destination: string }) => Destination === '/data')
     assert.equal(data.Name, shared)
-    assert.match(await readLog(b), /DOCKER_RUN, character 1: -t: left out: a child has no terminal/)
+    assert.match(await readLog(b), /DOCKER_RUN, character 1: -t: ignored: a child has no terminal/)
     await docker('kill', app)
     await untilChild(b, 'app_docker_run', { state: 'running', restarts: 1 })
   })

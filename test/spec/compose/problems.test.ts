@@ -9,21 +9,21 @@ import {
 
 /** The problems of a project with these files, or else its warnings, one per line. */
 const loadMessages = async (files: Record<string, string>): Promise<string[]> => {
-  const findings = createDiagnostics()
+  const diagnostics = createDiagnostics()
   await openProject({
     folder: '/app',
     env: {},
     home: '/root',
-    findings,
+    diagnostics,
     readFile: async (path) => files[path.replace('/app/', '')],
   })
   try {
-    findings.throwIfAny()
+    diagnostics.throwIfAny()
   } catch (error) {
     assert.ok(error instanceof ConfigError)
     return error.problems.map((problem) => formatProblem(problem).replace('/app/', ''))
   }
-  return findings.warnings().map((warning) => `warning ${warning.replace('/app/', '')}`)
+  return diagnostics.warnings().map((warning) => `warning ${warning.replace('/app/', '')}`)
 }
 
 const braced = (inner: string): string => `$\{${inner}}`

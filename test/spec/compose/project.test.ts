@@ -11,7 +11,7 @@ const CASES = resolve(import.meta.dirname, 'cases')
 
 /** Reads the project in `folder` as if it were in /project. */
 const read = async (folder: string) => {
-  const findings = createDiagnostics()
+  const diagnostics = createDiagnostics()
   const project = await openProject({
     folder: '/project',
     profiles: ['debug'],
@@ -21,9 +21,9 @@ const read = async (folder: string) => {
       path.startsWith('/project/')
         ? readFile(join(folder, path.slice('/project/'.length)), 'utf8').catch(() => undefined)
         : Promise.resolve(undefined),
-    findings,
+    diagnostics,
   })
-  findings.throwIfAny()
+  diagnostics.throwIfAny()
   return project ?? null
 }
 

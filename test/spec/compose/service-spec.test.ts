@@ -15,15 +15,15 @@ const IMAGE: ServiceImageInfo = {
 }
 
 const loadProject = async (text: string): Promise<ComposeProject> => {
-  const findings = createDiagnostics()
+  const diagnostics = createDiagnostics()
   const project = await openProject({
     folder: '/shop',
     env: {},
     home: '/home/me',
-    findings,
+    diagnostics,
     readFile: async (path) => (path === '/shop/compose.yaml' ? text : undefined),
   })
-  findings.throwIfAny()
+  diagnostics.throwIfAny()
   assert.ok(project)
   return project
 }

@@ -2,7 +2,7 @@ import { removeNode } from '../../../runtime/children/remove-node.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, listOption, option } from '../../command.ts'
 import { type DeployNodeOptions, deploy as deployNode } from '../../deploy/deploy.ts'
-import { deployHost, stopHost } from '../../deploy/deploy-host.ts'
+import { deployHost, removeDeployedHost } from '../../deploy/deploy-host.ts'
 import { findDeployedNode } from '../../deploy/ensure-node.ts'
 import { installDocker } from '../../deploy/install-docker.ts'
 import { currentImageName, findImageToDeploy } from '../../deploy/local-image.ts'
@@ -38,7 +38,9 @@ const targetsHost = async (
 
 const stopNode = async (options: DeployCommandOptions, context: CommandContext): Promise<void> => {
   if (await targetsHost(options, context)) {
-    const wasHost = await withSshEngine(options, context, ({ docker }) => stopHost(docker, context))
+    const wasHost = await withSshEngine(options, context, ({ docker }) =>
+      removeDeployedHost(docker, context),
+    )
     return context.err.line(
       `${options.ip} ${wasHost ? 'is no longer a host of the cluster' : 'runs no services'}`,
     )

@@ -5,9 +5,9 @@ import { removeChildrenAfterNode } from '../../../runtime/children/auto-remove.t
 import { findOrphans, type Orphan, removeOrphans } from '../../../runtime/children/orphans.ts'
 import { type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 import {
+  type CollectableVolume,
   describeLeftover,
   findLeftovers,
-  type LeftOver,
   removeLeftover,
 } from '../../gc/leftover-volumes.ts'
 import { findOrphanedHelpers, removeOrphanedHelper } from '../../gc/orphaned-helpers.ts'
@@ -34,7 +34,7 @@ type CollectedContainer = {
 }
 
 /** A volume in the output of `gc --volumes --json`. */
-type CollectedVolume = Pick<LeftOver, 'volume' | 'node' | 'child' | 'target'> & {
+type CollectedVolume = Pick<CollectableVolume, 'volume' | 'node' | 'child' | 'target'> & {
   removed: boolean
   error?: string
 }
@@ -90,7 +90,10 @@ const printContainer = (
 }
 
 /** Prints all leftover volumes, and returns those that may be removed. */
-const printVolumes = (leftovers: readonly LeftOver[], { out }: CommandContext): LeftOver[] => {
+const printVolumes = (
+  leftovers: readonly CollectableVolume[],
+  { out }: CommandContext,
+): CollectableVolume[] => {
   for (const leftover of leftovers) {
     const why = leftover.isAwaited ? '; kept, since its node may need it again' : ''
     out.line(`left: ${describeLeftover(leftover)}${why}`)
@@ -99,7 +102,7 @@ const printVolumes = (leftovers: readonly LeftOver[], { out }: CommandContext): 
 }
 
 const confirmRemoval = async (
-  removable: readonly LeftOver[],
+  removable: readonly CollectableVolume[],
   context: CommandContext,
 ): Promise<boolean> => {
   const what = removable.length === 1 ? 'this volume' : `these ${removable.length} volumes`
@@ -110,7 +113,7 @@ const confirmRemoval = async (
 
 const removeVolumes = (
   docker: Docker,
-  removable: readonly LeftOver[],
+  removable: readonly CollectableVolume[],
 ): Promise<CollectedVolume[]> =>
   Promise.all(
     removable.map(async (leftover) => {
@@ -177,7 +180,12 @@ export const gc = defineCommand<GcCommandOptions>({
   },
 })
 
-const toCollectedVolume = ({ volume, node, child, target }: LeftOver): CollectedVolume => ({
+const toCollectedVolume = ({
+  volume,
+  node,
+  child,
+  target,
+}: CollectableVolume): CollectedVolume => ({
   volume,
   node,
   ...(child !== undefined && { child }),

@@ -133,7 +133,7 @@ export const run = defineCommand<RunCommandOptions>({
       )
     if (oldNode) {
       const { timeout: timeoutMs, wait } = options
-      const replacement = { settings, timeoutMs, wait, before: oldNode.Id }
+      const replacement = { settings, timeoutMs, wait, oldNodeId: oldNode.Id }
       const node = { ...spec, name: requestedName }
       const undo = createUndoLog(context)
       try {
@@ -157,13 +157,13 @@ export const run = defineCommand<RunCommandOptions>({
     const result = await waitUntilUp(docker, id, { timeoutMs: options.timeout, progress, signal })
     progress.done()
     if (result.type === 'up') {
-      const isNeeded = options.wait ?? false
+      const requireAll = options.wait ?? false
       const up = { id, container: name, address: result.address }
-      if (!isNeeded) printResult(up)
+      if (!requireAll) printResult(up)
       const timeoutMs = options.timeout - (performance.now() - started)
       const hint = (isOver: boolean) => nextStepHint(name, isOver)
-      await checkChildren(docker, { id, name }, { timeoutMs, isNeeded, progress, hint }, context)
-      if (isNeeded) printResult(up)
+      await checkChildren(docker, { id, name }, { timeoutMs, requireAll, progress, hint }, context)
+      if (requireAll) printResult(up)
       return 0
     }
     if (result.type === 'interrupted') {
