@@ -46,8 +46,8 @@ export const startProvisioning = (
     settled.set(need, previous)
   }
   return {
-    ready: (wanted) => {
-      const pending = wanted.flatMap((need) => settled.get(need) ?? [])
+    ready: (declared) => {
+      const pending = declared.flatMap((need) => settled.get(need) ?? [])
       return pending.length > 0 ? Promise.all(pending) : undefined
     },
     finished: () => Promise.all(results),

@@ -76,10 +76,10 @@ export const untilLookup = (
 ) =>
   eventually(
     async () => {
-      const found = await lookUp(container, libc, name)
+      const actual = await lookUp(container, libc, name)
       const expected = [...addresses].sort()
-      if (found.join() !== expected.join()) {
-        throw new Error(`${name} resolves to ${found.join(', ') || 'nothing'} in ${container}`)
+      if (actual.join() !== expected.join()) {
+        throw new Error(`${name} resolves to ${actual.join(', ') || 'nothing'} in ${container}`)
       }
     },
     { every: 100 },

@@ -19,22 +19,22 @@ process.on('SIGTERM', () => server.close(() => process.exit()))`
 
 const PORT_CHECK = `require('net').connect(80, '127.0.0.1', () => process.exit()).on('error', () => process.exit(1))`
 
-/** Requests each name in turn over new connections until /stop exists, then writes the counts to /found. */
+/** Requests each name in turn over new connections until /stop exists, then writes the counts to /counts. */
 const REQUEST_LOOP = `
 const { get } = require('http'), { existsSync, writeFileSync } = require('fs')
 const names = ['all.web', 'web', 'web.serf', 'oldest.web.serf']
-const found = { sent: 0, lost: [] }
-const ask = (host) => new Promise((end) => {
-  const fail = (error) => { found.lost.push(new Date().toISOString() + ' ' + host + ' ' + error); end() }
-  get({ host, agent: false, timeout: 10000 }, (answer) => {
-    answer.on('error', fail).on('end', end).resume()
+const counts = { sent: 0, lost: [] }
+const request = (host) => new Promise((end) => {
+  const fail = (error) => { counts.lost.push(new Date().toISOString() + ' ' + host + ' ' + error); end() }
+  get({ host, agent: false, timeout: 10000 }, (response) => {
+    response.on('error', fail).on('end', end).resume()
   }).on('error', fail).on('timeout', () => fail('timeout'))
 })
 const loop = async (at) => {
-  while (!existsSync('/stop') || found.sent < 10000) { found.sent++; await ask(names[at++ % names.length]) }
+  while (!existsSync('/stop') || counts.sent < 10000) { counts.sent++; await request(names[at++ % names.length]) }
 }
 Promise.all([...Array(16).keys()].map(loop)).then(() => {
-  writeFileSync('/found', JSON.stringify(found)); setInterval(() => {}, 1e6)
+  writeFileSync('/counts', JSON.stringify(counts)); setInterval(() => {}, 1e6)
 })`
 
 describe('two web servers that are replaced one after the other', () => {
@@ -91,7 +91,7 @@ describe('two web servers that are replaced one after the other', () => {
     await inside(first, 'serfnode', 'undrain')
     await untilState(`web_app_${first}`, 'running')
     await inside(client, 'touch', '/stop')
-    const counts = await eventually(async () => JSON.parse(await inside(client, 'cat', '/found')))
+    const counts = await eventually(async () => JSON.parse(await inside(client, 'cat', '/counts')))
     assert.deepEqual(counts.lost, [])
     assert.ok(counts.sent >= 10_000, `${counts.sent} requests`)
   })
