@@ -1,6 +1,6 @@
 import type { Docker } from '../drivers/docker/client.ts'
 
-/** The part of the engine that children are run with. */
+/** The part of the Docker client that tasks are run with. */
 export type RuntimeDocker = Pick<
   Docker,
   | 'listContainers'

@@ -1,9 +1,9 @@
 import { SerfnodeError } from '../lib/errors.ts'
 
-/** `image`: not there and cannot be had. `name-taken`: a container that is not ours has the name. */
-export type TaskErrorCode = 'image' | 'name-taken'
+/** `image`: it is missing and cannot be pulled. `name-taken`: another container has the name. */
+type TaskErrorCode = 'image' | 'name-taken'
 
-/** A child that cannot be made now; another try later may work. */
+/** A task's container cannot be created now. A later attempt may succeed. */
 export class TaskError extends SerfnodeError<TaskErrorCode> {
   constructor(code: TaskErrorCode, message: string, options: { cause?: unknown } = {}) {
     super(code, message, { ...options, retryable: true })

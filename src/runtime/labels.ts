@@ -1,59 +1,63 @@
-/** The labels by which what is ours is known: the image, and every container that we create. */
+/** The labels by which Serfnode recognizes its image, containers and marker volumes. */
 export const LABEL = {
-  /** The image's version; whatever is made of the image inherits it. */
+  /** The version of the node image. Everything that is built or run from the image inherits it. */
   image: 'io.serfnode.image',
-  /** A container that is there for a moment, and what for: neither node nor child. */
+  /** Marks a helper container, which is neither node nor child. The value is its purpose. */
   helper: 'io.serfnode.helper',
-  /** On a helper that removes what the node of this id leaves, once that is gone. */
+  /** On the helper that cleans up after a `--rm` node: the id of that node. */
   after: 'io.serfnode.after',
   cluster: 'io.serfnode.cluster',
-  /** The node's human name. */
+  /** The node's display name. */
   node: 'io.serfnode.node',
   /** The name of the node's container. */
   nodeContainer: 'io.serfnode.node-container',
   child: 'io.serfnode.child',
-  /** On a replica of a service, where a child has `child` and `owner`: `project/service/number`. */
+  /** On a replica, in place of `child` and `owner`: its id, which begins with `project/service/number`. */
   replica: 'io.serfnode.replica',
-  /** Id of the node's container. */
+  /** The id of the node's container. */
   owner: 'io.serfnode.owner',
-  /** The task of Docker Swarm that the node is. */
+  /** The id of the Swarm task, if the node is one. */
   task: 'io.serfnode.task',
-  /** Hash of what was asked for. */
+  /** The hash of the container's desired configuration. */
   spec: 'io.serfnode.spec',
-  /** Id of the image that a child's container was made of, as the engine told it then. */
+  /** The id of the image at the time when the container was created. */
   madeOf: 'io.serfnode.made-of',
-  /** On a node that `serfnode deploy` put there: hash of what was asked for. */
+  /** On a node created by `serfnode deploy`: the hash of its configuration. */
   deployed: 'io.serfnode.deployed',
-  /** Anonymous volumes of the node or of siblings that are mounted too: whoever removes tries these. */
+  /** Anonymous volumes borrowed from the node or from siblings. Removing the container tries them too. */
   volumes: 'io.serfnode.volumes',
-  /** Anonymous volumes that an earlier container of the same child, or node, has had. */
+  /** Anonymous volumes inherited from an earlier container of the same task or node. */
   inherited: 'io.serfnode.inherited',
-  /** On the note that a role was founded here: how far that has come. */
+  /** On a founding marker: how far the founding of the role has come. */
   founded: 'io.serfnode.founded',
   role: 'io.serfnode.role',
-  /** On the note about a volume that a child has left: the volume. */
+  /** On the marker of a leftover volume: the name of that volume. */
   left: 'io.serfnode.left',
-  /** On such a note: where the volume was mounted. */
+  /** On such a marker: where the volume was mounted. */
   target: 'io.serfnode.target',
-  /** On such a note: there when the child's image asked for the volume. */
+  /** On such a marker: present if the image declared the volume. */
   byImage: 'io.serfnode.by-image',
-  /** On such a note: Unix ms at which the volume was last in use. */
+  /** On such a marker: when the volume was last in use, in Unix ms. */
   usedAt: 'io.serfnode.used-at',
 } as const
 
-/** By what a child, or a replica, is known to whoever runs it; undefined: it is neither. */
+/** The name is deterministic, so that a repeated create cannot produce a second container. */
+export const childContainerName = (child: string, nodeContainer: string): string =>
+  `${child}_app_${nodeContainer}`
+
+/** The id of the task that a container belongs to. Undefined if it is neither a child nor a replica. */
 export const getTaskId = (labels: Readonly<Record<string, string>>): string | undefined =>
   labels[LABEL.child] ?? labels[LABEL.replica]
 
-/** The engine's names for anonymous volumes. */
+/** The engine names anonymous volumes with 64 hex digits. */
 export const isAnonymousVolume = (name: string): boolean => /^[0-9a-f]{64}$/.test(name)
 
-/** The anonymous volumes that a child's container has from others. */
+/** The anonymous volumes that a container has borrowed from its node or its siblings. */
 export const borrowedVolumes = (labels: Record<string, string>): string[] =>
-  volumesIn(labels[LABEL.volumes])
+  parseVolumeList(labels[LABEL.volumes])
 
-/** The anonymous volumes that an earlier container of the same child has had. */
+/** The anonymous volumes that a container has inherited from an earlier one of the same task. */
 export const inheritedVolumes = (labels: Record<string, string>): string[] =>
-  volumesIn(labels[LABEL.inherited])
+  parseVolumeList(labels[LABEL.inherited])
 
-const volumesIn = (text = ''): string[] => text.split(',').filter(isAnonymousVolume)
+const parseVolumeList = (text = ''): string[] => text.split(',').filter(isAnonymousVolume)

@@ -1,90 +1,100 @@
-import type {
-  ContainerInspect,
-  ContainerStatus,
-  MountPoint,
-} from '../drivers/docker/container-types.ts'
-import type { IdentityVariables } from '../spec/container/variables.ts'
+import { constants } from 'node:os'
+import type { ContainerInspect, ContainerState, ContainerStatus, MountPoint } from '../drivers/docker/container-types.ts'
+import type { HealthStatus } from '../spec/task/status.ts'
 import { borrowedVolumes, getTaskId, LABEL } from './labels.ts'
-import { type ContainerHealth, toContainerHealth } from './reconciler/health.ts'
 import { findOwnedVolumes, type OwnedVolume } from './volumes/owned-volumes.ts'
 
-/** What a child needs to know of the node it belongs to. */
-export type ParentNode = {
-  containerId: string
-  containerName: string
-  /** The human name. */
-  node: string
-  cluster: string
-  /** `id` in the files. */
-  memberId: string
-  /** Whether it may be another one than when the children were started. */
-  isRenamed?: boolean
-  /** What children know of it by variables. */
-  identity?: IdentityVariables
-  /** Where the host's root is mounted, `/host`. */
-  hostPrefix: string
-  /** Where the Docker socket may be, as seen in the node. */
-  socketPaths: readonly string[]
-  /** Files and folders of the node that no child may see, such as a token's file. */
-  privatePaths?: readonly string[]
-  inspect: ContainerInspect
-}
-
-/** A child's container as the engine shows it; times in Unix ms, 0 for never. */
+/** A task's container as the engine reports it. Times are in Unix ms; 0 means never. */
 export type ObservedContainer = {
   id: string
   name: string
-  child: string
-  spec: string
-  /** Id of its image, as the engine told it when the container was made. */
-  madeOf?: string
+  /** Empty for a container that is neither a child nor a replica. */
+  taskId: string
+  specHash: string
+  /** The id of its image when the container was created. */
+  imageId?: string
   status: ContainerStatus
   createdAt: number
   startedAt: number
   finishedAt: number
   exitCode: number
   oom: boolean
-  /** Absent: it has no health check. */
+  /** Absent if the container has no health check. */
   health?: ContainerHealth
-  /** Of its first process on the engine's host, while it runs. */
+  /** The host PID of its main process, while it is running. */
   pid?: number
-  /** Seconds between stop signal and SIGKILL, when the child asks for its own. */
+  /** Seconds between the stop signal and SIGKILL, if the container sets its own. */
   stopTimeoutS?: number
   labels: Readonly<Record<string, string>>
   mounts: MountPoint[]
-  /** Anonymous volumes of others. */
-  borrowed: string[]
-  /** Anonymous volumes that are the child's own, also those from an earlier container. */
-  own: OwnedVolume[]
+  /** Anonymous volumes that belong to its node or to a sibling. */
+  borrowedVolumes: string[]
+  /** Its own anonymous volumes, including those inherited from an earlier container. */
+  ownedVolumes: OwnedVolume[]
 }
 
+type ContainerHealth = {
+  status: HealthStatus
+  /** When the last check finished; 0 if none has. */
+  checkedAt: number
+  /** The output of the last check. */
+  output: string
+}
+
+const MAX_HEALTH_OUTPUT = 500
+
 export const toObservedContainer = (inspect: ContainerInspect): ObservedContainer => {
-  const health = toContainerHealth(inspect.State)
-  const madeOf = inspect.Config.Labels[LABEL.madeOf]
+  const { State, Config } = inspect
+  const health = toContainerHealth(State)
+  const imageId = Config.Labels[LABEL.madeOf]
   return {
     id: inspect.Id,
     name: inspect.Name.replace(/^\//, ''),
-    child: getTaskId(inspect.Config.Labels) ?? '',
-    spec: inspect.Config.Labels[LABEL.spec] ?? '',
-    ...(madeOf !== undefined && { madeOf }),
-    status: inspect.State.Status,
+    taskId: getTaskId(Config.Labels) ?? '',
+    specHash: Config.Labels[LABEL.spec] ?? '',
+    ...(imageId !== undefined && { imageId }),
+    status: State.Status,
     createdAt: parseEngineTime(inspect.Created),
-    startedAt: parseEngineTime(inspect.State.StartedAt),
-    finishedAt: parseEngineTime(inspect.State.FinishedAt),
-    exitCode: inspect.State.ExitCode,
-    oom: inspect.State.OOMKilled,
+    startedAt: parseEngineTime(State.StartedAt),
+    finishedAt: parseEngineTime(State.FinishedAt),
+    exitCode: State.ExitCode,
+    oom: State.OOMKilled,
     ...(health && { health }),
-    ...(inspect.State.Pid > 0 && { pid: inspect.State.Pid }),
-    ...(inspect.Config.StopTimeout !== undefined && { stopTimeoutS: inspect.Config.StopTimeout }),
-    labels: inspect.Config.Labels,
+    ...(State.Pid > 0 && { pid: State.Pid }),
+    ...(Config.StopTimeout !== undefined && { stopTimeoutS: Config.StopTimeout }),
+    labels: Config.Labels,
     mounts: inspect.Mounts,
-    borrowed: borrowedVolumes(inspect.Config.Labels),
-    own: findOwnedVolumes(inspect),
+    borrowedVolumes: borrowedVolumes(Config.Labels),
+    ownedVolumes: findOwnedVolumes(inspect),
   }
 }
 
-/** Unix ms of the engine's RFC 3339; its year 1 means never and becomes 0. */
+const toContainerHealth = ({ Health }: ContainerState): ContainerHealth | undefined => {
+  if (!Health || Health.Status === 'none') return undefined
+  const lastCheck = Health.Log?.at(-1)
+  return {
+    status: Health.Status,
+    checkedAt: parseEngineTime(lastCheck?.End ?? ''),
+    output: (lastCheck?.Output ?? '').trim().slice(0, MAX_HEALTH_OUTPUT),
+  }
+}
+
+/** Converts the engine's RFC 3339 time to Unix ms. The engine writes year 1 for never, which becomes 0. */
 export const parseEngineTime = (text: string): number => Math.max(0, Date.parse(text) || 0)
 
-export const isUp = (container: Pick<ObservedContainer, 'status'>): boolean =>
-  container.status === 'running' || container.status === 'restarting'
+export const isUp = ({ status }: Pick<ObservedContainer, 'status'>): boolean =>
+  status === 'running' || status === 'restarting'
+
+/** Distinguishes one run of a container from the next. */
+export const runKey = ({ id, startedAt }: Pick<ObservedContainer, 'id' | 'startedAt'>): string =>
+  `${id} ${startedAt}`
+
+/** Why a container exited, for people: `exited with code 1`. */
+export const exitReason = ({ exitCode, oom }: Pick<ObservedContainer, 'exitCode' | 'oom'>): string => {
+  if (oom) return `ran out of memory (code ${exitCode})`
+  const signal = signalName(exitCode - 128)
+  return signal ? `killed by ${signal} (code ${exitCode})` : `exited with code ${exitCode}`
+}
+
+const signalName = (number: number): string | undefined =>
+  Object.entries(constants.signals).find(([, value]) => value === number)?.[0]

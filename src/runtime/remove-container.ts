@@ -7,7 +7,7 @@ import { markLeftoverVolumes } from './volumes/leftover-volumes.ts'
 import { childVolumeScope, SHARED_DIR } from './volumes/owned-volumes.ts'
 import { removeVolumeIfFree } from './volumes/remove-volume.ts'
 
-/** What the engine uses, too. */
+/** The engine's default time between the stop signal and SIGKILL. */
 export const DEFAULT_GRACE_S = 10
 
 export type RemovalDocker = Pick<
@@ -21,36 +21,38 @@ export type RemovalDocker = Pick<
 >
 
 /**
- * What becomes of a container's anonymous volumes. `keep`: the next container of the child finds them.
- * `remove-new`: as with `docker rm -v`, those from an earlier container stay, and those that others have.
- * `remove`: all go that nobody else has.
+ * What happens to a container's anonymous volumes.
+ * - `keep`: they are marked, so that the task's next container finds them.
+ * - `remove-new`: like `docker rm -v`; inherited volumes and those in use elsewhere stay.
+ * - `remove`: all are removed unless they are in use elsewhere.
  */
 export type VolumeRemovalPolicy = 'keep' | 'remove-new' | 'remove'
 
-/** Stops a child's container with its grace and removes it. Gone already is success. */
+/** Stops a task's container with its grace period and removes it. It may already be gone. */
 export const stopAndRemoveContainer = async (
   docker: RemovalDocker,
-  child: ObservedContainer,
-  { volumes = 'keep', home }: { volumes?: VolumeRemovalPolicy; home?: string | undefined } = {},
+  container: ObservedContainer,
+  { volumes = 'keep', scope }: { volumes?: VolumeRemovalPolicy; scope?: string | undefined } = {},
 ): Promise<void> => {
-  const { id, labels, own, borrowed, stopTimeoutS = DEFAULT_GRACE_S } = child
+  const { id, labels, ownedVolumes, borrowedVolumes, stopTimeoutS = DEFAULT_GRACE_S } = container
   await ignoreNotFound(docker.stopContainer(id, { timeoutS: stopTimeoutS }))
   const inherited = inheritedVolumes(labels)
-  const kept = volumes === 'keep' ? own : own.filter(({ name }) => inherited.includes(name))
-  if (volumes !== 'remove') await markLeftoverVolumes(docker, child, { home, own: kept })
-  if (volumes === 'keep') await noteOfNode(docker, child, home)
+  const kept =
+    volumes === 'keep' ? ownedVolumes : ownedVolumes.filter(({ name }) => inherited.includes(name))
+  if (volumes !== 'remove') await markLeftoverVolumes(docker, container, { scope, volumes: kept })
+  if (volumes === 'keep') await markVolumesOfRemovedNode(docker, container, scope)
   await ignoreNotFound(docker.removeContainer(id, { force: true, volumes: volumes !== 'keep' }))
-  const shared = findSharedVolume(child)
-  const going = [
-    ...borrowed.filter((name) => volumes === 'remove' || name === shared),
-    // A service whose image is built on that of a node has one for itself.
+  const shared = findSharedVolume(container)
+  const removable = [
+    ...borrowedVolumes.filter((name) => volumes === 'remove' || name === shared),
+    // A replica whose image is built on a node image has a /serfnode volume of its own.
     ...(shared && labels[LABEL.replica] ? [shared] : []),
     ...(volumes === 'remove' ? inherited : []),
   ]
-  for (const name of going) await removeVolumeIfFree(docker, name)
+  for (const name of removable) await removeVolumeIfFree(docker, name)
 }
 
-/** The anonymous volume with files about the cluster: no data, so it goes with the last who has it. */
+/** The anonymous volume at /serfnode. It holds no user data, so it is removed with its last user. */
 export const findSharedVolume = ({
   mounts,
 }: Pick<ObservedContainer, 'mounts'>): string | undefined =>
@@ -58,33 +60,34 @@ export const findSharedVolume = ({
     return Type === 'volume' && isAnonymousVolume(Name) && Destination === SHARED_DIR
   })?.Name
 
-/** When the node is gone, its children are the last who have its own anonymous volumes. */
-const noteOfNode = async (
+/** Once a node is gone, only its children still refer to its anonymous volumes. */
+const markVolumesOfRemovedNode = async (
   docker: RemovalDocker,
   child: ObservedContainer,
-  home?: string,
+  scope?: string,
 ): Promise<void> => {
-  const { labels, mounts, borrowed, own } = child
-  const names = new Set(own.map(({ name }) => name))
-  const others = mounts.flatMap(({ Name = '', Destination: target }) =>
-    borrowed.includes(Name) && !names.has(Name) && target !== SHARED_DIR
+  const { labels, mounts, borrowedVolumes, ownedVolumes } = child
+  const owned = new Set(ownedVolumes.map(({ name }) => name))
+  const volumes = mounts.flatMap(({ Name = '', Destination: target }) =>
+    borrowedVolumes.includes(Name) && !owned.has(Name) && target !== SHARED_DIR
       ? { name: Name, target, byImage: false }
       : [],
   )
-  const { [LABEL.child]: _, [LABEL.owner]: owner, ...ofNode } = labels
-  if (others.length === 0 || !owner || (await inspectIfExists(docker, owner))) return
-  const node = { ...child, labels: ofNode }
-  await markLeftoverVolumes(docker, node, { home: home ?? childVolumeScope(labels), own: others })
+  const { [LABEL.child]: _, [LABEL.owner]: owner, ...nodeLabels } = labels
+  if (volumes.length === 0 || !owner || (await inspectIfExists(docker, owner))) return
+  const node = { ...child, labels: nodeLabels }
+  await markLeftoverVolumes(docker, node, { scope: scope ?? childVolumeScope(labels), volumes })
 }
 
+/** Treats a container that is gone, or is being removed, as success. */
 export const ignoreNotFound = async (call: Promise<void>): Promise<void> => {
   try {
     await call
   } catch (error) {
-    if (!isDockerError(error, 'not-found') && !isGoing(error)) throw error
+    if (!isDockerError(error, 'not-found') && !isRemovalInProgress(error)) throw error
   }
 }
 
-/** Several nodes may take away what a task of Docker Swarm has left. */
-const isGoing = (error: unknown): boolean =>
+/** Several nodes may clean up after the same Swarm task at once. */
+const isRemovalInProgress = (error: unknown): boolean =>
   isDockerError(error, 'conflict') && /removal .* already in progress/.test(error.message)

@@ -1,24 +1,24 @@
 import type { ContainerSummary } from '../drivers/docker/container-types.ts'
 
-/** Docker Swarm's own label, by which the container of a task is known. */
+/** The label that Docker Swarm puts on the container of a task. */
 export const SWARM_TASK_LABEL = 'com.docker.swarm.task.id'
 
-/** Whether Swarm started the container. It starts none twice: another task takes its place. */
+/** Swarm never restarts such a container: it replaces it with a new task. */
 export const isSwarmTask = (labels: Readonly<Record<string, string>>): boolean =>
   labels[SWARM_TASK_LABEL] !== undefined
 
-const TASK_NAME = 'com.docker.swarm.task.name'
+const SWARM_TASK_NAME_LABEL = 'com.docker.swarm.task.name'
 
 /**
- * The place of a task in its service, such as `web.3`, or of its host in a global one; its successor
- * has the same. Undefined for a container that is no task.
+ * The slot of a Swarm task, which its successor shares: `web.3`, or the service and host for a global
+ * service. Undefined for a container that is not a Swarm task.
  */
 export const swarmTaskSlot = (labels: Readonly<Record<string, string>>): string | undefined => {
-  const { [SWARM_TASK_LABEL]: id, [TASK_NAME]: name } = labels
+  const { [SWARM_TASK_LABEL]: id, [SWARM_TASK_NAME_LABEL]: name } = labels
   return id && name?.endsWith(`.${id}`) ? name.slice(0, -id.length - 1) : undefined
 }
 
-/** Whether the container is of a task that has ended; Swarm keeps some for their logs. */
+/** Swarm keeps the containers of some finished tasks for their logs. */
 export const isFinishedSwarmTask = ({
   Labels,
   State,

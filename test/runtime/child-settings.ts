@@ -1,6 +1,6 @@
 import type { ChildSettings } from '../../src/spec/types.ts'
 
-/** A child as the configuration hands it over, with only what a test says. */
+/** A child as the parser returns it, with defaults for everything that a test does not set. */
 export const childSettings = (name: string, rest: Partial<ChildSettings> = {}): ChildSettings => ({
   name,
   image: 'serfnode-base:trixie',

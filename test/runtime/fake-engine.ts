@@ -10,30 +10,35 @@ import { DockerError } from '../../src/drivers/docker/errors.ts'
 import type { RuntimeDocker } from '../../src/runtime/docker.ts'
 import { inspected, volume } from './fixtures.ts'
 
-type Kept = { inspect: ContainerInspect; unnamed: string[] }
+type FakeContainer = { inspect: ContainerInspect; unnamed: string[] }
 
 /**
- * An engine in memory that knows containers and volumes, and does with them what Docker does: makes
- * anonymous volumes, removes these with `-v` only, and refuses names and volumes that are in use.
+ * An in-memory engine with containers and volumes. Like Docker, it creates anonymous volumes, removes them
+ * only with `-v`, and refuses names and volumes that are in use.
  */
 export const createFakeEngine = (images: Record<string, string[]> = {}) => {
-  const containers = new Map<string, Kept>()
+  const containers = new Map<string, FakeContainer>()
   const volumes = new Map<string, DockerVolume>()
-  let made = 0
+  let counter = 0
   const failures: Error[] = []
-  const newId = (): string => (++made).toString(16).padStart(8, '0').repeat(8)
+  const newId = (): string => (++counter).toString(16).padStart(8, '0').repeat(8)
 
   const addVolume = (name: string, labels: Record<string, string> = {}): DockerVolume => {
-    const one = volumes.get(name) ?? { Name: name, Driver: 'local', Mountpoint: '', Labels: labels }
-    volumes.set(name, one)
-    return one
+    const entry = volumes.get(name) ?? {
+      Name: name,
+      Driver: 'local',
+      Mountpoint: '',
+      Labels: labels,
+    }
+    volumes.set(name, entry)
+    return entry
   }
-  const find = (id: string): Kept => {
-    const found = [...containers.values()].find(
+  const find = (id: string): FakeContainer => {
+    const container = [...containers.values()].find(
       ({ inspect }) => inspect.Id === id || inspect.Name === `/${id}`,
     )
-    if (!found) throw new DockerError('not-found', `no container ${id}`)
-    return found
+    if (!container) throw new DockerError('not-found', `no container ${id}`)
+    return container
   }
   const refuseTaken = (name: string): void => {
     const taken = [...containers.values()].some(({ inspect }) => inspect.Name === `/${name}`)
@@ -42,7 +47,7 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
   const setState = (id: string, status: 'running' | 'exited'): void => {
     const { inspect } = find(id)
     const Running = status === 'running'
-    const at = new Date(Date.UTC(2026, 0, 1, 0, 0, ++made)).toISOString()
+    const at = new Date(Date.UTC(2026, 0, 1, 0, 0, ++counter)).toISOString()
     const when = Running ? { StartedAt: at } : { FinishedAt: at }
     inspect.State = { ...inspect.State, Status: status, Running, ...when }
   }
@@ -53,10 +58,10 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
         .map(({ inspect }) => inspect)
         .filter(({ State }) => all || State.Running)
         .filter(({ Config }) =>
-          labels.every((wanted: string) => {
-            const [name = '', value] = wanted.split('=')
-            const has = Config.Labels[name]
-            return has !== undefined && (value === undefined || has === value)
+          labels.every((filter: string) => {
+            const [name = '', value] = filter.split('=')
+            const actual = Config.Labels[name]
+            return actual !== undefined && (value === undefined || actual === value)
           }),
         )
         .map(summary),
@@ -70,10 +75,10 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
       const unnamed: string[] = []
       const mounts: MountPoint[] = []
       const mount = (target: string, source?: string): void => {
-        const of = source ?? newId()
-        if (source === undefined) unnamed.push(of)
-        addVolume(of)
-        mounts.push(volume(of, target))
+        const volumeName = source ?? newId()
+        if (source === undefined) unnamed.push(volumeName)
+        addVolume(volumeName)
+        mounts.push(volume(volumeName, target))
       }
       for (const { Type, Source, Target } of body.HostConfig?.Mounts ?? []) {
         if (Type === 'volume') mount(Target, Source)
@@ -127,14 +132,16 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
     },
   }
   const isUsed = (name: string): boolean =>
-    [...containers.values()].some(({ inspect }) => inspect.Mounts.some((one) => one.Name === name))
+    [...containers.values()].some(({ inspect }) =>
+      inspect.Mounts.some((mount) => mount.Name === name),
+    )
 
   return {
-    // What children need of images and of streams is not here.
+    // Pulls and streams are not implemented.
     docker: docker as unknown as RuntimeDocker & Pick<Docker, 'exec'>,
-    /** The next container cannot be created. */
+    /** Makes the next create fail. */
     failNext: (error: Error): void => void failures.push(error),
-    /** The volume that a container has at `target`. */
+    /** The volume that a container mounts at `target`. */
     volumeAt: (container: string, target: string): string | undefined =>
       find(container).inspect.Mounts.find(({ Destination }) => Destination === target)?.Name,
     volumes: (): string[] => [...volumes.keys()],

@@ -1,4 +1,6 @@
 import { childContainer } from '../../src/runtime/children/child-container.ts'
+import { toChildTask } from '../../src/runtime/children/child-tasks.ts'
+
 import { inspectChildren } from '../../src/runtime/children/observe-children.ts'
 import { findOrphans, removableOrphans, removeOrphans } from '../../src/runtime/children/orphans.ts'
 import { LABEL } from '../../src/runtime/labels.ts'
@@ -14,7 +16,7 @@ import { childSettings } from './child-settings.ts'
 import type { createFakeEngine } from './fake-engine.ts'
 import { parentNode } from './fixtures.ts'
 
-/** A node on an engine in memory, which makes its children one by one, as a supervision would. */
+/** A node on the fake engine. It creates its children one by one with the reconciler's steps. */
 export const startFakeNode = async (
   { docker }: ReturnType<typeof createFakeEngine>,
   containerName: string,
@@ -26,41 +28,40 @@ export const startFakeNode = async (
   })
   await docker.startContainer(containerId)
   const inspect = await docker.inspectContainer(containerId)
-  const own = parentNode([], { containerId, containerName, node: containerName, inspect })
-  const orphans = removableOrphans(await findOrphans(docker), own)
+  const node = parentNode([], { containerId, containerName, node: containerName, inspect })
+  const orphans = removableOrphans(await findOrphans(docker), node)
   await removeOrphans(docker, orphans, recordingLogger(), { heir: nodeVolumeScope(inspect) })
-  const last = new Map<string, ObservedContainer>()
+  const lastContainers = new Map<string, ObservedContainer>()
   const warnings = new Map<string, string | undefined>()
 
   return {
     id: containerId,
     warnings,
-    /** Makes the child anew when it is not as `settings` say, and starts it. */
-    run: async (name: string, settings: Partial<ChildSettings> = {}): Promise<string> => {
-      const wished = childSettings(name, { image: 'db', ...settings })
-      const children = await inspectChildren(docker, containerId)
-      const givers = new Map(children.map((one) => [toObservedContainer(one).child, one.Mounts]))
-      const wanted = childContainer(wished, own, givers)
-      const replaces = children.map(toObservedContainer).filter(({ child }) => child === name)
+    /** Creates or replaces the child's container, starts it, and returns its name. */
+    run: async (name: string, overrides: Partial<ChildSettings> = {}): Promise<string> => {
+      const settings = childSettings(name, { image: 'db', ...overrides })
+      const children = (await inspectChildren(docker, containerId)).map(toObservedContainer)
+      const volumeSources = new Map(children.map(({ taskId, mounts }) => [taskId, mounts]))
+      const desired = childContainer(settings, node, volumeSources)
+      const task = toChildTask(settings, { node, hasRole: () => true })
+      const replaces = children.filter(({ taskId }) => taskId === name)
       await executeStep(
-        { type: 'create', child: name, settings: wished, wanted, replaces },
+        { type: 'create', task, desired, replaces },
         {
           docker,
-          own: inspect,
-          memberId: own.memberId,
-          files: async () => [],
-          imageReady: true,
-          last: last.get(name),
+          owner: { containerId, volumeScope: nodeVolumeScope(inspect) },
+          isImageReady: true,
+          lastContainer: lastContainers.get(name),
           signal: new AbortController().signal,
           onState: () => {},
-          onImage: () => {},
-          onHand: () => {},
+          onImageReady: () => {},
+          onStopping: () => {},
           onWarning: (topic, text) => void warnings.set(topic, text),
         },
       )
-      await docker.startContainer(wanted.name)
-      last.set(name, toObservedContainer(await docker.inspectContainer(wanted.name)))
-      return wanted.name
+      await docker.startContainer(desired.name)
+      lastContainers.set(name, toObservedContainer(await docker.inspectContainer(desired.name)))
+      return desired.name
     },
   }
 }

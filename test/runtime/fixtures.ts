@@ -1,10 +1,11 @@
 import type { ContainerInspect, MountPoint } from '../../src/drivers/docker/container-types.ts'
-import type { ObservedContainer, ParentNode } from '../../src/runtime/observed-container.ts'
+import type { ParentNode } from '../../src/runtime/children/parent-node.ts'
+import type { ObservedContainer } from '../../src/runtime/observed-container.ts'
 
 export const NODE_ID = 'a'.repeat(64)
 export const ANONYMOUS = 'f'.repeat(64)
 
-/** A container as the engine would show it. */
+/** A running container as the engine's inspect returns it. */
 export const inspected = (rest: Partial<ContainerInspect> = {}): ContainerInspect => ({
   Id: NODE_ID,
   Name: '/web',
@@ -61,15 +62,15 @@ export const volume = (Name: string, Destination: string, RW = true): MountPoint
   RW,
 })
 
-/** A child's container that runs since second 2; the node runs since second 1. */
+/** A child's container that has been running since second 2. Its node has been since second 1. */
 export const container = (
   child: string,
   rest: Partial<ObservedContainer> = {},
 ): ObservedContainer => ({
   id: `${child}-id`,
   name: `${child}_app_web`,
-  child,
-  spec: 'right',
+  taskId: child,
+  specHash: 'right',
   status: 'running',
   createdAt: 1500,
   startedAt: 2000,
@@ -78,7 +79,7 @@ export const container = (
   oom: false,
   labels: {},
   mounts: [],
-  borrowed: [],
-  own: [],
+  borrowedVolumes: [],
+  ownedVolumes: [],
   ...rest,
 })

@@ -1,45 +1,79 @@
+import { toChildTask } from '../../src/runtime/children/child-tasks.ts'
+import type { ObservedChildren } from '../../src/runtime/children/observe-children.ts'
 import { plan } from '../../src/runtime/reconciler/plan.ts'
-import type { ReconcileInput, TrackedTask } from '../../src/runtime/reconciler/task.ts'
+import type { ReconcileInput } from '../../src/runtime/reconciler/plan-types.ts'
+import type { Task } from '../../src/runtime/reconciler/task.ts'
 import { newHistory, type TaskHistory } from '../../src/runtime/reconciler/task-history.ts'
+import type { TrackedTask } from '../../src/runtime/reconciler/tracked-task.ts'
 import type { ChildSettings } from '../../src/spec/types.ts'
 import { childSettings } from './child-settings.ts'
+import { inspected, parentNode } from './fixtures.ts'
 
 export const NOW = 100_000
+export const NODE_STARTED_AT = 1_000
 export const RUN = { key: 'x', since: 0, upAt: 0 }
 
-/** A child of which nothing is known but what a test says. */
+export const desiredContainer = (name: string) => ({
+  name: `${name}_app_web`,
+  body: { Image: 'x' },
+  specHash: 'right',
+  warnings: [],
+})
+
+/** A child's tracked task. By default it has no container and no history, and no role is served. */
 export const child = (
   name: string,
-  rest: Partial<Omit<TrackedTask, 'history' | 'settings'>> & {
-    history?: Partial<TaskHistory>
+  {
+    settings,
+    task,
+    history,
+    roles = [],
+    ...rest
+  }: Partial<Pick<TrackedTask, 'containers' | 'activeStep'>> & {
     settings?: Partial<ChildSettings>
+    task?: Partial<Task>
+    history?: Partial<TaskHistory>
+    roles?: readonly string[]
   } = {},
 ): TrackedTask => ({
-  wanted: { name: `${name}_app_web`, body: { Image: 'x' }, spec: 'right', warnings: [] },
+  task: {
+    ...toChildTask(childSettings(name, settings), {
+      node: parentNode(),
+      hasRole: (role) => roles.includes(role),
+    }),
+    desired: desiredContainer(name),
+    ...task,
+  },
   containers: [],
+  history: { ...newHistory(), ...history },
   ...rest,
-  settings: childSettings(name, rest.settings),
-  history: { ...newHistory(), ...rest.history },
 })
 
 export const reconcileInput = (
-  children: TrackedTask[],
+  tasks: TrackedTask[],
   rest: Partial<ReconcileInput> = {},
 ): ReconcileInput => ({
   now: NOW,
-  nodeStartedAt: 1000,
-  children,
+  downtimeEndedAt: NODE_STARTED_AT,
+  tasks,
   unwanted: [],
-  hands: new Map(),
-  ends: new Map(),
-  hasRole: () => false,
+  manualActions: new Map(),
+  finalStates: new Map(),
   ...rest,
 })
 
-/** Each child's state and step: `app starting create`. */
-export const formatPlan = (of: ReconcileInput): string[] => {
-  const { decisions } = plan(of)
-  return [...decisions].map(([name, { state, step, waitingFor }]) =>
-    [name, state, step?.type, waitingFor && `(${waitingFor})`].filter(Boolean).join(' '),
+export const observedChildren = (
+  children: ObservedChildren['children'] = [],
+): ObservedChildren => ({
+  node: inspected(),
+  children,
+  externalContainers: new Map(),
+  imageIds: new Map(),
+  running: [],
+})
+
+/** Each task's state and step, such as `app starting create`. */
+export const formatPlan = (input: ReconcileInput): string[] =>
+  plan(input).tasks.map(({ task, decision: { state, step, waitingFor } }) =>
+    [task.id, state, step?.type, waitingFor && `(${waitingFor})`].filter(Boolean).join(' '),
   )
-}

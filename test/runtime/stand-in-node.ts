@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import { connectDocker, type HostConfig } from '../../src/drivers/docker/client.ts'
+import type { ParentNode } from '../../src/runtime/children/parent-node.ts'
 import {
   type SuperviseChildrenOptions,
   superviseChildren,
 } from '../../src/runtime/children/supervise-children.ts'
 import type { RuntimeDocker } from '../../src/runtime/docker.ts'
 import { borrowedVolumes, inheritedVolumes } from '../../src/runtime/labels.ts'
-import type { ParentNode } from '../../src/runtime/observed-container.ts'
 import { findLeftoverVolumes } from '../../src/runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../src/runtime/volumes/remove-volume.ts'
 import type { TaskStatus } from '../../src/spec/task/status.ts'
@@ -18,53 +18,55 @@ import { childSettings } from './child-settings.ts'
 export const docker = connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: 60_000 })
 export const TEST_LABELS = { 'io.serfnode.test': '1' }
 
-/** A child of a real image that ends on SIGTERM. */
+/** A child with a real image that exits on SIGTERM. */
 export const sleeper = (name: string, rest: Partial<ChildSettings> = {}): ChildSettings =>
   childSettings(name, { init: true, stop_grace_period: 2000, labels: TEST_LABELS, ...rest })
 
 const running = new Set<AbortController>()
 
-/** Ends what a failed test left running. Removes the nodes of a suite and their children, also those of a run that was killed. */
+/** Aborts leftover supervisors, and removes a suite's nodes and children, including those of a killed run. */
 export const sweep = async (suite: string): Promise<void> => {
   for (const control of running) control.abort()
-  const all = await docker.listContainers({ all: true, labels: ['io.serfnode.test'] })
-  const mine = all.filter(
+  const containers = await docker.listContainers({ all: true, labels: ['io.serfnode.test'] })
+  const ofSuite = containers.filter(
     ({ Names, Labels }) =>
       Names[0]?.includes(`sntest-${suite}-`) || Labels['io.serfnode.cluster'] === cluster(suite),
   )
-  for (const { Id, Labels } of mine) {
+  for (const { Id, Labels } of ofSuite) {
     await docker.removeContainer(Id, { force: true, volumes: true }).catch(() => {})
     const volumes = [...borrowedVolumes(Labels), ...inheritedVolumes(Labels)]
     for (const name of volumes) await removeVolumeIfFree(docker, name)
   }
-  const left = findLeftoverVolumes(await docker.listVolumes())
-  for (const { name, note } of left.filter(({ home }) => home.includes(`sntest-${suite}-`))) {
-    for (const one of [name, note]) await removeVolumeIfFree(docker, one)
+  const leftovers = findLeftoverVolumes(await docker.listVolumes())
+  for (const { name, marker } of leftovers.filter(({ scope }) =>
+    scope.includes(`sntest-${suite}-`),
+  )) {
+    for (const volume of [name, marker]) await removeVolumeIfFree(docker, volume)
   }
 }
 
 const cluster = (suite: string): string => `sntest-${suite}`
 
-export type StandIn = {
+type StandIn = {
   id: string
   name: string
-  facts: ParentNode
+  parent: ParentNode
   supervise: (
     children: ChildSettings[],
     rest?: Partial<SuperviseChildrenOptions> & { docker?: RuntimeDocker },
   ) => Supervised
 }
 
-export type Supervised = ReturnType<typeof superviseChildren> & {
+type Supervised = ReturnType<typeof superviseChildren> & {
   log: ReturnType<typeof recordingLogger>
-  /** Ends the supervision as an agent's restart does. */
+  /** Ends the supervision, as a restart of the agent would. */
   end: () => Promise<void>
   status: (child: string) => TaskStatus
-  /** Waits until the child's status is as `expected`. */
+  /** Waits until the child's status matches `expected`. */
   until: (child: string, expected: Partial<TaskStatus>) => Promise<TaskStatus>
 }
 
-/** A container that stands in for a node: it only sleeps. */
+/** Starts a sleeping container that stands in for a node. */
 export const startStandIn = async (
   suite: string,
   hostConfig: HostConfig = {},
@@ -78,16 +80,16 @@ export const startStandIn = async (
     HostConfig: { Init: true, ...hostConfig },
   })
   await docker.startContainer(Id)
-  const facts = await inspectParentNode(Id, suite)
+  const parent = await inspectParentNode(Id, suite)
   return {
     id: Id,
     name,
-    facts,
-    supervise: (children, rest) => supervise({ ...facts }, children, rest),
+    parent,
+    supervise: (children, rest) => supervise({ ...parent }, children, rest),
   }
 }
 
-/** As an agent finds them when it starts. */
+/** The node as an agent finds it at start-up. */
 export const inspectParentNode = async (id: string, suite: string): Promise<ParentNode> => {
   const inspect = await docker.inspectContainer(id)
   return {
@@ -103,7 +105,7 @@ export const inspectParentNode = async (id: string, suite: string): Promise<Pare
 }
 
 export const supervise = (
-  own: ParentNode,
+  node: ParentNode,
   children: ChildSettings[],
   rest: Partial<SuperviseChildrenOptions> = {},
 ): Supervised => {
@@ -112,7 +114,7 @@ export const supervise = (
   const log = recordingLogger()
   const supervisor = superviseChildren({
     docker,
-    own,
+    node,
     children,
     roles: { has: () => true },
     advertiseAt: 'container',
@@ -122,9 +124,9 @@ export const supervise = (
     ...rest,
   })
   const status = (child: string): TaskStatus => {
-    const found = supervisor.view().children.find(({ name }) => name === child)
-    if (!found) throw new Error(`no child ${child}`)
-    return found
+    const childStatus = supervisor.view().children.find(({ name }) => name === child)
+    if (!childStatus) throw new Error(`no child ${child}`)
+    return childStatus
   }
   return {
     ...supervisor,
@@ -137,27 +139,28 @@ export const supervise = (
     until: (child, expected) =>
       eventually(
         () => {
-          const now = status(child)
+          const current = status(child)
           for (const [key, value] of Object.entries(expected)) {
-            if (now[key as keyof TaskStatus] === value) continue
+            if (current[key as keyof TaskStatus] === value) continue
             throw new Error(
-              `wanted ${key} ${value}, saw ${JSON.stringify(supervisor.view().children)}`,
+              `expected ${key} ${value}, got ${JSON.stringify(supervisor.view().children)}`,
             )
           }
-          return now
+          return current
         },
         { every: 20 },
       ),
   }
 }
 
-/** Names of the interfaces that a container sees. */
+/** The names of a container's network interfaces. */
 export const listInterfaces = async (id: string): Promise<string[]> => {
   const { stdout } = await docker.exec(id, { cmd: ['cat', '/proc/net/dev'] })
   return stdout.split('\n').flatMap((line) => /^\s*(\w+):/.exec(line)?.[1] ?? [])
 }
 
-export const inspectChild = async (id: string) => {
+/** The containers of the children of node `id`, by child name. */
+export const listChildren = async (id: string) => {
   const children = await docker.listContainers({
     all: true,
     labels: [`io.serfnode.owner=${id}`],

@@ -22,13 +22,13 @@ export type FollowHostOptions = {
   signal: AbortSignal
 }
 
-const LOOK_MS = 60_000
-/** No container starts here for a service that runs on other hosts only. */
-const BESIDE_MS = 10_000
-/** The host's node writes a new name a moment after its container is there. */
+const IDLE_POLL_MS = 60_000
+/** While there are services, poll faster: one that runs only on other hosts causes no event here. */
+const ACTIVE_POLL_MS = 10_000
+/** The host's node writes a new name a moment after the container has started. */
 const SETTLE_MS = 500
 
-/** Has the children of this node reach the services of its host by their names, as those do each other. */
+/** Lets this node's children reach the services on its host by name, as services reach each other. */
 export const followHost = async ({
   engine,
   boot,
@@ -37,7 +37,7 @@ export const followHost = async ({
 }: FollowHostOptions): Promise<void> => {
   const { docker, inspect } = engine
   const wake = createWaker()
-  const ringing = wakeOnDockerEvent({
+  const watching = wakeOnDockerEvent({
     docker,
     event: 'start',
     label: LABEL.replica,
@@ -45,40 +45,42 @@ export const followHost = async ({
     log,
     signal,
   })
-  let [routed, written] = ['', '']
+  let currentRoute = ''
+  let currentNames = ''
 
-  const find = async () => {
-    const found = findHostNode(await docker.listContainers(), inspect.Id)
-    const note = found && (await readContainerBoot(docker, found.id))
-    return note?.cluster === boot.cluster ? found : undefined
+  const findClusterHost = async () => {
+    const host = findHostNode(await docker.listContainers(), inspect.Id)
+    const hostBoot = host && (await readContainerBoot(docker, host.id))
+    return hostBoot?.cluster === boot.cluster ? host : undefined
   }
 
-  const look = async (): Promise<void> => {
-    const host = await find()
+  const routeVia = async (address: string): Promise<void> => {
+    const [{ Subnet = '' } = {}] = (await docker.inspectNetwork(REPLICA_NETWORK)).IPAM.Config
+    const net = splitSubnet(Subnet)
+    if (!net || currentRoute === `${net.upper} ${address}`) return
+    const { node, labels } = toHelperEngine(engine, boot)
+    const helper = { docker, node, labels: labels.redirect, signal }
+    await routeServiceSubnet(helper, { net: net.upper, via: address })
+    currentRoute = `${net.upper} ${address}`
+  }
+
+  const syncNames = async (): Promise<void> => {
+    const host = await findClusterHost()
     const text = host && (await docker.readText(host.id, SERVICE_NAMES_FILE))
     const names = sanitizeServiceNames(text ?? '')
-    if (host && names !== '') {
-      const [{ Subnet = '' } = {}] = (await docker.inspectNetwork(REPLICA_NETWORK)).IPAM.Config
-      const net = splitSubnet(Subnet)
-      if (net && routed !== `${net.upper} ${host.address}`) {
-        const { node, labels } = toHelperEngine(engine, boot)
-        const helper = { docker, node, labels: labels.redirect, signal }
-        await routeServiceSubnet(helper, { net: net.upper, via: host.address })
-        routed = `${net.upper} ${host.address}`
-      }
-    }
-    if (names === written) return
+    if (host && names !== '') await routeVia(host.address)
+    if (names === currentNames) return
     await writeDnsmasqHosts(DNS_DIR, 'services', names)
-    written = names
+    currentNames = names
   }
 
   while (!signal.aborted) {
-    await look().catch((error: unknown) => {
+    await syncNames().catch((error: unknown) => {
       if (signal.aborted) return
-      log.debug({ error: describeError(error) }, 'could not look for the services of this host')
+      log.debug({ error: describeError(error) }, 'could not read the service names of this host')
     })
-    await wake.next(written === '' ? LOOK_MS : BESIDE_MS, signal)
+    await wake.next(currentNames === '' ? IDLE_POLL_MS : ACTIVE_POLL_MS, signal)
     await pause(SETTLE_MS, signal)
   }
-  await ringing
+  await watching
 }

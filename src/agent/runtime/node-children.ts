@@ -15,35 +15,35 @@ export type NodeChildrenOptions = {
   forward: Pick<NodeProxy, 'serve'>
   own: LocalNodeState
   membership: Pick<Membership, 'publish'>
-  /** Ends the node. */
+  /** Aborts when the node stops. */
   stop: AbortSignal
 }
 
-/** Hands on what is seen of the children to all who need it. */
+/** Distributes the state of the children to the status file, events, the proxy and the node's tags. */
 export const createNodeChildren = (options: NodeChildrenOptions) => {
   const { status, events, role, forward, own, membership, stop } = options
   let children: readonly TaskStatus[] = []
   let replicas: readonly TaskStatus[] = []
-  const show = (): void => status.set({ children: [...children, ...replicas] })
+  const writeStatus = (): void => status.set({ children: [...children, ...replicas] })
   return {
-    /** Of a host: containers of services, which are shown like children. */
-    setReplicas: (now: readonly TaskStatus[]): void => {
-      replicas = now
-      show()
+    /** On a host, replicas are listed among the children. */
+    setReplicas: (statuses: readonly TaskStatus[]): void => {
+      replicas = statuses
+      writeStatus()
     },
     findReplicaContainer: (child: string) => replicas.find(({ name }) => name === child)?.container,
     show: (view: ChildrenSummary): void => {
       children = view.children
-      show()
-      status.setWarning('engine', view.trouble)
+      writeStatus()
+      status.setWarning('engine', view.engineError)
       const service = toServiceState(view, stop)
       events.updateChildren({ processes: view.processes, up: service?.up ?? false })
       if (!service) return
       if (service.up) role.founding.up()
-      forward.serve(view.forwarded)
-      const facts = own.update({ ...service, isForwarded: view.forwarded.length > 0 })
-      status.setAdvertised(facts)
-      void membership.publish(facts)
+      forward.serve(view.proxiedPorts)
+      const advertised = own.update({ ...service, isForwarded: view.proxiedPorts.length > 0 })
+      status.setAdvertised(advertised)
+      void membership.publish(advertised)
     },
   }
 }

@@ -2,78 +2,69 @@ import type { ContainerCreate, MountPoint } from '../../drivers/docker/container
 import { stableHash } from '../../lib/hash.ts'
 import { replaceVariables } from '../../lib/strings.ts'
 import type { ChildSettings } from '../../spec/types.ts'
-import { LABEL } from '../labels.ts'
-import type { ParentNode } from '../observed-container.ts'
+import { childContainerName, LABEL } from '../labels.ts'
+import type { DesiredContainer } from '../reconciler/task.ts'
 import { SWARM_TASK_LABEL } from '../swarm-task.ts'
 import { childMounts } from './child-mounts.ts'
 import { toHealthcheck, toHostConfig } from './host-config.ts'
+import type { ParentNode } from './parent-node.ts'
 
-/** What a child's container should be. */
-export type DesiredContainer = {
-  name: string
-  body: ContainerCreate
-  /** Changes when, and only when, the container must be made anew. */
-  spec: string
-  warnings: string[]
-  /** More networks that it is on, each with the names that it has there. */
-  networks?: readonly { name: string; aliases: readonly string[] }[]
-}
-
-/** The container's name: one per child and node container, so that a second create cannot double it. */
-export const childContainerName = (child: string, nodeContainer: string): string =>
-  `${child}_app_${nodeContainer}`
-
-/** The container of `child`; `siblings` are the mounts of those named in `volumes_from`. */
+/** The container of `child`. `volumeSources` holds the mounts of the containers named in `volumes_from`. */
 export const childContainer = (
   child: ChildSettings,
-  own: ParentNode,
-  siblings: ReadonlyMap<string, readonly MountPoint[]> = new Map(),
+  node: ParentNode,
+  volumeSources: ReadonlyMap<string, readonly MountPoint[]> = new Map(),
 ): DesiredContainer => {
-  const { mounts, binds, borrowed, warnings } = childMounts(child, own, siblings)
-  const { identity } = own
-  const known = (text: string): string => replaceVariables(text, identity ?? {})
+  const { mounts, binds, borrowed, warnings } = childMounts(child, node, volumeSources)
+  const { identity } = node
+  const interpolate = (text: string): string => replaceVariables(text, identity ?? {})
   const Healthcheck = toHealthcheck(child.healthcheck)
-  const environment = Object.entries(child.environment).map(([name, text]) => [name, known(text)])
+  const environment = Object.entries(child.environment).map(([name, text]) => [
+    name,
+    interpolate(text),
+  ])
   const body: ContainerCreate = {
     Image: child.image,
-    ...(child.command && { Cmd: child.command.map(known) }),
-    ...(child.entrypoint && { Entrypoint: child.entrypoint.map(known) }),
-    Env: variables(environment),
+    ...(child.command && { Cmd: child.command.map(interpolate) }),
+    ...(child.entrypoint && { Entrypoint: child.entrypoint.map(interpolate) }),
+    Env: toEnvList(environment),
     ...(child.working_dir && { WorkingDir: child.working_dir }),
     ...(child.user && { User: child.user }),
     ...(child.stop_signal && { StopSignal: child.stop_signal }),
-    ...(child.stop_grace_period !== undefined && { StopTimeout: seconds(child.stop_grace_period) }),
+    ...(child.stop_grace_period !== undefined && {
+      StopTimeout: toSeconds(child.stop_grace_period),
+    }),
     ...(Healthcheck && { Healthcheck }),
     HostConfig: {
-      ...toHostConfig(child, own),
+      ...toHostConfig(child, node),
       Binds: binds,
       Mounts: mounts,
     },
   }
-  // Without what only the program itself may look at: an address that has changed is no reason for a new
-  // container, unless the settings name it.
-  const spec = stableHash({ body, labels: child.labels })
-  const Env = variables([...Object.entries(identity ?? {}), ...environment])
-  const task = own.inspect.Config.Labels[SWARM_TASK_LABEL]
+  // The hash leaves out the identity variables: a changed address recreates the container only if the
+  // settings refer to it.
+  const specHash = stableHash({ body, labels: child.labels })
+  const Env = toEnvList([...Object.entries(identity ?? {}), ...environment])
+  const swarmTask = node.inspect.Config.Labels[SWARM_TASK_LABEL]
   const labels = {
     ...child.labels,
-    [LABEL.cluster]: own.cluster,
-    [LABEL.node]: own.node,
-    [LABEL.nodeContainer]: own.containerName,
+    [LABEL.cluster]: node.cluster,
+    [LABEL.node]: node.node,
+    [LABEL.nodeContainer]: node.containerName,
     [LABEL.child]: child.name,
-    [LABEL.owner]: own.containerId,
-    ...(task !== undefined && { [LABEL.task]: task }),
-    [LABEL.spec]: spec,
+    [LABEL.owner]: node.containerId,
+    ...(swarmTask !== undefined && { [LABEL.task]: swarmTask }),
+    [LABEL.spec]: specHash,
     ...(borrowed.length > 0 && { [LABEL.volumes]: borrowed.join(',') }),
   }
-  const name = childContainerName(child.name, own.containerName)
-  return { name, body: { ...body, Env, Labels: labels }, spec, warnings }
+  const name = childContainerName(child.name, node.containerName)
+  return { name, body: { ...body, Env, Labels: labels }, specHash, warnings }
 }
 
-/** Of a name that is there twice the last value. */
-const variables = (pairs: readonly (readonly string[])[]): string[] =>
+/** If a name occurs twice, its last value wins. */
+const toEnvList = (pairs: readonly (readonly string[])[]): string[] =>
   [...new Map(pairs.map(([name = '', value = '']) => [name, value]))]
     .map(([name, value]) => `${name}=${value}`)
     .sort()
 
-const seconds = (ms: number): number => Math.ceil(ms / 1000)
+const toSeconds = (ms: number): number => Math.ceil(ms / 1000)

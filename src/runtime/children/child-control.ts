@@ -2,20 +2,18 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { LABEL } from '../labels.ts'
+import { DEFAULT_GRACE_S } from '../remove-container.ts'
 
-/** Seconds between the stop signal and SIGKILL, for a container that sets no time of its own. */
-const GRACE_S = 10
-
-/** `conflict`: the child has no container now; `unavailable`: there is no engine to ask. */
+/** `conflict`: the child has no container at the moment. `unavailable`: the node has no engine. */
 export class ChildControlError extends SerfnodeError<'conflict' | 'unavailable'> {}
 
-type LogsWanted = { tail: number; follow: boolean; signal: AbortSignal }
+type ChildLogOptions = { tail: number; follow: boolean; signal: AbortSignal }
 
 export type ChildControl = ReturnType<typeof createChildControl>
 
 /**
- * Starts, stops and restarts children as a person would with `docker stop` and the like. The supervision
- * learns of it from the engine's events and treats it the same way: as a user's wish.
+ * Starts, stops and restarts children as a user would with `docker stop` and the like. The reconciler sees
+ * the engine's events and treats them as manual actions.
  */
 export const createChildControl = ({
   docker,
@@ -33,9 +31,9 @@ export const createChildControl = ({
         | 'logs'
       >
     | undefined
-  /** Id of the node's container. */
+  /** The id of the node's container. */
   owner: string | undefined
-  /** On a host, whose replicas are shown as children: the name of that one's container. */
+  /** A host lists its replicas as children. Returns the container name of such a replica. */
   findReplicaContainer?: (child: string) => string | undefined
 }) => {
   const engine = () => {
@@ -44,42 +42,44 @@ export const createChildControl = ({
       retryable: true,
     })
   }
-  const containerOf = async (child: string): Promise<string> => {
+  const findContainerId = async (child: string): Promise<string> => {
     const labels = [`${LABEL.owner}=${owner}`, `${LABEL.child}=${child}`]
-    const found = await engine().listContainers({ all: true, labels })
-    const name = found.length === 0 && findReplicaContainer?.(child)
+    const containers = await engine().listContainers({ all: true, labels })
+    const name = containers.length === 0 && findReplicaContainer?.(child)
     if (name)
-      found.push(
+      containers.push(
         ...(await engine().listContainers({ all: true, labels: [LABEL.replica], names: [name] })),
       )
-    const best = found.find(({ State }) => State === 'running') ?? found[0]
-    if (best) return best.Id
-    throw new ChildControlError('conflict', `child ${child} has no container now`)
+    const container = containers.find(({ State }) => State === 'running') ?? containers[0]
+    if (container) return container.Id
+    throw new ChildControlError('conflict', `child ${child} has no container at the moment`)
   }
-  const graceOf = async (id: string): Promise<{ timeoutS: number }> => {
+  const readStopTimeout = async (id: string): Promise<{ timeoutS: number }> => {
     const { Config } = await engine().inspectContainer(id)
-    return { timeoutS: Config.StopTimeout ?? GRACE_S }
+    return { timeoutS: Config.StopTimeout ?? DEFAULT_GRACE_S }
   }
 
-  const linesOf = (id: string, how: LogsWanted): AsyncIterable<ContainerLogLine> =>
-    logLines(engine().logs(id, { ...how, timestamps: true }))
+  const readLogs = (id: string, options: ChildLogOptions): AsyncIterable<ContainerLogLine> =>
+    logLines(engine().logs(id, { ...options, timestamps: true }))
 
   return {
-    /** Rejects when there is no container; what fails later fails while it is read. */
-    logs: async (child: string, how: LogsWanted): Promise<AsyncIterable<ContainerLogLine>> =>
-      linesOf(await containerOf(child), how),
-    /** The node's own; rejects when there is no engine. */
-    ownLogs: async (how: LogsWanted): Promise<AsyncIterable<ContainerLogLine>> =>
-      linesOf(owner ?? '', how),
+    /** Rejects if there is no container. Later errors surface during iteration. */
+    logs: async (
+      child: string,
+      options: ChildLogOptions,
+    ): Promise<AsyncIterable<ContainerLogLine>> => readLogs(await findContainerId(child), options),
+    /** The logs of the node itself. Rejects if there is no engine. */
+    ownLogs: async (options: ChildLogOptions): Promise<AsyncIterable<ContainerLogLine>> =>
+      readLogs(owner ?? '', options),
     start: async (child: string): Promise<void> =>
-      engine().startContainer(await containerOf(child)),
+      engine().startContainer(await findContainerId(child)),
     stop: async (child: string): Promise<void> => {
-      const id = await containerOf(child)
-      await engine().stopContainer(id, await graceOf(id))
+      const id = await findContainerId(child)
+      await engine().stopContainer(id, await readStopTimeout(id))
     },
     restart: async (child: string): Promise<void> => {
-      const id = await containerOf(child)
-      await engine().restartContainer(id, await graceOf(id))
+      const id = await findContainerId(child)
+      await engine().restartContainer(id, await readStopTimeout(id))
     },
   }
 }

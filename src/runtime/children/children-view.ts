@@ -1,259 +1,219 @@
+// Builds the view of its children that the rest of the node works from: statuses, ports and documents.
 import type { ContainerInspect, PortMap } from '../../drivers/docker/container-types.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import type { ChildSettings } from '../../spec/types.ts'
-import type { ParentNode } from '../observed-container.ts'
-import type { LastLines } from '../reconciler/last-lines.ts'
-import { childrenUp, hasNewImage, type TaskDecision } from '../reconciler/plan.ts'
-import { type LoggedStatus, logStatusChange } from '../reconciler/status-log.ts'
-import type { ReconcileInput, TrackedTask } from '../reconciler/task.ts'
 import { newHistory } from '../reconciler/task-history.ts'
-import { toTaskStatus } from '../reconciler/task-status.ts'
+import { createStatusTracker, type TaskResult } from '../reconciler/task-status.ts'
+import { hasNewImage } from '../reconciler/tracked-task.ts'
 import { concurrentWriterWarnings, findOtherWriters } from '../volumes/concurrent-writers.ts'
-import {
-  type AdvertiseAt,
-  type AdvertisedPorts,
-  advertisedPorts,
-  proxiedPorts,
-} from './advertised-ports.ts'
+import { type AdvertiseAt, type AdvertisedPorts, advertisedPorts, declaredPorts, proxiedPorts } from './advertised-ports.ts'
+import { toChildTask } from './child-tasks.ts'
 import { type ContainerDocument, childrenByName, nodeDocument } from './documents.ts'
 import type { ObservedChildren } from './observe-children.ts'
+import type { ParentNode } from './parent-node.ts'
 import { remappedPortsWarning, unpublishedPortsWarning } from './port-warnings.ts'
-import { declaredPorts, unavailablePorts } from './ports-out.ts'
+import { classifyChildren, unavailablePorts } from './service-state.ts'
 
-/** What the event `supervisor` reports of a child; see `events/supervisor-payload`. */
+/** What the `supervisor` event reports about a child. */
 export type ChildProcess = Pick<TaskStatus, 'name'> & {
   state: TaskStatus['state'] | 'unhealthy'
-  /** What the health check of an unhealthy one has printed. */
+  /** The output of the health check of an unhealthy child. */
   output?: string
-  /** Ends, failed starts and failed pulls in a row. */
+  /** Consecutive exits, failed starts and failed pulls. */
   failures: number
   pid?: number
-  /** Of its last end. */
+  /** The code of its last exit. */
   exitCode?: number
 }
 
-/** All that the rest of the node needs to know about its children. */
 export type ChildrenView = {
   /** In start order. */
   children: TaskStatus[]
   processes: ChildProcess[]
-  /** Whether the engine was asked: before that nothing is known of the children. */
-  looked: boolean
+  /** False until the engine has answered once. Before that, nothing is known about the children. */
+  isObserved: boolean
   /** The names of the children that are up. */
   up: string[]
   ports: AdvertisedPorts
-  /** Ports that the service goes on without, since their children are ill; absent: it is whole, or down. */
+  /** Ports of unhealthy children, which the service does without. Absent if it is complete, or down. */
   out?: readonly string[]
-  /** Ports that other hosts reach by the forwarder of this node. */
-  forwarded: readonly number[]
+  /** Ports that other hosts reach through this node's proxy. */
+  proxiedPorts: readonly number[]
   /** For /me.json and /serfnode/parent.json. */
   me: ContainerDocument
   /** For /children_by_name.json. */
   childrenByName: Record<string, ContainerDocument>
-  /** Why the engine cannot be asked now; the rest is what was known last. */
-  trouble?: string
+  /** Why the engine cannot be queried now. The other fields then hold the last known state. */
+  engineError?: string
+}
+
+export type ChildrenViewOptions = {
+  node: ParentNode
+  /** In start order. */
+  children: readonly ChildSettings[]
+  /** Where the service's address is: on the node itself, or on the host (SERVICE_IP). */
+  advertiseAt: AdvertiseAt
+  /** The ports that a relay publishes for the node. */
+  relayed?: () => PortMap
+  /** The ports on which the node itself listens. */
+  nodePorts?: readonly number[]
+  /** The port of the node's proxy. Its mapping on the host is not advertised. */
+  proxyPort?: number
+  log: Logger
+  /** Called at once, and then whenever the view changes. */
+  onChange: (view: ChildrenView) => void
+  now: () => number
 }
 
 export type ChildrenViewPublisher = {
   current: () => ChildrenView
-  show: (
-    world: ReconcileInput,
-    decisions: Map<string, TaskDecision>,
-    observation: ObservedChildren,
-    warnings: (child: string) => string[],
-  ) => void
-  trouble: (trouble: string | undefined) => void
-  stopping: () => void
-  /** After `stopping`: all children have ended. */
-  stopped: () => void
+  update: (results: readonly TaskResult[], observed: ObservedChildren) => void
+  setEngineError: (error: string | undefined) => void
+  /** The node is stopping. Later calls of `update` are ignored. */
+  markStopping: () => void
+  /** All children have exited. */
+  markStopped: () => void
 }
 
-/** Makes a view of each look at the engine, logs what changed, and hands on views that differ. */
-export const createViewPublisher = (options: {
-  own: ParentNode
-  children: readonly ChildSettings[]
-  advertiseAt: AdvertiseAt
-  relayed?: () => PortMap
-  /** On which the node itself listens. */
-  nodePorts?: readonly number[]
-  /** Of the node's forwarder; nobody is told where its host has it. */
-  forwarderPort?: number
-  lastLines?: LastLines
-  log: Logger
-  onChange: (view: ChildrenView) => void
-  now: () => number
-}): ChildrenViewPublisher => {
-  const { own, children, advertiseAt, lastLines, log, onChange, now } = options
-  const { relayed = () => ({}), nodePorts = [], forwarderPort = 0 } = options
-  const logged = new Map<string, LoggedStatus>()
-  let stopping = false
-
-  const statusOf = (
-    child: TrackedTask,
-    decision: TaskDecision,
-    extra: {
-      stoppedByHand: boolean
-      warnings: string[]
-      lastLines?: readonly string[] | undefined
-    },
-  ): TaskStatus => {
-    const before = logged.get(child.settings.name)
-    const status = toTaskStatus(child, decision, {
-      now: now(),
-      nodeContainer: own.containerName,
-      before: before?.status,
-      ...extra,
-    })
-    const { failures, heldMs, image } = child.history
-    const after = { status, failures: failures + image.failures, heldMs }
-    logged.set(status.name, after)
-    if (before) logStatusChange(log, before, after)
-    return status
-  }
-
-  const publishedOf = ({ NetworkSettings }: ContainerInspect): PortMap => {
-    const { [`${forwarderPort}/tcp`]: _, ...published } = NetworkSettings.Ports
-    return { ...published, ...relayed() }
-  }
-
-  const documents = (
-    inspect: ContainerInspect,
-    containers: readonly ContainerInspect[],
-    out: readonly string[] = [],
-  ) => {
-    const all = advertisedPorts(publishedOf(inspect), children, advertiseAt)
-    const forwarded = proxiedPorts(all, children, containers, [...nodePorts, forwarderPort])
-    return {
-      ports: Object.fromEntries(Object.entries(all).filter(([port]) => !out.includes(port))),
-      forwarded: forwarded.filter((port) => !out.includes(`${port}/tcp`)),
-      me: nodeDocument(own.memberId, inspect),
-      childrenByName: childrenByName(own.memberId, containers, inspect),
-    }
-  }
-
+/** Builds a view from each pass of the reconciler, logs what has changed, and publishes views that differ. */
+export const createViewPublisher = (options: ChildrenViewOptions): ChildrenViewPublisher => {
+  const { node, children, log, onChange, now } = options
+  const statusTracker = createStatusTracker(log, now)
+  const toStatuses = (results: readonly TaskResult[]) => statusTracker.update(results).map(({ status }) => status)
+  let isStopping = false
   let current: ChildrenView = {
-    children: children.map((settings) =>
-      statusOf(
-        { settings, containers: [], history: newHistory() },
-        { state: 'waiting', waitingFor: ['the Docker engine'] },
-        { stoppedByHand: false, warnings: [] },
-      ),
-    ),
+    children: toStatuses(children.map((settings) => waitingForEngine(settings, node))),
     processes: [],
-    looked: false,
+    isObserved: false,
     up: [],
-    ...documents(own.inspect, []),
+    ...toPortsAndDocuments(options, { node: node.inspect, children: [] }),
   }
-  let text = JSON.stringify(current)
+  let currentJson = JSON.stringify(current)
   onChange(current)
 
-  const tell = (next: ChildrenView): void => {
-    const nextText = JSON.stringify(next)
-    if (nextText === text) return
+  const publish = (next: ChildrenView): void => {
+    const nextJson = JSON.stringify(next)
+    if (nextJson === currentJson) return
     current = next
-    text = nextText
+    currentJson = nextJson
     onChange(next)
   }
 
   return {
     current: () => current,
-    show(world, decisions, observation, warnings) {
-      if (stopping) return
-      const others = findOtherWriters(observation.running, own.containerId, now())
-      const statuses = world.children.flatMap((child) => {
-        const { name } = child.settings
-        const decision = decisions.get(name)
-        if (!decision) return []
-        const stoppedByHand = decision.state === 'stopped'
-        const unpublished = [
-          unpublishedPortsWarning(child.settings, observation.own, relayed()) ?? [],
-          remappedPortsWarning(child.settings, relayed()) ?? [],
-        ].flat()
-        const id = decision.container?.id
-        const inspect = observation.children.find(({ Id }) => Id === id)
-        const shared = inspect?.State.Running ? concurrentWriterWarnings(inspect, others) : []
-        const old = decision.container && hasNewImage(child, decision.container)
-        const newer = old ? newImageWarning(child.settings, own) : []
-        const all = [...warnings(name)].concat(newer, unpublished, shared)
-        return statusOf(child, decision, {
-          stoppedByHand,
-          warnings: all,
-          lastLines: lastLines?.get(name)?.lines,
-        })
-      })
-      const seen = childrenUp(world, decisions)
-      const out = unavailablePorts(portsOf(world, decisions, observation), seen)
-      tell({
-        children: statuses,
-        processes: world.children.map((child) => processOf(child, decisions)),
-        looked: true,
-        up: seen.up,
+    update(results, observed) {
+      if (isStopping) return
+      const health = classifyChildren(results, now())
+      const out = unavailablePorts(toDeclaredPorts(children, results, observed), health)
+      publish({
+        children: toStatuses(addWarnings(results, observed, options)),
+        processes: results.map(toChildProcess),
+        isObserved: true,
+        up: health.up,
         ...(out && { out }),
-        ...documents(observation.own, observation.children, out),
-        ...(current.trouble !== undefined && { trouble: current.trouble }),
+        ...toPortsAndDocuments(options, observed, out),
+        ...(current.engineError !== undefined && { engineError: current.engineError }),
       })
     },
-    trouble(trouble) {
-      if (trouble === current.trouble) return
-      if (trouble === undefined)
+    setEngineError(engineError) {
+      const { engineError: previous, ...rest } = current
+      if (engineError === previous) return
+      if (engineError === undefined) {
         log.info({}, 'the Docker engine answers again: children are restarted if needed')
-      else if (current.trouble === undefined) {
+      } else if (previous === undefined) {
         log.warn(
-          { error: trouble },
-          'could not ask the Docker engine about the children: they are not restarted until it answers',
+          { error: engineError },
+          'could not query the Docker engine about the children: they are not restarted until it answers',
         )
       }
-      const { trouble: _, ...rest } = current
-      tell({ ...rest, ...(trouble !== undefined && { trouble }) })
+      publish({ ...rest, ...(engineError !== undefined && { engineError }) })
     },
-    stopping() {
-      stopping = true
+    markStopping() {
+      isStopping = true
       const since = new Date(now()).toISOString()
-      const statuses = current.children.map((status) =>
-        status.state === 'running' ? { ...status, state: 'stopping' as const, since } : status,
-      )
-      const processes = current.processes.map((one) =>
-        one.state === 'running' || one.state === 'unhealthy'
-          ? { ...one, state: 'stopping' as const }
-          : one,
-      )
-      tell({ ...current, children: statuses, processes, up: [] })
+      const state = 'stopping' as const
+      publish({
+        ...current,
+        children: current.children.map((status) => (status.state === 'running' ? { ...status, state, since } : status)),
+        processes: current.processes.map((child) =>
+          child.state === 'running' || child.state === 'unhealthy' ? { ...child, state } : child,
+        ),
+        up: [],
+      })
     },
-    stopped() {
-      const processes = current.processes.map((one) =>
-        one.state === 'backoff' ? one : { ...one, state: 'stopped' as const },
+    markStopped() {
+      const processes = current.processes.map((child) =>
+        child.state === 'backoff' ? child : { ...child, state: 'stopped' as const },
       )
-      tell({ ...current, processes })
+      publish({ ...current, processes })
     },
   }
 }
 
-const portsOf = (
-  { children }: ReconcileInput,
-  decisions: ReadonlyMap<string, TaskDecision>,
-  observation: ObservedChildren,
-) =>
-  children.map(({ settings }) => {
-    const id = decisions.get(settings.name)?.container?.id
-    const container = observation.children.find(({ Id }) => Id === id)
-    return { name: settings.name, ports: declaredPorts(settings, container) }
+const waitingForEngine = (settings: ChildSettings, node: ParentNode): TaskResult => ({
+  task: toChildTask(settings, { node, hasRole: () => false }),
+  containers: [],
+  history: newHistory(),
+  decision: { state: 'waiting', waitingFor: ['the Docker engine'] },
+  warnings: [],
+})
+
+const toPortsAndDocuments = (
+  { node, children, advertiseAt, relayed, nodePorts = [], proxyPort = 0 }: ChildrenViewOptions,
+  observed: Pick<ObservedChildren, 'node' | 'children'>,
+  out: readonly string[] = [],
+) => {
+  const { [`${proxyPort}/tcp`]: _, ...published } = observed.node.NetworkSettings.Ports
+  const advertised = advertisedPorts({ ...published, ...relayed?.() }, children, advertiseAt)
+  const proxied = proxiedPorts(advertised, children, observed.children, [...nodePorts, proxyPort])
+  return {
+    ports: Object.fromEntries(Object.entries(advertised).filter(([port]) => !out.includes(port))),
+    proxiedPorts: proxied.filter((port) => !out.includes(`${port}/tcp`)),
+    me: nodeDocument(node.memberId, observed.node),
+    childrenByName: childrenByName(node.memberId, observed.children, observed.node),
+  }
+}
+
+/** Adds the warnings that only children have to those of the reconciler. */
+const addWarnings = (
+  results: readonly TaskResult[],
+  observed: ObservedChildren,
+  { node, children, relayed = () => ({}), now }: ChildrenViewOptions,
+): TaskResult[] => {
+  const otherWriters = findOtherWriters(observed.running, node.containerId, now())
+  return results.map((result) => {
+    const { task, decision } = result
+    const { ports = [] } = children.find(({ name }) => name === task.id) ?? {}
+    const inspect = findInspect(observed, result)
+    const warnings = [
+      ...result.warnings,
+      decision.container && hasNewImage(task, decision.container)
+        ? `there is a newer image ${task.image}; to use it: docker restart ${node.containerName}`
+        : undefined,
+      unpublishedPortsWarning({ ports }, observed.node, relayed()),
+      remappedPortsWarning({ ports }, relayed()),
+      ...(inspect?.State.Running ? concurrentWriterWarnings(inspect, otherWriters) : []),
+    ]
+    return { ...result, warnings: warnings.filter((warning) => warning !== undefined) }
+  })
+}
+
+const toDeclaredPorts = (children: readonly ChildSettings[], results: readonly TaskResult[], observed: ObservedChildren) =>
+  children.map((settings) => {
+    const result = results.find(({ task }) => task.id === settings.name)
+    return { name: settings.name, ports: declaredPorts(settings, result && findInspect(observed, result)) }
   })
 
-const newImageWarning = ({ image }: ChildSettings, { containerName }: ParentNode): string[] => [
-  `there is a newer image ${image}; to use it: docker restart ${containerName}`,
-]
+const findInspect = ({ children }: ObservedChildren, { decision }: TaskResult): ContainerInspect | undefined =>
+  children.find(({ Id }) => Id === decision.container?.id)
 
-const processOf = (
-  { settings, history }: TrackedTask,
-  decisions: ReadonlyMap<string, TaskDecision>,
-): ChildProcess => {
-  const { state = 'waiting', container } = decisions.get(settings.name) ?? {}
-  const { pid, exitCode } = container ?? {}
-  const isIll = state === 'running' && container?.health?.status === 'unhealthy'
+const toChildProcess = ({ task, history, decision: { state, container } }: TaskResult): ChildProcess => {
+  const { pid, exitCode, health } = container ?? {}
+  const isUnhealthy = state === 'running' && health?.status === 'unhealthy'
   return {
-    name: settings.name,
-    ...(isIll ? { state: 'unhealthy', output: container?.health?.output ?? '' } : { state }),
+    name: task.name,
+    ...(isUnhealthy ? { state: 'unhealthy', output: health.output } : { state }),
     failures: history.failures + history.image.failures,
     ...(pid !== undefined && { pid }),
     ...(exitCode !== undefined && { exitCode }),

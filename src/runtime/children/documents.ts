@@ -1,33 +1,35 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 
-/** A container as the files of a node show it; `id` is the member name, of a child its node's. */
+/** A container as the node's JSON files describe it. `id` is the member name of the node. */
 export type ContainerDocument = { id: string; inspect: object }
 
-/** The node: its /me.json and the children's /serfnode/parent.json. */
-export const nodeDocument = (memberId: string, own: ContainerInspect): ContainerDocument => ({
+/** The node's /me.json, which its children see as /serfnode/parent.json. */
+export const nodeDocument = (memberId: string, node: ContainerInspect): ContainerDocument => ({
   id: memberId,
-  inspect: withoutEnv(own),
+  inspect: withoutEnv(node),
 })
 
-/** A child's own /me.json: its network is the node's. */
+/** A child's /me.json. It shows the node's network, which the child shares. */
 export const childDocument = (
   memberId: string,
   child: ContainerInspect,
-  own: ContainerInspect,
+  node: ContainerInspect,
 ): ContainerDocument => ({
   id: memberId,
-  inspect: { ...withoutEnv(child), NetworkSettings: own.NetworkSettings },
+  inspect: { ...withoutEnv(child), NetworkSettings: node.NetworkSettings },
 })
 
 /** The node's /children_by_name.json. */
 export const childrenByName = (
   memberId: string,
   children: readonly ContainerInspect[],
-  own: ContainerInspect,
+  node: ContainerInspect,
 ): Record<string, ContainerDocument> =>
   Object.fromEntries(
     children
-      .map((child) => [child.Name.replace(/^\//, ''), childDocument(memberId, child, own)] as const)
+      .map(
+        (child) => [child.Name.replace(/^\//, ''), childDocument(memberId, child, node)] as const,
+      )
       .sort(([a], [b]) => (a < b ? -1 : 1)),
   )
 

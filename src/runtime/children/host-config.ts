@@ -1,14 +1,14 @@
 import type { ContainerConfig, HostConfig } from '../../drivers/docker/container-types.ts'
 import type { ChildSettings, HealthCheck, HostConfigSettings } from '../../spec/types.ts'
-import type { ParentNode } from '../observed-container.ts'
+import type { ParentNode } from './parent-node.ts'
 
-/** Of what a child writes, so much is kept at most, three files of it. */
-const LOG_FILE = '10m'
-const LOG_FILES = '3'
+/** The default limits of a child's `json-file` log. */
+const MAX_LOG_SIZE = '10m'
+const MAX_LOG_FILES = '3'
 
-/** What the engine is told of a child's place on the host, without its mounts. */
-export const toHostConfig = (child: ChildSettings, own: ParentNode): HostConfig => ({
-  NetworkMode: `container:${own.containerId}`,
+/** The HostConfig of a child, without its mounts. */
+export const toHostConfig = (child: ChildSettings, node: ParentNode): HostConfig => ({
+  NetworkMode: `container:${node.containerId}`,
   RestartPolicy: { Name: 'no' },
   Privileged: child.privileged,
   CapAdd: child.cap_add,
@@ -25,23 +25,25 @@ export const toHostConfig = (child: ChildSettings, own: ParentNode): HostConfig 
   ...(child.sysctls && { Sysctls: child.sysctls }),
   ...(child.group_add && { GroupAdd: child.group_add }),
   ...(child.security_opt && { SecurityOpt: child.security_opt }),
-  ...devices(child),
-  ...logConfig(child, own),
+  ...toDeviceConfig(child),
+  ...toLogConfig(child, node),
 })
 
-/** With NET_RAW a child could read the node's loopback, and so the RPC key. */
+/** With NET_RAW a child could capture the node's loopback traffic, which contains the RPC key. */
 const capDrop = ({ privileged, cap_add, cap_drop }: ChildSettings): string[] => {
-  const has = (list: string[]) =>
+  const coversNetRaw = (list: string[]) =>
     list.some((name) => /^(CAP_)?(NET_RAW|ALL)$/.test(name.toUpperCase()))
-  return privileged || has(cap_add) || has(cap_drop) ? cap_drop : [...cap_drop, 'NET_RAW']
+  return privileged || coversNetRaw(cap_add) || coversNetRaw(cap_drop)
+    ? cap_drop
+    : [...cap_drop, 'NET_RAW']
 }
 
-const devices = ({
+const toDeviceConfig = ({
   devices = [],
   gpus = [],
 }: HostConfigSettings): Pick<HostConfig, 'Devices' | 'DeviceRequests'> => {
   const isCdi = ({ source }: { source: string }) => !source.startsWith('/')
-  const plain = devices.filter((one) => !isCdi(one))
+  const paths = devices.filter((device) => !isCdi(device))
   const requests = [
     ...gpus.map(({ driver = '', count, device_ids = [], capabilities = [], options = {} }) => ({
       Driver: driver,
@@ -53,8 +55,8 @@ const devices = ({
     ...devices.filter(isCdi).map(({ source }) => ({ Driver: 'cdi', DeviceIDs: [source] })),
   ]
   return {
-    ...(plain.length > 0 && {
-      Devices: plain.map(({ source, target = source, permissions = 'rwm' }) => ({
+    ...(paths.length > 0 && {
+      Devices: paths.map(({ source, target = source, permissions = 'rwm' }) => ({
         PathOnHost: source,
         PathInContainer: target,
         CgroupPermissions: permissions,
@@ -65,10 +67,10 @@ const devices = ({
 }
 
 /**
- * Without `logging` the child is logged as the engine does it, but no file grows for ever. The engine shows
- * what its usual driver and options are by those of the node.
+ * Without `logging`, a child uses the engine's default driver, but its log files are bounded. The node's own
+ * LogConfig reveals the engine's default driver and options.
  */
-const logConfig = (
+const toLogConfig = (
   { logging }: HostConfigSettings,
   { inspect }: ParentNode,
 ): Pick<HostConfig, 'LogConfig'> => {
@@ -77,12 +79,12 @@ const logConfig = (
   if ((driver ?? Type) !== 'json-file') {
     return logging ? { LogConfig: { Type: driver ?? '', Config: options ?? {} } } : {}
   }
-  const { 'max-size': size = LOG_FILE, 'max-file': files = LOG_FILES } = Config ?? {}
-  const usual = { 'max-size': size, 'max-file': files }
-  return { LogConfig: { Type: 'json-file', Config: { ...usual, ...options } } }
+  const { 'max-size': size = MAX_LOG_SIZE, 'max-file': files = MAX_LOG_FILES } = Config ?? {}
+  const limits = { 'max-size': size, 'max-file': files }
+  return { LogConfig: { Type: 'json-file', Config: { ...limits, ...options } } }
 }
 
-/** In the engine's words; undefined: the image's own check stays as it is. */
+/** Undefined keeps the image's own health check. */
 export const toHealthcheck = (check: HealthCheck | undefined): ContainerConfig['Healthcheck'] => {
   if (check === undefined) return undefined
   const { test, retries, interval, timeout, start_period, start_interval } = check

@@ -5,74 +5,74 @@ import type { ChildSettings } from '../../spec/types.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { LABEL } from '../labels.ts'
 
-type Reading = Pick<RuntimeDocker, 'listContainers' | 'inspectContainer'>
-type Child = Pick<ChildSettings, 'volumes_from' | 'image'>
+type InspectDocker = Pick<RuntimeDocker, 'listContainers' | 'inspectContainer'>
+type ChildReferences = Pick<ChildSettings, 'volumes_from' | 'image'>
 
 export type ObservedChildren = {
-  own: ContainerInspect
+  node: ContainerInspect
   children: ContainerInspect[]
-  /** Of the other containers that `volumes_from` names, by `container:NAME`, those that are there. */
-  donors: ReadonlyMap<string, ContainerInspect>
-  /** Ids of the images that the children are made of now, by their names. */
-  images: ReadonlyMap<string, string>
-  /** All containers of the engine that run. */
+  /** The existing containers that `volumes_from` names as `container:NAME`, keyed by that entry. */
+  externalContainers: ReadonlyMap<string, ContainerInspect>
+  /** The id that each child's image name resolves to now. */
+  imageIds: ReadonlyMap<string, string>
+  /** All running containers of the engine. */
   running: readonly ContainerSummary[]
 }
 
-/** The node's container, all its children's, and those it has volumes from, as they are now. */
+const EXTERNAL_PREFIX = 'container:'
+
 export const observeChildren = async (
-  docker: Reading & Pick<RuntimeDocker, 'inspectImage'>,
-  ownId: string,
-  children: readonly Child[] = [],
+  docker: InspectDocker & Pick<RuntimeDocker, 'inspectImage'>,
+  nodeId: string,
+  settings: readonly ChildReferences[] = [],
 ): Promise<ObservedChildren> => {
-  const names = new Set(
-    children.flatMap(({ volumes_from }) => volumes_from.filter(isExternalContainer)),
-  )
-  const [own, ours, running, images, ...donors] = await Promise.all([
-    inspectWithNetwork(docker, ownId),
-    inspectChildren(docker, ownId),
+  const [node, children, running, imageIds, externalContainers] = await Promise.all([
+    inspectWithNetwork(docker, nodeId),
+    inspectChildren(docker, nodeId),
     docker.listContainers(),
-    imagesOf(docker, children),
-    ...[...names].map(async (name) => [name, await donorOf(docker, name)] as const),
+    resolveImageIds(docker, settings),
+    inspectExternalContainers(docker, settings),
   ])
-  const there = donors.flatMap(([name, found]) => (found ? [[name, found] as const] : []))
-  return { own, children: ours, donors: new Map(there), images, running }
+  return { node, children, externalContainers, imageIds, running }
 }
 
-const imagesOf = async (
-  docker: Pick<RuntimeDocker, 'inspectImage'>,
-  children: readonly Child[],
-): Promise<ReadonlyMap<string, string>> => {
-  const names = [...new Set(children.map(({ image }) => image))]
-  const found = await Promise.all(
-    names.map((name) =>
-      docker.inspectImage(name).catch((error: unknown) => {
-        // A name that is none, or an image that the engine cannot read, must not keep others from starting.
+/** The containers of the children of the node container `nodeId`, oldest first. */
+export const inspectChildren = async (docker: InspectDocker, nodeId: string): Promise<ContainerInspect[]> => {
+  const labels = [`${LABEL.owner}=${nodeId}`, LABEL.child]
+  const listed = await docker.listContainers({ all: true, labels })
+  const inspects = await Promise.all(listed.map(({ Id }) => inspectIfExists(docker, Id)))
+  return inspects
+    .filter((inspect) => inspect !== undefined)
+    .sort((a, b) => Date.parse(a.Created) - Date.parse(b.Created))
+}
+
+/** Whether an entry of `volumes_from` names an arbitrary container rather than a sibling. */
+export const isExternalContainer = (source: string): boolean => source.startsWith(EXTERNAL_PREFIX)
+
+const resolveImageIds = (docker: Pick<RuntimeDocker, 'inspectImage'>, settings: readonly ChildReferences[]) =>
+  lookUpEach(
+    settings.map(({ image }) => image),
+    async (name) => {
+      const image = await docker.inspectImage(name).catch((error: unknown) => {
+        // An invalid name or an unreadable image must not keep other children from starting.
         if (isDockerError(error)) return undefined
         throw error
-      }),
-    ),
+      })
+      return image?.Id
+    },
   )
-  return new Map(names.flatMap((name, at) => (found[at] ? [[name, found[at].Id] as const] : [])))
-}
 
-const DONOR = 'container:'
+const inspectExternalContainers = (docker: InspectDocker, settings: readonly ChildReferences[]) =>
+  lookUpEach(
+    settings.flatMap(({ volumes_from }) => volumes_from.filter(isExternalContainer)),
+    (source) => inspectIfExists(docker, source.slice(EXTERNAL_PREFIX.length)),
+  )
 
-/** Whether an item of `volumes_from` is no child but any container of the engine. */
-export const isExternalContainer = (from: string): boolean => from.startsWith(DONOR)
-
-const donorOf = (docker: Reading, from: string): Promise<ContainerInspect | undefined> =>
-  inspectIfExists(docker, from.slice(DONOR.length))
-
-/** The containers of the children of the node container `owner`, the first made first. */
-export const inspectChildren = async (
-  docker: Reading,
-  owner: string,
-): Promise<ContainerInspect[]> => {
-  const labels = [`${LABEL.owner}=${owner}`, LABEL.child]
-  const listed = await docker.listContainers({ all: true, labels })
-  const inspected = await Promise.all(listed.map(({ Id }) => inspectIfExists(docker, Id)))
-  return inspected
-    .filter((one) => one !== undefined)
-    .sort((a, b) => Date.parse(a.Created) - Date.parse(b.Created))
+/** Looks up each distinct key concurrently, and leaves out those without a value. */
+const lookUpEach = async <Value>(keys: readonly string[], lookUp: (key: string) => Promise<Value | undefined>): Promise<Map<string, Value>> => {
+  const entries = [...new Set(keys)].map(async (key) => {
+    const value = await lookUp(key)
+    return value === undefined ? [] : [[key, value] as const]
+  })
+  return new Map((await Promise.all(entries)).flat())
 }

@@ -2,12 +2,12 @@ import type { ContainerInspect, PortMap } from '../../drivers/docker/container-t
 import type { ChildPort, ChildSettings } from '../../spec/types.ts'
 import { isSwarmTask } from '../swarm-task.ts'
 
-// There the engine publishes nothing, or everything is on the host's network anyway.
-const HAS_NO_PORTS = /^(host|none|container:.*)$/
+/** In these network modes Docker publishes nothing, or everything is on the host's network anyway. */
+const MODES_WITHOUT_PUBLISHING = /^(host|none|container:.*)$/
 
 /**
- * A warning when `ports` of the child are published nowhere: Docker publishes on the node only, and
- * a plain `docker run` of it knows nothing of serfnode.yml. `relayed`: by another container.
+ * Warns about a child's `ports` that are not published. Docker can publish only on the node, and a plain
+ * `docker run` of the node knows nothing about serfnode.yml. `relayed` holds the ports that a relay publishes.
  */
 export const unpublishedPortsWarning = (
   { ports }: Pick<ChildSettings, 'ports'>,
@@ -18,37 +18,36 @@ export const unpublishedPortsWarning = (
   }: Pick<ContainerInspect, 'Config' | 'HostConfig' | 'NetworkSettings'>,
   relayed: PortMap = {},
 ): string | undefined => {
-  // A service of Docker Swarm publishes for its tasks, and they reach each other without.
-  if (HAS_NO_PORTS.test(HostConfig.NetworkMode) || isSwarmTask(Config.Labels)) return undefined
+  // A Swarm service publishes ports for its tasks, and the tasks reach each other without them.
+  if (MODES_WITHOUT_PUBLISHING.test(HostConfig.NetworkMode) || isSwarmTask(Config.Labels))
+    return undefined
   const bound = { ...HostConfig.PortBindings, ...NetworkSettings.Ports, ...relayed }
   const missing = ports
     .filter(({ container, protocol }) => (bound[`${container}/${protocol}`] ?? []).length === 0)
-    .map(written)
+    .map(formatPort)
   if (missing.length === 0) return undefined
   const options = missing.map((port) => `-p ${port}`).join(' ')
-  const are = missing.length === 1 ? 'is' : 'are'
-  return `${missing.join(', ')} ${are} not published on the node: docker run ${options}`
+  const verb = missing.length === 1 ? 'is' : 'are'
+  return `${missing.join(', ')} ${verb} not published on the node: docker run ${options}`
 }
 
-/** A warning when `ports` of the child are not at the numbers that it wants, because those are taken. */
+/** Warns about a child's `ports` that are published under another number because theirs is in use. */
 export const remappedPortsWarning = (
   { ports }: Pick<ChildSettings, 'ports'>,
   relayed: PortMap,
 ): string | undefined => {
-  const moved = ports.flatMap(({ container, protocol, host }) => {
-    const found = (relayed[`${container}/${protocol}`] ?? []).map(({ HostPort }) => HostPort)
-    if (host === undefined || found.length === 0 || found.includes(`${host}`)) return []
-    return [
-      `port ${host} of the host is taken: ${container}/${protocol} is published at ${found[0]}`,
-    ]
+  const warnings = ports.flatMap(({ container, protocol, host }) => {
+    const hostPorts = (relayed[`${container}/${protocol}`] ?? []).map(({ HostPort }) => HostPort)
+    if (host === undefined || hostPorts.length === 0 || hostPorts.includes(`${host}`)) return []
+    return [`host port ${host} is in use: ${container}/${protocol} is published at ${hostPorts[0]}`]
   })
-  return moved.length === 0 ? undefined : moved.join('; ')
+  return warnings.length === 0 ? undefined : warnings.join('; ')
 }
 
-/** As `docker run -p` takes it. */
-const written = ({ container, protocol, host, address }: ChildPort): string => {
+/** In the syntax of `docker run -p`. */
+const formatPort = ({ container, protocol, host, address }: ChildPort): string => {
   const ip = address?.includes(':') ? `[${address}]` : address
-  const front = ip === undefined ? [host] : [ip, host ?? '']
+  const hostParts = ip === undefined ? [host] : [ip, host ?? '']
   const port = `${container}${protocol === 'udp' ? '/udp' : ''}`
-  return [...front, port].filter((part) => part !== undefined).join(':')
+  return [...hostParts, port].filter((part) => part !== undefined).join(':')
 }

@@ -20,17 +20,17 @@ import { inspectChildren } from './observe-children.ts'
 import { stopNodeContainer } from './stop-node-container.ts'
 
 export type RemoveNodeOptions = {
-  /** Also the anonymous volumes that hold data; the one at /serfnode goes in any case. */
+  /** Also remove the anonymous volumes that hold data. The one at /serfnode is always removed. */
   volumes: boolean
-  /** Seconds the node has to stop its children and leave; default 10. */
+  /** How long the node has to stop its children and leave the cluster. Default: 10. */
   timeoutS?: number
-  /** Told the name of each container when it is gone. */
+  /** Called with the name of each removed container. */
   onRemoved?: (container: string) => void
 }
 
 /**
- * Stops the node `id`, which stops its children and leaves the cluster, and removes both: the
- * children first, the last made first. What is gone already is no error.
+ * Stops the node `id`, which stops its children and leaves the cluster. Then removes the children, newest
+ * first, and the node. Containers that are already gone are ignored.
  */
 export const removeNode = async (
   docker: RemovalDocker & Pick<Docker, 'listVolumes' | 'exec'>,
@@ -39,7 +39,7 @@ export const removeNode = async (
 ): Promise<void> => {
   const inspect = await docker.inspectContainer(id)
   const node = toObservedContainer(inspect)
-  const home = nodeVolumeScope(inspect)
+  const scope = nodeVolumeScope(inspect)
   await stopNodeContainer(docker, node.id, timeoutS)
   await removeHelpers(docker, node.id)
 
@@ -49,26 +49,26 @@ export const removeNode = async (
     onRemoved?.(child.name)
   }
 
-  if (!volumes) await markLeftoverVolumes(docker, node, { home })
+  if (!volumes) await markLeftoverVolumes(docker, node, { scope })
   await ignoreNotFound(docker.removeContainer(node.id, { force: true, volumes }))
   onRemoved?.(node.name)
-  // Until now others had them, too.
-  const mounted = [node, ...children].flatMap(({ borrowed, labels }) => [
-    ...borrowed,
+  // These volumes were in use by other containers until now.
+  const mounted = [node, ...children].flatMap(({ borrowedVolumes, labels }) => [
+    ...borrowedVolumes,
     ...inheritedVolumes(labels),
   ])
-  const going = new Set([findSharedVolume(node) ?? [], volumes ? mounted : []].flat())
-  for (const name of going) await removeVolumeIfFree(docker, name)
+  const removable = new Set([findSharedVolume(node) ?? [], volumes ? mounted : []].flat())
+  for (const name of removable) await removeVolumeIfFree(docker, name)
   if (!volumes) return
-  await removeLeft(docker, home)
-  await removeFoundingMarkers(docker, home)
-  // Those about volumes that went with their containers.
+  await removeLeftoverVolumes(docker, scope)
+  await removeFoundingMarkers(docker, scope)
+  // Some volumes were removed with their containers, but their markers were not.
   await removeStaleMarkers(docker, await docker.listVolumes(), new Set())
 }
 
 /**
- * The engine removes them by itself, but Podman refuses to remove the node until it has. Resolves to how many
- * there were.
+ * Removes a node's helpers and resolves to their number. The engine would remove them by itself, but Podman
+ * refuses to remove the node until then.
  */
 export const removeHelpers = async (docker: RemovalDocker, owner: string): Promise<number> => {
   const labels = [`${LABEL.owner}=${owner}`, LABEL.helper]
@@ -79,14 +79,14 @@ export const removeHelpers = async (docker: RemovalDocker, owner: string): Promi
   return helpers.length
 }
 
-/** What earlier containers of the node's children have left: the next node of the name would get it. */
-const removeLeft = async (
+/** Otherwise the next node of this name would inherit what earlier children have left. */
+const removeLeftoverVolumes = async (
   docker: Pick<RuntimeDocker, 'listVolumes' | 'removeVolume'>,
-  home: string,
+  scope: string,
 ): Promise<void> => {
-  const left = findLeftoverVolumes(await docker.listVolumes()).filter((one) => one.home === home)
-  for (const { name, note } of left) {
+  const leftovers = findLeftoverVolumes(await docker.listVolumes())
+  for (const { name, marker } of leftovers.filter((leftover) => leftover.scope === scope)) {
     await removeVolumeIfFree(docker, name)
-    await removeVolumeIfFree(docker, note)
+    await removeVolumeIfFree(docker, marker)
   }
 }

@@ -4,21 +4,19 @@ import type { ChildSettings } from '../../spec/types.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { TaskError } from '../errors.ts'
 
-type Images = Pick<RuntimeDocker, 'inspectImage' | 'pullImage'>
-
 /**
- * Sees to it that the child's image is there; resolves to a warning when an older one must do.
- * Rejects with ChildError `image`, or with what the engine says when it does not answer.
+ * Makes sure that the image is present, and resolves to a warning if the local one could not be refreshed.
+ * Rejects with TaskError `image`, or with the Docker error if the engine is unreachable.
  */
 export const ensureImage = async (
-  docker: Images,
+  docker: Pick<RuntimeDocker, 'inspectImage' | 'pullImage'>,
   { image, pull }: Pick<ChildSettings, 'image' | 'pull'>,
   { signal, onPull }: { signal: AbortSignal; onPull: () => void },
 ): Promise<string | undefined> => {
   if (pull !== 'always' && (await docker.inspectImage(image))) return undefined
   if (pull === 'never') {
-    const advice = 'pull is "never": get the image with docker build or docker pull'
-    throw new TaskError('image', `image ${image} is not here (${advice})`)
+    const hint = 'pull is "never": get the image with docker build or docker pull'
+    throw new TaskError('image', `image ${image} is missing (${hint})`)
   }
   onPull()
   try {
@@ -26,9 +24,10 @@ export const ensureImage = async (
     return undefined
   } catch (cause) {
     if (signal.aborted || isDockerError(cause, 'unreachable')) throw cause
-    if (pull === 'always' && (await docker.inspectImage(image))) {
-      return `uses the image that is here: ${describeError(cause)}`
-    }
-    throw new TaskError('image', `image ${image} is not here`, { cause })
+    if (pull === 'always' && (await docker.inspectImage(image))) return staleImageWarning(cause)
+    throw new TaskError('image', `image ${image} is missing`, { cause })
   }
 }
+
+export const staleImageWarning = (pullError: unknown): string =>
+  `uses the local image: ${describeError(pullError)}`

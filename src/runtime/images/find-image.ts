@@ -4,12 +4,12 @@ import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 
 export type ImageIdentity = Pick<ServiceSpec, 'image' | 'image_id' | 'image_mark' | 'image_digest'>
 
-/** What this engine calls the image of each version of a service; absent: it does not have it. */
+/** By service version: the reference under which this engine has its image. Absent if it is missing. */
 export type LocalImageNames = ReadonlyMap<string, string>
 
 /**
- * What an engine calls exactly this image: its name, unless that stands for another one there, such as after an
- * update that was taken back. Undefined: the engine does not have it.
+ * The reference under which an engine has exactly this image, or undefined. That is its name, unless the name
+ * points to another image there, as it does after a rollback.
  */
 export const findImage = async (
   docker: Pick<Docker, 'inspectImage'>,
@@ -18,8 +18,8 @@ export const findImage = async (
   if (image_id === '') return image
   const named = await docker.inspectImage(image)
   if (named && imageFingerprint(named) === image_mark) return image
-  for (const other of [image_id, image_digest]) {
-    if (other !== undefined && (await docker.inspectImage(other))) return other
+  for (const reference of [image_id, image_digest]) {
+    if (reference !== undefined && (await docker.inspectImage(reference))) return reference
   }
   return undefined
 }

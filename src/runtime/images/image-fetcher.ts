@@ -2,109 +2,119 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
+import { createKeyedJobs } from '../keyed-jobs.ts'
 import { findImage, type ImageIdentity } from './find-image.ts'
+
+type RemoteImageSource = { name: string; docker: Pick<Docker, 'inspectImage' | 'saveImages'> }
 
 export type ImageFetcherOptions = {
   docker: Pick<Docker, 'inspectImage' | 'pullImage' | 'loadImages' | 'tagImage'>
-  /** The engines of the other hosts that are there. */
-  others(): { name: string; docker: Pick<Docker, 'inspectImage' | 'saveImages'> }[]
+  /** The engines of the other live hosts. */
+  remoteEngines(): RemoteImageSource[]
+  /** A fetch has made progress, failed or finished. */
   onChange(): void
   log: Logger
   signal: AbortSignal
 }
 
-/** `isStuck`: it has failed so often that nobody should wait for it. */
-export type ImageFetchProgress = { doing: string; isStuck: boolean }
+export type ImageFetchProgress = {
+  /** For example `image shop-web (12 of 80 MB from h2)`. */
+  description: string
+  /** It has failed so often that nobody should wait for it. */
+  isStuck: boolean
+}
 
-const RETRY = { firstMs: 1_000, maxMs: 30_000 }
-const [STUCK_AFTER, PROGRESS_MS, REGISTRY_MS] = [4, 1_000, 15_000]
+type ImageFetch = { identity: ImageIdentity; progress: ImageFetchProgress }
 
-const megabytes = (bytes: number): number => Math.round(bytes / 1e6)
+const FETCH_BACKOFF = { firstMs: 1_000, maxMs: 30_000 }
+const STUCK_AFTER_FAILURES = 4
+const PROGRESS_INTERVAL_MS = 1_000
+const REGISTRY_IDLE_MS = 15_000
 
-/** Gets images that this engine lacks: from their registry, else from another host. */
+/** Fetches the images that this engine is missing: from their registry, or else from another host. */
 export const createImageFetcher = (options: ImageFetcherOptions) => {
   const { docker, log, onChange } = options
-  const running = new Map<string, { end: AbortController; state: ImageFetchProgress }>()
 
-  /** By its digest alone: a registry may have another image by the name of one that was built here. */
+  /** Pulls only by digest: a registry may hold another image under the name of a locally built one. */
   const pull = async ({ image, image_digest }: ImageIdentity, signal: AbortSignal) => {
     if (image_digest === undefined) return
-    await docker.pullImage(image_digest, { signal, quietMs: REGISTRY_MS }).catch(async (error) => {
-      // The pull is ended as soon as the engine has the image, which may be before its last line.
+    await docker.pullImage(image_digest, { signal, quietMs: REGISTRY_IDLE_MS }).catch(async (error) => {
+      // The pull is aborted as soon as the engine has the image, which may be before its stream ends.
       if (!(await docker.inspectImage(image_digest))) throw error
     })
     if (!image.includes('@')) await docker.tagImage(image_digest, image)
   }
 
-  const get = async (wanted: ImageIdentity, show: (how: string) => void, signal: AbortSignal) => {
+  const setDetail = ({ identity, progress }: ImageFetch, detail: string): void => {
+    progress.description = `image ${identity.image} (${detail})`
+    onChange()
+  }
+
+  /** Resolves to whether the image is here afterwards. */
+  const copyFrom = async (remote: RemoteImageSource, job: ImageFetch, signal: AbortSignal): Promise<boolean> => {
+    const remoteName = await findImage(remote.docker, job.identity)
+    if (remoteName === undefined) return false
+    const total = toMegabytes((await remote.docker.inspectImage(remoteName))?.Size ?? 0)
+    const onBytes = (bytes: number) =>
+      setDetail(job, `${Math.min(total, toMegabytes(bytes))} of ${total} MB from ${remote.name}`)
+    const archive = await remote.docker.saveImages([remoteName], signal)
+    await docker.loadImages(withProgress(archive, onBytes), signal)
+    return Boolean(await findImage(docker, job.identity))
+  }
+
+  const fetchOnce = async (job: ImageFetch, signal: AbortSignal): Promise<void> => {
     const problems: string[] = []
-    await pull(wanted, signal).catch((error: unknown) => problems.push(describeError(error)))
-    if (await findImage(docker, wanted)) return
-    for (const { name, docker: other } of options.others()) {
+    await pull(job.identity, signal).catch((error: unknown) => problems.push(describeError(error)))
+    if (await findImage(docker, job.identity)) return
+    for (const remote of options.remoteEngines()) {
       try {
-        const there = await findImage(other, wanted)
-        if (there === undefined) continue
-        const total = megabytes((await other.inspectImage(there))?.Size ?? 0)
-        const onBytes = (bytes: number) =>
-          show(`${Math.min(total, megabytes(bytes))} of ${total} MB from ${name}`)
-        await docker.loadImages(counted(await other.saveImages([there], signal), onBytes), signal)
-        if (await findImage(docker, wanted)) return
+        if (await copyFrom(remote, job, signal)) return
       } catch (error) {
-        problems.push(`${name}: ${describeError(error)}`)
+        problems.push(`${remote.name}: ${describeError(error)}`)
       }
     }
     throw new Error(problems.join('; ') || 'no host that is up has it; build it with: serfnode up')
   }
 
-  const keepTrying = async (
-    wanted: ImageIdentity,
-    state: ImageFetchProgress,
-    signal: AbortSignal,
-  ) => {
-    const show = (how: string): void => {
-      state.doing = `image ${wanted.image} (${how})`
-      onChange()
-    }
+  const fetchWithRetries = async (job: ImageFetch, signal: AbortSignal): Promise<void> => {
     for (let failures = 0; !signal.aborted; failures++) {
       try {
-        await get(wanted, show, signal)
-        log.info({}, `image ${wanted.image} has arrived`)
-        running.delete(wanted.image_id)
+        await fetchOnce(job, signal)
+        log.info({}, `fetched image ${job.identity.image}`)
+        jobs.forget(job.identity.image_id)
         return onChange()
       } catch (error) {
-        state.isStuck = failures >= STUCK_AFTER
-        show(describeError(error))
-        await pause(backoffMs(failures, RETRY), signal)
+        job.progress.isStuck = failures >= STUCK_AFTER_FAILURES
+        setDetail(job, describeError(error))
+        await pause(backoffMs(failures, FETCH_BACKOFF), signal)
       }
     }
   }
+  const jobs = createKeyedJobs(fetchWithRetries, options.signal)
 
   return {
-    /** Fetches these, and no others any more. Gives how far each is, by the image's id. */
-    want: (images: readonly ImageIdentity[]): ReadonlyMap<string, ImageFetchProgress> => {
-      for (const [id, { end }] of running) {
-        if (images.some(({ image_id }) => image_id === id)) continue
-        end.abort()
-        running.delete(id)
+    /** Fetches these images and cancels all other fetches. Returns the progress by image id. */
+    sync: (images: readonly ImageIdentity[]): ReadonlyMap<string, ImageFetchProgress> => {
+      const fetches = new Map<string, ImageFetch>()
+      for (const identity of images) {
+        const progress = { description: `image ${identity.image}`, isStuck: false }
+        if (!fetches.has(identity.image_id)) fetches.set(identity.image_id, { identity, progress })
       }
-      for (const one of images) {
-        if (running.has(one.image_id)) continue
-        const end = new AbortController()
-        const state = { doing: `image ${one.image}`, isStuck: false }
-        running.set(one.image_id, { end, state })
-        void keepTrying(one, state, AbortSignal.any([options.signal, end.signal]))
-      }
-      return new Map([...running].map(([id, { state }]) => [id, { ...state }]))
+      jobs.sync(fetches)
+      return new Map(jobs.items().map(({ identity, progress }) => [identity.image_id, { ...progress }]))
     },
   }
 }
 
-async function* counted(chunks: AsyncIterable<Buffer>, onBytes: (bytes: number) => void) {
-  let [bytes, shownAt] = [0, Number.NEGATIVE_INFINITY]
+const toMegabytes = (bytes: number): number => Math.round(bytes / 1e6)
+
+async function* withProgress(chunks: AsyncIterable<Buffer>, onBytes: (bytes: number) => void) {
+  let bytes = 0
+  let reportedAt = Number.NEGATIVE_INFINITY
   for await (const chunk of chunks) {
     bytes += chunk.length
-    if (performance.now() - shownAt > PROGRESS_MS) {
-      shownAt = performance.now()
+    if (performance.now() - reportedAt > PROGRESS_INTERVAL_MS) {
+      reportedAt = performance.now()
       onBytes(bytes)
     }
     yield chunk

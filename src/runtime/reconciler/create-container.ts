@@ -1,81 +1,74 @@
-import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import type { ChildSettings } from '../../spec/types.ts'
-import type { DesiredContainer } from '../children/child-container.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { getTaskId, LABEL } from '../labels.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { ignoreNotFound } from '../remove-container.ts'
 import { inheritVolumes, swappedVolumeWarnings } from '../volumes/inherit-volumes.ts'
-import {
-  findLeftoverVolumes,
-  type LeftoverVolume,
-  lastUsedAt,
-  removeStaleMarkers,
-} from '../volumes/leftover-volumes.ts'
-import { nodeVolumeScope, type OwnedVolume } from '../volumes/owned-volumes.ts'
+import { findLeftoverVolumes, type LeftoverVolume, lastUsedAt, removeStaleMarkers } from '../volumes/leftover-volumes.ts'
+import type { OwnedVolume } from '../volumes/owned-volumes.ts'
 import { freeContainerName } from './free-name.ts'
+import type { DesiredContainer, Task, TaskOwner } from './task.ts'
 
-type Making = {
-  settings: ChildSettings
-  wanted: DesiredContainer
-  own: ContainerInspect
-  /** The child's containers until now. They keep their volumes, and get back their names if this fails. */
+type CreateRequest = {
+  task: Task
+  desired: DesiredContainer
+  owner: TaskOwner
+  /** The task's current containers. They keep their volumes, and get their names back on failure. */
   replaces: readonly ObservedContainer[]
 }
 
+type CreateWarnings = { engine: string[]; volumes: string[] }
+
 /**
- * Creates a child's container with the volumes of those that it replaces, and with what earlier ones have
- * left.
+ * Creates a task's container with the anonymous volumes of the containers that it replaces, and with
+ * those that earlier containers have left.
  */
-export const createTaskContainer = async (
-  docker: RuntimeDocker,
-  { settings, wanted, own, replaces }: Making,
-): Promise<{ warnings: string[]; leftWarnings: string[] }> => {
-  const home = nodeVolumeScope(own)
-  const make = async () => {
-    const all = await docker.listVolumes()
-    const noted = findLeftoverVolumes(all).filter(
-      (one) => one.home === home && one.child === settings.name,
-    )
-    const free = [...heldBy(replaces), ...(await withoutThoseInUse(docker, noted, own.Id))]
-    const image = await docker.inspectImage(settings.image)
-    const declared = Object.keys(image?.Config.Volumes ?? {})
-    const { body, warnings: ofLeft } = inheritVolumes(wanted.body, free, declared)
-    const Labels = { ...body.Labels, ...(image && { [LABEL.madeOf]: image.Id }) }
-    const made = await docker.createContainer(wanted.name, { ...body, Labels })
-    await connect(docker, made.Id, wanted)
-    const has = new Set((body.HostConfig?.Mounts ?? []).flatMap(({ Source }) => Source ?? []))
-    await removeStaleMarkers(docker, all, has).catch(() => {
-      // A note too many does no harm: what a container has is not taken for left.
-    })
-    return {
-      warnings: made.Warnings,
-      leftWarnings: [...ofLeft, ...swappedVolumeWarnings(replaces, body)],
-    }
+export const createTaskContainer = async (docker: RuntimeDocker, request: CreateRequest): Promise<CreateWarnings> => {
+  const { desired, owner, replaces } = request
+  const nameHolder = replaces.find(({ name }) => name === desired.name)
+  const renameHolder = async (name: string): Promise<void> => {
+    if (nameHolder) await ignoreNotFound(docker.renameContainer(nameHolder.id, name))
   }
-  const namesake = replaces.find(({ name }) => name === wanted.name)
-  // By its label it stays a container of the child, should this agent end here.
-  const rename = async (name: string): Promise<void> => {
-    if (namesake) await ignoreNotFound(docker.renameContainer(namesake.id, name))
-  }
-  await rename(`${wanted.name}_${namesake?.id.slice(0, 6)}`)
+  // If the agent dies after this rename, the label still ties the container to its task.
+  await renameHolder(`${desired.name}_${nameHolder?.id.slice(0, 6)}`)
   try {
-    return await make().catch(async (error) => {
+    return await createWithVolumes(docker, request).catch(async (error) => {
       if (!isDockerError(error, 'conflict')) throw error
-      await freeContainerName(docker, wanted.name, { ownId: own.Id, home })
-      return make()
+      await freeContainerName(docker, desired.name, owner)
+      return createWithVolumes(docker, request)
     })
   } catch (error) {
-    await rename(wanted.name).catch(() => {
-      // The new one may be there, only the answer was lost: the next look at the engine tells.
+    await renameHolder(desired.name).catch(() => {
+      // The new container may exist and only the response was lost. The next pass will show it.
     })
     throw error
   }
 }
 
-/** One that lacks a network is not kept: it would be started without it. */
-const connect = async (
+const createWithVolumes = async (docker: RuntimeDocker, { task, desired, owner, replaces }: CreateRequest): Promise<CreateWarnings> => {
+  const volumes = await docker.listVolumes()
+  const leftovers = findLeftoverVolumes(volumes).filter(
+    ({ scope, child }) => scope === owner.volumeScope && child === task.id,
+  )
+  const candidates = [...ownedVolumesByLastUse(replaces), ...(await excludeInUse(docker, leftovers, task, owner))]
+  const image = await docker.inspectImage(task.image)
+  const imageVolumes = Object.keys(image?.Config.Volumes ?? {})
+  const { body, warnings } = inheritVolumes(desired.body, candidates, imageVolumes)
+  const Labels = { ...body.Labels, ...(image && { [LABEL.madeOf]: image.Id }) }
+  const created = await docker.createContainer(desired.name, { ...body, Labels })
+  await connectNetworks(docker, created.Id, desired)
+  const mounted = new Set((body.HostConfig?.Mounts ?? []).flatMap(({ Source }) => Source ?? []))
+  await removeStaleMarkers(docker, volumes, mounted).catch(() => {
+    // A stale marker is harmless: a volume that a container mounts is not treated as leftover.
+  })
+  return {
+    engine: created.Warnings,
+    volumes: [...warnings, ...swappedVolumeWarnings(replaces, body)],
+  }
+}
+
+/** Removes the container on failure, or the next pass would start it without the network. */
+const connectNetworks = async (
   docker: Pick<RuntimeDocker, 'connectNetwork' | 'removeContainer'>,
   id: string,
   { networks = [] }: DesiredContainer,
@@ -90,28 +83,28 @@ const connect = async (
   }
 }
 
-/** The own volumes of containers, those of the last used one first. */
-const heldBy = (containers: readonly ObservedContainer[]): OwnedVolume[] => {
+/** The volumes of the most recently used container come first. */
+const ownedVolumesByLastUse = (containers: readonly ObservedContainer[]): OwnedVolume[] => {
   const now = Date.now()
   return [...containers]
     .sort((a, b) => lastUsedAt(b, now) - lastUsedAt(a, now))
-    .flatMap(({ own }) => own)
+    .flatMap(({ ownedVolumes }) => ownedVolumes)
 }
 
 /**
- * Two databases on one volume would destroy it: the same child of another node that runs keeps its own.
- * Others may have asked for a part in it.
+ * Excludes volumes that the same task of another node is running on: two databases would corrupt one
+ * volume. Other containers that mount it have asked to share it, and do not count.
  */
-const withoutThoseInUse = async (
+const excludeInUse = async (
   docker: Pick<RuntimeDocker, 'listContainers'>,
-  left: readonly LeftoverVolume[],
-  ownId: string,
+  leftovers: readonly LeftoverVolume[],
+  task: Task,
+  owner: TaskOwner,
 ): Promise<LeftoverVolume[]> => {
-  if (left.length === 0) return []
-  const running = await docker.listContainers()
-  const others = running.filter(
-    ({ Labels }) => getTaskId(Labels) === left[0]?.child && Labels[LABEL.owner] !== ownId,
+  if (leftovers.length === 0) return []
+  const namesakes = (await docker.listContainers()).filter(
+    ({ Labels }) => getTaskId(Labels) === task.id && Labels[LABEL.owner] !== owner.containerId,
   )
-  const used = new Set(others.flatMap(({ Mounts }) => Mounts.map(({ Name }) => Name)))
-  return left.filter(({ name }) => !used.has(name))
+  const inUse = new Set(namesakes.flatMap(({ Mounts }) => Mounts.map(({ Name }) => Name)))
+  return leftovers.filter(({ name }) => !inUse.has(name))
 }

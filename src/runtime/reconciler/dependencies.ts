@@ -1,43 +1,57 @@
-import type { ChildDependency } from '../../spec/types.ts'
-import { isExternalContainer } from '../children/observe-children.ts'
+// Evaluates a task's dependencies. Each unmet one becomes a phrase of `waiting_for` in the status.
 import { isHealthy } from './health-policy.ts'
+import type { ReconcileInput } from './plan-types.ts'
 import { findFinalState } from './restart-policy.ts'
-import { primaryContainer, type ReconcileInput, type TrackedTask } from './task.ts'
+import type { TaskDependency } from './task.ts'
+import { primaryContainer, type TrackedTask } from './tracked-task.ts'
 
-/** What a first start waits for: siblings, roles, then `held`, which comes before it in the list. */
-export const waitsFor = (child: TrackedTask, world: ReconcileInput, held?: string): string[] => {
-  const { settings, history } = child
-  if (world.apart) return world.apart.waitsFor(settings.name)
-  if (history.started) return []
-  const givers = settings.volumes_from.filter((from) => !isExternalContainer(from))
-  const started = [...givers, ...settings.links.map((link) => link.child)]
-    .filter((name) => name !== settings.name)
-    .map((name): ChildDependency => ({ child: name, condition: 'service_started' }))
-  const siblings = [...started, ...settings.depends_on].flatMap((one) => missing(one, world) ?? [])
-  const roles = settings.needs.filter((role) => !world.hasRole(role)).map((role) => `role ${role}`)
-  const all = [...new Set([...siblings, ...roles, ...(world.waitsFor ? [world.waitsFor] : [])])]
-  return all.length === 0 && held !== undefined ? [`child ${held}`] : all
+export type DependencyContext = Pick<TrackedTask, 'task' | 'history'> & {
+  input: ReconcileInput
+  /** The first earlier task that is on its way to its first start. */
+  startingBefore: string | undefined
 }
 
-/** What of a dependency is not true yet. */
-const missing = (
-  { child: name, condition }: ChildDependency,
-  world: ReconcileInput,
+/** What keeps the task from being created or started now. */
+export const unmetStartDependencies = (context: DependencyContext): string[] => {
+  const { task, history } = context
+  const applicable = task.dependencies.filter(
+    ({ blocks }) => blocks === 'every-start' || (blocks === 'first-start' && !history.hasStarted),
+  )
+  return describeUnmet(applicable, context)
+}
+
+/** Why the task has no desired container yet. */
+export const unmetCreateDependencies = (context: DependencyContext): string[] =>
+  describeUnmet(context.task.dependencies.filter(({ blocks }) => blocks === 'create'), context)
+
+/** Start order is reported only when nothing else is unmet. */
+const describeUnmet = (dependencies: readonly TaskDependency[], { input, startingBefore }: DependencyContext): string[] => {
+  const unmet = dependencies.flatMap((dependency) => {
+    if (dependency.type === 'external') return dependency.description
+    return dependency.type === 'task' ? (describeUnmetCondition(dependency, input) ?? []) : []
+  })
+  if (unmet.length > 0) return [...new Set(unmet)]
+  const isOrdered = dependencies.some(({ type }) => type === 'start-order')
+  return isOrdered && startingBefore !== undefined ? [`child ${startingBefore}`] : []
+}
+
+const describeUnmetCondition = (
+  { taskId, condition }: Extract<TaskDependency, { type: 'task' }>,
+  input: ReconcileInput,
 ): string | undefined => {
-  const child = world.children.find(({ settings }) => settings.name === name)
-  const container = child && primaryContainer(child)
-  const end = container && findFinalState(child, container, world)
-  const called = `child ${name}`
+  const other = input.tasks.find(({ task }) => task.id === taskId)
+  const container = other && primaryContainer(other)
+  const finalState = container && findFinalState(other, container, input)
+  const subject = `child ${taskId}`
   switch (condition) {
     case 'service_started':
-      return child?.history.started || end === 'done' ? undefined : called
-    case 'service_healthy': {
-      if (!child?.history.run || !container) return `${called} to be healthy`
-      if (!container.health) return `${called} to be healthy, but it has no health check`
-      return isHealthy(container, child.history) ? undefined : `${called} to be healthy`
-    }
+      return other?.history.hasStarted || finalState === 'done' ? undefined : subject
+    case 'service_healthy':
+      if (!other?.history.run || !container) return `${subject} to be healthy`
+      if (!container.health) return `${subject} to be healthy, but it has no health check`
+      return isHealthy(container, other.history) ? undefined : `${subject} to be healthy`
     case 'service_completed_successfully':
-      if (end === 'done') return undefined
-      return end === 'failed' ? `${called} to succeed, but it has failed` : `${called} to succeed`
+      if (finalState === 'done') return undefined
+      return `${subject} to succeed${finalState === 'failed' ? ', but it has failed' : ''}`
   }
 }

@@ -1,5 +1,5 @@
-import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
-import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
+// Runs the planner's steps in the background, at most one per task, and records their outcomes in
+// the reconciler's memory.
 import { findEngineHint } from '../../drivers/docker/diagnose.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -8,169 +8,159 @@ import { pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { TaskError } from '../errors.ts'
 import type { ObservedContainer } from '../observed-container.ts'
-import { getHistory, type ReconcilerMemory } from './memory.ts'
-import type { ReconcileStep } from './plan.ts'
-import { executeStep, writeMe } from './steps.ts'
-import {
-  recordFailure,
-  recordImageFailure,
-  recordImageReady,
-  type TaskHistory,
-} from './task-history.ts'
+import { getHistory, type ReconcilerMemory, updateHistory } from './memory.ts'
+import type { ReconcileStep } from './plan-types.ts'
+import { executeStep, type StepContext, writeMeFile } from './steps.ts'
+import type { Task, TaskOwner } from './task.ts'
+import { type BackoffClock, recordFailure, recordImageFailure, recordImageReady, type TaskHistory } from './task-history.ts'
 
-// The engine's event of what we did comes a little after its answer.
-const OURS_MS = 2000
-const REMOVE_AGAIN_MS = 5000
+/** The engine's event for an action of ours arrives a little after its response. */
+const EVENT_LAG_MS = 2000
+const REMOVE_RETRY_MS = 5000
 
-/** The files that a child gets before each start, by paths from the root. */
-export type FilesOf = (child: string) => Promise<readonly FileToWrite[]>
+const UNHEALTHY_REASON = 'restarted because it was unhealthy'
 
 export type StepExecutor = {
-  /** Starts the step unless one is under way for the same thing. */
-  begin: (step: ReconcileStep, own: ContainerInspect) => void
-  /** Has a child that runs know who its node is now. */
-  tellMe: (container: ObservedContainer, own: ContainerInspect) => void
-  /** Whether we are stopping, restarting or removing this container, or just did. */
-  isOurs: (containerId: string) => boolean
-  warnings: (child: string) => string[]
-  /** How many steps have ended. */
-  ended: () => number
+  /** Starts the step, unless one is already running for the same task or container. */
+  start: (step: ReconcileStep, owner: TaskOwner) => void
+  /** Rewrites /me.json in a running container. */
+  refreshMeFile: (task: Task, container: ObservedContainer) => void
+  /** Whether we are stopping, restarting or removing this container, or have just done so. */
+  isStopping: (containerId: string) => boolean
+  warnings: (taskId: string) => string[]
+  /** How many steps have finished so far. */
+  finishedCount: () => number
+  /** Resolves when the running steps have finished. */
   settled: () => Promise<void>
 }
 
-/** The steps under way, at most one a child, and what their outcomes leave in the memory. */
 export const createExecutor = (options: {
   docker: RuntimeDocker
-  /** Of the node; `id` in the files. Absent: there are no such files. */
-  memberId?: string
   memory: ReconcilerMemory
-  /** What a child gets before each start. */
-  filesOf: FilesOf
   log: Logger
   now: () => number
   random?: (() => number) | undefined
   signal: AbortSignal
-  /** A step ended, or came to another state. */
-  onDone: () => void
+  /** A step has finished or changed its state. */
+  onProgress: () => void
 }): StepExecutor => {
-  const { docker, memberId, memory, filesOf, log, now, random, signal, onDone } = options
+  const { docker, memory, log, now, random, signal, onProgress } = options
   const running = new Set<Promise<void>>()
-  const oursUntil = new Map<string, number>()
+  const stoppingUntil = new Map<string, number>()
   const warnings = new Map<string, Map<string, string>>()
-  let ended = 0
+  let finishedCount = 0
 
-  const change = (child: string, by: (history: TaskHistory) => TaskHistory): void => {
-    memory.histories.set(child, by(getHistory(memory, child)))
-  }
-  const warn = (child: string, topic: string, text?: string): void => {
-    const topics = warnings.get(child) ?? new Map<string, string>()
-    if (text === undefined) topics.delete(topic)
-    else topics.set(topic, text)
-    warnings.set(child, topics)
+  const setWarning = (taskId: string, topic: string, text?: string): void => {
+    const byTopic = warnings.get(taskId) ?? new Map<string, string>()
+    if (text === undefined) byTopic.delete(topic)
+    else byTopic.set(topic, text)
+    warnings.set(taskId, byTopic)
   }
 
-  const work = async (step: ReconcileStep, key: string, own: ContainerInspect): Promise<void> => {
-    const { child } = step
-    const handled: string[] = []
-    const name = step.type === 'remove' ? step.container.name : child
-    try {
-      if (STARTS.has(step.type)) change(child, asked)
-      await executeStep(step, {
-        docker,
-        memberId,
-        own,
-        files: () => filesOf(child),
-        imageReady: getHistory(memory, child).image.ready,
-        last: memory.last.get(child),
-        signal,
-        onState: (state) => {
-          memory.busy.set(key, { state, since: now() })
-          onDone()
-        },
-        onImage: () => change(child, recordImageReady),
-        onWarning: (topic, text) => warn(child, topic, text),
-        onHand: (id) => {
-          handled.push(id)
-          oursUntil.set(id, Number.POSITIVE_INFINITY)
-        },
-      })
-      change(child, (history) => outcome(history, step))
-      const message = done(step)
-      if (message) log.info({ child, step: step.type }, message)
-    } catch (error) {
-      if (signal.aborted) return
-      if (step.type === 'remove') {
-        log.warn(
-          { container: name, error: describeError(error) },
-          'could not remove a container, trying again',
-        )
-        await pause(REMOVE_AGAIN_MS, signal)
-      } else {
-        const advice = findEngineHint(error)
-        const reason = advice ? `${describeError(error)} (${advice})` : describeError(error)
-        // The image may have gone since it was last asked for.
-        const isLost = step.type === 'create' && isDockerError(error, 'not-found')
-        if (isLost) change(child, (history) => recordImageReady(history, false))
-        const note =
-          error instanceof TaskError && error.code === 'image' ? recordImageFailure : recordFailure
-        change(child, (history) => note(history, reason, { now: now(), random }))
-      }
-    } finally {
-      for (const id of handled) oursUntil.set(id, now() + OURS_MS)
+  const createContext = (step: ReconcileStep, owner: TaskOwner, stopped: string[]): StepContext => {
+    const taskId = stepTaskId(step)
+    return {
+      docker,
+      owner,
+      isImageReady: getHistory(memory, taskId).image.isReady,
+      lastContainer: memory.lastContainers.get(taskId),
+      signal,
+      onState: (state) => {
+        memory.activeSteps.set(stepKey(step), { state, since: now() })
+        onProgress()
+      },
+      onImageReady: () => updateHistory(memory, taskId, recordImageReady),
+      onWarning: (topic, text) => setWarning(taskId, topic, text),
+      onStopping: (containerId) => {
+        stopped.push(containerId)
+        stoppingUntil.set(containerId, Number.POSITIVE_INFINITY)
+      },
     }
   }
 
+  const handleFailure = async (step: ReconcileStep, error: unknown): Promise<void> => {
+    if (step.type === 'remove') {
+      const fields = { container: step.container.name, error: describeError(error) }
+      log.warn(fields, 'could not remove a container; retrying')
+      return pause(REMOVE_RETRY_MS, signal)
+    }
+    const clock = { now: now(), random }
+    updateHistory(memory, step.task.id, (history) => recordStepFailure(history, step, error, clock))
+  }
+
+  const execute = async (step: ReconcileStep, owner: TaskOwner): Promise<void> => {
+    const taskId = stepTaskId(step)
+    const stopped: string[] = []
+    try {
+      updateHistory(memory, taskId, (history) => recordStepStart(history, step))
+      await executeStep(step, createContext(step, owner, stopped))
+      updateHistory(memory, taskId, (history) => recordStepSuccess(history, step))
+      const message = describeSuccess(step)
+      if (message) log.info({ child: taskId, step: step.type }, message)
+    } catch (error) {
+      if (!signal.aborted) await handleFailure(step, error)
+    } finally {
+      for (const id of stopped) stoppingUntil.set(id, now() + EVENT_LAG_MS)
+    }
+  }
+
+  const track = (work: Promise<void>): void => {
+    const tracked = work.finally(() => running.delete(tracked))
+    running.add(tracked)
+  }
+
   return {
-    begin(step, own) {
-      const key = step.type === 'remove' ? step.container.id : step.child
-      if (memory.busy.has(key)) return
-      memory.busy.set(key, { state: 'starting', since: now() })
-      const task = work(step, key, own).finally(() => {
-        memory.busy.delete(key)
-        ended++
-        running.delete(task)
-        onDone()
+    start(step, owner) {
+      const key = stepKey(step)
+      if (memory.activeSteps.has(key)) return
+      memory.activeSteps.set(key, { state: 'starting', since: now() })
+      const work = execute(step, owner).finally(() => {
+        memory.activeSteps.delete(key)
+        finishedCount++
+        onProgress()
       })
-      running.add(task)
+      track(work)
     },
-    tellMe(container, own) {
-      const { child } = container
-      const onWarning = (topic: string, text?: string): void => warn(child, topic, text)
-      const task = writeMe(container, { docker, memberId, own, onWarning }).finally(() => {
-        running.delete(task)
-      })
-      running.add(task)
+    refreshMeFile(task, container) {
+      const onWarning = (topic: string, text?: string): void => setWarning(task.id, topic, text)
+      track(writeMeFile(task, container, { docker, onWarning }))
     },
-    isOurs(id) {
-      const until = oursUntil.get(id)
-      if (until !== undefined && until < now()) oursUntil.delete(id)
-      return oursUntil.has(id)
+    isStopping(containerId) {
+      const until = stoppingUntil.get(containerId)
+      if (until !== undefined && until < now()) stoppingUntil.delete(containerId)
+      return stoppingUntil.has(containerId)
     },
-    warnings: (child) => [...(warnings.get(child)?.values() ?? [])],
-    ended: () => ended,
+    warnings: (taskId) => [...(warnings.get(taskId)?.values() ?? [])],
+    finishedCount: () => finishedCount,
     async settled() {
       await Promise.all(running)
     },
   }
 }
 
-const STARTS: ReadonlySet<ReconcileStep['type']> = new Set(['start', 'reattach', 'revive'])
+const stepTaskId = (step: ReconcileStep): string => (step.type === 'remove' ? step.container.taskId : step.task.id)
 
-const asked = (history: TaskHistory): TaskHistory => ({ ...history, asked: true })
+/** A removal is keyed by its container, so that it does not block the task's other steps. */
+const stepKey = (step: ReconcileStep): string => (step.type === 'remove' ? step.container.id : step.task.id)
 
-const outcome = (history: TaskHistory, step: ReconcileStep): TaskHistory => {
+const recordStepStart = (history: TaskHistory, { type }: ReconcileStep): TaskHistory =>
+  type === 'start' || type === 'reattach' || type === 'restart-unhealthy'
+    ? { ...history, isStartRequested: true }
+    : history
+
+const recordStepSuccess = (history: TaskHistory, step: ReconcileStep): TaskHistory => {
   switch (step.type) {
     case 'create': {
-      const reason = whyNew(step) ?? 'its container was removed'
-      // The next create asks for the image again: it may have been removed, or be newer.
-      return recordImageReady(history.started ? because(history, reason) : history, false)
+      const reason = describeReplacement(step) ?? 'its container was removed'
+      // The next create checks the image again: by then it may be gone or outdated.
+      return recordImageReady(history.hasStarted ? withReason(history, reason) : history, false)
     }
     case 'reattach':
-      return { ...because(history, 'its node has a new network'), reattached: step.container.id }
-    case 'revive': {
+      return { ...withReason(history, 'its node has a new network'), reattachedId: step.container.id }
+    case 'restart-unhealthy': {
       const { health } = history
       return {
-        ...because(history, UNHEALTHY),
+        ...withReason(history, UNHEALTHY_REASON),
         ...(health && { health: { ...health, restarts: health.restarts + 1 } }),
       }
     }
@@ -179,42 +169,47 @@ const outcome = (history: TaskHistory, step: ReconcileStep): TaskHistory => {
   }
 }
 
-const UNHEALTHY = 'restarted, since it was unhealthy'
-
-/** Why a container takes the place of another; undefined: it does not. */
-const whyNew = ({
-  replaces,
-  wanted,
-  settings,
-}: Extract<ReconcileStep, { type: 'create' }>): string | undefined => {
-  const [old] = replaces
-  if (!old) return undefined
-  return old.spec === wanted.spec && old.status !== 'dead'
-    ? `recreated with a newer image ${settings.image}`
-    : 'recreated, since it changed'
+const recordStepFailure = (history: TaskHistory, step: ReconcileStep, error: unknown, clock: BackoffClock): TaskHistory => {
+  const hint = findEngineHint(error)
+  const reason = hint ? `${describeError(error)} (${hint})` : describeError(error)
+  if (error instanceof TaskError && error.code === 'image') {
+    return recordImageFailure(history, reason, clock)
+  }
+  // The image may have been removed since it was last checked.
+  const mayHaveLostImage = step.type === 'create' && isDockerError(error, 'not-found')
+  return recordFailure(mayHaveLostImage ? recordImageReady(history, false) : history, reason, clock)
 }
 
-/** Why we start it again though it did not fail; a failure that goes on is the better reason. */
-const because = (history: TaskHistory, reason: string): TaskHistory =>
+/** Records why we restarted a task that did not fail. An ongoing failure is the more useful reason. */
+const withReason = (history: TaskHistory, reason: string): TaskHistory =>
   history.failures > 0 ? history : { ...history, reason }
 
-/** What the child's own change of state does not tell. */
-const done = (step: ReconcileStep): string | undefined => {
+/** Undefined if the new container replaces none. */
+const describeReplacement = ({ task, desired, replaces: [replaced] }: Extract<ReconcileStep, { type: 'create' }>): string | undefined => {
+  if (!replaced) return undefined
+  return replaced.specHash === desired.specHash && replaced.status !== 'dead'
+    ? `recreated with a newer image ${task.image}`
+    : 'recreated because it changed'
+}
+
+/** The log line for a step, unless the task's change of state already tells of it. */
+const describeSuccess = (step: ReconcileStep): string | undefined => {
   switch (step.type) {
     case 'start':
-    case 'renew':
+    case 'refresh-image':
       return undefined
     case 'create': {
-      const why = whyNew(step)
-      return why && `child ${step.child}: ${why}`
+      const reason = describeReplacement(step)
+      return reason && `child ${step.task.id}: ${reason}`
     }
-    case 'revive':
-      return `child ${step.child}: ${UNHEALTHY}`
+    case 'restart-unhealthy':
+      return `child ${step.task.id}: ${UNHEALTHY_REASON}`
     case 'reattach':
-      return `child ${step.child}: restarted, because its node has a new network`
-    case 'remove':
-      return `removed ${step.container.name}, which this node does not need${
-        step.container.own.length > 0 ? '; its volumes are left: see serfnode gc' : ''
-      }`
+      return `child ${step.task.id}: restarted because its node has a new network`
+    case 'remove': {
+      const { name, ownedVolumes } = step.container
+      const hint = ownedVolumes.length > 0 ? '; its volumes are kept: see serfnode gc' : ''
+      return `removed ${name}, which this node does not need${hint}`
+    }
   }
 }

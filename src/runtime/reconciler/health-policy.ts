@@ -1,41 +1,48 @@
+// When a running container counts as healthy, and when an unhealthy one is due for a restart. The
+// rule `restartUnhealthy` in rules.ts acts on it.
+import type { HealthStatus } from '../../spec/task/status.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
 import type { ObservedContainer } from '../observed-container.ts'
-import type { HealthStatus } from './health.ts'
 
-/** How a child has been lately; `restarts`: so often in a row it was restarted for its health. */
-export type HealthHistory = { status: HealthStatus; since: number; restarts: number }
+export type HealthHistory = {
+  status: HealthStatus
+  since: number
+  /** Consecutive restarts for being unhealthy. */
+  restarts: number
+}
 
-/** The course with what the engine says now; undefined: the child has no health check. */
+/** The wait doubles with each restart. After `times` restarts the container is left as it is. */
+export const unhealthyRestartAt = (health: HealthHistory | undefined, { after, times }: UnhealthyRestarts): number =>
+  health?.status === 'unhealthy' && health.restarts < times
+    ? health.since + after * 2 ** health.restarts
+    : Number.POSITIVE_INFINITY
+
+/**
+ * Whether a running container may get connections. The engine's first verdict can take a whole check
+ * interval, so until then a successful startup probe is enough.
+ */
+export const isHealthy = (
+  { health }: Pick<ObservedContainer, 'health'>,
+  { run }: { run?: { hasPassedProbe?: boolean } | undefined },
+): boolean =>
+  health === undefined ||
+  health.status === 'healthy' ||
+  (health.status === 'starting' && run?.hasPassedProbe === true)
+
+/** Returns `previous` itself if the status is unchanged, and undefined without a health check. */
 export const updateHealthHistory = (
-  before: HealthHistory | undefined,
+  previous: HealthHistory | undefined,
   { health, startedAt }: Pick<ObservedContainer, 'health' | 'startedAt'>,
   now: number,
 ): HealthHistory | undefined => {
   if (!health) return undefined
   const { status, checkedAt } = health
-  if (before?.status === status) return before
-  // What was there before this agent is as old as the engine's last word at least.
-  const since = before ? now : status === 'starting' ? startedAt : checkedAt || now
-  return { status, since, restarts: status === 'healthy' ? 0 : (before?.restarts ?? 0) }
+  if (previous?.status === status) return previous
+  // A status from before this agent started is at least as old as the engine's last check.
+  const adoptedSince = status === 'starting' ? startedAt : checkedAt || now
+  return {
+    status,
+    since: previous ? now : adoptedSince,
+    restarts: status === 'healthy' ? 0 : (previous?.restarts ?? 0),
+  }
 }
-
-/**
- * Whether a child that runs may get connections. While the engine has no verdict yet, which may take as long
- * as the interval of its check, a check of our own that succeeded is enough.
- */
-export const isHealthy = (
-  { health }: Pick<ObservedContainer, 'health'>,
-  { run }: { run?: { isChecked?: boolean } | undefined },
-): boolean =>
-  health === undefined ||
-  health.status === 'healthy' ||
-  (health.status === 'starting' && run?.isChecked === true)
-
-/** When a child that stays unhealthy is restarted: later each time, and at last not any more. */
-export const unhealthyRestartAt = (
-  course: HealthHistory | undefined,
-  { after, times }: UnhealthyRestarts,
-): number =>
-  course?.status === 'unhealthy' && course.restarts < times
-    ? course.since + after * 2 ** course.restarts
-    : Number.POSITIVE_INFINITY

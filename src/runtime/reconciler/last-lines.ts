@@ -1,56 +1,52 @@
 import { logLines } from '../../drivers/docker/log-lines.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import type { ObservedContainer } from '../observed-container.ts'
-import { primaryContainer, type TrackedTask } from './task.ts'
+import { primaryContainer, type TrackedTask } from './tracked-task.ts'
 
-const LINES = 5
-/** What many programs write around the reason: where in the program it was, and who ran it. */
-const NO_REASON = /^\s*(?:at \S.*|\^+|\.\.\. \d+ more|Node\.js v\S+)?\s*$/
-/** Of which the reason may be the first. */
-const READ = 40
-const LONGEST = 300
-/** Whatever waits for them must go on. */
-const MOST_MS = 1_000
+const MAX_LINES = 5
+const MAX_LINE_LENGTH = 300
+/** Blank lines, stack frames and runtime banners, which surround the actual error. */
+const NOISE = /^\s*(?:at \S.*|\^+|\.\.\. \d+ more|Node\.js v\S+)?\s*$/
+/** The error may come this many lines before the end. */
+const TAIL_LINES = 40
+/** The reconciler waits for the read, so it must be short. */
+const READ_TIMEOUT_MS = 1_000
 
-/** By child: the end, and what was written last before it. */
-export type LastLines = Map<string, { end: string; lines: readonly string[] }>
+/** By task id: the last exit, and the lines logged before it. */
+export type LastLines = Map<string, { exit: string; lines: readonly string[] }>
 
-/** Reads them once for each failure, before the child is started again. */
+/** Reads the last log lines once per failure. Call it before the container is restarted. */
 export const readLastLines = async (
   docker: Pick<RuntimeDocker, 'logs'>,
-  children: readonly TrackedTask[],
-  known: LastLines,
+  tasks: readonly TrackedTask[],
+  lastLines: LastLines,
 ): Promise<void> => {
   await Promise.all(
-    children.map(async (child) => {
-      const { name } = child.settings
-      const { counted: end, failures } = child.history
-      const container = primaryContainer(child)
-      if (end === undefined || end === known.get(name)?.end || !container) return
-      known.set(name, { end, lines: failures > 0 ? await lastLines(docker, container) : [] })
+    tasks.map(async (tracked) => {
+      const { id } = tracked.task
+      const { lastExit: exit, failures } = tracked.history
+      const container = primaryContainer(tracked)
+      if (exit === undefined || exit === lastLines.get(id)?.exit || !container) return
+      lastLines.set(id, { exit, lines: failures > 0 ? await readTail(docker, container) : [] })
     }),
   )
 }
 
-/** None when they cannot be read now. */
-const lastLines = async (
-  docker: Pick<RuntimeDocker, 'logs'>,
-  { id, startedAt }: Pick<ObservedContainer, 'id' | 'startedAt'>,
-): Promise<string[]> => {
+const readTail = async (docker: Pick<RuntimeDocker, 'logs'>, { id, startedAt }: ObservedContainer): Promise<string[]> => {
   const lines: string[] = []
   const options = {
-    tail: READ,
-    // The first lines may be older than what the engine takes for the start.
+    tail: TAIL_LINES,
+    // The first lines can be slightly older than the start time that the engine reports.
     since: startedAt / 1000 - 0.1,
     timestamps: true,
-    signal: AbortSignal.timeout(MOST_MS),
+    signal: AbortSignal.timeout(READ_TIMEOUT_MS),
   }
   try {
     for await (const { text } of logLines(docker.logs(id, options))) {
-      if (!NO_REASON.test(text)) lines.push(text.slice(0, LONGEST))
+      if (!NOISE.test(text)) lines.push(text.slice(0, MAX_LINE_LENGTH))
     }
   } catch {
-    // Some log drivers cannot be read.
+    // Some log drivers cannot be read. The status then has no lines.
   }
-  return lines.slice(-LINES)
+  return lines.slice(-MAX_LINES)
 }

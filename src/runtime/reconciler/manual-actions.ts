@@ -1,24 +1,24 @@
 import type { DockerEvent } from '../../drivers/docker/api/events.ts'
 
-/** What somebody else did to a container: a `killed` one may turn out to be stopped. */
+/** What a user did to a container. A `killed` container may yet turn out to be `stopped`. */
 export type ManualAction = 'killed' | 'stopped'
 
 const SIGKILL = '9'
 
 /**
- * Notes what an event says of a user's hand. `docker stop` shows as kill, die, stop; `docker kill`
- * and a crash have no stop. A stop begins with the stop signal: what begins with SIGKILL is none, or
- * its stop is told before anything is started. What we do ourselves (`isOurs`) is no hand.
+ * Records a user's `docker stop` or `docker kill`, and ignores our own. `docker stop` emits kill, die
+ * and stop; `docker kill` and a crash emit no stop. A stop begins with the stop signal, so a sequence
+ * that begins with SIGKILL is either no stop, or emits its stop before anything is restarted.
  */
 export const recordManualAction = (
-  hands: Map<string, ManualAction>,
+  actions: Map<string, ManualAction>,
   { Action, Actor: { ID, Attributes } }: Pick<DockerEvent, 'Action' | 'Actor'>,
-  isOurs: (id: string) => boolean,
+  isCausedByUs: (containerId: string) => boolean,
 ): void => {
-  if (Action === 'start' || Action === 'destroy') hands.delete(ID)
-  else if (isOurs(ID)) return
-  else if (Action === 'stop') hands.set(ID, 'stopped')
-  else if (Action === 'kill' && Attributes['signal'] !== SIGKILL && !hands.has(ID)) {
-    hands.set(ID, 'killed')
+  if (Action === 'start' || Action === 'destroy') actions.delete(ID)
+  else if (isCausedByUs(ID)) return
+  else if (Action === 'stop') actions.set(ID, 'stopped')
+  else if (Action === 'kill' && Attributes['signal'] !== SIGKILL && !actions.has(ID)) {
+    actions.set(ID, 'killed')
   }
 }

@@ -1,74 +1,48 @@
+// Whether an exited container is started again. The wait before a restart is in task-history.ts.
 import type { RestartPolicy } from '../../spec/types.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { ManualAction } from './manual-actions.ts'
-import type { TaskHistory } from './task-history.ts'
+import type { TrackedTask } from './tracked-task.ts'
 
-/** How a child has ended that is not started again. */
+/** The state of a task that is not started again. */
 export type FinalState = 'done' | 'failed' | 'stopped'
 
 /**
- * Containers that ended for good, by their ids. It outlives the node's own restart: what the engine shows
- * of a job that ended and of a server that ended with its node is the same.
+ * Final states by container id. They are saved across restarts of the node, because the engine shows
+ * no difference between a job that completed and a server that was stopped with its node.
  */
 export type FinalStates = ReadonlyMap<string, { state: FinalState; finishedAt: number }>
 
-/** Whether a child that ends by itself with this code has done what it was there for. */
+/** What is needed to tell why a container exited. */
+export type ExitContext = {
+  /**
+   * When the node (for children) or the engine (for replicas) last came back, in Unix ms. An earlier
+   * exit was caused by that downtime and is not the container's failure.
+   */
+  downtimeEndedAt: number
+  /** By container id. */
+  manualActions: ReadonlyMap<string, ManualAction>
+  finalStates: FinalStates
+}
+
+/** Returns undefined if the container has not exited, or is to be started again. */
+export const findFinalState = (
+  { task: { restart }, history }: Pick<TrackedTask, 'task' | 'history'>,
+  { id, status, exitCode, finishedAt }: ObservedContainer,
+  { downtimeEndedAt, manualActions, finalStates }: ExitContext,
+): FinalState | undefined => {
+  if (status !== 'exited') return undefined
+  if (manualActions.get(id) === 'stopped') return 'stopped'
+  const saved = finalStates.get(id)
+  if (saved?.finishedAt === finishedAt) return saved.state
+  if (finishedAt <= downtimeEndedAt) return undefined
+  if (isCompletion(restart, exitCode)) return 'done'
+  return isOutOfRetries(restart, history.failures) ? 'failed' : undefined
+}
+
+/** Whether exiting with this code means that the task has done its work. */
 export const isCompletion = ({ policy }: RestartPolicy, exitCode: number): boolean =>
   exitCode === 0 && (policy === 'no' || policy === 'on-failure')
 
-type Ended = Pick<ObservedContainer, 'id' | 'status' | 'exitCode' | 'finishedAt'>
-
-/** How the child's container has ended, if for good; undefined: it runs, or is to be started again. */
-export const findFinalState = (
-  { settings, history }: { settings: { restart: RestartPolicy }; history: TaskHistory },
-  { id, status, exitCode, finishedAt }: Ended,
-  {
-    nodeStartedAt,
-    hands,
-    ends,
-  }: {
-    nodeStartedAt: number
-    hands: ReadonlyMap<string, ManualAction>
-    ends: FinalStates
-  },
-): FinalState | undefined => {
-  if (status !== 'exited') return undefined
-  if (hands.get(id) === 'stopped') return 'stopped'
-  const known = ends.get(id)
-  if (known?.finishedAt === finishedAt) return known.state
-  const { restart } = settings
-  // It was ended with its node.
-  if (finishedAt <= nodeStartedAt) return undefined
-  if (isCompletion(restart, exitCode)) return 'done'
-  const { policy, times = Number.POSITIVE_INFINITY } = restart
-  const isOver = policy === 'no' || (policy === 'on-failure' && history.failures > times)
-  return isOver ? 'failed' : undefined
-}
-
-/** Whether the end is one that the next start of the node does not undo. */
-const isLasting = ({ policy }: RestartPolicy, end: FinalState): boolean =>
-  end === 'done' ||
-  (end === 'failed' && policy === 'no') ||
-  (end === 'stopped' && policy === 'unless-stopped')
-
-type Shown = { state: string; container?: Pick<ObservedContainer, 'id' | 'finishedAt'> }
-
-/** What is to be remembered when the node starts again; the same object as long as nothing changes. */
-export const finalStatesToPersist = (
-  before: FinalStates,
-  children: readonly { settings: { name: string; restart: RestartPolicy } }[],
-  decisions: ReadonlyMap<string, Shown>,
-  /** What somebody has stopped stays so, whatever its restart policy. */
-  { keepsStopped = false }: { keepsStopped?: boolean } = {},
-): FinalStates => {
-  const now = children.flatMap(({ settings: { name, restart } }) => {
-    const { state, container } = decisions.get(name) ?? {}
-    if (state !== 'done' && state !== 'failed' && state !== 'stopped') return []
-    const lasts = isLasting(restart, state) || (keepsStopped && state === 'stopped')
-    if (!container || !lasts) return []
-    return [[container.id, { state, finishedAt: container.finishedAt }] as const]
-  })
-  const isSame = ([id, { state, finishedAt }]: (typeof now)[number]) =>
-    before.get(id)?.state === state && before.get(id)?.finishedAt === finishedAt
-  return now.length === before.size && now.every(isSame) ? before : new Map(now)
-}
+const isOutOfRetries = ({ policy, times = Number.POSITIVE_INFINITY }: RestartPolicy, failures: number): boolean =>
+  policy === 'no' || (policy === 'on-failure' && failures > times)

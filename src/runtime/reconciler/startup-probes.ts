@@ -1,83 +1,58 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
-import type { ObservedContainer } from '../observed-container.ts'
-import type { TrackedTask } from './task.ts'
+import { createKeyedJobs } from '../keyed-jobs.ts'
+import { type ObservedContainer, runKey } from '../observed-container.ts'
+import type { PlannedTask } from './plan-types.ts'
 
-const PAUSES = { firstMs: 200, maxMs: 5_000 }
-/** As the engine does where the check says nothing. */
-const TIMEOUT_MS = 30_000
-
-type Run = { child: string } & Pick<ObservedContainer, 'id' | 'startedAt'>
-type Shown = { state: string; container?: ObservedContainer }
+const PROBE_BACKOFF = { firstMs: 200, maxMs: 5_000 }
+/** The engine's default timeout for a health check. */
+const DEFAULT_TIMEOUT_MS = 30_000
 
 /**
- * Runs the health checks of children that have just started, until one succeeds. The engine waits for the
- * interval of the check first, half a minute as a rule, and nobody should wait so long for a name.
+ * Runs the health check of each newly started container until it succeeds. The engine first waits a
+ * whole check interval, 30 s by default, which is too long to wait for a name to resolve.
  */
-export const createEarlyChecks = ({
-  docker,
-  onSuccess,
-  signal,
-}: {
+export const createStartupProbes = ({ docker, onSuccess, signal }: {
   docker: Pick<RuntimeDocker, 'inspectContainer' | 'exec'>
-  onSuccess: (child: string, run: Run) => void
+  onSuccess: (container: ObservedContainer) => void
   signal: AbortSignal
 }) => {
-  const running = new Map<string, AbortController>()
-
-  const check = async (run: Run, until: AbortSignal): Promise<void> => {
-    const { Config } = await docker.inspectContainer(run.id)
-    const cmd = commandOf(Config)
+  const probe = async (container: ObservedContainer, stop: AbortSignal): Promise<void> => {
+    const { Config } = await docker.inspectContainer(container.id)
+    const cmd = healthCommand(Config)
     if (cmd === undefined) return
-    const timeoutMs = (Config.Healthcheck?.Timeout ?? 0) / 1e6 || TIMEOUT_MS
-    for (let tries = 0; !until.aborted; tries++) {
-      await pause(backoffMs(tries, PAUSES), until)
-      if (until.aborted) return
-      const ended = await docker.exec(run.id, { cmd, timeoutMs, signal: until }).catch(() => {
-        // It does not run any more, or the check hangs: the next look at the engine tells.
+    const timeoutMs = (Config.Healthcheck?.Timeout ?? 0) / 1e6 || DEFAULT_TIMEOUT_MS
+    for (let attempt = 0; !stop.aborted; attempt++) {
+      await pause(backoffMs(attempt, PROBE_BACKOFF), stop)
+      if (stop.aborted) return
+      const result = await docker.exec(container.id, { cmd, timeoutMs, signal: stop }).catch(() => {
+        // The container has stopped or the check hangs. The next pass will show which.
       })
-      if (ended?.exitCode === 0) return onSuccess(run.child, run)
+      if (result?.exitCode === 0) return onSuccess(container)
     }
   }
+  const jobs = createKeyedJobs<ObservedContainer>(
+    (container, stop) =>
+      probe(container, stop).catch(() => {
+        // The container has been removed.
+      }),
+    signal,
+  )
 
   return {
-    /** Checks those that run without a verdict, and no others any more. */
-    want: (
-      children: readonly Pick<TrackedTask, 'settings' | 'history'>[],
-      decisions: ReadonlyMap<string, Shown>,
-    ): void => {
-      const wanted = new Map<string, Run>()
-      for (const { settings, history } of children) {
-        const { state, container } = decisions.get(settings.name) ?? {}
-        if (state !== 'running' || container?.health?.status !== 'starting') continue
-        const { id, startedAt } = container
-        const run = { child: settings.name, id, startedAt }
-        if (!history.run?.isChecked) wanted.set(`${id} ${startedAt}`, run)
-      }
-      for (const [key, one] of running) {
-        if (wanted.has(key)) continue
-        one.abort()
-        running.delete(key)
-      }
-      for (const [key, run] of wanted) {
-        if (running.has(key)) continue
-        const end = new AbortController()
-        running.set(key, end)
-        check(run, AbortSignal.any([signal, end.signal])).catch(() => {
-          // The container is gone.
-        })
-      }
+    /** Probes the running containers that have no verdict yet, and cancels all other probes. */
+    sync: (tasks: readonly PlannedTask[]): void => {
+      const pending = tasks.flatMap(({ history, decision: { state, container } }) =>
+        state === 'running' && container?.health?.status === 'starting' && !history.run?.hasPassedProbe ? [container] : [],
+      )
+      jobs.sync(new Map(pending.map((container) => [runKey(container), container])))
     },
   }
 }
 
-/** The check as a command to run in the container; undefined: there is none. */
-const commandOf = ({
-  Healthcheck,
-  Shell,
-}: Pick<ContainerInspect['Config'], 'Healthcheck' | 'Shell'>): string[] | undefined => {
-  const [kind, ...words] = Healthcheck?.Test ?? []
-  if (kind === 'CMD') return words
-  return kind === 'CMD-SHELL' ? [...(Shell ?? ['/bin/sh', '-c']), ...words] : undefined
+const healthCommand = ({ Healthcheck, Shell }: ContainerInspect['Config']): string[] | undefined => {
+  const [kind, ...args] = Healthcheck?.Test ?? []
+  if (kind === 'CMD') return args
+  return kind === 'CMD-SHELL' ? [...(Shell ?? ['/bin/sh', '-c']), ...args] : undefined
 }

@@ -1,16 +1,20 @@
 import type { Logger } from '../../lib/log.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
-import type { TaskHistory } from './task-history.ts'
 
-/** What the log needs to know of a child; `failures` count those of its image too. */
-export type LoggedStatus = { status: TaskStatus } & Pick<TaskHistory, 'failures' | 'heldMs'>
+export type LoggedStatus = {
+  status: TaskStatus
+  /** Consecutive failures, including those of its image. */
+  failures: number
+  /** The length of the last backoff. */
+  delayMs: number
+}
 
-type Line = { level: 'info' | 'warn'; message: string }
+type StatusLogLine = { level: 'info' | 'warn'; message: string }
 
-// The longest wait is a minute; jitter may take a fifth of it.
-const LONGEST_MS = 48_000
+/** The maximum backoff is a minute, and jitter may take a fifth off it. */
+const MAX_BACKOFF_THRESHOLD_MS = 48_000
 
-/** Logs one line for each change of a child, and not for each crash of a loop. */
+/** Logs one line for each change of a task, but not one for each crash of a crash loop. */
 export const logStatusChange = (log: Logger, before: LoggedStatus, after: LoggedStatus): void => {
   const { name, container, restarts, last_reason } = after.status
   for (const { level, message } of describeStatusChange(before, after)) {
@@ -18,41 +22,57 @@ export const logStatusChange = (log: Logger, before: LoggedStatus, after: Logged
   }
 }
 
-/** The lines to log when a child goes from `before` to `after`. */
-export const describeStatusChange = (before: LoggedStatus, after: LoggedStatus): Line[] => {
-  const { status } = after
-  const was = before.status
-  const warn = (what: string): Line => ({ level: 'warn', message: `child ${status.name}: ${what}` })
-  const info = (what: string): Line => ({ level: 'info', message: `child ${status.name}: ${what}` })
+export const describeStatusChange = (before: LoggedStatus, after: LoggedStatus): StatusLogLine[] =>
+  [
+    ...after.status.warnings.filter((text) => !before.status.warnings.includes(text)).map(warn),
+    describeFailures(before, after),
+    describeHealth(before.status, after.status),
+    describeState(before.status, after),
+  ].flatMap((line) => (line ? { ...line, message: `child ${after.status.name}: ${line.message}` } : []))
 
-  const lines = status.warnings.filter((text) => !was.warnings.includes(text)).map(warn)
-  const isFirst = before.failures === 0 && after.failures > 0
-  if (after.failures > 0 && (isFirst || status.last_reason !== was.last_reason)) {
-    const next = status.state === 'failed' ? 'not tried again' : 'tried again'
-    lines.push(warn(`${status.last_reason}; ${next}`))
-  } else if (after.heldMs >= LONGEST_MS && before.heldMs < LONGEST_MS) {
-    lines.push(warn(`keeps failing (${status.last_reason}); tried once a minute`))
+const describeFailures = (before: LoggedStatus, after: LoggedStatus): StatusLogLine | undefined => {
+  const { state, last_reason } = after.status
+  if (after.failures > 0 && (before.failures === 0 || last_reason !== before.status.last_reason)) {
+    return warn(`${last_reason}; ${state === 'failed' ? 'not retrying' : 'retrying'}`)
   }
-  if (before.failures > 0 && after.failures === 0 && status.state === 'running') {
-    lines.push(info('runs again without failures'))
+  if (after.delayMs >= MAX_BACKOFF_THRESHOLD_MS && before.delayMs < MAX_BACKOFF_THRESHOLD_MS) {
+    return warn(`keeps failing (${last_reason}); retrying once a minute`)
   }
-  if (isIll(status) && !isIll(was)) {
-    const { output } = status.health ?? {}
-    lines.push(warn(`unhealthy${output === undefined ? '' : `: ${output}`}`))
-  }
-  if (isIll(was) && status.health?.status === 'healthy') lines.push(info('healthy again'))
-  if (status.state === was.state && waitsFor(status) === waitsFor(was)) return lines
-
-  if (status.state === 'waiting') lines.push(info(`waits for ${waitsFor(status)}`))
-  if (status.state === 'paused') lines.push(info('paused by hand'))
-  if (status.state === 'stopped')
-    lines.push(info('stopped by hand; to start it again: docker start'))
-  if (status.state === 'pulling' && after.failures === 0) lines.push(info(`pulls ${status.image}`))
-  if (status.state === 'running' && after.failures === 0) lines.push(info('runs'))
-  if (status.state === 'done') lines.push(info('done'))
-  return lines
+  const hasRecovered = before.failures > 0 && after.failures === 0 && state === 'running'
+  return hasRecovered ? info('recovered') : undefined
 }
 
-const isIll = ({ health }: TaskStatus): boolean => health?.status === 'unhealthy'
+const describeHealth = (before: TaskStatus, { health }: TaskStatus): StatusLogLine | undefined => {
+  const wasUnhealthy = before.health?.status === 'unhealthy'
+  if (health?.status === 'unhealthy' && !wasUnhealthy) {
+    return warn(health.output === undefined ? 'unhealthy' : `unhealthy: ${health.output}`)
+  }
+  return wasUnhealthy && health?.status === 'healthy' ? info('healthy again') : undefined
+}
 
-const waitsFor = (status: TaskStatus): string => (status.waiting_for ?? []).join(', ')
+const describeState = (before: TaskStatus, { status, failures }: LoggedStatus): StatusLogLine | undefined => {
+  const waitingFor = formatWaitingFor(status)
+  if (status.state === before.state && waitingFor === formatWaitingFor(before)) return undefined
+  switch (status.state) {
+    case 'waiting':
+      return info(`waiting for ${waitingFor}`)
+    case 'paused':
+      return info('paused manually')
+    case 'stopped':
+      return info('stopped manually; to start it again: docker start')
+    case 'pulling':
+      return failures === 0 ? info(`pulling ${status.image}`) : undefined
+    case 'running':
+      return failures === 0 ? info('running') : undefined
+    case 'done':
+      return info('done')
+    default:
+      return undefined
+  }
+}
+
+const formatWaitingFor = ({ waiting_for = [] }: TaskStatus): string => waiting_for.join(', ')
+
+const info = (message: string): StatusLogLine => ({ level: 'info', message })
+
+const warn = (message: string): StatusLogLine => ({ level: 'warn', message })

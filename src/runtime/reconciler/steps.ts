@@ -1,152 +1,134 @@
-import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
-import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
+// The Docker calls behind each step. Every step is safe to repeat, because the next observation
+// decides what follows.
 import { describeError } from '../../lib/errors.ts'
-import { childDocument } from '../children/documents.ts'
 import type { RuntimeDocker } from '../docker.ts'
-import { ensureImage } from '../images/ensure-image.ts'
+import { ensureImage, staleImageWarning } from '../images/ensure-image.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { DEFAULT_GRACE_S, stopAndRemoveContainer } from '../remove-container.ts'
 import { markLeftoverVolumes } from '../volumes/leftover-volumes.ts'
-import { nodeVolumeScope, SHARED_DIR } from '../volumes/owned-volumes.ts'
+import { SHARED_DIR } from '../volumes/owned-volumes.ts'
 import { createTaskContainer } from './create-container.ts'
-import type { ReconcileStep } from './plan.ts'
-import type { ActiveStep } from './task.ts'
+import type { ReconcileStep } from './plan-types.ts'
+import type { Task, TaskOwner } from './task.ts'
+import type { ActiveStep } from './tracked-task.ts'
 
-/** A child without data has its network back within 5 s of the node's, unless it asks for more itself. */
+/** Gives a child without data its network back within 5 s of the node, unless it sets a longer grace. */
 const REATTACH_GRACE_S = 2
 
-/** How long a registry may say nothing while there is an image to go on with. */
-const REGISTRY_MS = 10_000
+/** How long a registry may be silent when there is a local image to fall back on. */
+const REGISTRY_IDLE_MS = 10_000
 
 export type StepContext = {
   docker: RuntimeDocker
-  /** Absent: they are told nothing of their node. */
-  memberId?: string | undefined
-  own: ContainerInspect
-  /** What the child gets before each start, by paths from the root. */
-  files: () => Promise<readonly FileToWrite[]>
-  /** The image was there when it was last asked for, and nothing was made of it yet. */
-  imageReady: boolean
-  /** The child's container as it was last seen, which somebody may have removed since. */
-  last?: ObservedContainer | undefined
+  owner: TaskOwner
+  /** The image was present at the last check, and no container has been created from it since. */
+  isImageReady: boolean
+  /** The task's container as it was last observed. A user may have removed it since. */
+  lastContainer?: ObservedContainer | undefined
   signal: AbortSignal
   onState: (state: ActiveStep['state']) => void
-  onImage: () => void
-  /** The warning of a topic, replacing the one before. */
+  onImageReady: () => void
+  /** Replaces the warning of a topic, or clears it. */
   onWarning: (topic: 'image' | 'create' | 'volumes' | 'me.json', warning?: string) => void
-  /** From here on what befalls the container is our doing. */
-  onHand: (id: string) => void
+  /** Called before we stop a container, so that its events are not taken for manual actions. */
+  onStopping: (containerId: string) => void
 }
 
-/** Does the step. Each is safe to repeat: the engine's list decides what comes next. */
+type StepOf<Type> = Extract<ReconcileStep, { type: Type }>
+
 export const executeStep = async (step: ReconcileStep, context: StepContext): Promise<void> => {
   switch (step.type) {
     case 'create':
       return create(step, context)
     case 'start':
-      await writeMe(step.container, context)
-      await writeGiven(step.container, context)
-      context.signal.throwIfAborted()
+      await prepareStart(step, context)
       return context.docker.startContainer(step.container.id)
-    case 'renew':
-      return renew(step, context)
-    case 'revive':
-    case 'reattach': {
-      const { id } = step.container
-      const isQuick = step.type === 'reattach' && !mayWrite(step.container)
-      const usualS = isQuick ? REATTACH_GRACE_S : DEFAULT_GRACE_S
-      const { stopTimeoutS = usualS } = step.container
-      context.onHand(id)
-      await writeMe(step.container, context)
-      await writeGiven(step.container, context)
-      context.signal.throwIfAborted()
-      return context.docker.restartContainer(id, { timeoutS: stopTimeoutS })
-    }
+    case 'refresh-image':
+      return refreshImage(step.task, context)
+    case 'restart-unhealthy':
+      return restart(step, DEFAULT_GRACE_S, context)
+    case 'reattach':
+      return restart(step, mayWriteData(step.container) ? DEFAULT_GRACE_S : REATTACH_GRACE_S, context)
     case 'remove':
-      context.onState('stopping')
-      context.onHand(step.container.id)
-      return stopAndRemoveContainer(context.docker, step.container, {
-        home: nodeVolumeScope(context.own),
-      })
+      return remove(step.container, context)
   }
 }
 
-const create = async (
-  { settings, wanted, replaces }: Extract<ReconcileStep, { type: 'create' }>,
-  { docker, own, last, signal, ...context }: StepContext,
-): Promise<void> => {
-  if (!context.imageReady) {
+const create = async ({ task, desired, replaces }: StepOf<'create'>, context: StepContext): Promise<void> => {
+  const { docker, owner, lastContainer, signal } = context
+  if (!context.isImageReady) {
     const onPull = () => context.onState('pulling')
-    const warning = await ensureImage(docker, settings, { signal, onPull })
-    context.onWarning('image', warning)
-    context.onImage()
+    context.onWarning('image', await ensureImage(docker, task, { signal, onPull }))
+    context.onImageReady()
   }
-  const home = nodeVolumeScope(own)
-  // `docker rm` leaves the volumes, `docker rm -v` does not.
-  if (replaces.length === 0 && last) await markLeftoverVolumes(docker, last, { home })
+  // A user has removed the container. `docker rm` leaves its volumes behind; `docker rm -v` does not.
+  if (replaces.length === 0 && lastContainer) {
+    await markLeftoverVolumes(docker, lastContainer, { scope: owner.volumeScope })
+  }
   signal.throwIfAborted()
-  // The old container runs on until the engine has taken the new one.
-  const made = await createTaskContainer(docker, { settings, wanted, own, replaces })
-  context.onWarning('create', textOf(made.warnings))
-  context.onWarning('volumes', textOf(made.leftWarnings))
-  for (const old of replaces) {
+  // The old container keeps running until the engine has accepted the new one.
+  const warnings = await createTaskContainer(docker, { task, desired, owner, replaces })
+  context.onWarning('create', joinWarnings(warnings.engine))
+  context.onWarning('volumes', joinWarnings(warnings.volumes))
+  for (const replaced of replaces) {
     signal.throwIfAborted()
-    context.onState('stopping')
-    context.onHand(old.id)
-    await stopAndRemoveContainer(docker, old, { home })
+    await remove(replaced, context)
   }
   context.onState('starting')
 }
 
-/** Asks the registry, for which a child that could run must not wait long. */
-const renew = async (
-  { settings }: Extract<ReconcileStep, { type: 'renew' }>,
-  { docker, signal, onState, onImage, onWarning }: StepContext,
-): Promise<void> => {
-  onState('pulling')
-  const pulled = docker.pullImage(settings.image, { signal, quietMs: REGISTRY_MS })
-  const warning = await pulled.then(
-    () => undefined,
-    (error: unknown) => `uses the image that is here: ${describeError(error)}`,
-  )
+/** A failed pull is only a warning, because the task can run with the local image. */
+const refreshImage = async ({ image }: Task, context: StepContext): Promise<void> => {
+  const { docker, signal } = context
+  context.onState('pulling')
+  const warning = await docker
+    .pullImage(image, { signal, quietMs: REGISTRY_IDLE_MS })
+    .then(() => undefined, staleImageWarning)
   signal.throwIfAborted()
-  onWarning('image', warning)
-  onImage()
+  context.onWarning('image', warning)
+  context.onImageReady()
 }
 
-/** Without them the child must not start. */
-const writeGiven = async (
-  { id }: ObservedContainer,
-  { docker, files }: StepContext,
-): Promise<void> => {
-  const given = await files()
-  if (given.length > 0) await docker.writeFiles(id, '/', [...given])
+const restart = async (step: StepOf<'reattach' | 'restart-unhealthy'>, defaultGraceS: number, context: StepContext): Promise<void> => {
+  const { id, stopTimeoutS = defaultGraceS } = step.container
+  context.onStopping(id)
+  await prepareStart(step, context)
+  await context.docker.restartContainer(id, { timeoutS: stopTimeoutS })
 }
 
-/** A database that is killed while it ends may be damaged. */
-const mayWrite = ({ mounts }: ObservedContainer): boolean =>
-  mounts.some(({ RW, Destination }) => RW && Destination !== SHARED_DIR)
+const remove = (container: ObservedContainer, context: StepContext): Promise<void> => {
+  context.onState('stopping')
+  context.onStopping(container.id)
+  return stopAndRemoveContainer(context.docker, container, { scope: context.owner.volumeScope })
+}
 
-const textOf = (warnings: readonly string[]): string | undefined =>
-  warnings.length > 0 ? warnings.join('; ') : undefined
+/** Writes the task's files. Unlike /me.json, they are required for the start. */
+const prepareStart = async ({ task, container }: { task: Task; container: ObservedContainer }, context: StepContext): Promise<void> => {
+  await writeMeFile(task, container, context)
+  const files = await task.files()
+  if (files.length > 0) await context.docker.writeFiles(container.id, '/', [...files])
+  context.signal.throwIfAborted()
+}
 
-/** The engine writes it, so the child's image needs no shell; a read-only one goes without. */
-export const writeMe = async (
+/** The engine writes the file, so the image needs no shell. A read-only container goes without it. */
+export const writeMeFile = async (
+  { meDocument }: Task,
   { id }: ObservedContainer,
-  {
-    docker,
-    memberId,
-    own,
-    onWarning,
-  }: Pick<StepContext, 'docker' | 'memberId' | 'own' | 'onWarning'>,
+  { docker, onWarning }: Pick<StepContext, 'docker' | 'onWarning'>,
 ): Promise<void> => {
-  if (memberId === undefined) return
+  if (!meDocument) return
   try {
-    const child = await docker.inspectContainer(id)
-    const content = `${JSON.stringify(childDocument(memberId, child, own))}\n`
+    const content = `${JSON.stringify(meDocument(await docker.inspectContainer(id)))}\n`
     await docker.writeFiles(id, '/', [{ name: 'me.json', content, mode: 0o644 }])
     onWarning('me.json')
   } catch (error) {
     onWarning('me.json', `has no /me.json: ${describeError(error)}`)
   }
 }
+
+/** Such a container gets the full grace: killing a database while it shuts down can corrupt it. */
+const mayWriteData = ({ mounts }: ObservedContainer): boolean =>
+  mounts.some(({ RW, Destination }) => RW && Destination !== SHARED_DIR)
+
+const joinWarnings = (warnings: readonly string[]): string | undefined =>
+  warnings.length > 0 ? warnings.join('; ') : undefined

@@ -1,181 +1,169 @@
+// What an agent remembers about one task: its runs, its failures and the backoff that follows them.
+// The `record` functions are pure and return the next history.
 import { backoffMs } from '../../lib/time.ts'
-import type { ObservedContainer } from '../observed-container.ts'
-import { exitReason } from './exit-reason.ts'
+import { exitReason, type ObservedContainer, runKey } from '../observed-container.ts'
 import { type HealthHistory, updateHealthHistory } from './health-policy.ts'
 import type { ManualAction } from './manual-actions.ts'
 
-const RESTART = { firstMs: 100, maxMs: 60_000 }
-const IMAGE = { firstMs: 10_000, maxMs: 300_000 }
-/** Up this long, a child has recovered. */
+const RESTART_BACKOFF = { firstMs: 100, maxMs: 60_000 }
+const IMAGE_BACKOFF = { firstMs: 10_000, maxMs: 300_000 }
+/** A container that has been up this long has recovered from its failures. */
 export const STABLE_MS = 10_000
-// A kill may be the first half of `docker stop`, whose own event comes after the death.
-const KILLED_HOLD_MS = 2_000
-// At our own start the engine's replay of past events may still be under way.
-const ADOPTED_HOLD_MS = 300
-const SETTLE_MS = 300
+/** A kill may be the first half of `docker stop`, whose `stop` event follows the exit. */
+const DELAY_AFTER_KILL_MS = 2_000
+/** When the agent has just started, the engine may still be replaying past events. */
+const DELAY_AFTER_ADOPTION_MS = 300
+const MIN_SETTLE_MS = 300
 
-/** What this agent remembers of one child; times in its own clock's ms. */
+/** Times are in ms on the agent's clock. */
 export type TaskHistory = {
-  /** It ran once in this agent's life: order and needs hold it no longer. */
-  started: boolean
-  /** Exits and failed starts in a row. */
+  /** It has run under this agent, so its `first-start` dependencies no longer apply. */
+  hasStarted: boolean
+  /** Consecutive exits and failed starts. */
   failures: number
-  /** Starts by us after the first. */
+  /** Starts by this agent after the first. */
   restarts: number
-  /** The last wait. */
-  heldMs: number
+  /** The length of the last backoff. */
+  delayMs: number
   notBefore: number
-  /** Why it last ended, could not start, or was started again. */
+  /** Why it last exited, could not start, or was restarted. */
   reason?: string
-  /** The exit that is counted already. */
-  counted?: string
-  /** The run that is on, since when, and from when it counts as up. `isChecked`: its health check succeeded. */
-  run?: { key: string; since: number; upAt: number; isChecked?: boolean }
-  /** Absent: it has no health check. */
+  /** Identifies the last exit that was recorded, so that none is counted twice. */
+  lastExit?: string
+  /** The current run. It counts as up from `upAt`. */
+  run?: { key: string; since: number; upAt: number; hasPassedProbe?: boolean }
+  /** Absent without a health check. */
   health?: HealthHistory
-  /** We asked for the start that comes into view next. */
-  asked: boolean
-  /** The container that got the node's new network already. */
-  reattached?: string
-  /** `renewed`: the registry was asked for a newer one since the node started. */
+  /** The next start that is observed was requested by us. */
+  isStartRequested: boolean
+  /** The container that has already been restarted into the node's new network. */
+  reattachedId?: string
   image: {
-    ready: boolean
+    /** The image is present, so the next create need not check or pull it. */
+    isReady: boolean
     failures: number
     notBefore: number
     reason?: string
-    renewed?: boolean
+    /** The registry has been asked for a newer image since the node started. */
+    isRefreshed?: boolean
   }
 }
+
+export type BackoffClock = { now: number; random?: (() => number) | undefined }
 
 export const newHistory = (): TaskHistory => ({
-  started: false,
+  hasStarted: false,
   failures: 0,
   restarts: 0,
-  heldMs: 0,
+  delayMs: 0,
   notBefore: 0,
-  asked: false,
-  image: { ready: false, failures: 0, notBefore: 0 },
+  isStartRequested: false,
+  image: { isReady: false, failures: 0, notBefore: 0 },
 })
 
-/** Tells one run of a container from the next. */
-const runKey = ({ id, startedAt }: Pick<ObservedContainer, 'id' | 'startedAt'>): string =>
-  `${id} ${startedAt}`
-
-type Clock = { now: number; random?: (() => number) | undefined }
-
 /**
- * The container is up. It counts as up for others after it has run as long as it was held back
- * last time, so that a crash loop does not flicker in the catalog; one we only found counts at once.
+ * A container that we started counts as up once it has run for as long as its last backoff, so that
+ * a crash loop does not flap in the catalog. An adopted container counts at once.
  */
-export const recordRunning = (
-  before: TaskHistory,
-  container: ObservedContainer,
-  { now }: Clock,
-): TaskHistory => {
+export const recordRunning = (previous: TaskHistory, container: ObservedContainer, { now }: BackoffClock): TaskHistory => {
+  const history = recordHealth(previous, container, now)
   const key = runKey(container)
-  const { health: was, ...rest } = before
-  const health = updateHealthHistory(was, container, now)
-  const history = health === was ? before : { ...rest, ...(health && { health }) }
   if (history.run?.key === key) {
-    const steady = now - history.run.since >= STABLE_MS
-    return steady && history.failures > 0 ? { ...history, failures: 0, heldMs: 0 } : history
+    const hasRecovered = history.failures > 0 && now - history.run.since >= STABLE_MS
+    return hasRecovered ? { ...history, failures: 0, delayMs: 0 } : history
   }
-  const settleMs = history.asked ? clamp(history.heldMs, SETTLE_MS, STABLE_MS) : 0
-  const run = { key, since: now, upAt: now + settleMs }
-  return { ...ran(history), run }
+  const settleMs = history.isStartRequested ? clamp(history.delayMs, MIN_SETTLE_MS, STABLE_MS) : 0
+  return { ...recordStart(history), run: { key, since: now, upAt: now + settleMs } }
 }
 
-/** The health check of this run has succeeded, before the engine has said so. */
-export const recordProbeSuccess = (
-  history: TaskHistory,
-  container: Pick<ObservedContainer, 'id' | 'startedAt'>,
-): TaskHistory =>
+const recordHealth = (history: TaskHistory, container: ObservedContainer, now: number): TaskHistory => {
+  const { health: previous, ...rest } = history
+  const health = updateHealthHistory(previous, container, now)
+  return health === previous ? history : { ...rest, ...(health && { health }) }
+}
+
+/** Ignored if the probe belongs to an earlier run. */
+export const recordProbeSuccess = (history: TaskHistory, container: Pick<ObservedContainer, 'id' | 'startedAt'>): TaskHistory =>
   history.run?.key === runKey(container)
-    ? { ...history, run: { ...history.run, isChecked: true } }
+    ? { ...history, run: { ...history.run, hasPassedProbe: true } }
     : history
 
-/** The container is down. An end before the node's own start was the node's doing: no failure. */
+/** An exit is a failure unless the node's downtime or a manual stop caused it. */
 export const recordExit = (
   history: TaskHistory,
   container: ObservedContainer,
-  {
-    now,
-    random,
-    nodeStartedAt,
-    hand,
-  }: Clock & { nodeStartedAt: number; hand?: ManualAction | undefined },
+  context: BackoffClock & { downtimeEndedAt: number; manualAction?: ManualAction | undefined },
 ): TaskHistory => {
-  const counted = `${container.id} ${container.finishedAt}`
-  const down = withoutRun(history)
-  const old = container.finishedAt <= nodeStartedAt
-  if (history.counted === counted || old || hand === 'stopped') return down
-  const isOurRun = history.asked || history.started
-  const long = container.finishedAt - container.startedAt >= STABLE_MS
-  const atLeastMs = hand === 'killed' ? KILLED_HOLD_MS : isOurRun ? 0 : ADOPTED_HOLD_MS
-  const from = { ...ran(down), counted, ...(long && { failures: 0 }) }
-  return recordFailure(from, exitReason(container), { now, random, atLeastMs })
+  const { now, random, downtimeEndedAt, manualAction } = context
+  const lastExit = exitKey(container)
+  const exited = withoutRun(history)
+  const isExpected = container.finishedAt <= downtimeEndedAt || manualAction === 'stopped'
+  if (history.lastExit === lastExit || isExpected) return exited
+  const wasStable = container.finishedAt - container.startedAt >= STABLE_MS
+  const counted = { ...recordStart(exited), lastExit, ...(wasStable && { failures: 0 }) }
+  const minDelayMs = waitForStopEventMs(history, manualAction)
+  return recordFailure(counted, exitReason(container), { now, random, minDelayMs })
 }
 
-/** It has ended for good, and that is no failure. */
-export const recordCompletion = (
-  history: TaskHistory,
-  container: ObservedContainer,
-): TaskHistory => ({
-  ...ran(withoutRun(history)),
+/** How long a restart waits in case the exit turns out to be a manual stop. */
+const waitForStopEventMs = (history: TaskHistory, manualAction?: ManualAction): number => {
+  if (manualAction === 'killed') return DELAY_AFTER_KILL_MS
+  return history.isStartRequested || history.hasStarted ? 0 : DELAY_AFTER_ADOPTION_MS
+}
+
+/** The task has done its work. */
+export const recordCompletion = (history: TaskHistory, container: ObservedContainer): TaskHistory => ({
+  ...recordStart(withoutRun(history)),
   failures: 0,
-  counted: `${container.id} ${container.finishedAt}`,
+  lastExit: exitKey(container),
   reason: exitReason(container),
 })
 
-/** A start that the engine refused, or an exit: wait before the next try. */
+/** Records a crash, or a step that the engine refused, and backs off. */
 export const recordFailure = (
   history: TaskHistory,
   reason: string,
-  { now, random, atLeastMs = 0 }: Clock & { atLeastMs?: number },
+  { now, random, minDelayMs = 0 }: BackoffClock & { minDelayMs?: number },
 ): TaskHistory => {
-  const heldMs = Math.max(atLeastMs, backoffMs(history.failures, RESTART, random))
+  const delayMs = Math.max(minDelayMs, backoffMs(history.failures, RESTART_BACKOFF, random))
   return {
     ...withoutRun(history),
     failures: history.failures + 1,
-    heldMs,
-    notBefore: now + heldMs,
+    delayMs,
+    notBefore: now + delayMs,
     reason,
-    asked: false,
+    isStartRequested: false,
   }
 }
 
-export const recordImageFailure = (
-  history: TaskHistory,
-  reason: string,
-  { now, random }: Clock,
-): TaskHistory => {
+export const recordImageFailure = (history: TaskHistory, reason: string, { now, random }: BackoffClock): TaskHistory => {
   const { failures } = history.image
-  const notBefore = now + backoffMs(failures, IMAGE, random)
+  const notBefore = now + backoffMs(failures, IMAGE_BACKOFF, random)
   return {
     ...history,
-    image: { ...history.image, ready: false, failures: failures + 1, notBefore, reason },
+    image: { ...history.image, isReady: false, failures: failures + 1, notBefore, reason },
   }
 }
 
-/** The image is there: the next create need not ask for it again. */
-export const recordImageReady = (history: TaskHistory, ready = true): TaskHistory => ({
+/** Clears the image's failures. With `isReady` false, the next create checks for the image again. */
+export const recordImageReady = (history: TaskHistory, isReady = true): TaskHistory => ({
   ...history,
-  image: { ready, failures: 0, notBefore: 0, renewed: true },
+  image: { isReady, failures: 0, notBefore: 0, isRefreshed: true },
 })
 
-/** Whether the child counts as up at `now`. */
-export const hasSettled = ({ run }: TaskHistory, now: number): boolean =>
-  run !== undefined && now >= run.upAt
+/** Whether the current run has lasted long enough to count as up. */
+export const hasSettled = ({ run }: TaskHistory, now: number): boolean => run !== undefined && now >= run.upAt
 
-/** It came up, if only for a moment. */
-const ran = (history: TaskHistory): TaskHistory => ({
+/** The container has started, if only for a moment. */
+const recordStart = (history: TaskHistory): TaskHistory => ({
   ...history,
-  started: true,
-  asked: false,
-  restarts: history.restarts + (history.asked && history.started ? 1 : 0),
+  hasStarted: true,
+  isStartRequested: false,
+  restarts: history.restarts + (history.isStartRequested && history.hasStarted ? 1 : 0),
 })
+
+const exitKey = ({ id, finishedAt }: ObservedContainer): string => `${id} ${finishedAt}`
 
 const withoutRun = ({ run: _, ...history }: TaskHistory): TaskHistory => history
 
-const clamp = (value: number, low: number, high: number): number =>
-  Math.min(high, Math.max(low, value))
+const clamp = (value: number, low: number, high: number): number => Math.min(high, Math.max(low, value))

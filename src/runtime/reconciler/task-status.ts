@@ -1,63 +1,78 @@
+// Turns the result of a pass into the TaskStatus that users and other nodes see.
+import type { Logger } from '../../lib/log.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
-import { childContainerName } from '../children/child-container.ts'
-import { exitReason } from './exit-reason.ts'
+import { exitReason } from '../observed-container.ts'
 import { isHealthy } from './health-policy.ts'
-import type { TaskDecision } from './plan.ts'
-import type { TrackedTask } from './task.ts'
+import type { PlannedTask, TaskDecision } from './plan-types.ts'
+import { type LoggedStatus, logStatusChange } from './status-log.ts'
 
-/** The status of one child; `before` is what was shown last. */
-export const toTaskStatus = (
-  { settings, history, wanted }: TrackedTask,
-  decision: TaskDecision,
-  context: {
-    now: number
-    nodeContainer: string
-    stoppedByHand: boolean
-    warnings: readonly string[]
-    lastLines?: readonly string[] | undefined
-    before?: TaskStatus
-  },
-): TaskStatus => {
-  const { now, before } = context
-  const imageReason = history.image.reason
-  // What ended before this agent started is known to the engine alone.
-  const ended =
-    decision.state === 'done' || decision.state === 'failed' ? decision.container : undefined
-  const reason = context.stoppedByHand
-    ? 'stopped by hand'
-    : (imageReason ?? history.reason ?? (ended && exitReason(ended)))
+/** What one pass has found out about a task. */
+export type TaskResult = PlannedTask & {
+  warnings: readonly string[]
+  /** What it logged before its last failure. */
+  lastLines?: readonly string[] | undefined
+}
+
+/** Keeps the last status of each task, in order to log changes and to know since when a state holds. */
+export const createStatusTracker = (log: Logger, now: () => number) => {
+  let previous = new Map<string, LoggedStatus>()
   return {
-    name: settings.name,
-    container: decision.container?.name ?? childContainerName(settings.name, context.nodeContainer),
-    image: settings.image,
-    state: decision.state,
-    since: since(decision, now, before),
-    restarts: history.restarts,
-    ...(reason !== undefined && { last_reason: reason }),
-    ...(context.lastLines?.length && { last_lines: [...context.lastLines] }),
-    ...healthOf(decision, history),
-    ...(decision.nextTry !== undefined && { next_try: iso(decision.nextTry) }),
-    ...(decision.waitingFor && { waiting_for: decision.waitingFor }),
-    warnings: [...(wanted?.warnings ?? []), ...context.warnings],
+    /** Returns the results with their statuses, and forgets tasks that are not listed. */
+    update: (results: readonly TaskResult[]): (TaskResult & { status: TaskStatus })[] => {
+      const current = new Map<string, LoggedStatus>()
+      const withStatuses = results.map((result) => {
+        const before = previous.get(result.task.id)
+        const status = toTaskStatus(result, now(), before?.status)
+        const { failures, delayMs, image } = result.history
+        const after = { status, failures: failures + image.failures, delayMs }
+        current.set(result.task.id, after)
+        if (before) logStatusChange(log, before, after)
+        return { ...result, status }
+      })
+      previous = current
+      return withStatuses
+    },
   }
 }
 
-const healthOf = (
-  { state, container }: TaskDecision,
-  history: TrackedTask['history'],
-): Pick<TaskStatus, 'health'> => {
-  if (state !== 'running' || !container?.health || !history.health) return {}
-  const { since } = history.health
-  // It gets connections after a check of our own, while the engine still says `starting`.
+export const toTaskStatus = (result: TaskResult, now: number, previous?: TaskStatus): TaskStatus => {
+  const { task, history, decision, warnings, lastLines } = result
+  const reason = findLastReason(result)
+  const health = toHealthStatus(result)
+  return {
+    name: task.name,
+    container: decision.container?.name ?? task.containerName,
+    image: task.image,
+    state: decision.state,
+    since: stateSince(decision, now, previous),
+    restarts: history.restarts,
+    ...(reason !== undefined && { last_reason: reason }),
+    ...(lastLines?.length && { last_lines: [...lastLines] }),
+    ...(health && { health }),
+    ...(decision.nextTry !== undefined && { next_try: toIso(decision.nextTry) }),
+    ...(decision.waitingFor && { waiting_for: decision.waitingFor }),
+    warnings: [...(task.desired?.warnings ?? []), ...warnings],
+  }
+}
+
+const findLastReason = ({ history, decision: { state, container } }: PlannedTask): string | undefined => {
+  if (state === 'stopped') return 'stopped manually'
+  // Only the engine knows about an exit from before this agent started.
+  const finished = state === 'done' || state === 'failed' ? container : undefined
+  return history.image.reason ?? history.reason ?? (finished && exitReason(finished))
+}
+
+const toHealthStatus = ({ history, decision: { state, container } }: PlannedTask): TaskStatus['health'] => {
+  if (state !== 'running' || !container?.health || !history.health) return undefined
+  // After a successful startup probe it gets connections, while the engine still says `starting`.
   const status = isHealthy(container, history) ? 'healthy' : history.health.status
-  // What a check prints while all is well is no news.
   const output = status === 'unhealthy' ? container.health.output : ''
-  return { health: { status, since: iso(since), ...(output !== '' && { output }) } }
+  return { status, since: toIso(history.health.since), ...(output !== '' && { output }) }
 }
 
-const since = ({ state, container }: TaskDecision, now: number, before?: TaskStatus): string => {
-  if (state === 'running' && container) return iso(container.startedAt)
-  return before?.state === state ? before.since : iso(now)
+const stateSince = ({ state, container }: TaskDecision, now: number, previous?: TaskStatus): string => {
+  if (state === 'running' && container) return toIso(container.startedAt)
+  return previous?.state === state ? previous.since : toIso(now)
 }
 
-const iso = (ms: number): string => new Date(ms).toISOString()
+const toIso = (ms: number): string => new Date(ms).toISOString()

@@ -1,68 +1,64 @@
-import type { ChildSettings } from '../../spec/types.ts'
-import type { DesiredContainer } from '../children/child-container.ts'
-import { isUp, type ObservedContainer } from '../observed-container.ts'
-import type { ManualAction } from './manual-actions.ts'
-import type { FinalStates } from './restart-policy.ts'
-import type { TaskHistory } from './task-history.ts'
+// A Task is one container that the reconciler keeps running: a child of a node or a replica of a
+// service. It holds everything that the reconciler needs, so the reconciler never asks which it is.
+import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
+import type { ContainerCreate, ContainerInspect } from '../../drivers/docker/container-types.ts'
+import type { ChildDependency, ChildSettings, RestartPolicy, UnhealthyRestarts } from '../../spec/types.ts'
 
-/** `done`: it ended with 0, and was not to go on; `failed`: it is not tried again. */
-export type TaskState =
-  | 'waiting'
-  | 'pulling'
-  | 'starting'
-  | 'running'
-  | 'paused'
-  | 'backoff'
-  | 'stopping'
-  | 'stopped'
-  | 'done'
-  | 'failed'
-
-/** A step that is being done for a child. */
-export type ActiveStep = { state: 'pulling' | 'starting' | 'stopping'; since: number }
-
-/** All that is known of one child. `wanted` is absent while a source of its volumes is missing. */
-export type TrackedTask = {
-  settings: ChildSettings
-  wanted?: DesiredContainer
-  /** Instead of `wanted`: the missing containers from which it takes volumes. */
-  missing?: readonly string[]
-  containers: ObservedContainer[]
-  /** Id of the image that has its image's name now; undefined: there is none. */
+export type Task = {
+  /** The value of its containers' label: a child's name, or a replica's id. */
+  id: string
+  /** The name in its status and in the log. */
+  name: string
+  /** The container name to show while it has no container. */
+  containerName: string
+  image: string
+  /** The id that `image` resolves to now. Absent: a change of image does not replace the container. */
   imageId?: string | undefined
-  history: TaskHistory
-  busy?: ActiveStep
+  pull: ChildSettings['pull']
+  /** Absent: no container is created, and an existing one is not replaced. */
+  desired?: DesiredContainer | undefined
+  dependencies: readonly TaskDependency[]
+  restart: RestartPolicy
+  restartUnhealthy: UnhealthyRestarts
+  /** It runs in the node's network namespace, which it loses when the node restarts. */
+  sharesNodeNetwork: boolean
+  /** A manual stop outlasts a restart of the node, whatever the restart policy. */
+  persistsManualStop: boolean
+  /** Files to write before each start, by path from the root. If this rejects, the start fails. */
+  files(): Promise<readonly FileToWrite[]>
+  /** The content of the container's /me.json. Absent: it gets no such file. */
+  meDocument?: (container: ContainerInspect) => object
 }
 
-export type ReconcileInput = {
-  now: number
-  /** When the node's container started: a child that runs since before has lost its network. */
-  nodeStartedAt: number
-  /** In start order. */
-  children: TrackedTask[]
-  /** Containers that carry the node's labels but belong to no wanted child. */
-  unwanted: ObservedContainer[]
-  hands: ReadonlyMap<string, ManualAction>
-  /** Containers that ended for good. */
-  ends: FinalStates
-  hasRole: (role: string) => boolean
+export type DesiredContainer = {
+  name: string
+  body: ContainerCreate
+  /** Changes if and only if the container must be recreated. */
+  specHash: string
+  warnings: string[]
+  /** Additional networks to connect it to, each with its aliases there. */
+  networks?: readonly { name: string; aliases: readonly string[] }[]
+}
+
+export type TaskDependency = {
   /**
-   * Each has a network of its own, which the node's restart leaves alone, and starts as soon as it can.
-   * `waitsFor`: what keeps it from being made or started now.
+   * - `first-start`: blocks the task until it has run once under this agent.
+   * - `every-start`: blocks every create and start.
+   * - `create`: is the reason why `desired` is absent. An existing container may still start.
    */
-  apart?: { waitsFor(child: string): string[] } | undefined
-  /** For what all children wait before their first start. */
-  waitsFor?: string | undefined
-}
+  blocks: 'first-start' | 'every-start' | 'create'
+} & (
+  /** Another task must meet the condition. */
+  | { type: 'task'; taskId: string; condition: ChildDependency['condition'] }
+  /** Earlier tasks in the list start first, unless they cannot start now. */
+  | { type: 'start-order' }
+  /** Something that only the task's source can judge. It is listed for as long as it is unmet. */
+  | { type: 'external'; description: string }
+)
 
-/** Of several containers of one child: the one that is up, then the one that is right, then the oldest. */
-export const primaryContainer = ({
-  containers,
-  wanted,
-}: Pick<TrackedTask, 'containers' | 'wanted'>): ObservedContainer | undefined =>
-  [...containers].sort(
-    (a, b) =>
-      Number(isUp(b)) - Number(isUp(a)) ||
-      Number(b.spec === wanted?.spec) - Number(a.spec === wanted?.spec) ||
-      a.createdAt - b.createdAt,
-  )[0]
+/** The node on whose behalf tasks run. */
+export type TaskOwner = {
+  containerId: string
+  /** The scope in which the tasks' anonymous volumes are left and found; see `nodeVolumeScope`. */
+  volumeScope: string
+}

@@ -17,20 +17,20 @@ const ACTIONS = [
   'oom',
   'health_status',
 ]
+/** A reopened stream begins this long before the last event, so that none is missed. */
 const OVERLAP_S = 5
-const REMEMBERED = 512
-// A stream that lived this long was a good one.
-const GOOD_MS = 5000
+const MAX_SEEN_EVENTS = 512
+/** A stream that lasted this long resets the backoff. */
+const STABLE_STREAM_MS = 5000
 
 /**
- * Hands over what happens to the containers with `label`, each event once, until `signal` aborts. A
- * broken stream is opened again from where it broke; `onOpen` is the time to list, since the
- * engine keeps only its last 256 events.
+ * Delivers each event of the containers with `label` once, until `signal` aborts. A broken stream is reopened
+ * where it broke off. The engine keeps only its last 256 events, so list the containers in `onOpen`.
  */
 export const watchContainers = async (
   docker: Pick<RuntimeDocker, 'events'>,
   options: {
-    /** A label that they have, `key` or `key=value`. */
+    /** As `key` or `key=value`. */
     label: string
     /** Unix seconds. */
     since: number
@@ -41,7 +41,7 @@ export const watchContainers = async (
   },
 ): Promise<void> => {
   const { label, onOpen, onEvent, log, signal } = options
-  const known = new Set<string>()
+  const seen = new Set<string>()
   let since = options.since
   for (let failures = 0; !signal.aborted; failures += 1) {
     const filters = { type: ['container'], label: [label], event: ACTIONS }
@@ -54,24 +54,25 @@ export const watchContainers = async (
       for await (const event of stream) {
         since = Math.max(options.since, event.timeNano / 1e9 - OVERLAP_S)
         const key = `${event.timeNano} ${event.Action} ${event.Actor.ID}`
-        if (remember(known, key)) onEvent(event)
+        if (markSeen(seen, key)) onEvent(event)
       }
     } catch (error) {
-      // The list that is made now and then carries on without events: this is no alarm.
+      // Periodic resyncs keep working without events, so this is not a warning.
       log.debug(
         { error: describeError(error) },
-        'the Docker events about the children broke off, trying again',
+        'the stream of Docker container events broke off; retrying',
       )
     }
-    if (performance.now() - start > GOOD_MS) failures = 0
+    if (performance.now() - start > STABLE_STREAM_MS) failures = 0
     await pause(backoffMs(failures, { firstMs: 200, maxMs: 10_000 }), signal)
   }
 }
 
-const remember = (known: Set<string>, key: string): boolean => {
-  if (known.has(key)) return false
-  known.add(key)
-  const [oldest] = known
-  if (known.size > REMEMBERED && oldest !== undefined) known.delete(oldest)
+/** Returns whether the key is new. */
+const markSeen = (seen: Set<string>, key: string): boolean => {
+  if (seen.has(key)) return false
+  seen.add(key)
+  const [oldest] = seen
+  if (seen.size > MAX_SEEN_EVENTS && oldest !== undefined) seen.delete(oldest)
   return true
 }

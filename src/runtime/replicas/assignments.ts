@@ -1,21 +1,21 @@
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 
-/** What this host is to do about a service. */
+/** What the scheduler has assigned to this host for one service. */
 export type ServiceAssignment = {
   spec: ServiceSpec
-  /** Its replicas here. */
+  /** The numbers of its replicas on this host. */
   numbers: readonly number[]
-  /** Replicas up to this number may be updated; absent: all. */
+  /** Replicas up to this number may be updated. Absent: all of them. */
   turn?: number
-  /** What a replica waits for before it starts, by number. */
+  /** By replica number: what it waits for before it starts. */
   waits?: Readonly<Record<number, readonly string[]>>
-  /** It is being removed; `later`: others still need it. */
+  /** The service is being deleted. `later`: other services still need it. */
   ends?: 'now' | 'later'
-  /** It may come here when another host dies, so its image has to be here before. */
+  /** It may fail over to this host, so its image must be fetched in advance. */
   isStandby?: boolean
 }
 
-/** This host's share of all projects. Containers of other projects are left alone. */
+/** This host's assignments by project. Containers of other projects are left alone. */
 export type HostAssignments = Readonly<
   Record<string, { services: Readonly<Record<string, ServiceAssignment>> }>
 >

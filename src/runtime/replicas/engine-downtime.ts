@@ -1,14 +1,16 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { parseEngineTime } from '../observed-container.ts'
 
-/** An engine that stops ends all containers, one a little after the other. */
-const TOGETHER_MS = 15_000
+/** A stopping engine stops its containers one after another, within about this time. */
+const ENGINE_SHUTDOWN_MS = 15_000
 
 /**
- * Until when, in Unix ms, containers ended because the engine stopped, and not by themselves: when the host's
- * node did, the last time that it was started again. 0: its container is new.
+ * The time, in Unix ms, until which containers exited because the engine stopped rather than by themselves.
+ * It is derived from the last exit of the host's node, and is 0 if that container has never exited.
  */
 export const engineDownUntil = ({ State }: Pick<ContainerInspect, 'State'>): number => {
   const finishedAt = parseEngineTime(State.FinishedAt)
-  return finishedAt === 0 ? 0 : Math.min(parseEngineTime(State.StartedAt), finishedAt + TOGETHER_MS)
+  return finishedAt === 0
+    ? 0
+    : Math.min(parseEngineTime(State.StartedAt), finishedAt + ENGINE_SHUTDOWN_MS)
 }

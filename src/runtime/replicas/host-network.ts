@@ -8,66 +8,73 @@ import { type HostSubnet, splitSubnet } from './service-addresses.ts'
 
 export class HostNetworkError extends SerfnodeError<'taken' | 'small'> {}
 
-type Asked = Pick<Docker, 'listNetworks' | 'inspectNetwork' | 'createNetwork' | 'removeNetwork'>
+type NetworkDocker = Pick<
+  Docker,
+  'listNetworks' | 'inspectNetwork' | 'createNetwork' | 'removeNetwork'
+>
 
-/** The network of this host's replicas, which is made if there is none. */
-export const ensureHostNetwork = async (docker: Asked): Promise<HostSubnet> => {
-  const network = (await findNetwork(docker)) ?? (await makeNetwork(docker))
+/** Returns the subnet of this host's replica network, and creates the network if it is missing. */
+export const ensureHostNetwork = async (docker: NetworkDocker): Promise<HostSubnet> => {
+  const network = (await findNetwork(docker)) ?? (await createNetwork(docker))
   const [{ Subnet = '', IPRange } = {}] = network.IPAM.Config
   const net = splitSubnet(Subnet)
   if (net && IPRange === net.lower && network.Labels[LABEL.helper] !== undefined) return net
-  const advice = 'remove or rename it: docker network rm serfnode'
+  const hint = 'remove or rename it: docker network rm serfnode'
   throw new HostNetworkError(
     'taken',
-    `the Docker network ${REPLICA_NETWORK} was made by somebody else; ${advice}`,
+    `the Docker network ${REPLICA_NETWORK} was not created by Serfnode; ${hint}`,
   )
 }
 
-/** Gives the host's node its address there. */
+/** Connects the host's node to the replica network at its fixed address. */
 export const joinHostNetwork = async (
   docker: Pick<Docker, 'connectNetwork'>,
   nodeId: string,
   { node }: HostSubnet,
 ): Promise<void> => {
   await docker.connectNetwork(REPLICA_NETWORK, nodeId, { address: node }).catch((error) => {
-    // A container that was started again has it already.
+    // A restarted container is already connected.
     if (!/already exists in network/.test(String(error))) throw error
   })
 }
 
-const findNetwork = async (docker: Asked): Promise<DockerNetwork | undefined> => {
-  const [found] = await docker.listNetworks({ names: [REPLICA_NETWORK] })
-  return found && docker.inspectNetwork(found.Id)
+const findNetwork = async (docker: NetworkDocker): Promise<DockerNetwork | undefined> => {
+  const [listed] = await docker.listNetworks({ names: [REPLICA_NETWORK] })
+  return listed && docker.inspectNetwork(listed.Id)
 }
 
 const LABELS = { [LABEL.helper]: 'network' }
 
-/** Somebody else may be making it at the same moment. */
-const AGAIN_MS = 200
-const MOST_TRIES = 20
+/** Another process may be creating the network at the same time. */
+const RETRY_MS = 200
+const MAX_ATTEMPTS = 20
 
-/** The engine chooses the subnet, of which it then gets only the lower half for its containers. */
-const makeNetwork = async (docker: Asked): Promise<DockerNetwork> => {
-  for (let tries = 1; ; tries++) {
+/** Lets the engine choose a subnet, then recreates the network with only the lower half for containers. */
+const createNetwork = async (docker: NetworkDocker): Promise<DockerNetwork> => {
+  for (let attempt = 1; ; attempt++) {
     try {
-      const first = await docker.createNetwork(REPLICA_NETWORK, { labels: LABELS })
-      const { IPAM } = await docker.inspectNetwork(first)
-      await docker.removeNetwork(first)
-      const addresses = addressesOf(IPAM)
-      const made = await docker.createNetwork(REPLICA_NETWORK, { labels: LABELS, addresses })
-      return await docker.inspectNetwork(made)
+      const trialId = await docker.createNetwork(REPLICA_NETWORK, { labels: LABELS })
+      const { IPAM } = await docker.inspectNetwork(trialId)
+      await docker.removeNetwork(trialId)
+      const addresses = toIpamConfig(IPAM)
+      const id = await docker.createNetwork(REPLICA_NETWORK, { labels: LABELS, addresses })
+      return await docker.inspectNetwork(id)
     } catch (error) {
-      if (!isDockerError(error) || error.code === 'unreachable' || tries >= MOST_TRIES) throw error
-      await pause(AGAIN_MS)
-      const found = await findNetwork(docker)
-      if (found?.IPAM.Config[0]?.IPRange) return found
+      if (!isDockerError(error) || error.code === 'unreachable' || attempt >= MAX_ATTEMPTS)
+        throw error
+      await pause(RETRY_MS)
+      const existing = await findNetwork(docker)
+      if (existing?.IPAM.Config[0]?.IPRange) return existing
     }
   }
 }
 
-const addressesOf = ({ Config }: DockerNetwork['IPAM']) => {
+const toIpamConfig = ({ Config }: DockerNetwork['IPAM']) => {
   const [net] = Config.flatMap(({ Subnet = '' }) => splitSubnet(Subnet) ?? [])
   if (net) return { Subnet: net.subnet, Gateway: net.gateway, IPRange: net.lower }
-  const has = Config.map(({ Subnet }) => Subnet).join(', ')
-  throw new HostNetworkError('small', `the Docker engine gives networks that are too small: ${has}`)
+  const subnets = Config.map(({ Subnet }) => Subnet).join(', ')
+  throw new HostNetworkError(
+    'small',
+    `the Docker engine allocates subnets that are too small: ${subnets}`,
+  )
 }

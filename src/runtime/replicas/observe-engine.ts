@@ -1,78 +1,79 @@
+// What a host reads from its engine for each pass: replica containers, data volumes and images.
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { findImage, type LocalImageNames } from '../images/find-image.ts'
 import { isAnonymousVolume, LABEL } from '../labels.ts'
 import { findLeftoverVolumes } from '../volumes/leftover-volumes.ts'
-import type { HostAssignments } from './assignments.ts'
+import type { HostAssignments, ServiceAssignment } from './assignments.ts'
 import { parseReplicaId, replicaKey } from './rollout.ts'
 
-/** All containers of services on this engine. */
+export type EngineCache = ReturnType<typeof createEngineCache>
+
+/** While containers are starting there are many passes a second. */
+const CACHE_TTL_MS = 1_000
+
+/** All replica containers on this engine. */
 export const inspectReplicas = async (
   docker: Pick<RuntimeDocker, 'listContainers' | 'inspectContainer'>,
 ): Promise<ContainerInspect[]> => {
   const listed = await docker.listContainers({ all: true, labels: [LABEL.replica] })
-  const found = await Promise.all(listed.map(({ Id }) => inspectIfExists(docker, Id)))
-  return found.filter((one) => one !== undefined)
+  const inspects = await Promise.all(listed.map(({ Id }) => inspectIfExists(docker, Id)))
+  return inspects.filter((inspect) => inspect !== undefined)
 }
 
-/** The data on this engine: names of volumes, and keys of replicas that have left a volume without a name. */
-const lookAtData = async (docker: Pick<RuntimeDocker, 'listVolumes'>): Promise<string[]> => {
-  const all = await docker.listVolumes()
-  const named = all.filter(({ Name, Labels }) => !isAnonymousVolume(Name) && !Labels[LABEL.left])
-  const left = findLeftoverVolumes(all).flatMap(({ child }) =>
-    child?.includes('/') ? replicaKey(parseReplicaId(child)) : [],
-  )
-  return [...new Set([...named.map(({ Name }) => Name), ...left])].sort()
-}
-
-/** The services whose images this host needs. */
-export const assignmentsNeedingImages = (projects: HostAssignments) =>
-  Object.values(projects)
+export const assignmentsNeedingImages = (assignments: HostAssignments): ServiceAssignment[] =>
+  Object.values(assignments)
     .flatMap(({ services }) => Object.values(services))
     .filter(({ numbers, isStandby }) => numbers.length > 0 || isStandby)
 
-const lookAtImages = async (
-  docker: Pick<RuntimeDocker, 'inspectImage'>,
-  projects: HostAssignments,
-): Promise<LocalImageNames> => {
-  const asked = new Map<string, Promise<string | undefined>>()
-  const found = assignmentsNeedingImages(projects).map(async ({ spec }) => {
-    const key = `${spec.image} ${spec.image_id}`
-    asked.set(key, asked.get(key) ?? findImage(docker, spec))
-    const name = await asked.get(key)
-    return name === undefined ? [] : [[spec.version, name] as const]
-  })
-  return new Map((await Promise.all(found)).flat())
-}
-
-/** While containers start, the engine is looked at many times a second. */
-const FRESH_MS = 1_000
-
-/** Looks at volumes and images, once a second at most unless a container has gone or an image is missing. */
+/** Reads volumes and images at most once a second, unless a container is gone or an image is missing. */
 export const createEngineCache = (docker: Pick<RuntimeDocker, 'listVolumes' | 'inspectImage'>) => {
-  let data: { at: number; ids: readonly string[]; found: string[] } | undefined
-  let images: { at: number; found: LocalImageNames } | undefined
-  let changedAt = 0
-  const isFresh = ({ at }: { at: number }): boolean => performance.now() - at < FRESH_MS
+  let data: { readAt: number; containerIds: readonly string[]; value: string[] } | undefined
+  let images: { readAt: number; value: LocalImageNames } | undefined
+  let invalidatedAt = 0
+  const isFresh = ({ readAt }: { readAt: number }): boolean => performance.now() - readAt < CACHE_TTL_MS
   return {
-    /** `ids`: the containers that were just seen. One that is gone has left a note about its data. */
-    data: async (ids: readonly string[]): Promise<string[]> => {
-      if (data && isFresh(data) && data.at > changedAt && data.ids.every((id) => ids.includes(id)))
-        data.ids = ids
-      else data = { at: performance.now(), ids, found: await lookAtData(docker) }
-      return data.found
+    /** `containerIds` are those just observed. A container that is gone may have left a volume. */
+    data: async (containerIds: readonly string[]): Promise<string[]> => {
+      const isNoneGone = data?.containerIds.every((id) => containerIds.includes(id))
+      if (data && isFresh(data) && data.readAt > invalidatedAt && isNoneGone) {
+        data.containerIds = containerIds
+      } else {
+        data = { readAt: performance.now(), containerIds, value: await listData(docker) }
+      }
+      return data.value
     },
-    forgetData: (): void => {
-      changedAt = performance.now()
+    invalidateData: (): void => {
+      invalidatedAt = performance.now()
     },
-    images: async (projects: HostAssignments): Promise<LocalImageNames> => {
-      const hasAll = assignmentsNeedingImages(projects).every(({ spec }) =>
-        images?.found.has(spec.version),
-      )
-      if (!images || !hasAll || !isFresh(images))
-        images = { at: performance.now(), found: await lookAtImages(docker, projects) }
-      return images.found
+    images: async (assignments: HostAssignments): Promise<LocalImageNames> => {
+      const hasAll = assignmentsNeedingImages(assignments).every(({ spec }) => images?.value.has(spec.version))
+      if (!images || !hasAll || !isFresh(images)) {
+        images = { readAt: performance.now(), value: await findLocalImages(docker, assignments) }
+      }
+      return images.value
     },
   }
+}
+
+/** The names of the named volumes, and the keys of the replicas that have left an anonymous one. */
+const listData = async (docker: Pick<RuntimeDocker, 'listVolumes'>): Promise<string[]> => {
+  const volumes = await docker.listVolumes()
+  const named = volumes.filter(({ Name, Labels }) => !isAnonymousVolume(Name) && !Labels[LABEL.left])
+  const replicaKeys = findLeftoverVolumes(volumes).flatMap(({ child }) =>
+    child?.includes('/') ? replicaKey(parseReplicaId(child)) : [],
+  )
+  return [...new Set([...named.map(({ Name }) => Name), ...replicaKeys])].sort()
+}
+
+const findLocalImages = async (docker: Pick<RuntimeDocker, 'inspectImage'>, assignments: HostAssignments): Promise<LocalImageNames> => {
+  const lookups = new Map<string, Promise<string | undefined>>()
+  const entries = assignmentsNeedingImages(assignments).map(async ({ spec }) => {
+    const key = `${spec.image} ${spec.image_id}`
+    lookups.set(key, lookups.get(key) ?? findImage(docker, spec))
+    const name = await lookups.get(key)
+    return name === undefined ? [] : [[spec.version, name] as const]
+  })
+  return new Map((await Promise.all(entries)).flat())
 }

@@ -1,23 +1,57 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
+import type { ImageFetchProgress } from '../images/image-fetcher.ts'
+import type { PlannedTask } from '../reconciler/plan-types.ts'
 import type { RolloutPlan } from './rollout.ts'
 
 export type ObservedReplica = {
   status: TaskStatus
-  /** It may get connections, or has done its work. */
+  /** It may get connections, or has completed. */
   isReady: boolean
   /** Its container has run since this agent started. */
   hasRun: boolean
-  /** Why it does not get on by itself. */
-  trouble?: string
+  /** Why it will not become ready without help. */
+  failure?: string
   container?: ContainerInspect
 }
 
-/** What one look at the engine came to. */
+/** The result of one pass over a host's replicas. */
 export type ObservedReplicas = {
   rollout: RolloutPlan
-  /** By their ids. */
+  /** By replica id. */
   replicas: ReadonlyMap<string, ObservedReplica>
-  /** Images that are on their way. */
+  /** A description of each image that is being fetched. */
   fetching: readonly string[]
+}
+
+/** After this many consecutive failures a replica is not expected to recover by itself. */
+const MAX_FAILURES = 3
+const PORT_CONFLICT = /port is already allocated|address already in use/i
+
+export const toObservedReplica = (
+  result: PlannedTask & { status: TaskStatus },
+  { container, isReady, image }: { container: ContainerInspect | undefined; isReady: boolean; image: ImageFetchProgress | undefined },
+): ObservedReplica => {
+  const failure = image?.isStuck ? `could not get ${image.description}` : findFailure(result)
+  return {
+    status: result.status,
+    hasRun: result.history.hasStarted && result.decision.container?.status !== 'created',
+    isReady,
+    ...(failure !== undefined && { failure }),
+    ...(container && { container }),
+  }
+}
+
+/** Undefined if the replica is running, or may be soon. */
+const findFailure = ({ task, history, decision: { state, container } }: PlannedTask): string | undefined => {
+  const { reason, failures, image } = history
+  if (image.failures > 0) return image.reason
+  if (state === 'failed' || failures >= MAX_FAILURES) return reason
+  // Retrying does not free a port.
+  if (failures > 0 && PORT_CONFLICT.test(reason ?? '')) return reason
+  // The health of a container that is about to be replaced says nothing about its successor.
+  if (container?.specHash !== task.desired?.specHash) return undefined
+  if (state !== 'running' || container?.health?.status !== 'unhealthy') return undefined
+  const lastLine = container.health.output.split('\n').at(-1)
+  return `is unhealthy${lastLine ? `: ${lastLine}` : ''}`
 }

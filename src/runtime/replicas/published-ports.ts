@@ -1,3 +1,5 @@
+import type { PortMap } from '../../drivers/docker/container-types.ts'
+
 import { stableHash } from '../../lib/hash.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { LABEL } from '../labels.ts'
@@ -5,104 +7,108 @@ import type { HostAssignments } from './assignments.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
 import { REPLICA_NETWORK } from './replica-container.ts'
 
-/** By which the container that opens the ports of a project is known among its services. */
+/** The service name of the container that publishes a project's ports. No real service has it. */
 export const PORT_PUBLISHER = ''
 
+type ProjectServices = HostAssignments[string]['services']
+type PublisherContext = { image: string; addressOf(project: string, service: string): string }
+
+/** The published ports of a project on this host. */
+export type ProjectPorts = {
+  /** A hash of the port list. It is equal on all hosts that know the same ports. */
+  of: string
+  isOpen: boolean
+  trouble?: string
+  /** By service: each container port with its host port, as `8080` or `127.0.0.1:8080`. */
+  at: ReadonlyMap<string, readonly { port: number; at: string }[]>
+}
+
 /**
- * The projects, each with one container more that opens the ports of all its services on the host. The kernel
- * hands connections on to the address of the service, so nothing of them goes through a program.
+ * Adds to each project one container that publishes the ports of all its services on the host. The kernel
+ * forwards connections to the service's virtual address, so no traffic passes through a program there.
  */
 export const withPortPublishers = (
-  projects: HostAssignments,
-  { image, addressOf }: { image: string; addressOf(project: string, service: string): string },
+  assignments: HostAssignments,
+  context: PublisherContext,
 ): HostAssignments =>
   Object.fromEntries(
-    Object.entries(projects).map(([project, kept]) => {
-      const spec = openerOf(project, kept.services, { image, addressOf })
-      return [
-        project,
-        {
-          ...kept,
-          services: { ...kept.services, ...(spec && { [PORT_PUBLISHER]: { spec, numbers: [1] } }) },
-        },
-      ]
+    Object.entries(assignments).map(([project, assigned]) => {
+      const spec = toPublisherSpec(project, assigned.services, context)
+      const publisher = spec && { [PORT_PUBLISHER]: { spec, numbers: [1] } }
+      return [project, { ...assigned, services: { ...assigned.services, ...publisher } }]
     }),
   )
 
-/** Also of services without a replica: any change ends the connections to the others. */
-const portsOf = (services: HostAssignments[string]['services']) =>
+/** The state of the containers that `withPortPublishers` has added, by project. */
+export const observePublishedPorts = (
+  assignments: HostAssignments,
+  observed: ObservedReplicas | undefined,
+): Map<string, ProjectPorts> => {
+  const byProject = new Map<string, ProjectPorts>()
+  for (const [project, { services }] of Object.entries(assignments)) {
+    const version = services[PORT_PUBLISHER]?.spec.version
+    if (version === undefined) continue
+    const replica = observed?.rollout.replicas.find(({ spec }) => spec.version === version)
+    const { container, isReady = false, failure } = observed?.replicas.get(replica?.id ?? '') ?? {}
+    const isOpen = isReady && container?.Config.Labels[LABEL.spec] === version
+    const ports = listPorts(services)
+    byProject.set(project, {
+      of: stableHash(ports),
+      isOpen,
+      at: isOpen ? findHostPorts(ports, container.NetworkSettings.Ports) : new Map(),
+      ...(!isOpen && failure && { trouble: failure }),
+    })
+  }
+  return byProject
+}
+
+const findHostPorts = (
+  ports: ReturnType<typeof listPorts>,
+  bindings: PortMap,
+): ProjectPorts['at'] => {
+  const byService = new Map<string, { port: number; at: string }[]>()
+  for (const [index, { service, target: port }] of ports.entries()) {
+    const hostPorts = (bindings[innerPort(index)] ?? []).map(({ HostIp = '', HostPort = '' }) =>
+      ['', '0.0.0.0', '::'].includes(HostIp) ? HostPort : `${HostIp}:${HostPort}`,
+    )
+    const entries = [...new Set(hostPorts)].map((at) => ({ port, at }))
+    byService.set(service, [...(byService.get(service) ?? []), ...entries])
+  }
+  return byService
+}
+
+/** Includes services without replicas: any change recreates the publisher and drops its connections. */
+const listPorts = (services: ProjectServices) =>
   Object.entries(services).flatMap(([service, { spec, ends }]) =>
     ends ? [] : spec.ports.map((port) => ({ service, ...port })),
   )
 
-/** The ports of a project on this host. `of` is the same on all hosts that know the same ports. */
-export type ProjectPorts = {
-  of: string
-  isOpen: boolean
-  trouble?: string
-  /** By service: each port with its place on the host. */
-  at: ReadonlyMap<string, readonly { port: number; at: string }[]>
-}
+/** Inside the publisher the ports are numbered from 1, because two services may both use port 80. */
+const innerPort = (index: number): string => `${index + 1}/tcp`
 
-/** What has come of `withOpenPorts`, by project. */
-export const observePublishedPorts = (
-  projects: HostAssignments,
-  sight: ObservedReplicas | undefined,
-): Map<string, ProjectPorts> => {
-  const found = new Map<string, ProjectPorts>()
-  for (const [project, { services }] of Object.entries(projects)) {
-    const version = services[PORT_PUBLISHER]?.spec.version
-    if (version === undefined) continue
-    const replica = sight?.rollout.replicas.find(({ spec }) => spec.version === version)
-    const { container, isReady = false, trouble } = sight?.replicas.get(replica?.id ?? '') ?? {}
-    const isOpen = isReady && container?.Config.Labels[LABEL.spec] === version
-    const ports = portsOf(services)
-    const at = new Map<string, { port: number; at: string }[]>()
-    for (const [index, { service, target: port }] of isOpen ? ports.entries() : []) {
-      const places = (container?.NetworkSettings.Ports[`${index + 1}/tcp`] ?? []).map(
-        ({ HostIp = '', HostPort = '' }) =>
-          ['', '0.0.0.0', '::'].includes(HostIp) ? HostPort : `${HostIp}:${HostPort}`,
-      )
-      at.set(service, [
-        ...(at.get(service) ?? []),
-        ...[...new Set(places)].map((at) => ({ port, at })),
-      ])
-    }
-    found.set(project, {
-      of: stableHash(ports),
-      isOpen,
-      at,
-      ...(!isOpen && trouble && { trouble }),
-    })
-  }
-  return found
-}
-
-const openerOf = (
+const toPublisherSpec = (
   project: string,
-  services: HostAssignments[string]['services'],
-  { image, addressOf }: { image: string; addressOf(project: string, service: string): string },
+  services: ProjectServices,
+  { image, addressOf }: PublisherContext,
 ): ServiceSpec | undefined => {
-  const ports = portsOf(services)
+  const ports = listPorts(services)
   if (ports.length === 0) return undefined
-  // Two services may both have a port 80.
-  const inside = (at: number): string => `${at + 1}/tcp`
   const container = {
     Image: image,
     User: '0:0',
     Entrypoint: ['/usr/lib/serfnode/open-ports'],
     Cmd: ports.map(
-      ({ service, target }, at) => `${at + 1}=${addressOf(project, service)}:${target}`,
+      ({ service, target }, index) => `${index + 1}=${addressOf(project, service)}:${target}`,
     ),
-    ExposedPorts: Object.fromEntries(ports.map((_, at) => [inside(at), {}])),
+    ExposedPorts: Object.fromEntries(ports.map((_, index) => [innerPort(index), {}])),
     Healthcheck: { Test: ['NONE'] },
     StopSignal: 'SIGKILL',
   }
   const host = {
     NetworkMode: REPLICA_NETWORK,
     PortBindings: Object.fromEntries(
-      ports.map(({ published = '', address }, at) => [
-        inside(at),
+      ports.map(({ published = '', address }, index) => [
+        innerPort(index),
         [{ HostPort: published, ...(address !== undefined && { HostIp: address }) }],
       ]),
     ),

@@ -1,36 +1,41 @@
+// When a replica may get connections. One with a health check must be healthy; one without must accept
+// a connection on one of its ports.
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { joinHostPort } from '../../lib/net.ts'
-import type { ObservedContainer } from '../observed-container.ts'
+import { pause } from '../../lib/time.ts'
+import { createKeyedJobs } from '../keyed-jobs.ts'
+import { type ObservedContainer, runKey } from '../observed-container.ts'
 import { isHealthy } from '../reconciler/health-policy.ts'
 import { getHistory, type ReconcilerMemory } from '../reconciler/memory.ts'
 import { hasSettled } from '../reconciler/task-history.ts'
-import type { Listening } from './port-checks.ts'
 import { REPLICA_NETWORK } from './replica-container.ts'
 import type { Replica } from './rollout.ts'
 
-/** A large program may take a minute until it listens where its file says. */
-const SURE_MS = 60_000
-/** The ports of an image may be those of another program in it. */
-const EXPOSED_MS = 1_000
-
-/**
- * Whether a container may get connections, or has done its work. One without a health check was asked at its
- * ports first.
- */
-export const isReady = (
-  container: ObservedContainer,
-  memory: ReconcilerMemory,
-  now: number,
-): boolean => {
-  const history = getHistory(memory, container.child)
-  const end = memory.ends.get(container.id)
-  if (end?.finishedAt === container.finishedAt) return end.state === 'done'
-  if (container.status !== 'running' || !hasSettled(history, now)) return false
-  if (container.health) return isHealthy(container, history)
-  return history.run?.isChecked === true
+export type PortProbe = {
+  container: ObservedContainer
+  /** As `host:port`. One answer is enough. */
+  addresses: readonly string[]
+  /** After this time the container counts as ready anyway. */
+  timeoutMs: number
 }
 
-/** Where the programs of a container are reached from the host's node; undefined: nowhere. */
+/** A large program may need a minute to listen on the ports that its Compose file declares. */
+const DECLARED_PORTS_TIMEOUT_MS = 60_000
+/** The ports that an image exposes may belong to another program in that image. */
+const EXPOSED_PORTS_TIMEOUT_MS = 1_000
+const PROBE_INTERVAL_MS = 100
+const CONNECT_TIMEOUT_MS = 1_000
+
+/** Whether a container may get connections, or has completed. */
+export const isReady = (container: ObservedContainer, memory: ReconcilerMemory, now: number): boolean => {
+  const history = getHistory(memory, container.taskId)
+  const finalState = memory.finalStates.get(container.id)
+  if (finalState?.finishedAt === container.finishedAt) return finalState.state === 'done'
+  if (container.status !== 'running' || !hasSettled(history, now)) return false
+  return container.health ? isHealthy(container, history) : history.run?.hasPassedProbe === true
+}
+
+/** The address at which the host's node reaches a container, if there is one. */
 export const containerAddress = (
   { HostConfig, NetworkSettings }: Pick<ContainerInspect, 'HostConfig' | 'NetworkSettings'>,
   gateway: string,
@@ -39,31 +44,37 @@ export const containerAddress = (
   return NetworkSettings.Networks[REPLICA_NETWORK]?.IPAddress || undefined
 }
 
-/** Containers that run and have no health check, each with the places where it should answer. */
-export const placesToCheck = (
-  replicas: readonly Replica[],
-  {
-    containers,
-    memory,
-    inspectOf,
-    gateway,
-  }: {
-    containers: readonly ObservedContainer[]
-    memory: ReconcilerMemory
-    inspectOf: ReadonlyMap<string, ContainerInspect>
-    gateway: string
-  },
-): Listening[] =>
-  containers.flatMap((container): Listening[] => {
-    const { id, child, startedAt, status, health } = container
-    const replica = replicas.find((one) => one.id === child)
-    const inspect = inspectOf.get(id)
-    const isChecked = getHistory(memory, child).run?.isChecked
-    if (!replica || !inspect || status !== 'running' || health || isChecked) return []
-    const address = containerAddress(inspect, gateway)
-    const { listens, exposes } = replica.spec
-    const isSure = listens.length > 0
-    const ports = address === undefined ? [] : isSure ? listens : exposes
-    const places = ports.map((port) => joinHostPort(address ?? '', port))
-    return [{ id, child, startedAt, places, mostMs: isSure ? SURE_MS : EXPOSED_MS }]
-  })
+export const needsPortProbe = ({ taskId, status, health }: ObservedContainer, memory: ReconcilerMemory): boolean =>
+  status === 'running' && !health && !getHistory(memory, taskId).run?.hasPassedProbe
+
+export const toPortProbe = (container: ObservedContainer, { spec }: Replica, address: string | undefined): PortProbe => {
+  const hasDeclaredPorts = spec.listens.length > 0
+  const ports = hasDeclaredPorts ? spec.listens : spec.exposes
+  return {
+    container,
+    addresses: address === undefined ? [] : ports.map((port) => joinHostPort(address, port)),
+    timeoutMs: hasDeclaredPorts ? DECLARED_PORTS_TIMEOUT_MS : EXPOSED_PORTS_TIMEOUT_MS,
+  }
+}
+
+export const createPortProbes = ({ canConnect, onReady, signal }: {
+  canConnect(address: string, timeoutMs: number, signal: AbortSignal): Promise<boolean>
+  onReady(container: ObservedContainer): void
+  signal: AbortSignal
+}) => {
+  const jobs = createKeyedJobs<PortProbe>(async ({ container, addresses, timeoutMs }, stop) => {
+    const deadline = performance.now() + timeoutMs
+    while (!stop.aborted) {
+      const answers = await Promise.all(addresses.map((address) => canConnect(address, CONNECT_TIMEOUT_MS, stop)))
+      if (stop.aborted) return
+      const hasGivenUp = addresses.length === 0 || performance.now() > deadline
+      if (answers.includes(true) || hasGivenUp) return onReady(container)
+      await pause(PROBE_INTERVAL_MS, stop)
+    }
+  }, signal)
+
+  return {
+    /** Runs these probes and cancels all others. */
+    sync: (probes: readonly PortProbe[]): void => jobs.sync(new Map(probes.map((probe) => [runKey(probe.container), probe]))),
+  }
+}

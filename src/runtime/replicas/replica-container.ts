@@ -1,16 +1,16 @@
 import type { ContainerConfig, HostConfig } from '../../drivers/docker/container-types.ts'
-import type { DesiredContainer } from '../children/child-container.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
+import type { DesiredContainer } from '../reconciler/task.ts'
 import { type Replica, type ReplicaSlot, replicaId } from './rollout.ts'
 
 /** The network that all replicas of a host share. */
 export const REPLICA_NETWORK = 'serfnode'
 
-/** Whose the volumes are that replicas leave, whatever the node of the host is called at that time. */
+/** The volume scope of replicas. It does not depend on the name of the host's node, which can change. */
 export const HOST_VOLUME_SCOPE = 'serfnode-host'
 
-/** `shop-web-1`, or the name that the file gives. */
+/** `shop-web-1`, or the service's `container_name`. */
 export const replicaName = ({
   project,
   service,
@@ -20,30 +20,29 @@ export const replicaName = ({
   spec.container_name ?? `${project}-${service}-${number}`
 
 export type ReplicaEnvironment = {
-  /** Where replicas ask for names: the host's node. */
+  /** The DNS server of the replicas, which is the host's node. */
   dns: string
-  /** For a service that says nothing about its logs. */
+  /** The default for a service without `logging`. */
   logConfig: HostConfig['LogConfig']
-  /** Names of containers that are taken. */
-  taken: ReadonlySet<string>
+  /** The names of the existing replica containers. */
+  takenNames: ReadonlySet<string>
   images: LocalImageNames
 }
 
-/** The container of a replica as the engine gets it. */
 export const replicaContainer = (
   replica: Replica,
-  { dns, logConfig, taken, images }: ReplicaEnvironment,
+  { dns, logConfig, takenNames, images }: ReplicaEnvironment,
 ): DesiredContainer => {
   const { project, service, number, spec } = replica
   const { host, container } = spec
-  const hasNames = host.NetworkMode === undefined
+  const usesReplicaNetwork = host.NetworkMode === undefined
   const name = replicaName(replica)
-  const ofNames: HostConfig = {
+  const networkConfig: HostConfig = {
     NetworkMode: REPLICA_NETWORK,
     Dns: [dns],
     DnsSearch: [`${project}.serf`, 'serf', ...(host.DnsSearch ?? [])],
-    // With none, programs of Alpine look for names without a dot nowhere but at the root.
-    DnsOptions: host.DnsOptions?.some((one) => one.startsWith('ndots:'))
+    // With ndots:0, musl (Alpine) does not apply the search domains to a name without a dot.
+    DnsOptions: host.DnsOptions?.some((option) => option.startsWith('ndots:'))
       ? host.DnsOptions
       : ['ndots:1', ...(host.DnsOptions ?? [])],
   }
@@ -52,7 +51,7 @@ export const replicaContainer = (
     Image: images.get(spec.version) ?? spec.image,
     Labels: {
       ...container.Labels,
-      // By these, editors and other tools know what belongs together.
+      // Editors and other tools group containers by these labels.
       'com.docker.compose.project': project,
       'com.docker.compose.service': service,
       'com.docker.compose.container-number': String(number),
@@ -63,23 +62,23 @@ export const replicaContainer = (
     HostConfig: {
       ...(logConfig && { LogConfig: logConfig }),
       ...host,
-      ...(hasNames && ofNames),
+      ...(usesReplicaNetwork && networkConfig),
       RestartPolicy: { Name: 'no' },
     },
   }
   return {
-    // The one that it takes the place of has the name until it is gone.
-    name: taken.has(name) && !spec.in_place ? `${name}_${spec.version.slice(0, 6)}` : name,
+    // The container that it replaces keeps the name until it is removed.
+    name: takenNames.has(name) && !spec.in_place ? `${name}_${spec.version.slice(0, 6)}` : name,
     body: {
       ...body,
-      ...(hasNames &&
+      ...(usesReplicaNetwork &&
         spec.has_udp && {
           NetworkingConfig: {
             EndpointsConfig: { [REPLICA_NETWORK]: { Aliases: [`${service}.${project}.serf`] } },
           },
         }),
     },
-    spec: spec.version,
+    specHash: spec.version,
     warnings: [],
     networks: spec.networks,
   }

@@ -6,45 +6,48 @@ import { replicaKey } from './rollout.ts'
 /** Why a version does not run. */
 export type ReplicaFailure = { version: string; reason: string; lines: readonly string[] }
 
-/** How a replica is on one host, where it may have two containers during an update. */
+/**
+ * The state of a replica on one host, where it may have two containers during an update. It is stored in the
+ * host's record and sent to other hosts, so its field names and values are fixed.
+ */
 export type ReplicaReport = {
-  /** Of its newest container, which the next three are about; empty while it has none. */
+  /** The version of its newest container, which the next three fields describe. Empty if it has none. */
   version: string
   hasRun: boolean
-  /** It may get connections, or has done its work. */
+  /** It may get connections, or has completed. */
   isReady: boolean
   status: TaskStatus
-  /** The best that any of its containers does for connections. */
+  /** The best that any of its containers can offer for connections. */
   serves?: 'ready' | 'runs'
   trouble?: ReplicaFailure
 }
 
-/** The replicas that were seen, by their keys. */
+/** By replica key. */
 export const toReplicaReports = ({
   rollout,
   replicas,
 }: ObservedReplicas): Map<string, ReplicaReport> => {
-  const copies = new Map<string, ReplicaReport>()
-  // The wanted container of a replica comes first.
+  const reports = new Map<string, ReplicaReport>()
+  // The container that runs the current version comes first, and so provides the report.
   for (const replica of rollout.replicas) {
-    const seen = replicas.get(replica.id)
-    if (!seen) continue
-    const { status, container, isReady, hasRun, trouble } = seen
+    const observed = replicas.get(replica.id)
+    if (!observed) continue
+    const { status, container, isReady, hasRun, failure } = observed
     const lines = status.last_lines ?? []
-    const copy = copies.get(replicaKey(replica)) ?? {
+    const report = reports.get(replicaKey(replica)) ?? {
       version: container?.Config.Labels[LABEL.spec] ?? '',
       hasRun,
       isReady,
       status,
-      ...(replica.as === 'wanted' &&
-        trouble !== undefined && {
-          trouble: { version: replica.spec.version, reason: trouble, lines },
+      ...(replica.intent === 'run' &&
+        failure !== undefined && {
+          trouble: { version: replica.spec.version, reason: failure, lines },
         }),
     }
-    if (container?.State.Running && replica.as !== 'drain' && copy.serves !== 'ready') {
-      copy.serves = isReady ? 'ready' : 'runs'
+    if (container?.State.Running && replica.intent !== 'drain' && report.serves !== 'ready') {
+      report.serves = isReady ? 'ready' : 'runs'
     }
-    copies.set(replicaKey(replica), copy)
+    reports.set(replicaKey(replica), report)
   }
-  return copies
+  return reports
 }

@@ -1,14 +1,15 @@
 import type { Endpoint, ProxyRoute } from '../../network/endpoints/endpoint.ts'
 
-type Ways = ReadonlyMap<string, Endpoint>
+type EndpointsByName = ReadonlyMap<string, Endpoint>
 
+const DNS_NAME = /^[a-z0-9_]([a-z0-9_.-]{0,252}[a-z0-9_])?$/i
+
+/** The key of a role among the host's virtual addresses. */
 export const roleKey = (name: string): string => `role ${name}`
-/** A name that programs can ask for. */
-const NAME = /^[a-z0-9_]([a-z0-9_.-]{0,252}[a-z0-9_])?$/i
 
-/** Where replicas find the roles of nodes: at addresses of this host, which lead where the node's own names do. */
+/** Lets replicas reach node roles: each gets a virtual address with the backends of the node's own endpoint. */
 export const roleEndpoints = (
-  endpoints: Ways,
+  endpoints: EndpointsByName,
   addresses: Readonly<Record<string, string>>,
 ): ProxyRoute[] =>
   [...endpoints.values()].flatMap(({ name, backends, ports }) => {
@@ -16,21 +17,21 @@ export const roleEndpoints = (
     return virtualAddress === undefined ? [] : [{ virtualAddress, backends, ports }]
   })
 
-/** Lines of a hosts file with the names of the zone `serf` for these. */
+/** Formats hosts file lines that give those addresses their names in the zone `serf`. */
 export const formatRoleNames = (
-  endpoints: Ways,
+  endpoints: EndpointsByName,
   addresses: Readonly<Record<string, string>>,
 ): string =>
   [...endpoints.keys()]
     .flatMap((name) => {
       const address = addresses[roleKey(name)]
-      const names = zoneNames(name, endpoints).filter((one) => NAME.test(one))
+      const names = zoneNames(name, endpoints).filter((zoneName) => DNS_NAME.test(zoneName))
       return address === undefined || names.length === 0 ? [] : [`${address} ${names.join(' ')}\n`]
     })
     .join('')
 
-/** As the node's own DNS has them: `web.serf` is at all of a role. */
-const zoneNames = (name: string, endpoints: Ways): string[] => {
+/** The same names as in the node's own DNS, where `web.serf` stands for all members of the role. */
+const zoneNames = (name: string, endpoints: EndpointsByName): string[] => {
   const label = name.toLowerCase()
   if (label.endsWith('.serf')) return [label]
   if (label.startsWith('all.')) return [`${label}.serf`, `${label.slice(4)}.serf`]

@@ -1,31 +1,59 @@
+// Decides which containers of its replicas a host needs right now. During an update a replica may have
+// two: the new one starts beside the old one, which drains once the new one is ready. The scheduler says
+// whose turn it is, and the reconciler does the starting and removing. Pure.
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { ObservedContainer } from '../observed-container.ts'
-import type { HostAssignments } from './assignments.ts'
+import type { HostAssignments, ServiceAssignment } from './assignments.ts'
 
-/** Which of the replicas of a service a container is. */
+/** Identifies one of the replicas of a service. */
 export type ReplicaSlot = { project: string; service: string; number: number }
 
-/**
- * A container that is to be there. `leave`: as it is, since it gives way to another one; `drain`: the same, but
- * it gets no new connections, and is about to go.
- */
+/** A container that must exist. Any container of an assigned project that is not listed is removed. */
 export type Replica = ReplicaSlot & {
   id: string
   spec: ServiceSpec
-  as: 'wanted' | 'leave' | 'drain'
+  /**
+   * - `run`: create or update it to match `spec`.
+   * - `keep`: leave it as it is until it is replaced or no longer needed.
+   * - `drain`: like `keep`, but it gets no new connections and is about to be removed.
+   */
+  intent: 'run' | 'keep' | 'drain'
 }
 
-/** By container id: since when it drains. */
+/** When each container began to drain, by container id. */
 export type DrainingContainers = ReadonlyMap<string, number>
 
+export type RolloutInput = {
+  containers: readonly ObservedContainer[]
+  /** Whether the container may get connections, or has completed. */
+  isReady(container: ObservedContainer): boolean
+  hasConnections(container: ObservedContainer): boolean
+  /** From the previous plan. */
+  draining: DrainingContainers
+  /** How long clients may keep using a container that is about to be removed. */
+  drainMs: number
+  now: number
+}
+
 export type RolloutPlan = {
+  /** Within a slot, the replica to run comes first. */
   replicas: readonly Replica[]
   draining: DrainingContainers
-  /** When time alone may change this. */
+  /** When the passage of time alone may change this plan. */
   wakeAt: number
 }
 
-/** What a replica's containers have in common. One that starts beside the old one has an id of its own. */
+/** One slot of a service, with the containers that it has on this host. */
+type SlotState = { slot: ReplicaSlot; assignment: ServiceAssignment; containers: readonly ObservedContainer[] }
+
+/** What one rule contributes to the plan. */
+type RolloutDecision = { replica?: Replica; draining?: [containerId: string, since: number]; wakeAt?: number }
+
+/** The longest wait for open connections. Those of a connection pool never close. */
+const MAX_CONNECTION_WAIT_MS = 10_000
+const CONNECTION_POLL_MS = 500
+
+/** The task id of a replica. A version that starts beside its predecessor has an id of its own. */
 export const replicaId = (
   { project, service, number }: ReplicaSlot,
   { in_place, version }: Pick<ServiceSpec, 'in_place' | 'version'>,
@@ -36,86 +64,86 @@ export const parseReplicaId = (id: string): ReplicaSlot => {
   return { project, service, number: Number(number) }
 }
 
-/** By what all hosts know a replica: `shop/web/2`. */
-export const replicaKey = ({ project, service, number }: ReplicaSlot): string =>
-  `${project}/${service}/${number}`
+/** The key by which all hosts know a replica: `shop/web/2`. */
+export const replicaKey = ({ project, service, number }: ReplicaSlot): string => `${project}/${service}/${number}`
 
-export type RolloutInput = {
-  containers: readonly ObservedContainer[]
-  /** Whether the container may get connections, or has done its work. */
-  isReady(container: ObservedContainer): boolean
-  /** Whether connections still go to the container. */
-  isUsed(container: ObservedContainer): boolean
-  draining: DrainingContainers
-  /** How long others may go on using a container that is about to go. */
-  drainMs: number
-  now: number
+export const planRollout = (assignments: HostAssignments, input: RolloutInput): RolloutPlan => {
+  const decisions = listSlots(assignments, input.containers).flatMap((state) =>
+    state.assignment.numbers.includes(state.slot.number) ? updateSlot(state, input) : retireSlot(state, input),
+  )
+  return {
+    replicas: decisions.flatMap(({ replica }) => replica ?? []),
+    draining: new Map(decisions.flatMap(({ draining }) => (draining ? [draining] : []))),
+    wakeAt: Math.min(...decisions.flatMap(({ wakeAt }) => wakeAt ?? [])),
+  }
 }
 
-/** How long a container that is about to go waits for its last connections; those of a pool never end. */
-const USED_MS = 10_000
-const LOOK_MS = 500
-
-/** Which containers are to be there now. A replica that runs is updated when it is its turn. */
-export const planRollout = (projects: HostAssignments, facts: RolloutInput): RolloutPlan => {
-  const replicas: Replica[] = []
-  const draining = new Map<string, number>()
-  let wakeAt = Number.POSITIVE_INFINITY
-  const drain = (
-    container: ObservedContainer,
-    spec: ServiceSpec,
-    drainMs = facts.drainMs,
-  ): void => {
-    const since = facts.draining.get(container.id) ?? facts.now
-    draining.set(container.id, since)
-    const ms = facts.now - since
-    const isWaitedFor = drainMs > 0 && ms < USED_MS && facts.isUsed(container)
-    if (container.status !== 'running' || (ms >= drainMs && !isWaitedFor)) return
-    wakeAt = Math.min(wakeAt, ms < drainMs ? since + drainMs : facts.now + LOOK_MS)
-    replicas.push({ ...parseReplicaId(container.child), id: container.child, spec, as: 'drain' })
-  }
-
-  for (const [project, kept] of Object.entries(projects)) {
-    for (const [service, { spec, numbers, turn, ends }] of Object.entries(kept.services)) {
-      const own = facts.containers.filter(({ child }) => {
-        const place = parseReplicaId(child)
-        return place.project === project && place.service === service
-      })
-      for (const number of numbersOf(own, numbers)) {
-        const there = own.filter(({ child }) => parseReplicaId(child).number === number)
-        if (!numbers.includes(number)) {
-          for (const one of there) {
-            if (ends === 'later') {
-              replicas.push({ project, service, number, id: one.child, spec, as: 'leave' })
-            } else drain(one, spec, ends || spec.placement.is_once ? 0 : undefined)
-          }
-          continue
-        }
-        const id = replicaId({ project, service, number }, spec)
-        const next = there.find((one) => one.child === id && one.spec === spec.version)
-        const mayBegin =
-          next !== undefined ||
-          number <= (turn ?? number) ||
-          !there.some(({ status }) => status === 'running')
-        const others = there.filter(({ child }) => child !== id)
-        if (mayBegin) replicas.push({ project, service, number, id, spec, as: 'wanted' })
-        const isReady = next !== undefined && facts.isReady(next)
-        for (const one of mayBegin ? others : there) {
-          // What was replaced before must not come back, whatever becomes of its successor.
-          if (isReady || facts.draining.has(one.id)) drain(one, spec)
-          else replicas.push({ project, service, number, id: one.child, spec, as: 'leave' })
-        }
-      }
-    }
-  }
-  return { replicas, draining, wakeAt }
+/** Every slot that is assigned here or still has a container here. */
+const listSlots = (assignments: HostAssignments, containers: readonly ObservedContainer[]): SlotState[] => {
+  const located = containers.map((container) => ({ container, ...parseReplicaId(container.taskId) }))
+  return Object.entries(assignments).flatMap(([project, { services }]) =>
+    Object.entries(services).flatMap(([service, assignment]) => {
+      const existing = located.filter((entry) => entry.project === project && entry.service === service)
+      const numbers = new Set([...assignment.numbers, ...existing.map(({ number }) => number)])
+      return [...numbers].sort((a, b) => a - b).map((number) => ({
+        slot: { project, service, number },
+        assignment,
+        containers: existing.filter((entry) => entry.number === number).map(({ container }) => container),
+      }))
+    }),
+  )
 }
 
-const numbersOf = (
-  containers: readonly ObservedContainer[],
-  wanted: readonly number[],
-): number[] => {
-  const there = containers.map(({ child }) => parseReplicaId(child).number)
-  const all = new Set([...wanted, ...there])
-  return [...all].sort((a, b) => a - b)
+/** An assigned slot runs the current version as soon as it may, and then retires the older ones. */
+const updateSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] => {
+  const { slot, assignment: { spec }, containers } = state
+  const id = replicaId(slot, spec)
+  const successor = containers.find(({ taskId, specHash }) => taskId === id && specHash === spec.version)
+  const isSuccessorReady = successor !== undefined && input.isReady(successor)
+  const keepUntilReplaced = (container: ObservedContainer): RolloutDecision =>
+    // A container that has begun to drain never returns to service, even if its successor fails.
+    isSuccessorReady || input.draining.has(container.id) ? drain(state, container, input.drainMs, input) : keep(state, container)
+
+  if (!successor && mustWaitForTurn(state)) return containers.map(keepUntilReplaced)
+  const predecessors = containers.filter(({ taskId }) => taskId !== id)
+  return [{ replica: { ...slot, id, spec, intent: 'run' } }, ...predecessors.map(keepUntilReplaced)]
+}
+
+/** A replica that is not running has nothing to lose, so it is updated out of turn. */
+const mustWaitForTurn = ({ slot, assignment: { turn }, containers }: SlotState): boolean =>
+  slot.number > (turn ?? slot.number) && containers.some(({ status }) => status === 'running')
+
+/** A slot that is no longer assigned here drains, unless other services still need it. */
+const retireSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] => {
+  const { assignment, containers } = state
+  if (assignment.ends === 'later') return containers.map((container) => keep(state, container))
+  const drainMs = mustStopAtOnce(assignment) ? 0 : input.drainMs
+  return containers.map((container) => drain(state, container, drainMs, input))
+}
+
+/** A deleted service has no clients to wait for, and one that must run only once may not linger. */
+const mustStopAtOnce = ({ ends, spec }: ServiceAssignment): boolean => ends !== undefined || spec.placement.is_once
+
+const keep = ({ slot, assignment: { spec } }: SlotState, { taskId }: ObservedContainer): RolloutDecision => ({
+  replica: { ...slot, id: taskId, spec, intent: 'keep' },
+})
+
+/** Keeps a running container for `drainMs`, and then for as long as it has connections, within limits. */
+const drain = (
+  { slot, assignment: { spec } }: SlotState,
+  container: ObservedContainer,
+  drainMs: number,
+  input: RolloutInput,
+): RolloutDecision => {
+  const since = input.draining.get(container.id) ?? input.now
+  const draining: RolloutDecision['draining'] = [container.id, since]
+  const elapsedMs = input.now - since
+  const isWithinDrainTime = elapsedMs < drainMs
+  const awaitsConnections = drainMs > 0 && elapsedMs < MAX_CONNECTION_WAIT_MS && input.hasConnections(container)
+  if (container.status !== 'running' || !(isWithinDrainTime || awaitsConnections)) return { draining }
+  return {
+    replica: { ...slot, id: container.taskId, spec, intent: 'drain' },
+    draining,
+    wakeAt: isWithinDrainTime ? since + drainMs : input.now + CONNECTION_POLL_MS,
+  }
 }

@@ -1,13 +1,13 @@
 import { quickHash } from '../../lib/hash.ts'
 
-/** The network of a host's replicas: the engine gives addresses of the lower half, services have the upper one. */
+/** The subnet of a host's replicas. Containers get addresses in the lower half, services in the upper one. */
 export type HostSubnet = {
   subnet: string
   gateway: string
-  /** From which the engine takes the addresses of containers. */
+  /** The range from which the engine allocates container addresses. */
   lower: string
   upper: string
-  /** Of the host's node, in the upper half. */
+  /** The address of the host's node, in the upper half. */
   node: string
 }
 
@@ -17,7 +17,7 @@ const toNumber = (ip: string): number =>
 const toIp = (number: number): string =>
   [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join('.')
 
-/** Divides a subnet such as `172.18.0.0/16`; undefined: it is too small, or no IPv4. */
+/** Splits a subnet such as `172.18.0.0/16`. Undefined if it is too small or not IPv4. */
 export const splitSubnet = (subnet: string): HostSubnet | undefined => {
   const [, ip = '', bits = ''] = /^(\d+(?:\.\d+){3})\/(\d+)$/.exec(subnet) ?? []
   const length = Number(bits)
@@ -34,8 +34,8 @@ export const splitSubnet = (subnet: string): HostSubnet | undefined => {
 }
 
 /**
- * An address of the upper half for each name. Programs may keep it, so a name that has one keeps it for ever,
- * even if nobody has the name for a while. Names for which there is no room are left out.
+ * Allocates an address in the upper half for each name. Programs may cache addresses, so a name keeps its
+ * address for good, even while it is unused. Names that do not fit are left out.
  */
 export const allocateAddresses = (
   names: Iterable<string>,
@@ -44,19 +44,19 @@ export const allocateAddresses = (
 ): Record<string, string> => {
   const [ip = '', bits] = upper.split('/')
   const first = toNumber(ip)
-  // Without the first one, which looks like a network's, the node's and the broadcast.
-  const room = 2 ** (32 - Number(bits)) - 3
-  const found = { ...known }
+  // Excludes the first address, which looks like a network address, the node's, and the broadcast address.
+  const capacity = 2 ** (32 - Number(bits)) - 3
+  const addresses = { ...known }
   const taken = new Set(Object.values(known))
   for (const name of new Set(names)) {
-    if (found[name] !== undefined) continue
-    if (taken.size >= room) break
-    let place = quickHash(name) % room
-    while (taken.has(toIp(first + 1 + place))) place = (place + 1) % room
-    const address = toIp(first + 1 + place)
+    if (addresses[name] !== undefined) continue
+    if (taken.size >= capacity) break
+    let offset = quickHash(name) % capacity
+    while (taken.has(toIp(first + 1 + offset))) offset = (offset + 1) % capacity
+    const address = toIp(first + 1 + offset)
     if (address === node) continue
-    found[name] = address
+    addresses[name] = address
     taken.add(address)
   }
-  return found
+  return addresses
 }

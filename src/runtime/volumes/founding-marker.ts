@@ -1,57 +1,65 @@
+// A founding marker records that a node has founded its role. It is an empty, labelled volume, because it
+// must outlive the node's container, as the data of its children does.
+
 import { createHash } from 'node:crypto'
 import type { DockerVolume } from '../../drivers/docker/client.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { LABEL } from '../labels.ts'
 import { removeVolumeIfFree } from './remove-volume.ts'
 
-/** `home`: see `homeOfNode`. */
-type Of = { cluster: string; role: string; home: string }
-type Noting = Pick<RuntimeDocker, 'listVolumes' | 'createVolume' | 'removeVolume'>
+/** For `scope`, see `nodeVolumeScope`. */
+type FoundingKey = { cluster: string; role: string; scope: string }
 
-/** The note is an empty volume: it must outlive the node's container, as the data of its children does. */
-const nameOf = ({ cluster, role, home }: Of): string =>
-  `${home}_founded_${createHash('sha256').update(`${cluster}/${role}`).digest('hex').slice(0, 12)}`
+/** `stage` says how far the founding has come. */
+type FoundingMarker = FoundingKey & { name: string; stage: string }
 
-/** What was noted of a node about the founding of its role. */
 export const readFoundingMarker = async (
-  docker: Noting,
-  of: Of,
-): Promise<FoundingMarker | undefined> => {
-  const notes = findFoundingMarkers(await docker.listVolumes())
-  // An early one is of all nodes of the role on the engine.
-  const isOurs = ({ cluster, role, home }: Of) =>
-    cluster === of.cluster && role === of.role && (home === of.home || home === '')
-  return notes.find(isOurs)
-}
+  docker: Pick<RuntimeDocker, 'listVolumes'>,
+  key: FoundingKey,
+): Promise<FoundingMarker | undefined> =>
+  findFoundingMarkers(await docker.listVolumes()).find(
+    // A marker from an early release has no scope, and applies to all nodes of the role on the engine.
+    ({ cluster, role, scope }) =>
+      cluster === key.cluster && role === key.role && (scope === key.scope || scope === ''),
+  )
 
-export const writeFoundingMarker = async (docker: Noting, of: Of, note: string): Promise<void> => {
-  const name = nameOf(of)
-  // The engine would keep the labels of an older one.
+export const writeFoundingMarker = async (
+  docker: Pick<RuntimeDocker, 'createVolume' | 'removeVolume'>,
+  key: FoundingKey,
+  stage: string,
+): Promise<void> => {
+  const name = markerName(key)
+  // Creating a volume that exists would keep its old labels.
   await removeVolumeIfFree(docker, name)
   const labels = {
-    [LABEL.founded]: note,
-    [LABEL.cluster]: of.cluster,
-    [LABEL.role]: of.role,
-    [LABEL.nodeContainer]: of.home,
+    [LABEL.founded]: stage,
+    [LABEL.cluster]: key.cluster,
+    [LABEL.role]: key.role,
+    [LABEL.nodeContainer]: key.scope,
   }
   await docker.createVolume(name, { labels })
 }
 
-/** Of any role: a node without its data may found anew. */
+/** Removes the markers of all roles: a node that has lost its data may found a role again. */
 export const removeFoundingMarkers = async (
-  docker: Pick<Noting, 'listVolumes' | 'removeVolume'>,
-  home: string,
+  docker: Pick<RuntimeDocker, 'listVolumes' | 'removeVolume'>,
+  scope: string,
 ): Promise<void> => {
-  for (const { name, home: of } of findFoundingMarkers(await docker.listVolumes())) {
-    if (of === home) await removeVolumeIfFree(docker, name)
+  for (const marker of findFoundingMarkers(await docker.listVolumes())) {
+    if (marker.scope === scope) await removeVolumeIfFree(docker, marker.name)
   }
 }
 
-export type FoundingMarker = Of & { name: string; note: string }
-
-export const findFoundingMarkers = (all: readonly DockerVolume[]): FoundingMarker[] =>
-  all.flatMap(({ Name: name, Labels }) => {
-    const { [LABEL.founded]: note, [LABEL.cluster]: cluster = '', [LABEL.role]: role = '' } = Labels
-    if (note === undefined) return []
-    return { name, note, cluster, role, home: Labels[LABEL.nodeContainer] ?? '' }
+export const findFoundingMarkers = (volumes: readonly DockerVolume[]): FoundingMarker[] =>
+  volumes.flatMap(({ Name: name, Labels }) => {
+    const {
+      [LABEL.founded]: stage,
+      [LABEL.cluster]: cluster = '',
+      [LABEL.role]: role = '',
+    } = Labels
+    if (stage === undefined) return []
+    return { name, stage, cluster, role, scope: Labels[LABEL.nodeContainer] ?? '' }
   })
+
+const markerName = ({ cluster, role, scope }: FoundingKey): string =>
+  `${scope}_founded_${createHash('sha256').update(`${cluster}/${role}`).digest('hex').slice(0, 12)}`

@@ -4,63 +4,63 @@ import type { ObservedContainer } from '../observed-container.ts'
 import { normalizeMountPath } from './mount-path.ts'
 import type { OwnedVolume } from './owned-volumes.ts'
 
-export type VolumeInheritance = {
+type VolumeInheritance = {
   body: ContainerCreate
-  /** For the child's status: what a user may not expect. */
+  /** For the task's status: outcomes that a user may not expect. */
   warnings: string[]
 }
 
 /**
- * The container of `body` with the volumes that earlier containers of the same child have left, each at
- * its place, unless the settings mount something else there. Of two for one place it gets the first.
- * What the settings asked for and no longer do stays away; what the image asked for comes back, because
- * an image that has moved its data would begin with an empty folder. `declared`: the image's VOLUMEs.
+ * Mounts into `body` the volumes that earlier containers of the task have left, each at its old target, unless
+ * the settings mount something else there. Of two candidates for one target, the first wins. A volume that
+ * the settings no longer declare is not mounted. One that the old image declared is, because otherwise an
+ * image that has moved its data would start with an empty directory.
  */
 export const inheritVolumes = (
   body: ContainerCreate,
-  left: readonly OwnedVolume[],
-  declared: readonly string[],
+  candidates: readonly OwnedVolume[],
+  imageVolumes: readonly string[],
 ): VolumeInheritance => {
   const { Mounts = [], Binds, Tmpfs = {} } = body.HostConfig ?? {}
-  const given = new Map(Mounts.map((mount) => [normalizeMountPath(mount.Target), mount]))
-  const taken = new Set([
+  const settingsTargets = new Map(Mounts.map((mount) => [normalizeMountPath(mount.Target), mount]))
+  const occupied = new Set([
     ...Object.keys(Tmpfs).map(normalizeMountPath),
     ...(Binds ?? []).map((bind) => normalizeMountPath(bind.split(':')[1] ?? '')),
     ...Mounts.filter((mount) => !isUnnamed(mount)).map(({ Target }) => normalizeMountPath(Target)),
   ])
-  const asked = new Set(declared.map(normalizeMountPath))
+  const imageTargets = new Set(imageVolumes.map(normalizeMountPath))
   const inherited = new Map<string, OwnedVolume>()
   const warnings: string[] = []
-  const known = new Set<string>()
-  for (const one of left) {
-    // A container and a note may both know of it.
-    if (known.has(one.name)) continue
-    known.add(one.name)
-    const place = normalizeMountPath(one.target)
-    const isWanted = given.has(place) || asked.has(place) || one.byImage
-    if (inherited.has(place) || !isWanted || taken.has(place)) {
-      const why = taken.has(place)
-        ? 'something else is mounted there'
-        : 'neither the settings nor the image ask for it'
-      const isOlder = inherited.has(place)
-      warnings.push(leftWarning(one, isOlder ? 'a later one is mounted there' : why))
+  const seen = new Set<string>()
+  for (const volume of candidates) {
+    // Both a container and a marker may list the same volume.
+    if (seen.has(volume.name)) continue
+    seen.add(volume.name)
+    const path = normalizeMountPath(volume.target)
+    const isDeclared = settingsTargets.has(path) || imageTargets.has(path) || volume.byImage
+    const obstacle =
+      (inherited.has(path) && 'a newer one is mounted there') ||
+      (occupied.has(path) && 'something else is mounted there') ||
+      (!isDeclared && 'neither the settings nor the image declare it')
+    if (obstacle) {
+      warnings.push(unmountedVolumeWarning(volume, obstacle))
       continue
     }
-    inherited.set(place, one)
-    if (!given.has(place) && !asked.has(place)) {
-      warnings.push(`keeps its volume at ${one.target}, which its image no longer asks for`)
+    inherited.set(path, volume)
+    if (!settingsTargets.has(path) && !imageTargets.has(path)) {
+      warnings.push(`keeps its volume at ${volume.target}, which its image no longer declares`)
     }
   }
   if (inherited.size === 0) return { body, warnings }
 
   const names = [...inherited.values()].map(({ name }) => name)
-  const more = [...inherited].filter(([place]) => !given.has(place))
-  const byImage = more.filter(([, { byImage }]) => byImage)
+  const added = [...inherited].filter(([path]) => !settingsTargets.has(path))
+  const byImage = added.filter(([, { byImage }]) => byImage)
   return {
     body: {
       ...body,
       Labels: { ...body.Labels, [LABEL.inherited]: names.join(',') },
-      // So that the next container of the child can see whose wish it was.
+      // This tells the task's next container that an image declared these volumes.
       Volumes: Object.fromEntries(byImage.map(([, { target }]) => [target, {}])),
       HostConfig: {
         ...body.HostConfig,
@@ -69,7 +69,7 @@ export const inheritVolumes = (
             const name = inherited.get(normalizeMountPath(mount.Target))?.name
             return name === undefined ? mount : { ...mount, Source: name }
           }),
-          ...more.map(([, { name, target }]): MountSpec => {
+          ...added.map(([, { name, target }]): MountSpec => {
             return { Type: 'volume', Source: name, Target: target }
           }),
         ],
@@ -79,21 +79,21 @@ export const inheritVolumes = (
   }
 }
 
-/** An anonymous volume, which the engine would make. */
+/** An anonymous volume, which the engine would create. */
 const isUnnamed = ({ Type, Source }: MountSpec): boolean => Type === 'volume' && !Source
 
-const leftWarning = ({ name, target }: OwnedVolume, why: string): string =>
-  `volume ${name.slice(0, 12)} is kept with its data but not mounted at ${target}, because ${why}; to see it: serfnode gc`
+const unmountedVolumeWarning = ({ name, target }: OwnedVolume, reason: string): string =>
+  `volume ${name.slice(0, 12)} is kept with its data but not mounted at ${target}, because ${reason}; to see it: serfnode gc`
 
 /**
- * Warnings about named volumes that the settings have exchanged: an application that begins with an empty
- * one looks as if its data was lost.
+ * Warns when the settings have replaced a named volume: an application that starts with an empty volume looks
+ * as if it had lost its data.
  */
 export const swappedVolumeWarnings = (
   replaces: readonly Pick<ObservedContainer, 'mounts'>[],
   { HostConfig = {} }: ContainerCreate,
 ): string[] => {
-  const places = new Map([
+  const sourcesByTarget = new Map([
     ...(HostConfig.Mounts ?? []).map(
       ({ Target, Source }) => [normalizeMountPath(Target), Source] as const,
     ),
@@ -104,9 +104,9 @@ export const swappedVolumeWarnings = (
   ])
   const warnings = replaces.flatMap(({ mounts }) =>
     mounts.flatMap(({ Type, Name = '', Destination }) => {
-      const source = places.get(normalizeMountPath(Destination))
+      const source = sourcesByTarget.get(normalizeMountPath(Destination))
       if (Type !== 'volume' || isAnonymousVolume(Name) || !source || source === Name) return []
-      return `has ${source} at ${Destination}; until its last change its data was in volume ${Name}`
+      return `now mounts ${source} at ${Destination}; its previous data is in volume ${Name}`
     }),
   )
   return [...new Set(warnings)]

@@ -1,3 +1,6 @@
+// When a container is removed, the engine forgets whose its anonymous volumes were, and a volume cannot be
+// labelled afterwards. So each such volume gets a marker: an empty volume whose labels describe it.
+
 import type { ContainerSummary, DockerVolume } from '../../drivers/docker/client.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { getTaskId, LABEL } from '../labels.ts'
@@ -5,127 +8,118 @@ import { isUp, type ObservedContainer } from '../observed-container.ts'
 import { childVolumeScope, type OwnedVolume } from './owned-volumes.ts'
 import { removeVolumeIfFree } from './remove-volume.ts'
 
-/**
- * An anonymous volume whose container was removed. The engine forgets whose it was and gives a volume no
- * labels afterwards, so a note says it: an empty volume that has only labels.
- */
+/** An anonymous volume whose container was removed. */
 export type LeftoverVolume = OwnedVolume & {
-  /** The name of the note. */
-  note: string
-  /** See `homeOfNode`. */
-  home: string
-  /** Absent: the node's own container had it. */
+  /** The name of its marker. */
+  marker: string
+  /** See `nodeVolumeScope`. */
+  scope: string
+  /** The id of its task. Absent if the volume belonged to the node's own container. */
   child?: string
   node: string
   cluster: string
-  /** Unix ms. */
+  /** When it was last in use, in Unix ms. */
   usedAt: number
 }
 
-type Noting = Pick<RuntimeDocker, 'listContainers' | 'createVolume' | 'removeVolume'>
-
-/** The notes among all volumes of the engine whose volume is still there, the last used first. */
-export const findLeftoverVolumes = (all: readonly DockerVolume[]): LeftoverVolume[] => {
-  const there = new Set(all.map(({ Name }) => Name))
-  return all
-    .flatMap(({ Name: note, Labels }) => {
+/** Reads the markers among `volumes` whose volume still exists, most recently used first. */
+export const findLeftoverVolumes = (volumes: readonly DockerVolume[]): LeftoverVolume[] => {
+  const existing = new Set(volumes.map(({ Name }) => Name))
+  return volumes
+    .flatMap(({ Name: marker, Labels }) => {
       const { [LABEL.left]: name, [LABEL.target]: target } = Labels
       const child = getTaskId(Labels)
-      if (name === undefined || target === undefined || !there.has(name)) return []
+      if (name === undefined || target === undefined || !existing.has(name)) return []
       return {
-        note,
+        marker,
         name,
         target,
         byImage: Labels[LABEL.byImage] !== undefined,
-        home: Labels[LABEL.nodeContainer] ?? '',
+        scope: Labels[LABEL.nodeContainer] ?? '',
         ...(child !== undefined && { child }),
         node: Labels[LABEL.node] ?? '',
         cluster: Labels[LABEL.cluster] ?? '',
         usedAt: Number(Labels[LABEL.usedAt] ?? 0),
       }
     })
-    .sort((a, b) => b.usedAt - a.usedAt || (a.note < b.note ? -1 : 1))
+    .sort((a, b) => b.usedAt - a.usedAt || (a.marker < b.marker ? -1 : 1))
 }
 
-/** What is noted of the volumes `own` of a container before it goes: the notes' names and labels. */
-export const toMarkers = (
-  { labels, ...container }: Pick<ObservedContainer, 'labels' | 'status' | 'finishedAt'>,
-  own: readonly OwnedVolume[],
-  { home, now }: { home: string; now: number },
-): { name: string; labels: Record<string, string> }[] => {
-  const { [LABEL.node]: node, [LABEL.cluster]: cluster } = labels
-  const child = getTaskId(labels)
-  const key = labels[LABEL.child] === undefined ? LABEL.replica : LABEL.child
-  return own.map(({ name, target, byImage }) => ({
-    name: [home, child?.replaceAll('/', '-'), 'left', name.slice(0, 12)]
-      .filter((part) => part !== undefined)
-      .join('_'),
-    labels: {
-      [LABEL.left]: name,
-      [LABEL.target]: target,
-      [LABEL.nodeContainer]: home,
-      ...(child !== undefined && { [key]: child }),
-      ...(node !== undefined && { [LABEL.node]: node }),
-      ...(cluster !== undefined && { [LABEL.cluster]: cluster }),
-      ...(byImage && { [LABEL.byImage]: '1' }),
-      [LABEL.usedAt]: String(lastUsedAt(container, now)),
-    },
-  }))
-}
-
-/** Unix ms at which the container last had a process; 0 for never. */
-export const lastUsedAt = (
-  { status, finishedAt }: Pick<ObservedContainer, 'status' | 'finishedAt'>,
-  now: number,
-): number => (isUp({ status }) || status === 'paused' ? now : finishedAt)
-
-/**
- * Notes whose the volumes of a container are, before it is removed without them. Not of those that its
- * successor has already.
- */
+/** Writes markers for a container's volumes before it is removed. Skips those that a successor already mounts. */
 export const markLeftoverVolumes = async (
-  docker: Noting,
+  docker: Pick<RuntimeDocker, 'listContainers' | 'createVolume' | 'removeVolume'>,
   container: ObservedContainer,
-  { home = childVolumeScope(container.labels), own = container.own }: NoteOptions = {},
+  options: { scope?: string | undefined; volumes?: readonly OwnedVolume[] } = {},
 ): Promise<void> => {
-  if (own.length === 0) return
-  const taken = volumesOfSuccessors(await docker.listContainers({ all: true }), container)
-  const free = own.filter(({ name }) => !taken.has(name))
-  for (const { name, labels } of toMarkers(container, free, { home, now: Date.now() })) {
-    // The engine would keep the labels of an older one.
+  const { scope = childVolumeScope(container.labels), volumes = container.ownedVolumes } = options
+  if (volumes.length === 0) return
+  const inherited = findSuccessorVolumes(await docker.listContainers({ all: true }), container)
+  const now = Date.now()
+  for (const volume of volumes.filter(({ name }) => !inherited.has(name))) {
+    const { name, labels } = toMarker(container, volume, { scope, now })
+    // Creating a volume that exists would keep its old labels.
     await removeVolumeIfFree(docker, name)
     await docker.createVolume(name, { labels })
   }
 }
 
-type NoteOptions = { home?: string | undefined; own?: readonly OwnedVolume[] }
+const toMarker = (
+  container: ObservedContainer,
+  { name, target, byImage }: OwnedVolume,
+  { scope, now }: { scope: string; now: number },
+): { name: string; labels: Record<string, string> } => {
+  const { [LABEL.node]: node, [LABEL.cluster]: cluster, [LABEL.child]: child } = container.labels
+  const taskId = getTaskId(container.labels)
+  const taskLabel = child === undefined ? LABEL.replica : LABEL.child
+  return {
+    name: [scope, taskId?.replaceAll('/', '-'), 'left', name.slice(0, 12)]
+      .filter((part) => part !== undefined)
+      .join('_'),
+    labels: {
+      [LABEL.left]: name,
+      [LABEL.target]: target,
+      [LABEL.nodeContainer]: scope,
+      ...(taskId !== undefined && { [taskLabel]: taskId }),
+      ...(node !== undefined && { [LABEL.node]: node }),
+      ...(cluster !== undefined && { [LABEL.cluster]: cluster }),
+      ...(byImage && { [LABEL.byImage]: '1' }),
+      [LABEL.usedAt]: String(lastUsedAt(container, now)),
+    },
+  }
+}
 
-/** What the same child has in other containers, of whatever node; or other nodes, when it is none. */
-const volumesOfSuccessors = (
-  all: readonly ContainerSummary[],
-  { id, labels }: Pick<ObservedContainer, 'id' | 'labels'>,
+/** When the container last had a process, in Unix ms; 0 for never. */
+export const lastUsedAt = (
+  { status, finishedAt }: Pick<ObservedContainer, 'status' | 'finishedAt'>,
+  now: number,
+): number => (isUp({ status }) || status === 'paused' ? now : finishedAt)
+
+/** The volumes of the same task's other containers, on any node. For a node, those of the other nodes. */
+const findSuccessorVolumes = (
+  containers: readonly ContainerSummary[],
+  { id, labels }: ObservedContainer,
 ): Set<string | undefined> => {
-  const child = getTaskId(labels)
-  const successors = all.filter(
+  const taskId = getTaskId(labels)
+  const successors = containers.filter(
     ({ Id, Labels }) =>
       Id !== id &&
-      getTaskId(Labels) === child &&
-      (child !== undefined || Labels[LABEL.image] !== undefined) &&
+      getTaskId(Labels) === taskId &&
+      (taskId !== undefined || Labels[LABEL.image] !== undefined) &&
       Labels[LABEL.helper] === undefined,
   )
   return new Set(successors.flatMap(({ Mounts }) => Mounts.map(({ Name }) => Name)))
 }
 
-/** Removes the notes about `volumes`, which a container has again, and about those that are gone. */
+/** Removes the markers of volumes that are `mounted` again or no longer exist. */
 export const removeStaleMarkers = async (
   docker: Pick<RuntimeDocker, 'removeVolume'>,
-  all: readonly DockerVolume[],
-  volumes: ReadonlySet<string>,
+  volumes: readonly DockerVolume[],
+  mounted: ReadonlySet<string>,
 ): Promise<void> => {
-  const there = new Set(all.map(({ Name }) => Name))
-  for (const { Name, Labels } of all) {
-    const about = Labels[LABEL.left]
-    if (about === undefined || (there.has(about) && !volumes.has(about))) continue
+  const existing = new Set(volumes.map(({ Name }) => Name))
+  for (const { Name, Labels } of volumes) {
+    const marked = Labels[LABEL.left]
+    if (marked === undefined || (existing.has(marked) && !mounted.has(marked))) continue
     await removeVolumeIfFree(docker, Name)
   }
 }

@@ -1,7 +1,13 @@
 import { posix } from 'node:path'
 
-/** Without trailing slashes and dots; /var/run is a link to /run on every Linux. */
+/** Drops dot segments and a trailing slash, and resolves /var/run, which links to /run on Linux. */
 export const normalizeMountPath = (path: string): string => {
   const normal = posix.normalize(`/${path}`).replace(/(.)\/$/, '$1')
   return normal.replace(/^\/var\/run(?=\/|$)/, '/run')
+}
+
+/** Whether `path` is `directory` or lies inside it. */
+export const isWithin = (path: string, directory: string): boolean => {
+  const [inner, outer] = [normalizeMountPath(path), normalizeMountPath(directory)]
+  return inner === outer || inner.startsWith(outer === '/' ? '/' : `${outer}/`)
 }

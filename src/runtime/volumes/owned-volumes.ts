@@ -3,51 +3,48 @@ import { borrowedVolumes, inheritedVolumes, isAnonymousVolume, LABEL } from '../
 import { swarmTaskSlot } from '../swarm-task.ts'
 import { normalizeMountPath } from './mount-path.ts'
 
-/** An anonymous volume that a container has from nobody else. */
+/** An anonymous volume that belongs to a container, as opposed to one that it has borrowed. */
 export type OwnedVolume = {
   name: string
   target: string
-  /** Its image asks for a volume there; else its settings did. */
+  /** Whether the image declared it. Otherwise the settings did. */
   byImage: boolean
 }
 
-/** Where a node and its children share files about the cluster, which are no data. */
+/** Where a node shares files about the cluster with its children. It holds no user data. */
 export const SHARED_DIR = '/serfnode'
 
-/** Podman lists what it has made itself among the wishes, with the options of a mount. */
-const IS_PODMANS = /^[0-9a-f]{64}:.*\brbind\b/
+/** Podman lists the anonymous volumes that it has created among the Binds, with mount options. */
+const PODMAN_GENERATED_BIND = /^[0-9a-f]{64}:.*\brbind\b/
 
-/** What the engine made for the container, and what an earlier container of the same child had. */
+/** The volumes that the engine created for the container, and those that it has inherited. */
 export const findOwnedVolumes = ({
   Mounts,
   HostConfig,
   Config,
 }: Pick<ContainerInspect, 'Mounts' | 'HostConfig' | 'Config'>): OwnedVolume[] => {
   const inherited = inheritedVolumes(Config.Labels)
-  const byName = new Set([
+  const mountedByName = new Set([
     ...(HostConfig.Mounts ?? []).map(({ Source }) => Source),
     ...(HostConfig.Binds ?? [])
-      .filter((bind) => !IS_PODMANS.test(bind))
+      .filter((bind) => !PODMAN_GENERATED_BIND.test(bind))
       .map((bind) => bind.split(':')[0]),
     ...borrowedVolumes(Config.Labels),
   ])
   const declared = new Set(Object.keys(Config.Volumes ?? {}).map(normalizeMountPath))
   return Mounts.flatMap(({ Type, Name = '', Destination: target }) => {
-    const isOwn = !byName.has(Name) || inherited.includes(Name)
-    if (
-      Type !== 'volume' ||
-      !isAnonymousVolume(Name) ||
-      !isOwn ||
-      normalizeMountPath(target) === SHARED_DIR
-    )
-      return []
-    return [{ name: Name, target, byImage: declared.has(normalizeMountPath(target)) }]
+    if (Type !== 'volume' || !isAnonymousVolume(Name)) return []
+    const isOwned = !mountedByName.has(Name) || inherited.includes(Name)
+    const path = normalizeMountPath(target)
+    return isOwned && path !== SHARED_DIR
+      ? [{ name: Name, target, byImage: declared.has(path) }]
+      : []
   })
 }
 
 /**
- * By what the successor of a node is known, to which the volumes of its children go: the name of its
- * container, or the place of a task of Docker Swarm.
+ * A volume scope identifies a node across replacements of its container, so that the successor's children
+ * inherit the right volumes. It is the container's name, or the slot of a Swarm task.
  */
 export const nodeVolumeScope = ({
   Name,
@@ -55,7 +52,7 @@ export const nodeVolumeScope = ({
 }: Pick<ContainerInspect, 'Name' | 'Config'>): string =>
   swarmTaskSlot(Config.Labels) ?? Name.replace(/^\//, '')
 
-/** The same, from the labels of a child. */
+/** The volume scope of a child's node, from the child's labels. */
 export const childVolumeScope = ({
   [LABEL.nodeContainer]: container = '',
   [LABEL.task]: task,

@@ -1,7 +1,7 @@
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import type { RuntimeDocker } from '../docker.ts'
 
-/** Whether the volume went: one that a container has stays. */
+/** Resolves to whether the volume was removed. One that is in use stays. */
 export const removeVolumeIfFree = async (
   docker: Pick<RuntimeDocker, 'removeVolume'>,
   name: string,

@@ -1,37 +1,50 @@
 import { posix } from 'node:path'
 import type { MountPoint } from '../../drivers/docker/container-types.ts'
-import type { ParentNode } from '../observed-container.ts'
-import { normalizeMountPath } from './mount-path.ts'
+import { isWithin, normalizeMountPath } from './mount-path.ts'
 
-// Of the token's secret it does not matter whether this node reads it.
-const NEVER_SEEN = ['/var/lib/serfnode', '/run/serfnode', '/run/secrets/serfnode_token']
-// Whoever may write into one of these is root on the host.
-const HOST_KEYS = ['/run/docker.sock', '/run/containerd/containerd.sock', '/var/lib/docker']
+/** The paths in a node that must not reach its children. */
+export type ProtectedPaths = {
+  /** Where the host's root is mounted, such as `/host`. */
+  hostPrefix: string
+  /** Where the Docker socket may be. */
+  socketPaths: readonly string[]
+  /** Further files and directories, such as a token file. */
+  privatePaths?: readonly string[]
+}
 
-type Facts = Pick<ParentNode, 'hostPrefix' | 'socketPaths' | 'privatePaths'>
+/** The token's secret is hidden whether or not this node reads it. */
+const ALWAYS_PRIVATE = ['/var/lib/serfnode', '/run/serfnode', '/run/secrets/serfnode_token']
+/** Write access to any of these amounts to root on the host. */
+const ROOT_EQUIVALENT = ['/run/docker.sock', '/run/containerd/containerd.sock', '/var/lib/docker']
 
-/** The node's own mounts that its children may have too. */
-export const shareableMounts = (mounts: readonly MountPoint[], facts: Facts): MountPoint[] => {
-  const sockets = socketSources(mounts, facts)
-  const hidden = [...NEVER_SEEN, ...(facts.privatePaths ?? [])]
+/** The mounts that may be passed on to a child. */
+export const shareableMounts = (
+  mounts: readonly MountPoint[],
+  paths: ProtectedPaths,
+): MountPoint[] => {
+  const sockets = socketSources(mounts, paths)
+  const hidden = [...ALWAYS_PRIVATE, ...(paths.privatePaths ?? [])]
   const hiddenSources = hidden.flatMap((path) => findHostPath(path, mounts) ?? [])
   return mounts.filter(
     ({ Type, Source, Destination }) =>
       (Type === 'bind' || Type === 'volume') &&
-      !isWithin(Destination, facts.hostPrefix) &&
+      !isWithin(Destination, paths.hostPrefix) &&
       !hidden.some((path) => overlap(Destination, path)) &&
       !sockets.some((socket) => isWithin(socket, Source)) &&
       !hiddenSources.some((source) => overlap(source, Source)),
   )
 }
 
-/** Where on the host the Docker socket is, and what is as good as it. */
+/** The host paths of the Docker socket and of everything that is equally powerful. */
 export const socketSources = (
   mounts: readonly MountPoint[],
-  { socketPaths }: Pick<ParentNode, 'socketPaths'>,
-): string[] => [...HOST_KEYS, ...socketPaths.flatMap((path) => findHostPath(path, mounts) ?? [])]
+  { socketPaths }: Pick<ProtectedPaths, 'socketPaths'>,
+): string[] => [
+  ...ROOT_EQUIVALENT,
+  ...socketPaths.flatMap((path) => findHostPath(path, mounts) ?? []),
+]
 
-/** The place on the host of a path in the node: known when it lies in a mount. */
+/** The host path of a path in the node. Undefined unless it lies in a mount. */
 export const findHostPath = (path: string, mounts: readonly MountPoint[]): string | undefined => {
   const deepest = mounts
     .filter(({ Source, Destination }) => Source !== '' && isWithin(path, Destination))
@@ -43,11 +56,4 @@ export const findHostPath = (path: string, mounts: readonly MountPoint[]): strin
   )
 }
 
-/** Whether `path` is `folder` or lies in it. */
-export const isWithin = (path: string, folder: string): boolean => {
-  const [inner, outer] = [normalizeMountPath(path), normalizeMountPath(folder)]
-  return inner === outer || inner.startsWith(outer === '/' ? '/' : `${outer}/`)
-}
-
-const overlap = (one: string, other: string): boolean =>
-  isWithin(one, other) || isWithin(other, one)
+const overlap = (a: string, b: string): boolean => isWithin(a, b) || isWithin(b, a)

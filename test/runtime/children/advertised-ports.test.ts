@@ -25,8 +25,8 @@ const children = [
   { ports: [port(53, { protocol: 'udp' })], expose: [] },
 ]
 
-describe('the ports that are told', () => {
-  test('at the own address are themselves: published ones and those of the children', () => {
+describe('advertised ports', () => {
+  test("map to themselves at the node's own address: published ports and those of the children", () => {
     assert.deepEqual(Object.entries(advertisedPorts(published, children, 'container')), [
       ['53/udp', ['53']],
       ['80/tcp', ['80']],
@@ -35,14 +35,14 @@ describe('the ports that are told', () => {
     ])
   })
 
-  test('at an address of the host are those that others find there, each once', () => {
+  test('are the reachable host ports at a host address, without duplicates', () => {
     assert.deepEqual(Object.entries(advertisedPorts(published, children, { host: '10.0.0.5' })), [
       ['53/udp', ['5353', '5354']],
       ['8888/tcp', ['1234']],
     ])
   })
 
-  test('at an address of the host are those of its protocol, since the other has another number', () => {
+  test('are those of the address family of the host, because the other family has different numbers', () => {
     const random = {
       '80/tcp': [
         { HostIp: '0.0.0.0', HostPort: '49154' },
@@ -53,29 +53,29 @@ describe('the ports that are told', () => {
     }
     const at = (host: string) => advertisedPorts(random, [], { host })
     assert.deepEqual(at('10.0.0.5'), { '53/udp': ['5353'], '80/tcp': ['49154'] })
-    const ofIPv6 = { '53/udp': ['5353'], '80/tcp': ['49153'], '443/tcp': ['8443'] }
-    assert.deepEqual(at('2001:db8::5'), ofIPv6)
+    const ipv6Ports = { '53/udp': ['5353'], '80/tcp': ['49153'], '443/tcp': ['8443'] }
+    assert.deepEqual(at('2001:db8::5'), ipv6Ports)
   })
 
-  test('are none where nothing is published or named', () => {
+  test('are empty if nothing is published or declared', () => {
     assert.deepEqual(advertisedPorts({ '7373/tcp': null, '1/tcp': [] }, [], 'container'), {})
   })
 })
 
-describe('the ports for which others need the forwarder', () => {
+describe('proxied ports', () => {
   const image = { Config: { ExposedPorts: { '9000/tcp': {}, '53/udp': {} } } }
   const child = { ports: [port(80)], expose: [port(5432)] }
 
-  test('are all TCP ports of the service when one of them has no number of its own there', () => {
+  test('are all TCP ports of the service if any is not published under its own number', () => {
     assert.deepEqual(proxiedPorts({ '80/tcp': ['80'] }, [child], [image], []), [80, 5432, 9000])
   })
 
-  test('are none when each is published as it is', () => {
-    const told = { '80/tcp': ['80'], '5432/tcp': ['5432', '1'], '9000/tcp': ['9000'] }
-    assert.deepEqual(proxiedPorts(told, [child], [image], []), [])
+  test('are empty if each port is published under its own number', () => {
+    const advertised = { '80/tcp': ['80'], '5432/tcp': ['5432', '1'], '9000/tcp': ['9000'] }
+    assert.deepEqual(proxiedPorts(advertised, [child], [image], []), [])
   })
 
-  test('do not include those of the node itself', () => {
+  test('exclude the ports of the node itself', () => {
     assert.deepEqual(proxiedPorts({ '7946/tcp': ['7950'] }, [], [], [7946]), [])
   })
 })

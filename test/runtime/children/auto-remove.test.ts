@@ -17,18 +17,18 @@ const engineWithImages = () => createFakeEngine({ db: ['/data'], plain: [], serf
 const { signal } = new AbortController()
 
 describe('a node that stops', () => {
-  /** What it starts to look after its children. */
-  const helperOf = async (node: { AutoRemove?: boolean; Labels?: Record<string, string> }) => {
+  /** The helper that the node starts, if any. */
+  const startHelper = async (node: { AutoRemove?: boolean; Labels?: Record<string, string> }) => {
     const { AutoRemove = false, Labels = {} } = node
     const mounts = [bind('/run/docker.sock', '/var/run/docker.sock')]
-    const own = inspected({ Mounts: mounts })
+    const inspect = inspected({ Mounts: mounts })
     const created: ContainerCreate[] = []
     const started: string[] = []
     const docker = {
       inspectContainer: async () => ({
-        ...own,
-        Config: { ...own.Config, Labels },
-        HostConfig: { ...own.HostConfig, AutoRemove },
+        ...inspect,
+        Config: { ...inspect.Config, Labels },
+        HostConfig: { ...inspect.HostConfig, AutoRemove },
       }),
       createContainer: async (_: string, body: ContainerCreate) => {
         created.push(body)
@@ -44,16 +44,16 @@ describe('a node that stops', () => {
     return created[0]
   }
 
-  test('leaves a helper with the socket when the engine may remove it', async () => {
-    const helper = await helperOf({ AutoRemove: true })
+  test('starts a helper with the Docker socket if it has AutoRemove', async () => {
+    const helper = await startHelper({ AutoRemove: true })
     assert.equal(helper?.Cmd?.[1], '--after')
     assert.deepEqual(helper?.HostConfig?.Binds, ['/run/docker.sock:/var/run/docker.sock'])
   })
 
-  test('leaves none when the engine keeps it, or says that it restarts it', async () => {
-    assert.equal(await helperOf({}), undefined)
+  test('starts no helper without AutoRemove, or as a Swarm task', async () => {
+    assert.equal(await startHelper({}), undefined)
     const labels = { 'com.docker.swarm.task.id': 'x' }
-    assert.equal(await helperOf({ AutoRemove: true, Labels: labels }), undefined)
+    assert.equal(await startHelper({ AutoRemove: true, Labels: labels }), undefined)
   })
 })
 
@@ -64,46 +64,46 @@ describe('the helper of a node with `--rm`', () => {
     const node = await startFakeNode(engine, 'web')
     const volume = engine.volumeAt(await node.run('db'), '/data') ?? ''
     const { State } = await docker.inspectContainer(node.id)
-    const life = `${node.id}@${State.StartedAt}`
-    return { engine, docker, node, volume, life }
+    const run = `${node.id}@${State.StartedAt}`
+    return { engine, docker, node, volume, life: run }
   }
 
   test('removes the children and their data once the node is gone', async () => {
-    const { engine, docker, node, life } = await start()
-    const helped = removeChildrenAfterNode(docker, life, recordingLogger(), signal)
+    const { engine, docker, node, life: run } = await start()
+    const finished = removeChildrenAfterNode(docker, run, recordingLogger(), signal)
     await docker.stopContainer(node.id, { timeoutS: 0 })
     await docker.removeContainer(node.id)
-    await helped
+    await finished
     assert.deepEqual([engine.containers(), engine.volumes()], [[], []])
   })
 
-  test('leaves all as it is when the node was only restarted', async () => {
-    const { engine, docker, node, volume, life } = await start()
-    const helped = removeChildrenAfterNode(docker, life, recordingLogger(), signal)
+  test('changes nothing if the node was only restarted', async () => {
+    const { engine, docker, node, volume, life: run } = await start()
+    const finished = removeChildrenAfterNode(docker, run, recordingLogger(), signal)
     await docker.stopContainer(node.id, { timeoutS: 0 })
     await docker.startContainer(node.id)
-    await helped
+    await finished
     assert.deepEqual(engine.containers(), ['db_app_web', 'web'])
     assert.ok(engine.volumes().includes(volume))
   })
 
-  test('keeps the data that the children had from an earlier node', async () => {
+  test('keeps the data that the children inherited from an earlier node', async () => {
     const { engine, docker, node, volume } = await start()
     await docker.removeContainer(node.id, { force: true })
-    const short = await startFakeNode(engine, 'web')
-    assert.equal(engine.volumeAt(await short.run('db'), '/data'), volume)
+    const shortLived = await startFakeNode(engine, 'web')
+    assert.equal(engine.volumeAt(await shortLived.run('db'), '/data'), volume)
     const more = [{ type: 'volume' as const, target: '/new', read_only: false }]
-    const other = await short.run('other', { image: 'plain', volumes: more })
+    const other = await shortLived.run('other', { image: 'plain', volumes: more })
     const added = engine.volumeAt(other, '/new') ?? ''
-    await short.run('reader', { image: 'plain', volumes_from: ['db', 'other'] })
-    await docker.removeContainer(short.id, { force: true })
+    await shortLived.run('reader', { image: 'plain', volumes_from: ['db', 'other'] })
+    await docker.removeContainer(shortLived.id, { force: true })
     const { Id: reader } = await docker.inspectContainer('reader_app_web')
     const readerLast: typeof docker.stopContainer = async (id, options) => {
       while (id === reader && engine.containers().length > 1) await pause(1)
       return docker.stopContainer(id, options)
     }
     const slow = { ...docker, stopContainer: readerLast }
-    await removeChildrenAfterNode(slow, `${short.id}@`, recordingLogger(), signal)
+    await removeChildrenAfterNode(slow, `${shortLived.id}@`, recordingLogger(), signal)
     assert.deepEqual(await findOrphans(docker), [])
     assert.ok(!engine.volumes().includes(added))
     const last = await startFakeNode(engine, 'web')
@@ -111,7 +111,7 @@ describe('the helper of a node with `--rm`', () => {
   })
 })
 
-test('the children of a task of Docker Swarm go with it, without their data', async () => {
+test('the children of a Swarm task are removed with it, and their data is kept', async () => {
   const engine = engineWithImages()
   const task = { 'com.docker.swarm.task.id': 'x', 'com.docker.swarm.task.name': 'web.1.x' }
   await (await startFakeNode(engine, 'kept')).run('db')

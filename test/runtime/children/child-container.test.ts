@@ -6,7 +6,7 @@ import { childSettings } from '../child-settings.ts'
 import { NODE_ID, parentNode, volume } from '../fixtures.ts'
 
 describe('the container of a child', () => {
-  test('is what the YAML says, in the network of the node', () => {
+  test('follows the YAML and shares the network of the node', () => {
     const child = childSettings('app', {
       image: 'nginx:1',
       command: ['run'],
@@ -26,7 +26,7 @@ describe('the container of a child', () => {
       mem_limit: 1024,
       cpus: 0.5,
     })
-    const { name, body, spec } = childContainer(child, parentNode())
+    const { name, body, specHash } = childContainer(child, parentNode())
     assert.equal(name, 'app_app_web')
     assert.deepEqual(body, {
       Image: 'nginx:1',
@@ -44,7 +44,7 @@ describe('the container of a child', () => {
         'io.serfnode.node-container': 'web',
         'io.serfnode.child': 'app',
         'io.serfnode.owner': NODE_ID,
-        'io.serfnode.spec': spec,
+        'io.serfnode.spec': specHash,
       },
       HostConfig: {
         NetworkMode: `container:${NODE_ID}`,
@@ -64,42 +64,46 @@ describe('the container of a child', () => {
   })
 
   const caps: [string, Partial<ChildSettings>, string[]][] = [
-    ['by default', {}, ['NET_RAW']],
-    ['not when it is asked for', { cap_add: ['NET_RAW'] }, []],
-    ['not when it is asked for by its long name', { cap_add: ['cap_net_raw'] }, []],
-    ['not when all is asked for', { cap_add: ['ALL'] }, []],
-    ['not when privileged', { privileged: true }, []],
-    ['once when it is dropped anyway', { cap_drop: ['CAP_NET_RAW'] }, ['CAP_NET_RAW']],
-    ['with all when all is dropped', { cap_drop: ['ALL'], cap_add: ['CHOWN'] }, ['ALL']],
+    ['drops NET_RAW by default', {}, ['NET_RAW']],
+    ['keeps NET_RAW if cap_add lists it', { cap_add: ['NET_RAW'] }, []],
+    ['keeps NET_RAW if cap_add lists its long name', { cap_add: ['cap_net_raw'] }, []],
+    ['keeps NET_RAW if cap_add lists ALL', { cap_add: ['ALL'] }, []],
+    ['keeps NET_RAW if it is privileged', { privileged: true }, []],
+    ['does not drop NET_RAW twice', { cap_drop: ['CAP_NET_RAW'] }, ['CAP_NET_RAW']],
+    [
+      'does not list NET_RAW if cap_drop lists ALL',
+      { cap_drop: ['ALL'], cap_add: ['CHOWN'] },
+      ['ALL'],
+    ],
   ]
   for (const [name, rest, expected] of caps) {
-    test(`drops NET_RAW ${name}`, () => {
+    test(name, () => {
       const { body } = childContainer(childSettings('app', rest), parentNode())
       assert.deepEqual(body.HostConfig?.CapDrop, expected)
     })
   }
 
-  const spec = (rest: Partial<ChildSettings> = {}, facts = parentNode()) =>
-    childContainer(childSettings('app', rest), facts).spec
+  const hash = (rest: Partial<ChildSettings> = {}, node = parentNode()) =>
+    childContainer(childSettings('app', rest), node).specHash
 
-  test('has the same spec whatever the order of its variables and labels is', () => {
-    const one = spec({ environment: { A: '1', B: '2' }, labels: { x: '1', y: '2' } })
-    assert.equal(spec({ environment: { B: '2', A: '1' }, labels: { y: '2', x: '1' } }), one)
-    assert.notEqual(spec({ environment: { A: '1', B: '3' }, labels: { x: '1', y: '2' } }), one)
+  test('has the same hash for any order of its variables and labels', () => {
+    const baseline = hash({ environment: { A: '1', B: '2' }, labels: { x: '1', y: '2' } })
+    assert.equal(hash({ environment: { B: '2', A: '1' }, labels: { y: '2', x: '1' } }), baseline)
+    assert.notEqual(hash({ environment: { A: '1', B: '3' }, labels: { x: '1', y: '2' } }), baseline)
   })
 
-  test('has another spec when image, label, mount or limit differ, and not for what only we do', () => {
-    const one = spec()
+  test('changes its hash with the image, labels, mounts and limits, but not with settings for the agent', () => {
+    const baseline = hash()
     const others = [{ image: 'y' }, { labels: { a: 'b' } }, { mem_limit: 1 }, { user: '1' }]
-    for (const other of others) assert.notEqual(spec(other), one, JSON.stringify(other))
-    assert.notEqual(spec({}, parentNode([volume('d', '/data')])), one)
+    for (const other of others) assert.notEqual(hash(other), baseline, JSON.stringify(other))
+    assert.notEqual(hash({}, parentNode([volume('d', '/data')])), baseline)
     for (const same of [
       { pull: 'always' as const },
       { needs: ['x'] },
       { ports: [] },
       { wants: ['y'] },
     ]) {
-      assert.equal(spec(same), one)
+      assert.equal(hash(same), baseline)
     }
   })
 })

@@ -5,55 +5,55 @@ import { createChildControl } from '../../../src/runtime/children/child-control.
 type Listed = { Id: string; State: string; StopTimeout?: number }
 
 const engine = (...listed: Listed[]) => {
-  const done: string[] = []
+  const calls: string[] = []
   const docker = {
     listContainers: async ({ labels = [] }: { labels?: string[] } = {}) => {
-      done.push(`list ${labels.join(' ')}`)
+      calls.push(`list ${labels.join(' ')}`)
       return listed
     },
     inspectContainer: async (id: string) => ({
-      Config: { StopTimeout: listed.find((one) => one.Id === id)?.StopTimeout },
+      Config: { StopTimeout: listed.find((container) => container.Id === id)?.StopTimeout },
     }),
-    startContainer: async (id: string) => done.push(`start ${id}`),
+    startContainer: async (id: string) => calls.push(`start ${id}`),
     stopContainer: async (id: string, { timeoutS }: { timeoutS: number }) =>
-      done.push(`stop ${id} ${timeoutS}`),
+      calls.push(`stop ${id} ${timeoutS}`),
     restartContainer: async (id: string, { timeoutS }: { timeoutS: number }) =>
-      done.push(`restart ${id} ${timeoutS}`),
+      calls.push(`restart ${id} ${timeoutS}`),
     async *logs() {
       yield { stream: 'stdout', data: Buffer.from('2026-01-01T00:00:00Z o') }
       yield { stream: 'stdout', data: Buffer.from('ne\n2026-01-01T00:00:01Z two') }
     },
   }
-  return { docker: docker as never, done }
+  return { docker: docker as never, done: calls }
 }
 
 describe('the control of children', () => {
-  test('acts on the container of this node, the running one first, with its own grace', async () => {
-    const { docker, done } = engine(
+  test("acts on the child's container, preferring a running one, with its own grace period", async () => {
+    const { docker, done: calls } = engine(
       { Id: 'old', State: 'exited' },
       { Id: 'new', State: 'running', StopTimeout: 3 },
     )
     const control = createChildControl({ docker, owner: 'node1' })
     for (const verb of ['stop', 'restart', 'start'] as const) await control[verb]('web')
     const listed = 'list io.serfnode.owner=node1 io.serfnode.child=web'
-    assert.deepEqual(done, [listed, 'stop new 3', listed, 'restart new 3', listed, 'start new'])
+    assert.deepEqual(calls, [listed, 'stop new 3', listed, 'restart new 3', listed, 'start new'])
   })
 
-  test('gives lines, the last one without its end too', async () => {
+  test('yields log lines, including a last one without a newline', async () => {
     const { docker } = engine({ Id: 'a', State: 'exited' })
     const control = createChildControl({ docker, owner: 'node1' })
-    const how = { tail: 1, follow: false, signal: new AbortController().signal }
+    const options = { tail: 1, follow: false, signal: new AbortController().signal }
     const lines = []
-    for await (const { text } of await control.logs('web', how)) lines.push(text)
+    for await (const { text } of await control.logs('web', options)) lines.push(text)
     assert.deepEqual(lines, ['one', 'two'])
   })
 
-  test('says when there is no container, and when there is no engine', async () => {
-    const none = createChildControl({ docker: engine().docker, owner: 'node1' })
-    await assert.rejects(none.stop('web'), { code: 'conflict', retryable: false })
-    const how = { tail: 1, follow: false, signal: new AbortController().signal }
-    await assert.rejects(none.logs('web', how), { code: 'conflict' })
-    const alone = createChildControl({ docker: undefined, owner: undefined })
-    await assert.rejects(alone.start('web'), { code: 'unavailable', retryable: true })
+  test('rejects if there is no container, or no engine', async () => {
+    const withoutContainer = createChildControl({ docker: engine().docker, owner: 'node1' })
+    await assert.rejects(withoutContainer.stop('web'), { code: 'conflict', retryable: false })
+    const options = { tail: 1, follow: false, signal: new AbortController().signal }
+    await assert.rejects(withoutContainer.logs('web', options), { code: 'conflict' })
+    const withoutEngine = createChildControl({ docker: undefined, owner: undefined })
+    await assert.rejects(withoutEngine.start('web'), { code: 'unavailable', retryable: true })
   })
 })

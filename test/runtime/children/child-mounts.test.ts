@@ -6,7 +6,7 @@ import { shareableMounts } from '../../../src/runtime/volumes/shareable-mounts.t
 import { childSettings } from '../child-settings.ts'
 import { ANONYMOUS, bind, parentNode, volume } from '../fixtures.ts'
 
-describe('of the mounts of its node, a child gets', () => {
+describe("of its node's mounts, a child gets", () => {
   const state = volume('state', '/var/lib/serfnode')
   const cases: [string, MountPoint[], string[]][] = [
     [
@@ -20,17 +20,17 @@ describe('of the mounts of its node, a child gets', () => {
     ['not the root of the host', [bind('/', '/host')], []],
     ['not the root of the host elsewhere', [bind('/', '/elsewhere')], []],
     ['not what lies below the prefix', [bind('/srv', '/host/srv')], []],
-    ['but what only looks like the prefix', [bind('/srv', '/hostess')], ['/hostess']],
+    ['a path that merely begins like the host prefix', [bind('/srv', '/hostess')], ['/hostess']],
     ['not /run', [bind('/run', '/x')], []],
     ['not /var/run', [bind('/var/run/', '/x')], []],
     ['not /var', [bind('/var', '/x')], []],
     ['not the folder of containerd', [bind('/run/containerd', '/x')], []],
     ['not the data of the engine', [bind('/var/lib', '/x')], []],
-    ['but a folder in /run', [bind('/run/mine', '/x')], ['/x']],
+    ['a directory inside /run', [bind('/run/mine', '/x')], ['/x']],
     ['not the state', [state], []],
     ['not the state at a second place', [state, volume('state', '/backup')], []],
     [
-      'not the state from above',
+      'not a parent of the state directory',
       [bind('/srv/all/state', '/var/lib/serfnode'), bind('/srv/all', '/all')],
       [],
     ],
@@ -42,7 +42,7 @@ describe('of the mounts of its node, a child gets', () => {
     ],
     ['not the run folder', [bind('/srv/x', '/run/serfnode')], []],
     [
-      'not the secret that is a token, read or not, and what lies beside it',
+      'not the token secret, even if unused, but other secrets',
       [
         bind('/srv/a', '/run/secrets/serfnode_token'),
         bind('/srv/b', '/run/secrets/db'),
@@ -59,26 +59,26 @@ describe('of the mounts of its node, a child gets', () => {
   ]
   for (const [name, mounts, expected] of cases) {
     test(name, () => {
-      const places = shareableMounts(mounts, parentNode()).map(({ Destination }) => Destination)
-      assert.deepEqual(places, expected)
+      const targets = shareableMounts(mounts, parentNode()).map(({ Destination }) => Destination)
+      assert.deepEqual(targets, expected)
     })
   }
 
-  test('not the files it is told to hide', () => {
+  test('not the private paths', () => {
     const mounts = [bind('/srv/token', '/run/secrets/token'), bind('/srv/x', '/run/secrets/other')]
-    const facts = parentNode(mounts, { privatePaths: ['/run/secrets/token'] })
-    assert.deepEqual(shareableMounts(mounts, facts), [mounts[1]])
+    const node = parentNode(mounts, { privatePaths: ['/run/secrets/token'] })
+    assert.deepEqual(shareableMounts(mounts, node), [mounts[1]])
   })
 
-  test('not the socket through the prefix of 2015', () => {
+  test('not the socket by way of the legacy host prefix', () => {
     const mounts = [bind('/rootfs', '/host'), bind('/rootfs/run', '/x')]
     assert.deepEqual(shareableMounts(mounts, parentNode()), [])
   })
 })
 
 describe('the mounts of a child', () => {
-  test('come from the node, its siblings and the YAML, and the later wins at the same place', () => {
-    const own = parentNode([
+  test('come from the node, its siblings and the YAML, and the later one wins at the same target', () => {
+    const node = parentNode([
       volume('n1', '/a'),
       volume('n2', '/b'),
       volume('n3', '/c'),
@@ -90,7 +90,7 @@ describe('the mounts of a child', () => {
       volumes_from: ['db'],
       tmpfs: { '/d': '' },
     })
-    assert.deepEqual(childMounts(child, own, siblings).mounts, [
+    assert.deepEqual(childMounts(child, node, siblings).mounts, [
       { Type: 'volume', Source: 'n1', Target: '/a' },
       { Type: 'volume', Source: 's2', Target: '/b' },
       { Type: 'volume', Source: 'y3', Target: '/c', ReadOnly: true },
@@ -98,13 +98,13 @@ describe('the mounts of a child', () => {
   })
 
   test('are the same in whatever order the engine lists those of the node', () => {
-    const [one, other] = [volume('n1', '/a'), volume('n2', '/b')]
-    const of = (mounts: MountPoint[]) =>
+    const [first, second] = [volume('n1', '/a'), volume('n2', '/b')]
+    const mountsFor = (mounts: MountPoint[]) =>
       childMounts(childSettings('app'), parentNode(mounts), new Map())
-    assert.deepEqual(of([one, other]), of([other, one]))
+    assert.deepEqual(mountsFor([first, second]), mountsFor([second, first]))
   })
 
-  test('of the host are Binds, so that the engine makes what is missing, unless a colon forbids it', () => {
+  test('use Binds for host paths, so that the engine creates missing ones, unless a path has a colon', () => {
     const child = childSettings('app', {
       volumes: [
         { type: 'bind', source: '/srv/a', target: '/a', read_only: true },
@@ -120,26 +120,26 @@ describe('the mounts of a child', () => {
     ])
   })
 
-  test('name the anonymous volumes that it has from others, but not those the YAML names', () => {
-    const own = parentNode([volume(ANONYMOUS, '/serfnode'), volume('named', '/data')])
-    const asked = 'e'.repeat(64)
+  test('list borrowed anonymous volumes, but not those that the YAML names', () => {
+    const node = parentNode([volume(ANONYMOUS, '/serfnode'), volume('named', '/data')])
+    const declared = 'e'.repeat(64)
     const child = childSettings('app', {
-      volumes: [{ type: 'volume', source: asked, target: '/old', read_only: false }],
+      volumes: [{ type: 'volume', source: declared, target: '/old', read_only: false }],
     })
-    assert.deepEqual(childMounts(child, own, new Map()).borrowed, [ANONYMOUS])
+    assert.deepEqual(childMounts(child, node, new Map()).borrowed, [ANONYMOUS])
   })
 
-  test('from a container that is not ours are not ours to remove', () => {
-    const given = new Map([['container:data', [volume(ANONYMOUS, '/data')]]])
+  test('do not list the volumes of an external container as borrowed', () => {
+    const external = new Map([['container:data', [volume(ANONYMOUS, '/data')]]])
     const child = childSettings('app', { volumes_from: ['container:data'] })
-    const { mounts, borrowed } = childMounts(child, parentNode(), given)
+    const { mounts, borrowed } = childMounts(child, parentNode(), external)
     assert.deepEqual([mounts[0]?.Source, borrowed], [ANONYMOUS, []])
-    const bySibling = new Map([...given, ['db', [volume(ANONYMOUS, '/data')]]])
+    const bySibling = new Map([...external, ['db', [volume(ANONYMOUS, '/data')]]])
     const next = childSettings('next', { volumes_from: ['db'] })
     assert.deepEqual(childMounts(next, parentNode(), bySibling).borrowed, [])
   })
 
-  test('hold the socket when the YAML says so, with a warning', () => {
+  test('include the socket if the YAML says so, with a warning', () => {
     const child = childSettings('app', {
       volumes: [
         {

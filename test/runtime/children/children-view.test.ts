@@ -4,30 +4,30 @@ import {
   type ChildrenView,
   createViewPublisher,
 } from '../../../src/runtime/children/children-view.ts'
-import { newHistory } from '../../../src/runtime/reconciler/task-history.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 import { childSettings } from '../child-settings.ts'
 import { parentNode } from '../fixtures.ts'
+import { child, observedChildren } from '../reconcile-input.ts'
 
-const views = (names: string[]) => {
+const createPublisher = (names: string[]) => {
   const log = recordingLogger()
-  const shown: ChildrenView[] = []
-  const made = createViewPublisher({
-    own: parentNode(),
+  const views: ChildrenView[] = []
+  const publisher = createViewPublisher({
+    node: parentNode(),
     children: names.map((name) => childSettings(name)),
     advertiseAt: 'container',
     log,
-    onChange: (view) => shown.push(view),
+    onChange: (view) => views.push(view),
     now: () => 0,
   })
-  return { ...made, log, shown }
+  return { ...publisher, log, views }
 }
 
-test('an engine in trouble is shown with each new cause, and logged once until it is well', () => {
-  const { trouble, shown, log } = views([])
-  for (const text of ['a', 'a', 'b', undefined, undefined]) trouble(text)
+test('each new engine error is published, but only the first and the recovery are logged', () => {
+  const { setEngineError, views, log } = createPublisher([])
+  for (const error of ['a', 'a', 'b', undefined, undefined]) setEngineError(error)
   assert.deepEqual(
-    shown.map((view) => view.trouble),
+    views.map((view) => view.engineError),
     [undefined, 'a', 'b', undefined],
   )
   assert.deepEqual(
@@ -36,44 +36,26 @@ test('an engine in trouble is shown with each new cause, and logged once until i
   )
 })
 
-test('the first view is there before the engine was asked: children wait, and none is up', () => {
-  const { shown } = views(['app'])
-  assert.equal(shown[0]?.looked, false)
-  assert.deepEqual(shown[0]?.up, [])
-  assert.deepEqual(shown[0]?.children[0]?.waiting_for, ['the Docker engine'])
+test('before the first observation all children are waiting and none is up', () => {
+  const { views } = createPublisher(['app'])
+  assert.equal(views[0]?.isObserved, false)
+  assert.deepEqual(views[0]?.up, [])
+  assert.deepEqual(views[0]?.children[0]?.waiting_for, ['the Docker engine'])
 })
 
-test('children that were stopped with their node are shown so, but for those that had ended', () => {
-  const { show, shown, stopping, stopped } = views(['app', 'job', 'new'])
+test('children are shown as stopped with their node, except those in backoff', () => {
+  const { update, views, markStopping, markStopped } = createPublisher(['app', 'job', 'new'])
   const states = { app: 'running', job: 'backoff', new: 'starting' } as const
-  const children = ['app', 'job', 'new'].map((name) => ({
-    settings: childSettings(name),
-    containers: [],
-    history: newHistory(),
+  const results = Object.entries(states).map(([name, state]) => ({
+    ...child(name),
+    decision: { state },
+    warnings: [],
   }))
-  const decisions = new Map(Object.entries(states).map(([name, state]) => [name, { state }]))
-  const hands = new Map()
-  const world = {
-    now: 0,
-    nodeStartedAt: 0,
-    children,
-    unwanted: [],
-    hands,
-    ends: new Map(),
-    hasRole: () => false,
-  }
-  const observation = {
-    own: parentNode().inspect,
-    children: [],
-    donors: new Map(),
-    images: new Map(),
-    running: [],
-  }
-  show(world, decisions, observation, () => [])
-  stopping()
-  stopped()
-  const seen = shown.map(({ processes }) => processes.map(({ state }) => state).join(' '))
-  assert.deepEqual(seen.slice(-3), [
+  update(results, observedChildren())
+  markStopping()
+  markStopped()
+  const history = views.map(({ processes }) => processes.map(({ state }) => state).join(' '))
+  assert.deepEqual(history.slice(-3), [
     'running backoff starting',
     'stopping backoff starting',
     'stopped backoff stopped',

@@ -7,13 +7,13 @@ import { after, before, describe, test } from 'node:test'
 import { connectDocker } from '../../../src/drivers/docker/client.ts'
 import { type DockerProxy, startDockerProxy } from '../../support/docker-proxy.ts'
 import { eventually } from '../../support/eventually.ts'
-import { docker, inspectChild, sleeper, startStandIn, sweep } from '../stand-in-node.ts'
+import { docker, listChildren, sleeper, startStandIn, sweep } from '../stand-in-node.ts'
 
 const SUITE = 'faults'
-/** So long that a test ends only because nothing waits for it. */
+/** So long that a test finishes only if nothing waits for the deadline. */
 const AN_HOUR_MS = 3_600_000
 
-describe('an engine that misbehaves', { concurrency: 2 }, () => {
+describe('when the engine', { concurrency: 2 }, () => {
   const proxies: DockerProxy[] = []
   let opened = 0
   const open = async (timeoutMs = 60_000) => {
@@ -29,7 +29,7 @@ describe('an engine that misbehaves', { concurrency: 2 }, () => {
     await sweep(SUITE)
   })
 
-  test('loses the answers to create and start: one child, running', async () => {
+  test('loses the responses to create and start, each child still gets one running container', async () => {
     const node = await startStandIn(SUITE)
     const engine = await open()
     engine.proxy.fault({ path: /\/create/, fault: { type: 'lose-answer' }, times: 2 })
@@ -44,7 +44,7 @@ describe('an engine that misbehaves', { concurrency: 2 }, () => {
     await run.end()
   })
 
-  test('answers 500 for a while: said once, nothing doubled, all up afterwards', async () => {
+  test('answers 500 for a while, the error is logged sparingly and the child then starts once', async () => {
     const node = await startStandIn(SUITE)
     const engine = await open()
     engine.proxy.fault({
@@ -52,22 +52,22 @@ describe('an engine that misbehaves', { concurrency: 2 }, () => {
       fault: { type: 'status', status: 500 },
     })
     const run = node.supervise([sleeper('app')], engine)
-    await eventually(() => assert.match(run.view().trouble ?? '', /fault/))
+    await eventually(() => assert.match(run.view().engineError ?? '', /fault/))
     await eventually(() =>
       assert.ok(engine.proxy.requests.length > 8, `${engine.proxy.requests.length} calls`),
     )
     engine.proxy.heal()
     await run.until('app', { state: 'running' })
-    assert.equal(run.view().trouble, undefined)
-    const said = run.log.lines.filter(({ message }) =>
-      /could not ask the Docker engine/.test(message),
+    assert.equal(run.view().engineError, undefined)
+    const logged = run.log.lines.filter(({ message }) =>
+      /could not query the Docker engine/.test(message),
     )
-    assert.ok(said.length <= 2, JSON.stringify(said))
-    assert.equal((await inspectChild(node.id)).size, 1)
+    assert.ok(logged.length <= 2, JSON.stringify(logged))
+    assert.equal((await listChildren(node.id)).size, 1)
     await run.end()
   })
 
-  test('cuts its events off: a child that ends meanwhile is seen and started again', async () => {
+  test('cuts off its events, a child that exits in the meantime is still restarted', async () => {
     const node = await startStandIn(SUITE)
     const engine = await open()
     const run = node.supervise([sleeper('app')], engine)
@@ -80,7 +80,7 @@ describe('an engine that misbehaves', { concurrency: 2 }, () => {
     await run.end()
   })
 
-  test('takes its time over a start that the stop of the node meets: the child does not come up after', async () => {
+  test('delays a start while the node stops, the child does not come up afterwards', async () => {
     const node = await startStandIn(SUITE)
     const engine = await open()
     engine.proxy.fault({ path: /\/start/, fault: { type: 'delay', ms: 700 } })
@@ -100,7 +100,7 @@ describe('an engine that misbehaves', { concurrency: 2 }, () => {
     assert.equal(child.State.Status, 'exited')
   })
 
-  test('answers 500 once at the stop of the node: the children are stopped all the same', async () => {
+  test('answers 500 once while the node stops, the children are still stopped', async () => {
     const node = await startStandIn(SUITE)
     const engine = await open(1_000)
     const run = node.supervise([sleeper('app')], engine)
@@ -111,25 +111,25 @@ describe('an engine that misbehaves', { concurrency: 2 }, () => {
     await run.stopAll({ deadlineMs: AN_HOUR_MS })
     const child = await docker.inspectContainer(`app_app_${node.name}`)
     assert.equal(child.State.Status, 'exited')
-    const said = run.log.lines.filter(({ message }) => /stopped/.test(message))
+    const logged = run.log.lines.filter(({ message }) => /stopped/.test(message))
     assert.deepEqual(
-      said.map(({ message }) => message),
+      logged.map(({ message }) => message),
       ['the children are stopped'],
     )
   })
 
-  test('hangs: the view stays as it was, and a stop of the node does not hang with it', async () => {
+  test('hangs, the view keeps its last state and the node can still stop', async () => {
     const node = await startStandIn(SUITE)
     const engine = await open(1_000)
-    const run = node.supervise([sleeper('app')], { ...engine, relistMs: 200 })
+    const run = node.supervise([sleeper('app')], { ...engine, resyncMs: 200 })
     await eventually(() => assert.deepEqual(run.view().up, ['app']))
     engine.proxy.fault({ path: /./, fault: { type: 'hang' } })
-    await eventually(() => assert.match(run.view().trouble ?? '', /no answer/))
+    await eventually(() => assert.match(run.view().engineError ?? '', /no answer/))
     assert.deepEqual(run.view().up, ['app'])
     await run.stopAll({ deadlineMs: 3000 })
   })
 
-  test('shuts down: the node does not wait for it, as it stops the children itself', async () => {
+  test('shuts down, the node leaves stopping the children to it', async () => {
     const node = await startStandIn(SUITE)
     const engine = await open()
     const run = node.supervise([sleeper('app')], engine)

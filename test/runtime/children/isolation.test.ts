@@ -6,11 +6,11 @@ import { docker, sleeper, startStandIn, sweep } from '../stand-in-node.ts'
 
 const SUITE = 'isolation'
 
-describe('what a child may reach', () => {
+describe('a child', () => {
   before(() => sweep(SUITE))
   after(() => sweep(SUITE))
 
-  test('is not the engine, the host or raw packets, whatever its node has mounted', async () => {
+  test('cannot reach the engine, the host or raw packets, whatever its node has mounted', async () => {
     const node = await startStandIn(SUITE, {
       Binds: [
         '/:/host',
@@ -26,17 +26,17 @@ describe('what a child may reach', () => {
     const run = node.supervise([sleeper('app')])
     await run.until('app', { state: 'running' })
     const child = await docker.inspectContainer(`app_app_${node.name}`)
-    const places = child.Mounts.map(({ Destination }) => Destination).sort()
-    assert.deepEqual(places, ['/extra', '/serfnode'])
+    const targets = child.Mounts.map(({ Destination }) => Destination).sort()
+    assert.deepEqual(targets, ['/extra', '/serfnode'])
     assert.equal(child.Mounts.find(({ Destination }) => Destination === '/extra')?.RW, false)
 
     const { stdout } = await docker.exec(child.Id, { cmd: ['grep', 'CapEff', '/proc/self/status'] })
     const capabilities = BigInt(`0x${stdout.split(/\s+/)[1]}`)
     assert.equal((capabilities >> 13n) & 1n, 0n)
-    const found = await docker.exec(child.Id, {
+    const search = await docker.exec(child.Id, {
       cmd: ['find', '/', '-xdev', '-name', 'docker.sock'],
     })
-    assert.equal(found.stdout, '')
+    assert.equal(search.stdout, '')
     await run.end()
   })
 })

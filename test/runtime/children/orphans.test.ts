@@ -12,7 +12,7 @@ import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 import {
   docker,
-  inspectChild,
+  listChildren,
   sleeper,
   startStandIn,
   sweep,
@@ -29,9 +29,9 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     await docker.removeVolume('sntest-orphans-named', { force: true })
   })
 
-  const volumeAt = async (id: string, place: string): Promise<string> => {
+  const volumeAt = async (id: string, target: string): Promise<string> => {
     const { Mounts } = await docker.inspectContainer(id)
-    return Mounts.find(({ Destination }) => Destination === place)?.Name ?? ''
+    return Mounts.find(({ Destination }) => Destination === target)?.Name ?? ''
   }
 
   test('are removed by the next node of that name, before its own children start', async () => {
@@ -47,7 +47,7 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     const first = node.supervise([...children, sleeper('former')])
     await first.until('former', { state: 'running' })
     await first.end()
-    const { Id: old = '' } = (await inspectChild(node.id)).get('app') ?? {}
+    const { Id: old = '' } = (await listChildren(node.id)).get('app') ?? {}
     const [shared, data] = [await volumeAt(old, '/serfnode'), await volumeAt(old, '/scratch')]
     await docker.removeContainer(node.id, { force: true })
 
@@ -62,7 +62,7 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     await second.end()
   })
 
-  test('give up a name that a child needs, from whatever cluster they are', async () => {
+  test('are removed if a child needs their name, whatever cluster they belong to', async () => {
     const node = await startStandIn(SUITE)
     const name = `app_app_${node.name}`
     const labels = { 'io.serfnode.child': 'app', 'io.serfnode.owner': 'd'.repeat(64) }
@@ -78,23 +78,23 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     await run.end()
   })
 
-  test('are found and removed by whoever collects, those of living nodes are not', async () => {
+  test('are found and removed by a collector, unlike those of existing nodes', async () => {
     const [alive, dead] = [await startStandIn(SUITE), await startStandIn(SUITE)]
     const runs = [alive, dead].map((node) => node.supervise([sleeper('app')]))
     for (const run of runs) await run.until('app', { state: 'running' })
     for (const run of runs) await run.end()
     await docker.removeContainer(dead.id, { force: true })
 
-    const found = await findOrphans(docker)
-    const names = found.map(({ name }) => name)
+    const orphans = await findOrphans(docker)
+    const names = orphans.map(({ name }) => name)
     assert.ok(names.includes(`app_app_${dead.name}`))
     assert.ok(!names.includes(`app_app_${alive.name}`))
-    const mine = removableOrphans(found, dead.facts)
+    const removable = removableOrphans(orphans, dead.parent)
     assert.deepEqual(
-      mine.map(({ name }) => name),
+      removable.map(({ name }) => name),
       [`app_app_${dead.name}`],
     )
-    assert.deepEqual(await removeOrphans(docker, mine, recordingLogger()), [])
+    assert.deepEqual(await removeOrphans(docker, removable, recordingLogger()), [])
     assert.ok(
       !(await findOrphans(docker)).some(
         ({ name }) => names.includes(name) && name.includes(dead.name),
@@ -102,20 +102,20 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     )
   })
 
-  test('are not taken for ours when a stranger has the name: it stays and the status says so', async () => {
+  test('are not confused with an unrelated container of that name, which stays and is reported', async () => {
     const node = await startStandIn(SUITE)
     const name = `app_app_${node.name}`
     const body = { Image: 'serfnode-base:trixie', Cmd: ['sleep', '1000'], Labels: TEST_LABELS }
-    const stranger = await docker.createContainer(name, body)
+    const unrelated = await docker.createContainer(name, body)
     const run = node.supervise([sleeper('app')])
     const status = await run.until('app', { state: 'backoff' })
     assert.match(status.last_reason ?? '', /another container/)
-    await docker.removeContainer(stranger.Id)
+    await docker.removeContainer(unrelated.Id)
     await run.until('app', { state: 'running' })
     await run.end()
   })
 
-  test('go with their node when it is removed as a whole', async () => {
+  test('are removed together with their node by removeNode', async () => {
     const node = await startStandIn(SUITE, SHARED)
     const run = node.supervise([sleeper('c1'), sleeper('c2')])
     await run.until('c2', { state: 'running' })
@@ -125,6 +125,6 @@ describe('children of a node that is gone', { concurrency: 3 }, () => {
     await removeNode(docker, node.name, { volumes: false, onRemoved: (name) => removed.push(name) })
     assert.deepEqual(removed, [`c2_app_${node.name}`, `c1_app_${node.name}`, node.name])
     await eventually(() => assert.rejects(docker.inspectVolume(volume), { code: 'not-found' }))
-    assert.equal((await inspectChild(node.id)).size, 0)
+    assert.equal((await listChildren(node.id)).size, 0)
   })
 })

@@ -15,19 +15,20 @@ const children = ['a', 'b'].map(
   }),
 )
 const ports = { '80/tcp': ['80'] }
-const view = { looked: true, children, up: ['a', 'b'], ports }
-const on = new AbortController().signal
+const view = { isObserved: true, children, up: ['a', 'b'], ports }
+const notStopping = new AbortController().signal
 
 describe('the service of a node', () => {
-  test('is shown while every child is up, and when it has none', () => {
-    const report = (change: Partial<typeof view> = {}) => toServiceState({ ...view, ...change }, on)
+  test('is up while every child is up, and if there are no children', () => {
+    const report = (change: Partial<typeof view> = {}) =>
+      toServiceState({ ...view, ...change }, notStopping)
     assert.deepEqual(report(), { up: true, ports, out: [] })
     assert.deepEqual(report({ up: ['a'] }), { up: false, ports, out: [] })
     assert.deepEqual(report({ children: [], up: [] }), { up: true, ports, out: [] })
   })
 
-  test('stays as it was reported until the engine was asked, and once the node stops', () => {
-    assert.equal(toServiceState({ ...view, looked: false }, on), undefined)
+  test('keeps its last report before the first observation and once the node is stopping', () => {
+    assert.equal(toServiceState({ ...view, isObserved: false }, notStopping), undefined)
     assert.equal(toServiceState(view, AbortSignal.abort()), undefined)
   })
 })

@@ -4,11 +4,11 @@ import { pause } from '../../../src/lib/time.ts'
 import { maxWaitForPreviousMs, stopInReverse } from '../../../src/runtime/children/stop-children.ts'
 import { container } from '../fixtures.ts'
 
-describe('stopping', () => {
+describe('stopping children', () => {
   type Stop = (id: string) => Promise<void>
 
-  /** Stops a, b and c, which want more grace than there is; gives how much each got. */
-  const stopping = async (stop: Stop, deadlineMs: number, now = () => 0) => {
+  /** Stops a, b and c, whose grace periods exceed the deadline, and returns the timeout that each got. */
+  const stopThree = async (stop: Stop, deadlineMs: number, now = () => 0) => {
     const graces: Record<string, number> = {}
     const docker = {
       stopContainer: async (id: string, { timeoutS }: { timeoutS: number }) => {
@@ -21,7 +21,7 @@ describe('stopping', () => {
     return graces
   }
 
-  test('goes from the last to the first, each after the one before has ended', async () => {
+  test('goes from last to first, each after the previous one has exited', async () => {
     const steps: string[] = []
     let clock = 0
     const stop: Stop = async (id) => {
@@ -30,7 +30,7 @@ describe('stopping', () => {
       clock += 60_000
       steps.push(`${id} ends`)
     }
-    const graces = await stopping(stop, 600_000, () => clock)
+    const graces = await stopThree(stop, 600_000, () => clock)
     assert.deepEqual(
       steps,
       ['c', 'b', 'a'].flatMap((id) => [`${id} begins`, `${id} ends`]),
@@ -38,36 +38,42 @@ describe('stopping', () => {
     assert.deepEqual(graces, { c: 599, b: 539, a: 479 })
   })
 
-  test('goes on beside one that takes more than its share, and keeps the deadline', async () => {
+  test('moves on from a slow container and keeps the deadline', async () => {
     const begun: string[] = []
-    await stopping((id) => {
+    await stopThree((id) => {
       begun.push(id)
       return id === 'c' ? new Promise(() => {}) : Promise.resolve()
     }, 60)
     assert.deepEqual(begun, ['c', 'b', 'a'])
   })
 
-  /** When containers with these graces have their signals, the last one first, if none heeds it. */
+  /** When containers with these grace periods are signalled, in stop order, if all ignore the signal. */
   const signals = (graces: number[], deadlineMs: number): number[] => {
-    const all = graces.map((stopTimeoutS, at) => container(`c${at}`, { stopTimeoutS }))
+    const containers = graces.map((stopTimeoutS, index) => container(`c${index}`, { stopTimeoutS }))
     const times = [0]
-    for (let at = 1; at < all.length; at++) {
+    for (let index = 1; index < containers.length; index++) {
       const leftMs = deadlineMs - (times.at(-1) ?? 0)
-      const waitMs = maxWaitForPreviousMs(all.slice(at), { leftMs, halfMs: deadlineMs / 2 })
+      const waitMs = maxWaitForPreviousMs(containers.slice(index), {
+        leftMs,
+        halfMs: deadlineMs / 2,
+      })
       times.push(deadlineMs - leftMs + waitMs)
     }
     return times
   }
 
-  test('leaves half of the time to the first one, however many others heed no signal', () => {
+  test('leaves half of the time to the first child, however many others ignore the signal', () => {
     assert.deepEqual(signals([10, 10], 6_000), [0, 3_000])
     assert.deepEqual(signals([10, 10, 10], 6_000), [0, 1_500, 3_000])
     assert.equal(signals(Array(7).fill(10), 6_000).at(-1), 3_000)
   })
 
-  test('lets each have all of its grace when there is time for it', () => {
+  test('gives each its whole grace period if there is enough time', () => {
     const [long = 0, short = 0, last = 0] = signals([20, 5, 5], 32_000)
-    const had = [short - long, last - short, 32_000 - last]
-    assert.ok((had[0] ?? 0) >= 20_000 && Math.min(...had) >= 5_000, `they had ${had} ms`)
+    const granted = [short - long, last - short, 32_000 - last]
+    assert.ok(
+      (granted[0] ?? 0) >= 20_000 && Math.min(...granted) >= 5_000,
+      `they had ${granted} ms`,
+    )
   })
 })

@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import {
   docker,
-  inspectChild,
+  listChildren,
   listInterfaces,
   sleeper,
   startStandIn,
@@ -24,14 +24,14 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     const node = await startStandIn(SUITE)
     const run = node.supervise([sleeper('c1'), sleeper('c2'), sleeper('c3')])
     await run.until('c3', { state: 'running' })
-    const children = await inspectChild(node.id)
+    const children = await listChildren(node.id)
     const inspects = await Promise.all(
       ['c1', 'c2', 'c3'].map((name) => docker.inspectContainer(children.get(name)?.Id ?? '')),
     )
     const started = inspects.map(({ State }) => State.StartedAt)
     assert.deepEqual(started, [...started].sort())
-    for (let at = 1; at < 3; at += 1) {
-      assert.ok((inspects[at]?.Created ?? '') > (started[at - 1] ?? ''))
+    for (let index = 1; index < 3; index += 1) {
+      assert.ok((inspects[index]?.Created ?? '') > (started[index - 1] ?? ''))
     }
     assert.equal(inspects[0]?.Name, `/c1_app_${node.name}`)
     assert.equal(inspects[0]?.HostConfig.NetworkMode, `container:${node.id}`)
@@ -40,30 +40,30 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await run.end()
   })
 
-  test('are left alone by the next agent when nothing changed, and only the changed one is made anew', async () => {
+  test('are adopted by the next agent, which recreates only the one that changed', async () => {
     const node = await startStandIn(SUITE)
     const first = node.supervise([sleeper('same'), sleeper('other'), sleeper('gone')])
     await first.until('gone', { state: 'running' })
     await first.end()
-    const before = await inspectChild(node.id)
+    const before = await listChildren(node.id)
 
     const second = node.supervise([sleeper('same'), sleeper('other')])
-    await eventually(async () => assert.equal((await inspectChild(node.id)).size, 2))
+    await eventually(async () => assert.equal((await listChildren(node.id)).size, 2))
     await second.until('other', { state: 'running' })
     assert.deepEqual(second.view().up, ['same', 'other'])
     await second.end()
-    const kept = await inspectChild(node.id)
+    const kept = await listChildren(node.id)
     assert.equal(kept.get('same')?.Id, before.get('same')?.Id)
 
     const third = node.supervise([sleeper('same'), sleeper('other', { environment: { A: '1' } })])
     await eventually(async () => {
-      const now = await inspectChild(node.id)
+      const now = await listChildren(node.id)
       assert.notEqual(now.get('other')?.Id, before.get('other')?.Id)
       assert.equal(now.get('other')?.State, 'running')
     })
-    assert.equal(third.status('other').last_reason, 'recreated, since it changed')
+    assert.equal(third.status('other').last_reason, 'recreated because it changed')
     await third.end()
-    const now = await inspectChild(node.id)
+    const now = await listChildren(node.id)
     assert.equal(now.get('same')?.Id, before.get('same')?.Id)
     assert.equal(now.size, 2)
     const { State } = await docker.inspectContainer(now.get('same')?.Id ?? '')
@@ -73,7 +73,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     )
   })
 
-  test('come back when they are killed, with a growing wait and the reason in the status', async () => {
+  test('are restarted when they are killed, with a growing backoff and the reason in the status', async () => {
     const node = await startStandIn(SUITE)
     const run = node.supervise([sleeper('app'), sleeper('loop', { command: ['false'] })])
     await run.until('app', { state: 'running' })
@@ -88,15 +88,15 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     })
     assert.equal(loop.last_reason, 'exited with code 1')
     assert.ok(!run.view().up.includes('loop'))
-    const said = run.log.lines.filter(({ message }) => message.startsWith('child loop'))
+    const logged = run.log.lines.filter(({ message }) => message.startsWith('child loop'))
     assert.deepEqual(
-      said.map(({ message }) => message).filter((line) => /code 1/.test(line)),
-      ['child loop: exited with code 1; tried again'],
+      logged.map(({ message }) => message).filter((line) => /code 1/.test(line)),
+      ['child loop: exited with code 1; retrying'],
     )
     await run.end()
   })
 
-  test('come back when their container is removed, and the status says so', async () => {
+  test('are recreated when their container is removed, and the status says so', async () => {
     const node = await startStandIn(SUITE)
     const run = node.supervise([sleeper('app')])
     await run.until('app', { state: 'running', restarts: 0 })
@@ -106,13 +106,13 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await run.end()
   })
 
-  test('stay stopped or paused when a user did that, also for the next agent', async () => {
+  test('stay stopped after a manual stop, even under the next agent', async () => {
     const node = await startStandIn(SUITE)
     const run = node.supervise([sleeper('app')])
     await run.until('app', { state: 'running' })
     const name = `app_app_${node.name}`
     await docker.stopContainer(name, { timeoutS: 2 })
-    await run.until('app', { state: 'stopped', last_reason: 'stopped by hand' })
+    await run.until('app', { state: 'stopped', last_reason: 'stopped manually' })
     await run.end()
 
     const next = node.supervise([sleeper('app')])
@@ -123,7 +123,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await next.end()
   })
 
-  test('have their own /me.json without a shell and without any environment', async () => {
+  test('get their own /me.json, which needs no shell and contains no environment', async () => {
     const node = await startStandIn(SUITE)
     const children = [
       sleeper('app', { environment: { SECRET: 'geheim' } }),
@@ -131,30 +131,30 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     ]
     const run = node.supervise(children)
     await run.until('fixed', { state: 'running' })
-    const { Id = '' } = (await inspectChild(node.id)).get('app') ?? {}
+    const { Id = '' } = (await listChildren(node.id)).get('app') ?? {}
     const text = (await docker.readFile(Id, '/me.json')) ?? ''
     const me = JSON.parse(text)
-    assert.equal(me.id, node.facts.memberId)
+    assert.equal(me.id, node.parent.memberId)
     assert.equal(me.inspect.Id, Id)
-    const own = await docker.inspectContainer(node.id)
-    assert.equal(me.inspect.NetworkSettings.IPAddress, own.NetworkSettings.IPAddress)
+    const nodeInspect = await docker.inspectContainer(node.id)
+    assert.equal(me.inspect.NetworkSettings.IPAddress, nodeInspect.NetworkSettings.IPAddress)
     assert.ok(!text.includes('geheim'))
     assert.match(run.status('fixed').warnings.join(), /no \/me.json/)
 
     await eventually(() => assert.equal(Object.keys(run.view().childrenByName).length, 2))
-    assert.equal(run.view().me.id, node.facts.memberId)
+    assert.equal(run.view().me.id, node.parent.memberId)
     assert.ok(!JSON.stringify(run.view()).includes('geheim'))
     await run.end()
   })
 
-  test('are told the new member id of their node while they run', async () => {
+  test('get the new member id of their node without a restart', async () => {
     const node = await startStandIn(SUITE)
     const children = [sleeper('app')]
     const first = node.supervise(children)
     await first.until('app', { state: 'running' })
     await first.end()
-    const { Id = '' } = (await inspectChild(node.id)).get('app') ?? {}
-    const renamed = { ...node.facts, memberId: 'node.newone', isRenamed: true }
+    const { Id = '' } = (await listChildren(node.id)).get('app') ?? {}
+    const renamed = { ...node.parent, memberId: 'node.newone', isRenamed: true }
     const second = supervise(renamed, children)
     await eventually(async () => {
       const text = (await docker.readFile(Id, '/me.json')) ?? ''
@@ -165,7 +165,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await second.end()
   })
 
-  test('wait for the roles they need, and hold up nobody meanwhile', async () => {
+  test('wait for the roles that they need without holding up other children', async () => {
     const node = await startStandIn(SUITE)
     const live = new Set<string>()
     const run = node.supervise(
@@ -190,15 +190,15 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await run.end()
   })
 
-  test('whose image is missing hold up nobody, and start when it is there', async () => {
+  test('hold up no other child while their image is missing, and start once it is there', async () => {
     const node = await startStandIn(SUITE)
     const image = `sntest-${node.name}:1`
     const run = node.supervise([sleeper('app', { image, pull: 'never' }), sleeper('next')], {
-      relistMs: 300,
+      resyncMs: 300,
     })
     await run.until('next', { state: 'running' })
     const status = await run.until('app', { state: 'backoff' })
-    assert.match(status.last_reason ?? '', /not here/)
+    assert.match(status.last_reason ?? '', /is missing/)
     assert.ok(status.next_try)
     await docker.tagImage('serfnode-base:trixie', image)
     await run.until('app', { state: 'running' })
@@ -207,7 +207,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await docker.removeImage(image)
   })
 
-  test('that somebody doubled are one again, the oldest that runs', async () => {
+  test('are reduced to the oldest running container if a duplicate appears', async () => {
     const node = await startStandIn(SUITE)
     const run = node.supervise([sleeper('app')])
     await run.until('app', { state: 'running' })
@@ -232,7 +232,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await run.end()
   })
 
-  test('see the volumes of a sibling, and those stay for the next one of its name', async () => {
+  test('share the volumes of a sibling, which are kept for the next child of that name', async () => {
     const node = await startStandIn(SUITE)
     const data = { type: 'volume' as const, target: '/data', read_only: false }
     const children = [sleeper('db', { volumes: [data] }), sleeper('app', { volumes_from: ['db'] })]
@@ -245,9 +245,9 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     assert.equal(app?.Mounts.find(({ Destination }) => Destination === '/data')?.Name, volume)
     await run.end()
 
-    const none = node.supervise([])
-    await eventually(async () => assert.equal((await inspectChild(node.id)).size, 0))
-    await none.end()
+    const withoutChildren = node.supervise([])
+    await eventually(async () => assert.equal((await listChildren(node.id)).size, 0))
+    await withoutChildren.end()
     const again = node.supervise(children)
     await again.until('app', { state: 'running' })
     for (const name of ['db', 'app']) {
@@ -257,13 +257,15 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     await again.end()
   })
 
-  test('wait for the container they have volumes from, and get neither its socket nor take its volume away', async () => {
+  test('wait for an external container in volumes_from, do not get its socket, and leave its volume in place', async () => {
     const node = await startStandIn(SUITE)
-    const donor = `${node.name}-data`
-    const app = sleeper('app', { volumes_from: [`container:${donor}`] })
-    const run = node.supervise([app], { relistMs: 200 })
-    await eventually(() => assert.deepEqual(run.status('app').waiting_for, [`container ${donor}`]))
-    const { Id } = await docker.createContainer(donor, {
+    const external = `${node.name}-data`
+    const app = sleeper('app', { volumes_from: [`container:${external}`] })
+    const run = node.supervise([app], { resyncMs: 200 })
+    await eventually(() =>
+      assert.deepEqual(run.status('app').waiting_for, [`container ${external}`]),
+    )
+    const { Id } = await docker.createContainer(external, {
       Image: 'serfnode-base:trixie',
       Labels: TEST_LABELS,
       Volumes: { '/data': {} },
@@ -277,9 +279,9 @@ describe('children on a real engine', { concurrency: 3 }, () => {
     )
     await docker.removeContainer(Id)
     await run.end()
-    const none = node.supervise([])
-    await eventually(async () => assert.equal((await inspectChild(node.id)).size, 0))
-    await none.end()
+    const withoutChildren = node.supervise([])
+    await eventually(async () => assert.equal((await listChildren(node.id)).size, 0))
+    await withoutChildren.end()
     const volume = Mounts[0]?.Name ?? ''
     assert.equal((await docker.inspectVolume(volume)).Name, volume)
     await docker.removeVolume(volume)

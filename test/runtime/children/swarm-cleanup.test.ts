@@ -8,7 +8,7 @@ import { LABEL } from '../../../src/runtime/labels.ts'
 import { SWARM_TASK_LABEL } from '../../../src/runtime/swarm-task.ts'
 import {
   docker,
-  inspectChild,
+  listChildren,
   sleeper,
   startStandIn,
   sweep,
@@ -18,12 +18,12 @@ import {
 const SUITE = 'task-ends'
 const DEADLINE_MS = 500
 
-describe('a task of Docker Swarm that stops', () => {
+describe('a Swarm task that stops', () => {
   before(() => sweep(SUITE))
   after(() => sweep(SUITE))
   const startTask = () => startStandIn(SUITE, {}, undefined, { [SWARM_TASK_LABEL]: 'x' })
 
-  test('removes its children even if the engine takes longer than they have to stop', async () => {
+  test('removes its children even if stopping them outlasts the deadline', async () => {
     const task = await startTask()
     const stopContainer: typeof docker.stopContainer = async (...args) => {
       await pause(2 * DEADLINE_MS)
@@ -32,12 +32,12 @@ describe('a task of Docker Swarm that stops', () => {
     const run = task.supervise([sleeper('app')], { docker: { ...docker, stopContainer } })
     await run.until('app', { state: 'running' })
     await run.stopAll({ deadlineMs: DEADLINE_MS })
-    assert.deepEqual([...(await inspectChild(task.id)).keys()], [])
+    assert.deepEqual([...(await listChildren(task.id)).keys()], [])
   })
 
   test('removes its own helper and that of a killed node, but not that of a live one', async () => {
     const [task, other] = [await startTask(), await startStandIn(SUITE)]
-    const helperOf = (owner: string) =>
+    const createHelper = (owner: string) =>
       docker.createContainer('', {
         Image: 'serfnode-base:trixie',
         Cmd: ['true'],
@@ -45,12 +45,12 @@ describe('a task of Docker Swarm that stops', () => {
           ...TEST_LABELS,
           [LABEL.helper]: 'redirect',
           [LABEL.owner]: owner,
-          [LABEL.cluster]: task.facts.cluster,
+          [LABEL.cluster]: task.parent.cluster,
         },
       })
-    const helpers = await Promise.all([task.id, 'd'.repeat(64), other.id].map(helperOf))
+    const helpers = await Promise.all([task.id, 'd'.repeat(64), other.id].map(createHelper))
     await task.supervise([]).stopAll({ deadlineMs: 10_000 })
-    const left = await Promise.all(helpers.map(({ Id }) => inspectIfExists(docker, Id)))
-    assert.deepEqual(left.map(Boolean), [false, false, true])
+    const remaining = await Promise.all(helpers.map(({ Id }) => inspectIfExists(docker, Id)))
+    assert.deepEqual(remaining.map(Boolean), [false, false, true])
   })
 })

@@ -7,10 +7,10 @@ describe('an image', () => {
   const missing = new DockerError('not-found', 'pull image x: no such image')
   const ensure = async (
     pull: 'always' | 'missing' | 'never',
-    isHere: boolean,
+    isPresent: boolean,
     answer: Error | 'ok',
   ) => {
-    const done: string[] = []
+    const calls: string[] = []
     const info = {
       Id: 'x',
       RepoTags: [],
@@ -30,9 +30,9 @@ describe('an image', () => {
       Entrypoint: null,
     }
     const docker = {
-      inspectImage: async () => (isHere ? { ...info, Config: config } : undefined),
+      inspectImage: async () => (isPresent ? { ...info, Config: config } : undefined),
       pullImage: async () => {
-        done.push('pull')
+        calls.push('pull')
         if (answer !== 'ok') throw answer
       },
     }
@@ -40,9 +40,9 @@ describe('an image', () => {
     const result = await ensureImage(docker, { image: 'x', pull }, options).catch(
       (error) => error.code,
     )
-    return [...done, result]
+    return [...calls, result]
   }
-  test('is pulled when missing, always, or never', async () => {
+  test('is pulled according to its pull policy', async () => {
     assert.deepEqual(await ensure('missing', true, missing), [undefined])
     assert.deepEqual(await ensure('missing', false, 'ok'), ['pull', undefined])
     assert.deepEqual(await ensure('missing', false, missing), ['pull', 'image'])
@@ -50,8 +50,8 @@ describe('an image', () => {
     assert.deepEqual(await ensure('always', true, 'ok'), ['pull', undefined])
     assert.deepEqual(await ensure('always', false, missing), ['pull', 'image'])
   })
-  test('that is here serves when always fails to pull, with a warning', async () => {
+  test('that is present is used with a warning if `pull: always` fails', async () => {
     const [, warning] = await ensure('always', true, missing)
-    assert.match(String(warning), /the image that is here.*no such image/)
+    assert.match(String(warning), /uses the local image.*no such image/)
   })
 })

@@ -8,7 +8,7 @@ import {
 import { untilEqual } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-test('an image gets its name although its pull is ended just after it has arrived', async () => {
+test('an image is tagged even if its pull is aborted just after the image has arrived', async () => {
   const digest = 'web@sha256:1'
   const names = new Set<string>()
   // With a real engine this moment lasts a few milliseconds.
@@ -23,10 +23,16 @@ test('an image gets its name although its pull is ended just after it has arrive
   } as unknown as ImageFetcherOptions['docker']
   const { signal } = new AbortController()
   const log = recordingLogger()
-  const fetcher = createImageFetcher({ docker, others: () => [], onChange() {}, log, signal })
+  const fetcher = createImageFetcher({
+    docker,
+    remoteEngines: () => [],
+    onChange() {},
+    log,
+    signal,
+  })
 
-  fetcher.want([{ image: 'web', image_id: 'sha256:2', image_mark: '', image_digest: digest }])
+  fetcher.sync([{ image: 'web', image_id: 'sha256:2', image_mark: '', image_digest: digest }])
   assert.deepEqual([...names], [digest])
-  fetcher.want([])
+  fetcher.sync([])
   await untilEqual(() => [...names], [digest, 'web'])
 })

@@ -4,13 +4,13 @@ import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { createExecutor } from '../../../src/runtime/reconciler/executor.ts'
 import { newMemory } from '../../../src/runtime/reconciler/memory.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
-import { childSettings } from '../child-settings.ts'
-import { inspected } from '../fixtures.ts'
+import { NODE_ID } from '../fixtures.ts'
+import { child, desiredContainer } from '../reconcile-input.ts'
 
 const refusal = (code: 'server' | 'not-found') => new DockerError(code, `create app: ${code}`)
 
 describe('the image of a child whose create fails', () => {
-  /** Creates again and again; the answers of the engine in order, true for done. */
+  /** Runs one create step for each of the engine's `answers`, where true means success. */
   const create = async (answers: (DockerError | true)[]): Promise<string[]> => {
     const calls: string[] = []
     const memory = newMemory()
@@ -25,30 +25,31 @@ describe('the image of a child whose create fails', () => {
         return { Id: 'x', Warnings: [] }
       },
     }
-    const tasks = createExecutor({
-      memberId: 'web.abc',
+    const executor = createExecutor({
       docker: docker as never,
       memory,
-      filesOf: async () => [],
       log: recordingLogger(),
       now: () => 0,
       signal: new AbortController().signal,
-      onDone: () => {},
+      onProgress: () => {},
     })
-    const settings = childSettings('app')
-    const wanted = { name: 'app_app_web', body: { Image: 'x' }, spec: 'right', warnings: [] }
+    const { task } = child('app')
+    const owner = { containerId: NODE_ID, volumeScope: 'web' }
     for (const _ of answers) {
-      tasks.begin({ type: 'create', child: 'app', settings, wanted, replaces: [] }, inspected())
-      await tasks.settled()
+      executor.start(
+        { type: 'create', task, desired: desiredContainer('app'), replaces: [] },
+        owner,
+      )
+      await executor.settled()
     }
     return calls
   }
 
-  test('is not asked for again while it is still there', async () => {
+  test('is not pulled again while it is still present', async () => {
     assert.deepEqual(await create([refusal('server'), true]), ['pull', 'create', 'create'])
   })
 
-  test('is asked for again once the engine says that it is gone', async () => {
+  test('is pulled again once the engine reports it missing', async () => {
     const answers = [refusal('server'), refusal('not-found'), true as const]
     assert.deepEqual(await create(answers), ['pull', 'create', 'create', 'pull', 'create'])
   })

@@ -3,8 +3,8 @@ import { describe, test } from 'node:test'
 import { createFakeEngine } from '../fake-engine.ts'
 import { startFakeNode } from '../fake-node.ts'
 
-describe('the name of a child', () => {
-  test('is free for the next node of the name, while the one of before is kept under another', async () => {
+describe('the container name of a child', () => {
+  test('is freed for a new node of that name by renaming the child of the renamed node', async () => {
     const engine = createFakeEngine({ db: ['/data'] })
     const { docker } = engine
     const before = await startFakeNode(engine, 'shop')
@@ -22,7 +22,7 @@ describe('the name of a child', () => {
     assert.equal(new Set(volumes).size, 3)
   })
 
-  test('is free even if the one that fits the renamed node is taken', async () => {
+  test('is freed even if the name that matches the renamed node is in use', async () => {
     const engine = createFakeEngine({ db: [] })
     await (await startFakeNode(engine, 'shop')).run('db')
     await engine.docker.renameContainer('shop', 'old')
@@ -34,7 +34,7 @@ describe('the name of a child', () => {
     )
   })
 
-  test('stays with a container that is nobody of ours', async () => {
+  test('is not taken from an unrelated container', async () => {
     const engine = createFakeEngine({ db: [] })
     await engine.docker.createContainer('db_app_shop', { Image: 'db' })
     const node = await startFakeNode(engine, 'shop')

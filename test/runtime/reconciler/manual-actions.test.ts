@@ -5,16 +5,20 @@ import {
   recordManualAction,
 } from '../../../src/runtime/reconciler/manual-actions.ts'
 
-describe('the hand of a user', () => {
-  const after = (actions: string[], ours = false): ManualAction | undefined => {
-    const hands = new Map<string, ManualAction>()
+describe('a manual action', () => {
+  const after = (actions: string[], isCausedByUs = false): ManualAction | undefined => {
+    const recorded = new Map<string, ManualAction>()
     for (const action of actions) {
       const [Action = '', signal = '15'] = action.split(' ')
-      recordManualAction(hands, { Action, Actor: { ID: 'c', Attributes: { signal } } }, () => ours)
+      recordManualAction(
+        recorded,
+        { Action, Actor: { ID: 'c', Attributes: { signal } } },
+        () => isCausedByUs,
+      )
     }
-    return hands.get('c')
+    return recorded.get('c')
   }
-  test('is in docker stop and docker kill, until the container starts', () => {
+  test('is recorded for docker stop and docker kill, until the container starts again', () => {
     assert.equal(after(['kill', 'die', 'stop']), 'stopped')
     assert.equal(after(['kill', 'die']), 'killed')
     assert.equal(after(['die']), undefined)
@@ -22,10 +26,11 @@ describe('the hand of a user', () => {
     assert.equal(after(['kill', 'die', 'stop', 'destroy']), undefined)
     assert.equal(after(['kill', 'die', 'stop', 'kill']), 'stopped')
   })
-  test('is not waited for after SIGKILL, unless a stop came to that', () => {
+  test('is not recorded for a bare SIGKILL, unless that is part of a stop', () => {
     assert.equal(after(['kill 9', 'die']), undefined)
     assert.equal(after(['kill 15', 'kill 9', 'die']), 'killed')
     assert.equal(after(['kill 9', 'die', 'stop']), 'stopped')
   })
-  test('is not in what we do', () => assert.equal(after(['kill', 'die', 'stop'], true), undefined))
+  test('is not recorded for our own stops', () =>
+    assert.equal(after(['kill', 'die', 'stop'], true), undefined))
 })

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { childContainer } from '../../../src/runtime/children/child-container.ts'
+import { toChildTasks } from '../../../src/runtime/children/child-tasks.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import {
   newMemory,
   type ReconcilerMemory,
-  takeStock,
+  trackTasks,
 } from '../../../src/runtime/reconciler/memory.ts'
 import { plan } from '../../../src/runtime/reconciler/plan.ts'
 import {
@@ -15,48 +16,42 @@ import {
 } from '../../../src/runtime/reconciler/task-history.ts'
 import { childSettings } from '../child-settings.ts'
 import { inspected, NODE_ID, parentNode } from '../fixtures.ts'
+import { observedChildren } from '../reconcile-input.ts'
 
-/** The tries to replace a container that runs, in `ms`, if the engine refuses each. */
-const triesIn = (ms: number, spec: (right: string) => string): number => {
+/** Counts the attempts within `ms` to replace a running container, if the engine refuses each. */
+const countAttempts = (ms: number, spec: (current: string) => string): number => {
   const settings = childSettings('db')
-  const own = parentNode()
+  const node = parentNode()
   const { Config } = inspected()
   const Labels = {
     [LABEL.child]: 'db',
     [LABEL.owner]: NODE_ID,
-    [LABEL.spec]: spec(childContainer(settings, own).spec),
+    [LABEL.spec]: spec(childContainer(settings, node).specHash),
   }
   const child = inspected({ Id: 'db', Name: '/db_app_web', Config: { ...Config, Labels } })
-  const observation = {
-    own: own.inspect,
-    children: [child],
-    donors: new Map(),
-    images: new Map(),
-    running: [],
-  }
+  const desired = toChildTasks([settings], observedChildren([child]), { node, hasRole: () => true })
   const memory: ReconcilerMemory = {
     ...newMemory(),
-    histories: new Map([['db', { ...newHistory(), started: true }]]),
+    histories: new Map([['db', { ...newHistory(), hasStarted: true }]]),
   }
   const started = Date.parse(child.State.StartedAt)
-  let tries = 0
+  let attempts = 0
   for (let now = started; now < started + ms; now += 100) {
-    const context = { children: [settings], own, memory, now, hasRole: () => true }
-    const { steps } = plan(takeStock(observation, context))
+    const { steps } = plan(trackTasks(desired, memory, { now }))
     if (steps.length === 0) continue
-    tries++
+    attempts++
     const history = memory.histories.get('db') ?? newHistory()
     memory.histories.set('db', recordFailure(history, 'refused', { now, random: () => 0.5 }))
   }
-  return tries
+  return attempts
 }
 
-test('a child that runs on, because the engine refuses the new one, is replaced ever more seldom', () => {
+test('replacing a running child backs off while the engine refuses the new container', () => {
   assert.equal(
-    triesIn(STABLE_MS, (right) => right),
+    countAttempts(STABLE_MS, (current) => current),
     0,
   )
-  const first = triesIn(60_000, () => 'old')
+  const first = countAttempts(60_000, () => 'old')
   assert.ok(first > 5)
-  assert.ok(triesIn(600_000, () => 'old') < first + 12)
+  assert.ok(countAttempts(600_000, () => 'old') < first + 12)
 })

@@ -5,66 +5,49 @@ import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { observeChildren } from '../../../src/runtime/children/observe-children.ts'
 import type { ObservedContainer } from '../../../src/runtime/observed-container.ts'
 import { plan } from '../../../src/runtime/reconciler/plan.ts'
-import type { TrackedTask } from '../../../src/runtime/reconciler/task.ts'
-import { newHistory } from '../../../src/runtime/reconciler/task-history.ts'
 import { childSettings } from '../child-settings.ts'
 import { container, inspected } from '../fixtures.ts'
+import { child, NODE_STARTED_AT, reconcileInput } from '../reconcile-input.ts'
 
-const NODE_STARTED = 1_000
-
-/** What is done about a child whose image has been built anew. */
-const stepFor = (last: Partial<ObservedContainer>): string | undefined => {
-  const child: TrackedTask = {
-    settings: childSettings('app'),
-    wanted: { name: 'app_app_web', body: { Image: 'x' }, spec: 'right', warnings: [] },
-    containers: [container('app', { madeOf: 'old', ...last })],
-    imageId: 'new',
-    history: newHistory(),
-  }
-  const { steps } = plan({
-    now: 100_000,
-    nodeStartedAt: NODE_STARTED,
-    children: [child],
-    unwanted: [],
-    hands: new Map(),
-    ends: new Map(),
-    hasRole: () => false,
-  })
-  return steps[0]?.type
+/** The step for a child whose image name now resolves to a new image. */
+const stepFor = (observed: Partial<ObservedContainer>): string | undefined => {
+  const containers = [container('app', { imageId: 'old', ...observed })]
+  return plan(reconcileInput([child('app', { task: { imageId: 'new' }, containers })])).steps[0]
+    ?.type
 }
 
-describe('a child whose image has been built anew', () => {
-  const before = NODE_STARTED - 1
-  const since = NODE_STARTED + 1
+describe('a child whose image has been rebuilt', () => {
+  const before = NODE_STARTED_AT - 1
+  const since = NODE_STARTED_AT + 1
 
-  test('gets the new one when its node starts, also if it has run on meanwhile', () => {
+  test('gets the new image when its node starts, even if it kept running', () => {
     assert.equal(stepFor({ status: 'exited', startedAt: before }), 'create')
     assert.equal(stepFor({ status: 'running', startedAt: before }), 'create')
   })
 
-  test('keeps the old one while the node runs, also if it has ended', () => {
+  test('keeps the old image while the node is running, even after an exit', () => {
     assert.equal(stepFor({ status: 'running', startedAt: since }), undefined)
     assert.equal(stepFor({ status: 'exited', startedAt: since }), 'start')
   })
 
-  test('is started as it was when its image is the same', () => {
-    assert.equal(stepFor({ status: 'exited', startedAt: before, madeOf: 'new' }), 'start')
+  test('is only started if it already has the current image', () => {
+    assert.equal(stepFor({ status: 'exited', startedAt: before, imageId: 'new' }), 'start')
   })
 
   test('does not keep others from starting when the engine cannot read its image', async () => {
-    const own = inspected()
-    const { images } = await observeChildren(
+    const node = inspected()
+    const { imageIds } = await observeChildren(
       {
         listContainers: async () => [],
-        inspectContainer: async () => own,
+        inspectContainer: async () => node,
         inspectImage: async (name) => {
           if (name === 'My App') throw new DockerError('bad-request', 'invalid reference format')
           return { Id: `id of ${name}` } as ImageInspect
         },
       },
-      own.Id,
+      node.Id,
       [childSettings('a', { image: 'My App' }), childSettings('b', { image: 'b' })],
     )
-    assert.deepEqual([...images], [['b', 'id of b']])
+    assert.deepEqual([...imageIds], [['b', 'id of b']])
   })
 })

@@ -1,34 +1,36 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { childrenUp, plan } from '../../../src/runtime/reconciler/plan.ts'
-import type { ReconcileInput, TrackedTask } from '../../../src/runtime/reconciler/task.ts'
+import { classifyChildren } from '../../../src/runtime/children/service-state.ts'
+import { plan } from '../../../src/runtime/reconciler/plan.ts'
+import type { ReconcileInput } from '../../../src/runtime/reconciler/plan-types.ts'
+import type { TrackedTask } from '../../../src/runtime/reconciler/tracked-task.ts'
 import { container } from '../fixtures.ts'
 import { child, formatPlan, NOW, RUN, reconcileInput } from '../reconcile-input.ts'
 
-describe('what is to be done about one child', () => {
-  const started = { started: true }
+describe('a single child', () => {
+  const started = { hasStarted: true }
   const cases: [string, TrackedTask, Partial<ReconcileInput>, string][] = [
-    ['nothing there: create', child('a'), {}, 'a starting create'],
+    ['is created if it has no container', child('a'), {}, 'a starting create'],
     [
-      'created: start',
+      'is started once it is created',
       child('a', { containers: [container('a', { status: 'created' })] }),
       {},
       'a starting start',
     ],
     [
-      'runs: nothing',
+      'is left alone while it is running',
       child('a', { containers: [container('a')], history: started }),
       {},
       'a running',
     ],
     [
-      'ended, and may start',
+      'is restarted after an exit',
       child('a', { containers: [container('a', { status: 'exited' })], history: started }),
       {},
       'a starting start',
     ],
     [
-      'ended, and must wait',
+      'waits for its backoff after an exit',
       child('a', {
         containers: [container('a', { status: 'exited' })],
         history: { ...started, notBefore: NOW + 1 },
@@ -37,81 +39,91 @@ describe('what is to be done about one child', () => {
       'a backoff',
     ],
     [
-      'ended by hand',
+      'stays stopped after a manual stop',
       child('a', { containers: [container('a', { status: 'exited' })], history: started }),
-      { hands: new Map([['a-id', 'stopped' as const]]) },
+      { manualActions: new Map([['a-id', 'stopped' as const]]) },
       'a stopped',
     ],
     [
-      'killed by hand: comes back',
+      'is restarted after a manual kill',
       child('a', { containers: [container('a', { status: 'exited' })], history: started }),
-      { hands: new Map([['a-id', 'killed' as const]]) },
+      { manualActions: new Map([['a-id', 'killed' as const]]) },
       'a starting start',
     ],
-    ['paused', child('a', { containers: [container('a', { status: 'paused' })] }), {}, 'a paused'],
     [
-      'just being removed',
+      'is left paused',
+      child('a', { containers: [container('a', { status: 'paused' })] }),
+      {},
+      'a paused',
+    ],
+    [
+      'is stopping while its container is being removed',
       child('a', { containers: [container('a', { status: 'removing' })] }),
       {},
       'a stopping',
     ],
     [
-      'dead',
+      'is recreated if its container is dead',
       child('a', { containers: [container('a', { status: 'dead' })] }),
       {},
       'a starting create',
     ],
     [
-      'runs since before the node',
+      'is reattached if it has been running since before its node started',
       child('a', { containers: [container('a', { startedAt: 900 })] }),
       {},
       'a starting reattach',
     ],
     [
-      'ran since before the node, and was restarted: never again, whatever the clock says',
+      'is reattached only once, whatever its start time says',
       child('a', {
         containers: [container('a', { startedAt: 900 })],
-        history: { reattached: 'a-id' },
+        history: { reattachedId: 'a-id' },
       }),
       {},
       'a running',
     ],
     [
-      'runs, but is another',
-      child('a', { containers: [container('a', { spec: 'old' })] }),
+      'is replaced if its spec has changed',
+      child('a', { containers: [container('a', { specHash: 'old' })] }),
       {},
       'a starting create',
     ],
     [
-      'runs, is another, and the image of the new one is missing: it runs on',
+      'keeps running while the image of its replacement is missing',
       child('a', {
-        containers: [container('a', { spec: 'old' })],
-        history: { started: true, image: { ready: false, failures: 1, notBefore: NOW + 1 } },
+        containers: [container('a', { specHash: 'old' })],
+        history: { hasStarted: true, image: { isReady: false, failures: 1, notBefore: NOW + 1 } },
       }),
       {},
       'a running',
     ],
     [
-      'runs, and nobody can tell yet what it should be',
-      child('a', { wanted: undefined, containers: [container('a')] }),
+      'keeps running while its desired container is unknown',
+      child('a', { task: { desired: undefined }, containers: [container('a')] }),
       {},
       'a running',
     ],
     [
-      'the image is missing',
-      child('a', { history: { image: { ready: false, failures: 1, notBefore: NOW + 1 } } }),
+      'backs off while its image is missing',
+      child('a', { history: { image: { isReady: false, failures: 1, notBefore: NOW + 1 } } }),
       {},
       'a backoff',
     ],
-    ['a role is missing', child('a', { settings: { needs: ['db'] } }), {}, 'a waiting (role db)'],
     [
-      'the role is there',
+      'waits for a missing role',
       child('a', { settings: { needs: ['db'] } }),
-      { hasRole: (role) => role === 'db' },
+      {},
+      'a waiting (role db)',
+    ],
+    [
+      'is created once the role is served',
+      child('a', { settings: { needs: ['db'] }, roles: ['db'] }),
+      {},
       'a starting create',
     ],
     [
-      'the role went after the start',
+      'is restarted even if the role has gone since its first start',
       child('a', {
         settings: { needs: ['db'] },
         containers: [container('a', { status: 'exited' })],
@@ -121,26 +133,26 @@ describe('what is to be done about one child', () => {
       'a starting start',
     ],
     [
-      'a step is under way',
-      child('a', { busy: { state: 'pulling', since: NOW } }),
+      'gets no second step while one is running',
+      child('a', { activeStep: { state: 'pulling', since: NOW } }),
       {},
       'a pulling',
     ],
   ]
-  for (const [name, view, rest, expected] of cases) {
-    test(name, () => assert.deepEqual(formatPlan(reconcileInput([view], rest)), [expected]))
+  for (const [name, tracked, rest, expected] of cases) {
+    test(name, () => assert.deepEqual(formatPlan(reconcileInput([tracked], rest)), [expected]))
   }
 })
 
 describe('of several children', () => {
-  test('the next goes when the one before has run', () => {
-    const one = child('a', { containers: [container('a', { status: 'created' })] })
-    assert.deepEqual(formatPlan(reconcileInput([one, child('b'), child('c')])), [
+  test('each starts once the previous one has run', () => {
+    const created = child('a', { containers: [container('a', { status: 'created' })] })
+    assert.deepEqual(formatPlan(reconcileInput([created, child('b'), child('c')])), [
       'a starting start',
       'b waiting (child a)',
       'c waiting (child a)',
     ])
-    const ran = child('a', { containers: [container('a')], history: { started: true } })
+    const ran = child('a', { containers: [container('a')], history: { hasStarted: true } })
     assert.deepEqual(formatPlan(reconcileInput([ran, child('b'), child('c')])), [
       'a running',
       'b starting create',
@@ -152,57 +164,60 @@ describe('of several children', () => {
     ['waits for a role', child('a', { settings: { needs: ['x'] } })],
     [
       'has no image',
-      child('a', { history: { image: { ready: false, failures: 1, notBefore: NOW + 9 } } }),
+      child('a', { history: { image: { isReady: false, failures: 1, notBefore: NOW + 9 } } }),
     ],
     ['failed to start', child('a', { history: { notBefore: NOW + 9, failures: 1 } })],
     [
-      'is stopped by hand',
-      child('a', { containers: [container('a', { status: 'exited', id: 'hand' })] }),
+      'was stopped manually',
+      child('a', { containers: [container('a', { status: 'exited', id: 'stopped' })] }),
     ],
-    ['pulls for a minute', child('a', { busy: { state: 'pulling', since: NOW - 60_000 } })],
     [
-      'is up and only comes back',
-      child('a', { history: { started: true }, busy: { state: 'starting', since: NOW } }),
+      'has been pulling for a minute',
+      child('a', { activeStep: { state: 'pulling', since: NOW - 60_000 } }),
+    ],
+    [
+      'is merely restarting',
+      child('a', { history: { hasStarted: true }, activeStep: { state: 'starting', since: NOW } }),
     ],
   ]
-  for (const [name, view] of blocked) {
+  for (const [name, tracked] of blocked) {
     test(`one that ${name} does not hold up the next`, () => {
-      const hands = new Map([['hand', 'stopped' as const]])
-      const [, next] = formatPlan(reconcileInput([view, child('b')], { hands }))
+      const manualActions = new Map([['stopped', 'stopped' as const]])
+      const [, next] = formatPlan(reconcileInput([tracked, child('b')], { manualActions }))
       assert.equal(next, 'b starting create')
     })
-    test(`one that ${name} holds up those that link to it unless it ran`, () => {
+    test(`one that ${name} holds up those that link to it, unless it has run`, () => {
       const settings = { links: [{ child: 'a', alias: 'x' }] }
-      const [, next] = formatPlan(reconcileInput([view, child('b', { settings })]))
-      assert.equal(next, view.history.started ? 'b starting create' : 'b waiting (child a)')
+      const [, next] = formatPlan(reconcileInput([tracked, child('b', { settings })]))
+      assert.equal(next, tracked.history.hasStarted ? 'b starting create' : 'b waiting (child a)')
     })
   }
 
-  test('one that pulls holds up the next at first', () => {
-    const first = child('a', { busy: { state: 'pulling', since: NOW - 1 } })
+  test('one that is pulling holds up the next for a minute', () => {
+    const first = child('a', { activeStep: { state: 'pulling', since: NOW - 1 } })
     assert.deepEqual(formatPlan(reconcileInput([first, child('b')]))[1], 'b waiting (child a)')
     assert.equal(plan(reconcileInput([first])).wakeAt, NOW - 1 + 60_000)
   })
 
-  test('all that lost the network of their node get it at once', () => {
+  test('all that have lost the network of their node are reattached at once', () => {
     const stale = (name: string) =>
-      child(name, { containers: [container(name, { startedAt: 900 })], history: { started: true } })
+      child(name, { containers: [container(name, { startedAt: 900 })], history: { hasStarted: true } })
     assert.deepEqual(formatPlan(reconcileInput([stale('a'), stale('b')])), [
       'a starting reattach',
       'b starting reattach',
     ])
   })
 
-  test('doubles go: the one that is up stays, then the right one, then the oldest', () => {
+  test('duplicates are removed, preferring a running container, then a current one, then the oldest', () => {
     const { steps } = plan(
       reconcileInput([
         child('a', {
-          history: { started: true },
+          history: { hasStarted: true },
           containers: [
             container('a', { id: 'old', status: 'exited', createdAt: 1 }),
             container('a', { id: 'second', createdAt: 3 }),
             container('a', { id: 'first', createdAt: 2 }),
-            container('a', { id: 'wrong', createdAt: 1, spec: 'other' }),
+            container('a', { id: 'wrong', createdAt: 1, specHash: 'other' }),
           ],
         }),
       ]),
@@ -211,8 +226,8 @@ describe('of several children', () => {
     assert.deepEqual(removed, ['old', 'second', 'wrong'])
   })
 
-  test('doubles that are all replaced go with that step and not besides it', () => {
-    const containers = [container('a', { spec: 'old' }), container('a', { id: 'b', spec: 'old' })]
+  test('outdated duplicates are removed by the create step, not by steps of their own', () => {
+    const containers = [container('a', { specHash: 'old' }), container('a', { id: 'b', specHash: 'old' })]
     const { steps } = plan(reconcileInput([child('a', { containers })]))
     assert.deepEqual(
       steps.map((step) => step.type === 'create' && step.replaces.length),
@@ -220,25 +235,25 @@ describe('of several children', () => {
     )
   })
 
-  test('what nobody wants goes, once', () => {
+  test('a container without a task is removed, unless it is already being removed', () => {
     const unwanted = [container('x'), container('y', { status: 'removing' })]
     const { steps } = plan(reconcileInput([], { unwanted }))
     assert.deepEqual(
-      steps.map(({ type, child }) => [type, child]),
+      steps.map((step) => [step.type, step.type === 'remove' && step.container.taskId]),
       [['remove', 'x']],
     )
   })
 })
 
 describe('all children are up', () => {
-  const up = (views: TrackedTask[], rest: Partial<ReconcileInput> = {}) => {
-    const of = reconcileInput(views, rest)
-    return childrenUp(of, plan(of).decisions).up.length === views.length
+  const up = (tasks: TrackedTask[], rest: Partial<ReconcileInput> = {}) => {
+    const input = reconcileInput(tasks, rest)
+    return classifyChildren(plan(input).tasks, input.now).up.length === tasks.length
   }
-  const good = child('a', { containers: [container('a')], history: { started: true, run: RUN } })
+  const good = child('a', { containers: [container('a')], history: { hasStarted: true, run: RUN } })
 
-  test('when all of them run', () => assert.equal(up([good, good]), true))
-  test('not while one is paused, ended, or has no network', () => {
+  test('when all of them are running', () => assert.equal(up([good, good]), true))
+  test('not while one is paused, has exited, or has lost its network', () => {
     for (const rest of [
       { status: 'paused' as const },
       { status: 'exited' as const },
@@ -248,9 +263,9 @@ describe('all children are up', () => {
       assert.equal(up([good, bad]), false, JSON.stringify(rest))
     }
   })
-  test('not before one that crashed has run as long as it was held back', () => {
+  test('not until one that crashed has run for as long as its backoff', () => {
     const run = { key: 'x', since: NOW, upAt: NOW + 1 }
-    const fresh = child('b', { containers: [container('b')], history: { started: true, run } })
+    const fresh = child('b', { containers: [container('b')], history: { hasStarted: true, run } })
     assert.equal(up([fresh]), false)
     assert.equal(plan(reconcileInput([fresh])).wakeAt, NOW + 1)
     assert.equal(up([fresh], { now: NOW + 1 }), true)

@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { ReconcileInput, TrackedTask } from '../../../src/runtime/reconciler/task.ts'
+import type { ReconcileInput } from '../../../src/runtime/reconciler/plan-types.ts'
 import type { TaskHistory } from '../../../src/runtime/reconciler/task-history.ts'
+import type { TrackedTask } from '../../../src/runtime/reconciler/tracked-task.ts'
 import type { ChildDependency } from '../../../src/spec/types.ts'
 import { container } from '../fixtures.ts'
 import { child, formatPlan, NOW, RUN, reconcileInput } from '../reconcile-input.ts'
 
-describe('a child that is looked after', () => {
-  const started = { started: true }
+describe('restart, health and pull policies', () => {
+  const started = { hasStarted: true }
   const cases: [string, TrackedTask, Partial<ReconcileInput>, string][] = [
     [
-      'a job that ended with 0: done',
+      'a job that exited with 0 is done',
       child('a', {
         settings: { restart: { policy: 'on-failure' } },
         containers: [container('a', { status: 'exited', finishedAt: 5000 })],
@@ -20,7 +21,7 @@ describe('a child that is looked after', () => {
       'a done',
     ],
     [
-      'a server that may not be restarted and ended with its node: it starts with it',
+      'a server with `restart: no` that stopped with its node starts with it again',
       child('a', {
         settings: { restart: { policy: 'no' } },
         containers: [container('a', { status: 'exited', finishedAt: 900, startedAt: 800 })],
@@ -29,16 +30,16 @@ describe('a child that is looked after', () => {
       'a starting start',
     ],
     [
-      'a job that was done before the node was restarted: still done',
+      'a job that was done before the node restarted stays done',
       child('a', {
         settings: { restart: { policy: 'no' } },
         containers: [container('a', { status: 'exited', finishedAt: 900, startedAt: 800 })],
       }),
-      { ends: new Map([['a-id', { state: 'done' as const, finishedAt: 900 }]]) },
+      { finalStates: new Map([['a-id', { state: 'done' as const, finishedAt: 900 }]]) },
       'a done',
     ],
     [
-      'a job that has failed too often: not again',
+      'a job that has failed too often is not retried',
       child('a', {
         settings: { restart: { policy: 'on-failure', times: 2 } },
         containers: [container('a', { status: 'exited', finishedAt: 5000, exitCode: 3 })],
@@ -48,7 +49,7 @@ describe('a child that is looked after', () => {
       'a failed',
     ],
     [
-      'unhealthy for a while: it goes on',
+      'a briefly unhealthy child keeps running',
       child('a', {
         containers: [container('a')],
         history: { ...started, run: RUN, health: { status: 'unhealthy', since: NOW, restarts: 0 } },
@@ -57,16 +58,16 @@ describe('a child that is looked after', () => {
       'a running',
     ],
     [
-      'unhealthy for too long: restarted',
+      'a child that has been unhealthy for too long is restarted',
       child('a', {
         containers: [container('a')],
         history: { ...started, run: RUN, health: { status: 'unhealthy', since: 0, restarts: 0 } },
       }),
       {},
-      'a starting revive',
+      'a starting restart-unhealthy',
     ],
     [
-      'unhealthy for too long and restarted often enough: left as it is',
+      'an unhealthy child that has used up its restarts is left running',
       child('a', {
         containers: [container('a')],
         history: { ...started, run: RUN, health: { status: 'unhealthy', since: 0, restarts: 3 } },
@@ -75,22 +76,22 @@ describe('a child that is looked after', () => {
       'a running',
     ],
     [
-      'there since before the node, and a newer image is wanted: the registry is asked first',
+      '`pull: always` asks the registry before restarting a child from before the node started',
       child('a', {
         settings: { pull: 'always' },
         containers: [container('a', { status: 'exited', startedAt: 800, finishedAt: 900 })],
       }),
       {},
-      'a pulling renew',
+      'a pulling refresh-image',
     ],
   ]
-  for (const [name, view, rest, expected] of cases) {
-    test(name, () => assert.deepEqual(formatPlan(reconcileInput([view], rest)), [expected]))
+  for (const [name, tracked, rest, expected] of cases) {
+    test(name, () => assert.deepEqual(formatPlan(reconcileInput([tracked], rest)), [expected]))
   }
 })
 
 describe('a child that depends on another one', () => {
-  const needing = (condition: ChildDependency['condition']) =>
+  const dependent = (condition: ChildDependency['condition']) =>
     child('b', { settings: { depends_on: [{ child: 'a', condition }] } })
   const health = (status: 'starting' | 'healthy' | 'unhealthy') => ({
     status,
@@ -100,13 +101,13 @@ describe('a child that depends on another one', () => {
   const running = (rest: object = {}, history: Partial<TaskHistory> = {}) =>
     child('a', {
       containers: [container('a', rest)],
-      history: { started: true, run: RUN, ...history },
+      history: { hasStarted: true, run: RUN, ...history },
     })
-  const ended = (exitCode: number) =>
+  const exited = (exitCode: number) =>
     child('a', {
       settings: { restart: { policy: 'no' } },
       containers: [container('a', { status: 'exited', finishedAt: 5000, exitCode })],
-      history: { started: true },
+      history: { hasStarted: true },
     })
   const cases: [ChildDependency['condition'], TrackedTask, string][] = [
     ['service_started', running(), 'b starting create'],
@@ -119,21 +120,21 @@ describe('a child that depends on another one', () => {
     ],
     [
       'service_healthy',
-      running({ health: health('starting') }, { run: { ...RUN, isChecked: true } }),
+      running({ health: health('starting') }, { run: { ...RUN, hasPassedProbe: true } }),
       'b starting create',
     ],
     ['service_healthy', running(), 'b waiting (child a to be healthy, but it has no health check)'],
-    ['service_completed_successfully', ended(0), 'b starting create'],
+    ['service_completed_successfully', exited(0), 'b starting create'],
     ['service_completed_successfully', running(), 'b waiting (child a to succeed)'],
     [
       'service_completed_successfully',
-      ended(1),
+      exited(1),
       'b waiting (child a to succeed, but it has failed)',
     ],
   ]
   for (const [condition, other, expected] of cases) {
     test(`by ${condition}: ${expected}`, () => {
-      assert.equal(formatPlan(reconcileInput([other, needing(condition)]))[1], expected)
+      assert.equal(formatPlan(reconcileInput([other, dependent(condition)]))[1], expected)
     })
   }
 })

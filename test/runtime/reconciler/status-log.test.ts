@@ -6,9 +6,9 @@ import {
 } from '../../../src/runtime/reconciler/status-log.ts'
 import type { TaskStatus } from '../../../src/spec/task/status.ts'
 
-const told = (status: Partial<TaskStatus>, rest: Partial<LoggedStatus> = {}): LoggedStatus => ({
+const logged = (status: Partial<TaskStatus>, rest: Partial<LoggedStatus> = {}): LoggedStatus => ({
   failures: 0,
-  heldMs: 0,
+  delayMs: 0,
   ...rest,
   status: {
     name: 'app',
@@ -21,42 +21,45 @@ const told = (status: Partial<TaskStatus>, rest: Partial<LoggedStatus> = {}): Lo
     ...status,
   },
 })
-const said = (before: LoggedStatus, after: LoggedStatus) =>
+const messages = (before: LoggedStatus, after: LoggedStatus) =>
   describeStatusChange(before, after).map(({ message }) => message)
 
-describe('the log says', () => {
-  test('of a crash loop its begin, its slowest pace, its end, and a new reason', () => {
-    const run = told({})
-    const first = told({ state: 'backoff', last_reason: 'code 1' }, { failures: 1, heldMs: 100 })
-    const runs = told({ last_reason: 'code 1' }, { failures: 1, heldMs: 100 })
-    const second = told({ state: 'backoff', last_reason: 'code 1' }, { failures: 2, heldMs: 200 })
-    const other = told({ state: 'backoff', last_reason: 'code 2' }, { failures: 3, heldMs: 400 })
-    const slow = told({ state: 'backoff', last_reason: 'code 2' }, { failures: 11, heldMs: 60_000 })
-    assert.deepEqual(said(run, first), ['child app: code 1; tried again'])
-    assert.deepEqual(said(first, runs), [])
-    assert.deepEqual(said(runs, second), [])
-    assert.deepEqual(said(second, other), ['child app: code 2; tried again'])
-    assert.deepEqual(said(other, slow), ['child app: keeps failing (code 2); tried once a minute'])
-    assert.deepEqual(said(slow, slow), [])
-    assert.deepEqual(said(runs, told({ last_reason: 'code 1' })), [
-      'child app: runs again without failures',
+describe('the log reports', () => {
+  test('the start of a crash loop, a new reason, the maximum backoff and the recovery', () => {
+    const run = logged({})
+    const first = logged({ state: 'backoff', last_reason: 'code 1' }, { failures: 1, delayMs: 100 })
+    const runs = logged({ last_reason: 'code 1' }, { failures: 1, delayMs: 100 })
+    const second = logged({ state: 'backoff', last_reason: 'code 1' }, { failures: 2, delayMs: 200 })
+    const other = logged({ state: 'backoff', last_reason: 'code 2' }, { failures: 3, delayMs: 400 })
+    const slow = logged(
+      { state: 'backoff', last_reason: 'code 2' },
+      { failures: 11, delayMs: 60_000 },
+    )
+    assert.deepEqual(messages(run, first), ['child app: code 1; retrying'])
+    assert.deepEqual(messages(first, runs), [])
+    assert.deepEqual(messages(runs, second), [])
+    assert.deepEqual(messages(second, other), ['child app: code 2; retrying'])
+    assert.deepEqual(messages(other, slow), [
+      'child app: keeps failing (code 2); retrying once a minute',
     ])
+    assert.deepEqual(messages(slow, slow), [])
+    assert.deepEqual(messages(runs, logged({ last_reason: 'code 1' })), ['child app: recovered'])
   })
 
-  test('what a child waits for when that changes', () => {
-    const one = told({ state: 'waiting', waiting_for: ['role a', 'role b'] })
-    const two = told({ state: 'waiting', waiting_for: ['role b'] })
-    assert.deepEqual(said(told({ state: 'starting' }), one), [
-      'child app: waits for role a, role b',
+  test('what a child is waiting for, whenever that changes', () => {
+    const forBoth = logged({ state: 'waiting', waiting_for: ['role a', 'role b'] })
+    const forOne = logged({ state: 'waiting', waiting_for: ['role b'] })
+    assert.deepEqual(messages(logged({ state: 'starting' }), forBoth), [
+      'child app: waiting for role a, role b',
     ])
-    assert.deepEqual(said(one, two), ['child app: waits for role b'])
-    assert.deepEqual(said(two, two), [])
-    assert.deepEqual(said(two, told({})), ['child app: runs'])
+    assert.deepEqual(messages(forBoth, forOne), ['child app: waiting for role b'])
+    assert.deepEqual(messages(forOne, forOne), [])
+    assert.deepEqual(messages(forOne, logged({})), ['child app: running'])
   })
 
-  test('a warning once', () => {
-    const warned = told({ warnings: ['no /me.json'] })
-    assert.deepEqual(said(told({}), warned), ['child app: no /me.json'])
-    assert.deepEqual(said(warned, warned), [])
+  test('each warning once', () => {
+    const warned = logged({ warnings: ['no /me.json'] })
+    assert.deepEqual(messages(logged({}), warned), ['child app: no /me.json'])
+    assert.deepEqual(messages(warned, warned), [])
   })
 })

@@ -5,13 +5,12 @@ import {
   type ServiceSpec,
 } from '../../../src/spec/service/service-spec.ts'
 
-/** A service with an image alone; `changes` are on top. */
+/** A service that has only an image, with `changes` applied. */
 export const spec = (changes: Partial<ServiceSpec> = {}): ServiceSpec => ({
   version: 'aaaaaaaa',
   replicas: 1,
   image: 'app',
   image_id: 'sha256:1',
-
   container: { Image: 'app' },
   host: {},
   image_mark: 'mark',
@@ -20,7 +19,6 @@ export const spec = (changes: Partial<ServiceSpec> = {}): ServiceSpec => ({
   listens: [80],
   exposes: [],
   has_udp: false,
-
   ports: [],
   networks: [],
   aliases: [],
@@ -35,16 +33,16 @@ export const placed = (
   changes: Partial<ServiceSpec> = {},
 ): ServiceSpec => spec({ ...changes, placement: { ...DEFAULT_PLACEMENT, ...placement } })
 
-/** A container that runs, of the replica `child` in this version. */
+/** A running container of the replica `taskId` in this version. */
 export const container = (
-  child: string,
+  taskId: string,
   version = 'aaaaaaaa',
   changes: Partial<ObservedContainer> = {},
 ): ObservedContainer => ({
-  id: `${child}@${version}`,
-  name: child.replaceAll('/', '-'),
-  child,
-  spec: version,
+  id: `${taskId}@${version}`,
+  name: taskId.replaceAll('/', '-'),
+  taskId,
+  specHash: version,
   status: 'running',
   createdAt: 1,
   startedAt: 2,
@@ -53,7 +51,7 @@ export const container = (
   oom: false,
   labels: {},
   mounts: [],
-  borrowed: [],
-  own: [],
+  borrowedVolumes: [],
+  ownedVolumes: [],
   ...changes,
 })

@@ -7,29 +7,29 @@ import { container, spec } from './fixtures.ts'
 
 const DRAIN_MS = 1_000
 
-/** What is to be there, as `id as`, when all of `ready` may get connections. */
+/** Plans a rollout in which exactly the containers in `ready` are ready. `summary` lists `id intent`. */
 const decide = (
   web: Omit<ServiceAssignment, 'numbers'>,
   containers: readonly ObservedContainer[],
   {
     ready = [],
-    ...facts
+    ...input
   }: Partial<Omit<RolloutInput, 'isReady'>> & { ready?: readonly ObservedContainer[] } = {},
 ) => {
-  const found = planRollout(
+  const plan = planRollout(
     { shop: { services: { web: { ...web, numbers: [1, 2].slice(0, web.spec.replicas) } } } },
     {
       containers,
       draining: new Map(),
       drainMs: DRAIN_MS,
       now: 0,
-      isUsed: () => false,
-      ...facts,
-      isReady: (one) => ready.includes(one),
+      hasConnections: () => false,
+      ...input,
+      isReady: (candidate) => ready.includes(candidate),
     },
   )
-  const shown = found.replicas.map(({ id, as }) => `${id} ${as}`)
-  return { ...found, shown }
+  const summary = plan.replicas.map(({ id, intent }) => `${id} ${intent}`)
+  return { ...plan, summary }
 }
 
 const [one, two] = [container('shop/web/1/aaaaaaaa'), container('shop/web/2/aaaaaaaa')]
@@ -39,92 +39,92 @@ const [newOne, newTwo] = ['1', '2'].map((number) =>
 const next = spec({ version: 'bbbbbbbb', replicas: 2 })
 
 describe('the replicas of a service', () => {
-  test('begin all at once', () => {
-    const { shown } = decide({ spec: spec({ replicas: 2 }) }, [])
-    assert.deepEqual(shown, ['shop/web/1/aaaaaaaa wanted', 'shop/web/2/aaaaaaaa wanted'])
+  test('all start at once', () => {
+    const { summary } = decide({ spec: spec({ replicas: 2 }) }, [])
+    assert.deepEqual(summary, ['shop/web/1/aaaaaaaa run', 'shop/web/2/aaaaaaaa run'])
   })
 
-  test('do not wait for their turn if they do not run anyway', () => {
-    const { shown } = decide({ spec: next, turn: 0 }, [one, { ...two, status: 'exited' }])
-    assert.deepEqual(shown, [
-      'shop/web/1/aaaaaaaa leave',
-      'shop/web/2/bbbbbbbb wanted',
-      'shop/web/2/aaaaaaaa leave',
+  test('do not wait for their turn if they are not running', () => {
+    const { summary } = decide({ spec: next, turn: 0 }, [one, { ...two, status: 'exited' }])
+    assert.deepEqual(summary, [
+      'shop/web/1/aaaaaaaa keep',
+      'shop/web/2/bbbbbbbb run',
+      'shop/web/2/aaaaaaaa keep',
     ])
   })
 
   test('are updated one after the other, each beside the old one until it is ready', () => {
     const first = decide({ spec: next, turn: 1 }, [one, two], { ready: [one, two] })
-    assert.deepEqual(first.shown, [
-      'shop/web/1/bbbbbbbb wanted',
-      'shop/web/1/aaaaaaaa leave',
-      'shop/web/2/aaaaaaaa leave',
+    assert.deepEqual(first.summary, [
+      'shop/web/1/bbbbbbbb run',
+      'shop/web/1/aaaaaaaa keep',
+      'shop/web/2/aaaaaaaa keep',
     ])
     assert.ok(newOne && newTwo)
     const second = decide({ spec: next, turn: 2 }, [one, two, newOne], {
       ready: [one, two, newOne],
     })
-    assert.deepEqual(second.shown, [
-      'shop/web/1/bbbbbbbb wanted',
+    assert.deepEqual(second.summary, [
+      'shop/web/1/bbbbbbbb run',
       'shop/web/1/aaaaaaaa drain',
-      'shop/web/2/bbbbbbbb wanted',
-      'shop/web/2/aaaaaaaa leave',
+      'shop/web/2/bbbbbbbb run',
+      'shop/web/2/aaaaaaaa keep',
     ])
     const all = [newOne, newTwo]
-    assert.deepEqual(decide({ spec: next }, all, { ready: all }).shown, [
-      'shop/web/1/bbbbbbbb wanted',
-      'shop/web/2/bbbbbbbb wanted',
+    assert.deepEqual(decide({ spec: next }, all, { ready: all }).summary, [
+      'shop/web/1/bbbbbbbb run',
+      'shop/web/2/bbbbbbbb run',
     ])
   })
 
-  test('go when others have had time to notice', () => {
+  test('are removed once the drain time has passed', () => {
     assert.ok(newOne)
-    const facts = { ready: [one, newOne], draining: new Map([[one.id, 0]]) }
+    const input = { ready: [one, newOne], draining: new Map([[one.id, 0]]) }
     const service = { spec: { ...next, replicas: 1 } }
-    const before = decide(service, [one, newOne], { ...facts, now: DRAIN_MS - 1 })
-    assert.deepEqual([before.shown.length, before.wakeAt], [2, DRAIN_MS])
-    const after = decide(service, [one, newOne], { ...facts, now: DRAIN_MS })
-    assert.deepEqual(after.shown, ['shop/web/1/bbbbbbbb wanted'])
+    const before = decide(service, [one, newOne], { ...input, now: DRAIN_MS - 1 })
+    assert.deepEqual([before.summary.length, before.wakeAt], [2, DRAIN_MS])
+    const after = decide(service, [one, newOne], { ...input, now: DRAIN_MS })
+    assert.deepEqual(after.summary, ['shop/web/1/bbbbbbbb run'])
   })
 
-  test('wait for their last connections, but not for ever', () => {
-    const facts = { draining: new Map([[two.id, 0]]), isUsed: () => true }
+  test('wait for their last connections, but not indefinitely', () => {
+    const input = { draining: new Map([[two.id, 0]]), hasConnections: () => true }
     const count = (now: number) =>
-      decide({ spec: spec() }, [one, two], { ...facts, now }).shown.length
+      decide({ spec: spec() }, [one, two], { ...input, now }).summary.length
     assert.deepEqual([count(9_999), count(10_000)], [2, 1])
   })
 
-  test('do not come back when they were replaced once, though the next version fails', () => {
+  test('do not return to service once they drain, even if the next version fails', () => {
     assert.ok(newOne)
     const draining = new Map([[one.id, 0]])
     const third = { spec: spec({ version: 'cccccccc' }) }
-    const { shown } = decide(third, [one, newOne], { ready: [one, newOne], draining })
-    assert.deepEqual(shown, [
-      'shop/web/1/cccccccc wanted',
+    const { summary } = decide(third, [one, newOne], { ready: [one, newOne], draining })
+    assert.deepEqual(summary, [
+      'shop/web/1/cccccccc run',
       'shop/web/1/aaaaaaaa drain',
-      'shop/web/1/bbbbbbbb leave',
+      'shop/web/1/bbbbbbbb keep',
     ])
   })
 
-  test('with data are updated in their place, and others wait for their turn', () => {
+  test('are updated in place if they have data, and the others wait for their turn', () => {
     const old = [container('shop/web/1'), container('shop/web/2')]
     const service = { spec: { ...next, in_place: true }, turn: 1 }
-    assert.deepEqual(decide(service, old, { ready: old }).shown, [
-      'shop/web/1 wanted',
-      'shop/web/2 leave',
+    assert.deepEqual(decide(service, old, { ready: old }).summary, [
+      'shop/web/1 run',
+      'shop/web/2 keep',
     ])
   })
 
-  test('that are too many go, the last first', () => {
-    const { shown } = decide({ spec: spec() }, [one, two], { ready: [one, two] })
-    assert.deepEqual(shown, ['shop/web/1/aaaaaaaa wanted', 'shop/web/2/aaaaaaaa drain'])
+  test('drain from the highest number down when the service is scaled down', () => {
+    const { summary } = decide({ spec: spec() }, [one, two], { ready: [one, two] })
+    assert.deepEqual(summary, ['shop/web/1/aaaaaaaa run', 'shop/web/2/aaaaaaaa drain'])
   })
 })
 
-describe('a service that ends', () => {
-  test('goes at once, unless others still need it', () => {
-    const left = (ends: 'now' | 'later') =>
-      decide({ spec: spec({ replicas: 0 }), ends }, [one]).shown
-    assert.deepEqual([left('later'), left('now')], [['shop/web/1/aaaaaaaa leave'], []])
+describe('a service that is deleted', () => {
+  test('is removed at once, unless other services still need it', () => {
+    const remaining = (ends: 'now' | 'later') =>
+      decide({ spec: spec({ replicas: 0 }), ends }, [one]).summary
+    assert.deepEqual([remaining('later'), remaining('now')], [['shop/web/1/aaaaaaaa keep'], []])
   })
 })

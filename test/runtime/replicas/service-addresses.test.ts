@@ -14,31 +14,31 @@ describe('the network of a host', () => {
     assert.equal(splitSubnet('192.168.4.0/24')?.node, '192.168.4.254')
   })
 
-  test('is none where there is no room, or no IPv4', () => {
+  test('cannot be a subnet that is too small or not IPv4', () => {
     assert.deepEqual(
       [splitSubnet('10.0.0.0/28'), splitSubnet('fd00::/64'), splitSubnet('')],
       [undefined, undefined, undefined],
     )
   })
 
-  test('gives each name an address of its own, and never another one', () => {
+  test('gives each name its own address and never changes it', () => {
     const net = splitSubnet('10.9.8.0/24')
     assert.ok(net)
-    const names = Array.from({ length: 100 }, (_, at) => `service-${at}`)
+    const names = Array.from({ length: 100 }, (_, index) => `service-${index}`)
     const first = allocateAddresses(names.slice(0, 50), {}, net)
-    const all = allocateAddresses(names.toReversed(), first, net)
-    assert.equal(new Set(Object.values(all)).size, 100)
-    for (const name of names.slice(0, 50)) assert.equal(all[name], first[name])
-    for (const address of Object.values(all)) {
+    const addresses = allocateAddresses(names.toReversed(), first, net)
+    assert.equal(new Set(Object.values(addresses)).size, 100)
+    for (const name of names.slice(0, 50)) assert.equal(addresses[name], first[name])
+    for (const address of Object.values(addresses)) {
       const last = Number(address.split('.')[3])
       assert.ok(last > 128 && last < 254, address)
     }
   })
 
-  test('leaves out names for which there is no room', () => {
+  test('leaves out names that do not fit', () => {
     const net = splitSubnet('10.9.8.0/27')
     assert.ok(net)
-    const names = Array.from({ length: 40 }, (_, at) => `service-${at}`)
+    const names = Array.from({ length: 40 }, (_, index) => `service-${index}`)
     assert.equal(Object.keys(allocateAddresses(names, {}, net)).length, 13)
   })
 })

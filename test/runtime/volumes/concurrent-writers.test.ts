@@ -12,8 +12,8 @@ import { bind, inspected, NODE_ID, volume } from '../fixtures.ts'
 const DATA = '/var/lib/mysql'
 const NOW = Date.parse('2026-01-01T01:00:00Z')
 
-/** What a child with `mine` is told when a container with `labels` has `theirs`. */
-const told = (
+/** The warnings of a child that mounts `mine` while a container with `labels` mounts `theirs`. */
+const warningsFor = (
   mine: MountPoint,
   theirs: MountPoint,
   labels: Record<string, string> = { [LABEL.child]: 'db', [LABEL.owner]: 'x', [LABEL.node]: 'b' },
@@ -37,29 +37,29 @@ const told = (
 describe('a child whose data another container may write to', () => {
   const data = volume('data', DATA)
 
-  test('says what it shares, and with whom', () => {
+  test('gets a warning that names the volume and the container', () => {
     const warning = `shares volume data at ${DATA} with db_app_b of node b, and both may write to it`
-    assert.deepEqual(told(data, volume('data', '/elsewhere')), [warning])
-    assert.match(told(data, data, {})[0] ?? '', /with db_app_b, and/)
+    assert.deepEqual(warningsFor(data, volume('data', '/elsewhere')), [warning])
+    assert.match(warningsFor(data, data, {})[0] ?? '', /with db_app_b, and/)
   })
 
-  test('also when it is a folder of the host in the place of a volume', () => {
+  test('gets it for a bind mount only where the image declares a volume', () => {
     assert.match(
-      told(bind('/srv/db', DATA), bind('/srv/db', DATA))[0] ?? '',
+      warningsFor(bind('/srv/db', DATA), bind('/srv/db', DATA))[0] ?? '',
       /^shares \/srv\/db at/,
     )
-    assert.deepEqual(told(bind('/etc/ssl', '/etc/ssl'), bind('/etc/ssl', '/etc/ssl')), [])
+    assert.deepEqual(warningsFor(bind('/etc/ssl', '/etc/ssl'), bind('/etc/ssl', '/etc/ssl')), [])
   })
 
-  test('says nothing when one of them only reads', () => {
-    assert.deepEqual(told(volume('data', DATA, false), data), [])
-    assert.deepEqual(told(data, volume('data', DATA, false)), [])
+  test('gets no warning if either mount is read-only', () => {
+    assert.deepEqual(warningsFor(volume('data', DATA, false), data), [])
+    assert.deepEqual(warningsFor(data, volume('data', DATA, false)), [])
   })
 
-  test('says nothing of siblings, of nodes, of other data, and of what is there for a moment', () => {
-    assert.deepEqual(told(data, data, { [LABEL.child]: 'db', [LABEL.owner]: NODE_ID }), [])
-    assert.deepEqual(told(data, data, { [LABEL.image]: '1' }), [])
-    assert.deepEqual(told(data, volume('other', DATA)), [])
-    assert.deepEqual(told(data, data, {}, 10), [])
+  test('gets no warning about siblings, nodes, other volumes or short-lived containers', () => {
+    assert.deepEqual(warningsFor(data, data, { [LABEL.child]: 'db', [LABEL.owner]: NODE_ID }), [])
+    assert.deepEqual(warningsFor(data, data, { [LABEL.image]: '1' }), [])
+    assert.deepEqual(warningsFor(data, volume('other', DATA)), [])
+    assert.deepEqual(warningsFor(data, data, {}, 10), [])
   })
 })

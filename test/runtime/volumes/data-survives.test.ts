@@ -10,12 +10,12 @@ import { startFakeNode } from '../fake-node.ts'
 
 const DATA = '/data'
 const changed = { environment: { LEVEL: 'two' } }
-/** `db` has a VOLUME, `moved` has it elsewhere, `plain` has none. */
+/** `db` declares a VOLUME, `moved` declares it elsewhere, and `plain` has none. */
 const engineWithImages = () =>
   createFakeEngine({ db: [DATA], moved: ['/var/lib/data'], plain: [], serfnode: ['/serfnode'] })
 
 describe('the data of a child', () => {
-  test('stays with it, however often it is made anew', async () => {
+  test('survives any number of recreations', async () => {
     const engine = engineWithImages()
     const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
@@ -28,7 +28,7 @@ describe('the data of a child', () => {
     assert.deepEqual(engine.volumes(), volumes)
   })
 
-  test('also if the settings asked for the volume, as long as they do', async () => {
+  test('survives in a volume from the settings for as long as they declare it', async () => {
     const engine = engineWithImages()
     const node = await startFakeNode(engine, 'web')
     const volumes = [{ type: 'volume' as const, target: '/scratch', read_only: false }]
@@ -45,7 +45,7 @@ describe('the data of a child', () => {
     assert.ok(engine.volumes().includes(before ?? ''))
   })
 
-  test('goes to the next node of the name, after `docker rm -f`', async () => {
+  test('passes to the next node of that name after `docker rm -f`', async () => {
     const engine = engineWithImages()
     const first = await startFakeNode(engine, 'web')
     const before = engine.volumeAt(await first.run('db'), DATA)
@@ -54,7 +54,7 @@ describe('the data of a child', () => {
     assert.equal(engine.volumeAt(await second.run('db', changed), DATA), before)
   })
 
-  test('is found again when somebody has removed its container, unless with `-v`', async () => {
+  test('is found again after a user has removed its container, unless with `-v`', async () => {
     const engine = engineWithImages()
     const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
@@ -68,7 +68,7 @@ describe('the data of a child', () => {
     assert.equal(engine.volumeAt(db, DATA), after)
   })
 
-  test('stays in use, and its container as it is, while the engine refuses the new one', async () => {
+  test('stays in use by the old container while the engine refuses the new one', async () => {
     const engine = engineWithImages()
     const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
@@ -82,7 +82,7 @@ describe('the data of a child', () => {
     assert.deepEqual(engine.containers(), ['db_app_web', 'web'])
   })
 
-  test('waits, and `gc` keeps it, while there is no container of the child', async () => {
+  test('is kept, even by `gc`, while the child has no container', async () => {
     const engine = engineWithImages()
     const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
@@ -90,13 +90,13 @@ describe('the data of a child', () => {
     await engine.docker.removeContainer(db, { force: true })
     engine.failNext(new Error('no space left'))
     await assert.rejects(node.run('db', changed), /no space/)
-    const [left] = await findLeftovers(engine.docker)
-    assert.deepEqual([left?.volume, left?.isAwaited], [before, true])
+    const [leftover] = await findLeftovers(engine.docker)
+    assert.deepEqual([leftover?.volume, leftover?.isAwaited], [before, true])
     await node.run('db', changed)
     assert.equal(engine.volumeAt(db, DATA), before)
   })
 
-  test('is said to be elsewhere when the settings name another volume', async () => {
+  test('is reported to be in the old volume when the settings name another one', async () => {
     const engine = engineWithImages()
     const node = await startFakeNode(engine, 'web')
     const named = (source: string) => ({
@@ -106,7 +106,7 @@ describe('the data of a child', () => {
     await node.run('db', named('db-data'))
     assert.equal(
       node.warnings.get('volumes'),
-      'has db-data at /data; until its last change its data was in volume data',
+      'now mounts db-data at /data; its previous data is in volume data',
     )
   })
 
@@ -122,7 +122,7 @@ describe('the data of a child', () => {
     }
   })
 
-  test('is left, and said to be, when something else is mounted there', async () => {
+  test('is kept and reported when something else is mounted at its target', async () => {
     const engine = engineWithImages()
     const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
@@ -132,15 +132,18 @@ describe('the data of a child', () => {
     assert.equal(engine.volumeAt(db, DATA), 'named')
     assert.match(node.warnings.get('volumes') ?? '', /something else is mounted there/)
 
-    const [left, ...more] = await findLeftovers(engine.docker)
-    assert.ok(left)
-    assert.deepEqual([left.volume, left.child, left.isAwaited, more], [before, 'db', false, []])
-    assert.equal(await removeLeftover(engine.docker, left), undefined)
+    const [leftover, ...more] = await findLeftovers(engine.docker)
+    assert.ok(leftover)
+    assert.deepEqual(
+      [leftover.volume, leftover.child, leftover.isAwaited, more],
+      [before, 'db', false, []],
+    )
+    assert.equal(await removeLeftover(engine.docker, leftover), undefined)
     assert.deepEqual(await findLeftovers(engine.docker), [])
     assert.ok(!engine.volumes().includes(before ?? ''))
   })
 
-  test('is not taken by a sibling that only had a part in it', async () => {
+  test('is not inherited by a sibling that only borrowed it', async () => {
     const engine = engineWithImages()
     const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
@@ -153,7 +156,7 @@ describe('the data of a child', () => {
     assert.notEqual(engine.volumeAt(app, DATA), before)
   })
 
-  test('that was used last wins when two nodes have left some', async () => {
+  test('that was used last wins when two nodes have left volumes', async () => {
     const engine = engineWithImages()
     const old = await startFakeNode(engine, 'one')
     await old.run('db')
@@ -162,15 +165,15 @@ describe('the data of a child', () => {
     for (const name of ['db_app_one', 'db_app_two'])
       await engine.docker.stopContainer(name, { timeoutS: 0 })
     for (const { id } of [old, late]) await engine.docker.removeContainer(id, { force: true })
-    // Both were nodes of this name, in containers of other names.
+    // As if both had been nodes of this name, in differently named containers.
     const { docker } = engine
     const heir = await startFakeNode(engine, 'three')
     await removeOrphans(docker, await findOrphans(docker), recordingLogger(), { heir: 'three' })
     assert.equal(engine.volumeAt(await heir.run('db'), DATA), before)
-    assert.match(heir.warnings.get('volumes') ?? '', /a later one is mounted there/)
+    assert.match(heir.warnings.get('volumes') ?? '', /a newer one is mounted there/)
   })
 
-  test('of a task of Docker Swarm goes to the next one in its place', async () => {
+  test('of a Swarm task passes to the next task in its slot', async () => {
     const engine = engineWithImages()
     const task = (id: string) => ({
       'com.docker.swarm.task.id': id,
@@ -188,7 +191,7 @@ describe('the data of a child', () => {
     assert.equal(engine.volumeAt(await second.run('db'), DATA), before)
   })
 
-  test('goes with `rm -v` only, and then none is left for the next node', async () => {
+  test('is removed only by `rm -v`, which leaves nothing for the next node', async () => {
     const engine = engineWithImages()
     const { docker } = engine
     const first = await startFakeNode(engine, 'web')
@@ -205,14 +208,14 @@ describe('the data of a child', () => {
     assert.deepEqual(engine.volumes(), [])
   })
 
-  test('is not given up because a child of another node has a part in it', async () => {
+  test('is still inherited when a child of another node also mounts it', async () => {
     const engine = engineWithImages()
     const node = await startFakeNode(engine, 'web')
     const db = await node.run('db')
     const before = engine.volumeAt(db, DATA) ?? ''
     const other = await startFakeNode(engine, 'api')
-    const part = { type: 'volume' as const, source: before, target: DATA, read_only: false }
-    await other.run('backup', { volumes: [part] })
+    const sharedMount = { type: 'volume' as const, source: before, target: DATA, read_only: false }
+    await other.run('backup', { volumes: [sharedMount] })
     await node.run('db', changed)
     assert.equal(engine.volumeAt(db, DATA), before)
     await engine.docker.removeContainer(db, { force: true })
@@ -220,14 +223,14 @@ describe('the data of a child', () => {
     assert.equal(engine.volumeAt(db, DATA), before)
   })
 
-  test('is not mounted by a second database while the first one runs', async () => {
+  test('is not mounted by a second database while the first one is running', async () => {
     const engine = engineWithImages()
     const { docker } = engine
     const first = await startFakeNode(engine, 'web')
     const before = engine.volumeAt(await first.run('db'), DATA)
-    const note = { [LABEL.left]: before ?? '', [LABEL.target]: DATA, [LABEL.byImage]: '1' }
-    const whose = { [LABEL.nodeContainer]: 'api', [LABEL.child]: 'db' }
-    await docker.createVolume('note', { labels: { ...note, ...whose } })
+    const marker = { [LABEL.left]: before ?? '', [LABEL.target]: DATA, [LABEL.byImage]: '1' }
+    const owner = { [LABEL.nodeContainer]: 'api', [LABEL.child]: 'db' }
+    await docker.createVolume('note', { labels: { ...marker, ...owner } })
     const second = await startFakeNode(engine, 'api')
     assert.notEqual(engine.volumeAt(await second.run('db'), DATA), before)
   })

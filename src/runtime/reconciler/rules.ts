@@ -1,0 +1,115 @@
+// What happens to one task. Each rule returns a decision, or undefined to pass the task on to the
+// next rule.
+import { isUp, type ObservedContainer } from '../observed-container.ts'
+import { type DependencyContext, unmetCreateDependencies, unmetStartDependencies } from './dependencies.ts'
+import { unhealthyRestartAt } from './health-policy.ts'
+import type { TaskDecision } from './plan-types.ts'
+import { findFinalState } from './restart-policy.ts'
+import { STABLE_MS } from './task-history.ts'
+import { isUpToDate, primaryContainer, type TrackedTask } from './tracked-task.ts'
+
+type RuleContext = TrackedTask & DependencyContext
+type ContainerRule = (context: RuleContext, container: ObservedContainer) => TaskDecision | undefined
+
+/** A registry that hangs must not keep later tasks from starting. */
+export const MAX_PULL_HOLD_MS = 60_000
+
+export const decide = (context: RuleContext): TaskDecision => {
+  const container = primaryContainer(context)
+  if (!container) return awaitActiveStep(context) ?? createContainer(context)
+  const decision =
+    awaitActiveStep(context) ??
+    refreshImage(context, container) ??
+    replaceOutdated(context, container) ??
+    leavePaused(context, container) ??
+    awaitRemoval(context, container) ??
+    reattachNetwork(context, container) ??
+    restartUnhealthy(context, container) ??
+    keepRunning(context, container) ??
+    leaveFinished(context, container) ??
+    startContainer(context, container)
+  return { container, ...decision }
+}
+
+/** A task has at most one step at a time. */
+const awaitActiveStep = ({ activeStep, history, input }: RuleContext): TaskDecision | undefined => {
+  if (!activeStep) return undefined
+  if (activeStep.state !== 'pulling') return { state: activeStep.state }
+  const holdEndsAt = activeStep.since + MAX_PULL_HOLD_MS
+  return {
+    // The old container keeps running while the image of its replacement is pulled.
+    state: history.run ? 'running' : 'pulling',
+    ...(holdEndsAt > input.now && { wakeAt: holdEndsAt }),
+  }
+}
+
+const createContainer = (context: RuleContext): TaskDecision => {
+  const { task, history, containers, input } = context
+  const delay = awaitDependencies(context) ?? awaitBackoff(Math.max(history.notBefore, history.image.notBefore), input.now)
+  if (delay) return delay
+  const { desired } = task
+  if (!desired) return { state: 'waiting', waitingFor: unmetCreateDependencies(context) }
+  return { state: 'starting', step: { type: 'create', task, desired, replaces: containers } }
+}
+
+/** `pull: always` asks the registry at each start of the node, not only when a container is created. */
+const refreshImage: ContainerRule = ({ task, history, input }, { startedAt }) => {
+  const ranBeforeDowntime = startedAt > 0 && startedAt < input.downtimeEndedAt
+  if (task.pull !== 'always' || !ranBeforeDowntime || history.image.isRefreshed) return undefined
+  return { state: 'pulling', step: { type: 'refresh-image', task } }
+}
+
+/** The old container stays up until the new one can be created. */
+const replaceOutdated: ContainerRule = (context, container) => {
+  if (isUpToDate(context.task, container, context.input.downtimeEndedAt)) return undefined
+  const decision = createContainer(context)
+  return decision.step || !isUp(container) ? decision : { ...decision, state: 'running' }
+}
+
+const leavePaused: ContainerRule = (_, { status }) => (status === 'paused' ? { state: 'paused' } : undefined)
+
+const awaitRemoval: ContainerRule = (_, { status }) => (status === 'removing' ? { state: 'stopping' } : undefined)
+
+/** A container that kept running while its node restarted is left in a dead network namespace. */
+const reattachNetwork: ContainerRule = ({ task, history, input }, container) => {
+  const hasLostNetwork = task.sharesNodeNetwork && isUp(container) && container.startedAt < input.downtimeEndedAt
+  if (!hasLostNetwork || history.reattachedId === container.id) return undefined
+  const step = { type: 'reattach', task, container } as const
+  return awaitBackoff(history.notBefore, input.now) ?? { state: 'starting', step }
+}
+
+/** Restarts a container that has been unhealthy for longer than its health policy allows. */
+const restartUnhealthy: ContainerRule = ({ task, history, input }, container) => {
+  if (!isUp(container) || !history.run) return undefined
+  if (unhealthyRestartAt(history.health, task.restartUnhealthy) > input.now) return undefined
+  return { state: 'starting', step: { type: 'restart-unhealthy', task, container } }
+}
+
+/** Wakes up when the run has settled, when it has become stable, or when its health runs out. */
+const keepRunning: ContainerRule = ({ task, history, input }, container) => {
+  if (!isUp(container)) return undefined
+  if (!history.run) return { state: 'running' }
+  const stableAt = history.failures > 0 ? history.run.since + STABLE_MS : 0
+  const restartAt = unhealthyRestartAt(history.health, task.restartUnhealthy)
+  const wakeAt = Math.min(...[history.run.upAt, stableAt, restartAt].filter((at) => at > input.now))
+  return { state: 'running', ...(wakeAt < Number.POSITIVE_INFINITY && { wakeAt }) }
+}
+
+const leaveFinished: ContainerRule = (context, container) => {
+  const state = findFinalState(context, container, context.input)
+  return state && { state }
+}
+
+const startContainer = (context: RuleContext, container: ObservedContainer): TaskDecision => {
+  const { task, history, input } = context
+  const delay = awaitDependencies(context) ?? awaitBackoff(history.notBefore, input.now)
+  return delay ?? { state: 'starting', step: { type: 'start', task, container } }
+}
+
+const awaitDependencies = (context: RuleContext): TaskDecision | undefined => {
+  const waitingFor = unmetStartDependencies(context)
+  return waitingFor.length > 0 ? { state: 'waiting', waitingFor } : undefined
+}
+
+const awaitBackoff = (until: number, now: number): TaskDecision | undefined =>
+  until > now ? { state: 'backoff', nextTry: until, wakeAt: until } : undefined
