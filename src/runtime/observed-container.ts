@@ -1,5 +1,10 @@
 import { constants } from 'node:os'
-import type { ContainerInspect, ContainerState, ContainerStatus, MountPoint } from '../drivers/docker/container-types.ts'
+import type {
+  ContainerInspect,
+  ContainerState,
+  ContainerStatus,
+  MountPoint,
+} from '../drivers/docker/container-types.ts'
 import type { HealthStatus } from '../spec/task/status.ts'
 import { borrowedVolumes, getTaskId, LABEL } from './labels.ts'
 import { findOwnedVolumes, type OwnedVolume } from './volumes/owned-volumes.ts'
@@ -90,7 +95,10 @@ export const runKey = ({ id, startedAt }: Pick<ObservedContainer, 'id' | 'starte
   `${id} ${startedAt}`
 
 /** Why a container exited, for people: `exited with code 1`. */
-export const exitReason = ({ exitCode, oom }: Pick<ObservedContainer, 'exitCode' | 'oom'>): string => {
+export const exitReason = ({
+  exitCode,
+  oom,
+}: Pick<ObservedContainer, 'exitCode' | 'oom'>): string => {
   if (oom) return `ran out of memory (code ${exitCode})`
   const signal = signalName(exitCode - 128)
   return signal ? `killed by ${signal} (code ${exitCode})` : `exited with code ${exitCode}`

@@ -44,8 +44,8 @@ export const toLocalContainers = (
   containers: readonly ObservedContainer[],
 ): LocalReplicas['containers'] => {
   const replicas = new Map<string, { createdAt: number; isRunning: boolean }>()
-  for (const { child, createdAt, status } of containers) {
-    const replica = parseReplicaId(child)
+  for (const { taskId, createdAt, status } of containers) {
+    const replica = parseReplicaId(taskId)
     if (replica.service === PORT_PUBLISHER || replicas.get(replicaKey(replica))?.isRunning) continue
     replicas.set(replicaKey(replica), {
       createdAt,

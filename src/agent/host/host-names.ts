@@ -58,9 +58,9 @@ export const createHostNames = ({ net, store, forward, onError }: HostNamesOptio
       const addresses = assignAddresses([...keys, ...[...roles.keys()].map(roleKey)])
       if (observed) {
         const endpoints = serviceEndpoints(assignments, addresses, {
-          sight: observed,
+          observed,
           gateway: net.gateway,
-          elsewhere: remoteBackends,
+          remoteBackends,
         })
         forward.serveServices({
           address: net.node,

@@ -126,19 +126,19 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
 
   const replicas = superviseReplicas({
     docker,
-    own: inspect,
+    node: inspect,
     dns: net.node,
     gateway: net.gateway,
     log,
     signal,
     drainMs: settings.drain,
-    endsFile: REPLICA_EXITS_FILE,
-    answers: canConnectTcp,
+    finalStatesFile: REPLICA_EXITS_FILE,
+    canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,
     engineDownUntil: engineDownUntil(inspect),
     logConfig: () => defaultLogConfig(inspect),
-    others: () => (view ? engines.remoteEngines(view) : []),
-    projects: (containers, data) => {
+    remoteEngines: () => (view ? engines.remoteEngines(view) : []),
+    assignments: (containers, data) => {
       const previous = local
       local = { containers: toLocalContainers(containers), data }
       if (!isDeepStrictEqual(local, previous)) step()

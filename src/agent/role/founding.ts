@@ -43,7 +43,7 @@ export const createNodeFounding = (options: NodeFoundingOptions) => {
   // Without `founders`, founding is not in use.
   const { founders, dns: hasNames } = settings
   const { role, cluster, id, name } = boot
-  const markerScope = { cluster, role, home: engine ? nodeVolumeScope(engine.inspect) : '' }
+  const markerScope = { cluster, role, scope: engine ? nodeVolumeScope(engine.inspect) : '' }
   let progress: FoundingProgress | undefined
   let decision: FoundingDecision | undefined
   let isUp = false
@@ -107,7 +107,7 @@ export const createNodeFounding = (options: NodeFoundingOptions) => {
     run: async (): Promise<void> => {
       if (founders === undefined) return untilAborted(signal)
       const marker = engine && (await readFoundingMarker(engine.docker, markerScope))
-      if (marker?.note === 'begun' || marker?.note === 'done') progress = marker.note
+      if (marker?.stage === 'begun' || marker?.stage === 'done') progress = marker.stage
       if (progress === 'done') {
         const hint = `to found it again without the old data, remove the volume ${marker?.name} on each host`
         log.info({ role }, `${role} was founded before, and this node joins it; ${hint}`)

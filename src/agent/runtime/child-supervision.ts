@@ -17,25 +17,25 @@ import { createLegacyFiles } from '../node/legacy-files.ts'
 import { type LocalEngine, NO_SOCKET } from '../node/local-node.ts'
 import { CHILD_EXITS_FILE, SWARM_TASK_FILE } from '../node/paths.ts'
 
-/** Docker's own time between SIGTERM and SIGKILL, in seconds. */
-const DOCKER_STOP_S = 10
-/** The part of it that the end of all else takes. */
-const LEAVE_MS = 3_500
+/** Docker's default time between SIGTERM and SIGKILL. */
+const DEFAULT_STOP_TIMEOUT_S = 10
+/** The part of the stop timeout that is reserved for the rest of the node's shutdown. */
+const SHUTDOWN_RESERVE_MS = 3_500
 
 export type ChildSupervisionOptions = {
   engine: LocalEngine | undefined
   settings: Settings
   privatePaths: readonly string[]
   boot: BootRecord
-  /** What children find by name. */
+  /** The names that children can resolve. */
   names: EndpointSource
-  /** Files that a child gets before each start. */
+  /** The rendered templates that a child gets before each start. */
   filesOf: NodeTemplates['filesOf']
-  /** What must be there before any child starts, besides what it asks for itself. */
+  /** What all children wait for before their first start, if anything. */
   waitsFor(): string | undefined
-  /** The children are stopped as long as this lasts. */
+  /** The children stay stopped while this is true. */
   isDrained(): boolean
-  /** What the node's relay publishes. */
+  /** The ports that the node's relay publishes. */
   relayed(): PortMap
   log: Logger
   signal: AbortSignal
@@ -45,21 +45,21 @@ export type ChildSupervisionOptions = {
 /** What the rest of the node learns about its children. */
 export type ChildrenSummary = Pick<
   ChildrenView,
-  'children' | 'processes' | 'looked' | 'up' | 'ports' | 'out' | 'forwarded' | 'trouble'
+  'children' | 'processes' | 'isObserved' | 'up' | 'ports' | 'out' | 'proxiedPorts' | 'engineError'
 >
 
 export type ChildSupervision = {
-  /** From the order to stop until the container is killed, as far as is known. */
+  /** The time from the stop signal until the node's container is killed, as far as it is known. */
   givenMs(): Promise<number>
-  /** Looks at the engine now. */
+  /** Reconciles now. */
   wake(): void
-  /** Stops the children in what is left of the `givenMs`, of which `spentMs` are gone. */
+  /** Stops the children within `givenMs`, of which `spentMs` have already passed. */
   stop(time: { givenMs: number; spentMs: number }): Promise<void>
   /** Rejects only for a bug in Serfnode. */
   done: Promise<void>
 }
 
-/** Runs the node's children. Without an engine none can run: they are shown as waiting. */
+/** Runs the node's children. Without an engine they cannot run, and are shown as waiting. */
 export const startChildSupervision = async (
   options: ChildSupervisionOptions,
 ): Promise<ChildSupervision> => {
@@ -67,10 +67,10 @@ export const startChildSupervision = async (
   if (!engine) {
     const since = new Date().toISOString()
     onChange({
-      looked: true,
+      isObserved: true,
       up: [],
       ports: {},
-      forwarded: [],
+      proxiedPorts: [],
       processes: [],
       children: settings.children.map(({ name, image }) => ({
         name,
@@ -83,13 +83,13 @@ export const startChildSupervision = async (
         warnings: [],
       })),
     })
-    const givenMs = async () => DOCKER_STOP_S * 1000
+    const givenMs = async () => DEFAULT_STOP_TIMEOUT_S * 1000
     return { givenMs, wake: () => {}, stop: async () => {}, done: Promise.resolve() }
   }
   const nodeFiles = createLegacyFiles(log)
   const supervisor: ChildSupervisor = superviseChildren({
     docker: engine.docker,
-    own: {
+    node: {
       containerId: engine.inspect.Id,
       containerName: engine.inspect.Name.replace(/^\//, ''),
       node: boot.name,
@@ -112,17 +112,17 @@ export const startChildSupervision = async (
       has: (role) => isRoleResolvable(names.snapshot(), role),
       changes: (until) => names.changes(until),
     },
-    endsFile: CHILD_EXITS_FILE,
+    finalStatesFile: CHILD_EXITS_FILE,
     advertiseAt:
       settings.service_ip === undefined && boot.ports_at === 'own'
         ? 'container'
         : { host: settings.service_ip ?? boot.serf_ip },
-    waitsFor: options.waitsFor,
-    filesOf: options.filesOf,
+    startBlocker: options.waitsFor,
+    extraFiles: options.filesOf,
     isDrained: options.isDrained,
     relayed: options.relayed,
     nodePorts: [boot.bind_port, boot.peer_bind],
-    forwarderPort: settings.forwarder_port,
+    proxyPort: settings.forwarder_port,
     log,
     signal,
     onChange: (view) => {
@@ -130,19 +130,20 @@ export const startChildSupervision = async (
       onChange(view)
     },
   })
-  const ownMs = (engine.inspect.Config.StopTimeout ?? DOCKER_STOP_S) * 1000
-  // PID 1 reads it, and whoever gives more time writes it.
-  const given = writeAtomic(STOP_TIMEOUT_FILE, `${ownMs}\n`)
-  const task = isSwarmTask(engine.inspect.Config.Labels) && writeAtomic(SWARM_TASK_FILE, '')
-  await Promise.all([given, task]).catch((error: unknown) => {
-    log.warn({ error: describeError(error) }, 'could not save how long the node has to stop')
+  const configuredMs = (engine.inspect.Config.StopTimeout ?? DEFAULT_STOP_TIMEOUT_S) * 1000
+  // PID 1 reads this file, and a caller that grants more time overwrites it.
+  const timeoutSaved = writeAtomic(STOP_TIMEOUT_FILE, `${configuredMs}\n`)
+  const swarmTaskSaved =
+    isSwarmTask(engine.inspect.Config.Labels) && writeAtomic(SWARM_TASK_FILE, '')
+  await Promise.all([timeoutSaved, swarmTaskSaved]).catch((error: unknown) => {
+    log.warn({ error: describeError(error) }, 'could not save the stop timeout of the node')
   })
   return {
     givenMs: async () =>
-      Number(await readFileIfExists(STOP_TIMEOUT_FILE).catch(() => undefined)) || ownMs,
+      Number(await readFileIfExists(STOP_TIMEOUT_FILE).catch(() => undefined)) || configuredMs,
     wake: supervisor.wake,
     stop: ({ givenMs, spentMs }) => {
-      const deadlineMs = Math.max(1_000, givenMs - LEAVE_MS) - spentMs
+      const deadlineMs = Math.max(1_000, givenMs - SHUTDOWN_RESERVE_MS) - spentMs
       return supervisor.stopAll({ deadlineMs: Math.max(500, deadlineMs) })
     },
     done: supervisor.done,

@@ -38,95 +38,108 @@ export type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' |
   engine: LocalEngine | undefined
   onChildren(children: readonly TaskStatus[]): void
   onProblem(topic: string, problem: string | undefined): void
-  /** Ends the node: its services go on, and another one may look after them. */
+  /** Aborts when the node stops. Its replicas keep running, and another node may adopt them. */
   stop: AbortSignal
 }
 
-/** How long a caller waits for the host to be ready. */
-const OPEN_MS = 60_000
+/** How long an API call waits for the host to be ready. */
+const READY_TIMEOUT_MS = 60_000
 
-/** The services of the cluster, if this node takes any. */
+/** Runs this node as a host, if it is one, and provides the projects API. */
 export const createNodeServices = (options: NodeServicesOptions) => {
   const { settings, engine } = options
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
-  const moments = createTimeline()
+  const timeline = createTimeline()
   let host: HostScheduling | undefined
   let view: ClusterView | undefined
-  let shown: readonly ServiceView[] = []
+  let serviceViews: readonly ServiceView[] = []
   let problem: string | undefined
 
   const onView = (next: ClusterView, services: readonly ServiceView[]): void => {
     view = next
-    shown = services
+    serviceViews = services
     options.onChildren(localTaskStatuses(next))
     const notices = currentNotices(next, Date.now()).map(({ text }) => text)
     options.onProblem('notices', notices.join('; ') || undefined)
-    // What it hears while it wakes has happened long before.
-    if (!isSyncing(next)) moments.record(observeCluster(next), Date.now())
+    // Changes that arrive during the initial sync happened long ago, so they stay out of the timeline.
+    if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())
     feed.publish(['news'])
   }
 
-  const onProblem = (why: string | undefined): void => {
-    problem = why
-    options.onProblem('services', why && `no services run here: ${why}`)
+  const onProblem = (reason: string | undefined): void => {
+    problem = reason
+    options.onProblem('services', reason && `no services run here: ${reason}`)
   }
 
-  const run = async (own: LocalEngine): Promise<void> => {
-    // After a failure all of it is started again, and nothing must run twice.
-    const failed = new AbortController()
-    const signal = AbortSignal.any([options.signal, options.stop, failed.signal])
+  const run = async (localEngine: LocalEngine): Promise<void> => {
+    // After a failure the caller starts everything again, so nothing may be left running.
+    const cleanup = new AbortController()
+    const signal = AbortSignal.any([options.signal, options.stop, cleanup.signal])
     try {
       const opened = await createServiceNetwork({
         ...options,
-        engine: own,
+        engine: localEngine,
         signal,
         onProblem,
       }).open()
       if (!opened) return
-      // Not before: a node that is being replaced writes the same files until then.
-      host = await openHostScheduling({ ...options, engine: own, net: opened.net, onView, signal })
+      // Only now: until the network is ours, a node that is being replaced still writes the same files.
+      host = await openHostScheduling({
+        ...options,
+        engine: localEngine,
+        net: opened.net,
+        onView,
+        signal,
+      })
       await Promise.all([opened.taken, host.run()])
     } finally {
-      failed.abort()
+      cleanup.abort()
     }
   }
 
-  /** `isAwake`: it must also have the records of the other hosts. */
-  const open = async (isAwake = false): Promise<{ host: HostScheduling; view: ClusterView }> => {
-    const until = performance.now() + OPEN_MS
+  /** With `mustBeSynced`, also waits until this host has the records of the other hosts. */
+  const awaitHost = async (
+    mustBeSynced = false,
+  ): Promise<{ host: HostScheduling; view: ClusterView }> => {
+    const until = performance.now() + READY_TIMEOUT_MS
     for (; performance.now() < until && !options.signal.aborted; await pause(20)) {
-      if (host && view && !(isAwake && isSyncing(view))) return { host, view }
+      if (host && view && !(mustBeSynced && isSyncing(view))) return { host, view }
     }
-    const why = `this host can run no services yet: ${problem ?? 'its node is starting'}`
-    throw new HostStoreError('unavailable', why, { retryable: true })
+    const reason = `this host cannot run services yet: ${problem ?? 'its node is starting'}`
+    throw new HostStoreError('unavailable', reason, { retryable: true })
   }
 
-  const change = async (write: (table: Table, view: ClusterView) => void): Promise<void> => {
-    const { host, view } = await open(true)
+  const updateState = async (write: (table: Table, view: ClusterView) => void): Promise<void> => {
+    const { host, view } = await awaitHost(true)
     write(host.table, view)
     host.step()
     await host.table.save()
   }
 
   const api: ProjectsApi = {
-    list: () => shown,
+    list: () => serviceViews,
     changes: feed.read,
     up: async (project, services) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
-      await change((table, view) => applyProject(table, view, name, spec))
+      await updateState((table, view) => applyProject(table, view, name, spec))
     },
     scale: (project, replicas) =>
-      change((table, view) => scaleServices(table, view, project, parseReplicaCounts(replicas))),
-    down: (project, only) => change((table, view) => deleteServices(table, view, project, only)),
+      updateState((table, view) =>
+        scaleServices(table, view, project, parseReplicaCounts(replicas)),
+      ),
+    down: (project, only) =>
+      updateState((table, view) => deleteServices(table, view, project, only)),
     rollback: (project, service, version) =>
-      change((table, view) => rollbackService(table, view, `${project}/${service}`, version)),
-    hosts: async (supposed) => toPlacementView(simulate((await open()).view, supposed), Date.now()),
-    moments: moments.list,
-    order: (name, given) => change((table, view) => updateHostSpec(table, view, name, given)),
-    rebalance: () => change(rebalance),
-    engine: async (id, mayHandOn) => {
-      const { host, view } = await open()
-      if (!mayHandOn && id !== view.self)
+      updateState((table, view) => rollbackService(table, view, `${project}/${service}`, version)),
+    hosts: async (hypothesis) =>
+      toPlacementView(simulate((await awaitHost()).view, hypothesis), Date.now()),
+    moments: timeline.list,
+    order: (name, changes) =>
+      updateState((table, view) => updateHostSpec(table, view, name, changes)),
+    rebalance: () => updateState(rebalance),
+    engine: async (id, mayForward) => {
+      const { host, view } = await awaitHost()
+      if (!mayForward && id !== view.self)
         throw new SchedulerError('not-found', 'the request is for another host')
       return host.openEngine(view, id)
     },

@@ -30,11 +30,11 @@ export const isHostIdle = async (host: HostClient): Promise<boolean> => {
 export const removeReplicas = async (docker: Docker, project?: string): Promise<void> => {
   const containers = (await inspectReplicas(docker)).map(toObservedContainer)
   const selected = containers.filter(
-    ({ child }) => project === undefined || parseReplicaId(child).project === project,
+    ({ taskId }) => project === undefined || parseReplicaId(taskId).project === project,
   )
   await Promise.all(
     selected.map((container) =>
-      stopAndRemoveContainer(docker, container, { home: HOST_VOLUME_SCOPE }),
+      stopAndRemoveContainer(docker, container, { scope: HOST_VOLUME_SCOPE }),
     ),
   )
 }

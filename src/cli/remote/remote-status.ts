@@ -1,5 +1,5 @@
 import type { Members } from '../../api/client/api-types.ts'
-import { childContainerName } from '../../runtime/children/child-container.ts'
+import { childContainerName } from '../../runtime/labels.ts'
 import { CliError } from '../cli-error.ts'
 import { countMembers, hiddenServiceReason, type NodeReport } from '../local/collect-report.ts'
 import { parseStatus, type ReportedNodeStatus } from '../node-status.ts'

@@ -54,10 +54,10 @@ export const selectVolumes = (
     .filter(({ Labels }) => Labels['com.docker.compose.project'] === project)
     .filter(({ Name }) => declared?.volumes.includes(Name) ?? true)
     .map(({ Name }) => ({ name: Name }))
-  const anonymous = findLeftoverVolumes(volumes).flatMap(({ child = '', name, note }) => {
+  const anonymous = findLeftoverVolumes(volumes).flatMap(({ child = '', name, marker }) => {
     const [owner, service = ''] = child.split('/')
     const isInScope = owner === project && (declared?.services.includes(service) ?? true)
-    return isInScope ? [{ name, marker: note }] : []
+    return isInScope ? [{ name, marker }] : []
   })
   return [...named, ...anonymous].filter(({ name }) => !external.includes(name))
 }

@@ -15,7 +15,11 @@ type ContainerPorts = { Config: Pick<ContainerInspect['Config'], 'ExposedPorts'>
  * The ports to advertise to other nodes. At the node's own address, each port that is published or that
  * a child declares maps to itself. At a host address, each maps to the ports published there.
  */
-export const advertisedPorts = (published: PortMap, children: readonly ChildPorts[], at: AdvertiseAt): AdvertisedPorts => {
+export const advertisedPorts = (
+  published: PortMap,
+  children: readonly ChildPorts[],
+  at: AdvertiseAt,
+): AdvertisedPorts => {
   if (at !== 'container') {
     return toSortedRecord(
       Object.entries(published).map(([port, bindings]) => {
@@ -40,7 +44,11 @@ export const proxiedPorts = (
   containers: readonly ContainerPorts[],
   nodePorts: readonly number[],
 ): number[] => {
-  const names = new Set([...Object.keys(advertised), ...children.flatMap(settingsPorts), ...containers.flatMap(imagePorts)])
+  const names = new Set([
+    ...Object.keys(advertised),
+    ...children.flatMap(settingsPorts),
+    ...containers.flatMap(imagePorts),
+  ])
   const ports = [...names].flatMap((name) => {
     const [port = '', protocol] = name.split('/')
     const isService = protocol === 'tcp' && !nodePorts.includes(Number(port))
@@ -50,10 +58,10 @@ export const proxiedPorts = (
 }
 
 /** The ports that a child or its image declares, such as `80/tcp`. */
-export const declaredPorts = (child: ChildPorts, container: ContainerPorts | undefined): string[] => [
-  ...settingsPorts(child),
-  ...(container ? imagePorts(container) : []),
-]
+export const declaredPorts = (
+  child: ChildPorts,
+  container: ContainerPorts | undefined,
+): string[] => [...settingsPorts(child), ...(container ? imagePorts(container) : [])]
 
 const settingsPorts = ({ ports, expose }: ChildPorts): string[] =>
   [...ports, ...expose].map(({ container, protocol }) => `${container}/${protocol}`)

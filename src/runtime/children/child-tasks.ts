@@ -73,14 +73,22 @@ export const toChildTask = (settings: ChildSettings, context: ChildTaskContext):
   }
 }
 
-const toStartDependencies = (settings: ChildSettings, { hasRole, startBlocker }: ChildTaskContext): TaskDependency[] => {
+const toStartDependencies = (
+  settings: ChildSettings,
+  { hasRole, startBlocker }: ChildTaskContext,
+): TaskDependency[] => {
   const blocks = 'first-start'
   const siblings = [...impliedDependencies(settings), ...settings.depends_on]
   const missingRoles = settings.needs.filter((role) => !hasRole(role))
   // The dashboard recognizes the prefix `role `.
-  const external = [...missingRoles.map((role) => `role ${role}`), ...(startBlocker ? [startBlocker] : [])]
+  const external = [
+    ...missingRoles.map((role) => `role ${role}`),
+    ...(startBlocker ? [startBlocker] : []),
+  ]
   return [
-    ...siblings.map(({ child, condition }) => ({ type: 'task', taskId: child, condition, blocks }) as const),
+    ...siblings.map(
+      ({ child, condition }) => ({ type: 'task', taskId: child, condition, blocks }) as const,
+    ),
     ...external.map((description) => ({ type: 'external', description, blocks }) as const),
     { type: 'start-order', blocks },
   ]
@@ -88,19 +96,29 @@ const toStartDependencies = (settings: ChildSettings, { hasRole, startBlocker }:
 
 /** As in Compose, `volumes_from` and `links` imply `depends_on`. */
 const impliedDependencies = ({ name, volumes_from, links }: ChildSettings): ChildDependency[] =>
-  [...volumes_from.filter((source) => !isExternalContainer(source)), ...links.map(({ child }) => child)]
+  [
+    ...volumes_from.filter((source) => !isExternalContainer(source)),
+    ...links.map(({ child }) => child),
+  ]
     .filter((child) => child !== name)
     .map((child) => ({ child, condition: 'service_started' }))
 
 const toVolumeDependency = (source: string): TaskDependency => ({
   type: 'external',
-  description: isExternalContainer(source) ? source.replace(':', ' ') : `the volumes of child ${source}`,
+  description: isExternalContainer(source)
+    ? source.replace(':', ' ')
+    : `the volumes of child ${source}`,
   blocks: 'create',
 })
 
 /** The mounts of every existing container that `volumes_from` can name, by that name. */
-const findVolumeSources = ({ children, externalContainers }: ObservedChildren, node: ParentNode): Map<string, readonly MountPoint[]> =>
+const findVolumeSources = (
+  { children, externalContainers }: ObservedChildren,
+  node: ParentNode,
+): Map<string, readonly MountPoint[]> =>
   new Map([
     ...children.map(({ Config, Mounts }) => [getTaskId(Config.Labels) ?? '', Mounts] as const),
-    ...[...externalContainers].map(([source, { Mounts }]) => [source, shareableMounts(Mounts, node)] as const),
+    ...[...externalContainers].map(
+      ([source, { Mounts }]) => [source, shareableMounts(Mounts, node)] as const,
+    ),
   ])

@@ -7,7 +7,13 @@ import { newHistory } from '../reconciler/task-history.ts'
 import { createStatusTracker, type TaskResult } from '../reconciler/task-status.ts'
 import { hasNewImage } from '../reconciler/tracked-task.ts'
 import { concurrentWriterWarnings, findOtherWriters } from '../volumes/concurrent-writers.ts'
-import { type AdvertiseAt, type AdvertisedPorts, advertisedPorts, declaredPorts, proxiedPorts } from './advertised-ports.ts'
+import {
+  type AdvertiseAt,
+  type AdvertisedPorts,
+  advertisedPorts,
+  declaredPorts,
+  proxiedPorts,
+} from './advertised-ports.ts'
 import { toChildTask } from './child-tasks.ts'
 import { type ContainerDocument, childrenByName, nodeDocument } from './documents.ts'
 import type { ObservedChildren } from './observe-children.ts'
@@ -80,7 +86,8 @@ export type ChildrenViewPublisher = {
 export const createViewPublisher = (options: ChildrenViewOptions): ChildrenViewPublisher => {
   const { node, children, log, onChange, now } = options
   const statusTracker = createStatusTracker(log, now)
-  const toStatuses = (results: readonly TaskResult[]) => statusTracker.update(results).map(({ status }) => status)
+  const toStatuses = (results: readonly TaskResult[]) =>
+    statusTracker.update(results).map(({ status }) => status)
   let isStopping = false
   let current: ChildrenView = {
     children: toStatuses(children.map((settings) => waitingForEngine(settings, node))),
@@ -135,7 +142,9 @@ export const createViewPublisher = (options: ChildrenViewOptions): ChildrenViewP
       const state = 'stopping' as const
       publish({
         ...current,
-        children: current.children.map((status) => (status.state === 'running' ? { ...status, state, since } : status)),
+        children: current.children.map((status) =>
+          status.state === 'running' ? { ...status, state, since } : status,
+        ),
         processes: current.processes.map((child) =>
           child.state === 'running' || child.state === 'unhealthy' ? { ...child, state } : child,
         ),
@@ -199,16 +208,29 @@ const addWarnings = (
   })
 }
 
-const toDeclaredPorts = (children: readonly ChildSettings[], results: readonly TaskResult[], observed: ObservedChildren) =>
+const toDeclaredPorts = (
+  children: readonly ChildSettings[],
+  results: readonly TaskResult[],
+  observed: ObservedChildren,
+) =>
   children.map((settings) => {
     const result = results.find(({ task }) => task.id === settings.name)
-    return { name: settings.name, ports: declaredPorts(settings, result && findInspect(observed, result)) }
+    return {
+      name: settings.name,
+      ports: declaredPorts(settings, result && findInspect(observed, result)),
+    }
   })
 
-const findInspect = ({ children }: ObservedChildren, { decision }: TaskResult): ContainerInspect | undefined =>
-  children.find(({ Id }) => Id === decision.container?.id)
+const findInspect = (
+  { children }: ObservedChildren,
+  { decision }: TaskResult,
+): ContainerInspect | undefined => children.find(({ Id }) => Id === decision.container?.id)
 
-const toChildProcess = ({ task, history, decision: { state, container } }: TaskResult): ChildProcess => {
+const toChildProcess = ({
+  task,
+  history,
+  decision: { state, container },
+}: TaskResult): ChildProcess => {
   const { pid, exitCode, health } = container ?? {}
   const isUnhealthy = state === 'running' && health?.status === 'unhealthy'
   return {

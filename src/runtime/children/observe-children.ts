@@ -37,7 +37,10 @@ export const observeChildren = async (
 }
 
 /** The containers of the children of the node container `nodeId`, oldest first. */
-export const inspectChildren = async (docker: InspectDocker, nodeId: string): Promise<ContainerInspect[]> => {
+export const inspectChildren = async (
+  docker: InspectDocker,
+  nodeId: string,
+): Promise<ContainerInspect[]> => {
   const labels = [`${LABEL.owner}=${nodeId}`, LABEL.child]
   const listed = await docker.listContainers({ all: true, labels })
   const inspects = await Promise.all(listed.map(({ Id }) => inspectIfExists(docker, Id)))
@@ -49,7 +52,10 @@ export const inspectChildren = async (docker: InspectDocker, nodeId: string): Pr
 /** Whether an entry of `volumes_from` names an arbitrary container rather than a sibling. */
 export const isExternalContainer = (source: string): boolean => source.startsWith(EXTERNAL_PREFIX)
 
-const resolveImageIds = (docker: Pick<RuntimeDocker, 'inspectImage'>, settings: readonly ChildReferences[]) =>
+const resolveImageIds = (
+  docker: Pick<RuntimeDocker, 'inspectImage'>,
+  settings: readonly ChildReferences[],
+) =>
   lookUpEach(
     settings.map(({ image }) => image),
     async (name) => {
@@ -69,7 +75,10 @@ const inspectExternalContainers = (docker: InspectDocker, settings: readonly Chi
   )
 
 /** Looks up each distinct key concurrently, and leaves out those without a value. */
-const lookUpEach = async <Value>(keys: readonly string[], lookUp: (key: string) => Promise<Value | undefined>): Promise<Map<string, Value>> => {
+const lookUpEach = async <Value>(
+  keys: readonly string[],
+  lookUp: (key: string) => Promise<Value | undefined>,
+): Promise<Map<string, Value>> => {
   const entries = [...new Set(keys)].map(async (key) => {
     const value = await lookUp(key)
     return value === undefined ? [] : [[key, value] as const]

@@ -7,7 +7,11 @@ import { pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { LABEL } from '../labels.ts'
 import { toObservedContainer } from '../observed-container.ts'
-import { type RemovalDocker, stopAndRemoveContainer, type VolumeRemovalPolicy } from '../remove-container.ts'
+import {
+  type RemovalDocker,
+  stopAndRemoveContainer,
+  type VolumeRemovalPolicy,
+} from '../remove-container.ts'
 import { isFinishedSwarmTask } from '../swarm-task.ts'
 import { nodeVolumeScope } from '../volumes/owned-volumes.ts'
 import type { ParentNode } from './parent-node.ts'
@@ -37,7 +41,10 @@ const HELPER_POLL_MS = 200
  * All orphans of the engine. Children and nodes come from one listing, so that they are consistent.
  * `exitedTask` is a Swarm task whose exit the engine has reported but which it may still list as running.
  */
-export const findOrphans = async (docker: Pick<RuntimeDocker, 'listContainers'>, exitedTask?: string): Promise<Orphan[]> => {
+export const findOrphans = async (
+  docker: Pick<RuntimeDocker, 'listContainers'>,
+  exitedTask?: string,
+): Promise<Orphan[]> => {
   const containers = await docker.listContainers({ all: true })
   const possibleOwners = findPossibleOwners(containers, exitedTask)
   const watchedByHelper = new Set(
@@ -62,9 +69,14 @@ export const findOrphans = async (docker: Pick<RuntimeDocker, 'listContainers'>,
 }
 
 /** The ids of the containers that are running or can run again. */
-export const findPossibleOwners = (containers: readonly ContainerSummary[], exitedTask?: string): Set<string> =>
+export const findPossibleOwners = (
+  containers: readonly ContainerSummary[],
+  exitedTask?: string,
+): Set<string> =>
   new Set(
-    containers.filter((container) => !isFinishedSwarmTask(container) && container.Id !== exitedTask).map(({ Id }) => Id),
+    containers
+      .filter((container) => !isFinishedSwarmTask(container) && container.Id !== exitedTask)
+      .map(({ Id }) => Id),
   )
 
 /**
@@ -95,7 +107,8 @@ export const removeOrphans = async (
   const remove = async ({ id, isFromSwarmTask }: Orphan): Promise<void> => {
     const inspect = await inspectIfExists(docker, id)
     const scope = isFromSwarmTask ? undefined : heir
-    if (inspect) await stopAndRemoveContainer(docker, toObservedContainer(inspect), { scope, volumes })
+    if (inspect)
+      await stopAndRemoveContainer(docker, toObservedContainer(inspect), { scope, volumes })
   }
   const results = await Promise.allSettled(orphans.map(remove))
   return orphans.flatMap((orphan, index) => {
@@ -112,14 +125,25 @@ export const removeOrphans = async (
 }
 
 /** Returns a function that removes the orphans of `node`'s predecessors. After a clean sweep it does nothing. */
-export const createOrphanSweeper = ({ docker, node, log, signal }: { docker: RemovalDocker; node: ParentNode; log: Logger; signal: AbortSignal }) => {
+export const createOrphanSweeper = ({
+  docker,
+  node,
+  log,
+  signal,
+}: {
+  docker: RemovalDocker
+  node: ParentNode
+  log: Logger
+  signal: AbortSignal
+}) => {
   let sweepsLeft = MAX_SWEEPS
 
   /** The children of a `--rm` node are being removed with their volumes, which must not be inherited. */
   const findAfterHelpers = async (): Promise<Orphan[]> => {
     for (let polls = 0; ; polls++) {
       const orphans = removableOrphans(await findOrphans(docker), node)
-      if (polls >= MAX_HELPER_POLLS || !orphans.some(({ isBeingRemoved }) => isBeingRemoved)) return orphans
+      if (polls >= MAX_HELPER_POLLS || !orphans.some(({ isBeingRemoved }) => isBeingRemoved))
+        return orphans
       await pause(HELPER_POLL_MS, signal)
       signal.throwIfAborted()
     }

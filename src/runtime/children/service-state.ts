@@ -41,7 +41,11 @@ export const toServiceState = (
  */
 export const classifyChildren = (tasks: readonly PlannedTask[], now: number): ChildrenByHealth => {
   const result: ChildrenByHealth = { up: [], unhealthy: [] }
-  for (const { task, history, decision: { state, container } } of tasks) {
+  for (const {
+    task,
+    history,
+    decision: { state, container },
+  } of tasks) {
     if (state === 'done') result.up.push(task.name)
     if (state !== 'running' || !hasSettled(history, now)) continue
     result[container && !isHealthy(container, history) ? 'unhealthy' : 'up'].push(task.name)

@@ -15,10 +15,16 @@ type StopDeadline = { until: number; now: () => number }
 /** Stops a node's children until none is up. Rejects with the last failure when the deadline passes. */
 export const stopChildren = async (
   docker: Pick<RuntimeDocker, 'listContainers' | 'inspectContainer' | 'stopContainer'>,
-  { nodeId, children, until, now }: StopDeadline & { nodeId: string; children: readonly { name: string }[] },
+  {
+    nodeId,
+    children,
+    until,
+    now,
+  }: StopDeadline & { nodeId: string; children: readonly { name: string }[] },
 ): Promise<void> => {
   const positions = new Map(children.map(({ name }, index) => [name, index]))
-  const position = ({ taskId }: ObservedContainer) => positions.get(taskId) ?? Number.POSITIVE_INFINITY
+  const position = ({ taskId }: ObservedContainer) =>
+    positions.get(taskId) ?? Number.POSITIVE_INFINITY
   let failure: unknown
   do {
     try {
@@ -61,7 +67,8 @@ export const stopInReverse = async (
     const stop = docker.stopContainer(container.id, { timeoutS }).catch(() => pause(RETRY_MS))
     stops.push(stop)
     const remaining = stopOrder.slice(index + 1)
-    if (remaining.length > 0) await waitAtMost(stop, maxWaitForPreviousMs(remaining, { leftMs, halfMs }))
+    if (remaining.length > 0)
+      await waitAtMost(stop, maxWaitForPreviousMs(remaining, { leftMs, halfMs }))
   }
   await waitAtMost(Promise.all(stops), until - now())
 }
@@ -75,7 +82,10 @@ export const maxWaitForPreviousMs = (
   remaining: readonly ObservedContainer[],
   { leftMs, halfMs }: { leftMs: number; halfMs: number },
 ): number => {
-  const neededMs = remaining.reduce((sum, container) => sum + gracePeriodS(container) * 1000 + KILL_MARGIN_MS, 0)
+  const neededMs = remaining.reduce(
+    (sum, container) => sum + gracePeriodS(container) * 1000 + KILL_MARGIN_MS,
+    0,
+  )
   return Math.max((leftMs - halfMs) / remaining.length, leftMs - neededMs)
 }
 

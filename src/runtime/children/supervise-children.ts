@@ -6,12 +6,22 @@ import { monotonicNow } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { LABEL } from '../labels.ts'
 import { isUp, parseEngineTime } from '../observed-container.ts'
-import { createReconciler, type DesiredTasks, type ReconcilerHandle, type TaskSource } from '../reconciler/reconciler.ts'
+import {
+  createReconciler,
+  type DesiredTasks,
+  type ReconcilerHandle,
+  type TaskSource,
+} from '../reconciler/reconciler.ts'
 import type { TaskResult } from '../reconciler/task-status.ts'
 import { isSwarmTask } from '../swarm-task.ts'
 import { startAutoRemoveHelper } from './auto-remove.ts'
 import { toChildTasks } from './child-tasks.ts'
-import { type ChildrenView, type ChildrenViewOptions, type ChildrenViewPublisher, createViewPublisher } from './children-view.ts'
+import {
+  type ChildrenView,
+  type ChildrenViewOptions,
+  type ChildrenViewPublisher,
+  createViewPublisher,
+} from './children-view.ts'
 import { type ObservedChildren, observeChildren } from './observe-children.ts'
 import { createOrphanSweeper } from './orphans.ts'
 import { stopChildren, waitAtMost } from './stop-children.ts'
@@ -119,7 +129,12 @@ const createChildSource = (
     prepare: createOrphanSweeper(options),
     observe: () => observeChildren(docker, node.containerId, children),
     desiredTasks: (observed) => {
-      const context = { node, hasRole: roles.has, startBlocker: options.startBlocker?.(), extraFiles }
+      const context = {
+        node,
+        hasRole: roles.has,
+        startBlocker: options.startBlocker?.(),
+        extraFiles,
+      }
       return { ...toChildTasks(children, observed, context), observed }
     },
     report: ({ observed }, { tasks }) => {
@@ -134,7 +149,11 @@ const createChildSource = (
 
 const shutDown = async (
   { docker, node, children, log, now }: SuperviseChildrenOptions & { now: () => number },
-  { deadlineMs, publisher, ended }: { deadlineMs: number; publisher: ChildrenViewPublisher; ended: Promise<void> },
+  {
+    deadlineMs,
+    publisher,
+    ended,
+  }: { deadlineMs: number; publisher: ChildrenViewPublisher; ended: Promise<void> },
 ): Promise<void> => {
   const until = now() + deadlineMs
   publisher.markStopping()

@@ -38,10 +38,12 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
   /** Pulls only by digest: a registry may hold another image under the name of a locally built one. */
   const pull = async ({ image, image_digest }: ImageIdentity, signal: AbortSignal) => {
     if (image_digest === undefined) return
-    await docker.pullImage(image_digest, { signal, quietMs: REGISTRY_IDLE_MS }).catch(async (error) => {
-      // The pull is aborted as soon as the engine has the image, which may be before its stream ends.
-      if (!(await docker.inspectImage(image_digest))) throw error
-    })
+    await docker
+      .pullImage(image_digest, { signal, quietMs: REGISTRY_IDLE_MS })
+      .catch(async (error) => {
+        // The pull is aborted as soon as the engine has the image, which may be before its stream ends.
+        if (!(await docker.inspectImage(image_digest))) throw error
+      })
     if (!image.includes('@')) await docker.tagImage(image_digest, image)
   }
 
@@ -51,7 +53,11 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
   }
 
   /** Resolves to whether the image is here afterwards. */
-  const copyFrom = async (remote: RemoteImageSource, job: ImageFetch, signal: AbortSignal): Promise<boolean> => {
+  const copyFrom = async (
+    remote: RemoteImageSource,
+    job: ImageFetch,
+    signal: AbortSignal,
+  ): Promise<boolean> => {
     const remoteName = await findImage(remote.docker, job.identity)
     if (remoteName === undefined) return false
     const total = toMegabytes((await remote.docker.inspectImage(remoteName))?.Size ?? 0)
@@ -101,7 +107,9 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
         if (!fetches.has(identity.image_id)) fetches.set(identity.image_id, { identity, progress })
       }
       jobs.sync(fetches)
-      return new Map(jobs.items().map(({ identity, progress }) => [identity.image_id, { ...progress }]))
+      return new Map(
+        jobs.items().map(({ identity, progress }) => [identity.image_id, { ...progress }]),
+      )
     },
   }
 }

@@ -4,7 +4,12 @@ import { getTaskId, LABEL } from '../labels.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { ignoreNotFound } from '../remove-container.ts'
 import { inheritVolumes, swappedVolumeWarnings } from '../volumes/inherit-volumes.ts'
-import { findLeftoverVolumes, type LeftoverVolume, lastUsedAt, removeStaleMarkers } from '../volumes/leftover-volumes.ts'
+import {
+  findLeftoverVolumes,
+  type LeftoverVolume,
+  lastUsedAt,
+  removeStaleMarkers,
+} from '../volumes/leftover-volumes.ts'
 import type { OwnedVolume } from '../volumes/owned-volumes.ts'
 import { freeContainerName } from './free-name.ts'
 import type { DesiredContainer, Task, TaskOwner } from './task.ts'
@@ -23,7 +28,10 @@ type CreateWarnings = { engine: string[]; volumes: string[] }
  * Creates a task's container with the anonymous volumes of the containers that it replaces, and with
  * those that earlier containers have left.
  */
-export const createTaskContainer = async (docker: RuntimeDocker, request: CreateRequest): Promise<CreateWarnings> => {
+export const createTaskContainer = async (
+  docker: RuntimeDocker,
+  request: CreateRequest,
+): Promise<CreateWarnings> => {
   const { desired, owner, replaces } = request
   const nameHolder = replaces.find(({ name }) => name === desired.name)
   const renameHolder = async (name: string): Promise<void> => {
@@ -45,12 +53,18 @@ export const createTaskContainer = async (docker: RuntimeDocker, request: Create
   }
 }
 
-const createWithVolumes = async (docker: RuntimeDocker, { task, desired, owner, replaces }: CreateRequest): Promise<CreateWarnings> => {
+const createWithVolumes = async (
+  docker: RuntimeDocker,
+  { task, desired, owner, replaces }: CreateRequest,
+): Promise<CreateWarnings> => {
   const volumes = await docker.listVolumes()
   const leftovers = findLeftoverVolumes(volumes).filter(
     ({ scope, child }) => scope === owner.volumeScope && child === task.id,
   )
-  const candidates = [...ownedVolumesByLastUse(replaces), ...(await excludeInUse(docker, leftovers, task, owner))]
+  const candidates = [
+    ...ownedVolumesByLastUse(replaces),
+    ...(await excludeInUse(docker, leftovers, task, owner)),
+  ]
   const image = await docker.inspectImage(task.image)
   const imageVolumes = Object.keys(image?.Config.Volumes ?? {})
   const { body, warnings } = inheritVolumes(desired.body, candidates, imageVolumes)

@@ -22,10 +22,16 @@ export const unmetStartDependencies = (context: DependencyContext): string[] => 
 
 /** Why the task has no desired container yet. */
 export const unmetCreateDependencies = (context: DependencyContext): string[] =>
-  describeUnmet(context.task.dependencies.filter(({ blocks }) => blocks === 'create'), context)
+  describeUnmet(
+    context.task.dependencies.filter(({ blocks }) => blocks === 'create'),
+    context,
+  )
 
 /** Start order is reported only when nothing else is unmet. */
-const describeUnmet = (dependencies: readonly TaskDependency[], { input, startingBefore }: DependencyContext): string[] => {
+const describeUnmet = (
+  dependencies: readonly TaskDependency[],
+  { input, startingBefore }: DependencyContext,
+): string[] => {
   const unmet = dependencies.flatMap((dependency) => {
     if (dependency.type === 'external') return dependency.description
     return dependency.type === 'task' ? (describeUnmetCondition(dependency, input) ?? []) : []

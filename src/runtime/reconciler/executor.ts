@@ -12,7 +12,13 @@ import { getHistory, type ReconcilerMemory, updateHistory } from './memory.ts'
 import type { ReconcileStep } from './plan-types.ts'
 import { executeStep, type StepContext, writeMeFile } from './steps.ts'
 import type { Task, TaskOwner } from './task.ts'
-import { type BackoffClock, recordFailure, recordImageFailure, recordImageReady, type TaskHistory } from './task-history.ts'
+import {
+  type BackoffClock,
+  recordFailure,
+  recordImageFailure,
+  recordImageReady,
+  type TaskHistory,
+} from './task-history.ts'
 
 /** The engine's event for an action of ours arrives a little after its response. */
 const EVENT_LAG_MS = 2000
@@ -138,10 +144,12 @@ export const createExecutor = (options: {
   }
 }
 
-const stepTaskId = (step: ReconcileStep): string => (step.type === 'remove' ? step.container.taskId : step.task.id)
+const stepTaskId = (step: ReconcileStep): string =>
+  step.type === 'remove' ? step.container.taskId : step.task.id
 
 /** A removal is keyed by its container, so that it does not block the task's other steps. */
-const stepKey = (step: ReconcileStep): string => (step.type === 'remove' ? step.container.id : step.task.id)
+const stepKey = (step: ReconcileStep): string =>
+  step.type === 'remove' ? step.container.id : step.task.id
 
 const recordStepStart = (history: TaskHistory, { type }: ReconcileStep): TaskHistory =>
   type === 'start' || type === 'reattach' || type === 'restart-unhealthy'
@@ -156,7 +164,10 @@ const recordStepSuccess = (history: TaskHistory, step: ReconcileStep): TaskHisto
       return recordImageReady(history.hasStarted ? withReason(history, reason) : history, false)
     }
     case 'reattach':
-      return { ...withReason(history, 'its node has a new network'), reattachedId: step.container.id }
+      return {
+        ...withReason(history, 'its node has a new network'),
+        reattachedId: step.container.id,
+      }
     case 'restart-unhealthy': {
       const { health } = history
       return {
@@ -169,7 +180,12 @@ const recordStepSuccess = (history: TaskHistory, step: ReconcileStep): TaskHisto
   }
 }
 
-const recordStepFailure = (history: TaskHistory, step: ReconcileStep, error: unknown, clock: BackoffClock): TaskHistory => {
+const recordStepFailure = (
+  history: TaskHistory,
+  step: ReconcileStep,
+  error: unknown,
+  clock: BackoffClock,
+): TaskHistory => {
   const hint = findEngineHint(error)
   const reason = hint ? `${describeError(error)} (${hint})` : describeError(error)
   if (error instanceof TaskError && error.code === 'image') {
@@ -185,7 +201,11 @@ const withReason = (history: TaskHistory, reason: string): TaskHistory =>
   history.failures > 0 ? history : { ...history, reason }
 
 /** Undefined if the new container replaces none. */
-const describeReplacement = ({ task, desired, replaces: [replaced] }: Extract<ReconcileStep, { type: 'create' }>): string | undefined => {
+const describeReplacement = ({
+  task,
+  desired,
+  replaces: [replaced],
+}: Extract<ReconcileStep, { type: 'create' }>): string | undefined => {
   if (!replaced) return undefined
   return replaced.specHash === desired.specHash && replaced.status !== 'dead'
     ? `recreated with a newer image ${task.image}`

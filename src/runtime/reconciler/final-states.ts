@@ -5,7 +5,10 @@ import type { FinalState, FinalStates } from './restart-policy.ts'
 import type { Task } from './task.ts'
 
 /** Returns `previous` itself if nothing has changed. */
-export const finalStatesToPersist = (previous: FinalStates, tasks: readonly PlannedTask[]): FinalStates => {
+export const finalStatesToPersist = (
+  previous: FinalStates,
+  tasks: readonly PlannedTask[],
+): FinalStates => {
   const entries = tasks.flatMap(({ task, decision: { state, container } }) =>
     container && isFinalState(state) && outlastsNodeRestart(task, state)
       ? [[container.id, { state, finishedAt: container.finishedAt }] as const]
@@ -16,7 +19,10 @@ export const finalStatesToPersist = (previous: FinalStates, tasks: readonly Plan
   return entries.length === previous.size && entries.every(isKnown) ? previous : new Map(entries)
 }
 
-const outlastsNodeRestart = ({ restart: { policy }, persistsManualStop }: Task, state: FinalState): boolean =>
+const outlastsNodeRestart = (
+  { restart: { policy }, persistsManualStop }: Task,
+  state: FinalState,
+): boolean =>
   state === 'done' ||
   (state === 'failed' && policy === 'no') ||
   (state === 'stopped' && (policy === 'unless-stopped' || persistsManualStop))
@@ -31,7 +37,9 @@ export const readFinalStates = async (path: string): Promise<FinalStates> => {
     return new Map(
       entries.flatMap(([id, entry]) => {
         const { state, finishedAt } = entry as { state: string; finishedAt: number }
-        return isFinalState(state) && Number.isFinite(finishedAt) ? [[id, { state, finishedAt }] as const] : []
+        return isFinalState(state) && Number.isFinite(finishedAt)
+          ? [[id, { state, finishedAt }] as const]
+          : []
       }),
     )
   } catch {

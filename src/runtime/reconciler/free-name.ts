@@ -12,11 +12,16 @@ import type { TaskOwner } from './task.ts'
  * `owner`. A child whose node was renamed is renamed to match. Any other container stays, and this
  * rejects with TaskError `name-taken`.
  */
-export const freeContainerName = async (docker: RuntimeDocker, name: string, owner: TaskOwner): Promise<void> => {
+export const freeContainerName = async (
+  docker: RuntimeDocker,
+  name: string,
+  owner: TaskOwner,
+): Promise<void> => {
   const holder = await inspectIfExists(docker, name)
   if (!holder) return
   const { [LABEL.owner]: parentId, [LABEL.child]: child, [LABEL.node]: node } = holder.Config.Labels
-  const nameTaken = (by: string) => new TaskError('name-taken', `the container name ${name} is used by ${by}`)
+  const nameTaken = (by: string) =>
+    new TaskError('name-taken', `the container name ${name} is used by ${by}`)
   if (!parentId || !child) throw nameTaken('another container; rename or remove that one')
   // Our own container will show up in the next observation.
   if (parentId === owner.containerId) return
@@ -29,7 +34,11 @@ export const freeContainerName = async (docker: RuntimeDocker, name: string, own
   await renameWithFallback(docker, holder.Id, matchingName)
 }
 
-const renameWithFallback = async (docker: RuntimeDocker, id: string, name: string): Promise<void> => {
+const renameWithFallback = async (
+  docker: RuntimeDocker,
+  id: string,
+  name: string,
+): Promise<void> => {
   try {
     await ignoreNotFound(docker.renameContainer(id, name))
   } catch (error) {

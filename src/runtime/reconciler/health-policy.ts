@@ -12,7 +12,10 @@ export type HealthHistory = {
 }
 
 /** The wait doubles with each restart. After `times` restarts the container is left as it is. */
-export const unhealthyRestartAt = (health: HealthHistory | undefined, { after, times }: UnhealthyRestarts): number =>
+export const unhealthyRestartAt = (
+  health: HealthHistory | undefined,
+  { after, times }: UnhealthyRestarts,
+): number =>
   health?.status === 'unhealthy' && health.restarts < times
     ? health.since + after * 2 ** health.restarts
     : Number.POSITIVE_INFINITY

@@ -32,7 +32,10 @@ export const readLastLines = async (
   )
 }
 
-const readTail = async (docker: Pick<RuntimeDocker, 'logs'>, { id, startedAt }: ObservedContainer): Promise<string[]> => {
+const readTail = async (
+  docker: Pick<RuntimeDocker, 'logs'>,
+  { id, startedAt }: ObservedContainer,
+): Promise<string[]> => {
   const lines: string[] = []
   const options = {
     tail: TAIL_LINES,

@@ -5,7 +5,15 @@ import type { ManualAction } from './manual-actions.ts'
 import type { ReconcileInput } from './plan-types.ts'
 import { type ExitContext, type FinalStates, isCompletion } from './restart-policy.ts'
 import type { Task } from './task.ts'
-import { type BackoffClock, newHistory, recordCompletion, recordExit, recordImageReady, recordRunning, type TaskHistory } from './task-history.ts'
+import {
+  type BackoffClock,
+  newHistory,
+  recordCompletion,
+  recordExit,
+  recordImageReady,
+  recordRunning,
+  type TaskHistory,
+} from './task-history.ts'
 import { type ActiveStep, isUpToDate, primaryContainer, type TrackedTask } from './tracked-task.ts'
 
 export type ReconcilerMemory = {
@@ -43,7 +51,11 @@ export const newMemory = (): ReconcilerMemory => ({
 export const getHistory = (memory: ReconcilerMemory, taskId: string): TaskHistory =>
   memory.histories.get(taskId) ?? newHistory()
 
-export const updateHistory = (memory: ReconcilerMemory, taskId: string, update: (history: TaskHistory) => TaskHistory): void => {
+export const updateHistory = (
+  memory: ReconcilerMemory,
+  taskId: string,
+  update: (history: TaskHistory) => TaskHistory,
+): void => {
   memory.histories.set(taskId, update(getHistory(memory, taskId)))
 }
 
@@ -112,7 +124,8 @@ const recordContainer = (
   // A container that exits during one of our steps was stopped by that step.
   if (activeStep || container.status !== 'exited') return history
   const manualAction = context.manualActions.get(container.id)
-  const exitedByItself = container.finishedAt > context.downtimeEndedAt && manualAction !== 'stopped'
+  const exitedByItself =
+    container.finishedAt > context.downtimeEndedAt && manualAction !== 'stopped'
   return exitedByItself && isCompletion(task.restart, container.exitCode)
     ? recordCompletion(history, container)
     : recordExit(history, container, { ...context, manualAction })

@@ -20,13 +20,19 @@ export const plan = (input: ReconcileInput): ReconcilePlan => {
 }
 
 /** A task that is making progress towards its first start goes first; one that is stuck does not. */
-const holdsUpLaterTasks = ({ history, activeStep, decision }: PlannedTask, now: number): boolean => {
+const holdsUpLaterTasks = (
+  { history, activeStep, decision }: PlannedTask,
+  now: number,
+): boolean => {
   if (history.hasStarted) return false
   if (activeStep?.state === 'pulling') return now - activeStep.since < MAX_PULL_HOLD_MS
   return activeStep !== undefined || decision.step !== undefined
 }
 
-const planRemovals = (tasks: readonly PlannedTask[], { unwanted }: ReconcileInput): ReconcileStep[] =>
+const planRemovals = (
+  tasks: readonly PlannedTask[],
+  { unwanted }: ReconcileInput,
+): ReconcileStep[] =>
   [...tasks.flatMap(findDuplicates), ...unwanted]
     .filter(({ status }) => status !== 'removing')
     .map((container) => ({ type: 'remove', container }))

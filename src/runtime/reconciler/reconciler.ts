@@ -11,7 +11,13 @@ import { createExecutor, type StepExecutor } from './executor.ts'
 import { finalStatesToPersist, readFinalStates, saveFinalStates } from './final-states.ts'
 import { readLastLines } from './last-lines.ts'
 import { recordManualAction } from './manual-actions.ts'
-import { newMemory, type ReconcilerMemory, type TaskSet, trackTasks, updateHistory } from './memory.ts'
+import {
+  newMemory,
+  type ReconcilerMemory,
+  type TaskSet,
+  trackTasks,
+  updateHistory,
+} from './memory.ts'
 import { plan } from './plan.ts'
 import type { PlannedTask } from './plan-types.ts'
 import { createStartupProbes } from './startup-probes.ts'
@@ -78,7 +84,15 @@ export const createReconciler = (options: ReconcilerOptions) => {
   const { docker, log, signal, random, finalStatesFile, now = monotonicNow } = options
   const waker = createWaker()
   const memory = newMemory()
-  const executor = createExecutor({ docker, memory, log, now, random, signal, onProgress: waker.now })
+  const executor = createExecutor({
+    docker,
+    memory,
+    log,
+    now,
+    random,
+    signal,
+    onProgress: waker.now,
+  })
   const onProbeSuccess = (container: ObservedContainer): void => {
     updateHistory(memory, container.taskId, (history) => recordProbeSuccess(history, container))
     waker.now()
@@ -86,7 +100,9 @@ export const createReconciler = (options: ReconcilerOptions) => {
   const probes = createStartupProbes({ docker, onSuccess: onProbeSuccess, signal })
 
   /** One pass. Resolves to the time at which the next one is due. */
-  const reconcile = async <Observation, Desired extends DesiredTasks>(source: TaskSource<Observation, Desired>): Promise<number> => {
+  const reconcile = async <Observation, Desired extends DesiredTasks>(
+    source: TaskSource<Observation, Desired>,
+  ): Promise<number> => {
     await source.prepare?.()
     const finishedBefore = executor.finishedCount()
     const observation = await source.observe()
@@ -102,7 +118,10 @@ export const createReconciler = (options: ReconcilerOptions) => {
     const hasFinalStatesChanged = await persistFinalStates(tasks)
 
     // Report first: a container must be out of service before a step stops it.
-    const sourceWakeAt = source.report(desired, { tasks: tasks.map(toResult), hasFinalStatesChanged })
+    const sourceWakeAt = source.report(desired, {
+      tasks: tasks.map(toResult),
+      hasFinalStatesChanged,
+    })
     for (const step of steps) executor.start(step, desired.owner)
     await source.afterStepsStarted?.(desired)
     return Math.min(wakeAt, sourceWakeAt ?? wakeAt)
@@ -126,7 +145,9 @@ export const createReconciler = (options: ReconcilerOptions) => {
     return true
   }
 
-  const loop = async <Observation, Desired extends DesiredTasks>(source: TaskSource<Observation, Desired>): Promise<void> => {
+  const loop = async <Observation, Desired extends DesiredTasks>(
+    source: TaskSource<Observation, Desired>,
+  ): Promise<void> => {
     if (finalStatesFile) memory.finalStates = await readFinalStates(finalStatesFile)
     for (let failures = 0; !signal.aborted; ) {
       let waitMs: number
@@ -157,11 +178,18 @@ export const createReconciler = (options: ReconcilerOptions) => {
       signal,
     })
 
-  const handle: ReconcilerHandle = { memory, wake: waker.now, onProbeSuccess, refreshMeFile: executor.refreshMeFile }
+  const handle: ReconcilerHandle = {
+    memory,
+    wake: waker.now,
+    onProbeSuccess,
+    refreshMeFile: executor.refreshMeFile,
+  }
   return {
     ...handle,
     /** Resolves once `signal` has aborted and the running steps have finished. Rejects only for a bug. */
-    run: async <Observation, Desired extends DesiredTasks>(source: TaskSource<Observation, Desired>): Promise<void> => {
+    run: async <Observation, Desired extends DesiredTasks>(
+      source: TaskSource<Observation, Desired>,
+    ): Promise<void> => {
       await Promise.all([watchEvents(), loop(source)])
       await executor.settled()
     },

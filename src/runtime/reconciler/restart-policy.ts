@@ -44,5 +44,7 @@ export const findFinalState = (
 export const isCompletion = ({ policy }: RestartPolicy, exitCode: number): boolean =>
   exitCode === 0 && (policy === 'no' || policy === 'on-failure')
 
-const isOutOfRetries = ({ policy, times = Number.POSITIVE_INFINITY }: RestartPolicy, failures: number): boolean =>
-  policy === 'no' || (policy === 'on-failure' && failures > times)
+const isOutOfRetries = (
+  { policy, times = Number.POSITIVE_INFINITY }: RestartPolicy,
+  failures: number,
+): boolean => policy === 'no' || (policy === 'on-failure' && failures > times)

@@ -1,7 +1,11 @@
 // What happens to one task. Each rule returns a decision, or undefined to pass the task on to the
 // next rule.
 import { isUp, type ObservedContainer } from '../observed-container.ts'
-import { type DependencyContext, unmetCreateDependencies, unmetStartDependencies } from './dependencies.ts'
+import {
+  type DependencyContext,
+  unmetCreateDependencies,
+  unmetStartDependencies,
+} from './dependencies.ts'
 import { unhealthyRestartAt } from './health-policy.ts'
 import type { TaskDecision } from './plan-types.ts'
 import { findFinalState } from './restart-policy.ts'
@@ -9,7 +13,10 @@ import { STABLE_MS } from './task-history.ts'
 import { isUpToDate, primaryContainer, type TrackedTask } from './tracked-task.ts'
 
 type RuleContext = TrackedTask & DependencyContext
-type ContainerRule = (context: RuleContext, container: ObservedContainer) => TaskDecision | undefined
+type ContainerRule = (
+  context: RuleContext,
+  container: ObservedContainer,
+) => TaskDecision | undefined
 
 /** A registry that hangs must not keep later tasks from starting. */
 export const MAX_PULL_HOLD_MS = 60_000
@@ -45,7 +52,9 @@ const awaitActiveStep = ({ activeStep, history, input }: RuleContext): TaskDecis
 
 const createContainer = (context: RuleContext): TaskDecision => {
   const { task, history, containers, input } = context
-  const delay = awaitDependencies(context) ?? awaitBackoff(Math.max(history.notBefore, history.image.notBefore), input.now)
+  const delay =
+    awaitDependencies(context) ??
+    awaitBackoff(Math.max(history.notBefore, history.image.notBefore), input.now)
   if (delay) return delay
   const { desired } = task
   if (!desired) return { state: 'waiting', waitingFor: unmetCreateDependencies(context) }
@@ -66,13 +75,16 @@ const replaceOutdated: ContainerRule = (context, container) => {
   return decision.step || !isUp(container) ? decision : { ...decision, state: 'running' }
 }
 
-const leavePaused: ContainerRule = (_, { status }) => (status === 'paused' ? { state: 'paused' } : undefined)
+const leavePaused: ContainerRule = (_, { status }) =>
+  status === 'paused' ? { state: 'paused' } : undefined
 
-const awaitRemoval: ContainerRule = (_, { status }) => (status === 'removing' ? { state: 'stopping' } : undefined)
+const awaitRemoval: ContainerRule = (_, { status }) =>
+  status === 'removing' ? { state: 'stopping' } : undefined
 
 /** A container that kept running while its node restarted is left in a dead network namespace. */
 const reattachNetwork: ContainerRule = ({ task, history, input }, container) => {
-  const hasLostNetwork = task.sharesNodeNetwork && isUp(container) && container.startedAt < input.downtimeEndedAt
+  const hasLostNetwork =
+    task.sharesNodeNetwork && isUp(container) && container.startedAt < input.downtimeEndedAt
   if (!hasLostNetwork || history.reattachedId === container.id) return undefined
   const step = { type: 'reattach', task, container } as const
   return awaitBackoff(history.notBefore, input.now) ?? { state: 'starting', step }

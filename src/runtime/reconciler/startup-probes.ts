@@ -13,7 +13,11 @@ const DEFAULT_TIMEOUT_MS = 30_000
  * Runs the health check of each newly started container until it succeeds. The engine first waits a
  * whole check interval, 30 s by default, which is too long to wait for a name to resolve.
  */
-export const createStartupProbes = ({ docker, onSuccess, signal }: {
+export const createStartupProbes = ({
+  docker,
+  onSuccess,
+  signal,
+}: {
   docker: Pick<RuntimeDocker, 'inspectContainer' | 'exec'>
   onSuccess: (container: ObservedContainer) => void
   signal: AbortSignal
@@ -44,14 +48,21 @@ export const createStartupProbes = ({ docker, onSuccess, signal }: {
     /** Probes the running containers that have no verdict yet, and cancels all other probes. */
     sync: (tasks: readonly PlannedTask[]): void => {
       const pending = tasks.flatMap(({ history, decision: { state, container } }) =>
-        state === 'running' && container?.health?.status === 'starting' && !history.run?.hasPassedProbe ? [container] : [],
+        state === 'running' &&
+        container?.health?.status === 'starting' &&
+        !history.run?.hasPassedProbe
+          ? [container]
+          : [],
       )
       jobs.sync(new Map(pending.map((container) => [runKey(container), container])))
     },
   }
 }
 
-const healthCommand = ({ Healthcheck, Shell }: ContainerInspect['Config']): string[] | undefined => {
+const healthCommand = ({
+  Healthcheck,
+  Shell,
+}: ContainerInspect['Config']): string[] | undefined => {
   const [kind, ...args] = Healthcheck?.Test ?? []
   if (kind === 'CMD') return args
   return kind === 'CMD-SHELL' ? [...(Shell ?? ['/bin/sh', '-c']), ...args] : undefined

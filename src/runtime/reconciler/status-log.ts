@@ -28,7 +28,9 @@ export const describeStatusChange = (before: LoggedStatus, after: LoggedStatus):
     describeFailures(before, after),
     describeHealth(before.status, after.status),
     describeState(before.status, after),
-  ].flatMap((line) => (line ? { ...line, message: `child ${after.status.name}: ${line.message}` } : []))
+  ].flatMap((line) =>
+    line ? { ...line, message: `child ${after.status.name}: ${line.message}` } : [],
+  )
 
 const describeFailures = (before: LoggedStatus, after: LoggedStatus): StatusLogLine | undefined => {
   const { state, last_reason } = after.status
@@ -50,7 +52,10 @@ const describeHealth = (before: TaskStatus, { health }: TaskStatus): StatusLogLi
   return wasUnhealthy && health?.status === 'healthy' ? info('healthy again') : undefined
 }
 
-const describeState = (before: TaskStatus, { status, failures }: LoggedStatus): StatusLogLine | undefined => {
+const describeState = (
+  before: TaskStatus,
+  { status, failures }: LoggedStatus,
+): StatusLogLine | undefined => {
   const waitingFor = formatWaitingFor(status)
   if (status.state === before.state && waitingFor === formatWaitingFor(before)) return undefined
   switch (status.state) {

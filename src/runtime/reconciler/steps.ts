@@ -48,13 +48,20 @@ export const executeStep = async (step: ReconcileStep, context: StepContext): Pr
     case 'restart-unhealthy':
       return restart(step, DEFAULT_GRACE_S, context)
     case 'reattach':
-      return restart(step, mayWriteData(step.container) ? DEFAULT_GRACE_S : REATTACH_GRACE_S, context)
+      return restart(
+        step,
+        mayWriteData(step.container) ? DEFAULT_GRACE_S : REATTACH_GRACE_S,
+        context,
+      )
     case 'remove':
       return remove(step.container, context)
   }
 }
 
-const create = async ({ task, desired, replaces }: StepOf<'create'>, context: StepContext): Promise<void> => {
+const create = async (
+  { task, desired, replaces }: StepOf<'create'>,
+  context: StepContext,
+): Promise<void> => {
   const { docker, owner, lastContainer, signal } = context
   if (!context.isImageReady) {
     const onPull = () => context.onState('pulling')
@@ -89,7 +96,11 @@ const refreshImage = async ({ image }: Task, context: StepContext): Promise<void
   context.onImageReady()
 }
 
-const restart = async (step: StepOf<'reattach' | 'restart-unhealthy'>, defaultGraceS: number, context: StepContext): Promise<void> => {
+const restart = async (
+  step: StepOf<'reattach' | 'restart-unhealthy'>,
+  defaultGraceS: number,
+  context: StepContext,
+): Promise<void> => {
   const { id, stopTimeoutS = defaultGraceS } = step.container
   context.onStopping(id)
   await prepareStart(step, context)
@@ -103,7 +114,10 @@ const remove = (container: ObservedContainer, context: StepContext): Promise<voi
 }
 
 /** Writes the task's files. Unlike /me.json, they are required for the start. */
-const prepareStart = async ({ task, container }: { task: Task; container: ObservedContainer }, context: StepContext): Promise<void> => {
+const prepareStart = async (
+  { task, container }: { task: Task; container: ObservedContainer },
+  context: StepContext,
+): Promise<void> => {
   await writeMeFile(task, container, context)
   const files = await task.files()
   if (files.length > 0) await context.docker.writeFiles(container.id, '/', [...files])

@@ -65,7 +65,11 @@ export const newHistory = (): TaskHistory => ({
  * A container that we started counts as up once it has run for as long as its last backoff, so that
  * a crash loop does not flap in the catalog. An adopted container counts at once.
  */
-export const recordRunning = (previous: TaskHistory, container: ObservedContainer, { now }: BackoffClock): TaskHistory => {
+export const recordRunning = (
+  previous: TaskHistory,
+  container: ObservedContainer,
+  { now }: BackoffClock,
+): TaskHistory => {
   const history = recordHealth(previous, container, now)
   const key = runKey(container)
   if (history.run?.key === key) {
@@ -76,14 +80,21 @@ export const recordRunning = (previous: TaskHistory, container: ObservedContaine
   return { ...recordStart(history), run: { key, since: now, upAt: now + settleMs } }
 }
 
-const recordHealth = (history: TaskHistory, container: ObservedContainer, now: number): TaskHistory => {
+const recordHealth = (
+  history: TaskHistory,
+  container: ObservedContainer,
+  now: number,
+): TaskHistory => {
   const { health: previous, ...rest } = history
   const health = updateHealthHistory(previous, container, now)
   return health === previous ? history : { ...rest, ...(health && { health }) }
 }
 
 /** Ignored if the probe belongs to an earlier run. */
-export const recordProbeSuccess = (history: TaskHistory, container: Pick<ObservedContainer, 'id' | 'startedAt'>): TaskHistory =>
+export const recordProbeSuccess = (
+  history: TaskHistory,
+  container: Pick<ObservedContainer, 'id' | 'startedAt'>,
+): TaskHistory =>
   history.run?.key === runKey(container)
     ? { ...history, run: { ...history.run, hasPassedProbe: true } }
     : history
@@ -112,7 +123,10 @@ const waitForStopEventMs = (history: TaskHistory, manualAction?: ManualAction): 
 }
 
 /** The task has done its work. */
-export const recordCompletion = (history: TaskHistory, container: ObservedContainer): TaskHistory => ({
+export const recordCompletion = (
+  history: TaskHistory,
+  container: ObservedContainer,
+): TaskHistory => ({
   ...recordStart(withoutRun(history)),
   failures: 0,
   lastExit: exitKey(container),
@@ -136,7 +150,11 @@ export const recordFailure = (
   }
 }
 
-export const recordImageFailure = (history: TaskHistory, reason: string, { now, random }: BackoffClock): TaskHistory => {
+export const recordImageFailure = (
+  history: TaskHistory,
+  reason: string,
+  { now, random }: BackoffClock,
+): TaskHistory => {
   const { failures } = history.image
   const notBefore = now + backoffMs(failures, IMAGE_BACKOFF, random)
   return {
@@ -152,7 +170,8 @@ export const recordImageReady = (history: TaskHistory, isReady = true): TaskHist
 })
 
 /** Whether the current run has lasted long enough to count as up. */
-export const hasSettled = ({ run }: TaskHistory, now: number): boolean => run !== undefined && now >= run.upAt
+export const hasSettled = ({ run }: TaskHistory, now: number): boolean =>
+  run !== undefined && now >= run.upAt
 
 /** The container has started, if only for a moment. */
 const recordStart = (history: TaskHistory): TaskHistory => ({
@@ -166,4 +185,5 @@ const exitKey = ({ id, finishedAt }: ObservedContainer): string => `${id} ${fini
 
 const withoutRun = ({ run: _, ...history }: TaskHistory): TaskHistory => history
 
-const clamp = (value: number, low: number, high: number): number => Math.min(high, Math.max(low, value))
+const clamp = (value: number, low: number, high: number): number =>
+  Math.min(high, Math.max(low, value))

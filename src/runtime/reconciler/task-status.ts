@@ -35,7 +35,11 @@ export const createStatusTracker = (log: Logger, now: () => number) => {
   }
 }
 
-export const toTaskStatus = (result: TaskResult, now: number, previous?: TaskStatus): TaskStatus => {
+export const toTaskStatus = (
+  result: TaskResult,
+  now: number,
+  previous?: TaskStatus,
+): TaskStatus => {
   const { task, history, decision, warnings, lastLines } = result
   const reason = findLastReason(result)
   const health = toHealthStatus(result)
@@ -55,14 +59,20 @@ export const toTaskStatus = (result: TaskResult, now: number, previous?: TaskSta
   }
 }
 
-const findLastReason = ({ history, decision: { state, container } }: PlannedTask): string | undefined => {
+const findLastReason = ({
+  history,
+  decision: { state, container },
+}: PlannedTask): string | undefined => {
   if (state === 'stopped') return 'stopped manually'
   // Only the engine knows about an exit from before this agent started.
   const finished = state === 'done' || state === 'failed' ? container : undefined
   return history.image.reason ?? history.reason ?? (finished && exitReason(finished))
 }
 
-const toHealthStatus = ({ history, decision: { state, container } }: PlannedTask): TaskStatus['health'] => {
+const toHealthStatus = ({
+  history,
+  decision: { state, container },
+}: PlannedTask): TaskStatus['health'] => {
   if (state !== 'running' || !container?.health || !history.health) return undefined
   // After a successful startup probe it gets connections, while the engine still says `starting`.
   const status = isHealthy(container, history) ? 'healthy' : history.health.status
@@ -70,7 +80,11 @@ const toHealthStatus = ({ history, decision: { state, container } }: PlannedTask
   return { status, since: toIso(history.health.since), ...(output !== '' && { output }) }
 }
 
-const stateSince = ({ state, container }: TaskDecision, now: number, previous?: TaskStatus): string => {
+const stateSince = (
+  { state, container }: TaskDecision,
+  now: number,
+  previous?: TaskStatus,
+): string => {
   if (state === 'running' && container) return toIso(container.startedAt)
   return previous?.state === state ? previous.since : toIso(now)
 }

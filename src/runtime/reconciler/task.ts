@@ -2,7 +2,12 @@
 // service. It holds everything that the reconciler needs, so the reconciler never asks which it is.
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { ContainerCreate, ContainerInspect } from '../../drivers/docker/container-types.ts'
-import type { ChildDependency, ChildSettings, RestartPolicy, UnhealthyRestarts } from '../../spec/types.ts'
+import type {
+  ChildDependency,
+  ChildSettings,
+  RestartPolicy,
+  UnhealthyRestarts,
+} from '../../spec/types.ts'
 
 export type Task = {
   /** The value of its containers' label: a child's name, or a replica's id. */
@@ -40,21 +45,22 @@ export type DesiredContainer = {
   networks?: readonly { name: string; aliases: readonly string[] }[]
 }
 
-export type TaskDependency = {
+export type TaskDependency = DependencyTarget & {
   /**
    * - `first-start`: blocks the task until it has run once under this agent.
    * - `every-start`: blocks every create and start.
    * - `create`: is the reason why `desired` is absent. An existing container may still start.
    */
   blocks: 'first-start' | 'every-start' | 'create'
-} & (
+}
+
+type DependencyTarget =
   /** Another task must meet the condition. */
   | { type: 'task'; taskId: string; condition: ChildDependency['condition'] }
   /** Earlier tasks in the list start first, unless they cannot start now. */
   | { type: 'start-order' }
   /** Something that only the task's source can judge. It is listed for as long as it is unmet. */
   | { type: 'external'; description: string }
-)
 
 /** The node on whose behalf tasks run. */
 export type TaskOwner = {

@@ -14,7 +14,10 @@ export type TrackedTask = {
 }
 
 /** Of a task's containers, prefers one that is up, then one with the desired spec, then the oldest. */
-export const primaryContainer = ({ task: { desired }, containers }: Pick<TrackedTask, 'task' | 'containers'>): ObservedContainer | undefined =>
+export const primaryContainer = ({
+  task: { desired },
+  containers,
+}: Pick<TrackedTask, 'task' | 'containers'>): ObservedContainer | undefined =>
   [...containers].sort(
     (a, b) =>
       Number(isUp(b)) - Number(isUp(a)) ||
@@ -23,7 +26,11 @@ export const primaryContainer = ({ task: { desired }, containers }: Pick<Tracked
   )[0]
 
 /** Whether the container need not be replaced. */
-export const isUpToDate = (task: Task, container: ObservedContainer, downtimeEndedAt: number): boolean => {
+export const isUpToDate = (
+  task: Task,
+  container: ObservedContainer,
+  downtimeEndedAt: number,
+): boolean => {
   if (container.status === 'dead') return false
   if (!task.desired) return true
   if (container.specHash !== task.desired.specHash) return false
@@ -33,4 +40,6 @@ export const isUpToDate = (task: Task, container: ObservedContainer, downtimeEnd
 
 /** Whether the task's image name now resolves to another image than the container was created from. */
 export const hasNewImage = (task: Task, container: ObservedContainer): boolean =>
-  task.imageId !== undefined && container.imageId !== undefined && task.imageId !== container.imageId
+  task.imageId !== undefined &&
+  container.imageId !== undefined &&
+  task.imageId !== container.imageId

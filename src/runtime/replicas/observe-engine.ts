@@ -32,7 +32,8 @@ export const createEngineCache = (docker: Pick<RuntimeDocker, 'listVolumes' | 'i
   let data: { readAt: number; containerIds: readonly string[]; value: string[] } | undefined
   let images: { readAt: number; value: LocalImageNames } | undefined
   let invalidatedAt = 0
-  const isFresh = ({ readAt }: { readAt: number }): boolean => performance.now() - readAt < CACHE_TTL_MS
+  const isFresh = ({ readAt }: { readAt: number }): boolean =>
+    performance.now() - readAt < CACHE_TTL_MS
   return {
     /** `containerIds` are those just observed. A container that is gone may have left a volume. */
     data: async (containerIds: readonly string[]): Promise<string[]> => {
@@ -48,7 +49,9 @@ export const createEngineCache = (docker: Pick<RuntimeDocker, 'listVolumes' | 'i
       invalidatedAt = performance.now()
     },
     images: async (assignments: HostAssignments): Promise<LocalImageNames> => {
-      const hasAll = assignmentsNeedingImages(assignments).every(({ spec }) => images?.value.has(spec.version))
+      const hasAll = assignmentsNeedingImages(assignments).every(({ spec }) =>
+        images?.value.has(spec.version),
+      )
       if (!images || !hasAll || !isFresh(images)) {
         images = { readAt: performance.now(), value: await findLocalImages(docker, assignments) }
       }
@@ -60,14 +63,19 @@ export const createEngineCache = (docker: Pick<RuntimeDocker, 'listVolumes' | 'i
 /** The names of the named volumes, and the keys of the replicas that have left an anonymous one. */
 const listData = async (docker: Pick<RuntimeDocker, 'listVolumes'>): Promise<string[]> => {
   const volumes = await docker.listVolumes()
-  const named = volumes.filter(({ Name, Labels }) => !isAnonymousVolume(Name) && !Labels[LABEL.left])
+  const named = volumes.filter(
+    ({ Name, Labels }) => !isAnonymousVolume(Name) && !Labels[LABEL.left],
+  )
   const replicaKeys = findLeftoverVolumes(volumes).flatMap(({ child }) =>
     child?.includes('/') ? replicaKey(parseReplicaId(child)) : [],
   )
   return [...new Set([...named.map(({ Name }) => Name), ...replicaKeys])].sort()
 }
 
-const findLocalImages = async (docker: Pick<RuntimeDocker, 'inspectImage'>, assignments: HostAssignments): Promise<LocalImageNames> => {
+const findLocalImages = async (
+  docker: Pick<RuntimeDocker, 'inspectImage'>,
+  assignments: HostAssignments,
+): Promise<LocalImageNames> => {
   const lookups = new Map<string, Promise<string | undefined>>()
   const entries = assignmentsNeedingImages(assignments).map(async ({ spec }) => {
     const key = `${spec.image} ${spec.image_id}`

@@ -30,7 +30,15 @@ const PORT_CONFLICT = /port is already allocated|address already in use/i
 
 export const toObservedReplica = (
   result: PlannedTask & { status: TaskStatus },
-  { container, isReady, image }: { container: ContainerInspect | undefined; isReady: boolean; image: ImageFetchProgress | undefined },
+  {
+    container,
+    isReady,
+    image,
+  }: {
+    container: ContainerInspect | undefined
+    isReady: boolean
+    image: ImageFetchProgress | undefined
+  },
 ): ObservedReplica => {
   const failure = image?.isStuck ? `could not get ${image.description}` : findFailure(result)
   return {
@@ -43,7 +51,11 @@ export const toObservedReplica = (
 }
 
 /** Undefined if the replica is running, or may be soon. */
-const findFailure = ({ task, history, decision: { state, container } }: PlannedTask): string | undefined => {
+const findFailure = ({
+  task,
+  history,
+  decision: { state, container },
+}: PlannedTask): string | undefined => {
   const { reason, failures, image } = history
   if (image.failures > 0) return image.reason
   if (state === 'failed' || failures >= MAX_FAILURES) return reason

@@ -27,7 +27,11 @@ const PROBE_INTERVAL_MS = 100
 const CONNECT_TIMEOUT_MS = 1_000
 
 /** Whether a container may get connections, or has completed. */
-export const isReady = (container: ObservedContainer, memory: ReconcilerMemory, now: number): boolean => {
+export const isReady = (
+  container: ObservedContainer,
+  memory: ReconcilerMemory,
+  now: number,
+): boolean => {
   const history = getHistory(memory, container.taskId)
   const finalState = memory.finalStates.get(container.id)
   if (finalState?.finishedAt === container.finishedAt) return finalState.state === 'done'
@@ -44,10 +48,16 @@ export const containerAddress = (
   return NetworkSettings.Networks[REPLICA_NETWORK]?.IPAddress || undefined
 }
 
-export const needsPortProbe = ({ taskId, status, health }: ObservedContainer, memory: ReconcilerMemory): boolean =>
-  status === 'running' && !health && !getHistory(memory, taskId).run?.hasPassedProbe
+export const needsPortProbe = (
+  { taskId, status, health }: ObservedContainer,
+  memory: ReconcilerMemory,
+): boolean => status === 'running' && !health && !getHistory(memory, taskId).run?.hasPassedProbe
 
-export const toPortProbe = (container: ObservedContainer, { spec }: Replica, address: string | undefined): PortProbe => {
+export const toPortProbe = (
+  container: ObservedContainer,
+  { spec }: Replica,
+  address: string | undefined,
+): PortProbe => {
   const hasDeclaredPorts = spec.listens.length > 0
   const ports = hasDeclaredPorts ? spec.listens : spec.exposes
   return {
@@ -57,7 +67,11 @@ export const toPortProbe = (container: ObservedContainer, { spec }: Replica, add
   }
 }
 
-export const createPortProbes = ({ canConnect, onReady, signal }: {
+export const createPortProbes = ({
+  canConnect,
+  onReady,
+  signal,
+}: {
   canConnect(address: string, timeoutMs: number, signal: AbortSignal): Promise<boolean>
   onReady(container: ObservedContainer): void
   signal: AbortSignal
@@ -65,7 +79,9 @@ export const createPortProbes = ({ canConnect, onReady, signal }: {
   const jobs = createKeyedJobs<PortProbe>(async ({ container, addresses, timeoutMs }, stop) => {
     const deadline = performance.now() + timeoutMs
     while (!stop.aborted) {
-      const answers = await Promise.all(addresses.map((address) => canConnect(address, CONNECT_TIMEOUT_MS, stop)))
+      const answers = await Promise.all(
+        addresses.map((address) => canConnect(address, CONNECT_TIMEOUT_MS, stop)),
+      )
       if (stop.aborted) return
       const hasGivenUp = addresses.length === 0 || performance.now() > deadline
       if (answers.includes(true) || hasGivenUp) return onReady(container)
@@ -75,6 +91,7 @@ export const createPortProbes = ({ canConnect, onReady, signal }: {
 
   return {
     /** Runs these probes and cancels all others. */
-    sync: (probes: readonly PortProbe[]): void => jobs.sync(new Map(probes.map((probe) => [runKey(probe.container), probe]))),
+    sync: (probes: readonly PortProbe[]): void =>
+      jobs.sync(new Map(probes.map((probe) => [runKey(probe.container), probe]))),
   }
 }

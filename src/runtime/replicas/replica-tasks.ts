@@ -30,7 +30,8 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     // An old version is restarted regardless of what its successor waits for.
     dependencies: intent === 'run' ? toDependencies(replica, context) : [],
     restart: intent === 'drain' ? { policy: 'no' } : spec.restart,
-    restartUnhealthy: service === PORT_PUBLISHER ? { ...RESTART_UNHEALTHY, times: 0 } : RESTART_UNHEALTHY,
+    restartUnhealthy:
+      service === PORT_PUBLISHER ? { ...RESTART_UNHEALTHY, times: 0 } : RESTART_UNHEALTHY,
     sharesNodeNetwork: false,
     persistsManualStop: true,
     files: async () =>

@@ -44,10 +44,18 @@ export type RolloutPlan = {
 }
 
 /** One slot of a service, with the containers that it has on this host. */
-type SlotState = { slot: ReplicaSlot; assignment: ServiceAssignment; containers: readonly ObservedContainer[] }
+type SlotState = {
+  slot: ReplicaSlot
+  assignment: ServiceAssignment
+  containers: readonly ObservedContainer[]
+}
 
 /** What one rule contributes to the plan. */
-type RolloutDecision = { replica?: Replica; draining?: [containerId: string, since: number]; wakeAt?: number }
+type RolloutDecision = {
+  replica?: Replica
+  draining?: [containerId: string, since: number]
+  wakeAt?: number
+}
 
 /** The longest wait for open connections. Those of a connection pool never close. */
 const MAX_CONNECTION_WAIT_MS = 10_000
@@ -65,11 +73,14 @@ export const parseReplicaId = (id: string): ReplicaSlot => {
 }
 
 /** The key by which all hosts know a replica: `shop/web/2`. */
-export const replicaKey = ({ project, service, number }: ReplicaSlot): string => `${project}/${service}/${number}`
+export const replicaKey = ({ project, service, number }: ReplicaSlot): string =>
+  `${project}/${service}/${number}`
 
 export const planRollout = (assignments: HostAssignments, input: RolloutInput): RolloutPlan => {
   const decisions = listSlots(assignments, input.containers).flatMap((state) =>
-    state.assignment.numbers.includes(state.slot.number) ? updateSlot(state, input) : retireSlot(state, input),
+    state.assignment.numbers.includes(state.slot.number)
+      ? updateSlot(state, input)
+      : retireSlot(state, input),
   )
   return {
     replicas: decisions.flatMap(({ replica }) => replica ?? []),
@@ -79,30 +90,50 @@ export const planRollout = (assignments: HostAssignments, input: RolloutInput): 
 }
 
 /** Every slot that is assigned here or still has a container here. */
-const listSlots = (assignments: HostAssignments, containers: readonly ObservedContainer[]): SlotState[] => {
-  const located = containers.map((container) => ({ container, ...parseReplicaId(container.taskId) }))
+const listSlots = (
+  assignments: HostAssignments,
+  containers: readonly ObservedContainer[],
+): SlotState[] => {
+  const located = containers.map((container) => ({
+    container,
+    ...parseReplicaId(container.taskId),
+  }))
   return Object.entries(assignments).flatMap(([project, { services }]) =>
     Object.entries(services).flatMap(([service, assignment]) => {
-      const existing = located.filter((entry) => entry.project === project && entry.service === service)
+      const existing = located.filter(
+        (entry) => entry.project === project && entry.service === service,
+      )
       const numbers = new Set([...assignment.numbers, ...existing.map(({ number }) => number)])
-      return [...numbers].sort((a, b) => a - b).map((number) => ({
-        slot: { project, service, number },
-        assignment,
-        containers: existing.filter((entry) => entry.number === number).map(({ container }) => container),
-      }))
+      return [...numbers]
+        .sort((a, b) => a - b)
+        .map((number) => ({
+          slot: { project, service, number },
+          assignment,
+          containers: existing
+            .filter((entry) => entry.number === number)
+            .map(({ container }) => container),
+        }))
     }),
   )
 }
 
 /** An assigned slot runs the current version as soon as it may, and then retires the older ones. */
 const updateSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] => {
-  const { slot, assignment: { spec }, containers } = state
+  const {
+    slot,
+    assignment: { spec },
+    containers,
+  } = state
   const id = replicaId(slot, spec)
-  const successor = containers.find(({ taskId, specHash }) => taskId === id && specHash === spec.version)
+  const successor = containers.find(
+    ({ taskId, specHash }) => taskId === id && specHash === spec.version,
+  )
   const isSuccessorReady = successor !== undefined && input.isReady(successor)
   const keepUntilReplaced = (container: ObservedContainer): RolloutDecision =>
     // A container that has begun to drain never returns to service, even if its successor fails.
-    isSuccessorReady || input.draining.has(container.id) ? drain(state, container, input.drainMs, input) : keep(state, container)
+    isSuccessorReady || input.draining.has(container.id)
+      ? drain(state, container, input.drainMs, input)
+      : keep(state, container)
 
   if (!successor && mustWaitForTurn(state)) return containers.map(keepUntilReplaced)
   const predecessors = containers.filter(({ taskId }) => taskId !== id)
@@ -122,9 +153,13 @@ const retireSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
 }
 
 /** A deleted service has no clients to wait for, and one that must run only once may not linger. */
-const mustStopAtOnce = ({ ends, spec }: ServiceAssignment): boolean => ends !== undefined || spec.placement.is_once
+const mustStopAtOnce = ({ ends, spec }: ServiceAssignment): boolean =>
+  ends !== undefined || spec.placement.is_once
 
-const keep = ({ slot, assignment: { spec } }: SlotState, { taskId }: ObservedContainer): RolloutDecision => ({
+const keep = (
+  { slot, assignment: { spec } }: SlotState,
+  { taskId }: ObservedContainer,
+): RolloutDecision => ({
   replica: { ...slot, id: taskId, spec, intent: 'keep' },
 })
 
@@ -139,8 +174,10 @@ const drain = (
   const draining: RolloutDecision['draining'] = [container.id, since]
   const elapsedMs = input.now - since
   const isWithinDrainTime = elapsedMs < drainMs
-  const awaitsConnections = drainMs > 0 && elapsedMs < MAX_CONNECTION_WAIT_MS && input.hasConnections(container)
-  if (container.status !== 'running' || !(isWithinDrainTime || awaitsConnections)) return { draining }
+  const awaitsConnections =
+    drainMs > 0 && elapsedMs < MAX_CONNECTION_WAIT_MS && input.hasConnections(container)
+  if (container.status !== 'running' || !(isWithinDrainTime || awaitsConnections))
+    return { draining }
   return {
     replica: { ...slot, id: container.taskId, spec, intent: 'drain' },
     draining,

@@ -5,80 +5,86 @@ import type { ObservedReplicas } from './observed-replicas.ts'
 import { PORT_PUBLISHER } from './published-ports.ts'
 import { containerAddress } from './readiness.ts'
 
-/** The forwarder of another host on which a service runs, and how many replicas are ready there. */
+/** The proxy of another host that runs a service, and the number of replicas that are ready there. */
 export type RemoteReplicas = { id: string; ip: string; port: number; ready: number }
 
-/** Nobody answers there: connections are kept for a while, until there is a container again. */
-const NOBODY: Backend = { id: '', ip: '127.0.0.1', port: 1, isRemoteProxy: false }
+type BackendCandidate = { backend: Backend; isReady: boolean }
+
+/** Nothing listens here, so the proxy holds connections for a while until there is a container again. */
+const PLACEHOLDER_BACKEND: Backend = { id: '', ip: '127.0.0.1', port: 1, isRemoteProxy: false }
 
 export const serviceAddressKey = (project: string, service: string): string =>
   `${service}.${project}`
 
-/**
- * Where the address of each service leads: to the replicas that are ready, on any host. While none is, to those that run, for
- * a program may answer before its health check says so.
- */
+/** Routes the virtual address of each service to its replicas on all hosts. */
 export const serviceEndpoints = (
-  projects: HostAssignments,
+  assignments: HostAssignments,
   addresses: Readonly<Record<string, string>>,
   {
-    sight,
+    observed,
     gateway,
-    elsewhere,
+    remoteBackends,
   }: {
-    sight: ObservedReplicas
+    observed: ObservedReplicas
     gateway: string
-    elsewhere: ReadonlyMap<string, readonly RemoteReplicas[]>
+    remoteBackends: ReadonlyMap<string, readonly RemoteReplicas[]>
   },
 ): ProxyRoute[] =>
-  Object.entries(projects).flatMap(([project, { services }]) =>
+  Object.entries(assignments).flatMap(([project, { services }]) =>
     Object.keys(services).flatMap((service) => {
-      const virtualAddress = addresses[serviceAddressKey(project, service)]
+      const key = serviceAddressKey(project, service)
+      const virtualAddress = addresses[key]
       if (virtualAddress === undefined || service === PORT_PUBLISHER) return []
-      const found = sight.rollout.replicas.flatMap((replica) => {
-        const seen = sight.replicas.get(replica.id)
-        const isOurs = replica.project === project && replica.service === service
-        const ip = seen?.container && containerAddress(seen.container, gateway)
-        if (!isOurs || !seen?.container?.State.Running || ip === undefined) return []
-        const target: Backend = { id: replica.id, ip, isRemoteProxy: false }
-        return [{ target, isReady: seen.isReady && replica.as !== 'drain' }]
-      })
-      const far = (elsewhere.get(`${project}/${service}`) ?? []).map(({ ready, ...place }) => ({
-        target: { ...place, isRemoteProxy: true, weight: Math.max(1, ready) },
-        isReady: ready > 0,
-      }))
-      const served = {
-        id: stableHash(serviceAddressKey(project, service)),
-        localBackends: best(found),
+      const local = findLocalCandidates(observed, { project, service, gateway })
+      const remote = (remoteBackends.get(`${project}/${service}`) ?? []).map(toRemoteCandidate)
+      return {
+        virtualAddress,
+        backends: selectBackends([...local, ...remote]),
+        ports: new Map(),
+        service: { id: stableHash(key), localBackends: selectBackends(local) },
       }
-      return [
-        { virtualAddress, backends: best([...found, ...far]), ports: new Map(), service: served },
-      ]
     }),
   )
 
-const best = (all: readonly { target: Backend; isReady: boolean }[]): Backend[] => {
-  const ready = all.filter(({ isReady }) => isReady)
-  return all.length === 0 ? [NOBODY] : (ready.length > 0 ? ready : all).map(({ target }) => target)
-}
-
-/** For the time before anything is known: connections to all addresses wait. */
-export const pendingEndpoints = (addresses: Readonly<Record<string, string>>): ProxyRoute[] =>
-  Object.entries(addresses).map(([key, virtualAddress]) => {
-    return {
-      virtualAddress,
-      backends: [NOBODY],
-      ports: new Map(),
-      service: { id: stableHash(key), localBackends: [NOBODY] },
-    }
+const findLocalCandidates = (
+  { rollout, replicas }: ObservedReplicas,
+  { project, service, gateway }: { project: string; service: string; gateway: string },
+): BackendCandidate[] =>
+  rollout.replicas.flatMap(({ id, intent, ...slot }) => {
+    if (slot.project !== project || slot.service !== service) return []
+    const { container, isReady = false } = replicas.get(id) ?? {}
+    const ip = container?.State.Running ? containerAddress(container, gateway) : undefined
+    if (ip === undefined) return []
+    return { backend: { id, ip, isRemoteProxy: false }, isReady: isReady && intent !== 'drain' }
   })
 
-/** Lines of a hosts file with the names of services, as replicas ask for them. */
+const toRemoteCandidate = ({ ready, ...proxy }: RemoteReplicas): BackendCandidate => ({
+  backend: { ...proxy, isRemoteProxy: true, weight: Math.max(1, ready) },
+  isReady: ready > 0,
+})
+
+/** Prefers ready replicas, but falls back to running ones: a program may answer before its health check passes. */
+const selectBackends = (candidates: readonly BackendCandidate[]): Backend[] => {
+  if (candidates.length === 0) return [PLACEHOLDER_BACKEND]
+  const ready = candidates.filter(({ isReady }) => isReady)
+  return (ready.length > 0 ? ready : candidates).map(({ backend }) => backend)
+}
+
+/** The routes before the first observation, which make connections to every address wait. */
+export const pendingEndpoints = (addresses: Readonly<Record<string, string>>): ProxyRoute[] =>
+  Object.entries(addresses).map(([key, virtualAddress]) => ({
+    virtualAddress,
+    backends: [PLACEHOLDER_BACKEND],
+    ports: new Map(),
+    service: { id: stableHash(key), localBackends: [PLACEHOLDER_BACKEND] },
+  }))
+
+/** Formats hosts file lines with the names by which replicas look up services. */
 export const formatServiceNames = (
-  projects: HostAssignments,
+  assignments: HostAssignments,
   addresses: Readonly<Record<string, string>>,
 ): string =>
-  Object.entries(projects)
+  Object.entries(assignments)
     .flatMap(([project, { services }]) =>
       Object.entries(services).flatMap(([service, { spec }]) => {
         const address = addresses[serviceAddressKey(project, service)]

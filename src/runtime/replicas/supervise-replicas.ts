@@ -6,16 +6,41 @@ import type { Logger } from '../../lib/log.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
-import { createImageFetcher, type ImageFetcherOptions, type ImageFetchProgress } from '../images/image-fetcher.ts'
+import {
+  createImageFetcher,
+  type ImageFetcherOptions,
+  type ImageFetchProgress,
+} from '../images/image-fetcher.ts'
 import { LABEL } from '../labels.ts'
 import { type ObservedContainer, toObservedContainer } from '../observed-container.ts'
-import { createReconciler, type DesiredTasks, type PassResult, type ReconcilerHandle, type TaskSource } from '../reconciler/reconciler.ts'
+import {
+  createReconciler,
+  type DesiredTasks,
+  type PassResult,
+  type ReconcilerHandle,
+  type TaskSource,
+} from '../reconciler/reconciler.ts'
 import { createStatusTracker } from '../reconciler/task-status.ts'
 import { swarmTaskSlot } from '../swarm-task.ts'
 import type { HostAssignments } from './assignments.ts'
-import { assignmentsNeedingImages, createEngineCache, type EngineCache, inspectReplicas } from './observe-engine.ts'
-import { type ObservedReplica, type ObservedReplicas, toObservedReplica } from './observed-replicas.ts'
-import { containerAddress, createPortProbes, isReady, needsPortProbe, toPortProbe } from './readiness.ts'
+import {
+  assignmentsNeedingImages,
+  createEngineCache,
+  type EngineCache,
+  inspectReplicas,
+} from './observe-engine.ts'
+import {
+  type ObservedReplica,
+  type ObservedReplicas,
+  toObservedReplica,
+} from './observed-replicas.ts'
+import {
+  containerAddress,
+  createPortProbes,
+  isReady,
+  needsPortProbe,
+  toPortProbe,
+} from './readiness.ts'
 import { HOST_VOLUME_SCOPE, replicaName } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
 import { parseReplicaId, planRollout, type Replica, type RolloutPlan } from './rollout.ts'
@@ -23,13 +48,13 @@ import { parseReplicaId, planRollout, type Replica, type RolloutPlan } from './r
 export type SuperviseReplicasOptions = {
   docker: RuntimeDocker & ImageFetcherOptions['docker']
   /** The engines of the other live hosts, from which images can be copied. */
-  others: ImageFetcherOptions['remoteEngines']
+  remoteEngines: ImageFetcherOptions['remoteEngines']
   /** The container of the host's node. */
-  own: ContainerInspect
+  node: ContainerInspect
   /** Containers that exited before this time, in Unix ms, did so because the engine stopped. */
   engineDownUntil: number
   /** What must run here, given the containers and the data on this host. */
-  projects(containers: readonly ObservedContainer[], data: readonly string[]): HostAssignments
+  assignments(containers: readonly ObservedContainer[], data: readonly string[]): HostAssignments
   /** The DNS server of the replicas. */
   dns: string
   /** The host's address on the replicas' network. */
@@ -39,8 +64,8 @@ export type SuperviseReplicasOptions = {
   /** The addresses to which the proxy has open or very recent connections. */
   usedAddresses(): Promise<ReadonlySet<string>>
   /** Where the replicas that have finished are saved for the next start of the node. */
-  endsFile: string
-  answers(address: string, timeoutMs: number, signal: AbortSignal): Promise<boolean>
+  finalStatesFile: string
+  canConnect(address: string, timeoutMs: number, signal: AbortSignal): Promise<boolean>
   onObserved(observed: ObservedReplicas): void
   log: Logger
   signal: AbortSignal
@@ -57,12 +82,13 @@ type HostObservation = {
   usedAddresses: ReadonlySet<string> | undefined
 }
 
-type DesiredReplicas = DesiredTasks & Pick<HostObservation, 'inspects'> & {
-  rollout: RolloutPlan
-  /** By replica id. */
-  replicas: ReadonlyMap<string, Replica>
-  fetching: ReadonlyMap<string, ImageFetchProgress>
-}
+type DesiredReplicas = DesiredTasks &
+  Pick<HostObservation, 'inspects'> & {
+    rollout: RolloutPlan
+    /** By replica id. */
+    replicas: ReadonlyMap<string, Replica>
+    fetching: ReadonlyMap<string, ImageFetchProgress>
+  }
 
 /** Docker events trigger a pass for every change, so this only covers lost events. */
 const RESYNC_MS = 60_000
@@ -74,7 +100,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     docker,
     label: LABEL.replica,
     resyncMs: RESYNC_MS,
-    finalStatesFile: options.endsFile,
+    finalStatesFile: options.finalStatesFile,
     log,
     signal,
   })
@@ -96,25 +122,44 @@ const createReplicaSource = (
   reconciler: ReconcilerHandle,
   cache: EngineCache,
 ): TaskSource<HostObservation, DesiredReplicas> => {
-  const { docker, own: node, dns, gateway, drainMs, log, signal } = options
+  const { docker, node, dns, gateway, drainMs, log, signal } = options
   const { memory, wake, onProbeSuccess } = reconciler
-  const fetcher = createImageFetcher({ docker, remoteEngines: options.others, onChange: wake, log, signal })
-  const portProbes = createPortProbes({ canConnect: options.answers, onReady: onProbeSuccess, signal })
+  const fetcher = createImageFetcher({
+    docker,
+    remoteEngines: options.remoteEngines,
+    onChange: wake,
+    log,
+    signal,
+  })
+  const portProbes = createPortProbes({
+    canConnect: options.canConnect,
+    onReady: onProbeSuccess,
+    signal,
+  })
   const statusTracker = createStatusTracker(log, monotonicNow)
-  const owner = { containerId: node.Id, volumeScope: swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE }
+  const owner = {
+    containerId: node.Id,
+    volumeScope: swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE,
+  }
   let previous: RolloutPlan = { replicas: [], draining: new Map(), wakeAt: 0 }
   let previousReadyIds = ''
 
-  const isContainerReady = (container: ObservedContainer) => isReady(container, memory, monotonicNow())
+  const isContainerReady = (container: ObservedContainer) =>
+    isReady(container, memory, monotonicNow())
   const findAddress = (inspect?: ContainerInspect) => inspect && containerAddress(inspect, gateway)
 
   const observe = async (): Promise<HostObservation> => {
     const inspects = await inspectReplicas(docker)
     const containers = inspects.map(toObservedContainer)
-    const assignments = options.projects(containers, await cache.data(containers.map(({ id }) => id)))
+    const assignments = options.assignments(
+      containers,
+      await cache.data(containers.map(({ id }) => id)),
+    )
     return {
       inspects: new Map(inspects.map((inspect) => [inspect.Id, inspect])),
-      containers: containers.filter(({ taskId }) => Object.hasOwn(assignments, parseReplicaId(taskId).project)),
+      containers: containers.filter(({ taskId }) =>
+        Object.hasOwn(assignments, parseReplicaId(taskId).project),
+      ),
       assignments,
       images: await cache.images(assignments),
       usedAddresses: previous.draining.size > 0 ? await options.usedAddresses() : undefined,
@@ -126,7 +171,12 @@ const createReplicaSource = (
     return fetcher.sync(specs.filter(({ version }) => !images.has(version)))
   }
 
-  const advanceRollout = ({ assignments, containers, inspects, usedAddresses }: HostObservation): RolloutPlan => {
+  const advanceRollout = ({
+    assignments,
+    containers,
+    inspects,
+    usedAddresses,
+  }: HostObservation): RolloutPlan => {
     const rollout = planRollout(assignments, {
       containers,
       draining: previous.draining,
@@ -146,10 +196,26 @@ const createReplicaSource = (
     const fetching = fetchMissingImages(observation)
     const rollout = advanceRollout(observation)
     const takenNames = new Set(containers.map(({ name }) => name))
-    const context = { assignments, fetching, images, takenNames, dns, logConfig: options.logConfig() }
+    const context = {
+      assignments,
+      fetching,
+      images,
+      takenNames,
+      dns,
+      logConfig: options.logConfig(),
+    }
     const replicas = indexById(rollout.replicas)
     const tasks = [...replicas.values()].map((replica) => toReplicaTask(replica, context))
-    return { tasks, containers, owner, downtimeEndedAt: options.engineDownUntil, inspects, rollout, replicas, fetching }
+    return {
+      tasks,
+      containers,
+      owner,
+      downtimeEndedAt: options.engineDownUntil,
+      inspects,
+      rollout,
+      replicas,
+      fetching,
+    }
   }
 
   const probePorts = ({ containers, replicas, inspects }: DesiredReplicas): void =>
@@ -161,13 +227,21 @@ const createReplicaSource = (
       }),
     )
 
-  const publish = ({ rollout, replicas, inspects, fetching }: DesiredReplicas, { tasks }: PassResult, readyIds: readonly string[]): void => {
+  const publish = (
+    { rollout, replicas, inspects, fetching }: DesiredReplicas,
+    { tasks }: PassResult,
+    readyIds: readonly string[],
+  ): void => {
     const observed = new Map<string, ObservedReplica>()
     for (const result of statusTracker.update(tasks)) {
       const containerId = result.decision.container?.id ?? ''
       const replica = replicas.get(result.task.id)
       const image = replica && fetching.get(replica.spec.image_id)
-      const details = { container: inspects.get(containerId), isReady: readyIds.includes(containerId), image }
+      const details = {
+        container: inspects.get(containerId),
+        isReady: readyIds.includes(containerId),
+        image,
+      }
       observed.set(result.task.id, toObservedReplica(result, details))
     }
     const descriptions = [...fetching.values()].map(({ description }) => description)

@@ -5,14 +5,12 @@ import { toTaskStatus } from '../../../src/runtime/reconciler/task-status.ts'
 import { container } from '../../runtime/fixtures.ts'
 import { child, NOW, RUN } from '../../runtime/reconcile-input.ts'
 
-const context = { now: NOW, nodeContainer: 'web', stoppedByHand: false, warnings: [] }
-
 /** A child whose health check the engine has not completed yet. */
-const uncheckedChild = (isChecked: boolean) => {
-  const seen = container('a', { health: { status: 'starting', checkedAt: 0, output: '' } })
+const uncheckedChild = (hasPassedProbe: boolean) => {
+  const observed = container('a', { health: { status: 'starting', checkedAt: 0, output: '' } })
   const health = { status: 'starting' as const, since: 1, restarts: 0 }
-  const facts = child('a', { containers: [seen], history: { health, run: { ...RUN, isChecked } } })
-  return toTaskStatus(facts, { state: 'running', container: seen }, context)
+  const tracked = child('a', { containers: [observed], history: { health, run: { ...RUN, hasPassedProbe } } })
+  return toTaskStatus({ ...tracked, decision: { state: 'running', container: observed }, warnings: [] }, NOW)
 }
 
 test('a child whose health check has not succeeded yet is shown as starting', () => {
@@ -27,7 +25,7 @@ test('a child is shown as running as soon as it gets connections', () => {
 })
 
 test('the last line of a stopped child is not shown as the reason', () => {
-  const stopped = { ...context, stoppedByHand: true, lastLines: ['listening'] }
-  const status = toTaskStatus(child('a'), { state: 'stopped' }, stopped)
-  assert.equal(formatChildReason(status, NOW), 'stopped by hand')
+  const stopped = { decision: { state: 'stopped' as const }, warnings: [], lastLines: ['listening'] }
+  const status = toTaskStatus({ ...child('a'), ...stopped }, NOW)
+  assert.equal(formatChildReason(status, NOW), 'stopped manually')
 })

@@ -5,8 +5,8 @@ import { after, before, describe, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import {
   docker,
-  listChildren,
   inspectParentNode,
+  listChildren,
   listInterfaces,
   sleeper,
   startStandIn,

@@ -201,7 +201,10 @@ describe('of several children', () => {
 
   test('all that have lost the network of their node are reattached at once', () => {
     const stale = (name: string) =>
-      child(name, { containers: [container(name, { startedAt: 900 })], history: { hasStarted: true } })
+      child(name, {
+        containers: [container(name, { startedAt: 900 })],
+        history: { hasStarted: true },
+      })
     assert.deepEqual(formatPlan(reconcileInput([stale('a'), stale('b')])), [
       'a starting reattach',
       'b starting reattach',
@@ -227,7 +230,10 @@ describe('of several children', () => {
   })
 
   test('outdated duplicates are removed by the create step, not by steps of their own', () => {
-    const containers = [container('a', { specHash: 'old' }), container('a', { id: 'b', specHash: 'old' })]
+    const containers = [
+      container('a', { specHash: 'old' }),
+      container('a', { id: 'b', specHash: 'old' }),
+    ]
     const { steps } = plan(reconcileInput([child('a', { containers })]))
     assert.deepEqual(
       steps.map((step) => step.type === 'create' && step.replaces.length),

@@ -29,7 +29,10 @@ describe('the log reports', () => {
     const run = logged({})
     const first = logged({ state: 'backoff', last_reason: 'code 1' }, { failures: 1, delayMs: 100 })
     const runs = logged({ last_reason: 'code 1' }, { failures: 1, delayMs: 100 })
-    const second = logged({ state: 'backoff', last_reason: 'code 1' }, { failures: 2, delayMs: 200 })
+    const second = logged(
+      { state: 'backoff', last_reason: 'code 1' },
+      { failures: 2, delayMs: 200 },
+    )
     const other = logged({ state: 'backoff', last_reason: 'code 2' }, { failures: 3, delayMs: 400 })
     const slow = logged(
       { state: 'backoff', last_reason: 'code 2' },

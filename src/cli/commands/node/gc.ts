@@ -60,7 +60,7 @@ const collectContainers = async (
 ): Promise<CollectedContainer[]> => {
   // Skip orphans that another process is about to remove.
   const orphans = (await findOrphans(docker)).filter(
-    (orphan) => isSelected(orphan) && !orphan.isGoing,
+    (orphan) => isSelected(orphan) && !orphan.isBeingRemoved,
   )
   const helpers = (await findOrphanedHelpers(docker, Date.now() / 1000)).filter(isSelected)
   const failures = dryRun ? [] : await removeOrphans(docker, orphans, SILENT_LOG)
