@@ -9,8 +9,14 @@ import { child, NOW, RUN } from '../../runtime/reconcile-input.ts'
 const uncheckedChild = (hasPassedProbe: boolean) => {
   const observed = container('a', { health: { status: 'starting', checkedAt: 0, output: '' } })
   const health = { status: 'starting' as const, since: 1, restarts: 0 }
-  const tracked = child('a', { containers: [observed], history: { health, run: { ...RUN, hasPassedProbe } } })
-  return toTaskStatus({ ...tracked, decision: { state: 'running', container: observed }, warnings: [] }, NOW)
+  const tracked = child('a', {
+    containers: [observed],
+    history: { health, run: { ...RUN, hasPassedProbe } },
+  })
+  return toTaskStatus(
+    { ...tracked, decision: { state: 'running', container: observed }, warnings: [] },
+    NOW,
+  )
 }
 
 test('a child whose health check has not succeeded yet is shown as starting', () => {
@@ -25,7 +31,11 @@ test('a child is shown as running as soon as it gets connections', () => {
 })
 
 test('the last line of a stopped child is not shown as the reason', () => {
-  const stopped = { decision: { state: 'stopped' as const }, warnings: [], lastLines: ['listening'] }
+  const stopped = {
+    decision: { state: 'stopped' as const },
+    warnings: [],
+    lastLines: ['listening'],
+  }
   const status = toTaskStatus({ ...child('a'), ...stopped }, NOW)
   assert.equal(formatChildReason(status, NOW), 'stopped manually')
 })
