@@ -11,7 +11,7 @@ import { removeVolumeIfFree } from './remove-volume.ts'
 type FoundingKey = { cluster: string; role: string; scope: string }
 
 /** `stage` says how far the founding has come. */
-type FoundingMarker = FoundingKey & { name: string; stage: string }
+type FoundingMarker = FoundingKey & { name: string; stage: string; home: string }
 
 export const readFoundingMarker = async (
   docker: Pick<RuntimeDocker, 'listVolumes'>,
@@ -58,7 +58,14 @@ export const findFoundingMarkers = (volumes: readonly DockerVolume[]): FoundingM
       [LABEL.role]: role = '',
     } = Labels
     if (stage === undefined) return []
-    return { name, stage, cluster, role, scope: Labels[LABEL.nodeContainer] ?? '' }
+    return {
+      name,
+      stage,
+      cluster,
+      role,
+      scope: Labels[LABEL.nodeContainer] ?? '',
+      home: Labels[LABEL.nodeContainer] ?? '',
+    }
   })
 
 const markerName = ({ cluster, role, scope }: FoundingKey): string =>
