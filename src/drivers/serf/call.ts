@@ -3,49 +3,52 @@ import { endsConnection, type RpcChannel, toRefusalError } from './channel.ts'
 import type { SerfCommand } from './command.ts'
 import { SerfError } from './errors.ts'
 
-// A Serf that owes this many answers hangs: the connection is closed, so that they do not pile up.
+// A Serf that has left this many requests unanswered is hung. Closing stops them from piling up.
 const MAX_ABANDONED = 64
 
 /**
- * Sends one command and resolves with its answer. A time-out leaves the connection open: the late
- * answer is recognised by its Seq, read and thrown away, and other waiters and streams go on.
+ * Sends one command and resolves with its response. A timeout leaves the connection open: the late
+ * response is recognized by its Seq and discarded, and other requests and streams continue.
  */
 export const call = async <Request, Response>(
-  line: RpcChannel,
+  channel: RpcChannel,
   command: SerfCommand<Request, Response>,
   request: Request,
-  timeoutMs: number = line.timeoutMs + (command.slowMs ?? 0),
+  timeoutMs: number = channel.timeoutMs + (command.extraTimeoutMs ?? 0),
 ): Promise<Response> => {
-  line.assertOpen()
+  channel.assertOpen()
   const body = command.request?.(request)
-  const answer = deferred<Response>()
+  const result = deferred<Response>()
 
-  const seq = line.waiters.add((seq) => ({
-    wantsBody: (errorText) => command.response !== undefined && !endsConnection(errorText),
-    take: (errorText, body) => {
-      // First read, then remove: a malformed body must fail this waiter too.
+  const seq = channel.pending.add((seq) => ({
+    expectsBody: (errorText) => command.response !== undefined && !endsConnection(errorText),
+    onResponse: (errorText, body) => {
+      // Parse before removing, so that a malformed body fails this request too.
       const reply = body === undefined ? undefined : command.response?.(body)
-      line.waiters.remove(seq)
-      if (!errorText) return answer.resolve(reply as Response)
+      channel.pending.remove(seq)
+      if (!errorText) return result.resolve(reply as Response)
       const facts = body === undefined ? {} : command.facts?.(reply as Response, errorText)
-      const error = toRefusalError(command.name, errorText, { facts, heals: command.heals })
-      answer.reject(error)
-      if (endsConnection(errorText)) line.close(error)
+      const error = toRefusalError(command.name, errorText, {
+        facts,
+        isRetryable: command.isRetryable,
+      })
+      result.reject(error)
+      if (endsConnection(errorText)) channel.close(error)
     },
-    fail: (error, ours) => answer.reject(closedError(command, error, ours)),
+    onClose: (error, isLocalClose) => result.reject(closedError(command, error, isLocalClose)),
   }))
 
   const timer = setTimeout(() => {
-    answer.reject(
+    result.reject(
       new SerfError('timeout', `serf ${command.name}: no answer within ${timeoutMs} ms`),
     )
-    if (line.waiters.abandon(seq) >= MAX_ABANDONED) {
-      line.close(new SerfError('timeout', `serf has left ${MAX_ABANDONED} requests unanswered`))
+    if (channel.pending.abandon(seq) >= MAX_ABANDONED) {
+      channel.close(new SerfError('timeout', `serf has left ${MAX_ABANDONED} requests unanswered`))
     }
   }, timeoutMs)
   try {
-    line.send(command.name, seq, body)
-    return await answer.promise
+    channel.send(command.name, seq, body)
+    return await result.promise
   } finally {
     clearTimeout(timer)
   }
@@ -54,12 +57,12 @@ export const call = async <Request, Response>(
 const closedError = <Request, Response>(
   command: SerfCommand<Request, Response>,
   cause: SerfError,
-  ours: boolean,
+  isLocalClose: boolean,
 ): SerfError => {
-  const why = cause.code === 'closed' && !ours && command.closedBecause
+  const hint = cause.code === 'closed' && !isLocalClose && command.closeHint
   return new SerfError(
     cause.code,
-    `serf ${command.name}: ${cause.message}${why ? ` (${why})` : ''}`,
-    { cause, retryable: cause.retryable && !why },
+    `serf ${command.name}: ${cause.message}${hint ? ` (${hint})` : ''}`,
+    { cause, retryable: cause.retryable && !hint },
   )
 }

@@ -1,35 +1,46 @@
 import { DecodeError, Decoder, encode } from '@msgpack/msgpack'
 import { SerfError } from './errors.ts'
 
-/** What goes into a request: plain data, payloads as bytes. */
+/** Plain data, with payloads as bytes. */
 export type RequestBody = { readonly [field: string]: unknown }
 
-/** The header and, for commands that have one, the body: two msgpack values, no frame around. */
+/** The header and the optional body: two msgpack values, without framing. */
 export const encodeRequest = (command: string, seq: number, body?: RequestBody): Uint8Array => {
   const header = encode({ Command: command, Seq: seq })
   return body === undefined ? header : Buffer.concat([header, encode(body)])
 }
 
 /**
- * Every map key is decoded with this in front of it. Tags come from other members, so a key may
- * be `__proto__` (which the library refuses, and the connection would go with it) or
- * `constructor`.
+ * The decoder puts this before every map key. Tags come from other members, so a key may be
+ * `constructor` or `__proto__`, which the library would reject, closing the connection.
  */
 export const KEY_MARK = ':'
 
-const text = new TextDecoder('utf-8', { ignoreBOM: true })
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 
-/** Bad UTF-8 becomes U+FFFD: one member's name must not end the connection. */
-export const decodeText = (bytes: Uint8Array): string => text.decode(bytes)
+/** V8 builds a longer string as a rope, which is slower than the TextDecoder. */
+const MAX_FAST_PATH_BYTES = 12
 
-// A whole reply is held in memory. 32 MiB are some 40 000 members with all the tags Serf allows;
-// no single text or payload comes near 1 MiB.
+/** Invalid UTF-8 becomes U+FFFD: one member's name must not close the connection. */
+export const decodeText = (bytes: Uint8Array, start = 0, end = bytes.length): string => {
+  // Most keys and tags are short ASCII, for which a call of the TextDecoder costs more than a loop.
+  if (end - start <= MAX_FAST_PATH_BYTES) {
+    let text = ''
+    let index = start
+    for (; index < end && bytes[index]! < 0x80; index++) text += String.fromCharCode(bytes[index]!)
+    if (index === end) return text
+  }
+  return utf8.decode(bytes.subarray(start, end))
+}
+
+// A whole response is held in memory. 32 MiB fit about 40,000 members with the largest tags that
+// Serf allows, and no single string or payload comes near 1 MiB.
 const MAX_VALUE_BYTES = 32 * 2 ** 20
 const MAX_BYTES = 2 ** 20
 const MAX_ITEMS = 100_000
 
-const options = {
-  // Texts as bytes: builds of Serf with the old msgpack send payloads and addresses as `str`.
+const DECODER_OPTIONS = {
+  // Decode strings as bytes: Serf builds with the old msgpack send payloads and addresses as `str`.
   rawStrings: true,
   maxStrLength: MAX_BYTES,
   maxBinLength: MAX_BYTES,
@@ -39,32 +50,32 @@ const options = {
   keyDecoder: {
     canBeCached: () => true,
     decode: (bytes: Uint8Array, offset: number, length: number) =>
-      KEY_MARK + decodeText(bytes.subarray(offset, offset + length)),
+      KEY_MARK + decodeText(bytes, offset, offset + length),
   },
 }
 
 /**
- * The msgpack values in a stream of bytes cut anywhere. Texts and payloads are both views of
- * bytes (copy what you keep), map keys carry `KEY_MARK`. Throws SerfError `malformed` on what is
- * not msgpack or too large, and whatever `source` throws; a value cut off by the end is dropped.
+ * Decodes msgpack values from chunks that may be split anywhere. Strings and payloads are views of
+ * the input (copy what you keep), and map keys start with `KEY_MARK`. Throws SerfError `malformed` for
+ * invalid or oversized data, and rethrows errors of `source`. A truncated last value is dropped.
  */
 export async function* decodeValues(
   source: AsyncIterable<Uint8Array>,
   maxValueBytes = MAX_VALUE_BYTES,
 ): AsyncGenerator<unknown, void, undefined> {
-  let held = 0
-  const counted = async function* () {
+  let bufferedBytes = 0
+  const limitSize = async function* () {
     for await (const chunk of source) {
-      held += chunk.length
-      if (held > maxValueBytes) {
+      bufferedBytes += chunk.length
+      if (bufferedBytes > maxValueBytes) {
         throw new SerfError('malformed', `read from serf: a value over ${maxValueBytes} bytes`)
       }
       yield chunk
     }
   }
   try {
-    for await (const value of new Decoder(options).decodeStream(counted())) {
-      held = 0
+    for await (const value of new Decoder(DECODER_OPTIONS).decodeStream(limitSize())) {
+      bufferedBytes = 0
       yield value
     }
   } catch (error) {

@@ -4,44 +4,44 @@ import type { RpcChannel } from './channel.ts'
 import { decodeValues, encodeRequest } from './codec.ts'
 import { SerfError } from './errors.ts'
 import { PendingRequests } from './pending-requests.ts'
-import { asFields, countField, textField } from './wire-schema.ts'
+import { createParser, WireStringSchema, wireStruct, wireUint } from './wire-schema.ts'
 
-export type RpcConnectionOptions = {
+type RpcConnectionOptions = {
   host: string
   port: number
   timeoutMs: number
   signal?: AbortSignal
 }
 
-/** A TCP connection on which requests and answers find each other; nothing has been said yet. */
-export type RpcConnection = {
-  line: RpcChannel
-  /** Resolves when the connection is over: with the reason, or nothing when we closed it. */
+/** A TCP connection that matches responses to requests. The handshake is left to the caller. */
+type RpcConnection = {
+  channel: RpcChannel
+  /** Resolves when the connection has closed: with the reason, or with undefined if we closed it. */
   closed: Promise<SerfError | undefined>
   close: () => void
 }
 
-/** Connects; `signal` ends the attempt and, later, the connection. Throws SerfError `connect`. */
+/** `signal` aborts the attempt or, later, closes the connection. Throws SerfError `connect`. */
 export const openConnection = async (options: RpcConnectionOptions): Promise<RpcConnection> => {
   const socket = await openSocket(options)
-  const waiters = new PendingRequests()
+  const pending = new PendingRequests()
   const closed = deferred<SerfError | undefined>()
   let reason: SerfError | undefined
 
-  const end = (error: SerfError, ours: boolean) => {
+  const end = (error: SerfError, isLocalClose: boolean) => {
     if (reason) return
     reason = error
     options.signal?.removeEventListener('abort', close)
     socket.destroy()
-    waiters.close(error, ours)
-    closed.resolve(ours ? undefined : error)
+    pending.close(error, isLocalClose)
+    closed.resolve(isLocalClose ? undefined : error)
   }
   const close = () => end(new SerfError('closed', 'the connection was closed'), true)
   options.signal?.addEventListener('abort', close, { once: true })
   if (options.signal?.aborted) close()
 
-  const line: RpcChannel = {
-    waiters,
+  const channel: RpcChannel = {
+    pending,
     timeoutMs: options.timeoutMs,
     assertOpen: () => {
       if (reason) throw new SerfError('closed', 'serf connection is closed', { cause: reason })
@@ -49,7 +49,7 @@ export const openConnection = async (options: RpcConnectionOptions): Promise<Rpc
     send: (command, seq, body) => socket.write(encodeRequest(command, seq, body)),
     close: (error) => end(error, false),
   }
-  readAnswers(socket, waiters)
+  readResponses(socket, pending)
     .then(() => new SerfError('closed', 'serf closed the connection'))
     .catch((error: unknown) =>
       error instanceof SerfError
@@ -57,32 +57,34 @@ export const openConnection = async (options: RpcConnectionOptions): Promise<Rpc
         : new SerfError('closed', 'the connection broke', { cause: error }),
     )
     .then((error) => end(error, false))
-  return { line, closed: closed.promise, close }
+  return { channel, closed: closed.promise, close }
 }
 
-/** Hands every answer to its waiter and never waits for one; returns at the end of the stream. */
-const readAnswers = async (socket: Socket, waiters: PendingRequests): Promise<void> => {
-  let open: { seq: number; errorText: string } | undefined
+/** Dispatches each response to its pending request without blocking. Returns at the end of the stream. */
+const readResponses = async (socket: Socket, pending: PendingRequests): Promise<void> => {
+  let headerAwaitingBody: { seq: number; errorText: string } | undefined
   for await (const value of decodeValues(socket)) {
-    const header = open ?? readHeader(value)
-    const waiter = waiters.get(header.seq)
-    if (!waiter) {
-      throw new SerfError('malformed', `serf answered Seq ${header.seq}, which was never asked`)
+    const header = headerAwaitingBody ?? parseHeader(value)
+    const request = pending.get(header.seq)
+    if (!request) {
+      throw new SerfError('malformed', `serf responded to Seq ${header.seq}, which was never sent`)
     }
-    if (!open && waiter.wantsBody(header.errorText)) {
-      open = header
+    if (!headerAwaitingBody && request.expectsBody(header.errorText)) {
+      headerAwaitingBody = header
       continue
     }
-    waiter.take(header.errorText, open ? value : undefined)
-    open = undefined
+    request.onResponse(header.errorText, headerAwaitingBody ? value : undefined)
+    headerAwaitingBody = undefined
   }
 }
 
 // {Seq: uint64, Error: str}
-const readHeader = (value: unknown) => {
-  const fields = asFields(value, 'header')
-  return { seq: countField(fields, 'Seq'), errorText: textField(fields, 'Error') }
-}
+const parseHeader = createParser(
+  wireStruct({ Seq: wireUint(), Error: WireStringSchema }, (fields) => ({
+    seq: fields.Seq,
+    errorText: fields.Error,
+  })),
+)
 
 const openSocket = ({ host, port, timeoutMs, signal }: RpcConnectionOptions): Promise<Socket> =>
   new Promise((resolve, reject) => {
@@ -94,13 +96,13 @@ const openSocket = ({ host, port, timeoutMs, signal }: RpcConnectionOptions): Pr
     const fail = (cause: unknown) => {
       settle()
       socket.destroy()
-      const deed = `connect to serf at ${host}:${port}`
-      reject(new SerfError('connect', deed, { cause, facts: { host, port } }))
+      const message = `connect to serf at ${host}:${port}`
+      reject(new SerfError('connect', message, { cause, facts: { host, port } }))
     }
     const onAbort = () => fail(signal?.reason)
     const timer = setTimeout(() => fail(`no connection within ${timeoutMs} ms`), timeoutMs)
     signal?.addEventListener('abort', onAbort, { once: true })
-    // Stays for good: an error that comes after the read loop has ended must not end the process.
+    // Never removed: an error after the read loop has ended must not crash the process.
     socket.on('error', fail)
     socket.once('connect', () => {
       settle()

@@ -1,16 +1,16 @@
 import { SerfnodeError } from '../../lib/errors.ts'
 
 /**
- * - `connect`: no TCP connection to Serf's RPC (refused, unreachable, too slow)
- * - `auth`: Serf wants an auth key, or wants another one
- * - `closed`: the connection ended before the answer came, or had ended before the call
- * - `timeout`: no answer in time; the deed may still be done, or have been done
- * - `refused`: Serf answered with an error text, which stands in the message
- * - `malformed`: what came is not Serf's RPC; the connection is closed
+ * - `connect`: no TCP connection to Serf's RPC (refused, unreachable or timed out)
+ * - `auth`: Serf requires an auth key, or a different one
+ * - `closed`: the connection closed before the response, or before the call
+ * - `timeout`: no response in time; the command may still run, or may have run
+ * - `refused`: Serf responded with an error text, which is in the message
+ * - `malformed`: the data is not Serf's RPC; the connection is closed
  */
 export type SerfErrorCode = 'connect' | 'auth' | 'closed' | 'timeout' | 'refused' | 'malformed'
 
-const heals = new Set<SerfErrorCode>(['connect', 'closed', 'timeout'])
+const RETRYABLE = new Set<SerfErrorCode>(['connect', 'closed', 'timeout'])
 
 export class SerfError extends SerfnodeError<SerfErrorCode> {
   constructor(
@@ -18,6 +18,6 @@ export class SerfError extends SerfnodeError<SerfErrorCode> {
     message: string,
     options: { cause?: unknown; retryable?: boolean; facts?: Record<string, unknown> } = {},
   ) {
-    super(code, message, { retryable: heals.has(code), ...options })
+    super(code, message, { retryable: RETRYABLE.has(code), ...options })
   }
 }

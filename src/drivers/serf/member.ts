@@ -1,24 +1,24 @@
 import { formatIpBytes } from './address.ts'
-import { SerfError } from './errors.ts'
 import {
-  asFields,
-  asText,
-  bytesField,
-  countField,
-  listField,
-  mapField,
-  textField,
+  WireBytesSchema,
+  WireStringSchema,
+  wireEnum,
+  wireMap,
+  wireStruct,
+  wireUint,
 } from './wire-schema.ts'
 
-export type SerfMemberStatus = 'none' | 'alive' | 'leaving' | 'left' | 'failed'
+const STATUSES = ['none', 'alive', 'leaving', 'left', 'failed'] as const
 
-/** A member as Serf lists it. Every text here was chosen by that member: check before use. */
+export type SerfMemberStatus = (typeof STATUSES)[number]
+
+/** A member as Serf lists it. The member itself chose every string here, so validate before use. */
 export type SerfMember = {
   name: string
-  /** IPv4 or IPv6 as text; empty when the member sent something that is no address. */
+  /** An IPv4 or IPv6 address; empty if the member sent an invalid one. */
   addr: string
   port: number
-  /** Without a prototype; bytes that are no UTF-8 show as U+FFFD. */
+  /** Has no prototype. Invalid UTF-8 becomes U+FFFD. */
   tags: Record<string, string>
   status: SerfMemberStatus
   /** Versions of memberlist's protocol. */
@@ -31,32 +31,33 @@ export type SerfMember = {
   delegateCur: number
 }
 
-// {Name, Addr: net.IP, Port, Tags: {str: str}, Status, ProtocolMin, ProtocolMax, ProtocolCur,
-//  DelegateMin, DelegateMax, DelegateCur}
-export const readMember = (value: unknown, what: string): SerfMember => {
-  const fields = asFields(value, what)
-  return {
-    name: textField(fields, 'Name'),
-    addr: formatIpBytes(bytesField(fields, 'Addr')),
-    port: countField(fields, 'Port', 0xffff),
-    tags: mapField(fields, 'Tags', asText),
-    status: readStatus(textField(fields, 'Status')),
-    protocolMin: countField(fields, 'ProtocolMin', 0xff),
-    protocolMax: countField(fields, 'ProtocolMax', 0xff),
-    protocolCur: countField(fields, 'ProtocolCur', 0xff),
-    delegateMin: countField(fields, 'DelegateMin', 0xff),
-    delegateMax: countField(fields, 'DelegateMax', 0xff),
-    delegateCur: countField(fields, 'DelegateCur', 0xff),
-  }
-}
+const VersionSchema = wireUint(0xff)
 
-// {Members: [member]}
-export const readMembers = (body: unknown): SerfMember[] =>
-  listField(asFields(body, 'body'), 'Members', readMember)
-
-const statuses: readonly string[] = ['none', 'alive', 'leaving', 'left', 'failed']
-
-const readStatus = (text: string): SerfMemberStatus => {
-  if (statuses.includes(text)) return text as SerfMemberStatus
-  throw new SerfError('malformed', `Status: expected one of ${statuses.join(', ')}, found another`)
-}
+export const SerfMemberSchema = wireStruct(
+  {
+    Name: WireStringSchema,
+    Addr: WireBytesSchema,
+    Port: wireUint(0xffff),
+    Tags: wireMap(WireStringSchema),
+    Status: wireEnum(STATUSES),
+    ProtocolMin: VersionSchema,
+    ProtocolMax: VersionSchema,
+    ProtocolCur: VersionSchema,
+    DelegateMin: VersionSchema,
+    DelegateMax: VersionSchema,
+    DelegateCur: VersionSchema,
+  },
+  (fields): SerfMember => ({
+    name: fields.Name,
+    addr: formatIpBytes(fields.Addr),
+    port: fields.Port,
+    tags: fields.Tags,
+    status: fields.Status,
+    protocolMin: fields.ProtocolMin,
+    protocolMax: fields.ProtocolMax,
+    protocolCur: fields.ProtocolCur,
+    delegateMin: fields.DelegateMin,
+    delegateMax: fields.DelegateMax,
+    delegateCur: fields.DelegateCur,
+  }),
+)

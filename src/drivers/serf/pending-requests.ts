@@ -1,16 +1,16 @@
 import type { SerfError } from './errors.ts'
 
-/** Somebody who sent a request and waits for what comes back under its Seq. */
-export type PendingRequest = {
-  /** Whether a body follows a header with this error text; asked before the body is read. */
-  wantsBody: (errorText: string) => boolean
-  /** Throws SerfError `malformed` when the body is not what this command has. */
-  take: (errorText: string, body: unknown) => void
-  /** The connection is over; `ours` when it was closed on purpose from this side. */
-  fail: (error: SerfError, ours: boolean) => void
+/** A request that waits for responses with its Seq. */
+type PendingRequest = {
+  /** Whether a body follows a header with this error text. Called before the body is read. */
+  expectsBody: (errorText: string) => boolean
+  /** Throws SerfError `malformed` if the body does not match the command. */
+  onResponse: (errorText: string, body: unknown) => void
+  /** The connection has closed; `isLocalClose` if we closed it on purpose. */
+  onClose: (error: SerfError, isLocalClose: boolean) => void
 }
 
-/** Who waits for which Seq, on one connection. */
+/** The pending requests of one connection, by Seq. */
 export class PendingRequests {
   readonly #waiting = new Map<number, PendingRequest>()
   #lastSeq = 0
@@ -31,28 +31,28 @@ export class PendingRequests {
   }
 
   /**
-   * The waiter went away, its answer may still come: it is read and thrown away under the same
-   * Seq. Returns how many answers are awaited in this way.
+   * Marks a request whose caller has given up. Its response may still arrive, and is then discarded.
+   * Returns the number of abandoned requests.
    */
   abandon(seq: number): number {
-    const waiter = this.#waiting.get(seq)
-    if (!waiter) return this.#abandoned
+    const request = this.#waiting.get(seq)
+    if (!request) return this.#abandoned
     this.#abandoned += 1
     this.#waiting.set(seq, {
-      wantsBody: waiter.wantsBody,
-      take: () => {
+      expectsBody: request.expectsBody,
+      onResponse: () => {
         this.#abandoned -= 1
         this.#waiting.delete(seq)
       },
-      fail: () => {},
+      onClose: () => {},
     })
     return this.#abandoned
   }
 
-  /** Fails every waiter. */
-  close(error: SerfError, ours: boolean): void {
+  /** Fails every pending request. */
+  close(error: SerfError, isLocalClose: boolean): void {
     const waiting = [...this.#waiting.values()]
     this.#waiting.clear()
-    for (const waiter of waiting) waiter.fail(error, ours)
+    for (const request of waiting) request.onClose(error, isLocalClose)
   }
 }

@@ -1,8 +1,8 @@
 import { type Deferred, deferred } from '../../lib/async.ts'
 
 /**
- * Between the read loop, which never waits, and one consumer, which may be slow. At `limit` the
- * newest items are thrown away and counted, so what is delivered has one gap at its end.
+ * A bounded queue between the read loop, which never blocks, and one consumer, which may be slow. At
+ * `limit` new items are dropped and counted, so the gap follows the items that were queued.
  */
 export class RecordQueue<T> {
   readonly #limit: number
@@ -26,24 +26,24 @@ export class RecordQueue<T> {
     this.#wake?.resolve()
   }
 
-  /** No more items; `last` is delivered even when the queue is full. */
+  /** Ends the queue. `last` is delivered even if the queue is full. */
   end(last: T[] = []): void {
     this.#finish({}, last)
   }
 
-  /** No more items, and the consumer gets `error` after the ones that are there. */
+  /** Ends the queue. The consumer gets `error` after the queued items. */
   fail(error: Error): void {
     this.#finish({ error }, [])
   }
 
-  /** No more items, and none of those that are there. */
+  /** Ends the queue and drops the queued items. */
   discard(): void {
     this.#items = []
     this.#finish({}, [])
   }
 
-  /** The items as they come; `left` is called when the consumer goes. */
-  async *read(left: () => void): AsyncGenerator<T, void, undefined> {
+  /** Yields the items as they arrive. `onExit` is called when the consumer's loop ends. */
+  async *read(onExit: () => void): AsyncGenerator<T, void, undefined> {
     try {
       for (;;) {
         while (this.#items.length > 0) yield this.#items.shift()!
@@ -53,7 +53,7 @@ export class RecordQueue<T> {
         await this.#wake.promise
       }
     } finally {
-      left()
+      onExit()
     }
   }
 

@@ -7,52 +7,51 @@ import { SerfError } from './errors.ts'
 import { RecordQueue } from './record-queue.ts'
 
 /**
- * Records as they come, for one consumer. The loop ends when it is aborted, left, closed with its
- * connection from this side or, for a query, done; it throws SerfError when Serf refuses or the
- * connection is lost.
+ * A stream of records for one consumer. The loop ends on abort, when we close the connection, or when
+ * a query is done. It throws SerfError if Serf refuses the command or the connection is lost.
  *
- * A slow consumer does not slow the connection down: up to 4096 records are kept, newer ones are
- * thrown away and counted in `dropped`. Serf itself throws away what it cannot send, without a
- * word, so a consumer that needs the truth asks `members` now and then anyway.
+ * A slow consumer does not slow the connection down: up to 4096 records are buffered, and newer ones
+ * are dropped and counted in `dropped`. Serf also silently drops what it cannot send, so a consumer
+ * that needs an accurate list must poll `members` anyway.
  */
 export type SerfStream<T> = AsyncIterable<T> & {
-  /** Resolves when Serf has accepted: what happens from now on is in the stream. */
+  /** Resolves when the stream is active: everything that happens from then on is in it. */
   readonly ready: Promise<void>
   readonly dropped: number
 }
 
-export type SubscribeOptions = {
+type SubscribeOptions = {
   signal?: AbortSignal
-  /** Records kept for a slow consumer. */
+  /** Records buffered for a slow consumer. */
   limit?: number
-  /** When the last record must have come, for streams that have one. */
+  /** The deadline for the last record, for streams that have one. */
   endsWithinMs?: number
 }
 
-/** No stream has this number: to stop it does nothing. */
+/** No stream has this Seq, so stopping it does nothing. */
 const NO_STREAM = 0
 
-/** Sends a command that is answered by records; the request goes out at once. */
+/** Sends a streaming command immediately, without waiting for the first read. */
 export const subscribe = <Request, Item>(
-  line: RpcChannel,
+  channel: RpcChannel,
   command: SerfStreamCommand<Request, Item>,
   request: Request,
   { signal, limit = 4096, endsWithinMs }: SubscribeOptions = {},
 ): SerfStream<Item> => {
-  line.assertOpen()
+  channel.assertOpen()
   const body = command.request(request)
   const queue = new RecordQueue<Item>(limit)
   const ready = deferred()
-  // Whoever does not look at `ready` gets the same error from the loop.
+  // A caller that ignores `ready` gets the same error from the loop.
   ready.promise.catch(() => {})
-  let accepted = false
-  let over = false
+  let isAccepted = false
+  let isSettled = false
 
   const settle = (): boolean => {
-    if (over) return false
-    over = true
+    if (isSettled) return false
+    isSettled = true
     clearTimeout(timer)
-    signal?.removeEventListener('abort', leave)
+    signal?.removeEventListener('abort', cancel)
     return true
   }
   const finish = (last: Item[]) => {
@@ -63,75 +62,75 @@ export const subscribe = <Request, Item>(
     ready.reject(error)
     queue.fail(error)
   }
-  // Queries have no stop. What still comes after this is read and thrown away.
-  const stopSerf = () => {
+  // Queries cannot be stopped. Records that arrive after this are discarded.
+  const sendStop = () => {
     if (command.isLast) return
-    call(line, stop, { seq }).catch(() => {
-      // Serf always grants it; when the connection ended meanwhile, so did the stream.
+    call(channel, stop, { seq }).catch(() => {
+      // `stop` only fails if the connection has closed, which ends the stream too.
     })
   }
-  const leave = () => {
+  const cancel = () => {
     if (!settle()) return
     ready.reject(new SerfError('closed', `serf ${command.name}: cancelled before it began`))
     queue.discard()
-    if (accepted) stopSerf()
+    if (isAccepted) sendStop()
   }
-  // Serf answers before it begins to stream, and takes the next command after: so only the answer to
-  // another one tells that nothing is missed any more.
-  const untilBegun = async (): Promise<void> => {
-    if (!command.isLast) await call(line, stop, { seq: NO_STREAM })
+  // Serf responds before it starts streaming, and reads the next command only after that. So the
+  // response to a second command proves that no record will be missed.
+  const waitUntilStreaming = async (): Promise<void> => {
+    if (!command.isLast) await call(channel, stop, { seq: NO_STREAM })
   }
-  const late = (within: number) => () =>
-    fail(new SerfError('timeout', `serf ${command.name}: no answer within ${within} ms`))
+  const failAfter = (ms: number) => () =>
+    fail(new SerfError('timeout', `serf ${command.name}: no answer within ${ms} ms`))
 
-  const seq = line.waiters.add((seq) => ({
-    // The first answer is a header alone, each later one a header and a record.
-    wantsBody: () => accepted,
-    take: (errorText, body) => {
-      if (accepted) {
+  const seq = channel.pending.add((seq) => ({
+    // The first response is only a header; each later one is a header and a record.
+    expectsBody: () => isAccepted,
+    onResponse: (errorText, body) => {
+      if (isAccepted) {
         const record = command.record(body)
         if (record === undefined) return
         if (!command.isLast?.(record)) return queue.push(record)
-        line.waiters.remove(seq)
+        channel.pending.remove(seq)
         return finish([record])
       }
       if (errorText) {
-        line.waiters.remove(seq)
+        channel.pending.remove(seq)
         const error = toRefusalError(command.name, errorText)
         fail(error)
-        if (endsConnection(errorText)) line.close(error)
+        if (endsConnection(errorText)) channel.close(error)
         return
       }
-      accepted = true
-      if (over) return stopSerf()
+      isAccepted = true
+      if (isSettled) return sendStop()
       clearTimeout(timer)
-      if (endsWithinMs !== undefined) timer = setTimeout(late(endsWithinMs), endsWithinMs)
-      untilBegun().then(ready.resolve, ready.reject)
+      if (endsWithinMs !== undefined) timer = setTimeout(failAfter(endsWithinMs), endsWithinMs)
+      waitUntilStreaming().then(ready.resolve, ready.reject)
     },
-    fail: (error, ours) => {
+    onClose: (error, isLocalClose) => {
       const wrapped = new SerfError(error.code, `serf ${command.name}: ${error.message}`, {
         cause: error,
         retryable: error.retryable,
       })
       ready.reject(wrapped)
-      if (ours) finish([])
+      if (isLocalClose) finish([])
       else fail(wrapped)
     },
   }))
-  let timer = setTimeout(late(line.timeoutMs), line.timeoutMs)
-  signal?.addEventListener('abort', leave, { once: true })
+  let timer = setTimeout(failAfter(channel.timeoutMs), channel.timeoutMs)
+  signal?.addEventListener('abort', cancel, { once: true })
 
   if (signal?.aborted) {
-    line.waiters.remove(seq)
-    leave()
+    channel.pending.remove(seq)
+    cancel()
   } else {
-    line.send(command.name, seq, body)
+    channel.send(command.name, seq, body)
   }
   return {
     ready: ready.promise,
     get dropped() {
       return queue.dropped
     },
-    [Symbol.asyncIterator]: () => queue.read(leave),
+    [Symbol.asyncIterator]: () => queue.read(cancel),
   }
 }

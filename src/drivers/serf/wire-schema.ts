@@ -1,102 +1,82 @@
+// Building blocks for valibot schemas of Serf's responses, as the codec decodes them: strings are
+// bytes, and every map key starts with KEY_MARK. The schemas here convert both to plain values.
+import * as v from 'valibot'
 import { decodeText, KEY_MARK } from './codec.ts'
 import { SerfError } from './errors.ts'
 
-/** A map as the codec hands it over; read it with the functions below. */
-export type Fields = { readonly [markedKey: string]: unknown }
+export const WireStringSchema = v.pipe(
+  v.instance(Uint8Array),
+  v.transform((bytes) => decodeText(bytes)),
+)
 
-/** Takes a decoded value as a map, or throws SerfError `malformed` naming `what`. */
-export const asFields = (value: unknown, what: string): Fields => {
-  if (typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === plain) {
-    return value as Fields
+/** Copies the bytes, so that a small payload does not retain the chunk it arrived in. Nil is empty. */
+export const WireBytesSchema = v.pipe(
+  v.nullable(v.instance(Uint8Array)),
+  v.transform((bytes): Uint8Array => new Uint8Array(bytes ?? [])),
+)
+
+/** One check instead of a pipe of four, because a list of 1,000 members has 7,000 of these. */
+export const wireUint = (max = Number.MAX_SAFE_INTEGER) =>
+  v.custom<number>(
+    (value) => typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max,
+    `an integer from 0 to ${max}`,
+  )
+
+export const wireEnum = <const Options extends readonly string[]>(options: Options) =>
+  v.pipe(WireStringSchema, v.picklist(options))
+
+/** Go sends an uninitialized slice as nil. */
+export const wireList = <Item extends v.GenericSchema>(item: Item) =>
+  v.nullable(v.array(item), () => [])
+
+const isMap = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+
+/**
+ * A Go map, which may be nil, as an object without a prototype. `v.record` would drop the legal keys
+ * `__proto__` and `constructor`, so the key marks are removed only after it has run.
+ */
+export const wireMap = <Value extends v.GenericSchema>(value: Value) =>
+  v.pipe(
+    v.nullable(v.custom<object>(isMap, 'a map'), {}),
+    v.record(v.string(), value),
+    v.transform((marked) => {
+      const map: Record<string, v.InferOutput<Value>> = Object.create(null)
+      for (const [key, item] of Object.entries(marked)) map[key.slice(KEY_MARK.length)] = item
+      return map
+    }),
+  )
+
+/** A Go struct with at least these fields. `convert` maps them to our type. */
+export const wireStruct = <Entries extends v.ObjectEntries, Output>(
+  entries: Entries,
+  convert: (fields: { [Name in keyof Entries]: v.InferOutput<Entries[Name]> }) => Output,
+): v.GenericSchema<unknown, Output> => {
+  const keys = Object.keys(entries).map((name) => [name, KEY_MARK + name] as const)
+  const markedEntries = Object.fromEntries(keys.map(([name, key]) => [key, entries[name]!]))
+  return v.pipe(
+    v.object(markedEntries),
+    v.transform((marked) => {
+      const fields: Record<string, unknown> = {}
+      for (const [name, key] of keys) fields[name] = marked[key]
+      return convert(fields as Parameters<typeof convert>[0])
+    }),
+  )
+}
+
+/** Returns a function that parses a decoded value, or throws SerfError `malformed`. */
+export const createParser =
+  <Output>(schema: v.GenericSchema<unknown, Output>) =>
+  (value: unknown): Output => {
+    const result = v.safeParse(schema, value, { abortEarly: true })
+    if (result.success) return result.output
+    throw new SerfError('malformed', describeIssue(result.issues[0]))
   }
-  throw wrong(what, 'a map', value)
-}
 
-export const textField = (fields: Fields, name: string): string => asText(pick(fields, name), name)
-
-/** A copy, so that a small payload does not hold on to the chunk it came in; nil is empty. */
-export const bytesField = (fields: Fields, name: string): Uint8Array => {
-  const value = pick(fields, name)
-  if (value === null) return new Uint8Array(0)
-  if (value instanceof Uint8Array) return new Uint8Array(value)
-  throw wrong(name, 'bytes', value)
-}
-
-export const flagField = (fields: Fields, name: string): boolean => {
-  const value = pick(fields, name)
-  if (typeof value === 'boolean') return value
-  throw wrong(name, 'true or false', value)
-}
-
-export const numberField = (fields: Fields, name: string): number =>
-  asNumber(pick(fields, name), name)
-
-export const fieldsField = (fields: Fields, name: string): Fields =>
-  asFields(pick(fields, name), name)
-
-/** A whole number from 0 to `max`. */
-export const countField = (
-  fields: Fields,
-  name: string,
-  max: number = Number.MAX_SAFE_INTEGER,
-): number => {
-  const value = numberField(fields, name)
-  if (Number.isInteger(value) && value >= 0 && value <= max) return value
-  throw wrong(name, `a whole number up to ${max}`, value)
-}
-
-/** Go sends an empty list or map as nil when it never made one. */
-export const listField = <T>(
-  fields: Fields,
-  name: string,
-  read: (value: unknown, what: string) => T,
-): T[] => {
-  const value = pick(fields, name)
-  if (value === null) return []
-  if (!Array.isArray(value)) throw wrong(name, 'a list', value)
-  return value.map((item, index) => read(item, `${name}[${index}]`))
-}
-
-export const mapField = <T>(
-  fields: Fields,
-  name: string,
-  read: (value: unknown, what: string) => T,
-): Record<string, T> => readMap(pick(fields, name), name, read)
-
-/** A map without a prototype: `__proto__` is a key like any other in it. */
-export const readMap = <T>(
-  value: unknown,
-  what: string,
-  read: (value: unknown, what: string) => T,
-): Record<string, T> => {
-  const map: Record<string, T> = Object.create(null)
-  if (value === null) return map
-  for (const [key, item] of Object.entries(asFields(value, what))) {
-    const name = key.slice(KEY_MARK.length)
-    map[name] = read(item, `${what}.${name}`)
-  }
-  return map
-}
-
-export const asText = (value: unknown, what: string): string => {
-  if (value instanceof Uint8Array) return decodeText(value)
-  throw wrong(what, 'a text', value)
-}
-
-export const asNumber = (value: unknown, what: string): number => {
-  if (typeof value === 'number') return value
-  throw wrong(what, 'a number', value)
-}
-
-const plain = Object.prototype
-
-const pick = (fields: Fields, name: string): unknown => {
-  const value = fields[KEY_MARK + name]
-  if (value === undefined) throw new SerfError('malformed', `${name} is missing`)
-  return value
-}
-
-const wrong = (what: string, expected: string, value: unknown): SerfError => {
-  const found = value === null ? 'nil' : Array.isArray(value) ? 'a list' : typeof value
-  return new SerfError('malformed', `${what.slice(0, 100)}: expected ${expected}, found ${found}`)
+/** Never quotes the value: other members choose it, and it may be a key. */
+const describeIssue = ({ path, input, type, expected, message }: v.BaseIssue<unknown>): string => {
+  const keys = path?.map(({ key }) => String(key).replace(KEY_MARK, ''))
+  const field = keys?.join('.').slice(0, 100) ?? 'the response'
+  if (input === undefined) return `${field} is missing`
+  return `${field}: expected ${type === 'custom' ? message : expected}`
 }

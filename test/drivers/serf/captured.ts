@@ -1,7 +1,7 @@
-/** What serf 0.10.1 wrote, byte for byte. */
+// Responses of serf 0.10.1, byte for byte.
 const bytes = (latin1: string): Buffer => Buffer.from(latin1, 'latin1')
 
-const all256 = String.fromCharCode(...Array.from({ length: 256 }, (_, at) => at))
+const all256 = String.fromCharCode(...Array.from({ length: 256 }, (_, index) => index))
 const zero = '\xcb\x00\x00\x00\x00\x00\x00\x00\x00'
 
 export const captured = {
@@ -44,7 +44,7 @@ export const captured = {
   ),
 }
 
-/** The same payload as builds with the old msgpack write it: a text, and the address too. */
+/** As builds with the old msgpack write them: the payload and the address are `str`. */
 export const capturedOld = {
   userEvent: bytes(
     captured.userEvent

@@ -1,13 +1,13 @@
 import { createServer, type Socket } from 'node:net'
 import { Decoder, encode } from '@msgpack/msgpack'
 
-export type FakeServer = {
+type FakeServer = {
   port: number
   sockets: Set<Socket>
   [Symbol.asyncDispose]: () => Promise<void>
 }
 
-/** A TCP server on a port of its own that does to each client what `serve` does. */
+/** A TCP server on a free port that passes each connection to `serve`. */
 export const startFakeServer = async (serve: (socket: Socket) => unknown): Promise<FakeServer> => {
   const sockets = new Set<Socket>()
   const server = createServer({ noDelay: true }, (socket) => {
@@ -30,15 +30,15 @@ export const startFakeServer = async (serve: (socket: Socket) => unknown): Promi
 
 export type ReceivedRequest = { command: string; seq: number; body?: unknown }
 
-/** Commands that come without a body. */
-const bodiless = new Set(['members', 'leave', 'stats', 'list-keys'])
+/** Commands that have no request body. */
+const BODILESS_COMMANDS = new Set(['members', 'leave', 'stats', 'list-keys'])
 
 /**
- * A server that shakes hands and accepts every key like Serf and leaves all other commands to
- * `answer`, which may write what it likes.
+ * A server that handshakes like Serf and accepts any auth key. All other commands go to `respond`,
+ * which may write anything.
  */
 export const startFakeSerf = (
-  answer: (asked: ReceivedRequest, socket: Socket) => unknown,
+  respond: (request: ReceivedRequest, socket: Socket) => unknown,
 ): Promise<FakeServer> =>
   startFakeServer(async (socket) => {
     let header: { Command: string; Seq: number } | undefined
@@ -46,18 +46,18 @@ export const startFakeSerf = (
       for await (const value of new Decoder().decodeStream(socket)) {
         const body = header && value
         header ??= value as { Command: string; Seq: number }
-        if (body === undefined && !bodiless.has(header.Command)) continue
+        if (body === undefined && !BODILESS_COMMANDS.has(header.Command)) continue
         const { Command: command, Seq: seq } = header
         header = undefined
         if (command === 'handshake' || command === 'auth') socket.write(reply(seq))
-        else answer({ command, seq, body }, socket)
+        else respond({ command, seq, body }, socket)
       }
     } catch {
-      // The client left, which is its right.
+      // The client disconnected.
     }
   })
 
-/** An answer as bytes: header, and body if there is one. */
+/** Encodes a response: the header and the optional body. */
 export const reply = (seq: number, { error = '', body }: { error?: string; body?: unknown } = {}) =>
   Buffer.concat([
     encode({ Error: error, Seq: seq }),

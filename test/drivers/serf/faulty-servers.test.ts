@@ -11,7 +11,7 @@ import { reply, startFakeSerf, startFakeServer } from './fake-server.ts'
 const latin1 = (text: string) => Buffer.from(text, 'latin1')
 
 describe('connecting', () => {
-  test('to a port where nobody listens is told with the address', async () => {
+  test('to a closed port fails with the address in the message', async () => {
     const server = await startFakeServer(() => {})
     await server[Symbol.asyncDispose]()
     await assert.rejects(connectSerf({ port: server.port }), (error: SerfError) => {
@@ -22,34 +22,38 @@ describe('connecting', () => {
     })
   })
 
-  const rude: [string, Parameters<typeof startFakeServer>[0], string][] = [
+  const faults: [string, Parameters<typeof startFakeServer>[0], string][] = [
     ['hangs up at once', (socket) => socket.destroy(), 'closed'],
-    ['says nothing', () => {}, 'timeout'],
+    ['sends nothing', () => {}, 'timeout'],
     ['talks HTTP', (socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n'), 'malformed'],
     ['sends zeros', (socket) => socket.write(Buffer.alloc(64)), 'malformed'],
-    ['sends a text of 4 GB', (socket) => socket.write(latin1('\xdb\xff\xff\xff\xff')), 'malformed'],
+    [
+      'sends a string of 4 GB',
+      (socket) => socket.write(latin1('\xdb\xff\xff\xff\xff')),
+      'malformed',
+    ],
     [
       'sends a map of 4 billion',
       (socket) => socket.write(latin1('\xdf\xff\xff\xff\xff')),
       'malformed',
     ],
-    ['sends half an answer', (socket) => socket.end(reply(1).subarray(0, 8)), 'closed'],
-    ['answers another Seq', (socket) => socket.write(reply(2)), 'malformed'],
+    ['sends half a response', (socket) => socket.end(reply(1).subarray(0, 8)), 'closed'],
+    ['responds with another Seq', (socket) => socket.write(reply(2)), 'malformed'],
     [
-      'answers a Seq that is no number',
-      (s) => s.write(encode({ Seq: 'a', Error: '' })),
+      'responds with a Seq that is not a number',
+      (socket) => socket.write(encode({ Seq: 'a', Error: '' })),
       'malformed',
     ],
-    ['answers without an Error', (socket) => socket.write(encode({ Seq: 1 })), 'malformed'],
+    ['responds without an Error field', (socket) => socket.write(encode({ Seq: 1 })), 'malformed'],
     [
       'speaks another version',
-      (s) => s.write(reply(1, { error: 'Unsupported IPC version' })),
+      (socket) => socket.write(reply(1, { error: 'Unsupported IPC version' })),
       'refused',
     ],
-    ['answers twice', (socket) => socket.write(Buffer.concat([reply(1), reply(1)])), 'malformed'],
+    ['responds twice', (socket) => socket.write(Buffer.concat([reply(1), reply(1)])), 'malformed'],
   ]
-  for (const [what, serve, code] of rude) {
-    test(`to a server that ${what} fails as ${code}, and hangs up`, async () => {
+  for (const [description, serve, code] of faults) {
+    test(`to a server that ${description} fails as ${code}, and closes the socket`, async () => {
       const timeoutMs = code === 'timeout' ? 200 : 10_000
       await using server = await startFakeServer((socket) => serve(socket.resume()))
       await assert.rejects(connectSerf({ port: server.port, timeoutMs }), { code })
@@ -57,7 +61,7 @@ describe('connecting', () => {
     })
   }
 
-  test('ends when its signal does, and leaves no listener on it', async () => {
+  test('stops when its signal aborts, and leaves no listener on the signal', async () => {
     await using server = await startFakeServer(() => {})
     const stopped = new AbortController()
     const connecting = connectSerf({ port: server.port, signal: stopped.signal })
@@ -72,23 +76,23 @@ describe('connecting', () => {
 })
 
 describe('a command', () => {
-  test('that is not answered in time fails alone, and its late answer goes to nobody', async () => {
-    const late: (() => void)[] = []
+  test('that times out fails alone, and its late response is discarded', async () => {
+    const delayedWrites: (() => void)[] = []
     await using server = await startFakeSerf(({ command, seq }, socket) => {
       const joined = reply(seq, { body: { Num: 7 } })
-      if (command === 'join') late.push(() => socket.write(joined))
+      if (command === 'join') delayedWrites.push(() => socket.write(joined))
       else socket.write(reply(seq, { body: { serf: { name: 'x' } } }))
     })
     using serf = await connectSerf({ port: server.port })
     await assert.rejects(serf.join(['a'], { timeoutMs: 20 }), { code: 'timeout', retryable: true })
     const again = serf.join(['b'])
-    await eventually(() => assert.equal(late.length, 2))
-    for (const write of late) write()
+    await eventually(() => assert.equal(delayedWrites.length, 2))
+    for (const write of delayedWrites) write()
     assert.equal(await again, 7)
     assert.equal((await serf.stats())['serf']!['name'], 'x')
   })
 
-  test('gets its own answer when many come in another order', async () => {
+  test('gets its own response when responses arrive out of order', async () => {
     const waiting: (() => void)[] = []
     await using server = await startFakeSerf(({ seq, body }, socket) => {
       const Num = (body as { Existing: string[] }).Existing.length
@@ -97,20 +101,20 @@ describe('a command', () => {
     })
     using serf = await connectSerf({ port: server.port })
     const sizes = Array.from({ length: 20 }, (_, size) => size)
-    const found = await Promise.all(sizes.map((size) => serf.join(Array(size).fill('a'))))
-    assert.deepEqual(found, sizes)
+    const counts = await Promise.all(sizes.map((size) => serf.join(Array(size).fill('a'))))
+    assert.deepEqual(counts, sizes)
   })
 
-  test('to a Serf that owes 64 answers closes the connection', async () => {
+  test('closes the connection when 64 requests are unanswered', async () => {
     await using server = await startFakeSerf(() => {})
     const serf = await connectSerf({ port: server.port })
     const joins = Array.from({ length: 70 }, () => serf.join(['a'], { timeoutMs: 20 }))
-    const all = await Promise.allSettled(joins)
-    assert.ok(all.every(({ status }) => status === 'rejected'))
+    const results = await Promise.allSettled(joins)
+    assert.ok(results.every(({ status }) => status === 'rejected'))
     assert.equal((await serf.closed)?.code, 'timeout')
   })
 
-  test('that Serf refuses says why in one line, and the connection goes on', async () => {
+  test('that Serf refuses reports the reason in one line, and the connection stays open', async () => {
     await using server = await startFakeSerf(({ seq }, socket) =>
       socket.write(reply(seq, { error: '1 error\n\t* no \u001b[31mway\n\n', body: { Num: 0 } })),
     )
@@ -125,7 +129,7 @@ describe('a command', () => {
     }
   })
 
-  test('that Serf wants a key for closes the connection, since its body was not read', async () => {
+  test('that requires authentication closes the connection, since Serf did not read its body', async () => {
     await using server = await startFakeSerf(({ seq }, socket) =>
       socket.write(reply(seq, { error: 'Authentication required' })),
     )
@@ -140,7 +144,7 @@ describe('a command', () => {
     assert.throws(() => serf.stream('*'), { code: 'closed' })
   })
 
-  test('about keys keeps them out of the error, whatever Serf says of them', async () => {
+  test('about keys never puts a key into its error', async () => {
     const body = {
       Messages: { a: 'no' },
       Keys: { c2VjcmV0: 1 },
@@ -160,15 +164,15 @@ describe('a command', () => {
   })
 
   const malformed: [string, unknown][] = [
-    ['no map', [1]],
-    ['nothing', null],
+    ['an array', [1]],
+    ['nil', null],
     ['no Members', {}],
     ['Members that are a number', { Members: 1 }],
     ['a member without fields', { Members: [{}] }],
     ['a timestamp for a body', new Date(0)],
   ]
-  for (const [what, body] of malformed) {
-    test(`whose answer holds ${what} fails as malformed, and the connection closes`, async () => {
+  for (const [description, body] of malformed) {
+    test(`whose response holds ${description} fails as malformed, and the connection closes`, async () => {
       await using server = await startFakeSerf(({ seq }, socket) =>
         socket.write(reply(seq, { body })),
       )
@@ -178,7 +182,7 @@ describe('a command', () => {
     })
   }
 
-  test('under way when the connection is lost fails as closed, and so does each later one', async () => {
+  test('in flight when the connection is lost fails as closed, as does every later one', async () => {
     await using server = await startFakeSerf((_, socket) => socket.destroy())
     const serf = await connectSerf({ port: server.port })
     await assert.rejects(serf.members(), { code: 'closed', retryable: true })
@@ -186,7 +190,7 @@ describe('a command', () => {
     assert.equal((await serf.closed)?.code, 'closed')
   })
 
-  test('of filters that makes Serf hang up names the likely cause', async () => {
+  test('with a filter that makes Serf hang up names the likely cause', async () => {
     await using server = await startFakeSerf((_, socket) => socket.end())
     const serf = await connectSerf({ port: server.port })
     await assert.rejects(serf.membersFiltered({ name: '(' }), {
@@ -196,7 +200,7 @@ describe('a command', () => {
     })
   })
 
-  test('under way when we close fails as closed, and `closed` has no reason', async () => {
+  test('in flight when we close fails as closed, and `closed` resolves without a reason', async () => {
     await using server = await startFakeSerf(() => {})
     const { signal } = new AbortController()
     const serf = await connectSerf({ port: server.port, signal })
@@ -209,7 +213,7 @@ describe('a command', () => {
   })
 })
 
-test('every answer may come byte by byte', async () => {
+test('a response may arrive byte by byte', async () => {
   await using server = await startFakeSerf(async ({ seq }, socket) => {
     const bytes = reply(seq, { error: '', body: { serf: { name: 'x'.repeat(40) } } })
     for (const byte of bytes) {

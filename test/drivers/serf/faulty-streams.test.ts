@@ -6,11 +6,11 @@ import { connectSerf } from '../../support/connect-serf.ts'
 import { eventually } from '../../support/eventually.ts'
 import { reply, startFakeSerf } from './fake-server.ts'
 
-const member = { type: 'user', name: 'n', ltime: 1, payload: new Uint8Array(0), coalesce: false }
+const userEvent = { type: 'user', name: 'n', ltime: 1, payload: new Uint8Array(0), coalesce: false }
 const record = { Event: 'user', LTime: 1, Name: 'n', Payload: null, Coalesce: false }
 
-/** A client whose stream is fed by `feed` once it is accepted. */
-const streaming = async (
+/** A client of a fake Serf that calls `feed` once it has accepted a stream. */
+const connectStreaming = async (
   feed: (write: (...bodies: unknown[]) => void, end: () => void) => unknown,
 ) => {
   const server = await startFakeSerf(({ command, seq }, socket) => {
@@ -33,69 +33,69 @@ const streaming = async (
 }
 
 describe('a stream', () => {
-  test('that nobody reads does not hold up commands, and counts what it drops', async () => {
-    await using fed = await streaming((write) => write(...Array(5_000).fill(record)))
-    const events = fed.serf.stream('*')
-    await fed.serf.stats()
+  test('that is not being read does not block commands, and counts what it drops', async () => {
+    await using fixture = await connectStreaming((write) => write(...Array(5_000).fill(record)))
+    const events = fixture.serf.stream('*')
+    await fixture.serf.stats()
     assert.equal(events.dropped, 5_000 - 4_096)
     let seen = 0
     for await (const event of events) {
-      assert.deepEqual(event, member)
+      assert.deepEqual(event, userEvent)
       seen += 1
       if (seen === 4_096) break
     }
   })
 
-  test('delivers what came before the connection was lost, then throws', async () => {
-    await using fed = await streaming((write, end) => {
+  test('delivers what arrived before the connection was lost, then throws', async () => {
+    await using fixture = await connectStreaming((write, end) => {
       write(record)
       write(record)
       end()
     })
     let seen = 0
     const read = async () => {
-      for await (const _ of fed.serf.stream('*')) seen += 1
+      for await (const _ of fixture.serf.stream('*')) seen += 1
     }
     await assert.rejects(read(), { code: 'closed', message: /^serf stream: / })
     assert.equal(seen, 2)
   })
 
   test('ends without an error when we close the connection', async () => {
-    await using fed = await streaming(() => {})
+    await using fixture = await connectStreaming(() => {})
     const { signal } = new AbortController()
-    const events = fed.serf.stream('*', signal)
+    const events = fixture.serf.stream('*', signal)
     await events.ready
     const read = drain(events)
-    fed.serf.close()
+    fixture.serf.close()
     assert.equal(await read, 0)
     assert.equal(getEventListeners(signal, 'abort').length, 0)
   })
 
-  test('ends when aborted while it waits, and later records go to nobody', async () => {
+  test('ends when aborted while waiting, and later records are discarded', async () => {
     let write = (_: unknown) => {}
-    await using source = await streaming((send) => {
+    await using source = await connectStreaming((send) => {
       write = send
     })
-    const left = new AbortController()
-    const events = source.serf.stream('*', left.signal)
+    const stop = new AbortController()
+    const events = source.serf.stream('*', stop.signal)
     await events.ready
     const read = drain(events)
-    left.abort()
+    stop.abort()
     assert.equal(await read, 0)
-    assert.equal(getEventListeners(left.signal, 'abort').length, 0)
+    assert.equal(getEventListeners(stop.signal, 'abort').length, 0)
     for (let count = 0; count < 10; count += 1) write(record)
     assert.deepEqual(Object.keys(await source.serf.stats()), [])
   })
 
-  test('with a record of no known shape fails as malformed and closes the connection', async () => {
+  test('with an invalid record fails as malformed and closes the connection', async () => {
     for (const body of [{ Event: 'party' }, { ...record, Payload: 1 }, { ...record, LTime: 'a' }]) {
-      await using fed = await streaming((write) => write(body))
-      await assert.rejects(drain(fed.serf.stream('*')), { code: 'malformed' })
-      assert.equal((await fed.serf.closed)?.code, 'malformed')
+      await using fixture = await connectStreaming((write) => write(body))
+      await assert.rejects(drain(fixture.serf.stream('*')), { code: 'malformed' })
+      assert.equal((await fixture.serf.closed)?.code, 'malformed')
     }
   })
 
-  test('that Serf refuses throws so, from `ready` and from the loop', async () => {
+  test('that Serf refuses rejects `ready` and throws from the loop', async () => {
     await using server = await startFakeSerf(({ seq }, socket) =>
       socket.write(reply(seq, { error: 'Invalid event filter' })),
     )
@@ -116,38 +116,38 @@ describe('a stream', () => {
     })
     using serf = await connectSerf({ port: server.port })
     t.mock.timers.enable({ apis: ['setTimeout'] })
-    const late = assert.rejects(drain(serf.stream('*')), { code: 'timeout' })
+    const timedOut = assert.rejects(drain(serf.stream('*')), { code: 'timeout' })
     await eventually(() => assert.deepEqual(seen, ['stream']))
     t.mock.timers.tick(60_000)
-    await late
+    await timedOut
     accept()
     await eventually(() => assert.deepEqual(seen, ['stream', 'stop']))
   })
 })
 
 describe('a query', () => {
-  test('whose end never comes fails after its own time and the ordinary one', async (t) => {
+  test('that never ends fails after its own timeout plus the ordinary one', async (t) => {
     await using server = await startFakeSerf(({ seq }, socket) => socket.write(reply(seq)))
     using serf = await connectSerf({ port: server.port })
     t.mock.timers.enable({ apis: ['setTimeout'] })
-    let isOver = false
+    let hasFailed = false
     const records = serf.query({ name: 'q', timeoutMs: 100 })
-    const late = assert.rejects(drain(records), { code: 'timeout' }).then(() => {
-      isOver = true
+    const timedOut = assert.rejects(drain(records), { code: 'timeout' }).then(() => {
+      hasFailed = true
     })
     await records.ready
     t.mock.timers.tick(60_099)
     await new Promise((resolve) => setImmediate(resolve))
-    assert.equal(isOver, false)
+    assert.equal(hasFailed, false)
     t.mock.timers.tick(1)
-    await late
+    await timedOut
   })
 
-  test('leaves out the records from nobody that Serf may send at the deadline', async () => {
-    const nobody = { Type: 'response', From: '', Payload: null }
+  test('skips the records without a sender that Serf may send at the deadline', async () => {
+    const senderless = { Type: 'response', From: '', Payload: null }
     await using server = await startFakeSerf(({ seq }, socket) => {
-      const noise = Buffer.concat(Array(5_000).fill(reply(seq, { body: nobody })))
-      const done = reply(seq, { body: { ...nobody, Type: 'done' } })
+      const noise = Buffer.concat(Array(5_000).fill(reply(seq, { body: senderless })))
+      const done = reply(seq, { body: { ...senderless, Type: 'done' } })
       socket.write(Buffer.concat([reply(seq), noise, done]))
     })
     using serf = await connectSerf({ port: server.port })
@@ -156,7 +156,7 @@ describe('a query', () => {
     assert.equal(records.dropped, 0)
   })
 
-  test('that is left does not hold up the connection, nor does its end', async () => {
+  test('that is left early does not block the connection, nor does its last record', async () => {
     const answer = { Type: 'response', From: 'a', Payload: Uint8Array.of(1) }
     await using server = await startFakeSerf(async ({ command, seq }, socket) => {
       if (command === 'stats') return socket.write(reply(seq, { body: {} }))
@@ -165,8 +165,8 @@ describe('a query', () => {
       socket.write(reply(seq, { body: { Type: 'done', From: '', Payload: null } }))
     })
     using serf = await connectSerf({ port: server.port })
-    for await (const found of serf.query({ name: 'q' })) {
-      assert.deepEqual(found, { type: 'response', from: 'a', payload: Uint8Array.of(1) })
+    for await (const received of serf.query({ name: 'q' })) {
+      assert.deepEqual(received, { type: 'response', from: 'a', payload: Uint8Array.of(1) })
       break
     }
     await serf.stats()

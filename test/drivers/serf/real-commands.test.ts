@@ -8,9 +8,9 @@ import { connectSerf } from '../../support/connect-serf.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type RunningSerf, startSerf } from '../../support/serf.ts'
 
-// Over 31 characters, where msgpack changes its form of a text.
+// Over 31 bytes, where msgpack switches to another string format.
 const authKey = 'a key of more than thirty-one characters, ü'
-const all256 = Uint8Array.from({ length: 256 }, (_, at) => at)
+const all256 = Uint8Array.from({ length: 256 }, (_, index) => index)
 
 describe('one real serf', () => {
   let agent: RunningSerf
@@ -23,9 +23,9 @@ describe('one real serf', () => {
     serf?.close()
     await agent?.[Symbol.asyncDispose]()
   })
-  const another = () => connectSerf({ port: agent.rpcPort, authKey })
+  const connectAgain = () => connectSerf({ port: agent.rpcPort, authKey })
 
-  test('refuses a wrong key, and a missing one, while connecting', async () => {
+  test('refuses a wrong or missing auth key while connecting', async () => {
     const { rpcPort: port } = agent
     await assert.rejects(connectSerf({ port, authKey: 'wrong' }), {
       code: 'auth',
@@ -56,7 +56,7 @@ describe('one real serf', () => {
     )
   })
 
-  test('filters members by expressions for the whole value', async () => {
+  test('filters members with expressions that match the whole value', async () => {
     const count = async (filter: Parameters<SerfConnection['membersFiltered']>[0]) =>
       (await serf.membersFiltered(filter)).length
     assert.equal(await count({}), 1)
@@ -64,13 +64,13 @@ describe('one real serf', () => {
     assert.equal(await count({ tags: { role: 'we' } }), 0)
     assert.equal(await count({ tags: { role: '' } }), 0)
     assert.equal(await count({ tags: { role: 'db|web' } }), 1)
-    // Without a group of its own this would be `^we` or `db$`.
+    // Without a group this would be `^we` or `db$`.
     assert.equal(await count({ tags: { role: 'we|db' } }), 0)
     assert.equal(await count({ status: 'left|failed' }), 0)
   })
 
-  test('hangs up over an invalid expression, and the error says so', async () => {
-    const serf = await another()
+  test('hangs up on an invalid expression, and the error names the cause', async () => {
+    const serf = await connectAgain()
     await assert.rejects(serf.membersFiltered({ name: '[' }), {
       code: 'closed',
       message: /not a valid \(Go\) regular expression/,
@@ -78,7 +78,7 @@ describe('one real serf', () => {
     assert.equal((await serf.closed)?.code, 'closed')
   })
 
-  test('sets and removes tags, odd ones too', async () => {
+  test('sets and removes tags, including ones with unusual names', async () => {
     const before = (await serf.members())[0]!.tags
     const set = { größe: '💡', constructor: 'c', ['__proto__']: 'p', empty: '' }
     await serf.tags({ set })
@@ -88,29 +88,29 @@ describe('one real serf', () => {
     assert.deepEqual((await serf.members())[0]!.tags, before)
   })
 
-  test('refuses more tags than fit', async () => {
+  test('refuses tags over the size limit', async () => {
     await assert.rejects(serf.tags({ set: { big: 'x'.repeat(600) } }), {
       code: 'refused',
       message: /^serf tags: .*exceeds limit/,
     })
   })
 
-  test('tells its stats', async () => {
+  test('returns its stats', async () => {
     const stats = await serf.stats()
     assert.equal(stats['agent']?.['name'], agent.name)
     assert.equal(stats['serf']?.['members'], '1')
     assert.equal(stats['serf']?.['health_score'], '0')
   })
 
-  test('knows its own coordinate and no stranger', async () => {
+  test('returns its own coordinate, and none for an unknown member', async () => {
     const coordinate = await serf.getCoordinate(agent.name)
     assert.equal(coordinate?.vec.length, 8)
     assert.ok(coordinate.height > 0 && coordinate.error > 0)
     assert.equal(await serf.getCoordinate('stranger'), undefined)
   })
 
-  test('streams events with every byte as it was sent, in the form it was sent', async () => {
-    using streaming = await another()
+  test('streams events with their payloads and flags unchanged', async () => {
+    using streaming = await connectAgain()
     const events = streaming.stream('user')
     await events.ready
     const sent: [string, Uint8Array | string | undefined, boolean][] = [
@@ -121,8 +121,8 @@ describe('one real serf', () => {
       ['empty', new Uint8Array(0), true],
     ]
     for (const [name, payload, coalesce] of sent) await serf.event(name, payload, { coalesce })
-    const got = await take(events, sent.length)
-    const found = got.map((event) => {
+    const received = await take(events, sent.length)
+    const actual = received.map((event) => {
       assert.equal(event.type, 'user')
       const { name, payload, coalesce } = event as SerfUserEvent
       return [name, payload, coalesce]
@@ -132,30 +132,30 @@ describe('one real serf', () => {
         ? new TextEncoder().encode(payload)
         : (payload ?? new Uint8Array(0))
     const expected = sent.map(([name, payload, coalesce]) => [name, bytes(payload), coalesce])
-    assert.deepEqual(found, expected)
+    assert.deepEqual(actual, expected)
   })
 
-  test('streams a burst of 300 local events whole', async () => {
-    using streaming = await another()
+  test('streams a burst of 300 local events without loss', async () => {
+    using streaming = await connectAgain()
     const events = streaming.stream('user:burst')
     await events.ready
-    const names = Array.from({ length: 300 }, (_, at) => String(at))
+    const names = Array.from({ length: 300 }, (_, index) => String(index))
     await Promise.all(names.map((name) => serf.event('burst', name)))
-    const got = (await take(events, 300)) as SerfUserEvent[]
-    const found = got.map(({ payload }) => new TextDecoder().decode(payload))
-    assert.deepEqual(found.sort(), names.sort())
+    const received = (await take(events, 300)) as SerfUserEvent[]
+    const actual = received.map(({ payload }) => new TextDecoder().decode(payload))
+    assert.deepEqual(actual.sort(), names.sort())
     assert.equal(events.dropped, 0)
   })
 
-  test('stops a stream that is left, and serves the connection further', async () => {
-    using streaming = await another()
-    const left = new AbortController()
-    const events = streaming.stream('user', left.signal)
+  test('stops an aborted stream, and the connection stays usable', async () => {
+    using streaming = await connectAgain()
+    const stop = new AbortController()
+    const events = streaming.stream('user', stop.signal)
     await events.ready
     await serf.event('before', '')
     for await (const event of events) {
       assert.equal((event as SerfUserEvent).name, 'before')
-      left.abort()
+      stop.abort()
     }
     await serf.event('after', '')
     assert.equal((await streaming.members()).length, 1)
@@ -174,7 +174,7 @@ describe('one real serf', () => {
     })
   })
 
-  test('refuses a filter of no known type', async () => {
+  test('refuses an unknown event filter', async () => {
     await assert.rejects(serf.stream('party').ready, {
       code: 'refused',
       message: 'serf stream: Invalid event filter',
@@ -182,8 +182,8 @@ describe('one real serf', () => {
     assert.equal((await serf.members()).length, 1)
   })
 
-  test('shows its log, to one monitor a connection', async () => {
-    using monitoring = await another()
+  test('streams its log to one monitor per connection', async () => {
+    using monitoring = await connectAgain()
     const lines = monitoring.monitor('INFO')
     await lines.ready
     await assert.rejects(monitoring.monitor('debug').ready, { message: /Monitor already exists/ })
@@ -192,14 +192,14 @@ describe('one real serf', () => {
     assert.equal((await monitoring.members()).length, 1)
   })
 
-  test('refuses to answer a query that it did not hand out', async () => {
+  test('refuses a response to an unknown query id', async () => {
     await assert.rejects(serf.respond(99, ''), {
       code: 'refused',
       message: 'serf respond: No pending queries matching ID',
     })
   })
 
-  test('refuses keys when it does not encrypt, and says what each member said', async () => {
+  test("refuses key commands without encryption, and returns each member's message", async () => {
     await assert.rejects(serf.listKeys(), (error: Error & { facts: Record<string, unknown> }) => {
       const { messages, ...counts } = error.facts as { messages: Record<string, string> }
       assert.deepEqual(counts, { numNodes: 1, numErr: 1, numResp: 1 })
@@ -208,7 +208,7 @@ describe('one real serf', () => {
     })
   })
 
-  test('cannot join where nobody is', async () => {
+  test('fails to join a closed port', async () => {
     await assert.rejects(serf.join(['127.0.0.1:1']), {
       code: 'refused',
       retryable: true,
@@ -216,16 +216,16 @@ describe('one real serf', () => {
     })
   })
 
-  test('takes many commands at once on one connection', async () => {
-    const answers = await Promise.all(
-      Array.from({ length: 200 }, (_, at) =>
-        at % 2 ? serf.members() : serf.getCoordinate(agent.name),
+  test('handles many concurrent commands on one connection', async () => {
+    const responses = await Promise.all(
+      Array.from({ length: 200 }, (_, index) =>
+        index % 2 ? serf.members() : serf.getCoordinate(agent.name),
       ),
     )
-    assert.ok(answers.every((answer, at) => Array.isArray(answer) === (at % 2 === 1)))
+    assert.ok(responses.every((response, index) => Array.isArray(response) === (index % 2 === 1)))
   })
 
-  // Last, since the agent is gone afterwards.
+  // Must be last, since the agent exits.
   test('leaves when asked, with exit code 0', async () => {
     await serf.leave()
     assert.equal((await serf.closed)?.code, 'closed')
@@ -233,13 +233,13 @@ describe('one real serf', () => {
   })
 })
 
-describe('a real serf in trouble', () => {
-  test('that is killed ends the stream and what is under way', async () => {
+describe('a real serf', () => {
+  test('that is killed ends the stream and pending requests', async () => {
     await using agent = await startSerf()
     const serf = await connectSerf({ port: agent.rpcPort })
     const events = serf.stream('*')
     await events.ready
-    await halt(agent)
+    await suspend(agent)
     const waiting = assert.rejects(serf.members(), { code: 'closed', retryable: true })
     agent.kill('SIGKILL')
     await waiting
@@ -254,20 +254,23 @@ describe('a real serf in trouble', () => {
     await assert.rejects(connectSerf({ port: agent.rpcPort }), { code: 'connect' })
   })
 
-  test('that hangs for a while makes commands time out, and serves the connection later', async () => {
+  test('that is paused makes commands time out, and serves the connection again afterwards', async () => {
     await using agent = await startSerf()
     using serf = await connectSerf({ port: agent.rpcPort, timeoutMs: 10_000 })
-    await halt(agent)
-    const late = { code: 'timeout' }
-    await Promise.all([assert.rejects(serf.members(), late), assert.rejects(serf.stats(), late)])
+    await suspend(agent)
+    const timedOut = { code: 'timeout' }
+    await Promise.all([
+      assert.rejects(serf.members(), timedOut),
+      assert.rejects(serf.stats(), timedOut),
+    ])
     agent.kill('SIGCONT')
     const name = await eventually(async () => (await serf.members())[0]?.name)
     assert.equal(name, agent.name)
   })
 })
 
-/** A signal takes a moment to reach every thread. */
-const halt = async (agent: RunningSerf) => {
+/** Waits until SIGSTOP has reached every thread. */
+const suspend = async (agent: RunningSerf) => {
   agent.kill('SIGSTOP')
   await eventually(async () => {
     for (const thread of await readdir(`/proc/${agent.pid}/task`)) {
@@ -278,10 +281,10 @@ const halt = async (agent: RunningSerf) => {
 }
 
 const take = async (events: AsyncIterable<SerfEvent>, count: number): Promise<SerfEvent[]> => {
-  const got: SerfEvent[] = []
+  const received: SerfEvent[] = []
   for await (const event of events) {
-    got.push(event)
-    if (got.length === count) break
+    received.push(event)
+    if (received.length === count) break
   }
-  return got
+  return received
 }

@@ -6,20 +6,20 @@ import { connectSerf } from '../../support/connect-serf.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startSerf } from '../../support/serf.ts'
 
-test('a real serf that dies is failed for the other, until it is forced to have left', async () => {
-  await using stays = await startSerf()
-  await using dies = await startSerf()
-  using serf = await connectSerf({ port: stays.rpcPort })
-  await serf.join([dies.address])
-  dies.kill()
-  const is = async (status: string | undefined) =>
+test('a killed serf is listed as failed until it is forced to leave', async () => {
+  await using survivor = await startSerf()
+  await using victim = await startSerf()
+  using serf = await connectSerf({ port: survivor.rpcPort })
+  await serf.join([victim.address])
+  victim.kill()
+  const waitForStatus = async (status: string | undefined) =>
     eventually(async () => {
-      const [member] = await serf.membersFiltered({ name: dies.name })
+      const [member] = await serf.membersFiltered({ name: victim.name })
       assert.equal(member?.status, status)
     })
-  await is('failed')
-  await serf.forceLeave(dies.name)
-  await is('left')
-  await serf.forceLeave(dies.name, { prune: true })
-  await is(undefined)
+  await waitForStatus('failed')
+  await serf.forceLeave(victim.name)
+  await waitForStatus('left')
+  await serf.forceLeave(victim.name, { prune: true })
+  await waitForStatus(undefined)
 })

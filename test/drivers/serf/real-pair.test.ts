@@ -12,14 +12,14 @@ import { connectSerf } from '../../support/connect-serf.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type RunningSerf, startSerf } from '../../support/serf.ts'
 
-const all256 = Uint8Array.from({ length: 256 }, (_, at) => at)
+const all256 = Uint8Array.from({ length: 256 }, (_, index) => index)
 
 describe('two real serfs', () => {
   let agents: RunningSerf[] = []
   let a: SerfConnection
   let b: SerfConnection
   const seen: SerfEvent[] = []
-  const left = new AbortController()
+  const stop = new AbortController()
   let watching: Promise<void>
 
   before(async () => {
@@ -31,52 +31,52 @@ describe('two real serfs', () => {
       connectSerf({ port: agents[0]!.rpcPort }),
       connectSerf({ port: agents[1]!.rpcPort }),
     ])
-    const events = a.stream('*', left.signal)
+    const events = a.stream('*', stop.signal)
     await events.ready
     watching = (async () => {
       for await (const event of events) seen.push(event)
     })()
   })
   after(async () => {
-    left.abort()
+    stop.abort()
     await watching
     a?.close()
     b?.close()
     for (const agent of agents) await agent[Symbol.asyncDispose]()
   })
 
-  const sees = (type: SerfEvent['type'], name: string) =>
+  const waitForEvent = (type: SerfEvent['type'], name: string) =>
     eventually(() => {
-      const found = seen.some((event) =>
+      const isSeen = seen.some((event) =>
         'members' in event
           ? event.type === type && event.members.some((member) => member.name === name)
           : event.type === type && event.name === name,
       )
-      assert.ok(found, `${type} ${name} is not among ${seen.map((event) => event.type)}`)
+      assert.ok(isSeen, `${type} ${name} is not among ${seen.map((event) => event.type)}`)
     })
 
-  test('join, and tell so as an event', async () => {
+  test('join, and report it as an event', async () => {
     assert.equal(await a.join([agents[1]!.address]), 1)
     assert.equal((await a.members()).length, 2)
     assert.equal((await b.members()).length, 2)
-    await sees('member-join', agents[1]!.name)
+    await waitForEvent('member-join', agents[1]!.name)
   })
 
-  test('pass an event on with every byte', async () => {
+  test('deliver an event with its payload unchanged', async () => {
     await b.event('from-b', all256)
-    await sees('user', 'from-b')
+    await waitForEvent('user', 'from-b')
     const event = seen.find((event) => event.type === 'user')
     assert.deepEqual(event?.payload, all256)
   })
 
-  test('tell changed tags', async () => {
+  test('report changed tags', async () => {
     await b.tags({ set: { version: '2' } })
-    await sees('member-update', agents[1]!.name)
+    await waitForEvent('member-update', agents[1]!.name)
     const [member] = await a.membersFiltered({ tags: { version: '2' } })
     assert.equal(member?.name, agents[1]!.name)
   })
 
-  describe('with somebody who answers', () => {
+  describe('with a member that responds to queries', () => {
     const done = new AbortController()
     let answering: Promise<void>
     before(async () => {
@@ -93,8 +93,8 @@ describe('two real serfs', () => {
       await answering
     })
 
-    /** The first `count` records, or all until the time that Serf gives the query is over. */
-    const ask = async (
+    /** The first `count` records, or all of them until the query's deadline. */
+    const runQuery = async (
       request: Omit<QueryRequest, 'name'>,
       count = Number.POSITIVE_INFINITY,
     ): Promise<QueryRecord[]> => {
@@ -107,21 +107,24 @@ describe('two real serfs', () => {
     }
     const end = { type: 'done', from: '', payload: new Uint8Array(0) }
 
-    test('a query gets its answer, byte for byte, and no ack unless asked', async () => {
+    test('a query gets its response, byte for byte, and no ack unless requested', async () => {
       const answer = { type: 'response', from: agents[1]!.name, payload: all256.toReversed() }
-      assert.deepEqual(await ask({ payload: all256 }, 1), [answer])
+      assert.deepEqual(await runQuery({ payload: all256 }, 1), [answer])
     })
 
-    test('a query that asks for acks gets one of each', async () => {
-      const records = await ask({ payload: 'x', requestAck: true }, 3)
+    test('a query that requests acks gets one from each member', async () => {
+      const records = await runQuery({ payload: 'x', requestAck: true }, 3)
       const acks = records.filter(({ type }) => type === 'ack').map(({ from }) => from)
       assert.deepEqual(acks.sort(), agents.map(({ name }) => name).sort())
     })
 
-    test('a query goes to those it names, by name or by tag', async () => {
+    test('a query is filtered by name and by tag', async () => {
       const [other, self] = await Promise.all([
-        ask({ payload: 'x', filterNodes: [agents[1]!.name], filterTags: { role: '^answer' } }, 1),
-        ask({ payload: 'x', filterNodes: [agents[0]!.name], timeoutMs: 500 }),
+        runQuery(
+          { payload: 'x', filterNodes: [agents[1]!.name], filterTags: { role: '^answer' } },
+          1,
+        ),
+        runQuery({ payload: 'x', filterNodes: [agents[0]!.name], timeoutMs: 500 }),
       ])
       assert.deepEqual(
         other.map(({ type }) => type),
@@ -130,59 +133,62 @@ describe('two real serfs', () => {
       assert.deepEqual(self, [end])
     })
 
-    test('two queries at once are told apart', async () => {
-      const [one, two] = await Promise.all([ask({ payload: '12' }, 1), ask({ payload: '34' }, 1)])
-      assert.equal(Buffer.from(one[0]!.payload).toString(), '21')
-      assert.equal(Buffer.from(two[0]!.payload).toString(), '43')
+    test('two concurrent queries get their own responses', async () => {
+      const [first, second] = await Promise.all([
+        runQuery({ payload: '12' }, 1),
+        runQuery({ payload: '34' }, 1),
+      ])
+      assert.equal(Buffer.from(first[0]!.payload).toString(), '21')
+      assert.equal(Buffer.from(second[0]!.payload).toString(), '43')
     })
 
-    test('the default deadline is that of Serf', async () => {
+    test("the default deadline is Serf's own", async () => {
       const start = performance.now()
-      const records = await ask({ payload: 'x', timeoutMs: undefined })
+      const records = await runQuery({ payload: 'x', timeoutMs: undefined })
       assert.deepEqual(records.at(-1), end)
       const took = performance.now() - start
       assert.ok(took > 1_500, `${took} ms`)
     })
 
-    test("an answer after the query's deadline is refused", async () => {
+    test("a response after the query's deadline is refused", async () => {
       const queries = a.stream('query:late')
       await queries.ready
       for await (const _ of b.query({ name: 'late', timeoutMs: 100 }));
       for await (const event of queries) {
         if (event.type !== 'query') continue
-        // Each agent has its own clock for the deadline, so this one's may be still to come.
+        // Each agent times the deadline itself, so it may not have passed here yet.
         const refused = { code: 'refused', message: /No pending queries/ }
         await eventually(() => assert.rejects(a.respond(event.id, 'x'), refused))
         break
       }
     })
 
-    test('an id holds on no other connection', async () => {
-      using stranger = await connectSerf({ port: agents[0]!.rpcPort })
+    test('a query id is not valid on another connection', async () => {
+      using otherConnection = await connectSerf({ port: agents[0]!.rpcPort })
       const queries = a.stream('query:mine')
       await queries.ready
-      const asking = b.query({ name: 'mine', timeoutMs: 600_000 })
+      const records = b.query({ name: 'mine', timeoutMs: 600_000 })
       for await (const event of queries) {
         if (event.type !== 'query') continue
-        await assert.rejects(stranger.respond(event.id, 'x'), { code: 'refused' })
+        await assert.rejects(otherConnection.respond(event.id, 'x'), { code: 'refused' })
         await a.respond(event.id, 'y')
         break
       }
-      for await (const record of asking) if (record.type === 'response') break
+      for await (const record of records) if (record.type === 'response') break
     })
 
-    test('a large query or answer is refused', async () => {
-      const tooLarge = ask({ payload: new Uint8Array(1_100) })
+    test('an oversized query is refused', async () => {
+      const tooLarge = runQuery({ payload: new Uint8Array(1_100) })
       await assert.rejects(tooLarge, { code: 'refused', message: /^serf query: .*exceeds/ })
     })
   })
 
-  test('one that leaves is gone for the other', async () => {
+  test('a member that leaves is listed as left by the other', async () => {
     await b.leave()
     await eventually(async () => {
       const [member] = await a.membersFiltered({ name: agents[1]!.name })
       assert.equal(member?.status, 'left')
     })
-    await sees('member-leave', agents[1]!.name)
+    await waitForEvent('member-leave', agents[1]!.name)
   })
 })

@@ -7,7 +7,7 @@ const drain = async <T>(queue: RecordQueue<T>, into: T[] = []): Promise<T[]> => 
   return into
 }
 
-test('items come in order, those pushed before and those pushed while somebody waits', async () => {
+test('items arrive in order, whether pushed before or while the consumer waits', async () => {
   const queue = new RecordQueue<number>(10)
   queue.push(1)
   const reading = drain(queue)
@@ -18,7 +18,7 @@ test('items come in order, those pushed before and those pushed while somebody w
   assert.deepEqual(await reading, [1, 2, 3])
 })
 
-test('a full queue throws the newest away and counts them, but not the last item', async () => {
+test('a full queue drops and counts new items, but keeps the final one', async () => {
   const queue = new RecordQueue<number>(2)
   for (const item of [1, 2, 3, 4]) queue.push(item)
   queue.end([5])
@@ -26,7 +26,7 @@ test('a full queue throws the newest away and counts them, but not the last item
   assert.deepEqual(await drain(queue), [1, 2, 5])
 })
 
-test('an error comes after the items that were there', async () => {
+test('an error is thrown after the queued items', async () => {
   const queue = new RecordQueue<number>(10)
   const seen: number[] = []
   queue.push(1)
@@ -35,7 +35,7 @@ test('an error comes after the items that were there', async () => {
   assert.deepEqual(seen, [1])
 })
 
-test('a discarded queue ends at once, also for a consumer that waits', async () => {
+test('a discarded queue ends immediately, even for a waiting consumer', async () => {
   const full = new RecordQueue<number>(10)
   full.push(1)
   full.discard()
@@ -48,7 +48,7 @@ test('a discarded queue ends at once, also for a consumer that waits', async () 
   assert.deepEqual(await waiting, [])
 })
 
-test('nothing gets in after the end', async () => {
+test('items and errors after the end are ignored', async () => {
   const queue = new RecordQueue<number>(10)
   queue.end()
   queue.push(1)
@@ -57,10 +57,10 @@ test('nothing gets in after the end', async () => {
   assert.equal(queue.dropped, 0)
 })
 
-test('leaving the loop is told', async () => {
+test('leaving the loop calls the exit callback', async () => {
   const queue = new RecordQueue<number>(10)
   queue.push(1)
-  let left = 0
-  for await (const _ of queue.read(() => (left += 1))) break
-  assert.equal(left, 1)
+  let exits = 0
+  for await (const _ of queue.read(() => (exits += 1))) break
+  assert.equal(exits, 1)
 })

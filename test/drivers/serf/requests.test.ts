@@ -5,23 +5,25 @@ import { type SerfConnection, SerfError } from '../../../src/drivers/serf/client
 import { connectSerf } from '../../support/connect-serf.ts'
 import { type ReceivedRequest, reply, startFakeSerf } from './fake-server.ts'
 
-/** What goes over the wire when `use` calls the client. */
-const asked = async (use: (serf: SerfConnection) => unknown): Promise<ReceivedRequest[]> => {
+/** The requests that the server receives while `use` runs. */
+const recordRequests = async (
+  use: (serf: SerfConnection) => unknown,
+): Promise<ReceivedRequest[]> => {
   const seen: ReceivedRequest[] = []
-  await using server = await startFakeSerf((asked, socket) => {
-    seen.push(asked)
-    if (asked.command === 'members' || asked.command === 'members-filtered') {
-      socket.write(reply(asked.seq, { body: { Members: null } }))
-    } else if (asked.command === 'stats') socket.write(reply(asked.seq, { body: null }))
-    else if (asked.command === 'join') socket.write(reply(asked.seq, { body: { Num: 2 } }))
-    else if (asked.command.endsWith('-key') || asked.command === 'list-keys') {
+  await using server = await startFakeSerf((request, socket) => {
+    seen.push(request)
+    if (request.command === 'members' || request.command === 'members-filtered') {
+      socket.write(reply(request.seq, { body: { Members: null } }))
+    } else if (request.command === 'stats') socket.write(reply(request.seq, { body: null }))
+    else if (request.command === 'join') socket.write(reply(request.seq, { body: { Num: 2 } }))
+    else if (request.command.endsWith('-key') || request.command === 'list-keys') {
       const counts = { NumNodes: 1, NumErr: 0, NumResp: 1 }
-      socket.write(reply(asked.seq, { body: { Messages: null, Keys: null, ...counts } }))
-    } else if (asked.command === 'get-coordinate') {
-      socket.write(reply(asked.seq, { body: { Ok: false, Coord: null } }))
-    } else socket.write(reply(asked.seq))
-    if (asked.command === 'query') {
-      socket.write(reply(asked.seq, { body: { Type: 'done', From: '', Payload: null } }))
+      socket.write(reply(request.seq, { body: { Messages: null, Keys: null, ...counts } }))
+    } else if (request.command === 'get-coordinate') {
+      socket.write(reply(request.seq, { body: { Ok: false, Coord: null } }))
+    } else socket.write(reply(request.seq))
+    if (request.command === 'query') {
+      socket.write(reply(request.seq, { body: { Type: 'done', From: '', Payload: null } }))
     }
   })
   using serf = await connectSerf({ port: server.port })
@@ -115,26 +117,26 @@ const cases: [string, (serf: SerfConnection) => unknown, unknown][] = [
   ['list-keys', (serf) => serf.listKeys(), undefined],
 ]
 
-const shown = (body: unknown) => inspect(body, { breakLength: Infinity })
+const formatBody = (body: unknown) => inspect(body, { breakLength: Infinity })
 
 const drain = async (records: AsyncIterable<unknown>) => {
   for await (const _ of records);
 }
 
-/** What is asked once a stream is accepted, for its answer alone. */
-const untilBegun = { command: 'stop', seq: 4, body: { Stop: 0 } }
+/** The no-op `stop` whose response proves that a stream is active. */
+const syncRequest = { command: 'stop', seq: 4, body: { Stop: 0 } }
 
 describe('a request', () => {
   for (const [command, use, body] of cases) {
-    test(`of ${command} carries ${body ? shown(body) : 'no body'}`, async () => {
+    test(`for ${command} carries ${body ? formatBody(body) : 'no body'}`, async () => {
       const first = { command, seq: 3, body }
       const streams = command === 'stream' || command === 'monitor'
-      assert.deepEqual(await asked(use), streams ? [first, untilBegun] : [first])
+      assert.deepEqual(await recordRequests(use), streams ? [first, syncRequest] : [first])
     })
   }
 
-  test('that Serf would hang up over is refused before it is sent', async () => {
-    const sent = await asked(async (serf) => {
+  test('that would make Serf hang up is refused before it is sent', async () => {
+    const sent = await recordRequests(async (serf) => {
       const refused = { code: 'refused', name: 'SerfError' }
       assert.throws(() => serf.query({ name: 'q', relayFactor: 256 }), refused)
       assert.throws(() => serf.query({ name: 'q', timeoutMs: Number.NaN }), refused)
@@ -144,12 +146,12 @@ describe('a request', () => {
     assert.deepEqual(sent, [])
   })
 
-  test('of a stream that is left is followed by a stop, which names its Seq', async () => {
-    const left = new AbortController()
-    const sent = await asked(async (serf) => {
-      const events = serf.stream('*', left.signal)
+  test('for a stream that is aborted is followed by a stop with its Seq', async () => {
+    const stop = new AbortController()
+    const sent = await recordRequests(async (serf) => {
+      const events = serf.stream('*', stop.signal)
       await events.ready
-      left.abort()
+      stop.abort()
       await drain(events)
       await serf.stats()
     })
@@ -164,8 +166,8 @@ describe('a request', () => {
     )
   })
 
-  test('of a stream that was aborted before is not sent', async () => {
-    const sent = await asked(async (serf) => {
+  test('for a stream with an already aborted signal is not sent', async () => {
+    const sent = await recordRequests(async (serf) => {
       const events = serf.stream('*', AbortSignal.abort())
       await drain(events)
       await assert.rejects(events.ready, { code: 'closed' })

@@ -1,6 +1,6 @@
 import { encodePayload, type SerfCommand, type SerfPayload } from '../command.ts'
 
-export type EventRequest = { name: string; payload?: SerfPayload; coalesce: boolean }
+type EventRequest = { name: string; payload?: SerfPayload; coalesce: boolean }
 
 // > {Name: str, Payload: bin, Coalesce: bool}
 export const event: SerfCommand<EventRequest, void> = {

@@ -1,16 +1,8 @@
+import * as v from 'valibot'
 import type { SerfCommand } from '../command.ts'
-import {
-  asFields,
-  asNumber,
-  fieldsField,
-  flagField,
-  listField,
-  numberField,
-} from '../wire-schema.ts'
+import { createParser, wireList, wireStruct } from '../wire-schema.ts'
 
-export type GetCoordinateRequest = { name: string }
-
-/** A place in the network's space of round-trip times; all but `error` are seconds. */
+/** A network coordinate, for estimating round-trip times. All fields but `error` are in seconds. */
 export type SerfCoordinate = {
   vec: number[]
   error: number
@@ -18,20 +10,23 @@ export type SerfCoordinate = {
   height: number
 }
 
+const CoordinateSchema = wireStruct(
+  { Vec: wireList(v.number()), Error: v.number(), Adjustment: v.number(), Height: v.number() },
+  (fields): SerfCoordinate => ({
+    vec: fields.Vec,
+    error: fields.Error,
+    adjustment: fields.Adjustment,
+    height: fields.Height,
+  }),
+)
+
+const parseOk = createParser(wireStruct({ Ok: v.boolean() }, ({ Ok }) => Ok))
+const parseCoordinate = createParser(wireStruct({ Coord: CoordinateSchema }, ({ Coord }) => Coord))
+
 // > {Node: str}
 // < {Coord: {Vec: [float64], Error, Adjustment, Height}, Ok: bool}
-export const getCoordinate: SerfCommand<GetCoordinateRequest, SerfCoordinate | undefined> = {
+export const getCoordinate: SerfCommand<{ name: string }, SerfCoordinate | undefined> = {
   name: 'get-coordinate',
   request: ({ name }) => ({ Node: name }),
-  response: (body) => {
-    const fields = asFields(body, 'body')
-    if (!flagField(fields, 'Ok')) return undefined
-    const coordinate = fieldsField(fields, 'Coord')
-    return {
-      vec: listField(coordinate, 'Vec', asNumber),
-      error: numberField(coordinate, 'Error'),
-      adjustment: numberField(coordinate, 'Adjustment'),
-      height: numberField(coordinate, 'Height'),
-    }
-  },
+  response: (body) => (parseOk(body) ? parseCoordinate(body) : undefined),
 }

@@ -1,9 +1,13 @@
 import type { SerfCommand } from '../command.ts'
 
-export type HandshakeRequest = { version: number }
-
-// > {Version: int32}        (must come first; the only version is 1)
-export const handshake: SerfCommand<HandshakeRequest, void> = {
+// > {Version: int32}        (must be the first command; the only version is 1)
+export const handshake: SerfCommand<{ version: number }, void> = {
   name: 'handshake',
   request: ({ version }) => ({ Version: version }),
+}
+
+// > {AuthKey: str}          (an agent without a key accepts the empty string)
+export const auth: SerfCommand<{ authKey: string }, void> = {
+  name: 'auth',
+  request: ({ authKey }) => ({ AuthKey: authKey }),
 }

@@ -1,17 +1,15 @@
 import type { SerfStreamCommand } from '../command.ts'
-import { asFields, textField } from '../wire-schema.ts'
+import { createParser, WireStringSchema, wireStruct } from '../wire-schema.ts'
 
-type Level = 'trace' | 'debug' | 'info' | 'warn' | 'err'
+type LowerCaseLevel = 'trace' | 'debug' | 'info' | 'warn' | 'err'
 
-/** Serf takes either case. */
-export type SerfLogLevel = Level | Uppercase<Level>
+/** Serf accepts both cases. */
+export type SerfLogLevel = LowerCaseLevel | Uppercase<LowerCaseLevel>
 
-export type MonitorRequest = { logLevel: SerfLogLevel }
-
-// > {LogLevel: str}         (one monitor a connection)
-// < records {Log: str}      (first the last 512 lines, then as they come)
-export const monitor: SerfStreamCommand<MonitorRequest, string> = {
+// > {LogLevel: str}         (one monitor per connection)
+// < records {Log: str}      (the last 512 lines, then new ones)
+export const monitor: SerfStreamCommand<{ logLevel: SerfLogLevel }, string> = {
   name: 'monitor',
   request: ({ logLevel }) => ({ LogLevel: logLevel }),
-  record: (body) => textField(asFields(body, 'record'), 'Log'),
+  record: createParser(wireStruct({ Log: WireStringSchema }, ({ Log }) => Log)),
 }

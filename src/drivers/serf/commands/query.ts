@@ -1,19 +1,30 @@
-import { checkUint, encodePayload, type SerfPayload, type SerfStreamCommand } from '../command.ts'
-import { SerfError } from '../errors.ts'
-import { asFields, bytesField, textField } from '../wire-schema.ts'
+import {
+  checkUint,
+  encodePayload,
+  type SerfCommand,
+  type SerfPayload,
+  type SerfStreamCommand,
+} from '../command.ts'
+import {
+  createParser,
+  WireBytesSchema,
+  WireStringSchema,
+  wireEnum,
+  wireStruct,
+} from '../wire-schema.ts'
 
 export type QueryRequest = {
   name: string
   payload?: SerfPayload
-  /** Exact names; none means all. */
+  /** Exact member names; empty or absent means all. */
   filterNodes?: readonly string[]
-  /** Go regular expressions by tag, found anywhere in the value unless anchored. */
+  /** Go regular expressions by tag. They match anywhere in the value unless anchored. */
   filterTags?: Record<string, string>
-  /** How long answers are taken; without it Serf decides by the size of the cluster. */
+  /** How long responses are accepted. By default Serf derives it from the cluster size. */
   timeoutMs?: number
-  /** Members that pass each answer on a second time, 0 to 255. */
+  /** How many other members relay each response, 0 to 255. */
   relayFactor?: number
-  /** Ask each member to say that the query arrived. */
+  /** Ask each member to acknowledge the query. */
   requestAck?: boolean
 }
 
@@ -23,6 +34,14 @@ export type QueryRecord = {
   from: string
   payload: Uint8Array
 }
+
+const QueryRecordSchema = wireStruct(
+  { Type: wireEnum(['ack', 'response', 'done']), From: WireStringSchema, Payload: WireBytesSchema },
+  ({ Type, From, Payload }): QueryRecord | undefined =>
+    // At the deadline Serf may send any number of records without a sender before `done`
+    // (hashicorp/serf#408: it reads from a channel that is already closed).
+    From === '' && Type !== 'done' ? undefined : { type: Type, from: From, payload: Payload },
+)
 
 // > {FilterNodes: [str], FilterTags: {str: str}, RequestAck: bool, RelayFactor: uint8,
 //    Timeout: int64 nanoseconds, Name: str, Payload: bin}
@@ -38,19 +57,15 @@ export const query: SerfStreamCommand<QueryRequest, QueryRecord> = {
     Name: name,
     Payload: encodePayload(payload),
   }),
-  record: (body) => {
-    const fields = asFields(body, 'record')
-    const type = readType(textField(fields, 'Type'))
-    const from = textField(fields, 'From')
-    // At the deadline Serf may send any number of records from nobody before `done`
-    // (hashicorp/serf#408: it reads a channel that is closed already).
-    if (from === '' && type !== 'done') return undefined
-    return { type, from, payload: bytesField(fields, 'Payload') }
-  },
+  record: createParser(QueryRecordSchema),
   isLast: ({ type }) => type === 'done',
 }
 
-const readType = (text: string): QueryRecord['type'] => {
-  if (text === 'ack' || text === 'response' || text === 'done') return text
-  throw new SerfError('malformed', 'Type: expected ack, response or done, found another')
+// > {ID: uint64, Payload: bin}      (the ID of a `query` event, valid only on its connection)
+export const respond: SerfCommand<{ id: number; payload?: SerfPayload }, void> = {
+  name: 'respond',
+  request: ({ id, payload }) => ({
+    ID: checkUint('respond: id', id, Number.MAX_SAFE_INTEGER),
+    Payload: encodePayload(payload),
+  }),
 }

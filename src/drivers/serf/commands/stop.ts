@@ -1,10 +1,8 @@
 import type { SerfCommand } from '../command.ts'
 
-/** The Seq of a `stream` or `monitor`; queries cannot be stopped. */
-export type StopRequest = { seq: number }
-
-// > {Stop: uint64}          (always answered with success; records under way still come)
-export const stop: SerfCommand<StopRequest, void> = {
+// > {Stop: uint64}          (the Seq of a `stream` or `monitor`; queries cannot be stopped)
+// Always succeeds. Records that are already in flight still arrive.
+export const stop: SerfCommand<{ seq: number }, void> = {
   name: 'stop',
   request: ({ seq }) => ({ Stop: seq }),
 }

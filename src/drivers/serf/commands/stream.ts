@@ -1,26 +1,30 @@
+import * as v from 'valibot'
 import type { SerfStreamCommand } from '../command.ts'
-import { SerfError } from '../errors.ts'
-import { readMember, type SerfMember } from '../member.ts'
+import type { SerfMember } from '../member.ts'
 import {
-  asFields,
-  bytesField,
-  countField,
-  type Fields,
-  flagField,
-  listField,
-  numberField,
-  textField,
+  createParser,
+  WireBytesSchema,
+  WireStringSchema,
+  wireEnum,
+  wireStruct,
+  wireUint,
 } from '../wire-schema.ts'
+import { parseMembers } from './members.ts'
 
-/** `*`, or a list of `member-join`, ..., `user`, `user:NAME`, `query`, `query:NAME`. */
-export type StreamRequest = { types: string }
+/** `*`, or a comma-separated list of `member-join`, ..., `user`, `user:NAME`, `query`, `query:NAME`. */
+type StreamRequest = { types: string }
 
-export type SerfMemberEvent = {
-  type: 'member-join' | 'member-leave' | 'member-failed' | 'member-update' | 'member-reap'
-  members: SerfMember[]
-}
+const MEMBER_EVENTS = [
+  'member-join',
+  'member-leave',
+  'member-failed',
+  'member-update',
+  'member-reap',
+] as const
 
-/** `ltime` is Serf's logical clock; above 2^53 (a peer may push it there) it is rounded. */
+export type SerfMemberEvent = { type: (typeof MEMBER_EVENTS)[number]; members: SerfMember[] }
+
+/** `ltime` is Serf's logical clock. A peer can push it above 2^53, where it is rounded. */
 export type SerfUserEvent = {
   type: 'user'
   name: string
@@ -40,6 +44,38 @@ export type SerfQueryEvent = {
 
 export type SerfEvent = SerfMemberEvent | SerfUserEvent | SerfQueryEvent
 
+const parseEventType = createParser(
+  wireStruct({ Event: wireEnum([...MEMBER_EVENTS, 'user', 'query']) }, ({ Event }) => Event),
+)
+
+const messageEntries = { Name: WireStringSchema, LTime: v.number(), Payload: WireBytesSchema }
+
+const parseUserEvent = createParser(
+  wireStruct(
+    { ...messageEntries, Coalesce: v.boolean() },
+    (fields): SerfUserEvent => ({
+      type: 'user',
+      name: fields.Name,
+      ltime: fields.LTime,
+      payload: fields.Payload,
+      coalesce: fields.Coalesce,
+    }),
+  ),
+)
+
+const parseQueryEvent = createParser(
+  wireStruct(
+    { ...messageEntries, ID: wireUint() },
+    (fields): SerfQueryEvent => ({
+      type: 'query',
+      id: fields.ID,
+      name: fields.Name,
+      ltime: fields.LTime,
+      payload: fields.Payload,
+    }),
+  ),
+)
+
 // > {Type: str}
 // < records {Event: member-*, Members: [member]}
 //         | {Event: user, LTime: uint64, Name: str, Payload: bin, Coalesce: bool}
@@ -48,28 +84,9 @@ export const stream: SerfStreamCommand<StreamRequest, SerfEvent> = {
   name: 'stream',
   request: ({ types }) => ({ Type: types }),
   record: (body) => {
-    const fields = asFields(body, 'record')
-    const type = textField(fields, 'Event')
-    if (isMemberEvent(type)) return { type, members: listField(fields, 'Members', readMember) }
-    if (type === 'user')
-      return { type, ...message(fields), coalesce: flagField(fields, 'Coalesce') }
-    if (type === 'query') return { type, id: countField(fields, 'ID'), ...message(fields) }
-    throw new SerfError('malformed', 'Event: found a type that serf does not have')
+    const type = parseEventType(body)
+    if (type === 'user') return parseUserEvent(body)
+    if (type === 'query') return parseQueryEvent(body)
+    return { type, members: parseMembers(body) }
   },
 }
-
-const message = (fields: Fields) => ({
-  name: textField(fields, 'Name'),
-  ltime: numberField(fields, 'LTime'),
-  payload: bytesField(fields, 'Payload'),
-})
-
-const memberEvents: readonly string[] = [
-  'member-join',
-  'member-leave',
-  'member-failed',
-  'member-update',
-  'member-reap',
-]
-
-const isMemberEvent = (type: string): type is SerfMemberEvent['type'] => memberEvents.includes(type)

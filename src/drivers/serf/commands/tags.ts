@@ -9,5 +9,5 @@ export type TagsRequest = {
 export const tags: SerfCommand<TagsRequest, void> = {
   name: 'tags',
   request: ({ set = {}, remove = [] }) => ({ Tags: set, DeleteTags: remove }),
-  slowMs: 6_000,
+  extraTimeoutMs: 6_000,
 }
