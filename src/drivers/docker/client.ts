@@ -1,3 +1,6 @@
+// The client for the Docker Engine API: api/ has the calls by resource, transport/ the HTTP below
+// them, and endpoint/ the ways to reach an engine. It uses Docker's terms and knows nothing about Serfnode.
+
 import { type ArchiveApi, createArchiveApi } from './api/archive.ts'
 import { type BuildApi, createBuildApi } from './api/build.ts'
 import { type ContainerApi, createContainerApi } from './api/containers.ts'
@@ -47,30 +50,30 @@ export type Docker = SystemApi &
   NetworkApi
 
 /**
- * A client of the engine at `socketPath` or `endpoint`. Nothing happens until the first call; only
- * the endpoint has to be closed, by the code that opened it. `timeoutMs` is for calls that read;
- * those that create, start or remove have six times as long. `logins` are for images of registries.
+ * A client for the engine at `socketPath` or `endpoint`. It connects at the first call and needs no
+ * closing; whoever opened the endpoint closes that. `timeoutMs` applies to reading calls, and those
+ * that create, start or remove get six times as long. `logins` supplies registry credentials.
  */
 export const connectDocker = ({
   timeoutMs = 5000,
   logins,
-  ...to
+  ...target
 }: ({ socketPath: string } | { endpoint: EngineEndpoint }) & {
   timeoutMs?: number
   logins?: CredentialStore
 }): Docker => {
   const engine = createConnection(
-    'endpoint' in to ? to.endpoint : unixEndpoint(to.socketPath),
+    'endpoint' in target ? target.endpoint : unixEndpoint(target.socketPath),
     timeoutMs,
   )
-  const inside = { ...createExecApi(engine), ...createArchiveApi(engine) }
+  const containerAccess = { ...createExecApi(engine), ...createArchiveApi(engine) }
   return {
     ...createSystemApi(engine),
     ...createContainerApi(engine),
     ...createLogApi(engine),
     ...createStatsApi(engine),
-    ...inside,
-    ...createReadTextApi(inside),
+    ...containerAccess,
+    ...createReadTextApi(containerAccess),
     ...createImageApi(engine),
     ...createImageArchiveApi(engine),
     ...createPullApi(engine, logins),

@@ -1,7 +1,7 @@
-/** The parts of the engine's container documents that we use, in the engine's words. */
+// The parts of the engine's container documents that we use, with the engine's field names.
 
 export type PortBinding = { HostIp?: string; HostPort?: string }
-/** `5672/tcp` to where it is published; null: exposed only. */
+/** Maps a port such as `5672/tcp` to its published addresses; null if it is only exposed. */
 export type PortMap = Record<string, PortBinding[] | null>
 
 export type EndpointSettings = {
@@ -12,7 +12,7 @@ export type EndpointSettings = {
   Gateway?: string
   MacAddress?: string
   Aliases?: string[] | null
-  /** A wish, where `IPAddress` is what came of it. */
+  /** The requested address. `IPAddress` is the assigned one. */
   IPAMConfig?: { IPv4Address?: string } | null
 }
 
@@ -74,10 +74,10 @@ export type ContainerConfig = {
     Timeout?: number
     Retries?: number
     StartPeriod?: number
-    /** Known to engines from API 1.44 on, others pass it over. */
+    /** Since API 1.44; older engines ignore it. */
     StartInterval?: number
   }
-  /** What runs commands that are given as a text; absent: `/bin/sh -c`. */
+  /** The shell for commands in string form. Default: `/bin/sh -c`. */
   Shell?: string[] | null
 }
 
@@ -96,7 +96,7 @@ export type MountSpec = {
   TmpfsOptions?: { SizeBytes?: number; Mode?: number }
 }
 
-export type HostConfig = Place & {
+export type HostConfig = PassThroughHostConfig & {
   NetworkMode?: string
   PidMode?: string
   Binds?: string[] | null
@@ -136,8 +136,8 @@ export type HostConfig = Place & {
     | null
 }
 
-/** What only people ask for, of what a container may have of its host. */
-type Place = {
+/** Host settings that we only pass through from the user's configuration. */
+type PassThroughHostConfig = {
   Annotations?: Record<string, string>
   BlkioWeight?: number
   CgroupParent?: string
@@ -168,7 +168,7 @@ type Place = {
   UsernsMode?: string
 }
 
-/** A mount as it is, with the place on the host. */
+/** An existing mount, with its path on the host. */
 export type MountPoint = {
   Type: string
   /** The volume's name. */
@@ -179,14 +179,14 @@ export type MountPoint = {
   RW: boolean
 }
 
-/** Fields the engine leaves null are filled up: labels, env, mounts, networks and ports. */
+/** Where the engine sends null for labels, env, mounts, networks or ports, they are empty here. */
 export type ContainerInspect = {
   Id: string
   /** With the engine's leading slash. */
   Name: string
   /** RFC 3339. */
   Created: string
-  /** The image's id; what was asked for is `Config.Image`. */
+  /** The image id. The requested reference is `Config.Image`. */
   Image: string
   RestartCount: number
   State: ContainerState
@@ -217,7 +217,7 @@ export type ContainerSummary = {
   /** Unix seconds. */
   Created: number
   State: ContainerStatus
-  /** For people: `Up 2 minutes`. */
+  /** Human-readable: `Up 2 minutes`. */
   Status: string
   Labels: Record<string, string>
   Ports: { IP?: string; PrivatePort: number; PublicPort?: number; Type: string }[]
@@ -226,7 +226,7 @@ export type ContainerSummary = {
   NetworkSettings: { Networks: Record<string, EndpointSettings> }
 }
 
-/** What to create. */
+/** The body of a create request. */
 export type ContainerCreate = ContainerConfig & {
   HostConfig?: HostConfig
   NetworkingConfig?: { EndpointsConfig: Record<string, EndpointSettings> }

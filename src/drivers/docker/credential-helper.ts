@@ -2,37 +2,37 @@ import { spawn } from 'node:child_process'
 import type { RegistryCredentials } from './credentials.ts'
 import { DockerError } from './errors.ts'
 
-const HELPER_MS = 30_000
-/** What a helper says of a registry that it has no login for. */
-const NONE = /credentials not found|no credentials|not logged in/i
+const HELPER_TIMEOUT_MS = 30_000
+/** What helpers print for a registry that they have no credentials for. */
+const NO_CREDENTIALS = /credentials not found|no credentials|not logged in/i
 
 /**
- * Asks a credential helper of Docker's client, the program `docker-credential-NAME`: `get` for the login of
- * a registry, `list` for all registries that it knows. Its answers are never part of an error.
+ * Runs the credential helper `docker-credential-NAME`: `get` returns the credentials for a registry,
+ * `list` all registries that it knows. Its output may be secret, so it never appears in an error.
  */
-const ask = (name: string, verb: 'get' | 'list', input: string): Promise<unknown> =>
+const runHelper = (name: string, action: 'get' | 'list', input: string): Promise<unknown> =>
   new Promise((resolve, reject) => {
     const program = `docker-credential-${name}`
-    const fail = (why: string, cause?: unknown) => {
+    const fail = (reason: string, cause?: unknown) => {
       const hint = `docker login needs the same program; try: echo REGISTRY | ${program} get`
-      reject(new DockerError('denied', `ask ${program}: ${why}`, { cause, facts: { hint } }))
+      reject(new DockerError('denied', `ask ${program}: ${reason}`, { cause, facts: { hint } }))
     }
-    const child = spawn(program, [verb], {
+    const child = spawn(program, [action], {
       stdio: ['pipe', 'pipe', 'pipe'],
-      signal: AbortSignal.timeout(HELPER_MS),
+      signal: AbortSignal.timeout(HELPER_TIMEOUT_MS),
     })
-    const said = { stdout: '', stderr: '' }
+    const output = { stdout: '', stderr: '' }
     for (const stream of ['stdout', 'stderr'] as const) {
       child[stream].setEncoding('utf8').on('data', (text: string) => {
-        said[stream] += text
+        output[stream] += text
       })
     }
     child.stdin.on('error', () => {
-      // It ended without reading; its exit code says how.
+      // The helper exited without reading; its exit code tells why.
     })
     child.on('error', (error: NodeJS.ErrnoException) => {
-      const isLate = error.name === 'AbortError'
-      if (isLate) fail(`no answer within ${HELPER_MS / 1000} s`)
+      const isTimeout = error.name === 'AbortError'
+      if (isTimeout) fail(`no answer within ${HELPER_TIMEOUT_MS / 1000} s`)
       else
         fail(
           error.code === 'ENOENT' ? 'this program is not installed here' : 'it cannot run',
@@ -41,14 +41,14 @@ const ask = (name: string, verb: 'get' | 'list', input: string): Promise<unknown
     })
     child.on('close', (code) => {
       if (code !== 0) {
-        if (NONE.test(said.stdout + said.stderr)) resolve(undefined)
+        if (NO_CREDENTIALS.test(output.stdout + output.stderr)) resolve(undefined)
         else fail(`it exited with code ${code}`)
         return
       }
       try {
-        resolve(JSON.parse(said.stdout))
+        resolve(JSON.parse(output.stdout))
       } catch {
-        fail('its answer is not JSON')
+        fail('its output is not JSON')
       }
     })
     child.stdin.end(input)
@@ -58,13 +58,13 @@ export const getHelperCredentials = async (
   name: string,
   registry: string,
 ): Promise<RegistryCredentials | undefined> => {
-  const found = (await ask(name, 'get', registry)) as
+  const entry = (await runHelper(name, 'get', registry)) as
     | { Username?: unknown; Secret?: unknown }
     | undefined
-  if (typeof found?.Secret !== 'string' || found.Secret === '') return undefined
-  if (found.Username === '<token>') return { identitytoken: found.Secret }
-  return { username: String(found.Username ?? ''), password: found.Secret }
+  if (typeof entry?.Secret !== 'string' || entry.Secret === '') return undefined
+  if (entry.Username === '<token>') return { identitytoken: entry.Secret }
+  return { username: String(entry.Username ?? ''), password: entry.Secret }
 }
 
 export const listHelperRegistries = async (name: string): Promise<string[]> =>
-  Object.keys(((await ask(name, 'list', '')) as object | undefined) ?? {})
+  Object.keys(((await runHelper(name, 'list', '')) as object | undefined) ?? {})

@@ -2,104 +2,113 @@ import { readFileIfExists } from '../../lib/files.ts'
 import { getHelperCredentials, listHelperRegistries } from './credential-helper.ts'
 import { DockerError } from './errors.ts'
 
-/** The logins that `docker login` has kept; what a registry does not ask for is never sent there. */
+export type RegistryCredentials = { username: string; password: string } | { identitytoken: string }
+
+/** The credentials that `docker login` has saved. A registry only ever receives its own. */
 export type CredentialStore = {
-  /** For the registry of an image. */
+  /** The credentials for the registry of an image. */
   forImage(ref: string): Promise<RegistryCredentials | undefined>
-  /** For each registry, as a build needs them. */
+  /** The credentials of all registries, which a build needs. */
   all(): Promise<Record<string, RegistryCredentials>>
 }
 
-/** Under this name Docker's client keeps the login of Docker Hub. */
-const HUB = 'https://index.docker.io/v1/'
+/** The key under which the Docker CLI stores the credentials of Docker Hub. */
+const DOCKER_HUB = 'https://index.docker.io/v1/'
 
-type Entry = {
+type AuthEntry = {
   auth?: string
   username?: string
   password?: string
   identitytoken?: string
 }
-type ConfigFile = {
-  auths?: Record<string, Entry>
+type DockerConfigFile = {
+  auths?: Record<string, AuthEntry>
   credsStore?: string
   credHelpers?: Record<string, string>
 }
 
-/** The registry of an image's name, as Docker's client calls it. */
+/** The registry of an image reference, as the Docker CLI names it. */
 export const registryName = (ref: string): string => {
   const [first = '', ...rest] = ref.split('/')
   const isRegistry = rest.length > 0 && (/[.:]/.test(first) || first === 'localhost')
-  return !isRegistry || /^(index\.)?docker\.io$/.test(first) ? HUB : first
+  return !isRegistry || /^(index\.)?docker\.io$/.test(first) ? DOCKER_HUB : first
 }
 
-/** Older clients wrote `https://HOST/v2/` where today's write `HOST`. */
-const hostIn = (name: string): string => name.replace(/^https?:\/\//, '').replace(/\/.*$/, '')
+/** Older clients wrote `https://HOST/v2/` where current ones write `HOST`. */
+const registryHost = (name: string): string => name.replace(/^https?:\/\//, '').replace(/\/.*$/, '')
 
-const loginIn = ({ auth = '', username = '', password = '', identitytoken }: Entry) => {
+const decodeAuthEntry = ({ auth = '', username = '', password = '', identitytoken }: AuthEntry) => {
   if (identitytoken) return { identitytoken }
   const text = Buffer.from(auth, 'base64').toString().replace(/\0+$/, '')
   const colon = text.indexOf(':')
-  const login =
+  const credentials =
     colon > 0
       ? { username: text.slice(0, colon), password: text.slice(colon + 1) }
       : { username, password }
-  return login.password === '' ? undefined : login
+  return credentials.password === '' ? undefined : credentials
 }
 
-const parse = (file: string, text: string): ConfigFile => {
+const parseConfig = (file: string, text: string): DockerConfigFile => {
   try {
     return JSON.parse(text.replace(/^\uFEFF/, '')) ?? {}
   } catch {
-    // The parser would quote the text, and so a login.
+    // The parser's message would quote the file, and with it a password.
     throw new DockerError('denied', `read the logins in ${file}: it is not valid JSON`)
   }
 }
 
 /**
- * The logins in the first of `files` that is there, a config.json of Docker's client. It is read anew for each
- * question: somebody may log in meanwhile. A registry has a credential helper of its own, or that of all, or
- * an entry in the file.
+ * Reads credentials from the first of `files` that exists, a config.json of the Docker CLI. The file is
+ * read on every call, since the user may log in meanwhile. A registry's own credential helper takes
+ * precedence over the default helper, and that over an entry in the file.
  */
 export const createCredentialStore = (files: readonly string[]): CredentialStore => {
-  const read = async (): Promise<ConfigFile> => {
+  const readConfig = async (): Promise<DockerConfigFile> => {
     for (const file of files) {
       const text = await readFileIfExists(file)
-      if (text !== undefined) return parse(file, text)
+      if (text !== undefined) return parseConfig(file, text)
     }
     return {}
   }
-  const loginTo = async (
-    config: ConfigFile,
+  const findCredentials = async (
+    config: DockerConfigFile,
     registry: string,
   ): Promise<RegistryCredentials | undefined> => {
     const { auths = {}, credsStore, credHelpers = {} } = config
-    const helper = credHelpers[registry === HUB ? 'docker.io' : registry] ?? credHelpers[registry]
+    const helper =
+      credHelpers[registry === DOCKER_HUB ? 'docker.io' : registry] ?? credHelpers[registry]
     if (helper || credsStore) return getHelperCredentials(helper || credsStore || '', registry)
     const entry =
       auths[registry] ??
-      Object.entries(auths).find(([name]) => hostIn(name) === hostIn(registry))?.[1]
-    return entry && loginIn(entry)
+      Object.entries(auths).find(([name]) => registryHost(name) === registryHost(registry))?.[1]
+    return entry && decodeAuthEntry(entry)
   }
   return {
-    forImage: async (ref) => loginTo(await read(), registryName(ref)),
+    forImage: async (ref) => findCredentials(await readConfig(), registryName(ref)),
     all: async () => {
-      const config = await read()
+      const config = await readConfig()
       const { auths = {}, credsStore, credHelpers = {} } = config
-      // A helper that fails may be that of a registry which this build does not need.
-      const none = () => undefined
-      const kept = (credsStore && (await listHelperRegistries(credsStore).catch(none))) || []
-      const names = new Set([...Object.keys(auths), ...Object.keys(credHelpers), ...kept])
-      const found = await Promise.all(
-        [...names].map(async (name) => [name, await loginTo(config, name).catch(none)] as const),
+      // A failing helper may belong to a registry that this build does not need.
+      const ignoreError = () => undefined
+      const helperRegistries =
+        (credsStore && (await listHelperRegistries(credsStore).catch(ignoreError))) || []
+      const names = new Set([
+        ...Object.keys(auths),
+        ...Object.keys(credHelpers),
+        ...helperRegistries,
+      ])
+      const entries = await Promise.all(
+        [...names].map(
+          async (name) => [name, await findCredentials(config, name).catch(ignoreError)] as const,
+        ),
       )
-      return Object.fromEntries(found.flatMap(([name, login]) => (login ? [[name, login]] : [])))
+      return Object.fromEntries(
+        entries.flatMap(([name, credentials]) => (credentials ? [[name, credentials]] : [])),
+      )
     },
   }
 }
 
-/** A header of the engine, which reads it as base64 for addresses, with its padding. */
+/** The engine expects URL-safe base64 with padding. */
 export const encodeAuthHeader = (value: unknown): string =>
   Buffer.from(JSON.stringify(value)).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
-
-/** How a registry knows who asks. */
-export type RegistryCredentials = { username: string; password: string } | { identitytoken: string }

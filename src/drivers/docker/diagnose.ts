@@ -1,11 +1,11 @@
 import { DockerError, isDockerError } from './errors.ts'
 
-/** Each registry has words of its own for it. */
-const WANTS_LOGIN =
+/** Each registry words this differently. */
+const LOGIN_REQUIRED =
   /no basic auth credentials|unauthorized|authentication required|access (denied|forbidden)|: denied$/i
 
-/** The engine's words where many a user meets them, and what to do then, in a few words. */
-const BY_WORDS: [RegExp, string][] = [
+/** Common engine errors, each with a short hint on what to do. */
+const HINTS: [RegExp, string][] = [
   [/no space left on device/i, "the engine's disk is full: docker system df shows what uses it"],
   [
     /port is already allocated|ports are not available|address already in use/i,
@@ -15,7 +15,7 @@ const BY_WORDS: [RegExp, string][] = [
     /No such image|pull access denied|repository does not exist|manifest.* unknown|manifest unknown/i,
     'check its name, or get it with docker build or docker pull',
   ],
-  [WANTS_LOGIN, 'log in to its registry: docker login; a node needs its config.json mounted'],
+  [LOGIN_REQUIRED, 'log in to its registry: docker login; a node needs its config.json mounted'],
   [
     /(lookup|dial tcp|proxyconnect).*(no such host|refused|timeout|unreachable|misbehaving)|TLS handshake|request canceled/i,
     'its registry cannot be reached: get it with docker build, docker pull or docker load',
@@ -24,40 +24,40 @@ const BY_WORDS: [RegExp, string][] = [
   [/bind source path does not exist/i, 'create that folder on the host, or correct the volume'],
 ]
 
-/** What to do about what the engine said, to `error` or to its cause; undefined if not known. */
+/** A hint for the engine error in `error` or its causes; undefined if there is none. */
 export const findEngineHint = (error: unknown): string | undefined => {
-  const message = inChain(error)?.message ?? ''
-  return BY_WORDS.find(([words]) => words.test(message))?.[1]
+  const message = findDockerError(error)?.message ?? ''
+  return HINTS.find(([pattern]) => pattern.test(message))?.[1]
 }
 
-/** Whether the engine has no room left: then no other advice helps. */
+/** Whether the engine's disk is full, in which case no other hint helps. */
 export const isDiskFull = (error: unknown): boolean =>
-  /no space left on device/i.test(inChain(error)?.message ?? '')
+  /no space left on device/i.test(findDockerError(error)?.message ?? '')
 
-/** Whether a registry refuses an image without a login, or with this one. */
-export const requiresLogin = (message: string): boolean => WANTS_LOGIN.test(message)
+/** Whether a registry refused an image because credentials are missing or wrong. */
+export const requiresLogin = (message: string): boolean => LOGIN_REQUIRED.test(message)
 
-const inChain = (error: unknown): DockerError | undefined => {
-  for (let at = error; at instanceof Error; at = at.cause) {
-    if (at instanceof DockerError) return at
+const findDockerError = (error: unknown): DockerError | undefined => {
+  for (let current = error; current instanceof Error; current = current.cause) {
+    if (current instanceof DockerError) return current
   }
   return undefined
 }
 
-/** The engine's words for a port of the host that somebody else has. */
-const TAKEN = /port is already allocated|address already in use|ports are not available/i
-/** The first address that stands for itself: others are of the container behind it. */
-const PORT = /(?:^|\s)(?:[\d.]+|\[[^\]]*\]):(\d+)(?=[ :/]|$)/
+/** The engine's messages for a host port that is in use. */
+const PORT_IN_USE = /port is already allocated|address already in use|ports are not available/i
+/** Matches the first standalone address. Later ones belong to the container. */
+const HOST_PORT = /(?:^|\s)(?:[\d.]+|\[[^\]]*\]):(\d+)(?=[ :/]|$)/
 
 /**
- * What the engine said when a container did not start because a port of its host is taken, and the
- * port if it named one; undefined for every other failure.
+ * If a container failed to start because a host port is in use, returns the engine's message and the
+ * port, if it names one. Undefined for any other error.
  */
 export const parsePortConflict = (
   error: unknown,
 ): { message: string; port?: number } | undefined => {
   const message = isDockerError(error) ? String(error.facts['message']) : ''
-  if (!TAKEN.test(message)) return undefined
-  const port = PORT.exec(message)?.[1]
+  if (!PORT_IN_USE.test(message)) return undefined
+  const port = HOST_PORT.exec(message)?.[1]
   return { message, ...(port !== undefined && { port: Number(port) }) }
 }

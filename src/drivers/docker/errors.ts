@@ -1,10 +1,13 @@
 import { SerfnodeError } from '../../lib/errors.ts'
 
 /**
- * `unreachable`: no engine listens at the socket. `denied`: we may not use it. `timeout`: no answer
- * within the deadline, so whether it was done is not known. `closed`: the engine dropped the
- * connection halfway. `malformed`: what came is not what an engine says. `bad-address`: what should
- * name an engine names none. The rest are the engine's own answers: 404, 409, 400 and 5xx.
+ * - `unreachable`: no engine listens at the address
+ * - `denied`: we lack permission
+ * - `timeout`: no response within the deadline, so the call may or may not have taken effect
+ * - `closed`: the engine dropped the connection midway
+ * - `malformed`: the response is not what an engine sends
+ * - `bad-address`: the address or context is invalid
+ * - `not-found`, `conflict`, `bad-request`, `server`: the engine responded with 404, 409, 400 or 5xx
  */
 export type DockerErrorCode =
   | 'unreachable'
@@ -26,8 +29,8 @@ const RETRYABLE: ReadonlySet<DockerErrorCode> = new Set([
 ])
 
 /**
- * A call to the engine that failed. `message` is the deed, the thing and the engine's own words;
- * `facts.message` holds those words alone, `facts.status` the HTTP status where there was one.
+ * A failed engine call. `message` names the operation and includes the engine's message.
+ * `facts.message` is the engine's message alone, and `facts.status` the HTTP status, if any.
  */
 export class DockerError extends SerfnodeError<DockerErrorCode> {
   constructor(
@@ -39,13 +42,13 @@ export class DockerError extends SerfnodeError<DockerErrorCode> {
   }
 }
 
-/** Whether `error` is a DockerError, and of that code when one is given. */
+/** Whether `error` is a DockerError and, if `code` is given, has that code. */
 export const isDockerError = (error: unknown, code?: DockerErrorCode): error is DockerError =>
   error instanceof DockerError && (code === undefined || error.code === code)
 
-/** Whether nobody listens at the engine's socket: it is off, or shuts down. */
+/** Whether nothing listens on the engine's socket: it is stopped or shutting down. */
 export const isEngineOff = (error: unknown): boolean => {
   if (!isDockerError(error, 'unreachable')) return false
-  // Too many wait there: it is busy.
+  // EAGAIN means that the backlog is full: the engine is running but busy.
   return (error.cause as NodeJS.ErrnoException | undefined)?.code !== 'EAGAIN'
 }

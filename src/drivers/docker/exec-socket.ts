@@ -1,12 +1,12 @@
 import { Duplex, PassThrough, Readable } from 'node:stream'
 import type { ExecApi, ExecStreamOptions } from './api/exec.ts'
 
-/** The input and output of a program in a container as one connection. It fails when the program complains. */
+/** The stdin and stdout of a command in a container as one socket. Any stderr output fails it. */
 export const execSocket = async (
   docker: Pick<ExecApi, 'execStream'>,
   id: string,
   options: Pick<ExecStreamOptions, 'cmd' | 'signal'>,
-  explain = (said: string): string => said,
+  explain = (stderr: string): string => stderr,
 ): Promise<Duplex> => {
   const input = new PassThrough()
   const { output } = await docker.execStream(id, { ...options, stdin: input })

@@ -1,6 +1,6 @@
 /**
- * `repository` and tag or digest of an image's name; the tag is `latest` when there is none. A colon
- * before a slash belongs to the registry's port.
+ * Splits an image reference into its repository and its tag or digest; the default tag is `latest`.
+ * A colon before a slash belongs to the registry's port.
  */
 export const splitTag = (ref: string): [string, string] => {
   const digest = ref.indexOf('@')

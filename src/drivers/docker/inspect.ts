@@ -2,7 +2,7 @@ import type { Docker } from './client.ts'
 import type { ContainerInspect } from './container-types.ts'
 import { isDockerError } from './errors.ts'
 
-/** The container of this id or name; undefined when there is none. */
+/** Inspects the container with this id or name; undefined if it does not exist. */
 export const inspectIfExists = async (
   docker: Pick<Docker, 'inspectContainer'>,
   id: string,
@@ -16,15 +16,15 @@ export const inspectIfExists = async (
 }
 
 /**
- * A container with the addresses and ports that it is reached at. Of one on the network of another
- * (`--network container:NAME`), the engine shows them only with that one.
+ * Inspects a container, with the addresses and ports at which it is reachable. With
+ * `--network container:NAME` the engine reports these only for the container that owns the network.
  */
 export const inspectWithNetwork = async (
   docker: Pick<Docker, 'inspectContainer'>,
   id: string,
 ): Promise<ContainerInspect> => {
-  const found = await docker.inspectContainer(id)
-  const lender = /^container:(.+)$/.exec(found.HostConfig.NetworkMode)?.[1]
-  const other = lender === undefined ? undefined : await inspectIfExists(docker, lender)
-  return other ? { ...found, NetworkSettings: other.NetworkSettings } : found
+  const container = await docker.inspectContainer(id)
+  const ownerId = /^container:(.+)$/.exec(container.HostConfig.NetworkMode)?.[1]
+  const owner = ownerId === undefined ? undefined : await inspectIfExists(docker, ownerId)
+  return owner ? { ...container, NetworkSettings: owner.NetworkSettings } : container
 }

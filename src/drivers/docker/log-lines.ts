@@ -3,43 +3,43 @@ import type { OutputChunk } from './transport/demux.ts'
 /** One line of a container's log. */
 export type ContainerLogLine = {
   stream: 'stdout' | 'stderr'
-  /** When the engine got it, RFC 3339 with nanoseconds; empty when it does not say. */
+  /** When the engine received the line, in RFC 3339 with nanoseconds; empty if unknown. */
   time: string
   text: string
 }
 
-/** A longer line is cut into several, so that one without an end takes no memory. */
-const LONGEST = 65_536
+/** Longer lines are split, so that an endless line cannot exhaust memory. */
+const MAX_LINE_LENGTH = 65_536
 
-/** Splits what the engine sends with `timestamps` into lines, cut anywhere. */
+/** Splits log output with `timestamps` into lines. Chunks may end anywhere. */
 export const createLineSplitter = () => {
   const rest = { stdout: '', stderr: '' }
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() }
-  /** The time of a line of which only the beginning was given. */
-  const begun: { stdout?: string | undefined; stderr?: string | undefined } = {}
+  /** The timestamp of a line whose first part has already been returned. */
+  const splitLineTime: { stdout?: string | undefined; stderr?: string | undefined } = {}
   const parse = (stream: ContainerLogLine['stream'], line: string): ContainerLogLine => {
-    const at = line.indexOf(' ')
-    const time = at > 0 ? line.slice(0, at) : line
-    const before = begun[stream] ?? ''
-    begun[stream] = undefined
+    const space = line.indexOf(' ')
+    const time = space > 0 ? line.slice(0, space) : line
+    const inheritedTime = splitLineTime[stream] ?? ''
+    splitLineTime[stream] = undefined
     return /^\d{4}-\d\d-\d\dT[\d:.]+Z?/.test(time)
-      ? { stream, time, text: at > 0 ? line.slice(at + 1) : '' }
-      : { stream, time: before, text: line }
+      ? { stream, time, text: space > 0 ? line.slice(space + 1) : '' }
+      : { stream, time: inheritedTime, text: line }
   }
   return {
     push(stream: ContainerLogLine['stream'], data: Uint8Array): ContainerLogLine[] {
       const lines = (rest[stream] + decoders[stream].decode(data, { stream: true })).split('\n')
       rest[stream] = lines.pop() ?? ''
       const parsed = lines.map((line) => parse(stream, line.replace(/\r$/, '')))
-      if (rest[stream].length > LONGEST) {
+      if (rest[stream].length > MAX_LINE_LENGTH) {
         const part = parse(stream, rest[stream])
-        begun[stream] = part.time
+        splitLineTime[stream] = part.time
         rest[stream] = ''
         parsed.push(part)
       }
       return parsed
     },
-    /** What a container wrote last without ending its line. */
+    /** Returns any last line that has no newline. */
     end: (): ContainerLogLine[] =>
       (['stdout', 'stderr'] as const)
         .filter((stream) => rest[stream] !== '')
@@ -47,7 +47,7 @@ export const createLineSplitter = () => {
   }
 }
 
-/** The lines of what a container has written, also the last one if it was not ended. */
+/** The lines of a container's output, including an unterminated last one. */
 export async function* logLines(
   chunks: AsyncIterable<OutputChunk>,
 ): AsyncGenerator<ContainerLogLine, void, undefined> {

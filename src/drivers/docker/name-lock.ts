@@ -2,46 +2,46 @@ import type { Docker } from './client.ts'
 import { isDockerError } from './errors.ts'
 
 export type NameLockOptions = {
-  /** The name of the container that is the lock. */
+  /** The name of the lock container. */
   name: string
   image: string
-  /** By which the lock's container is found, whoever holds it. */
+  /** Labels that identify the lock container, whoever holds it. */
   labels: Record<string, string>
-  /** The label that says who holds it. */
+  /** The label that identifies the holder. */
   holder: { label: string; id: string }
-  /** Whoever holds it for longer was killed meanwhile. */
+  /** A lock that is older than this counts as abandoned by a killed holder. */
   mostMs: number
   now(): number
-  /** The lock could not be removed after use; it counts as abandoned later. */
+  /** Called if the lock cannot be removed after use. It later counts as abandoned. */
   onLeftOver(error: unknown): void
 }
 
-type Locking = Pick<Docker, 'createContainer' | 'listContainers' | 'removeContainer'>
+type LockClient = Pick<Docker, 'createContainer' | 'listContainers' | 'removeContainer'>
 
 /**
- * Runs `act` while nobody else on this engine does; false when somebody else holds the lock. The lock is
- * a container that is created and never started: the engine gives a name to one container only.
+ * Runs `action` under an engine-wide lock. Returns false if another process holds it. The lock is a
+ * container that is created but never started, since the engine gives a name to only one container.
  */
 export const withNameLock = async (
-  docker: Locking,
+  docker: LockClient,
   options: NameLockOptions,
-  act: () => Promise<void>,
+  action: () => Promise<void>,
 ): Promise<boolean> => {
   const id = await takeLock(docker, options)
   if (id === undefined) return false
   try {
-    await act()
+    await action()
   } finally {
     await removeLock(docker, id).catch(options.onLeftOver)
   }
   return true
 }
 
-const removeLock = (docker: Locking, id: string): Promise<void> =>
+const removeLock = (docker: LockClient, id: string): Promise<void> =>
   docker.removeContainer(id, { force: true, volumes: true })
 
 const takeLock = async (
-  docker: Locking,
+  docker: LockClient,
   { name, image, labels, holder, mostMs, now }: NameLockOptions,
 ): Promise<string | undefined> => {
   try {
@@ -51,11 +51,11 @@ const takeLock = async (
     if (!isDockerError(error, 'conflict')) throw error
   }
   const filters = Object.entries(labels).map(([label, value]) => `${label}=${value}`)
-  const [held] = await docker.listContainers({ all: true, labels: filters })
+  const [lock] = await docker.listContainers({ all: true, labels: filters })
   const isAbandoned =
-    held !== undefined &&
-    (held.Labels[holder.label] === holder.id || now() - held.Created * 1000 > mostMs)
-  // By its id, so that a lock that somebody has just taken is never removed.
-  if (isAbandoned) await removeLock(docker, held.Id)
+    lock !== undefined &&
+    (lock.Labels[holder.label] === holder.id || now() - lock.Created * 1000 > mostMs)
+  // Remove it by id, so that a lock that another process has just taken is never removed.
+  if (isAbandoned) await removeLock(docker, lock.Id)
   return undefined
 }

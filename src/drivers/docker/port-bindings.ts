@@ -3,18 +3,18 @@ import { isLoopback } from '../../lib/net.ts'
 import type { PortBinding } from './container-types.ts'
 
 /**
- * The bindings of a port by which other hosts find it at `address`. Docker publishes it for IPv4 and for
- * IPv6, and when it chooses the number itself, these may be two: each leads there by its own protocol only.
+ * The bindings of a port that other hosts can reach at `address`. Docker publishes a port for IPv4 and
+ * for IPv6. If it chooses the numbers they may differ, and each works only with its own IP version.
  */
 export const findReachableBindings = (
   bindings: readonly PortBinding[] | null | undefined,
   address: string,
 ): PortBinding[] => {
-  const open = (bindings ?? []).filter(
+  const external = (bindings ?? []).filter(
     ({ HostIp, HostPort }) => Number(HostPort) > 0 && !isLoopback(HostIp),
   )
-  const ofIPv6 = open.filter(({ HostIp = '' }) => isIPv6(HostIp))
-  // Engines that tell one address for both tell that of IPv4, or none.
-  if (isIPv6(address) && ofIPv6.length > 0) return ofIPv6
-  return open.filter((one) => !ofIPv6.includes(one))
+  const ipv6Bindings = external.filter(({ HostIp = '' }) => isIPv6(HostIp))
+  // Engines that report one binding for both versions give the IPv4 address, or none.
+  if (isIPv6(address) && ipv6Bindings.length > 0) return ipv6Bindings
+  return external.filter((binding) => !ipv6Bindings.includes(binding))
 }

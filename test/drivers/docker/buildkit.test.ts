@@ -6,7 +6,7 @@ import { buildImage } from '../../../src/cli/image/build-image.ts'
 import { getString, readFields, writeBytes } from '../../../src/drivers/docker/buildkit/protobuf.ts'
 import { chunked, http, malformed, withFakeEngine } from './fake-engine.ts'
 
-describe('a build by BuildKit', () => {
+describe('a BuildKit build', () => {
   const noSessions =
     (status: number, ...lines: string[]) =>
     (socket: Socket, request: string) =>
@@ -17,7 +17,7 @@ describe('a build by BuildKit', () => {
       )
   const options = { tag: 'a', buildkit: true }
 
-  test('is left to the engine where that has no sessions', async () => {
+  test('proceeds without a session if the engine has none', async () => {
     for (const status of [403, 404, 501]) {
       await withFakeEngine(
         noSessions(status, '{"aux":{"ID":"sha256:00"}}'),
@@ -30,12 +30,12 @@ describe('a build by BuildKit', () => {
     }
   })
 
-  test('takes the place of a classic builder that is not there', () =>
+  test('is the fallback when the classic builder is not available', () =>
     withFakeEngine(
       (socket, request) => {
-        const isDone = request.includes('version=2')
+        const isBuildKit = request.includes('version=2')
         socket.end(
-          isDone
+          isBuildKit
             ? `${chunked('{"aux":{"ID":"sha256:00"}}\n')}0\r\n\r\n`
             : http(501, '{"message":"not implemented"}'),
         )
@@ -47,8 +47,8 @@ describe('a build by BuildKit', () => {
       },
     ))
 
-  test('that tells nonsense is malformed', async () => {
-    // Cut, of an unknown kind, and a number without an end.
+  test('with an undecodable trace is malformed', async () => {
+    // Truncated, an unknown wire type, and an unterminated varint.
     for (const bytes of ['0a05', '0f', 'ffff']) {
       const aux = Buffer.from(bytes, 'hex').toString('base64')
       await withFakeEngine(
@@ -59,7 +59,7 @@ describe('a build by BuildKit', () => {
   })
 })
 
-test('a field of protobuf is read as it was written, however long', () => {
+test('a protobuf field of any length survives a round trip', () => {
   for (const length of [0, 127, 128, 20_000]) {
     const text = 'x'.repeat(length)
     assert.equal(getString(readFields(writeBytes(3, Buffer.from(text))), 3), text)

@@ -21,10 +21,10 @@ case $registry in
 esac
 `
 
-describe('the logins of docker login', () => {
+describe('the credentials of docker login', () => {
   let folder = ''
   const { PATH } = process.env
-  const config = async (text: string | object): Promise<string> => {
+  const writeConfig = async (text: string | object): Promise<string> => {
     const file = join(folder, 'config.json')
     await writeFile(file, typeof text === 'string' ? text : JSON.stringify(text))
     return file
@@ -40,13 +40,13 @@ describe('the logins of docker login', () => {
     await rm(folder, { recursive: true })
   })
 
-  test('are found by the registry that an image names', async () => {
+  test('are found by the registry of an image', async () => {
     const hub = 'https://index.docker.io/v1/'
     for (const ref of ['redis', 'ann/app:1', 'docker.io/ann/app'])
       assert.equal(registryName(ref), hub)
-    const own = ['r.example/app', 'localhost/app', 'host:5000/ann/app@sha256:00']
-    assert.deepEqual(own.map(registryName), ['r.example', 'localhost', 'host:5000'])
-    const file = await config({
+    const privateRefs = ['r.example/app', 'localhost/app', 'host:5000/ann/app@sha256:00']
+    assert.deepEqual(privateRefs.map(registryName), ['r.example', 'localhost', 'host:5000'])
+    const file = await writeConfig({
       auths: {
         [hub]: { auth: base64('ann:a:b') },
         'https://old.example/v2/': { username: 'bob', password: 'x' },
@@ -54,45 +54,48 @@ describe('the logins of docker login', () => {
         'empty.example': {},
       },
     })
-    const logins = createCredentialStore([join(folder, 'none.json'), file])
-    assert.deepEqual(await logins.forImage('ann/app'), { username: 'ann', password: 'a:b' })
-    assert.deepEqual(await logins.forImage('old.example/a'), { username: 'bob', password: 'x' })
-    assert.deepEqual(await logins.forImage('token.example/a'), { identitytoken: 'T' })
-    assert.equal(await logins.forImage('empty.example/a'), undefined)
-    assert.equal(await logins.forImage('other.example/a'), undefined)
-    assert.equal(Object.keys(await logins.all()).length, 3)
+    const store = createCredentialStore([join(folder, 'none.json'), file])
+    assert.deepEqual(await store.forImage('ann/app'), { username: 'ann', password: 'a:b' })
+    assert.deepEqual(await store.forImage('old.example/a'), { username: 'bob', password: 'x' })
+    assert.deepEqual(await store.forImage('token.example/a'), { identitytoken: 'T' })
+    assert.equal(await store.forImage('empty.example/a'), undefined)
+    assert.equal(await store.forImage('other.example/a'), undefined)
+    assert.equal(Object.keys(await store.all()).length, 3)
   })
 
-  test('come from credential helpers, whose words are in no message', async () => {
-    const file = await config({ credHelpers: { 'broken.example': 'sntest' }, credsStore: 'sntest' })
-    const logins = createCredentialStore([file])
-    assert.deepEqual(await logins.forImage('vault.example/a'), { identitytoken: 't0ken' })
-    assert.equal(await logins.forImage('redis'), undefined)
-    assert.deepEqual(await logins.all(), { 'vault.example': { identitytoken: 't0ken' } })
-    await assert.rejects(logins.forImage('broken.example/a'), (error: Error) => {
+  test('come from credential helpers, whose output never appears in an error', async () => {
+    const file = await writeConfig({
+      credHelpers: { 'broken.example': 'sntest' },
+      credsStore: 'sntest',
+    })
+    const store = createCredentialStore([file])
+    assert.deepEqual(await store.forImage('vault.example/a'), { identitytoken: 't0ken' })
+    assert.equal(await store.forImage('redis'), undefined)
+    assert.deepEqual(await store.all(), { 'vault.example': { identitytoken: 't0ken' } })
+    await assert.rejects(store.forImage('broken.example/a'), (error: Error) => {
       assert.match(error.message, /^ask docker-credential-sntest: it exited with code 1$/)
       return true
     })
-    const missing = createCredentialStore([await config({ credsStore: 'nobody' })])
+    const missing = createCredentialStore([await writeConfig({ credsStore: 'nobody' })])
     await assert.rejects(missing.forImage('redis'), /docker-credential-nobody: .* not installed/)
   })
 
-  test('are never quoted when their file is broken', async () => {
-    const file = await config(`{"auths": {"r": {"auth": "${base64('ann:secret')}"`)
+  test('are never quoted when their file is invalid', async () => {
+    const file = await writeConfig(`{"auths": {"r": {"auth": "${base64('ann:secret')}"`)
     await assert.rejects(createCredentialStore([file]).forImage('r/a'), (error: Error) => {
       assert.equal(error.message, `read the logins in ${file}: it is not valid JSON`)
       return true
     })
   })
 
-  test('go to the engine with a pull, and one that cannot be had is told when that fails', async () => {
+  test('are sent with a pull, and a failure to read them is reported if the pull is denied', async () => {
     const heads: string[] = []
-    const answer = (text: string) => chunked(`${text}\n`)
-    const file = await config({ auths: { 'r.example': { auth: base64('ann:ÿ?>') } } })
+    const respondWith = (text: string) => chunked(`${text}\n`)
+    const file = await writeConfig({ auths: { 'r.example': { auth: base64('ann:ÿ?>') } } })
     await withFakeEngine(
       (socket, _, head) => {
         heads.push(head)
-        socket.end(`${answer('{"status":"a"}')}0\r\n\r\n`)
+        socket.end(`${respondWith('{"status":"a"}')}0\r\n\r\n`)
       },
       async ({ socketPath }) => {
         const docker = connectDocker({ socketPath, logins: createCredentialStore([file]) })
@@ -105,9 +108,9 @@ describe('the logins of docker login', () => {
     assert.deepEqual(sent, { username: 'ann', password: 'ÿ?>' })
     assert.doesNotMatch(heads.at(-1) ?? '', /x-registry-auth/i)
 
-    const broken = createCredentialStore([await config({ credsStore: 'nobody' })])
+    const broken = createCredentialStore([await writeConfig({ credsStore: 'nobody' })])
     await withFakeEngine(
-      (socket) => socket.end(answer('{"errorDetail": {"message": "pull access denied"}}')),
+      (socket) => socket.end(respondWith('{"errorDetail": {"message": "pull access denied"}}')),
       async ({ socketPath }) => {
         const docker = connectDocker({ socketPath, logins: broken })
         await assert.rejects(docker.pullImage('ann/app'), (error) => {

@@ -6,7 +6,7 @@ import { catchDockerError, errorKind, http, withFakeEngine } from './fake-engine
 describe('an engine that hangs', () => {
   const quick = { timeoutMs: 100 }
 
-  test('before its answer: timeout', () =>
+  test('before its response causes a timeout', () =>
     withFakeEngine(
       () => {},
       async ({ docker }) => {
@@ -16,7 +16,7 @@ describe('an engine that hangs', () => {
       quick,
     ))
 
-  test('in the middle of its answer, however it trickles: timeout', () =>
+  test('in the middle of its response causes a timeout, even if bytes keep trickling', () =>
     withFakeEngine(
       (socket) => {
         socket.write('HTTP/1.1 200 OK\r\nContent-Length: 9999\r\n\r\n[')
@@ -29,29 +29,29 @@ describe('an engine that hangs', () => {
       quick,
     ))
 
-  test('in its refusal: timeout', () =>
+  test('in an error response causes a timeout', () =>
     withFakeEngine(
       (socket) => socket.write('HTTP/1.1 500 No\r\nContent-Length: 99\r\n\r\n{'),
       async ({ docker }) => assert.equal((await catchDockerError(docker.info())).code, 'timeout'),
       quick,
     ))
 
-  test('stop and restart have the grace and ten seconds', () =>
+  test('on stop or restart gets the grace period plus ten seconds', () =>
     withFakeEngine(
       () => {},
       async ({ docker }) => {
-        for (const verb of ['stopContainer', 'restartContainer'] as const) {
-          const error = await catchDockerError(docker[verb]('web', { timeoutS: -9.9 }))
+        for (const method of ['stopContainer', 'restartContainer'] as const) {
+          const error = await catchDockerError(docker[method]('web', { timeoutS: -9.9 }))
           assert.ok(Math.abs(Number(error.facts['timeoutMs']) - 100) < 1, error.message)
         }
       },
     ))
 
   for (const [when, apiVersion] of [
-    ['while it greets', () => undefined],
-    ['while it answers', () => '1.41'],
+    ['during version negotiation', () => undefined],
+    ['during the call', () => '1.41'],
   ] as const) {
-    test(`an abort ends a call with the reason of the abort, ${when}`, () =>
+    test(`an abort rejects a call with its reason, ${when}`, () =>
       withFakeEngine(
         () => {},
         async ({ docker, seen }) => {
@@ -67,9 +67,9 @@ describe('an engine that hangs', () => {
   }
 })
 
-describe('the version', () => {
-  test('is the older of ours and the engine’s, and asked for once', async () => {
-    for (const [theirs, used] of [
+describe('the API version', () => {
+  test('is the older of ours and the engine’s, and is negotiated once', async () => {
+    for (const [engineVersion, used] of [
       ['1.41', 'v1.41'],
       ['1.52', 'v1.47'],
       ['1.9', 'v1.9'],
@@ -82,16 +82,16 @@ describe('the version', () => {
           const call = `GET /${used}/containers/json?all=false`
           assert.deepEqual(seen, ['GET /_ping', call, call])
         },
-        { apiVersion: () => theirs },
+        { apiVersion: () => engineVersion },
       )
     }
   })
 
-  test('is asked for again after a lost connection: the engine may be another one', () => {
+  test('is negotiated again after a lost connection, since the engine may have changed', () => {
     const versions = ['1.43', '1.41']
-    const answers = ['', http(200, '[]')]
+    const responses = ['', http(200, '[]')]
     return withFakeEngine(
-      (socket) => socket.end(answers.shift() ?? ''),
+      (socket) => socket.end(responses.shift() ?? ''),
       async ({ docker, seen }) => {
         assert.equal((await catchDockerError(docker.listContainers())).code, 'closed')
         await docker.listContainers()
@@ -101,7 +101,7 @@ describe('the version', () => {
     )
   })
 
-  test('a failed greeting is not remembered', () => {
+  test('is not cached after a failed negotiation', () => {
     const versions = ['none', '1.41']
     return withFakeEngine(
       (socket) => socket.end(http(200, '[]')),

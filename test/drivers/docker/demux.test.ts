@@ -27,13 +27,13 @@ describe('multiplexed output', () => {
     frame(1, 'three'),
   ])
 
-  test('comes apart the same wherever it is cut', async () => {
+  test('is separated the same wherever the chunks are split', async () => {
     for (const parts of allSplits(bytes)) {
       assert.deepEqual(await read(parts), { stdout: 'onexthree', stderr: 'two' })
     }
   })
 
-  test('that ends within a frame is malformed, wherever it ends', async () => {
+  test('that ends inside a frame is malformed, wherever it ends', async () => {
     const whole = frame(1, 'abc')
     for (let end = 1; end < whole.length; end += 1) {
       await assert.rejects(read([whole.subarray(0, end)]), malformed)
@@ -45,12 +45,12 @@ describe('multiplexed output', () => {
     await assert.rejects(read([Buffer.from('plain text')]), malformed)
     const frameOf4GiB = async function* () {
       yield Buffer.from([1, 0, 0, 0, 255, 255, 255, 255])
-      assert.fail('read on')
+      assert.fail('the oversized frame was read')
     }
     await assert.rejects(collect(demux(frameOf4GiB(), 'read')), malformed)
   })
 
-  test('carries the failure of the engine', async () => {
+  test('throws an error that the engine sends on stream 3', async () => {
     await assert.rejects(read([frame(3, 'log driver gone')]), {
       code: 'server',
       message: 'read: log driver gone',

@@ -4,8 +4,8 @@ import { findEngineHint, isDiskFull } from '../../../src/drivers/docker/diagnose
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { toResponseError } from '../../../src/drivers/docker/transport/wire-errors.ts'
 
-/** What engine 20.10 says, word for word, and what the advice has to be about. */
-const SAID: [status: number, words: string, advice: RegExp][] = [
+/** Verbatim messages of Docker 20.10, and what the hint must mention. */
+const ENGINE_ERRORS: [status: number, message: string, hint: RegExp][] = [
   [
     500,
     'write /var/lib/docker/overlay2/b8e6d135346d0afda2c4626ef7cafc7d91cd913533b9ea4b372986bdf3966331-init/link: no space left on device',
@@ -60,17 +60,17 @@ const SAID: [status: number, words: string, advice: RegExp][] = [
   ],
 ]
 
-describe('what an engine says when it refuses', () => {
-  for (const [status, words, advice] of SAID) {
-    test(`has advice: ${words.slice(0, 60)}`, () => {
-      const said = toResponseError('do something', status, JSON.stringify({ message: words }))
-      assert.match(findEngineHint(said) ?? '', advice)
-      assert.match(findEngineHint(new Error('start child web', { cause: said })) ?? '', advice)
-      assert.equal(isDiskFull(said), /no space left/.test(words))
+describe('an engine error', () => {
+  for (const [status, message, hint] of ENGINE_ERRORS) {
+    test(`has a hint: ${message.slice(0, 60)}`, () => {
+      const error = toResponseError('do something', status, JSON.stringify({ message }))
+      assert.match(findEngineHint(error) ?? '', hint)
+      assert.match(findEngineHint(new Error('start child web', { cause: error })) ?? '', hint)
+      assert.equal(isDiskFull(error), /no space left/.test(message))
     })
   }
 
-  test('has none where there is none to give, or where it was not the engine', () => {
+  test('has no hint if it is unknown, or did not come from the engine', () => {
     assert.equal(findEngineHint(new DockerError('server', 'list: fault')), undefined)
     assert.equal(findEngineHint(new Error('no space left on device')), undefined)
     assert.equal(findEngineHint(undefined), undefined)

@@ -15,7 +15,7 @@ const Labels = { 'io.serfnode.test': '1' }
 const BODY = { Image: IMAGE, Cmd: ['sleep', '600'], Labels }
 const engine = connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: 60_000 })
 
-const sweep = async () => {
+const removeLeftovers = async () => {
   for (const { Id, Names } of await engine.listContainers({
     all: true,
     labels: ['io.serfnode.test'],
@@ -31,7 +31,7 @@ describe('the fault proxy', () => {
   let docker: Docker
   let folder: string
   before(async () => {
-    await sweep()
+    await removeLeftovers()
     folder = await mkdtemp(join(tmpdir(), 'sntest-'))
     proxy = await startDockerProxy({ socketPath: join(folder, 'docker.sock') })
     const { Id } = await engine.createContainer(NAME, BODY)
@@ -40,14 +40,14 @@ describe('the fault proxy', () => {
   after(async () => {
     await proxy.close()
     await rm(folder, { recursive: true })
-    await sweep()
+    await removeLeftovers()
   })
   beforeEach(() => {
     proxy.heal()
     docker = connectDocker({ socketPath: proxy.socketPath, timeoutMs: 60_000 })
   })
 
-  test('lets calls, input, output and streams pass', async () => {
+  test('passes calls, input, output and streams through', async () => {
     assert.equal((await docker.inspectContainer(NAME)).Name, `/${NAME}`)
     const stdin = 'x'.repeat(300_000)
     assert.equal((await docker.exec(NAME, { cmd: ['cat'], stdin })).stdout, stdin)
@@ -58,7 +58,7 @@ describe('the fault proxy', () => {
     assert.ok(proxy.requests.includes(`GET /containers/${NAME}/json`))
   })
 
-  test('cuts what is open, and only that', async () => {
+  test('closes the open connections and still accepts new ones', async () => {
     const events = docker.events({ signal: new AbortController().signal })
     await events.opened
     proxy.cut()
@@ -69,7 +69,7 @@ describe('the fault proxy', () => {
     await docker.ping()
   })
 
-  test('does harm to what fits only, as often as told', async () => {
+  test('injects a fault only into matching requests, as often as configured', async () => {
     proxy.fault({
       method: 'POST',
       path: /^\/exec\//,
@@ -85,23 +85,23 @@ describe('the fault proxy', () => {
 
   test('hangs, drops, truncates and delays', async () => {
     const path = /^\/containers\/json/
-    const meet = async (type: 'hang' | 'drop' | 'truncate', code: string) => {
+    const assertFault = async (type: 'hang' | 'drop' | 'truncate', code: string) => {
       const undo = proxy.fault({ path, fault: { type, bytes: 10 } })
       const timeoutMs = type === 'hang' ? 1_000 : 60_000
-      const through = connectDocker({ socketPath: proxy.socketPath, timeoutMs })
-      await assert.rejects(through.listContainers(), { code, retryable: true }, type)
+      const client = connectDocker({ socketPath: proxy.socketPath, timeoutMs })
+      await assert.rejects(client.listContainers(), { code, retryable: true }, type)
       undo()
     }
-    await meet('hang', 'timeout')
-    await meet('drop', 'closed')
-    await meet('truncate', 'closed')
+    await assertFault('hang', 'timeout')
+    await assertFault('drop', 'closed')
+    await assertFault('truncate', 'closed')
     proxy.fault({ path, fault: { type: 'delay', ms: 300 } })
     const start = performance.now()
     await docker.listContainers()
     assert.ok(performance.now() - start >= 299)
   })
 
-  test('loses the answer of what was done all the same', async () => {
+  test('loses the response to a request that the engine has carried out', async () => {
     const undo = proxy.fault({ path: /^\/containers\/create/, fault: { type: 'lose-answer' } })
     await assert.rejects(docker.createContainer(`${NAME}-lost`, BODY), { code: 'closed' })
     undo()
@@ -112,9 +112,9 @@ describe('the fault proxy', () => {
   test('is unreachable once it is closed', async () => {
     const socketPath = join(folder, 'other.sock')
     const other = await startDockerProxy({ socketPath })
-    const through = connectDocker({ socketPath })
-    await through.ping()
+    const client = connectDocker({ socketPath })
+    await client.ping()
     await other.close()
-    await eventually(() => assert.rejects(through.info(), { code: 'unreachable' }))
+    await eventually(() => assert.rejects(client.info(), { code: 'unreachable' }))
   })
 })

@@ -8,7 +8,7 @@ import { connectDocker, isDockerError } from '../../../src/drivers/docker/client
 import { catchDockerError, errorKind, http, withFakeEngine } from './fake-engine.ts'
 
 describe('an engine that cannot be reached', () => {
-  test('a socket that is not there, has no listener or is a file is unreachable', async (t) => {
+  test('a socket that is missing, has no listener or is a regular file is unreachable', async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'sntest-'))
     t.after(() => rm(folder, { recursive: true }))
     const file = join(folder, 'file')
@@ -20,7 +20,7 @@ describe('an engine that cannot be reached', () => {
     }
   })
 
-  test('a socket we may not use is denied, and trying again would not help', async (t) => {
+  test('a socket without permission is denied, which is not retryable', async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'sntest-'))
     const socketPath = join(folder, 'docker.sock')
     const server = createServer().listen(socketPath)
@@ -42,7 +42,7 @@ describe('an engine that cannot be reached', () => {
   })
 })
 
-describe('an engine that says no', () => {
+describe('an error response', () => {
   const cases: [number, string, boolean][] = [
     [400, 'bad-request', false],
     [401, 'denied', false],
@@ -56,7 +56,7 @@ describe('an engine that says no', () => {
     [302, 'malformed', false],
   ]
   for (const [status, code, retryable] of cases) {
-    test(`status ${status} is ${code}, with the engine's words`, () =>
+    test(`status ${status} is ${code}, with the engine's message`, () =>
       withFakeEngine(
         (socket) => socket.end(http(status, '{"message":"the disk is full"}')),
         async ({ docker }) => {
@@ -70,7 +70,7 @@ describe('an engine that says no', () => {
       ))
   }
 
-  test('an answer that is no JSON is shown as text, an empty one by its status', () => {
+  test('a body that is not JSON is shown as text, and an empty one as its status', () => {
     const bodies = ['<h1>Bad gateway</h1>', '']
     return withFakeEngine(
       (socket) => socket.end(http(502, bodies.shift() ?? '')),
@@ -84,7 +84,7 @@ describe('an engine that says no', () => {
     )
   })
 
-  test('an image that is not there is undefined', () =>
+  test('a missing image is undefined', () =>
     withFakeEngine(
       (socket) => socket.end(http(404, '{"message":"No such image: a/b:1"}')),
       async ({ docker, seen }) => {
@@ -93,7 +93,7 @@ describe('an engine that says no', () => {
       },
     ))
 
-  test('not modified is success: what was asked for is so already', () =>
+  test('304 Not Modified is a success', () =>
     withFakeEngine(
       (socket) => socket.end('HTTP/1.1 304 Not Modified\r\n\r\n'),
       async ({ docker }) => {
@@ -111,7 +111,7 @@ test('a name that would reach another call is refused', async () => {
   }
 })
 
-test('what is asked for reaches the engine as it is, whatever characters it has', () =>
+test('names and paths with special characters reach the engine unchanged', () =>
   withFakeEngine(
     (socket) => socket.end(http(404, '{"message":"Could not find the file"}')),
     async ({ docker, seen }) => {

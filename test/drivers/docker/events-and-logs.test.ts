@@ -6,7 +6,7 @@ describe('events', () => {
   const event = (Action: string) =>
     `${JSON.stringify({ Type: 'container', Action, Actor: { ID: 'a', Attributes: null }, time: 1, timeNano: 1 })}\n`
 
-  test('come as they happen, and an abort ends them quietly', () =>
+  test('arrive as they happen, and an abort ends them without an error', () =>
     withFakeEngine(
       (socket) => socket.write(chunked(event('start').slice(0, 20), event('start').slice(20))),
       async ({ docker, seen }) => {
@@ -26,7 +26,7 @@ describe('events', () => {
       },
     ))
 
-  test('end with an error when the engine ends them, however politely', async () => {
+  test('end with an error when the engine ends the stream, even cleanly', async () => {
     const endings: [string, string][] = [
       [`${chunked(event('die'))}0\r\n\r\n`, 'closed'],
       [chunked(event('die')), 'closed'],
@@ -37,22 +37,22 @@ describe('events', () => {
       await withFakeEngine(
         (socket) => socket.end(bytes),
         async ({ docker }) => {
-          const got: string[] = []
+          const received: string[] = []
           const follow = async () => {
             for await (const { Action } of docker.events({
               signal: new AbortController().signal,
             })) {
-              got.push(Action)
+              received.push(Action)
             }
           }
           await assert.rejects(follow(), { name: 'DockerError', code })
-          assert.deepEqual(got, ['die'])
+          assert.deepEqual(received, ['die'])
         },
       )
     }
   })
 
-  test('that cannot be followed say so to who waits and to who reads', () =>
+  test('reject both `opened` and the loop if the subscription fails', () =>
     withFakeEngine(
       (socket) => socket.end(http(500, '{"message":"no"}')),
       async ({ docker }) => {
@@ -64,7 +64,7 @@ describe('events', () => {
 
   test('leaving the loop closes the connection', () => {
     let closed = () => {}
-    const gone = new Promise<void>((resolve) => {
+    const connectionClosed = new Promise<void>((resolve) => {
       closed = resolve
     })
     return withFakeEngine(
@@ -74,7 +74,7 @@ describe('events', () => {
       },
       async ({ docker }) => {
         for await (const _ of docker.events({ signal: new AbortController().signal })) break
-        await gone
+        await connectionClosed
       },
     )
   })
@@ -84,7 +84,7 @@ describe('logs', () => {
   const inspect = (tty: boolean) => http(200, JSON.stringify({ Config: { Tty: tty } }))
   const stream = 'HTTP/1.1 200 OK\r\n\r\n'
 
-  test('of a terminal are raw', () =>
+  test('of a container with a TTY are raw', () =>
     withFakeEngine(
       (socket, request) => socket.end(request.includes('/logs') ? `${stream}raw` : inspect(true)),
       async ({ docker }) => {
@@ -94,7 +94,7 @@ describe('logs', () => {
       },
     ))
 
-  test('that are not followed must not fall silent', () =>
+  test('that are not followed time out when the engine is silent', () =>
     withFakeEngine(
       (socket, request) =>
         request.includes('/logs') ? socket.write(stream) : socket.end(inspect(false)),
@@ -104,32 +104,32 @@ describe('logs', () => {
       { timeoutMs: 100 },
     ))
 
-  test('that are followed may be silent for ever, until the abort', async (t) => {
-    const turn = () => new Promise((resolve) => setImmediate(resolve))
-    let say = (_: string): unknown => undefined
+  test('that are followed may be silent indefinitely, until the abort', async (t) => {
+    const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
+    let write = (_: string): unknown => undefined
     await withFakeEngine(
       (socket, request) => {
         if (!request.includes('/logs')) return socket.end(inspect(true))
-        say = (text) => socket.write(text)
-        return say(`${stream}one`)
+        write = (text) => socket.write(text)
+        return write(`${stream}one`)
       },
       async ({ docker }) => {
         t.mock.timers.enable({ apis: ['setTimeout'] })
         const stop = new AbortController()
-        const said: string[] = []
+        const received: string[] = []
         const reading = (async () => {
           const logs = docker.logs('web', { follow: true, signal: stop.signal })
-          for await (const { data } of logs) said.push(`${data}`)
+          for await (const { data } of logs) received.push(`${data}`)
         })()
-        while (said.length < 1) await turn()
-        await turn()
+        while (received.length < 1) await nextTurn()
+        await nextTurn()
         const aDay = 24 * 3_600_000
         t.mock.timers.tick(aDay)
-        say('two')
-        while (said.length < 2) await Promise.race([turn(), reading])
+        write('two')
+        while (received.length < 2) await Promise.race([nextTurn(), reading])
         stop.abort()
         await reading
-        assert.deepEqual(said, ['one', 'two'])
+        assert.deepEqual(received, ['one', 'two'])
       },
     )
   })

@@ -6,21 +6,21 @@ import { join } from 'node:path'
 import { connectDocker, type Docker, DockerError } from '../../../src/drivers/docker/client.ts'
 import { deferred } from '../../../src/lib/async.ts'
 
-export type FakeEngine = {
+type FakeEngine = {
   docker: Docker
   socketPath: string
-  /** Request lines so far: `GET /v1.41/info`. */
+  /** The request lines so far: `GET /v1.41/info`. */
   seen: string[]
-  /** Listens no more, but the socket stays. */
+  /** Stops listening, but leaves the socket file. */
   close(): Promise<void>
 }
 
 /**
- * Greets like an engine of `apiVersion` (undefined: never) and then lets `answer` write what it likes, byte by byte,
- * to the connection of every other request; `head` has its headers too.
+ * Runs `use` against a fake engine. It answers pings with `apiVersion`, or never if that is undefined.
+ * For every other request, `respond` writes raw bytes to the socket; `head` includes the headers.
  */
 export const withFakeEngine = async (
-  answer: (socket: Socket, request: string, head: string) => void,
+  respond: (socket: Socket, request: string, head: string) => void,
   use: (engine: FakeEngine) => Promise<void>,
   {
     apiVersion = () => '1.41',
@@ -47,7 +47,7 @@ export const withFakeEngine = async (
         const version = apiVersion()
         if (version === undefined) return
         socket.end(`HTTP/1.1 200 OK\r\nApi-Version: ${version}\r\nContent-Length: 2\r\n\r\nOK`)
-      } else answer(socket, request, head)
+      } else respond(socket, request, head)
     }
     socket.on('data', onData)
   })
@@ -68,13 +68,13 @@ export const withFakeEngine = async (
   }
 }
 
-/** A whole answer. */
+/** A complete response. */
 export const http = (status: number, body: string, headers: string[] = []): string => {
   const length = `Content-Length: ${Buffer.byteLength(body)}`
-  return [`HTTP/1.1 ${status} Said`, length, ...headers, '', body].join('\r\n')
+  return [`HTTP/1.1 ${status} Status`, length, ...headers, '', body].join('\r\n')
 }
 
-/** An answer that goes on, chunk by chunk, until `0\r\n\r\n` or the end of the connection. */
+/** The start of a chunked response, which continues until `0\r\n\r\n` or the connection closes. */
 export const chunked = (...parts: string[]): string =>
   ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n', ...parts.map(chunk)].join('')
 
@@ -84,7 +84,7 @@ export const chunk = (text: string): string =>
 /** The error that `promise` must reject with. */
 export const catchDockerError = async (promise: Promise<unknown>): Promise<DockerError> => {
   const error = await promise.then(
-    () => assert.fail('it succeeded'),
+    () => assert.fail('expected a rejection'),
     (reason: unknown) => reason,
   )
   assert.ok(error instanceof DockerError, `not a DockerError: ${error}`)
@@ -103,11 +103,11 @@ export async function* toChunks(...buffers: Buffer[]) {
   yield* buffers
 }
 
-/** Every way to cut `bytes` in two, and into single bytes. */
+/** Every way to split `bytes` in two, plus the split into single bytes. */
 export const allSplits = (bytes: Buffer): Buffer[][] => [
-  ...Array.from({ length: bytes.length + 1 }, (_, at) => [
-    bytes.subarray(0, at),
-    bytes.subarray(at),
+  ...Array.from({ length: bytes.length + 1 }, (_, index) => [
+    bytes.subarray(0, index),
+    bytes.subarray(index),
   ]),
   Array.from(bytes, (byte) => Buffer.of(byte)),
 ]

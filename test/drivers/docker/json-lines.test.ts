@@ -4,7 +4,7 @@ import { jsonLines } from '../../../src/drivers/docker/transport/json-lines.ts'
 import { allSplits, collect, malformed, toChunks } from './fake-engine.ts'
 
 describe('JSON lines', () => {
-  test('come out the same wherever they are cut, blank lines and CRLF aside', async () => {
+  test('parse the same wherever they are split, ignoring blank lines and CRLF', async () => {
     const bytes = Buffer.from('{"a":"é\\n"}\r\n\n{"b":2}\n{"c":3}')
     for (const parts of allSplits(bytes)) {
       assert.deepEqual(await collect(jsonLines(toChunks(...parts), 'read')), [
@@ -15,7 +15,7 @@ describe('JSON lines', () => {
     }
   })
 
-  test('that are cut off, no JSON, no object or endless are malformed', async () => {
+  test('that are truncated, not JSON, not objects or too long are malformed', async () => {
     for (const text of ['{"a":1}\n{"b', 'oops\n', '[1]\n"x"\n', 'null\n']) {
       await assert.rejects(collect(jsonLines(toChunks(Buffer.from(text)), 'read')), malformed)
     }

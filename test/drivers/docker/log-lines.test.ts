@@ -5,13 +5,13 @@ import { createLineSplitter } from '../../../src/drivers/docker/log-lines.ts'
 const TIME = '2026-01-01T00:00:00.000000001Z'
 
 describe('the lines of a log', () => {
-  test('one without an end is cut into lines with the time of its beginning', () => {
+  test('an overlong line is split into parts that share its timestamp', () => {
     const splitter = createLineSplitter()
     const first = splitter.push('stdout', Buffer.from(`${TIME} ${'a'.repeat(70_000)}`))
-    const more = splitter.push('stdout', Buffer.from('b'.repeat(70_000)))
+    const middle = splitter.push('stdout', Buffer.from('b'.repeat(70_000)))
     const end = splitter.push('stdout', Buffer.from('c\n'))
     assert.deepEqual(
-      [...first, ...more, ...end].map(({ time, text }) => [time, text.length]),
+      [...first, ...middle, ...end].map(({ time, text }) => [time, text.length]),
       [
         [TIME, 70_000],
         [TIME, 70_000],
@@ -21,7 +21,7 @@ describe('the lines of a log', () => {
     assert.deepEqual(splitter.end(), [])
   })
 
-  test('of two streams they do not mix', () => {
+  test('stdout and stderr are not mixed', () => {
     const splitter = createLineSplitter()
     assert.deepEqual(splitter.push('stdout', Buffer.from(`${TIME} half`)), [])
     const [error] = splitter.push('stderr', Buffer.from(`${TIME} whole\n`))

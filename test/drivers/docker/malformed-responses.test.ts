@@ -12,15 +12,10 @@ import {
   withFakeEngine,
 } from './fake-engine.ts'
 
-describe('an engine that answers badly', () => {
+describe('a faulty response', () => {
   const cases: [string, string, string, boolean][] = [
-    [
-      'JSON cut off by the end of the connection',
-      'HTTP/1.1 200 OK\r\n\r\n{"ID":',
-      'malformed',
-      true,
-    ],
-    ['JSON cut off but said to be whole', http(200, '{"ID":'), 'malformed', true],
+    ['JSON truncated by a closed connection', 'HTTP/1.1 200 OK\r\n\r\n{"ID":', 'malformed', true],
+    ['truncated JSON with a matching length', http(200, '{"ID":'), 'malformed', true],
     [
       'a body shorter than its length',
       'HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{"ID":',
@@ -29,11 +24,11 @@ describe('an engine that answers badly', () => {
     ],
     ['chunks without an end', chunked('{"ID":"a"}'), 'closed', true],
     ['a broken chunk', `${chunked('{"ID":"a"')}zz\r\n`, 'closed', true],
-    ['no answer at all', '', 'closed', true],
+    ['no response at all', '', 'closed', true],
     ['something that is not HTTP', '+OK POP3 ready\r\n', 'malformed', false],
     ['HTML', http(200, '<html>'), 'malformed', true],
     ['an empty body', http(200, ''), 'malformed', true],
-    ['a list in place of an object', http(200, '[]'), 'malformed', false],
+    ['an array instead of an object', http(200, '[]'), 'malformed', false],
     ['a missing field', http(200, '{"ID":"a","Name":"b"}'), 'malformed', false],
     [
       'a field of another type',
@@ -42,31 +37,40 @@ describe('an engine that answers badly', () => {
       false,
     ],
   ]
-  for (const [what, bytes, code, retryable] of cases) {
-    test(`${what} is ${code}`, () =>
+  for (const [description, bytes, code, retryable] of cases) {
+    test(`${description} is ${code}`, () =>
       withFakeEngine(
         (socket) => socket.end(bytes),
         async ({ docker }) => {
           const error = await catchDockerError(docker.info())
           assert.deepEqual(errorKind(error), { code, retryable }, error.message)
-          assert.match(error.message, /^ask for information on the engine: ./)
+          assert.match(error.message, /^read the engine's system information: ./)
         },
       ))
   }
 
-  test('the field that is not as it should be is named', () =>
+  test('the error names a missing field', () =>
     withFakeEngine(
       (socket) =>
         socket.end(http(200, '{"Id":"a","Name":"/b","Created":"","Image":"","State":{}}')),
       async ({ docker }) => {
         const { message } = await catchDockerError(docker.inspectContainer('b'))
-        assert.match(message, /expected State.Status to be string, got undefined/)
+        assert.equal(message, 'inspect container b: State.Status is missing')
       },
     ))
 
-  test('what greets without a version is no engine', () =>
+  test('the error names a field of the wrong type', () =>
     withFakeEngine(
-      () => assert.fail('asked on'),
+      (socket) => socket.end(http(200, '{"Id":"a","Config":[]}')),
+      async ({ docker }) => {
+        const { message } = await catchDockerError(docker.inspectImage('b'))
+        assert.equal(message, 'inspect image b: expected Config to be object, got array')
+      },
+    ))
+
+  test('a server whose ping has no API version is not an engine', () =>
+    withFakeEngine(
+      () => assert.fail('a request was sent after the failed ping'),
       async ({ docker }) => {
         assert.deepEqual(errorKind(await catchDockerError(docker.info())), {
           code: 'malformed',
@@ -76,21 +80,21 @@ describe('an engine that answers badly', () => {
       { apiVersion: () => 'none' },
     ))
 
-  test('a body beyond the cap is not gathered', async () => {
-    let taken = 0
+  test('a body over the size limit is not read further', async () => {
+    let bytesRead = 0
     const endless = async function* () {
       for (;;) {
-        taken += 1000
+        bytesRead += 1000
         yield Buffer.alloc(1000)
       }
     }
     const error = await catchDockerError(readAll(endless(), 'list containers', 5000))
     assert.deepEqual(errorKind(error), { code: 'malformed', retryable: false })
-    assert.equal(taken, 6000)
+    assert.equal(bytesRead, 6000)
   })
 })
 
-test('null in place of lists and maps is filled up', () =>
+test('null lists and maps become empty', () =>
   withFakeEngine(
     (socket, request) =>
       socket.end(
@@ -102,13 +106,16 @@ test('null in place of lists and maps is filled up', () =>
         ),
       ),
     async ({ docker }) => {
-      const [one] = await docker.listContainers()
-      assert.deepEqual([one?.Labels, one?.Ports, one?.NetworkSettings.Networks], [{}, [], {}])
+      const [container] = await docker.listContainers()
+      assert.deepEqual(
+        [container?.Labels, container?.Ports, container?.NetworkSettings.Networks],
+        [{}, [], {}],
+      )
       assert.deepEqual(await docker.listVolumes(), [])
     },
   ))
 
-test('an answer in single bytes is whole', () =>
+test('a response that arrives byte by byte is parsed as a whole', () =>
   withFakeEngine(
     async (socket) => {
       socket.setNoDelay(true)
@@ -119,11 +126,11 @@ test('an answer in single bytes is whole', () =>
     },
     async ({ docker }) => {
       const { message } = await catchDockerError(docker.listContainers())
-      assert.match(message, /expected Names to be array/)
+      assert.equal(message, 'list containers: 0.Names is missing')
     },
   ))
 
-test('an answer cut at any byte is one of our errors, and leaves nothing behind', async () => {
+test('a response truncated at any byte gives a DockerError and leaks no listener', async () => {
   const whole = http(200, '[{"Id":"a","Names":["/a"],"State":"running","Created":1}]')
   let end = 0
   const { signal } = new AbortController()
@@ -140,13 +147,13 @@ test('an answer cut at any byte is one of our errors, and leaves nothing behind'
   assert.equal(getEventListeners(signal, 'abort').length, 0)
 })
 
-test('an answer that says nothing of the file is malformed', () =>
+test('an archive response without file metadata is malformed', () =>
   withFakeEngine(
     (socket) => socket.end(http(200, 'tar')),
     async ({ docker }) => assert.rejects(docker.readFile('web', '/x'), malformed),
   ))
 
-test('a tar that is cut off is malformed', () =>
+test('a truncated tar is malformed', () =>
   withFakeEngine(
     (socket) => {
       const stat = Buffer.from('{"name":"x","size":3,"mode":420,"linkTarget":""}').toString(

@@ -4,8 +4,8 @@ import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { withNameLock } from '../../../src/drivers/docker/name-lock.ts'
 
-/** An engine with one name to give. */
-const engine = () => {
+/** A fake engine that holds at most one container. Returns a function that runs an action under the lock. */
+const createLockRunner = () => {
   let held: { Id: string; Created: number; Labels: Record<string, string> } | undefined
   let count = 0
   const docker = {
@@ -19,7 +19,7 @@ const engine = () => {
       if (held?.Id === id) held = undefined
     },
   } as unknown as Docker
-  return (id: string, act: () => Promise<void>, second = 100) =>
+  return (id: string, action: () => Promise<void>, nowS = 100) =>
     withNameLock(
       docker,
       {
@@ -28,24 +28,24 @@ const engine = () => {
         labels: { for: 'test' },
         mostMs: 30_000,
         holder: { label: 'holder', id },
-        now: () => second * 1000,
+        now: () => nowS * 1000,
         onLeftOver: () => {},
       },
-      act,
+      action,
     )
 }
 
-describe('a lock by the name of a container', () => {
-  test('is held by one at a time, and free again when that one has failed', async () => {
-    const locked = engine()
-    const seen: boolean[] = []
+describe('a name lock', () => {
+  test('has one holder at a time, and is released when its action fails', async () => {
+    const locked = createLockRunner()
+    const nestedResults: boolean[] = []
     assert.equal(
       await locked('a', async () => {
-        seen.push(await locked('b', async () => {}))
+        nestedResults.push(await locked('b', async () => {}))
       }),
       true,
     )
-    assert.deepEqual(seen, [false])
+    assert.deepEqual(nestedResults, [false])
     await assert.rejects(
       locked('a', async () => {
         throw new Error('the disk is full')
@@ -54,12 +54,12 @@ describe('a lock by the name of a container', () => {
     assert.equal(await locked('b', async () => {}), true)
   })
 
-  test('is taken back after a while from one that was killed', async () => {
-    const locked = engine()
+  test('is reclaimed from a killed holder after the timeout', async () => {
+    const locked = createLockRunner()
     void locked('killed', () => new Promise(() => {}))
     assert.equal(await locked('b', async () => {}, 120), false)
     assert.equal(await locked('b', async () => {}, 120), false)
-    // The one that finds it abandoned removes it, and the next one gets it.
+    // The attempt that finds it abandoned removes it, and the next attempt gets it.
     assert.equal(await locked('b', async () => {}, 131), false)
     assert.equal(await locked('b', async () => {}, 131), true)
   })

@@ -3,10 +3,10 @@ import { test } from 'node:test'
 import { parsePortConflict } from '../../../src/drivers/docker/diagnose.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 
-const failed = (message: string) => new DockerError('server', 'start', { facts: { message } })
+const startError = (message: string) => new DockerError('server', 'start', { facts: { message } })
 
-test('a port of the host that is taken is read from the words of engines old and new', () => {
-  const words: [string, number | undefined][] = [
+test('the conflicting host port is parsed from the messages of old and new engines', () => {
+  const cases: [string, number | undefined][] = [
     ['driver failed: Bind for 0.0.0.0:7946 failed: port is already allocated', 7946],
     ['Error starting userland proxy: listen tcp4 0.0.0.0:80: bind: address already in use', 80],
     ['listen udp6 [::]:7946: bind: address already in use', 7946],
@@ -16,11 +16,11 @@ test('a port of the host that is taken is read from the words of engines old and
     ['failed to listen on TCP socket: address already in use', undefined],
     ['Ports are not available: somebody has it', undefined],
   ]
-  for (const [message, port] of words)
-    assert.equal(parsePortConflict(failed(message))?.port, port, message)
+  for (const [message, port] of cases)
+    assert.equal(parsePortConflict(startError(message))?.port, port, message)
 })
 
-test('every other failure is none', () => {
-  assert.equal(parsePortConflict(failed('no such image')), undefined)
+test('other errors are not port conflicts', () => {
+  assert.equal(parsePortConflict(startError('no such image')), undefined)
   assert.equal(parsePortConflict(new Error('address already in use')), undefined)
 })

@@ -6,9 +6,9 @@ import { eventually } from '../../support/eventually.ts'
 import { chunk, chunked, http, malformed, withFakeEngine } from './fake-engine.ts'
 
 describe('a pull', () => {
-  const pulling = (lines: string[]) => chunked(...lines.map((line) => `${line}\n`))
+  const progressResponse = (lines: string[]) => chunked(...lines.map((line) => `${line}\n`))
 
-  test('asks for one tag, never for all, and tells its progress', async () => {
+  test('requests one tag, never all, and reports its progress', async () => {
     const refs = {
       debian: ['debian', 'latest'],
       'host:5000/a/b': ['host:5000/a/b', 'latest'],
@@ -17,11 +17,12 @@ describe('a pull', () => {
     }
     for (const [ref, [image, tag]] of Object.entries(refs)) {
       await withFakeEngine(
-        (socket) => socket.end(`${pulling(['{"status":"a"}', '{"status":"b"}'])}0\r\n\r\n`),
+        (socket) =>
+          socket.end(`${progressResponse(['{"status":"a"}', '{"status":"b"}'])}0\r\n\r\n`),
         async ({ docker, seen }) => {
-          const told: (string | undefined)[] = []
-          await docker.pullImage(ref, { onProgress: ({ status }) => told.push(status) })
-          assert.deepEqual(told, ['a', 'b'])
+          const statuses: (string | undefined)[] = []
+          await docker.pullImage(ref, { onProgress: ({ status }) => statuses.push(status) })
+          assert.deepEqual(statuses, ['a', 'b'])
           const query = new URLSearchParams(seen[1]?.split('?')[1])
           assert.deepEqual([query.get('fromImage'), query.get('tag')], [image, tag])
         },
@@ -29,14 +30,15 @@ describe('a pull', () => {
     }
   })
 
-  test('fails by the engine’s error line, although its status was 200', async () => {
+  test('fails on an error message, although the status was 200', async () => {
     const errors: [string, string, boolean][] = [
       ['manifest for a:b not found: manifest unknown', 'not-found', false],
       ['dial tcp: lookup registry: no such host', 'server', true],
     ]
     for (const [message, code, retryable] of errors) {
       await withFakeEngine(
-        (socket) => socket.end(pulling([JSON.stringify({ errorDetail: { message }, error: 'x' })])),
+        (socket) =>
+          socket.end(progressResponse([JSON.stringify({ errorDetail: { message }, error: 'x' })])),
         async ({ docker }) => {
           await assert.rejects(docker.pullImage('a:b'), {
             code,
@@ -48,14 +50,14 @@ describe('a pull', () => {
     }
   })
 
-  test('may take long but not be silent', async (t) => {
-    const turn = () => new Promise((resolve) => setImmediate(resolve))
-    let say = (): unknown => undefined
+  test('may take long, but times out when the engine is silent', async (t) => {
+    const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
+    let sendProgress = (): unknown => undefined
     await withFakeEngine(
       (socket) => {
-        say = () => socket.write(chunk('{"status":"a"}\n'))
-        socket.write(pulling([]))
-        say()
+        sendProgress = () => socket.write(chunk('{"status":"a"}\n'))
+        socket.write(progressResponse([]))
+        sendProgress()
       },
       async ({ docker }) => {
         t.mock.timers.enable({ apis: ['setTimeout'] })
@@ -64,24 +66,24 @@ describe('a pull', () => {
           lines += 1
         }
         const pulled = docker.pullImage('a', { quietMs: 200, onProgress })
-        const late = assert.rejects(pulled, { code: 'timeout' })
-        for (let said = 1; said <= 5; said++) {
-          while (lines < said) await Promise.race([turn(), late])
-          await turn()
-          if (said === 5) break
+        const timedOut = assert.rejects(pulled, { code: 'timeout' })
+        for (let sent = 1; sent <= 5; sent++) {
+          while (lines < sent) await Promise.race([nextTurn(), timedOut])
+          await nextTurn()
+          if (sent === 5) break
           t.mock.timers.tick(150)
-          say()
+          sendProgress()
         }
         t.mock.timers.tick(200)
-        await late
+        await timedOut
         assert.equal(lines, 5)
       },
     )
   })
 
-  test('is ended by an abort, with its reason', () =>
+  test('rejects with the reason of an abort', () =>
     withFakeEngine(
-      (socket) => socket.write(pulling(['{"status":"a"}'])),
+      (socket) => socket.write(progressResponse(['{"status":"a"}'])),
       async ({ docker }) => {
         const stop = new AbortController()
         const reason = new Error('enough')
@@ -93,15 +95,15 @@ describe('a pull', () => {
       },
     ))
 
-  test('that breaks off is closed', () =>
+  test('whose connection drops fails as closed', () =>
     withFakeEngine(
-      (socket) => socket.end(pulling(['{"status":"a"}'])),
+      (socket) => socket.end(progressResponse(['{"status":"a"}'])),
       async ({ docker }) => assert.rejects(docker.pullImage('a'), { code: 'closed' }),
     ))
 })
 
 describe('a build', () => {
-  test('that is refused while the context is on its way says why', () =>
+  test('that is refused during the upload of its context fails and stops the upload', () =>
     withFakeEngine(
       (socket) => socket.end(http(400, '{"message":"dockerfile parse error"}')),
       async ({ docker }) => {
@@ -118,7 +120,7 @@ describe('a build', () => {
       },
     ))
 
-  test('whose context fails ends with that failure', () =>
+  test('whose context cannot be read fails with that cause', () =>
     withFakeEngine(
       () => {},
       async ({ docker }) => {
@@ -133,7 +135,7 @@ describe('a build', () => {
       },
     ))
 
-  test('without an image at its end is malformed', () =>
+  test('that ends without an image is malformed', () =>
     withFakeEngine(
       (socket) => socket.end(`${chunked('{"stream":"Step 1/1 : FROM a"}\n')}0\r\n\r\n`),
       async ({ docker }) => {

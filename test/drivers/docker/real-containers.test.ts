@@ -9,7 +9,7 @@ import { Labels, labels, realEngine } from './real-engine.ts'
 const { docker, prefix, create, run } = realEngine('containers')
 
 describe('a container', () => {
-  test('lives the whole life', async () => {
+  test('is created, started, restarted, stopped, renamed and removed', async () => {
     const id = await create('life', {
       Env: ['A=b'],
       ExposedPorts: { '80/tcp': {} },
@@ -55,15 +55,15 @@ describe('a container', () => {
     assert.deepEqual(await docker.listContainers({ ...query, labels: ['io.serfnode.test=2'] }), [])
   })
 
-  test('with a taken name is a conflict, without an image not-found', async () => {
+  test('with a taken name is a conflict, and with a missing image not-found', async () => {
     await create('taken')
     await assert.rejects(create('taken'), { code: 'conflict', retryable: false })
     await assert.rejects(create('no-image', { Image: `${prefix}:none` }), { code: 'not-found' })
   })
 
-  test('whose port is taken may start later, whose command is missing not', async () => {
+  test('fails to start retryably if its port is taken, and permanently if its command is missing', async () => {
     const publish = (HostPort: string) => ({
-      // The engine publishes only what is exposed, too.
+      // The engine publishes only ports that are also exposed.
       ExposedPorts: { '80/tcp': {} },
       HostConfig: { PortBindings: { '80/tcp': [{ HostIp: '127.0.0.1', HostPort }] } },
     })
@@ -85,7 +85,7 @@ describe('a container', () => {
   })
 })
 
-test('events of a container come in order, and again from a moment in the past', async () => {
+test('the events of a container arrive in order, and can be replayed from a past time', async () => {
   const stop = new AbortController()
   const filters = { type: ['container'], label: labels, container: [`${prefix}-events`] }
   const seen: DockerEvent[] = []
@@ -112,7 +112,7 @@ test('events of a container come in order, and again from a moment in the past',
   )
   assert.deepEqual([seen[2]?.Actor.ID, seen[2]?.Actor.Attributes['exitCode']], [id, '0'])
 
-  // The last one: of all that happens on its engine, other tests' deeds too, it keeps 256.
+  // Replay only the last one: the engine keeps 256 events, including those of other tests.
   const since = (seen[3]?.timeNano ?? 0) / 1e9 - 1e-4
   const past = docker.events({ filters, since, signal: AbortSignal.timeout(120_000) })
   const again: string[] = []

@@ -11,17 +11,17 @@ export const Labels = { 'io.serfnode.test': '1' }
 export const labels = ['io.serfnode.test=1']
 
 /**
- * The engine of this machine, swept before and after the tests of a file of what has the file's
- * name: other files' containers carry the label too.
+ * The local engine. Before and after a test file, it removes everything that has the file's prefix.
+ * The label alone is not enough, because other files' containers have it too.
  */
 export const realEngine = (file: string) => {
   const prefix = `sntest-docker-${file}`
   const docker = connectDocker({ socketPath: '/var/run/docker.sock', timeoutMs: 60_000 })
 
-  const sweep = async () => {
+  const removeLeftovers = async () => {
     for (const { Id, Names } of await docker.listContainers({ all: true, labels })) {
       if (!Names.some((name) => name.startsWith(`/${prefix}`))) continue
-      await docker.removeContainer(Id, { force: true, volumes: true }).catch(unlessGone)
+      await docker.removeContainer(Id, { force: true, volumes: true }).catch(ignoreIfRemoved)
     }
     for (const { Name } of await docker.listVolumes({ labels })) {
       if (Name.startsWith(prefix)) await docker.removeVolume(Name)
@@ -33,8 +33,8 @@ export const realEngine = (file: string) => {
       for (const tag of RepoTags) await docker.removeImage(tag, { force: true })
     }
   }
-  before(sweep)
-  after(sweep)
+  before(removeLeftovers)
+  after(removeLeftovers)
 
   const create = async (name: string, body: Partial<ContainerCreate> = {}): Promise<string> => {
     const { Id } = await docker.createContainer(`${prefix}-${name}`, {
@@ -56,13 +56,13 @@ export const realEngine = (file: string) => {
   return { docker, prefix, create, run }
 }
 
-/** Another run's sweep may be quicker. */
-const unlessGone = (error: unknown) => {
+/** A concurrent run may have removed the container first. */
+const ignoreIfRemoved = (error: unknown) => {
   if (!isDockerError(error, 'not-found') && !isDockerError(error, 'conflict')) throw error
 }
 
 export const collectText = async (source: AsyncIterable<OutputChunk>): Promise<string> => {
-  let all = ''
-  for await (const { data } of source) all += data
-  return all
+  let text = ''
+  for await (const { data } of source) text += data
+  return text
 }

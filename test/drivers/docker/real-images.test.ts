@@ -18,17 +18,17 @@ describe('an image', () => {
 
   test('is built with arguments and labels, tagged, listed and removed', async () => {
     const tag = `${prefix}:built`
-    let said = ''
+    let output = ''
     const id = await docker.buildImage(
       context(`FROM ${IMAGE}\nARG A=x\nENV A=$A\nRUN echo "A is $A"\nEXPOSE 80\n`),
       { tag, buildArgs: { A: 'y' }, labels: Labels, noCache: true },
       {
         onProgress: ({ stream }) => {
-          said += stream ?? ''
+          output += stream ?? ''
         },
       },
     )
-    assert.match(said, /Step 1\/6.*A is y/s)
+    assert.match(output, /Step 1\/6.*A is y/s)
     const built = await docker.inspectImage(tag)
     assert.equal(built?.Id, id)
     assert.ok(built.Config.Env.includes('A=y'))
@@ -46,7 +46,7 @@ describe('an image', () => {
     assert.equal(await docker.inspectImage(id), undefined)
   })
 
-  test('whose step fails tells the step and the engine’s words', async () => {
+  test('whose build step fails reports the step and the engine’s message', async () => {
     const build = docker.buildImage(context(`FROM ${IMAGE}\nRUN exit 7\n`), { tag: prefix })
     const error = await build.catch((reason) => reason)
     assert.equal(error.code, 'bad-request')
@@ -54,19 +54,19 @@ describe('an image', () => {
     assert.match(error.message, /returned a non-zero code: 7/)
   })
 
-  test('whose Dockerfile is wrong or missing is refused', async () => {
-    for (const [dockerfile, words] of [
+  test('whose Dockerfile is invalid or empty is refused', async () => {
+    for (const [dockerfile, message] of [
       ['FORM x\n', /unknown instruction: FORM/i],
       ['', /Dockerfile.*empty/i],
     ] as const) {
       await assert.rejects(docker.buildImage(context(dockerfile), { tag: prefix }), {
         code: 'bad-request',
-        message: words,
+        message,
       })
     }
   })
 
-  test('whose context cannot be read fails with that, by either builder', async () => {
+  test('whose context cannot be read fails with that cause, with either builder', async () => {
     for (const buildkit of [false, true]) {
       const broken = Readable.from(
         (async function* () {
@@ -74,13 +74,15 @@ describe('an image', () => {
           throw new Error('unreadable file')
         })(),
       )
-      const error = await docker.buildImage(broken, { tag: prefix, buildkit }).catch((e) => e)
+      const error = await docker
+        .buildImage(broken, { tag: prefix, buildkit })
+        .catch((reason) => reason)
       assert.match(error.message, /^build image /)
       assert.equal(error.cause?.message, 'unreadable file')
     }
   })
 
-  test('cannot be pulled from a registry that is not there; later perhaps', async () => {
+  test('from an unreachable registry fails with a retryable error', async () => {
     await assert.rejects(docker.pullImage(`127.0.0.1:9/${prefix}:1`), {
       code: 'server',
       retryable: true,
@@ -89,13 +91,13 @@ describe('an image', () => {
   })
 })
 
-test('volumes are made, listed, used and removed', async () => {
+test('volumes are created, listed, used and removed', async () => {
   const name = `${prefix}-volume`
-  const made = await docker.createVolume(name, { labels: Labels })
-  assert.deepEqual([made.Name, made.Labels], [name, Labels])
-  assert.deepEqual(await docker.inspectVolume(name), made)
+  const created = await docker.createVolume(name, { labels: Labels })
+  assert.deepEqual([created.Name, created.Labels], [name, Labels])
+  assert.deepEqual(await docker.inspectVolume(name), created)
   const dangling = async () =>
-    (await docker.listVolumes({ labels, dangling: true })).map((v) => v.Name)
+    (await docker.listVolumes({ labels, dangling: true })).map((volume) => volume.Name)
   assert.ok((await dangling()).includes(name))
   const Mounts = [{ Type: 'volume' as const, Source: name, Target: '/data' }]
   const id = await create('volume-user', { HostConfig: { Mounts } })
@@ -111,13 +113,16 @@ test('volumes are made, listed, used and removed', async () => {
   await assert.rejects(docker.inspectVolume(name), { code: 'not-found' })
 })
 
-test('networks are made once, listed, inspected and removed', async () => {
+test('networks are created once, listed, inspected and removed', async () => {
   const name = `${prefix}-network`
   const id = await docker.createNetwork(name, { labels: Labels, internal: true })
   await assert.rejects(docker.createNetwork(name), { code: 'conflict' })
-  const one = await docker.inspectNetwork(name)
-  assert.deepEqual([one.Id, one.Driver, one.Internal, one.Containers], [id, 'bridge', true, {}])
-  assert.match(one.IPAM.Config[0]?.Subnet ?? '', /^\d+\.\d+\.\d+\.\d+\/\d+$/)
+  const network = await docker.inspectNetwork(name)
+  assert.deepEqual(
+    [network.Id, network.Driver, network.Internal, network.Containers],
+    [id, 'bridge', true, {}],
+  )
+  assert.match(network.IPAM.Config[0]?.Subnet ?? '', /^\d+\.\d+\.\d+\.\d+\/\d+$/)
   assert.deepEqual(
     (await docker.listNetworks({ names: [name] })).map(({ Id }) => Id),
     [id],

@@ -13,7 +13,7 @@ describe('inside a container', () => {
     id = await run('inside')
   })
 
-  test('a command gives its output, errors and exit code', async () => {
+  test('a command returns its stdout, stderr and exit code', async () => {
     const script = 'echo "$A $(id -u)"; echo oops >&2; exit 3'
     assert.deepEqual(
       await docker.exec(id, { cmd: ['sh', '-c', script], env: ['A=ä'], user: '1000' }),
@@ -21,29 +21,29 @@ describe('inside a container', () => {
     )
   })
 
-  test('a command gets its input whole, and its end', async () => {
+  test('a command receives its whole input, followed by EOF', async () => {
     const stdin = 'x'.repeat(1_000_000)
     const { stdout, exitCode } = await docker.exec(id, { cmd: ['cat'], stdin })
     assert.equal(exitCode, 0)
     assert.ok(stdout === stdin, `${stdout.length} bytes came back`)
   })
 
-  test('a command that is not there ends with 126 or 127', async () => {
+  test('a missing command exits with 126 or 127', async () => {
     const { exitCode } = await docker.exec(id, { cmd: ['/no/such/command'] })
     assert.ok(exitCode === 126 || exitCode === 127, String(exitCode))
   })
 
-  test('a command that takes too long is a timeout', async () => {
+  test('a command that takes too long times out', async () => {
     const call = docker.exec(id, { cmd: ['sleep', '60'], timeoutMs: 200 })
     await assert.rejects(call, { code: 'timeout' })
   })
 
-  test('a command with more output than memory should hold is stopped being read', async () => {
+  test('a command whose output exceeds the limit is rejected', async () => {
     const call = docker.exec(id, { cmd: ['head', '-c', '9000000', '/dev/zero'] })
     await assert.rejects(call, { code: 'malformed', retryable: false })
   })
 
-  test('output comes while the command runs, and an abort ends it', async () => {
+  test('output streams while the command runs, and an abort ends it', async () => {
     const stop = new AbortController()
     const { output } = await docker.execStream(id, {
       cmd: ['sh', '-c', 'echo one; sleep 60'],
@@ -59,7 +59,7 @@ describe('inside a container', () => {
     assert.equal(await exitCode(), 4)
   })
 
-  test('a command can tell by its input that nobody waits for it any more', async () => {
+  test('a command sees its stdin close when the caller disconnects', async () => {
     const stop = new AbortController()
     const { output } = await docker.execStream(id, {
       cmd: ['sh', '-c', 'echo on; cat; echo alone >/tmp/told'],
@@ -81,7 +81,7 @@ describe('inside a container', () => {
 })
 
 describe('files', () => {
-  test('are written and read, whether the container runs or not', async () => {
+  test('are written and read, whether or not the container is running', async () => {
     const id = await create('files')
     await docker.writeFiles(id, '/', [
       { name: 'me.json', content: '{"a":"ä"}', mode: 0o600, uid: 1000 },
@@ -98,7 +98,7 @@ describe('files', () => {
     assert.equal(stdout, '600 1000 1000\n')
   })
 
-  test('are read through links; folders, devices and large ones are refused', async () => {
+  test('are read through symlinks; directories, devices and large files are refused', async () => {
     const script =
       'echo here > /a; ln -s a /b; ln -s /b /c; ln -s loop /loop; ln -s none /d; truncate -s 1048577 /large; truncate -s 1048576 /fits; sleep 600'
     const id = await run('links', { Cmd: ['sh', '-c', script] })
@@ -114,7 +114,7 @@ describe('files', () => {
     await assert.rejects(docker.writeFiles(id, '/none', []), { code: 'not-found' })
   })
 
-  test('go from one container to another as an archive', async () => {
+  test('are copied from one container to another as an archive', async () => {
     const [from, to] = [await create('from'), await create('to')]
     await docker.writeFiles(from, '/srv', [{ name: 'a', content: 'x', mode: 0o644 }])
     await docker.putArchive(to, '/opt', await docker.getArchive(from, '/srv'))
@@ -123,8 +123,8 @@ describe('files', () => {
 })
 
 describe('logs', () => {
-  test('come by stream, from the end, and while they are written', async () => {
-    // The engine reads the two streams side by side, so the third line waits for the second.
+  test('are separated by stream, and can be tailed and followed', async () => {
+    // The engine reads the two streams concurrently, so the third line waits for the second.
     const script =
       'echo one; echo two >&2; until [ -e /go ]; do sleep 0.05; done; echo three; exec sleep 600'
     const id = await run('logs', { Cmd: ['sh', '-c', script] })
@@ -146,13 +146,13 @@ describe('logs', () => {
     assert.equal(await followed, 'three\n')
   })
 
-  test('of a quiet container can be followed, until the abort', async () => {
+  test('of a silent container can be followed until the abort', async () => {
     const id = await run('quiet')
     const signal = AbortSignal.timeout(300)
     assert.equal(await collectText(docker.logs(id, { follow: true, signal })), '')
   })
 
-  test('of a terminal are raw', async () => {
+  test('of a container with a TTY are raw', async () => {
     const id = await run('tty', { Cmd: ['echo', 'hello'], Tty: true })
     await eventually(async () => assert.equal(await collectText(docker.logs(id)), 'hello\r\n'))
   })

@@ -5,7 +5,7 @@ import { before, describe, test } from 'node:test'
 import { docker as run } from '../../support/docker.ts'
 import { realEngine } from './real-engine.ts'
 
-describe("a file of a container in which the host's root is mounted", () => {
+describe("a file in a container that mounts the host's root", () => {
   const engine = realEngine('text')
   const { docker } = engine
   const NAME = `${engine.prefix}-a`
@@ -13,18 +13,18 @@ describe("a file of a container in which the host's root is mounted", () => {
     await engine.run('a', { HostConfig: { Binds: ['/:/host:ro'] } })
     await run('exec', NAME, 'sh', '-c', 'echo "hällo" > /a; mkdir /folder')
   })
-  const mounts = async () =>
+  const countMounts = async () =>
     Number(await run('exec', NAME, 'grep', '-c', '', '/proc/self/mountinfo'))
 
-  test('is read as often as wanted: an archive would double its mounts each time', async () => {
-    const first = await mounts()
+  test("can be read repeatedly without doubling the container's mounts", async () => {
+    const first = await countMounts()
     for (let n = 0; n < 6; n++) assert.equal(await docker.readText(NAME, '/a'), 'hällo\n')
-    // Other containers come and go on the host meanwhile.
-    const last = await mounts()
+    // Other containers start and stop on the host meanwhile.
+    const last = await countMounts()
     assert.ok(last < 2 * first, `${first} mounts became ${last}`)
   })
 
-  test('is undefined when it is not there, and an error when it is none', async () => {
+  test('is undefined if it is missing, and an error if it is not a file', async () => {
     assert.equal(await docker.readText(NAME, '/none'), undefined)
     assert.equal(await docker.readText(NAME, '/a/b'), undefined)
     await assert.rejects(docker.readText(NAME, '/folder'), { code: 'bad-request' })

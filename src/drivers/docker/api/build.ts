@@ -4,8 +4,8 @@ import { type EngineConnection, withIdleTimeout } from '../transport/connection.
 import { isNoSuchImage, readProgress } from '../transport/progress.ts'
 import { malformedError } from '../transport/wire-errors.ts'
 
-const QUIET_MS = 20 * 60_000
-const TRACE = 'moby.buildkit.trace'
+const IDLE_TIMEOUT_MS = 20 * 60_000
+const TRACE_MESSAGE_ID = 'moby.buildkit.trace'
 
 export type ImageBuildOptions = {
   tag: string
@@ -17,18 +17,18 @@ export type ImageBuildOptions = {
   noCache?: boolean
   /** The stage to build. */
   target?: string
-  /** During the build. */
+  /** The network for RUN steps. */
   network?: string
   /** `name:ip`. */
   extraHosts?: string[]
   cacheFrom?: string[]
-  /** Ask the registry for a newer base. */
+  /** Check the registry for a newer base image. */
   pull?: boolean
-  /** By BuildKit instead of the classic builder. */
+  /** Use BuildKit instead of the classic builder. */
   buildkit?: boolean
 }
 
-/** A line of the engine: text as a terminal would show it, a pull's progress, or the end. */
+/** One message of a build: terminal output, pull progress, or the result. */
 export type BuildProgress = {
   stream?: string
   status?: string
@@ -39,15 +39,15 @@ export type BuildProgress = {
 
 export type BuildApi = {
   /**
-   * Builds the tar `context` (a stream of bytes) and resolves to the image's id. A failing step rejects with
-   * `bad-request`, the engine's words and `facts.step` (`Step 2/5 : RUN make`).
+   * Builds from `context`, a tar stream, and resolves to the image id. A failing step rejects with
+   * `bad-request`, the engine's message and `facts.step` (`Step 2/5 : RUN make`).
    */
   buildImage(
     context: AsyncIterable<unknown>,
     options: ImageBuildOptions,
     control?: {
       onProgress?: (line: BuildProgress) => void
-      /** How long a step may say nothing; default 20 min. */
+      /** How long a step may be silent. Default: 20 min. */
       quietMs?: number
       signal?: AbortSignal
     },
@@ -58,35 +58,42 @@ export const createBuildApi = (
   connection: EngineConnection,
   logins?: CredentialStore,
 ): BuildApi => ({
-  async buildImage(context, options, { onProgress, quietMs = QUIET_MS, signal } = {}) {
-    const deed = `build image ${options.tag}`
-    const known = await logins?.all()
+  async buildImage(context, options, { onProgress, quietMs = IDLE_TIMEOUT_MS, signal } = {}) {
+    const operation = `build image ${options.tag}`
+    const credentials = await logins?.all()
     const session = options.buildkit
-      ? await openSession(connection, { deed, context, logins, signal })
+      ? await openSession(connection, { operation, context, logins, signal })
       : undefined
     try {
       const opened = await connection.open({
-        deed,
+        operation,
         method: 'POST',
         path: '/build',
-        query: { ...queryOf(options), ...session?.query },
+        query: { ...toBuildQuery(options), ...session?.query },
         headers: {
           'Content-Type': 'application/x-tar',
-          ...(known && { 'X-Registry-Config': encodeAuthHeader(known) }),
+          ...(credentials && { 'X-Registry-Config': encodeAuthHeader(credentials) }),
         },
         body: session ? undefined : context,
         timeoutMs: quietMs,
-        signal: session ? AbortSignal.any([session.broken, ...(signal ? [signal] : [])]) : signal,
+        signal: session
+          ? AbortSignal.any([session.contextFailed, ...(signal ? [signal] : [])])
+          : signal,
       })
       let step: string | undefined
       let id: string | undefined
-      const trace = createTraceReader(deed)
-      const failed = (message: string) => ({
+      const trace = createTraceReader(operation)
+      const classifyError = (message: string) => ({
         code: isNoSuchImage(message) ? ('not-found' as const) : ('bad-request' as const),
-        facts: { step: trace.failed() ?? step },
+        facts: { step: trace.failedStep() ?? step },
       })
-      for await (const answer of readProgress(withIdleTimeout(opened, quietMs), deed, failed)) {
-        const lines = answer['id'] === TRACE ? trace.lines(String(answer['aux'])) : [answer]
+      for await (const message of readProgress(
+        withIdleTimeout(opened, quietMs),
+        operation,
+        classifyError,
+      )) {
+        const lines =
+          message['id'] === TRACE_MESSAGE_ID ? trace.toLines(String(message['aux'])) : [message]
         for (const line of lines as BuildProgress[]) {
           if (line.stream?.startsWith('Step ')) step = line.stream.trim()
           id = line.aux?.ID ?? id
@@ -94,18 +101,18 @@ export const createBuildApi = (
         }
       }
       if (id !== undefined) return id
-      throw malformedError(deed, 'the build finished without an image', '')
+      throw malformedError(operation, 'the build finished without an image', '')
     } finally {
       session?.close()
     }
   },
 })
 
-/** Loaded only here, since few need HTTP/2. */
+/** Loaded on demand, since nothing else needs HTTP/2. */
 const openSession: typeof import('../buildkit/session.ts').openSession = async (...args) =>
   (await import('../buildkit/session.ts')).openSession(...args)
 
-const queryOf = (options: ImageBuildOptions) => {
+const toBuildQuery = (options: ImageBuildOptions) => {
   const { tag, dockerfile, buildArgs, labels, platform, noCache = false, pull = false } = options
   return {
     version: options.buildkit ? '2' : undefined,

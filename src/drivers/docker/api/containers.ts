@@ -1,135 +1,144 @@
+import * as v from 'valibot'
 import type { ContainerCreate, ContainerInspect, ContainerSummary } from '../container-types.ts'
 import type { EngineCall, EngineConnection } from '../transport/connection.ts'
-import { shaped, shapedList } from '../transport/parse-response.ts'
+import {
+  engineDocument,
+  engineList,
+  engineObject,
+  ListOrEmptySchema,
+  MapOrEmptySchema,
+  parseResponse,
+} from '../transport/parse-response.ts'
 import { apiPath, encodeFilters, exactNamePattern } from '../transport/path.ts'
 
+type CreatedContainer = { Id: string; Warnings: string[] }
+
 export type ContainerApi = {
-  /** `labels`: `key` or `key=value`, all must fit. `names`: exact, any may fit. */
+  /** `labels`: `key` or `key=value`, and all must match. `names`: exact, and any may match. */
   listContainers(query?: {
     all?: boolean
     labels?: string[]
     names?: string[]
   }): Promise<ContainerSummary[]>
   inspectContainer(id: string): Promise<ContainerInspect>
-  /** Returns the id. `conflict`: the name is taken; `not-found`: the image is not there. */
+  /** Rejects with `conflict` if the name is taken, and with `not-found` if the image is missing. */
   createContainer(
     name: string,
     body: ContainerCreate,
     options?: { platform?: string },
-  ): Promise<{ Id: string; Warnings: string[] }>
-  /** Already running is success. */
+  ): Promise<CreatedContainer>
+  /** Succeeds if the container is already running. */
   startContainer(id: string): Promise<void>
-  /** SIGKILL comes after `timeoutS` seconds. Already stopped is success. */
+  /** Sends SIGKILL after `timeoutS` seconds. Succeeds if the container is already stopped. */
   stopContainer(id: string, options: { timeoutS: number }): Promise<void>
   restartContainer(id: string, options: { timeoutS: number }): Promise<void>
-  /** `conflict` when it is not running. */
+  /** Rejects with `conflict` if the container is not running. */
   killContainer(id: string, signal?: string): Promise<void>
   /** `force` kills first; `volumes` removes its anonymous volumes too. */
   removeContainer(id: string, options?: { force?: boolean; volumes?: boolean }): Promise<void>
   renameContainer(id: string, name: string): Promise<void>
 }
 
-const STATE = { 'State.Status': 'string', 'State.Running': 'boolean' } as const
-const INSPECT = {
-  Id: 'string',
-  Name: 'string',
-  Created: 'string',
-  Image: 'string',
-  ...STATE,
-  'State.StartedAt': 'string',
-  'State.ExitCode': 'number',
-  'Config.Image': 'string',
-  'HostConfig.NetworkMode': 'string',
-  NetworkSettings: 'object',
-} as const
-const SUMMARY = { Id: 'string', Names: 'array', State: 'string', Created: 'number' } as const
+const ContainerInspectSchema = engineDocument<ContainerInspect>({
+  Id: v.string(),
+  Name: v.string(),
+  Created: v.string(),
+  Image: v.string(),
+  State: engineObject({
+    Status: v.string(),
+    Running: v.boolean(),
+    StartedAt: v.string(),
+    ExitCode: v.number(),
+  }),
+  Config: engineObject({
+    Image: v.string(),
+    Env: ListOrEmptySchema,
+    Labels: MapOrEmptySchema,
+    ExposedPorts: MapOrEmptySchema,
+  }),
+  HostConfig: engineObject({ NetworkMode: v.string(), PortBindings: MapOrEmptySchema }),
+  Mounts: ListOrEmptySchema,
+  NetworkSettings: engineObject({ Ports: MapOrEmptySchema, Networks: MapOrEmptySchema }),
+})
 
-export const createContainerApi = ({ json, slowMs }: EngineConnection): ContainerApi => {
-  const act = async (
-    deed: string,
+const ContainerListSchema = engineList(
+  engineDocument<ContainerSummary>({
+    Id: v.string(),
+    Names: v.array(v.unknown()),
+    State: v.string(),
+    Created: v.number(),
+    Labels: MapOrEmptySchema,
+    Ports: ListOrEmptySchema,
+    Mounts: ListOrEmptySchema,
+    HostConfig: MapOrEmptySchema,
+    NetworkSettings: v.nullish(v.object({ Networks: MapOrEmptySchema }), {}),
+  }),
+)
+
+const CreatedContainerSchema = engineDocument<CreatedContainer>({
+  Id: v.string(),
+  Warnings: ListOrEmptySchema,
+})
+
+export const createContainerApi = ({ json, writeTimeoutMs }: EngineConnection): ContainerApi => {
+  const postAction = async (
     id: string,
-    verb: string,
+    action: string,
     query: EngineCall['query'] = {},
-    timeoutMs = slowMs,
+    timeoutMs = writeTimeoutMs,
   ): Promise<void> => {
-    const path = apiPath('containers', id, verb)
-    await json({ deed: `${deed} container ${id}`, method: 'POST', path, query, timeoutMs })
+    const path = apiPath('containers', id, action)
+    await json({ operation: `${action} container ${id}`, method: 'POST', path, query, timeoutMs })
   }
 
   return {
     async listContainers({ all = false, labels, names } = {}) {
-      const deed = 'list containers'
+      const operation = 'list containers'
       const filters = encodeFilters({ label: labels, name: names?.map(exactNamePattern) })
-      const answer = await json({ deed, path: '/containers/json', query: { all, filters } })
-      return shapedList<ContainerSummary>(deed, answer, SUMMARY).map((one) => ({
-        ...one,
-        Labels: one.Labels ?? {},
-        Ports: one.Ports ?? [],
-        Mounts: one.Mounts ?? [],
-        HostConfig: one.HostConfig ?? {},
-        NetworkSettings: { Networks: one.NetworkSettings?.Networks ?? {} },
-      }))
+      const response = await json({ operation, path: '/containers/json', query: { all, filters } })
+      return parseResponse(operation, ContainerListSchema, response)
     },
 
     async inspectContainer(id) {
-      const deed = `inspect container ${id}`
-      const answer = await json({ deed, path: apiPath('containers', id, 'json') })
-      return filled(shaped<ContainerInspect>(deed, answer, INSPECT))
+      const operation = `inspect container ${id}`
+      const response = await json({ operation, path: apiPath('containers', id, 'json') })
+      return parseResponse(operation, ContainerInspectSchema, response)
     },
 
     async createContainer(name, body, { platform } = {}) {
-      const deed = `create container ${name}`
+      const operation = `create container ${name}`
       const query = { name, platform }
       const path = '/containers/create'
-      const answer = await json({
-        deed,
+      const response = await json({
+        operation,
         method: 'POST',
         path,
         query,
         json: body,
-        timeoutMs: slowMs,
+        timeoutMs: writeTimeoutMs,
       })
-      const { Id, Warnings } = shaped<{ Id: string; Warnings: string[] | null }>(deed, answer, {
-        Id: 'string',
-      })
-      return { Id, Warnings: Warnings ?? [] }
+      return parseResponse(operation, CreatedContainerSchema, response)
     },
 
-    startContainer: (id) => act('start', id, 'start'),
-    stopContainer: (id, { timeoutS }) => act('stop', id, 'stop', { t: timeoutS }, grace(timeoutS)),
+    startContainer: (id) => postAction(id, 'start'),
+    stopContainer: (id, { timeoutS }) =>
+      postAction(id, 'stop', { t: timeoutS }, stopTimeoutMs(timeoutS)),
     restartContainer: (id, { timeoutS }) =>
-      act('restart', id, 'restart', { t: timeoutS }, grace(timeoutS)),
-    killContainer: (id, signal = 'SIGKILL') => act('kill', id, 'kill', { signal }),
-    renameContainer: (id, name) => act('rename', id, 'rename', { name }),
+      postAction(id, 'restart', { t: timeoutS }, stopTimeoutMs(timeoutS)),
+    killContainer: (id, signal = 'SIGKILL') => postAction(id, 'kill', { signal }),
+    renameContainer: (id, name) => postAction(id, 'rename', { name }),
 
     async removeContainer(id, { force = false, volumes = false } = {}) {
       await json({
-        deed: `remove container ${id}`,
+        operation: `remove container ${id}`,
         method: 'DELETE',
         path: apiPath('containers', id),
         query: { force, v: volumes },
-        timeoutMs: slowMs,
+        timeoutMs: writeTimeoutMs,
       })
     },
   }
 }
 
-/** The engine kills at the end of the grace and waits for the end: that takes a little, too. */
-const grace = (timeoutS: number): number => (timeoutS + 10) * 1000
-
-const filled = (one: ContainerInspect): ContainerInspect => ({
-  ...one,
-  Config: {
-    ...one.Config,
-    Env: one.Config.Env ?? [],
-    Labels: one.Config.Labels ?? {},
-    ExposedPorts: one.Config.ExposedPorts ?? {},
-  },
-  HostConfig: { ...one.HostConfig, PortBindings: one.HostConfig.PortBindings ?? {} },
-  Mounts: one.Mounts ?? [],
-  NetworkSettings: {
-    ...one.NetworkSettings,
-    Ports: one.NetworkSettings.Ports ?? {},
-    Networks: one.NetworkSettings.Networks ?? {},
-  },
-})
+/** After the grace period the engine kills the container and waits for it to exit, which takes time too. */
+const stopTimeoutMs = (timeoutS: number): number => (timeoutS + 10) * 1000

@@ -1,16 +1,15 @@
+import * as v from 'valibot'
 import { DockerError } from '../errors.ts'
 import type { EngineConnection } from '../transport/connection.ts'
 import { endOnAbort } from '../transport/end-on-abort.ts'
 import { jsonLines } from '../transport/json-lines.ts'
-import { shaped } from '../transport/parse-response.ts'
+import {
+  engineDocument,
+  engineObject,
+  MapOrEmptySchema,
+  parseResponse,
+} from '../transport/parse-response.ts'
 import { encodeFilters } from '../transport/path.ts'
-
-const EVENT = {
-  Type: 'string',
-  Action: 'string',
-  'Actor.ID': 'string',
-  timeNano: 'number',
-} as const
 
 export type DockerEvent = {
   /** `container`, `image`, `network`, `volume`, `daemon`, ... */
@@ -23,50 +22,55 @@ export type DockerEvent = {
   timeNano: number
 }
 
+const DockerEventSchema = engineDocument<DockerEvent>({
+  Type: v.string(),
+  Action: v.string(),
+  Actor: engineObject({ ID: v.string(), Attributes: MapOrEmptySchema }),
+  timeNano: v.number(),
+})
+
 export type DockerEventsOptions = {
   /** `{ type: ['container'], label: ['k=v'], event: ['die'], container: [...] }` */
   filters?: Record<string, string[]>
-  /** Unix seconds, fractions allowed: events from then on that the engine still has (256). */
+  /** Unix seconds, fractions allowed. Replays events from then on; the engine keeps the last 256. */
   since?: number
   signal: AbortSignal
 }
 
 export type DockerEvents = AsyncIterable<DockerEvent> & {
-  /** Settles when the engine has taken the subscription: list after it, and nothing is missed. */
+  /** Settles when the subscription is active. A list taken after that misses nothing. */
   opened: Promise<void>
 }
 
 export type EventApi = {
   /**
-   * Subscribes at once. Ends on abort; throws a DockerError when the stream breaks, also when the
-   * engine ends it. To be iterated once.
+   * Subscribes immediately, and can be iterated once. Ends on abort. Throws DockerError if the
+   * stream breaks or the engine ends it.
    */
   events(options: DockerEventsOptions): DockerEvents
 }
 
 export const createEventApi = ({ open }: EngineConnection): EventApi => ({
   events({ filters = {}, since, signal }) {
-    const deed = "follow the engine's events"
-    const query = { filters: encodeFilters(withPodmanWords(filters)), since: since?.toFixed(9) }
-    const opening = open({ deed, path: '/events', query, lasts: true, signal })
+    const operation = "follow the engine's events"
+    const query = { filters: encodeFilters(withPodmanAliases(filters)), since: since?.toFixed(9) }
+    const opening = open({ operation, path: '/events', query, isLongLived: true, signal })
     const opened = opening.then(() => {})
     opened.catch(() => {
-      // Who does not wait for it learns of the failure by iterating.
+      // A caller that ignores `opened` gets the same error from the loop.
     })
     const follow = async function* (): AsyncGenerator<DockerEvent, void, undefined> {
       const { bytes } = await opening
-      for await (const line of jsonLines(bytes, deed)) {
-        const event = shaped<DockerEvent>(deed, line, EVENT)
-        yield { ...event, Actor: { ...event.Actor, Attributes: event.Actor.Attributes ?? {} } }
-      }
-      throw new DockerError('closed', `${deed}: the engine ended the stream`)
+      for await (const line of jsonLines(bytes, operation))
+        yield parseResponse(operation, DockerEventSchema, line)
+      throw new DockerError('closed', `${operation}: the engine ended the stream`)
     }
     return Object.assign(endOnAbort(follow(), signal), { opened })
   },
 })
 
-/** Podman 4 shows `die` but looks for `died`. */
-const withPodmanWords = (filters: Record<string, string[]>): Record<string, string[]> => {
+/** Podman 4 reports the event as `die`, but its filter expects `died`. */
+const withPodmanAliases = (filters: Record<string, string[]>): Record<string, string[]> => {
   const { event } = filters
   return event?.includes('die') ? { ...filters, event: [...event, 'died'] } : filters
 }

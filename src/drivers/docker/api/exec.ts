@@ -1,15 +1,20 @@
 import { type Duplex, Readable } from 'node:stream'
+import * as v from 'valibot'
 import { pause } from '../../../lib/time.ts'
 import { DockerError } from '../errors.ts'
 import { type EngineConnection, type EngineStream, readAll } from '../transport/connection.ts'
-import type { OutputChunk } from '../transport/demux.ts'
-import { demux } from '../transport/demux.ts'
+import { demux, type OutputChunk } from '../transport/demux.ts'
 import { endOnAbort } from '../transport/end-on-abort.ts'
-import { shaped } from '../transport/parse-response.ts'
+import { CreatedSchema, engineObject, parseResponse } from '../transport/parse-response.ts'
 import { apiPath } from '../transport/path.ts'
 
-const OUTPUT_CAP = 8 << 20
-const DEFAULT_MS = 30_000
+const MAX_OUTPUT_BYTES = 8 << 20
+const DEFAULT_TIMEOUT_MS = 30_000
+
+const ExecStateSchema = engineObject({
+  Running: v.boolean(),
+  ExitCode: v.nullish(v.number(), null),
+})
 
 export type ExecStreamOptions = {
   cmd: string[]
@@ -17,24 +22,24 @@ export type ExecStreamOptions = {
   env?: string[]
   user?: string
   stdin?: Uint8Array | string | Readable
-  /** Without `stdin`: keeps it open until we disconnect, so that `cmd` can notice that. */
+  /** Without `stdin`: keeps stdin open until we disconnect, so that `cmd` can detect the disconnect. */
   holdsStdin?: boolean
   signal?: AbortSignal
 }
 
 export type ExecOptions = ExecStreamOptions & {
-  /** Of the whole run; default 30 s. */
+  /** For the whole run. Default: 30 s. */
   timeoutMs?: number
 }
 
 export type ExecStream = {
-  /** Must be read: it holds the connection. */
+  /** Must be consumed, or the connection stays open. */
   output: AsyncIterable<OutputChunk>
-  /** Call it when `output` has ended. */
+  /** Call after `output` has ended. */
   exitCode(): Promise<number>
 }
 
-export type ExecTerminal = {
+type ExecTerminal = {
   output: AsyncIterable<Buffer>
   input: Duplex
   resize(columns: number, rows: number): Promise<void>
@@ -43,32 +48,29 @@ export type ExecTerminal = {
 
 export type ExecApi = {
   /**
-   * Runs `cmd` and gathers up to 8 MiB of output. A `timeout` or an abort ends the wait, not the
-   * process: the engine has no call for that. `conflict` when the container is not running. A
-   * command that cannot be run ends with 126 or 127, the engine's reason being its output.
+   * Runs `cmd` and collects up to 8 MiB of output. A timeout or abort ends the wait but not the
+   * process, because the engine has no call for that. Rejects with `conflict` if the container is not
+   * running. A command that cannot be run exits with 126 or 127, with the engine's reason as output.
    */
   exec(
     id: string,
     options: ExecOptions,
   ): Promise<{ exitCode: number; stdout: string; stderr: string }>
-  /**
-   * Runs `cmd` with a terminal of its own in the container, whose bytes go both ways as they are; `resize` tells it
-   * the size of ours.
-   */
+  /** Runs `cmd` with a pseudo-terminal and passes raw bytes both ways. */
   execTerminal(
     id: string,
     options: Pick<ExecStreamOptions, 'cmd' | 'env' | 'user' | 'signal'>,
   ): Promise<ExecTerminal>
-  /** As exec, handing over output as it comes; without a deadline. Output ends on abort. */
+  /** Like `exec`, but streams the output and has no deadline. The output ends on abort. */
   execStream(id: string, options: ExecStreamOptions): Promise<ExecStream>
 }
 
 export const createExecApi = (connection: EngineConnection): ExecApi => {
   const { json, timeoutMs } = connection
 
-  const start = async (id: string, options: ExecStreamOptions, lasts: boolean) => {
+  const start = async (id: string, options: ExecStreamOptions, isLongLived: boolean) => {
     const { cmd, env, user, stdin, holdsStdin = false, signal } = options
-    const deed = `run ${cmd[0]} in container ${id}`
+    const operation = `run ${cmd[0]} in container ${id}`
     const body = {
       Cmd: cmd,
       Env: env,
@@ -78,88 +80,93 @@ export const createExecApi = (connection: EngineConnection): ExecApi => {
       AttachStderr: true,
     }
     const path = apiPath('containers', id, 'exec')
-    const created = await json({ deed, method: 'POST', path, json: body, signal })
-    const { Id } = shaped<{ Id: string }>(deed, created, { Id: 'string' })
-    const opened = await attach(connection, { deed, execId: Id, lasts }, options)
-    return { opened, deed, exitCode: () => exitCodeOf(Id, deed) }
+    const created = await json({ operation, method: 'POST', path, json: body, signal })
+    const { Id } = parseResponse(operation, CreatedSchema, created)
+    const opened = await attach(connection, { operation, execId: Id, isLongLived }, options)
+    return { opened, operation, exitCode: () => waitForExitCode(Id, operation) }
   }
 
-  const exitCodeOf = async (execId: string, deed: string): Promise<number> => {
-    // The output may end a moment before the engine has noted the end of the process.
-    for (const until = performance.now() + timeoutMs; ; await pause(20)) {
-      const answer = await json({ deed, path: apiPath('exec', execId, 'json') })
-      const state = shaped<{ Running: boolean; ExitCode: number | null }>(deed, answer, {
-        Running: 'boolean',
-      })
+  const waitForExitCode = async (execId: string, operation: string): Promise<number> => {
+    // The output may end just before the engine records the exit of the process.
+    for (const deadline = performance.now() + timeoutMs; ; await pause(20)) {
+      const response = await json({ operation, path: apiPath('exec', execId, 'json') })
+      const state = parseResponse(operation, ExecStateSchema, response)
       if (!state.Running && state.ExitCode !== null) return state.ExitCode
-      if (performance.now() > until) {
-        throw new DockerError('timeout', `${deed}: its output ended but it still runs`)
+      if (performance.now() > deadline) {
+        throw new DockerError('timeout', `${operation}: its output ended but it is still running`)
       }
     }
   }
 
   return {
     async exec(id, options) {
-      const { opened, deed, exitCode } = await start(id, options, false)
-      opened.deadline.within(options.timeoutMs ?? DEFAULT_MS)
+      const { opened, operation, exitCode } = await start(id, options, false)
+      opened.deadline.reset(options.timeoutMs ?? DEFAULT_TIMEOUT_MS)
       const parts = { stdout: [] as Buffer[], stderr: [] as Buffer[] }
-      const taken = async function* () {
-        for await (const { stream, data } of demux(opened.bytes, deed)) {
+      const collectOutput = async function* () {
+        for await (const { stream, data } of demux(opened.bytes, operation)) {
           parts[stream].push(data)
           yield data
         }
       }
-      await readAll(taken(), deed, OUTPUT_CAP)
+      await readAll(collectOutput(), operation, MAX_OUTPUT_BYTES)
       const text = (chunks: Buffer[]) => Buffer.concat(chunks).toString('utf8')
       return { exitCode: await exitCode(), stdout: text(parts.stdout), stderr: text(parts.stderr) }
     },
 
     async execTerminal(id, { cmd, env, user, signal }) {
-      const deed = `run ${cmd[0]} in container ${id}`
-      const all = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true }
-      const body = { Cmd: cmd, Env: env, User: user, ...all }
+      const operation = `run ${cmd[0]} in container ${id}`
+      const attachAll = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true }
+      const body = { Cmd: cmd, Env: env, User: user, ...attachAll }
       const path = apiPath('containers', id, 'exec')
-      const created = await json({ deed, method: 'POST', path, json: body, signal })
-      const { Id } = shaped<{ Id: string }>(deed, created, { Id: 'string' })
+      const created = await json({ operation, method: 'POST', path, json: body, signal })
+      const { Id } = parseResponse(operation, CreatedSchema, created)
       const start = { Detach: false, Tty: true }
       const { bytes, socket } = await connection.upgrade({
-        deed,
+        operation,
         method: 'POST',
         path: apiPath('exec', Id, 'start'),
         json: start,
-        lasts: true,
+        isLongLived: true,
         signal,
       })
-      if (!socket) throw new DockerError('malformed', `${deed}: cannot attach to its stdin`)
+      if (!socket) throw new DockerError('malformed', `${operation}: cannot attach to its stdin`)
       return {
         output: endOnAbort(bytes, signal),
         input: socket,
-        exitCode: () => exitCodeOf(Id, deed),
+        exitCode: () => waitForExitCode(Id, operation),
         resize: async (columns, rows) => {
           const query = { w: columns, h: rows }
-          await json({ deed, method: 'POST', path: apiPath('exec', Id, 'resize'), query })
+          await json({ operation, method: 'POST', path: apiPath('exec', Id, 'resize'), query })
         },
       }
     },
 
     async execStream(id, options) {
-      const { opened, deed, exitCode } = await start(id, options, true)
-      return { output: endOnAbort(demux(opened.bytes, deed), options.signal), exitCode }
+      const { opened, operation, exitCode } = await start(id, options, true)
+      return { output: endOnAbort(demux(opened.bytes, operation), options.signal), exitCode }
     },
   }
 }
 
-/** Standard input needs a connection in both directions, of which we close our side. */
+/** Stdin needs an upgraded, bidirectional connection, which we half-close at the end of the input. */
 const attach = async (
   { open, upgrade }: EngineConnection,
-  { deed, execId, lasts }: { deed: string; execId: string; lasts: boolean },
+  { operation, execId, isLongLived }: { operation: string; execId: string; isLongLived: boolean },
   { stdin, holdsStdin, signal }: ExecStreamOptions,
 ): Promise<EngineStream> => {
   const path = apiPath('exec', execId, 'start')
-  const call = { deed, method: 'POST' as const, path, json: { Detach: false }, lasts, signal }
+  const call = {
+    operation,
+    method: 'POST' as const,
+    path,
+    json: { Detach: false },
+    isLongLived,
+    signal,
+  }
   if (stdin === undefined && !holdsStdin) return open(call)
   const opened = await upgrade(call)
-  if (!opened.socket) throw new DockerError('malformed', `${deed}: cannot attach to its stdin`)
+  if (!opened.socket) throw new DockerError('malformed', `${operation}: cannot attach to its stdin`)
   if (stdin instanceof Readable) stdin.on('close', () => opened.socket?.end()).pipe(opened.socket)
   else if (stdin !== undefined) opened.socket.end(stdin)
   return opened

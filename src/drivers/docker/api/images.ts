@@ -1,13 +1,21 @@
+import * as v from 'valibot'
 import { isDockerError } from '../errors.ts'
 import { splitTag } from '../image-ref.ts'
 import type { EngineConnection } from '../transport/connection.ts'
-import { shaped, shapedList } from '../transport/parse-response.ts'
+import {
+  engineDocument,
+  engineList,
+  engineObject,
+  ListOrEmptySchema,
+  MapOrEmptySchema,
+  parseResponse,
+} from '../transport/parse-response.ts'
 import { encodeFilters, imagePath } from '../transport/path.ts'
 
 export type ImageInspect = {
   Id: string
   RepoTags: string[]
-  /** Of registries; an engine that keeps images in containerd has them for those built there too. */
+  /** Registry digests. An engine with the containerd image store has them for local builds too. */
   RepoDigests: string[]
   /** RFC 3339. */
   Created: string
@@ -43,31 +51,40 @@ export type ImageApi = {
   /** `labels`: `key` or `key=value`. `reference`: `name[:tag]` with `*`. */
   listImages(query?: { labels?: string[]; reference?: string }): Promise<ImageSummary[]>
   tagImage(ref: string, tag: string): Promise<void>
-  /** `conflict` when a container uses it. */
+  /** Rejects with `conflict` if a container uses the image. */
   removeImage(ref: string, options?: { force?: boolean }): Promise<void>
 }
 
-export const createImageApi = ({ json, slowMs }: EngineConnection): ImageApi => ({
+const ImageInspectSchema = engineDocument<ImageInspect>({
+  Id: v.string(),
+  RepoTags: ListOrEmptySchema,
+  RepoDigests: ListOrEmptySchema,
+  RootFS: v.nullish(v.object({ Layers: ListOrEmptySchema }), {}),
+  Config: engineObject({
+    Env: ListOrEmptySchema,
+    Labels: MapOrEmptySchema,
+    ExposedPorts: MapOrEmptySchema,
+    Volumes: MapOrEmptySchema,
+    Cmd: v.optional(v.unknown(), null),
+    Entrypoint: v.optional(v.unknown(), null),
+  }),
+})
+
+const ImageListSchema = engineList(
+  engineDocument<ImageSummary>({
+    Id: v.string(),
+    Created: v.number(),
+    RepoTags: ListOrEmptySchema,
+    Labels: MapOrEmptySchema,
+  }),
+)
+
+export const createImageApi = ({ json, writeTimeoutMs }: EngineConnection): ImageApi => ({
   async inspectImage(ref) {
-    const deed = `inspect image ${ref}`
+    const operation = `inspect image ${ref}`
     try {
-      const answer = await json({ deed, path: imagePath(ref, 'json') })
-      const one = shaped<ImageInspect>(deed, answer, { Id: 'string', Config: 'object' })
-      return {
-        ...one,
-        RepoTags: one.RepoTags ?? [],
-        RepoDigests: one.RepoDigests ?? [],
-        RootFS: { Layers: one.RootFS?.Layers ?? [] },
-        Config: {
-          ...one.Config,
-          Env: one.Config.Env ?? [],
-          Labels: one.Config.Labels ?? {},
-          ExposedPorts: one.Config.ExposedPorts ?? {},
-          Volumes: one.Config.Volumes ?? {},
-          Cmd: one.Config.Cmd ?? null,
-          Entrypoint: one.Config.Entrypoint ?? null,
-        },
-      }
+      const response = await json({ operation, path: imagePath(ref, 'json') })
+      return parseResponse(operation, ImageInspectSchema, response)
     } catch (error) {
       if (isDockerError(error, 'not-found')) return undefined
       throw error
@@ -75,27 +92,30 @@ export const createImageApi = ({ json, slowMs }: EngineConnection): ImageApi => 
   },
 
   async listImages({ labels, reference } = {}) {
-    const deed = 'list images'
+    const operation = 'list images'
     const filters = encodeFilters({ label: labels, reference: reference ? [reference] : undefined })
-    const answer = await json({ deed, path: '/images/json', query: { filters } })
-    return shapedList<ImageSummary>(deed, answer, { Id: 'string', Created: 'number' }).map(
-      (one) => ({ ...one, RepoTags: one.RepoTags ?? [], Labels: one.Labels ?? {} }),
-    )
+    const response = await json({ operation, path: '/images/json', query: { filters } })
+    return parseResponse(operation, ImageListSchema, response)
   },
 
   async tagImage(ref, tag) {
     const [repo, name] = splitTag(tag)
     const query = { repo, tag: name }
-    await json({ deed: `tag image ${ref}`, method: 'POST', path: imagePath(ref, 'tag'), query })
+    await json({
+      operation: `tag image ${ref}`,
+      method: 'POST',
+      path: imagePath(ref, 'tag'),
+      query,
+    })
   },
 
   async removeImage(ref, { force = false } = {}) {
     await json({
-      deed: `remove image ${ref}`,
+      operation: `remove image ${ref}`,
       method: 'DELETE',
       path: imagePath(ref),
       query: { force },
-      timeoutMs: slowMs,
+      timeoutMs: writeTimeoutMs,
     })
   },
 })

@@ -1,14 +1,14 @@
+import * as v from 'valibot'
 import { type EngineConnection, withIdleTimeout } from '../transport/connection.ts'
-import type { OutputChunk } from '../transport/demux.ts'
-import { demux, readTtyOutput } from '../transport/demux.ts'
+import { demux, type OutputChunk, readTtyOutput } from '../transport/demux.ts'
 import { endOnAbort } from '../transport/end-on-abort.ts'
-import { shaped } from '../transport/parse-response.ts'
+import { engineObject, parseResponse } from '../transport/parse-response.ts'
 import { apiPath } from '../transport/path.ts'
 
 export type ContainerLogsOptions = {
-  /** Go on with what comes, until the container stops or `signal` aborts. */
+  /** Keep streaming until the container stops or `signal` aborts. */
   follow?: boolean
-  /** Last lines; absent: all. */
+  /** The number of last lines. Default: all. */
   tail?: number
   /** Unix seconds, fractions allowed. */
   since?: number
@@ -17,21 +17,21 @@ export type ContainerLogsOptions = {
 }
 
 export type LogApi = {
-  /** Ends on abort. With a TTY there is one raw stream, called stdout. */
+  /** Ends on abort. A container with a TTY has one raw stream, reported as stdout. */
   logs(id: string, options?: ContainerLogsOptions): AsyncIterable<OutputChunk>
 }
+
+const TtyConfigSchema = engineObject({ Config: engineObject({ Tty: v.boolean() }) })
 
 export const createLogApi = ({ json, open, timeoutMs }: EngineConnection): LogApi => {
   const read = async function* (
     id: string,
     { follow = false, tail, since, timestamps = false, signal }: ContainerLogsOptions,
   ): AsyncGenerator<OutputChunk, void, undefined> {
-    const deed = `read logs of container ${id}`
-    // Without a TTY the answer has frames; only API 1.42 and later declare that in it.
-    const answer = await json({ deed, path: apiPath('containers', id, 'json'), signal })
-    const { Config } = shaped<{ Config: { Tty: boolean } }>(deed, answer, {
-      'Config.Tty': 'boolean',
-    })
+    const operation = `read logs of container ${id}`
+    // Without a TTY the output is multiplexed. Only API 1.42 and later declare that in the response.
+    const container = await json({ operation, path: apiPath('containers', id, 'json'), signal })
+    const { Config } = parseResponse(operation, TtyConfigSchema, container)
     const query = {
       stdout: true,
       stderr: true,
@@ -41,14 +41,14 @@ export const createLogApi = ({ json, open, timeoutMs }: EngineConnection): LogAp
       timestamps,
     }
     const opened = await open({
-      deed,
+      operation,
       path: apiPath('containers', id, 'logs'),
       query,
-      lasts: follow,
+      isLongLived: follow,
       signal,
     })
     const bytes = follow ? opened.bytes : withIdleTimeout(opened, timeoutMs)
-    yield* Config.Tty ? readTtyOutput(bytes) : demux(bytes, deed)
+    yield* Config.Tty ? readTtyOutput(bytes) : demux(bytes, operation)
   }
 
   return { logs: (id, options = {}) => endOnAbort(read(id, options), options.signal) }

@@ -1,5 +1,13 @@
+import * as v from 'valibot'
 import type { EngineConnection } from '../transport/connection.ts'
-import { shaped, shapedList } from '../transport/parse-response.ts'
+import {
+  CreatedSchema,
+  engineDocument,
+  engineList,
+  ListOrEmptySchema,
+  MapOrEmptySchema,
+  parseResponse,
+} from '../transport/parse-response.ts'
 import { apiPath, encodeFilters, exactNamePattern } from '../transport/path.ts'
 
 export type DockerNetwork = {
@@ -8,11 +16,11 @@ export type DockerNetwork = {
   Driver: string
   Scope: string
   Internal: boolean
-  /** Docker Swarm's own, through which it publishes ports; older engines leave it out. */
+  /** Whether this is the network through which Swarm publishes ports. Older engines omit it. */
   Ingress?: boolean
   Labels: Record<string, string>
   IPAM: { Config: { Subnet?: string; Gateway?: string; IPRange?: string }[] }
-  /** By container id; only in an inspect, and there only running ones. */
+  /** The running containers, by id. Only `inspectNetwork` fills it. */
   Containers: Record<string, { Name: string; IPv4Address: string }>
 }
 
@@ -20,16 +28,16 @@ export type NetworkCreateOptions = {
   driver?: string
   internal?: boolean
   labels?: Record<string, string>
-  /** Its addresses; absent: the engine chooses. */
+  /** If absent, the engine chooses the subnet. */
   addresses?: { Subnet: string; Gateway?: string; IPRange?: string }
 }
 
 export type NetworkApi = {
   listNetworks(query?: { labels?: string[]; names?: string[] }): Promise<DockerNetwork[]>
   inspectNetwork(id: string): Promise<DockerNetwork>
-  /** Returns the id. `conflict` when the name is taken. */
+  /** Returns the id. Rejects with `conflict` if the name is taken. */
   createNetwork(name: string, options?: NetworkCreateOptions): Promise<string>
-  /** `conflict` when it is connected already; `aliases` are more names of it on that network. */
+  /** Rejects with `conflict` if the container is already connected. `aliases` are extra DNS names on the network. */
   connectNetwork(
     id: string,
     container: string,
@@ -39,26 +47,38 @@ export type NetworkApi = {
   removeNetwork(id: string): Promise<void>
 }
 
-const NETWORK = { Id: 'string', Name: 'string', Driver: 'string' } as const
+const NetworkSchema = engineDocument<DockerNetwork>({
+  Id: v.string(),
+  Name: v.string(),
+  Driver: v.string(),
+  Labels: MapOrEmptySchema,
+  IPAM: v.nullish(engineDocument<DockerNetwork['IPAM']>({ Config: ListOrEmptySchema }), {}),
+  Containers: MapOrEmptySchema,
+})
 
-export const createNetworkApi = ({ json, slowMs: timeoutMs }: EngineConnection): NetworkApi => ({
+const NetworkListSchema = engineList(NetworkSchema)
+
+export const createNetworkApi = ({
+  json,
+  writeTimeoutMs: timeoutMs,
+}: EngineConnection): NetworkApi => ({
   async listNetworks({ labels, names } = {}) {
-    const deed = 'list networks'
+    const operation = 'list networks'
     const filters = encodeFilters({ label: labels, name: names?.map(exactNamePattern) })
-    const answer = await json({ deed, path: '/networks', query: { filters } })
-    return shapedList<DockerNetwork>(deed, answer, NETWORK).map(filled)
+    const response = await json({ operation, path: '/networks', query: { filters } })
+    return parseResponse(operation, NetworkListSchema, response)
   },
 
   async inspectNetwork(id) {
-    const deed = `inspect network ${id}`
-    const answer = await json({ deed, path: apiPath('networks', id) })
-    return filled(shaped<DockerNetwork>(deed, answer, NETWORK))
+    const operation = `inspect network ${id}`
+    const response = await json({ operation, path: apiPath('networks', id) })
+    return parseResponse(operation, NetworkSchema, response)
   },
 
   async createNetwork(name, options = {}) {
     const { driver = 'bridge', internal = false, labels = {}, addresses } = options
-    const deed = `create network ${name}`
-    // Before API 1.44 two networks may have one name unless we ask for the check.
+    const operation = `create network ${name}`
+    // Before API 1.44 two networks can have the same name unless CheckDuplicate is set.
     const body = {
       Name: name,
       Driver: driver,
@@ -67,8 +87,14 @@ export const createNetworkApi = ({ json, slowMs: timeoutMs }: EngineConnection):
       CheckDuplicate: true,
       ...(addresses && { IPAM: { Config: [addresses] } }),
     }
-    const call = { deed, method: 'POST' as const, path: '/networks/create', json: body, timeoutMs }
-    return shaped<{ Id: string }>(deed, await json(call), { Id: 'string' }).Id
+    const call = {
+      operation,
+      method: 'POST' as const,
+      path: '/networks/create',
+      json: body,
+      timeoutMs,
+    }
+    return parseResponse(operation, CreatedSchema, await json(call)).Id
   },
 
   async connectNetwork(id, container, { address, aliases } = {}) {
@@ -80,26 +106,19 @@ export const createNetworkApi = ({ json, slowMs: timeoutMs }: EngineConnection):
       },
     }
     const path = apiPath('networks', id, 'connect')
-    const deed = `connect container ${container} to network ${id}`
-    await json({ deed, method: 'POST', path, json: body, timeoutMs })
+    const operation = `connect container ${container} to network ${id}`
+    await json({ operation, method: 'POST', path, json: body, timeoutMs })
   },
 
   async disconnectNetwork(id, container) {
     const path = apiPath('networks', id, 'disconnect')
-    const deed = `disconnect container ${container} from network ${id}`
+    const operation = `disconnect container ${container} from network ${id}`
     const body = { Container: container, Force: true }
-    await json({ deed, method: 'POST', path, json: body, timeoutMs })
+    await json({ operation, method: 'POST', path, json: body, timeoutMs })
   },
 
   async removeNetwork(id) {
     const path = apiPath('networks', id)
-    await json({ deed: `remove network ${id}`, method: 'DELETE', path, timeoutMs })
+    await json({ operation: `remove network ${id}`, method: 'DELETE', path, timeoutMs })
   },
-})
-
-const filled = (one: DockerNetwork): DockerNetwork => ({
-  ...one,
-  Labels: one.Labels ?? {},
-  IPAM: { ...one.IPAM, Config: one.IPAM?.Config ?? [] },
-  Containers: one.Containers ?? {},
 })

@@ -5,9 +5,9 @@ import { splitTag } from '../image-ref.ts'
 import { type EngineConnection, withIdleTimeout } from '../transport/connection.ts'
 import { isNoSuchImage, readProgress } from '../transport/progress.ts'
 
-const QUIET_MS = 60_000
+const IDLE_TIMEOUT_MS = 60_000
 
-/** A line of progress, in the engine's words. */
+/** One progress message, as the engine sends it. */
 export type PullProgress = {
   status?: string
   id?: string
@@ -17,56 +17,56 @@ export type PullProgress = {
 export type PullOptions = {
   platform?: string
   onProgress?: (line: PullProgress) => void
-  /** How long the engine may say nothing; default 60 s. */
+  /** How long the engine may be silent. Default: 60 s. */
   quietMs?: number
   signal?: AbortSignal
 }
 
 export type PullApi = {
   /**
-   * Without a tag it is `latest`, as in `docker pull`. Rejects with `not-found` when the registry
-   * has no such image, with `denied` when it wants a login, or another one, and with `server` (retryable)
-   * when it cannot be reached.
+   * The default tag is `latest`, as in `docker pull`. Rejects with `not-found` if the registry has no
+   * such image, with `denied` if it requires other credentials, and with `server` (retryable) if it is
+   * unreachable.
    */
   pullImage(ref: string, options?: PullOptions): Promise<void>
 }
 
 export const createPullApi = ({ open }: EngineConnection, logins?: CredentialStore): PullApi => ({
-  async pullImage(ref, { platform, onProgress, quietMs = QUIET_MS, signal } = {}) {
-    const deed = `pull image ${ref}`
-    // Most images need no login. A problem with the logins is reported only if the registry refuses.
-    let problem: unknown
-    const login = await logins?.forImage(ref).catch((error: unknown) => {
-      problem = error
+  async pullImage(ref, { platform, onProgress, quietMs = IDLE_TIMEOUT_MS, signal } = {}) {
+    const operation = `pull image ${ref}`
+    // Most images need no credentials, so a failure to read them is reported only if the registry refuses.
+    let credentialError: unknown
+    const credentials = await logins?.forImage(ref).catch((error: unknown) => {
+      credentialError = error
     })
-    // Without a tag the engine would fetch all of them.
+    // Without a tag the engine would pull every tag.
     const [fromImage, tag] = splitTag(ref)
-    const failed = (message: string) => ({
+    const classifyError = (message: string) => ({
       code: isNoSuchImage(message) ? ('not-found' as const) : ('server' as const),
     })
     try {
       const opened = await open({
-        deed,
+        operation,
         method: 'POST',
         path: '/images/create',
         query: { fromImage, tag, platform },
-        ...(login && { headers: { 'X-Registry-Auth': encodeAuthHeader(login) } }),
+        ...(credentials && { headers: { 'X-Registry-Auth': encodeAuthHeader(credentials) } }),
         timeoutMs: quietMs,
         signal,
       })
-      const lines = readProgress(withIdleTimeout(opened, quietMs), deed, failed)
+      const lines = readProgress(withIdleTimeout(opened, quietMs), operation, classifyError)
       for await (const line of lines) onProgress?.(line)
     } catch (error) {
-      throw refused(error, problem)
+      throw toPullError(error, credentialError)
     }
   },
 })
 
-/** The engine tells of a registry's refusal by its status or in a line of progress. */
-const refused = (error: unknown, problem: unknown): unknown => {
+/** Classifies a registry's refusal, which the engine reports in its status or in a progress message. */
+const toPullError = (error: unknown, credentialError: unknown): unknown => {
   if (!isDockerError(error) || error.facts['message'] === undefined) return error
   const { code, message, facts } = error
   const isMissing = code === 'not-found'
   if (!isMissing && !requiresLogin(message)) return error
-  return new DockerError(isMissing ? code : 'denied', message, { cause: problem, facts })
+  return new DockerError(isMissing ? code : 'denied', message, { cause: credentialError, facts })
 }

@@ -1,27 +1,40 @@
+import * as v from 'valibot'
 import type { EngineConnection } from '../transport/connection.ts'
-import { shaped } from '../transport/parse-response.ts'
+import { engineObject, parseResponse } from '../transport/parse-response.ts'
 import { apiPath } from '../transport/path.ts'
 
 export type StatsApi = {
-  /** Processor time since the container's start, and bytes of memory as `docker stats` counts them. */
+  /** CPU time since the container started, and memory in bytes as `docker stats` counts it. */
   stats(id: string): Promise<{ cpuMs: number; memory: number }>
 }
 
-type Answer = {
-  cpu_stats: { cpu_usage: { total_usage: number } }
-  memory_stats?: { usage?: number; stats?: Record<string, number> | null }
-}
+const StatsSchema = engineObject({
+  cpu_stats: engineObject({ cpu_usage: engineObject({ total_usage: v.number() }) }),
+  memory_stats: v.nullish(
+    v.object({
+      usage: v.nullish(v.number(), 0),
+      // The page cache: the first field is from cgroup v1, the second from v2.
+      stats: v.nullish(
+        v.object({
+          total_inactive_file: v.nullish(v.number()),
+          inactive_file: v.nullish(v.number()),
+        }),
+      ),
+    }),
+    {},
+  ),
+})
 
 export const createStatsApi = ({ json }: EngineConnection): StatsApi => ({
   async stats(id) {
-    const deed = `read what container ${id} uses`
+    const operation = `read the resource usage of container ${id}`
     const query = { stream: false, 'one-shot': true }
-    const answer = await json({ deed, path: apiPath('containers', id, 'stats'), query })
-    const { cpu_stats, memory_stats: { usage = 0, stats } = {} } = shaped<Answer>(deed, answer, {
-      'cpu_stats.cpu_usage.total_usage': 'number',
-    })
-    // The first is of cgroups 1.
-    const cache = stats?.['total_inactive_file'] ?? stats?.['inactive_file'] ?? 0
+    const response = await json({ operation, path: apiPath('containers', id, 'stats'), query })
+    const {
+      cpu_stats,
+      memory_stats: { usage, stats },
+    } = parseResponse(operation, StatsSchema, response)
+    const cache = stats?.total_inactive_file ?? stats?.inactive_file ?? 0
     return { cpuMs: cpu_stats.cpu_usage.total_usage / 1e6, memory: Math.max(0, usage - cache) }
   },
 })

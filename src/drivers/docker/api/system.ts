@@ -1,5 +1,6 @@
+import * as v from 'valibot'
 import type { EngineConnection } from '../transport/connection.ts'
-import { shaped } from '../transport/parse-response.ts'
+import { engineDocument, parseResponse } from '../transport/parse-response.ts'
 
 export type EngineVersion = { Version: string; ApiVersion: string; Os: string; Arch: string }
 
@@ -18,28 +19,30 @@ export type EngineInfo = {
 }
 
 export type SystemApi = {
-  /** Whether an engine answers; resolves to the API version that calls use. */
+  /** Checks that an engine responds, and resolves to the negotiated API version. */
   ping(): Promise<string>
   version(): Promise<EngineVersion>
   info(): Promise<EngineInfo>
 }
 
+const VersionSchema = engineDocument<EngineVersion>({ Version: v.string(), ApiVersion: v.string() })
+
+const InfoSchema = engineDocument<EngineInfo>({
+  ID: v.string(),
+  Name: v.string(),
+  ServerVersion: v.string(),
+})
+
 export const createSystemApi = ({ json, ping }: EngineConnection): SystemApi => ({
   ping,
 
   async version() {
-    const deed = "ask for the engine's version"
-    const answer = await json({ deed, path: '/version' })
-    return shaped<EngineVersion>(deed, answer, { Version: 'string', ApiVersion: 'string' })
+    const operation = "read the engine's version"
+    return parseResponse(operation, VersionSchema, await json({ operation, path: '/version' }))
   },
 
   async info() {
-    const deed = 'ask for information on the engine'
-    const answer = await json({ deed, path: '/info' })
-    return shaped<EngineInfo>(deed, answer, {
-      ID: 'string',
-      Name: 'string',
-      ServerVersion: 'string',
-    })
+    const operation = "read the engine's system information"
+    return parseResponse(operation, InfoSchema, await json({ operation, path: '/info' }))
   },
 })

@@ -1,5 +1,12 @@
+import * as v from 'valibot'
 import type { EngineConnection } from '../transport/connection.ts'
-import { shaped, shapedList } from '../transport/parse-response.ts'
+import {
+  engineDocument,
+  engineList,
+  engineObject,
+  MapOrEmptySchema,
+  parseResponse,
+} from '../transport/parse-response.ts'
 import { apiPath, encodeFilters } from '../transport/path.ts'
 
 export type DockerVolume = {
@@ -11,47 +18,60 @@ export type DockerVolume = {
 }
 
 export type VolumeApi = {
-  /** An existing volume of that name is returned as it is. */
+  /** If a volume with this name exists, it is returned unchanged. */
   createVolume(name: string, options?: { labels?: Record<string, string> }): Promise<DockerVolume>
-  /** `dangling`: used by no container. */
+  /** `dangling`: not used by any container. */
   listVolumes(query?: { labels?: string[]; dangling?: boolean }): Promise<DockerVolume[]>
   inspectVolume(name: string): Promise<DockerVolume>
-  /** `conflict` when a container uses it. */
+  /** Rejects with `conflict` if a container uses the volume. */
   removeVolume(name: string, options?: { force?: boolean }): Promise<void>
 }
 
-const VOLUME = { Name: 'string', Driver: 'string', Mountpoint: 'string' } as const
+const VolumeSchema = engineDocument<DockerVolume>({
+  Name: v.string(),
+  Driver: v.string(),
+  Mountpoint: v.string(),
+  Labels: MapOrEmptySchema,
+})
 
-export const createVolumeApi = ({ json, slowMs: timeoutMs }: EngineConnection): VolumeApi => ({
+const VolumeListSchema = engineObject({ Volumes: engineList(VolumeSchema) })
+
+export const createVolumeApi = ({
+  json,
+  writeTimeoutMs: timeoutMs,
+}: EngineConnection): VolumeApi => ({
   async createVolume(name, { labels = {} } = {}) {
-    const deed = `create volume ${name}`
+    const operation = `create volume ${name}`
     const body = { Name: name, Labels: labels }
-    const call = { deed, method: 'POST' as const, path: '/volumes/create', json: body, timeoutMs }
-    return filled(shaped<DockerVolume>(deed, await json(call), VOLUME))
+    const call = {
+      operation,
+      method: 'POST' as const,
+      path: '/volumes/create',
+      json: body,
+      timeoutMs,
+    }
+    return parseResponse(operation, VolumeSchema, await json(call))
   },
 
   async listVolumes({ labels, dangling } = {}) {
-    const deed = 'list volumes'
+    const operation = 'list volumes'
     const filters = encodeFilters({
       label: labels,
       dangling: dangling === undefined ? undefined : [String(dangling)],
     })
-    const answer = await json({ deed, path: '/volumes', query: { filters } })
-    const { Volumes } = shaped<{ Volumes: unknown }>(deed, answer, {})
-    return shapedList<DockerVolume>(deed, Volumes ?? null, VOLUME).map(filled)
+    const response = await json({ operation, path: '/volumes', query: { filters } })
+    return parseResponse(operation, VolumeListSchema, response).Volumes
   },
 
   async inspectVolume(name) {
-    const deed = `inspect volume ${name}`
-    const answer = await json({ deed, path: apiPath('volumes', name) })
-    return filled(shaped<DockerVolume>(deed, answer, VOLUME))
+    const operation = `inspect volume ${name}`
+    const response = await json({ operation, path: apiPath('volumes', name) })
+    return parseResponse(operation, VolumeSchema, response)
   },
 
   async removeVolume(name, { force = false } = {}) {
     const path = apiPath('volumes', name)
     const query = { force }
-    await json({ deed: `remove volume ${name}`, method: 'DELETE', path, query, timeoutMs })
+    await json({ operation: `remove volume ${name}`, method: 'DELETE', path, query, timeoutMs })
   },
 })
-
-const filled = (one: DockerVolume): DockerVolume => ({ ...one, Labels: one.Labels ?? {} })

@@ -1,28 +1,31 @@
-/** A message's values by their field numbers: bytes of strings and messages, or numbers. */
+/** A message's values by field number: numbers, or the bytes of strings and nested messages. */
 export type ProtobufFields = Record<number, (Buffer | number)[]>
 
-/** Reads a message of protobuf without its schema. Throws RangeError when it is cut or none. */
+/** Decodes a protobuf message without its schema. Throws RangeError if it is truncated or invalid. */
 export const readFields = (message: Buffer): ProtobufFields => {
   const fields: ProtobufFields = {}
-  let at = 0
-  const varint = (): number => {
+  let offset = 0
+  const readVarint = (): number => {
     let value = 0
     for (let power = 1; ; power *= 128) {
-      const byte = message.readUInt8(at++)
+      const byte = message.readUInt8(offset++)
       value += (byte % 128) * power
       if (byte < 128) return value
     }
   }
-  const bytes = (length: number): Buffer => {
-    at += length
-    if (at > message.length) throw new RangeError('the message is cut')
-    return message.subarray(at - length, at)
+  const readBytes = (length: number): Buffer => {
+    offset += length
+    if (offset > message.length) throw new RangeError('the message is truncated')
+    return message.subarray(offset - length, offset)
   }
-  while (at < message.length) {
-    const key = varint()
-    const kind = key % 8
-    if (![0, 1, 2, 5].includes(kind)) throw new RangeError(`no field is of kind ${kind}`)
-    const value = kind === 0 ? varint() : bytes(kind === 1 ? 8 : kind === 5 ? 4 : varint())
+  while (offset < message.length) {
+    const key = readVarint()
+    const wireType = key % 8
+    if (![0, 1, 2, 5].includes(wireType)) throw new RangeError(`unknown wire type ${wireType}`)
+    const value =
+      wireType === 0
+        ? readVarint()
+        : readBytes(wireType === 1 ? 8 : wireType === 5 ? 4 : readVarint())
     const field = Math.floor(key / 8)
     fields[field] = [...(fields[field] ?? []), value]
   }
@@ -33,13 +36,13 @@ export const readFields = (message: Buffer): ProtobufFields => {
 export const getMessages = (fields: ProtobufFields, field: number): ProtobufFields[] =>
   (fields[field] ?? []).flatMap((value) => (Buffer.isBuffer(value) ? [readFields(value)] : []))
 
-/** A field of text; empty when it is not there, as protobuf leaves out what is empty. */
+/** A string field. Protobuf omits empty values, so an absent one is empty. */
 export const getString = (fields: ProtobufFields, field: number): string =>
   String(fields[field]?.at(-1) ?? '')
 
-/** One field with a length: bytes, text or a message. */
+/** Encodes one length-delimited field: bytes, a string or a message. */
 export const writeBytes = (field: number, data: Buffer): Buffer =>
-  Buffer.concat([Buffer.from([field * 8 + 2, ...varintOf(data.length)]), data])
+  Buffer.concat([Buffer.from([field * 8 + 2, ...encodeVarint(data.length)]), data])
 
-const varintOf = (value: number): number[] =>
-  value < 128 ? [value] : [(value % 128) + 128, ...varintOf(Math.floor(value / 128))]
+const encodeVarint = (value: number): number[] =>
+  value < 128 ? [value] : [(value % 128) + 128, ...encodeVarint(Math.floor(value / 128))]

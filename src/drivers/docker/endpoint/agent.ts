@@ -2,13 +2,13 @@ import { Agent, type AgentOptions } from 'node:http'
 import type { Duplex } from 'node:stream'
 
 /**
- * Makes its connections by `open` and, without `keepAlive`, ends each after its answer. Without an
- * agent `node:http` would keep them open for nobody.
+ * An HTTP agent that gets its connections from `open`. Without `keepAlive` it closes each after its
+ * response; with no agent at all, `node:http` would leave them open.
  */
 export const createHttpAgent = (open: () => Duplex, options: AgentOptions = {}): Agent =>
   Object.assign(new Agent(options), { createConnection: open })
 
-/** The same for connections that take a while to be made. */
+/** The same for connections that are opened asynchronously. */
 export const createAsyncHttpAgent = (
   open: () => Promise<Duplex>,
   options: AgentOptions = {},

@@ -6,18 +6,18 @@ import { readFileIfExists } from '../../../lib/files.ts'
 import { DockerError } from '../errors.ts'
 import { type EngineAddress, parseEngineAddress, type TlsFiles } from './address.ts'
 
-/** An engine with a name, in the store that `docker context` keeps. */
+/** An engine from the store of `docker context`, or from docker-machine. */
 export type NamedEngine = { name: string; address: EngineAddress; description?: string }
 
-const hashOf = (name: string): string => createHash('sha256').update(name).digest('hex')
+const contextDirectory = (name: string): string => createHash('sha256').update(name).digest('hex')
 
-/** The certificates in `folder`; those that are not there are left out. */
+/** The TLS files that exist in `folder`. */
 export const findTlsFiles = (folder: string, verify: boolean): TlsFiles => {
-  const path = (name: string) => {
+  const ifExists = (name: string) => {
     const file = join(folder, `${name}.pem`)
     return existsSync(file) ? { [name]: file } : {}
   }
-  return { ...path('ca'), ...path('cert'), ...path('key'), verify }
+  return { ...ifExists('ca'), ...ifExists('cert'), ...ifExists('key'), verify }
 }
 
 const parseMeta = (text: string, tlsFolder: string): NamedEngine => {
@@ -45,34 +45,34 @@ const readMeta = async (config: string, hash: string): Promise<NamedEngine | und
   }
 }
 
-/** The context `name` of the store below Docker's folder `config`; undefined when there is none. */
+/** Reads the context `name` from the Docker config directory; undefined if it does not exist. */
 export const readContext = (config: string, name: string): Promise<NamedEngine | undefined> =>
-  readMeta(config, hashOf(name))
+  readMeta(config, contextDirectory(name))
 
-/** What could be read, and why the rest could not. */
+/** The engines that could be read, and the errors of the others. */
 export type EngineListing = { found: NamedEngine[]; problems: unknown[] }
 
-/** One that is damaged must not hide the others. */
+/** Reads each engine separately, so that a damaged entry does not hide the others. */
 export const readEngines = async (
   names: readonly string[],
   read: (name: string) => Promise<NamedEngine | undefined>,
 ): Promise<EngineListing> => {
-  const all = await Promise.allSettled(names.map(read))
+  const results = await Promise.allSettled(names.map(read))
   return {
-    found: all
-      .flatMap((one) => (one.status === 'fulfilled' && one.value ? [one.value] : []))
+    found: results
+      .flatMap((result) => (result.status === 'fulfilled' && result.value ? [result.value] : []))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
-    problems: all.flatMap((one) => (one.status === 'rejected' ? [one.reason] : [])),
+    problems: results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : [])),
   }
 }
 
-/** All contexts by name. */
+/** All contexts, sorted by name. */
 export const listContexts = async (config: string): Promise<EngineListing> => {
   const hashes = await readdir(join(config, 'contexts/meta')).catch((): string[] => [])
   return readEngines(hashes, (hash) => readMeta(config, hash))
 }
 
-/** What `docker context use` has chosen. */
+/** The context selected with `docker context use`. */
 export const currentContext = async (config: string): Promise<string | undefined> => {
   const file = join(config, 'config.json')
   try {

@@ -1,22 +1,20 @@
 import type { RequestOptions } from 'node:http'
 
 /** How `node:http` gets a connection: a path, an address or an agent. */
-export type ConnectionTarget = Pick<RequestOptions, 'socketPath' | 'host' | 'port' | 'agent'>
+type ConnectionTarget = Pick<RequestOptions, 'socketPath' | 'host' | 'port' | 'agent'>
 
-/** A way to an engine. The ways beyond a socket of this machine are in `endpoint/`. */
+/** How to reach an engine: over a unix socket, TCP, TLS or ssh. */
 export type EngineEndpoint = {
   /** For messages: `/run/docker.sock`, `ssh://h1`. */
   at: string
   opening: ConnectionTarget
-  /** For streams that may last as long as the program, where those need a way of their own. */
-  lasting?: ConnectionTarget
-  /** Ends what was opened for all calls together. */
+  /** For long-lived streams, if they must not occupy the shared connection pool. */
+  streamTarget?: ConnectionTarget
+  /** Closes what all calls share, such as an ssh login. */
   close?(): Promise<void>
 }
 
-/**
- * No pool: an idle connection that the engine closed meanwhile would fail the next call.
- */
+/** Uses no pool: an idle connection that the engine has closed would fail the next call. */
 export const unixEndpoint = (socketPath: string): EngineEndpoint => ({
   at: socketPath,
   opening: { socketPath, agent: false },

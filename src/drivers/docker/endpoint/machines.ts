@@ -6,17 +6,17 @@ import { parseEngineAddress } from './address.ts'
 import { type EngineListing, findTlsFiles, type NamedEngine, readEngines } from './contexts.ts'
 
 const TLS_PORT = 2376
-const NAME = /^[a-zA-Z0-9][\w.-]*$/
+const MACHINE_NAME = /^[a-zA-Z0-9][\w.-]*$/
 
 /**
- * A machine that the retired `docker-machine` made, from its folder in `store`; undefined when there
- * is none. Its certificates lie beside its config.json.
+ * Reads a machine that the retired `docker-machine` created; undefined if it does not exist. Its
+ * certificates are next to its config.json.
  */
 export const readMachine = async (
   store: string,
   name: string,
 ): Promise<NamedEngine | undefined> => {
-  if (!NAME.test(name)) return undefined
+  if (!MACHINE_NAME.test(name)) return undefined
   const folder = join(store, 'machines', name)
   const file = join(folder, 'config.json')
   const text = await readFileIfExists(file)
@@ -37,7 +37,7 @@ export const readMachine = async (
   }
 }
 
-/** All machines by name. */
+/** All machines, sorted by name. */
 export const listMachines = async (store: string): Promise<EngineListing> => {
   const names = await readdir(join(store, 'machines')).catch((): string[] => [])
   return readEngines(names, (name) => readMachine(store, name))

@@ -2,7 +2,7 @@ import type { EngineAddress } from './address.ts'
 import { type EngineEndpoint, unixEndpoint } from './endpoint.ts'
 import type { SshOptions } from './ssh.ts'
 
-/** Opens the way to an engine: for ssh that is a login. Whoever opens it closes it. */
+/** Opens an endpoint, which for ssh means logging in. The caller must close it. */
 export const openEndpoint = async (
   address: EngineAddress,
   options: SshOptions,

@@ -1,34 +1,34 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { Duplex } from 'node:stream'
 
-const SAID_CAP = 8 << 10
+const MAX_STDERR_CHARS = 8 << 10
 
 /**
- * The input and output of a program as one connection. When the program ends by itself with a
- * failure, `explain` makes the connection's error of its exit code and of what it said on stderr.
+ * A program's stdin and stdout as one socket. If the program fails, `explain` builds the socket's
+ * error from the exit code and stderr.
  */
 export class ProgramSocket extends Duplex {
   readonly #child: ChildProcessWithoutNullStreams
 
   constructor(
     child: ChildProcessWithoutNullStreams,
-    explain: (code: number | null, said: string) => Error,
+    explain: (code: number | null, stderr: string) => Error,
   ) {
     super()
     this.#child = child
-    let said = ''
+    let stderr = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      said = (said + text).slice(-SAID_CAP)
+      stderr = (stderr + text).slice(-MAX_STDERR_CHARS)
     })
     child.stdout.on('data', (chunk: Buffer) => {
       if (!this.push(chunk)) child.stdout.pause()
     })
-    // Its end says why.
+    // The `close` handler reports the real reason.
     child.stdin.on('error', () => {})
     child.on('error', (error) => this.destroy(error))
     child.on('close', (code) => {
       if (code === 0) this.push(null)
-      else this.destroy(explain(code, said))
+      else this.destroy(explain(code, stderr))
     })
   }
 
@@ -37,7 +37,7 @@ export class ProgramSocket extends Duplex {
   }
 
   override _write(chunk: Buffer, _: string, done: () => void): void {
-    // After an error the connection waits for the end of the program, which has the reason.
+    // After a write error, wait for the program to exit, which gives the reason.
     this.#child.stdin.write(chunk, (error) => error ?? done())
   }
 
@@ -50,7 +50,7 @@ export class ProgramSocket extends Duplex {
     done(error)
   }
 
-  // What node:http asks of a connection besides; an idle one must not hold the process.
+  // The other socket methods that node:http calls. An idle socket must not keep the process alive.
   setTimeout(): this {
     return this
   }

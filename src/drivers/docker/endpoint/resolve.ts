@@ -13,23 +13,23 @@ import {
 } from './contexts.ts'
 import { listMachines, readMachine } from './machines.ts'
 
-/** What a command line says of the engine; nothing of it means: see the environment. */
+/** The `--host` and `--context` flags. If both are absent, the environment decides. */
 export type EngineChoice = { host?: string; context?: string }
 
-/** The context that is no entry of the store, but what the environment says. */
+/** The context that is not in the store but comes from the environment. */
 export const DEFAULT_CONTEXT = 'default'
-const TLS_BY_DEFAULT = 'tcp://localhost:2376'
+const DEFAULT_TLS_ADDRESS = 'tcp://localhost:2376'
 
-/** Where Docker's client and docker-machine keep what they know. */
+/** The configuration directories of the Docker CLI and docker-machine. */
 export const getConfigFolders = (env: NodeJS.ProcessEnv): { config: string; machines: string } => {
-  const usual = join(env['HOME'] || homedir(), '.docker')
+  const dockerHome = join(env['HOME'] || homedir(), '.docker')
   return {
-    config: env['DOCKER_CONFIG'] || usual,
-    machines: env['MACHINE_STORAGE_PATH'] || join(usual, 'machine'),
+    config: env['DOCKER_CONFIG'] || dockerHome,
+    machines: env['MACHINE_STORAGE_PATH'] || join(dockerHome, 'machine'),
   }
 }
 
-/** Which context holds, by the rules of Docker's client: flags, then variables, then its own file. */
+/** The active context, by the rules of the Docker CLI: flags, then variables, then its config file. */
 export const contextName = async (
   { host, context }: EngineChoice,
   env: NodeJS.ProcessEnv,
@@ -44,52 +44,59 @@ export const contextName = async (
   )
 }
 
-/** The address that a flag or variable names, with the certificates that the environment adds. */
-const addressOf = (host: string | undefined, env: NodeJS.ProcessEnv): EngineAddress | undefined => {
+/** The address from a flag or `DOCKER_HOST`, with the TLS files that the environment names. */
+const resolveAddress = (
+  host: string | undefined,
+  env: NodeJS.ProcessEnv,
+): EngineAddress | undefined => {
   const isTls = Boolean(env['DOCKER_TLS_VERIFY'] || env['DOCKER_TLS'])
-  const text = host || env['DOCKER_HOST'] || (isTls ? TLS_BY_DEFAULT : undefined)
+  const text = host || env['DOCKER_HOST'] || (isTls ? DEFAULT_TLS_ADDRESS : undefined)
   if (text === undefined) return undefined
   const address = parseEngineAddress(text)
   if (address.type !== 'tcp' || !isTls) return address
   const folder = env['DOCKER_CERT_PATH'] || getConfigFolders(env).config
   const tls = findTlsFiles(folder, Boolean(env['DOCKER_TLS_VERIFY']))
   if (tls.ca) return { ...address, tls }
-  throw new DockerError('bad-address', `${text} by TLS: there is no ${join(folder, 'ca.pem')}`, {
+  throw new DockerError('bad-address', `${text} with TLS: there is no ${join(folder, 'ca.pem')}`, {
     facts: { hint: 'DOCKER_CERT_PATH names the folder of ca.pem, cert.pem and key.pem' },
   })
 }
 
-/**
- * The engine that is meant; `usual` is where it is when nobody says anything. Throws `bad-address`.
- */
+/** Resolves the engine to use. `defaultSocket` applies if nothing names one. Throws `bad-address`. */
 export const resolveEngine = async (
   choice: EngineChoice,
   env: NodeJS.ProcessEnv,
-  usual: () => string,
+  defaultSocket: () => string,
 ): Promise<NamedEngine> => {
   const name = await contextName(choice, env)
   if (name === DEFAULT_CONTEXT) {
-    // Whoever asks for the default context by name still gets what DOCKER_HOST says.
-    return { name, address: addressOf(choice.host, env) ?? { type: 'unix', path: usual() } }
+    // DOCKER_HOST applies even if the default context is requested by name.
+    return {
+      name,
+      address: resolveAddress(choice.host, env) ?? { type: 'unix', path: defaultSocket() },
+    }
   }
   const { config, machines } = getConfigFolders(env)
-  const found = (await readContext(config, name)) ?? (await readMachine(machines, name))
-  if (found) return found
-  const where = existsSync(config) ? config : `${config}, which is not there`
-  throw new DockerError('bad-address', `there is no context ${name} in ${where}`, {
+  const engine = (await readContext(config, name)) ?? (await readMachine(machines, name))
+  if (engine) return engine
+  const location = existsSync(config) ? config : `${config}, which does not exist`
+  throw new DockerError('bad-address', `there is no context ${name} in ${location}`, {
     facts: {
       hint: 'serfnode context ls lists them; docker context create NAME --docker host=ssh://USER@HOST',
     },
   })
 }
 
-/** All engines with a name: Docker's contexts, then old machines that no context hides. */
+/** All named engines: Docker's contexts, then docker-machine machines that no context shadows. */
 export const listEngines = async (env: NodeJS.ProcessEnv): Promise<EngineListing> => {
   const { config, machines } = getConfigFolders(env)
-  const [ours, old] = await Promise.all([listContexts(config), listMachines(machines)])
-  const isHidden = (name: string) => ours.found.some((one) => one.name === name)
+  const [contexts, legacyMachines] = await Promise.all([
+    listContexts(config),
+    listMachines(machines),
+  ])
+  const isShadowed = (name: string) => contexts.found.some((context) => context.name === name)
   return {
-    found: [...ours.found, ...old.found.filter(({ name }) => !isHidden(name))],
-    problems: [...ours.problems, ...old.problems],
+    found: [...contexts.found, ...legacyMachines.found.filter(({ name }) => !isShadowed(name))],
+    problems: [...contexts.problems, ...legacyMachines.problems],
   }
 }

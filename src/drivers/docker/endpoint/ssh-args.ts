@@ -6,46 +6,46 @@ import type { EngineAddress } from './address.ts'
 export type SshAddress = Extract<EngineAddress, { type: 'ssh' }>
 
 export type SshOptions = {
-  /** A private key, besides those that ssh finds by itself. */
+  /** A private key, in addition to those that ssh finds itself. */
   key?: string
-  /** Whether a host whose key nobody knows here is taken at its word. */
+  /** Trust the key of an unknown host on first use. */
   acceptNew?: boolean
-  /** Nobody is there to be asked for a password. */
+  /** Never prompt for a password. */
   quiet?: boolean
   signal?: AbortSignal
 }
 
-const CONNECT_S = 10
-/** Without a call for so long it ends by itself, should this program be killed. */
+const CONNECT_TIMEOUT_S = 10
+/** The master connection exits after this idle time, in case this program is killed. */
 const PERSIST_S = 30
 
 /**
- * Ssh refuses a configuration of another owner, as that of a home which is mounted into a container,
- * unless it is named.
+ * ssh refuses a config file with another owner, as in a home directory mounted into a container,
+ * unless it is passed with -F.
  */
-const foreignConfig = (): string[] => {
+const configFileArgs = (): string[] => {
   const path = join(homedir(), '.ssh/config')
   const uid = statSync(path, { throwIfNoEntry: false })?.uid
   return uid === undefined || uid === 0 || uid === process.getuid?.() ? [] : ['-F', path]
 }
 
-const set = (options: Record<string, string | number>): string[] =>
+const optionArgs = (options: Record<string, string | number>): string[] =>
   Object.entries(options).flatMap(([name, value]) => ['-o', `${name}=${value}`])
 
-const target = ({ host, user, port }: SshAddress): string[] => [
+const destinationArgs = ({ host, user, port }: SshAddress): string[] => [
   ...(user ? ['-l', user] : []),
   ...(port ? ['-p', `${port}`] : []),
   '--',
   host,
 ]
 
-/** What every ssh of one login has in common. */
-const common = ({ key, acceptNew, quiet }: SshOptions): string[] => [
-  ...foreignConfig(),
+/** The arguments shared by every ssh process of one login. */
+const commonArgs = ({ key, acceptNew, quiet }: SshOptions): string[] => [
+  ...configFileArgs(),
   '-T',
   ...(key ? ['-i', key] : []),
-  ...set({
-    ConnectTimeout: CONNECT_S,
+  ...optionArgs({
+    ConnectTimeout: CONNECT_TIMEOUT_S,
     ServerAliveInterval: 10,
     ServerAliveCountMax: 3,
     ...(acceptNew && { StrictHostKeyChecking: 'accept-new' }),
@@ -53,38 +53,38 @@ const common = ({ key, acceptNew, quiet }: SshOptions): string[] => [
   }),
 ]
 
-/** Logs in and goes into the background, where it serves others at the socket `control`. */
-export const loginArgs = (to: SshAddress, options: SshOptions, control: string): string[] => [
+/** Logs in and goes into the background as the master connection at the socket `control`. */
+export const loginArgs = (address: SshAddress, options: SshOptions, control: string): string[] => [
   '-f',
   '-N',
-  ...common(options),
-  ...set({ ControlMaster: 'yes', ControlPath: control, ControlPersist: PERSIST_S }),
-  ...target(to),
+  ...commonArgs(options),
+  ...optionArgs({ ControlMaster: 'yes', ControlPath: control, ControlPersist: PERSIST_S }),
+  ...destinationArgs(address),
 ]
 
-/** Says which key the host has, and does not log in. */
-export const probeArgs = (to: SshAddress, options: SshOptions): string[] => [
+/** Prints the host's key without logging in. */
+export const probeArgs = (address: SshAddress, options: SshOptions): string[] => [
   '-v',
-  ...common({ ...options, quiet: true, acceptNew: false }),
-  ...set({ StrictHostKeyChecking: 'yes', ControlPath: 'none' }),
-  ...target(to),
+  ...commonArgs({ ...options, quiet: true, acceptNew: false }),
+  ...optionArgs({ StrictHostKeyChecking: 'yes', ControlPath: 'none' }),
+  ...destinationArgs(address),
   'true',
 ]
 
-/** Runs `command` there, over the login that serves at `control`; asks nothing should that be gone. */
+/** Runs `command` over the master connection at `control`. Never prompts, even if that has exited. */
 export const commandArgs = (
-  to: SshAddress,
+  address: SshAddress,
   options: SshOptions,
   control: string,
   command: readonly string[],
 ): string[] => [
-  ...common({ ...options, quiet: true }),
-  ...set({ ControlMaster: 'no', ControlPath: control }),
-  ...target(to),
+  ...commonArgs({ ...options, quiet: true }),
+  ...optionArgs({ ControlMaster: 'no', ControlPath: control }),
+  ...destinationArgs(address),
   ...command,
 ]
 
-/** Docker's client there hands on its engine. */
+/** The remote command that connects stdio to the host's engine. */
 export const dialStdio = ({ socket }: SshAddress): string[] => [
   'docker',
   ...(socket ? ['--host', `unix://${socket}`] : []),
@@ -92,11 +92,11 @@ export const dialStdio = ({ socket }: SshAddress): string[] => [
   'dial-stdio',
 ]
 
-export const exitArgs = (to: SshAddress, control: string): string[] => [
-  ...foreignConfig(),
+export const exitArgs = (address: SshAddress, control: string): string[] => [
+  ...configFileArgs(),
   '-O',
   'exit',
   '-o',
   `ControlPath=${control}`,
-  ...target(to),
+  ...destinationArgs(address),
 ]

@@ -1,11 +1,9 @@
 import { DockerError, type DockerErrorCode } from '../errors.ts'
 
-type Failure = [words: RegExp, code: DockerErrorCode, what: string, hint: string]
+type KnownFailure = [pattern: RegExp, code: DockerErrorCode, summary: string, hint: string]
 
-const LOG_IN = 'log in there once by hand: ssh'
-
-/** What ssh, the shell there and Docker's client there say, and what to do then. `TO` is the login. */
-const FAILURES: Failure[] = [
+/** Known errors of ssh, the remote shell and the remote Docker CLI. In a hint, `TO` is the ssh destination. */
+const KNOWN_FAILURES: KnownFailure[] = [
   [
     /could not resolve hostname/i,
     'unreachable',
@@ -22,7 +20,7 @@ const FAILURES: Failure[] = [
     /host key verification failed|no \S+ host key is known/i,
     'denied',
     'its host key is not known here',
-    `compare the fingerprint with that of the host, then ${LOG_IN} TO`,
+    'compare the fingerprint with that of the host, then log in once manually: ssh TO',
   ],
   [
     /bad permissions|permissions .* are too open/i,
@@ -62,37 +60,37 @@ const FAILURES: Failure[] = [
   ],
 ]
 
-export type SshTarget = { at: string; host: string; user?: string; port?: number }
+type SshTarget = { at: string; host: string; user?: string; port?: number }
 
-/** The last line that ssh or the other side said, without its warnings. */
-const lastLine = (said: string): string =>
-  said
+/** The last line of stderr that is not a warning. */
+const lastLine = (stderr: string): string =>
+  stderr
     .split(/[\r\n]+/)
     .map((line) => line.trim())
     .filter((line) => line !== '' && !/^(warning:|@)/i.test(line))
     .at(-1) ?? ''
 
-/** What came of a login or of a connection over it, in words that lead on. */
+/** Converts a failed login, or a failed connection over it, to an error with a hint. */
 export const toSshError = (
   { at, host, user, port }: SshTarget,
   code: number | null,
-  said: string,
+  stderr: string,
 ): DockerError => {
-  const words = lastLine(said)
-  const to = `${port ? `-p ${port} ` : ''}${user ? `${user}@` : ''}${host}`
-  const facts = { said, exitCode: code }
-  const found = FAILURES.find(([pattern]) => pattern.test(said))
-  if (!found) {
-    const end = words || `ssh exited with code ${code}`
-    return new DockerError('unreachable', `reach ${at}: ${end}`, { facts })
+  const lastMessage = lastLine(stderr)
+  const destination = `${port ? `-p ${port} ` : ''}${user ? `${user}@` : ''}${host}`
+  const facts = { stderr, exitCode: code }
+  const failure = KNOWN_FAILURES.find(([pattern]) => pattern.test(stderr))
+  if (!failure) {
+    const reason = lastMessage || `ssh exited with code ${code}`
+    return new DockerError('unreachable', `reach ${at}: ${reason}`, { facts })
   }
-  const [, kind, what, next] = found
-  const hostKey = /host key/.test(what) && (/not known/.test(what) ? 'unknown' : 'changed')
-  const hint = next
-    .replace('TO', to)
+  const [, errorCode, summary, hintTemplate] = failure
+  const hostKey = /host key/.test(summary) && (/not known/.test(summary) ? 'unknown' : 'changed')
+  const hint = hintTemplate
+    .replace('TO', destination)
     .replace('HOST', host)
     .replace('USER', user ?? 'USER')
-  return new DockerError(kind, `reach ${at}: ${what} (${words})`, {
+  return new DockerError(errorCode, `reach ${at}: ${summary} (${lastMessage})`, {
     facts: { ...facts, hint, ...(hostKey && { hostKey }) },
   })
 }

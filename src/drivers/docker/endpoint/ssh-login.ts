@@ -7,90 +7,107 @@ import { formatEngineAddress } from './address.ts'
 import { exitArgs, loginArgs, probeArgs, type SshAddress, type SshOptions } from './ssh-args.ts'
 import { toSshError } from './ssh-failure.ts'
 
-/** An sshd gives people two minutes to type their password. */
-const LOGIN_MS = 130_000
-const PROBE_MS = 15_000
-const EXIT_MS = 2_000
-/** A unix socket's path has 108 bytes, of which ssh wants 17 for a name of its own. */
-const MOST_PATH = 70
+/** sshd gives a user two minutes to type the password. */
+const LOGIN_TIMEOUT_MS = 130_000
+const PROBE_TIMEOUT_MS = 15_000
+const EXIT_TIMEOUT_MS = 2_000
+/** A unix socket path is limited to 108 bytes, and ssh appends 17 for a temporary name. */
+const MAX_TMPDIR_LENGTH = 70
 
-type Ended = { code: number | null; said: string }
+type SshExit = { code: number | null; stderr: string }
 
-/** Runs ssh up to its exit: one that went into the background keeps its stderr open. */
-const ssh = (args: readonly string[], timeoutMs: number, signal?: AbortSignal): Promise<Ended> =>
+/** Waits for `exit` and not `close`: an ssh that went into the background keeps its stderr open. */
+const runSsh = (
+  args: readonly string[],
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<SshExit> =>
   new Promise((resolve, reject) => {
     const stop = AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(signal ? [signal] : [])])
-    // It asks for passwords at the terminal itself, so it stays in our session.
+    // Not detached, because ssh prompts for passwords on the terminal.
     const child = spawn('ssh', args, { stdio: ['ignore', 'ignore', 'pipe'], signal: stop })
-    let said = ''
+    let stderr = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      said += text
+      stderr += text
     })
     child.on('error', reject)
     child.on('exit', (code) => {
       setImmediate(() => {
         child.stderr.destroy()
-        resolve({ code, said })
+        resolve({ code, stderr })
       })
     })
   })
 
-const noSsh = (at: string, cause: unknown): DockerError => {
+const toSpawnError = (at: string, cause: unknown): DockerError => {
   const { code, name } = cause as NodeJS.ErrnoException
   if (code === 'ENOENT') {
-    return new DockerError('unreachable', `reach ${at}: there is no ssh here`, {
+    return new DockerError('unreachable', `reach ${at}: ssh is not installed here`, {
       cause,
       facts: { hint: 'install it: apt-get install openssh-client' },
     })
   }
-  const late = name === 'AbortError' || name === 'TimeoutError'
-  return new DockerError(late ? 'timeout' : 'unreachable', `reach ${at}: ssh did not log in`, {
+  const isTimeout = name === 'AbortError' || name === 'TimeoutError'
+  return new DockerError(isTimeout ? 'timeout' : 'unreachable', `reach ${at}: ssh did not log in`, {
     cause,
   })
 }
 
-/** The host's key in the words of ssh-keygen: `ED25519 SHA256:...`. */
-const fingerprintOf = async (to: SshAddress, options: SshOptions): Promise<string | undefined> => {
-  const { said } = await ssh(probeArgs(to, options), PROBE_MS).catch(() => ({ said: '' }))
-  const [, kind = '', print] = /Server host key: (\S+) (SHA256:\S+)/.exec(said) ?? []
-  return print && `${kind.replace(/^ssh-/, '').toUpperCase()} ${print}`
+/** The host's key fingerprint as ssh-keygen prints it: `ED25519 SHA256:...`. */
+const readFingerprint = async (
+  address: SshAddress,
+  options: SshOptions,
+): Promise<string | undefined> => {
+  const { stderr } = await runSsh(probeArgs(address, options), PROBE_TIMEOUT_MS).catch(() => ({
+    stderr: '',
+  }))
+  const [, kind = '', fingerprint] = /Server host key: (\S+) (SHA256:\S+)/.exec(stderr) ?? []
+  return fingerprint && `${kind.replace(/^ssh-/, '').toUpperCase()} ${fingerprint}`
 }
 
-const failure = async (to: SshAddress, options: SshOptions, { code, said }: Ended) => {
-  const failed = toSshError({ ...to, at: formatEngineAddress(to) }, code, said)
-  if (failed.facts['hostKey'] === undefined) return failed
-  const print = await fingerprintOf(to, options)
-  if (!print) return failed
-  const { message, facts } = failed
-  return new DockerError('denied', `${message}; it shows ${print}`, { facts })
+const toLoginError = async (
+  address: SshAddress,
+  options: SshOptions,
+  { code, stderr }: SshExit,
+) => {
+  const error = toSshError({ ...address, at: formatEngineAddress(address) }, code, stderr)
+  if (error.facts['hostKey'] === undefined) return error
+  const fingerprint = await readFingerprint(address, options)
+  if (!fingerprint) return error
+  const { message, facts } = error
+  return new DockerError('denied', `${message}; it shows ${fingerprint}`, { facts })
 }
 
-export type SshLogin = {
-  /** The socket at which other ssh programs share it. */
+type SshLogin = {
+  /** The control socket through which other ssh processes share the connection. */
   control: string
   end(): Promise<void>
 }
 
-/** Logs in once, for all that follows; asks for a password or about a host key as ssh does. */
-export const logIn = async (to: SshAddress, options: SshOptions): Promise<SshLogin> => {
-  const at = formatEngineAddress(to)
-  const base = tmpdir().length > MOST_PATH ? '/tmp' : tmpdir()
+/** Opens the master connection. ssh may prompt for a password or about the host key. */
+export const logIn = async (address: SshAddress, options: SshOptions): Promise<SshLogin> => {
+  const at = formatEngineAddress(address)
+  const base = tmpdir().length > MAX_TMPDIR_LENGTH ? '/tmp' : tmpdir()
   const folder = await mkdtemp(join(base, 'serfnode-ssh-'))
   const control = join(folder, 's')
   const end = async (): Promise<void> => {
     await new Promise<void>((resolve) => {
-      // What has ended by itself is no failure.
-      execFile('ssh', exitArgs(to, control), { timeout: EXIT_MS }, () => resolve())
+      // An error only means that the master has already exited.
+      execFile('ssh', exitArgs(address, control), { timeout: EXIT_TIMEOUT_MS }, () => resolve())
     })
     await rm(folder, { recursive: true, force: true })
   }
   try {
-    const ended = await ssh(loginArgs(to, options, control), LOGIN_MS, options.signal)
-    if (ended.code !== 0) throw await failure(to, options, ended)
+    const exit = await runSsh(
+      loginArgs(address, options, control),
+      LOGIN_TIMEOUT_MS,
+      options.signal,
+    )
+    if (exit.code !== 0) throw await toLoginError(address, options, exit)
     return { control, end }
   } catch (error) {
     await rm(folder, { recursive: true, force: true })
     if (options.signal?.aborted) throw options.signal.reason
-    throw error instanceof DockerError ? error : noSsh(at, error)
+    throw error instanceof DockerError ? error : toSpawnError(at, error)
   }
 }

@@ -1,7 +1,7 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
-/** Hands `script` to a shell that was started for it; resolves to its exit code. */
+/** Writes `script` to the stdin of a running shell, and resolves to its exit code. */
 export const runScript = (
   child: ChildProcessWithoutNullStreams,
   script: string,
@@ -17,7 +17,7 @@ export const runScript = (
       if (signal?.aborted) reject(signal.reason)
       else resolve(code ?? 1)
     })
-    // One that ends early has not read it all; its exit code says how it went.
+    // A shell that exits early does not read the whole script; its exit code tells why.
     child.stdin.on('error', () => {})
     child.stdin.end(script)
   })

@@ -11,43 +11,55 @@ import { runScript } from './ssh-script.ts'
 
 export type { SshOptions } from './ssh-args.ts'
 
-/** An sshd lets ten sessions share a login; the others are for streams. */
-const MOST_AT_ONCE = 5
+/** sshd allows ten sessions per connection. The other five are left for streams. */
+const MAX_POOLED_SESSIONS = 5
 
-/** A host that one is logged in to. */
+/** A host with an open ssh login. */
 export type SshHost = {
   at: string
   /**
-   * Its engine, over Docker's client on that host. Each connection is a program here and one there, so
-   * they are used again.
+   * The host's engine, reached through its Docker CLI. Each connection is a local and a remote
+   * process, so connections are pooled.
    */
   endpoint: EngineEndpoint
-  /** Runs a script by the shell there, each line of its output as it comes; its exit code. */
+  /** Runs a script in the remote shell, streams its output by line, and resolves to its exit code. */
   run(script: string, onLine: (line: string) => void, signal?: AbortSignal): Promise<number>
   close(): Promise<void>
 }
 
-/** Logs in to a host, once for all that follows. */
-export const connectSshHost = async (to: SshAddress, options: SshOptions): Promise<SshHost> => {
-  const at = formatEngineAddress(to)
-  const { control, end } = await logIn(to, options)
-  // In a session of its own: Ctrl-C ends a command, and not the connection under it.
+/** Logs in once; all later commands share the connection. */
+export const connectSshHost = async (
+  address: SshAddress,
+  options: SshOptions,
+): Promise<SshHost> => {
+  const at = formatEngineAddress(address)
+  const { control, end } = await logIn(address, options)
+  // Detached, so that Ctrl-C interrupts a command but not the connection under it.
   const start = (command: readonly string[]) =>
-    spawn('ssh', commandArgs(to, options, control, command), { stdio: 'pipe', detached: true })
+    spawn('ssh', commandArgs(address, options, control, command), { stdio: 'pipe', detached: true })
   const open = (): Duplex =>
-    new ProgramSocket(start(dialStdio(to)), (code, said) => toSshError({ ...to, at }, code, said))
-  const pool = createHttpAgent(open, { keepAlive: true, maxSockets: MOST_AT_ONCE })
+    new ProgramSocket(start(dialStdio(address)), (code, stderr) =>
+      toSshError({ ...address, at }, code, stderr),
+    )
+  const pool = createHttpAgent(open, { keepAlive: true, maxSockets: MAX_POOLED_SESSIONS })
   const close = async (): Promise<void> => {
     pool.destroy()
     await end()
   }
   return {
     at,
-    endpoint: { at, opening: { agent: pool }, lasting: { agent: createHttpAgent(open) }, close },
+    endpoint: {
+      at,
+      opening: { agent: pool },
+      streamTarget: { agent: createHttpAgent(open) },
+      close,
+    },
     run: (script, onLine, signal) => runScript(start(['sh', '-s']), script, { onLine, signal }),
     close,
   }
 }
 
-export const sshEndpoint = async (to: SshAddress, options: SshOptions): Promise<EngineEndpoint> =>
-  (await connectSshHost(to, options)).endpoint
+export const sshEndpoint = async (
+  address: SshAddress,
+  options: SshOptions,
+): Promise<EngineEndpoint> => (await connectSshHost(address, options)).endpoint

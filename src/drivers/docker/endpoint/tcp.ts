@@ -7,7 +7,7 @@ import type { EngineEndpoint } from './endpoint.ts'
 
 type TcpAddress = Extract<EngineAddress, { type: 'tcp' }>
 
-const readFiles = async ({ ca, cert, key }: TlsFiles) => {
+const readTlsFiles = async ({ ca, cert, key }: TlsFiles) => {
   const read = async (path: string | undefined) => (path ? await readFile(path) : undefined)
   try {
     return { ca: await read(ca), cert: await read(cert), key: await read(key) }
@@ -16,12 +16,12 @@ const readFiles = async ({ ca, cert, key }: TlsFiles) => {
   }
 }
 
-/** An engine behind a port, by TLS where the address has certificates. */
+/** An engine on a TCP port, with TLS if the address has TLS files. */
 export const tcpEndpoint = async (address: TcpAddress): Promise<EngineEndpoint> => {
   const { host, port, tls } = address
   const at = formatEngineAddress(address)
   if (!tls) return { at, opening: { host, port, agent: false } }
-  const files = await readFiles(tls)
+  const files = await readTlsFiles(tls)
   const options = { ...files, host, port, rejectUnauthorized: tls.verify }
   return { at, opening: { agent: createHttpAgent(() => connectTls(options)) } }
 }

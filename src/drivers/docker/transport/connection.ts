@@ -1,3 +1,6 @@
+// The HTTP connection to one engine. It negotiates the API version, puts a deadline on every call,
+// and turns error statuses into DockerErrors.
+
 import type { Duplex } from 'node:stream'
 import { deferred } from '../../../lib/async.ts'
 import type { EngineEndpoint } from '../endpoint/endpoint.ts'
@@ -6,36 +9,36 @@ import type { Deadline } from './deadline.ts'
 import { type EngineResponse, readResponseBytes, sendRequest } from './request.ts'
 import { malformedError, toResponseError } from './wire-errors.ts'
 
-const NEWEST = '1.47'
-const BODY_CAP = 32 << 20
-const REFUSAL_CAP = 64 << 10
+const MAX_API_VERSION = '1.47'
+const MAX_BODY_BYTES = 32 << 20
+const MAX_ERROR_BYTES = 64 << 10
 
 export type EngineCall = {
   /** For messages: `inspect container web`. */
-  deed: string
+  operation: string
   method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'
   path: string
   query?: Record<string, string | number | boolean | undefined>
   headers?: Record<string, string>
   /** Sent as JSON. */
   json?: unknown
-  /** Sent as it is; bytes. */
+  /** Raw bytes. */
   body?: Buffer | AsyncIterable<unknown>
-  /** Up to the whole answer in `json`, up to its headers in `open`. Default: the client's. */
+  /** Covers the whole response in `json`, and its headers in `open`. Default: the client's timeout. */
   timeoutMs?: number
-  /** Whether the answer may go on for as long as the program runs. */
-  lasts?: boolean
+  /** Whether the response may stream for as long as the program runs. */
+  isLongLived?: boolean
   signal?: AbortSignal | undefined
 }
 
-/** An answer that goes on: its bytes, and the deadline of the silence between them (stopped). */
+/** A streaming response. Its deadline is stopped; `withIdleTimeout` uses it between chunks. */
 export type EngineStream = {
   headers: Record<string, string | string[] | undefined>
   bytes: AsyncGenerator<Buffer, void, undefined>
-  /** Where to write, after an upgrade. */
+  /** The writable side, after an upgrade. */
   socket?: Duplex
   deadline: Deadline
-  /** For who does not read to the end. */
+  /** For callers that do not read to the end. */
   close(): void
 }
 
@@ -43,89 +46,90 @@ export type EngineConnection = {
   /** For calls that read. */
   timeoutMs: number
   /** For calls that create, start or remove. */
-  slowMs: number
-  /** Asked for at the first call and remembered. */
+  writeTimeoutMs: number
+  /** Negotiated at the first call, then cached. */
   apiVersion(): Promise<string>
-  /** Asks each time. */
+  /** Negotiates the version again. */
   ping(): Promise<string>
-  /** The parsed answer; undefined when there is none (204, 304). */
+  /** The parsed response; undefined if it has no body (204, 304). */
   json(call: EngineCall): Promise<unknown>
   open(call: EngineCall): Promise<EngineStream>
-  /** As open, on a connection that carries bytes both ways. */
+  /** Like `open`, but upgrades to a bidirectional connection. */
   upgrade(call: EngineCall): Promise<EngineStream>
 }
 
-/** The road to one engine: the version agreed on, a deadline on each call, answers checked. */
 export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): EngineConnection => {
-  let agreed: Promise<string> | undefined
+  let negotiated: Promise<string> | undefined
 
-  const bytes = (answer: EngineResponse, call: EngineCall) =>
-    readResponseBytes(answer, { deed: call.deed, at: endpoint.at, signal: call.signal })
+  const bytes = (result: EngineResponse, call: EngineCall) =>
+    readResponseBytes(result, { operation: call.operation, at: endpoint.at, signal: call.signal })
 
-  const ask = async (
+  const send = async (
     call: EngineCall,
     prefix: string,
     upgrade = false,
   ): Promise<EngineResponse> => {
     const json = call.json === undefined ? undefined : Buffer.from(JSON.stringify(call.json))
-    const answer = await sendRequest(endpoint, {
-      deed: call.deed,
+    const result = await sendRequest(endpoint, {
+      operation: call.operation,
       method: call.method ?? 'GET',
-      path: `${prefix}${call.path}${queryOf(call.query)}`,
+      path: `${prefix}${call.path}${formatQuery(call.query)}`,
       headers: { ...(json && { 'Content-Type': 'application/json' }), ...call.headers },
       body: json ?? call.body,
       upgrade,
-      lasts: call.lasts,
+      isLongLived: call.isLongLived,
       timeoutMs: call.timeoutMs ?? timeoutMs,
       signal: call.signal,
     })
-    const status = answer.response.statusCode ?? 0
-    if ((status >= 200 && status < 300) || status === 304 || answer.socket) return answer
-    const { text } = await readAll(bytes(answer, call), call.deed, REFUSAL_CAP)
-    throw toResponseError(call.deed, status, text)
+    const status = result.response.statusCode ?? 0
+    if ((status >= 200 && status < 300) || status === 304 || result.socket) return result
+    const { text } = await readAll(bytes(result, call), call.operation, MAX_ERROR_BYTES)
+    throw toResponseError(call.operation, status, text)
   }
 
   const negotiate = async (): Promise<string> => {
-    const call: EngineCall = { deed: 'ping the Docker engine', path: '/_ping' }
-    const answer = await ask(call, '')
-    await readAll(bytes(answer, call), call.deed, REFUSAL_CAP)
-    const theirs = answer.response.headers['api-version']
-    if (typeof theirs === 'string' && /^\d+\.\d+$/.test(theirs)) return older(theirs, NEWEST)
+    const call: EngineCall = { operation: 'ping the Docker engine', path: '/_ping' }
+    const result = await send(call, '')
+    await readAll(bytes(result, call), call.operation, MAX_ERROR_BYTES)
+    const engineVersion = result.response.headers['api-version']
+    if (typeof engineVersion === 'string' && /^\d+\.\d+$/.test(engineVersion))
+      return minVersion(engineVersion, MAX_API_VERSION)
     throw new DockerError(
       'malformed',
-      `${call.deed}: the server at ${endpoint.at} is not a Docker engine`,
+      `${call.operation}: the server at ${endpoint.at} is not a Docker engine`,
     )
   }
 
   const ping = (): Promise<string> => {
-    const asking = negotiate()
-    agreed = asking
-    return asking.catch((error) => {
-      if (agreed === asking) agreed = undefined
+    const negotiation = negotiate()
+    negotiated = negotiation
+    return negotiation.catch((error) => {
+      if (negotiated === negotiation) negotiated = undefined
       throw error
     })
   }
 
-  const apiVersion = (): Promise<string> => agreed ?? ping()
+  const apiVersion = (): Promise<string> => negotiated ?? ping()
 
-  /** After a lost connection another engine, of another version, may answer there. */
-  const asked = async (call: EngineCall, upgrade = false): Promise<EngineResponse> => {
+  /** Forgets the version after a lost connection, since a different engine may respond next. */
+  const sendVersioned = async (call: EngineCall, upgrade = false): Promise<EngineResponse> => {
     const version = await unlessAborted(apiVersion(), call.signal)
     try {
-      return await ask(call, `/v${version}`, upgrade)
+      return await send(call, `/v${version}`, upgrade)
     } catch (error) {
-      if (isDockerError(error, 'unreachable') || isDockerError(error, 'closed')) agreed = undefined
+      if (isDockerError(error, 'unreachable') || isDockerError(error, 'closed'))
+        negotiated = undefined
       throw error
     }
   }
 
   const open = async (call: EngineCall, upgrade = false): Promise<EngineStream> => {
-    const answer = await asked(call, upgrade)
-    const { response, socket, deadline } = answer
-    deadline.within(undefined)
+    const result = await sendVersioned(call, upgrade)
+    const { response, socket, deadline } = result
+    deadline.reset(undefined)
     return {
       headers: response.headers,
-      bytes: bytes(answer, call),
+      bytes: bytes(result, call),
       deadline,
       close: () => (socket ?? response).destroy(),
       ...(socket && { socket }),
@@ -134,35 +138,35 @@ export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): E
 
   return {
     timeoutMs,
-    slowMs: 6 * timeoutMs,
+    writeTimeoutMs: 6 * timeoutMs,
     apiVersion,
     ping,
     open: (call) => open(call),
     upgrade: (call) => open(call, true),
     async json(call) {
-      const answer = await asked(call)
-      const { text } = await readAll(bytes(answer, call), call.deed, BODY_CAP)
+      const result = await sendVersioned(call)
+      const { text } = await readAll(bytes(result, call), call.operation, MAX_BODY_BYTES)
       if (text === '') return undefined
       try {
         return JSON.parse(text)
       } catch (error) {
-        throw malformedError(call.deed, 'the answer is cut off or not JSON', text, error)
+        throw malformedError(call.operation, 'the response is truncated or not JSON', text, error)
       }
     },
   }
 }
 
-/** The bytes of `opened`, when silences longer than `quietMs` are a `timeout`. */
+/** Yields the stream's bytes, and fails with `timeout` if the engine is silent for `idleMs`. */
 export async function* withIdleTimeout(
   { bytes, deadline }: EngineStream,
-  quietMs: number,
+  idleMs: number,
 ): AsyncGenerator<Buffer, void, undefined> {
   try {
     for (;;) {
-      // The clock runs while we wait for the engine, not while the reader takes its time.
-      deadline.within(quietMs)
+      // The timer runs only while we wait for the engine, not while the consumer works.
+      deadline.reset(idleMs)
       const next = await bytes.next()
-      deadline.within(undefined)
+      deadline.reset(undefined)
       if (next.done) return
       yield next.value
     }
@@ -171,31 +175,35 @@ export async function* withIdleTimeout(
   }
 }
 
-/** All of `bytes`, up to `cap`. */
+/** Buffers all of `bytes`. Throws `malformed` beyond `maxBytes`. */
 export const readAll = async (
   bytes: AsyncIterable<Buffer>,
-  deed: string,
-  cap: number,
+  operation: string,
+  maxBytes: number,
 ): Promise<{ text: string; data: Buffer }> => {
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of bytes) {
     size += chunk.length
-    if (size > cap) throw new DockerError('malformed', `${deed}: more than ${cap} bytes came`)
+    if (size > maxBytes)
+      throw new DockerError(
+        'malformed',
+        `${operation}: the response is larger than ${maxBytes} bytes`,
+      )
     chunks.push(chunk)
   }
   const data = Buffer.concat(chunks)
   return { data, text: data.toString('utf8') }
 }
 
-const queryOf = (query: EngineCall['query'] = {}): string => {
+const formatQuery = (query: EngineCall['query'] = {}): string => {
   const pairs = Object.entries(query).flatMap(([key, value]) =>
     value === undefined ? [] : [`${key}=${encodeURIComponent(value)}`],
   )
   return pairs.length > 0 ? `?${pairs.join('&')}` : ''
 }
 
-/** The version is asked for once and shared, so one caller's abort must not end it for the others. */
+/** The version negotiation is shared, so one caller's abort must not cancel it for the others. */
 const unlessAborted = async <T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> => {
   if (!signal) return promise
   const aborted = deferred<never>()
@@ -209,8 +217,8 @@ const unlessAborted = async <T>(promise: Promise<T>, signal?: AbortSignal): Prom
   }
 }
 
-const older = (one: string, other: string): string => {
-  const minor = (version: string) => version.split('.').map(Number) as [number, number]
-  const [a, b] = [minor(one), minor(other)]
-  return a[0] < b[0] || (a[0] === b[0] && a[1] <= b[1]) ? one : other
+const minVersion = (first: string, second: string): string => {
+  const parse = (version: string) => version.split('.').map(Number) as [number, number]
+  const [a, b] = [parse(first), parse(second)]
+  return a[0] < b[0] || (a[0] === b[0] && a[1] <= b[1]) ? first : second
 }

@@ -1,46 +1,44 @@
 import type { DockerError } from '../errors.ts'
 
-type Target = { destroy(error: Error): unknown }
+type Destroyable = { destroy(error: Error): unknown }
 
 export type Deadline = {
-  /** What the deadline or an abort destroys from now on. */
-  aim(target: Target): void
-  /** Starts the clock anew, or stops it when undefined. */
-  within(ms: number | undefined): void
-  /** For good. */
+  /** Changes what a timeout or abort destroys. */
+  setTarget(target: Destroyable): void
+  /** Restarts the timer, or stops it if `ms` is undefined. */
+  reset(ms: number | undefined): void
+  /** Stops the timer permanently. */
   end(): void
 }
 
-/**
- * Destroys its target when the clock runs out or `signal` aborts. The error it was destroyed with
- * is what the waiting side gets.
- */
+/** Destroys its target when the timer expires or `signal` aborts. Readers of the target get that error. */
 export const createDeadline = (
-  first: Target,
-  late: (ms: number) => DockerError,
+  initialTarget: Destroyable,
+  createTimeoutError: (ms: number) => DockerError,
   signal?: AbortSignal,
 ): Deadline => {
-  let target = first
+  let target = initialTarget
   let timer: NodeJS.Timeout | undefined
-  let over = false
+  let hasEnded = false
   const onAbort = () => target.destroy(toAbortError(signal))
   signal?.addEventListener('abort', onAbort, { once: true })
   return {
-    aim(next) {
+    setTarget(next) {
       target = next
     },
-    within(ms) {
+    reset(ms) {
       clearTimeout(timer)
-      if (ms !== undefined && !over) timer = setTimeout(() => target.destroy(late(ms)), ms)
+      if (ms !== undefined && !hasEnded)
+        timer = setTimeout(() => target.destroy(createTimeoutError(ms)), ms)
     },
     end() {
-      over = true
+      hasEnded = true
       clearTimeout(timer)
       signal?.removeEventListener('abort', onAbort)
     },
   }
 }
 
-/** The reason of an abort as an Error: destroying needs one. */
-export const toAbortError = (signal?: AbortSignal): Error =>
+/** The abort reason as an Error, which `destroy` requires. */
+const toAbortError = (signal?: AbortSignal): Error =>
   signal?.reason instanceof Error ? signal.reason : new Error('aborted', { cause: signal?.reason })

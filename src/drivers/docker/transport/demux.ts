@@ -1,64 +1,65 @@
 import { DockerError } from '../errors.ts'
 import { malformedError } from './wire-errors.ts'
 
-const HEADER = 8
-const FRAME_CAP = 16 << 20
+/** A piece of the output of a process in a container. */
+export type OutputChunk = { stream: 'stdout' | 'stderr'; data: Buffer }
+
+const HEADER_BYTES = 8
+const MAX_FRAME_BYTES = 16 << 20
 const STREAMS = ['stdin', 'stdout', 'stderr', 'system error']
 
 /**
- * Splits the engine's multiplexed output into its streams; the bytes may be cut anywhere.
+ * Splits the engine's multiplexed output into its streams. Chunks may end anywhere.
  *
  *   [stream: 1 byte] [0 0 0] [length: 4 bytes, big endian] [length bytes]
  *
- * A frame's parts are handed on as they come. Stream 3 carries the engine's own failure.
+ * Partial frames are yielded as they arrive. Stream 3 carries an error of the engine itself.
  */
 export async function* demux(
   bytes: AsyncIterable<Buffer>,
-  deed: string,
+  operation: string,
 ): AsyncGenerator<OutputChunk, void, undefined> {
   let header = Buffer.alloc(0)
-  let frame: { stream: string; left: number } | undefined
+  let frame: { stream: string; remaining: number } | undefined
 
   for await (const chunk of bytes) {
     for (let rest = chunk; rest.length > 0; ) {
       if (!frame) {
-        const take = rest.subarray(0, HEADER - header.length)
-        header = Buffer.concat([header, take])
-        rest = rest.subarray(take.length)
-        if (header.length < HEADER) break
-        frame = readHeader(header, deed)
+        const headerPart = rest.subarray(0, HEADER_BYTES - header.length)
+        header = Buffer.concat([header, headerPart])
+        rest = rest.subarray(headerPart.length)
+        if (header.length < HEADER_BYTES) break
+        frame = readHeader(header, operation)
         header = Buffer.alloc(0)
       }
-      const data = rest.subarray(0, frame.left)
+      const data = rest.subarray(0, frame.remaining)
       rest = rest.subarray(data.length)
-      frame.left -= data.length
-      const { stream, left } = frame
-      if (left === 0) frame = undefined
+      frame.remaining -= data.length
+      const { stream, remaining } = frame
+      if (remaining === 0) frame = undefined
       if (data.length === 0) continue
-      if (stream === 'system error') throw new DockerError('server', `${deed}: ${data.toString()}`)
+      if (stream === 'system error')
+        throw new DockerError('server', `${operation}: ${data.toString()}`)
       if (stream === 'stderr') yield { stream, data }
       else yield { stream: 'stdout', data }
     }
   }
   if (frame || header.length > 0)
-    throw malformedError(deed, 'the output is cut off within a frame', '')
+    throw malformedError(operation, 'the output ends in the middle of a frame', '')
 }
 
-const readHeader = (header: Buffer, deed: string): { stream: string; left: number } => {
+const readHeader = (header: Buffer, operation: string): { stream: string; remaining: number } => {
   const stream = STREAMS[header.readUInt8(0)]
-  const left = header.readUInt32BE(4)
-  if (!stream || header.readUIntBE(1, 3) !== 0 || left > FRAME_CAP) {
-    throw malformedError(deed, 'the output has no frames', header.toString('hex'))
+  const remaining = header.readUInt32BE(4)
+  if (!stream || header.readUIntBE(1, 3) !== 0 || remaining > MAX_FRAME_BYTES) {
+    throw malformedError(operation, 'the output is not multiplexed', header.toString('hex'))
   }
-  return { stream, left }
+  return { stream, remaining }
 }
 
-/** The one stream of a terminal. */
+/** The output of a TTY is not multiplexed. */
 export async function* readTtyOutput(
   bytes: AsyncIterable<Buffer>,
 ): AsyncGenerator<OutputChunk, void, undefined> {
   for await (const data of bytes) yield { stream: 'stdout', data }
 }
-
-/** Part of what a program in a container writes. */
-export type OutputChunk = { stream: 'stdout' | 'stderr'; data: Buffer }

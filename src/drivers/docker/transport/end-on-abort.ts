@@ -1,4 +1,4 @@
-/** For streams that a caller ends by aborting: the abort is their end, not an error. */
+/** Treats an abort as the normal end of a stream instead of an error. */
 export async function* endOnAbort<T>(
   source: AsyncGenerator<T, void, undefined>,
   signal: AbortSignal | undefined,

@@ -1,8 +1,8 @@
 import { DockerError } from '../errors.ts'
 
 /**
- * A path of the Engine API. An empty or dotted part would reach another call (`/containers//json`
- * lists), so it is refused.
+ * Builds a path of the Engine API. An empty or dot segment would reach a different call
+ * (`/containers//json` lists containers), so it is rejected.
  */
 export const apiPath = (...parts: string[]): string =>
   parts
@@ -17,17 +17,17 @@ export const apiPath = (...parts: string[]): string =>
     })
     .join('')
 
-/** As pathOf, for an image, whose name keeps its slashes. */
+/** Like `apiPath`, but an image name keeps its slashes. */
 export const imagePath = (ref: string, ...rest: string[]): string =>
   `/images${apiPath(...ref.split('/'))}${rest.map((part) => `/${part}`).join('')}`
 
-/** The engine's `filters` parameter; absent when nothing is filtered. */
+/** The engine's `filters` parameter; undefined if there is nothing to filter by. */
 export const encodeFilters = (
   filters: Record<string, string[] | undefined>,
 ): string | undefined => {
-  const given = Object.entries(filters).filter(([, values]) => values && values.length > 0)
-  return given.length > 0 ? JSON.stringify(Object.fromEntries(given)) : undefined
+  const active = Object.entries(filters).filter(([, values]) => values && values.length > 0)
+  return active.length > 0 ? JSON.stringify(Object.fromEntries(active)) : undefined
 }
 
-/** The engine matches names by pattern; this one fits exactly `name`. */
+/** The engine matches names by regular expression; this one matches only `name`. */
 export const exactNamePattern = (name: string): string => `^/?${name.replace(/[^\w-]/g, '\\$&')}$`

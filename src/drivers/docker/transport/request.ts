@@ -5,74 +5,74 @@ import { DockerError } from '../errors.ts'
 import { createDeadline, type Deadline } from './deadline.ts'
 import { toConnectionError } from './wire-errors.ts'
 
-export type EngineRequest = {
+type EngineRequest = {
   /** For messages: `inspect container web`. */
-  deed: string
+  operation: string
   method: string
   path: string
   headers: Record<string, string>
   body?: Buffer | AsyncIterable<unknown> | undefined
-  /** Asks for the bare connection instead of an answer. */
+  /** Requests an upgrade to a raw connection. */
   upgrade?: boolean | undefined
-  /** Whether its connection may be held for long. */
-  lasts?: boolean | undefined
+  /** Whether the connection may stay open for a long time. */
+  isLongLived?: boolean | undefined
   timeoutMs: number | undefined
   signal?: AbortSignal | undefined
 }
 
 export type EngineResponse = {
   response: IncomingMessage
-  /** The bare connection, when the engine agreed to one. */
+  /** The raw connection, if the engine accepted the upgrade. */
   socket?: Duplex
-  /** Still runs: whoever reads the rest sets or ends it. */
+  /** Still running: whoever reads the body must reset or end it. */
   deadline: Deadline
 }
 
-/** One request on a connection of its own, up to the answer's headers. */
+/** Sends one request and resolves when the response headers arrive. */
 export const sendRequest = (
   endpoint: EngineEndpoint,
-  ask: EngineRequest,
+  options: EngineRequest,
 ): Promise<EngineResponse> =>
   new Promise((resolve, reject) => {
-    const { deed, method, path, headers, body, signal } = ask
+    const { operation, method, path, headers, body, signal } = options
     if (signal?.aborted) return reject(signal.reason)
     const length = Buffer.isBuffer(body) ? { 'Content-Length': body.length } : {}
-    const upgrade = ask.upgrade ? { Connection: 'Upgrade', Upgrade: 'tcp' } : {}
-    // The engine is not asked to close: it may do so before it has read all, and its answer be lost.
+    const upgrade = options.upgrade ? { Connection: 'Upgrade', Upgrade: 'tcp' } : {}
+    // Not `Connection: close`: the engine might close before reading the whole request, losing its response.
     const request = httpRequest({
-      ...((ask.lasts && endpoint.lasting) || endpoint.opening),
+      ...((options.isLongLived && endpoint.streamTarget) || endpoint.opening),
       method,
       path,
       headers: { Host: 'docker', Connection: 'keep-alive', ...upgrade, ...headers, ...length },
     })
-    const deadline = createDeadline(request, (ms) => late(deed, ms), signal)
-    deadline.within(ask.timeoutMs)
+    const deadline = createDeadline(request, (ms) => timeoutError(operation, ms), signal)
+    deadline.reset(options.timeoutMs)
 
     request.on('error', (error) => {
       deadline.end()
-      reject(toConnectionError(deed, error, { at: endpoint.at, signal }))
+      reject(toConnectionError(operation, error, { at: endpoint.at, signal }))
     })
     request.on('response', (response) => {
-      // Destroying needs a listener; the error itself reaches whoever reads.
+      // Destroying the response needs an error listener. The reader gets the error itself.
       response.on('error', () => {})
       response.on('close', () => {
         deadline.end()
-        // An answer may come before the request is all sent.
+        // The response may end before the request body is completely sent.
         request.destroy()
       })
-      deadline.aim(response)
+      deadline.setTarget(response)
       resolve({ response, deadline })
     })
     request.on('upgrade', (response, socket, head) => {
       if (head.length > 0) socket.unshift(head)
       socket.on('error', () => {})
       socket.on('close', () => deadline.end())
-      deadline.aim(socket)
+      deadline.setTarget(socket)
       resolve({ response, socket, deadline })
     })
 
     if (body === undefined || Buffer.isBuffer(body)) request.end(body)
-    else upload(body, request, () => deadline.within(ask.timeoutMs))
+    else upload(body, request, () => deadline.reset(options.timeoutMs))
   })
 
 const upload = (
@@ -87,21 +87,23 @@ const upload = (
   body.pipe(request)
 }
 
-const late = (deed: string, ms: number): DockerError =>
-  new DockerError('timeout', `${deed}: no answer within ${ms} ms`, { facts: { timeoutMs: ms } })
+const timeoutError = (operation: string, ms: number): DockerError =>
+  new DockerError('timeout', `${operation}: no answer within ${ms} ms`, {
+    facts: { timeoutMs: ms },
+  })
 
-/** The answer's bytes as they come; the errors are ours. */
+/** Yields the response body, and converts connection errors to DockerErrors. */
 export async function* readResponseBytes(
-  answer: EngineResponse,
-  ask: { deed: string; at: string; signal?: AbortSignal | undefined },
+  result: EngineResponse,
+  options: { operation: string; at: string; signal?: AbortSignal | undefined },
 ): AsyncGenerator<Buffer, void, undefined> {
-  const source: Readable = answer.socket ?? answer.response
+  const source: Readable = result.socket ?? result.response
   try {
     for await (const chunk of source) yield chunk
   } catch (error) {
-    throw toConnectionError(ask.deed, error, ask)
+    throw toConnectionError(options.operation, error, options)
   } finally {
-    answer.deadline.end()
+    result.deadline.end()
     source.destroy()
   }
 }

@@ -5,7 +5,7 @@ const BY_ERRNO: Record<string, [DockerErrorCode, string]> = {
   ECONNREFUSED: ['unreachable', 'nothing listens there'],
   ENOTSOCK: ['unreachable', 'not a socket'],
   ENOTDIR: ['unreachable', 'no such socket'],
-  EAGAIN: ['unreachable', 'too many connections wait there'],
+  EAGAIN: ['unreachable', 'too many pending connections'],
   ENOTFOUND: ['unreachable', 'no such host'],
   EHOSTUNREACH: ['unreachable', 'no route to host'],
   ENETUNREACH: ['unreachable', 'no route to host'],
@@ -17,37 +17,37 @@ const BY_ERRNO: Record<string, [DockerErrorCode, string]> = {
   ERR_STREAM_PREMATURE_CLOSE: ['closed', 'the engine closed the connection'],
 }
 
-/** What a failed connection means; an error that is ours already, or the caller's abort, stays. */
+/** Converts a connection error. A DockerError, or the reason of the caller's abort, passes through. */
 export const toConnectionError = (
-  deed: string,
+  operation: string,
   error: unknown,
   { at, signal }: { at: string; signal?: AbortSignal | undefined },
 ): unknown => {
   if (error instanceof DockerError) return error
   if (signal?.aborted) return signal.reason
-  // That of an abort is a number.
+  // The code of an abort error is a number.
   const errno = String((error as NodeJS.ErrnoException).code ?? '')
   const options = { cause: error, facts: { at } }
   const known = BY_ERRNO[errno]
-  if (known) return new DockerError(known[0], `${deed}: ${known[1]} (${at})`, options)
+  if (known) return new DockerError(known[0], `${operation}: ${known[1]} (${at})`, options)
   if (/SSL|TLS|CERT|VERIFY/.test(errno)) {
     const hint =
       'does DOCKER_CERT_PATH, or the Docker context, have the certificates of that engine?'
     const { reason, message } = error as Error & { reason?: string }
-    const text = `${deed}: no TLS with ${at}: ${reason ?? message}`
+    const text = `${operation}: no TLS with ${at}: ${reason ?? message}`
     return new DockerError('denied', text, { facts: { at, hint } })
   }
   if (errno.startsWith('HPE_')) {
     return new DockerError(
       'malformed',
-      `${deed}: the server at ${at} is not a Docker engine`,
+      `${operation}: the server at ${at} is not a Docker engine`,
       options,
     )
   }
-  return new DockerError('closed', `${deed}: ${(error as Error).message}`, options)
+  return new DockerError('closed', `${operation}: ${(error as Error).message}`, options)
 }
 
-const codeOf = (status: number): DockerErrorCode => {
+const toErrorCode = (status: number): DockerErrorCode => {
   if (status === 401 || status === 403) return 'denied'
   if (status === 404) return 'not-found'
   if (status === 409) return 'conflict'
@@ -55,42 +55,42 @@ const codeOf = (status: number): DockerErrorCode => {
   return status >= 400 ? 'bad-request' : 'malformed'
 }
 
-/** The engine said no: its `{"message": ...}`, or whatever text a proxy sent instead. */
-export const toResponseError = (deed: string, status: number, body: string): DockerError => {
-  const message = messageOf(body) ?? (body.trim().slice(0, 500) || `HTTP status ${status}`)
-  const code = codeOf(status)
-  return new DockerError(code, `${deed}: ${message}`, {
+/** Converts an error response: the engine's `{"message": ...}`, or the text that a proxy sent instead. */
+export const toResponseError = (operation: string, status: number, body: string): DockerError => {
+  const message = parseErrorMessage(body) ?? (body.trim().slice(0, 500) || `HTTP status ${status}`)
+  const code = toErrorCode(status)
+  return new DockerError(code, `${operation}: ${message}`, {
     retryable: code === 'server' && status !== 501,
     facts: { status, message },
   })
 }
 
-/** Layers of the container runtime that an error has come through, outermost first. */
-const LAYERS =
+/** Prefixes that the layers of the container runtime add to an error, outermost first. */
+const RUNTIME_PREFIXES =
   /^(?:(?:failed to create (?:shim task|task for container)|OCI runtime create failed|(?:runc|crun) create failed|container_linux\.go:\d+|starting container process caused|unable to start container process|error during container init): )+/
 
-const messageOf = (body: string): string | undefined => {
+const parseErrorMessage = (body: string): string | undefined => {
   try {
     const { message } = JSON.parse(body)
     if (typeof message !== 'string' || message === '') return undefined
     return message
       .trim()
-      .replace(LAYERS, '')
+      .replace(RUNTIME_PREFIXES, '')
       .replace(/: unknown$/, '')
   } catch {
-    // Not JSON: the text itself is shown.
+    // Not JSON, so the caller shows the text itself.
     return undefined
   }
 }
 
-/** A cut or garbled answer may come whole the next time. */
+/** Retryable, because a truncated or garbled response may arrive intact next time. */
 export const malformedError = (
-  deed: string,
-  what: string,
+  operation: string,
+  problem: string,
   body: string,
   cause?: unknown,
 ): DockerError =>
-  new DockerError('malformed', `${deed}: ${what}`, {
+  new DockerError('malformed', `${operation}: ${problem}`, {
     cause,
     retryable: true,
     facts: { body: body.slice(0, 200) },

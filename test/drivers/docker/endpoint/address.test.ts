@@ -6,7 +6,7 @@ import {
 } from '../../../../src/drivers/docker/endpoint/address.ts'
 
 describe('the address of an engine', () => {
-  // What Docker's own client makes of the same words.
+  // The Docker CLI parses these the same way.
   const cases: [string, ReturnType<typeof parseEngineAddress>, string?][] = [
     ['unix:///run/x.sock', { type: 'unix', path: '/run/x.sock' }],
     ['unix://', { type: 'unix', path: '/var/run/docker.sock' }, 'unix:///var/run/docker.sock'],
@@ -20,15 +20,15 @@ describe('the address of an engine', () => {
     ['ssh://h1/run/x.sock', { type: 'ssh', host: 'h1', socket: '/run/x.sock' }],
     ['ssh://[::1]/', { type: 'ssh', host: '::1' }, 'ssh://[::1]'],
   ]
-  for (const [text, address, shown = text] of cases) {
-    test(`is read from ${text} and shown again`, () => {
+  for (const [text, address, formatted = text] of cases) {
+    test(`is parsed from ${text} and formatted again`, () => {
       assert.deepEqual(parseEngineAddress(text), address)
-      assert.equal(formatEngineAddress(address), shown)
+      assert.equal(formatEngineAddress(address), formatted)
     })
   }
 
-  test('is refused where a word in it would be an option or a command of ssh', () => {
-    const bad = [
+  test('is refused if it is invalid, or could inject an ssh option or command', () => {
+    const invalid = [
       'ssh://-oProxyCommand=x',
       'ssh://-oProxyCommand%3Dx@h1',
       'ssh://h1/x;reboot',
@@ -39,11 +39,11 @@ describe('the address of an engine', () => {
       'tcp://h1:2375/path',
       'tcp://h1:nonsense',
     ]
-    for (const text of bad)
+    for (const text of invalid)
       assert.throws(() => parseEngineAddress(text), { code: 'bad-address' }, text)
   })
 
-  test('is refused with a password, which is not repeated', () => {
+  test('is refused with a password, which the error does not repeat', () => {
     for (const address of ['h1', 'h1:nonsense']) {
       assert.throws(
         () => parseEngineAddress(`ssh://ops:hunter2:x@${address}`),

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toSshError } from '../../../../src/drivers/docker/endpoint/ssh-failure.ts'
 
-describe('an ssh that fails', () => {
+describe('an ssh failure', () => {
   const login = { at: 'ssh://ops@h1:22', host: 'h1', user: 'ops', port: 22 }
-  // As OpenSSH 7 to 10, shells and Docker's client 18 to 28 have it.
-  const cases: [said: string, code: string, what: RegExp, hint: RegExp][] = [
+  // The messages of OpenSSH 7 to 10, common shells and the Docker CLI 18 to 28.
+  const cases: [stderr: string, code: string, summary: RegExp, hint: RegExp][] = [
     [
       'ssh: Could not resolve hostname h1: Name or service not known',
       'unreachable',
@@ -41,19 +41,19 @@ describe('an ssh that fails', () => {
       /chmod 600/,
     ],
   ]
-  for (const [said, code, what, hint] of cases) {
-    test(`says what to do after: ${said.slice(0, 60)}`, () => {
-      const error = toSshError(login, 255, said)
+  for (const [stderr, code, summary, hint] of cases) {
+    test(`has a hint for: ${stderr.slice(0, 60)}`, () => {
+      const error = toSshError(login, 255, stderr)
       assert.equal(error.code, code)
       assert.match(error.message, /^reach ssh:\/\/ops@h1:22: /)
-      assert.match(error.message, what)
+      assert.match(error.message, summary)
       assert.match(String(error.facts['hint']), hint)
     })
   }
 
-  test('shows the last words of one that nobody foresaw, without warnings', () => {
-    const said = 'Warning: Permanently added h1.\r\nthe dog ate the packets\r\n'
-    assert.match(toSshError(login, 1, said).message, /^reach \S+: the dog ate the packets$/)
+  test('of an unknown kind shows the last line of stderr that is not a warning', () => {
+    const stderr = 'Warning: Permanently added h1.\r\nthe dog ate the packets\r\n'
+    assert.match(toSshError(login, 1, stderr).message, /^reach \S+: the dog ate the packets$/)
     assert.match(toSshError(login, 1, '').message, /ssh exited with code 1/)
   })
 })

@@ -14,7 +14,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sntest-tls-'))
 const [key, cert] = [join(folder, 'key.pem'), join(folder, 'cert.pem')]
 after(() => rmSync(folder, { recursive: true }))
 
-const CERTIFICATE = [
+const OPENSSL_ARGS = [
   'req',
   '-x509',
   '-newkey',
@@ -28,11 +28,11 @@ const CERTIFICATE = [
   'subjectAltName=IP:127.0.0.1',
 ]
 
-test('a connection by TLS ends with its call', async () => {
-  execFileSync('openssl', [...CERTIFICATE, '-keyout', key, '-out', cert], { stdio: 'ignore' })
+test('a TLS connection is closed after its call', async () => {
+  execFileSync('openssl', [...OPENSSL_ARGS, '-keyout', key, '-out', cert], { stdio: 'ignore' })
   const open = new Set<object>()
   const files = { key: readFileSync(key), cert: readFileSync(cert) }
-  // An engine keeps its connections for as long as the client does.
+  // Like a real engine, keep connections open as long as the client does.
   const server = createServer({ ...files, keepAliveTimeout: 0 }, (_, response) => {
     response.setHeader('Api-Version', '1.41').end('{}')
   })
