@@ -8,33 +8,33 @@ export type Deferred<T> = {
 export const deferred = <T = void>(): Deferred<T> => {
   let resolve!: (value: T) => void
   let reject!: (error: unknown) => void
-  const promise = new Promise<T>((yes, no) => {
-    resolve = yes
-    reject = no
+  const promise = new Promise<T>((onResolve, onReject) => {
+    resolve = onResolve
+    reject = onReject
   })
   return { promise, resolve, reject }
 }
 
-/** Looks at once and again after each change. `changes` collects already, so that none in between is missed. */
+/** Runs `action` now and after each change. `changes` must already be subscribed, so that none is missed. */
 export const runOnEachChange = async (
   changes: AsyncIterable<unknown>,
-  look: () => void | Promise<void>,
+  action: () => void | Promise<void>,
 ): Promise<void> => {
-  await look()
-  for await (const _ of changes) await look()
+  await action()
+  for await (const _ of changes) await action()
 }
 
-/** A line of deeds: each begins when the one before has ended, well or not. */
+/** Returns a function that runs tasks one at a time, each after the previous one has settled. */
 export const createSerialQueue = () => {
   let last: Promise<unknown> = Promise.resolve()
-  return <T>(act: () => Promise<T>): Promise<T> => {
-    const mine = last.then(act)
-    last = mine.catch(() => {})
-    return mine
+  return <T>(task: () => Promise<T>): Promise<T> => {
+    const result = last.then(task)
+    last = result.catch(() => {})
+    return result
   }
 }
 
-/** Wakes a loop that waits. While it is busy, any number of calls of `now()` end its next wait. */
+/** Wakes a waiting loop. Any number of `now()` calls while the loop is busy end its next wait immediately. */
 export const createWaker = () => {
   let resolve: (() => void) | undefined
   let pending = false
@@ -61,35 +61,35 @@ export const createWaker = () => {
   }
 }
 
-/** A signal for one call, and its end, which frees what waits for it. */
 export type TimeoutSignal = {
   signal: AbortSignal
-  /** The time does not run any more. */
+  /** Cancels the timeout. The signal still aborts with its parent. */
   began(): void
+  /** Cancels the timeout and detaches from the parent. */
   end(): void
 }
 
 /**
- * A signal that aborts together with `signal`, or with the reason `late()` after `ms`. For calls that
- * come every second of a node's life: each `AbortSignal.any` leaves 64 bytes with the signal that
- * lives longer (Node 20).
+ * A signal that aborts with `parent`, or with `timeoutReason()` after `ms`. Use it instead of
+ * `AbortSignal.any` for calls that a node makes every second: in Node 20 each of those leaks 64 bytes
+ * into the longer-lived signal.
  */
 export const createTimeoutSignal = (
-  signal: AbortSignal,
+  parent: AbortSignal,
   ms: number,
-  late: () => unknown,
+  timeoutReason: () => unknown,
 ): TimeoutSignal => {
-  const own = new AbortController()
-  const onAbort = (): void => own.abort(signal.reason)
-  const timer = setTimeout(() => own.abort(late()), ms)
-  if (signal.aborted) onAbort()
-  else signal.addEventListener('abort', onAbort, { once: true })
+  const controller = new AbortController()
+  const onAbort = (): void => controller.abort(parent.reason)
+  const timer = setTimeout(() => controller.abort(timeoutReason()), ms)
+  if (parent.aborted) onAbort()
+  else parent.addEventListener('abort', onAbort, { once: true })
   return {
-    signal: own.signal,
+    signal: controller.signal,
     began: () => clearTimeout(timer),
     end: () => {
       clearTimeout(timer)
-      signal.removeEventListener('abort', onAbort)
+      parent.removeEventListener('abort', onAbort)
     },
   }
 }

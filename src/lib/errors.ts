@@ -1,8 +1,7 @@
 /**
- * The base of every error we throw on purpose. `message` is the deed and the thing
- * (`start child web: image not found`), `code` is one of a closed set per layer, `retryable`
- * says whether the same call may succeed later without anybody changing anything, and `facts`
- * are the values a person or a log needs.
+ * The base of every error that we throw on purpose. `message` names the operation and its object
+ * (`start child web: image not found`). `code` is from a closed set per layer. `retryable` says whether
+ * the same call may succeed later without intervention. `facts` are structured details for logs and hints.
  */
 export abstract class SerfnodeError<Code extends string = string> extends Error {
   readonly code: Code
@@ -22,13 +21,13 @@ export abstract class SerfnodeError<Code extends string = string> extends Error 
   }
 }
 
-/** One line of causes, outermost first: `join 10.0.0.5: connect: connection refused`. */
+/** The error and its causes in one line, outermost first: `join 10.0.0.5: connect: connection refused`. */
 export const describeError = (error: unknown): string => {
   const parts: string[] = []
-  for (let at: unknown = error; at !== undefined && parts.length < 6; ) {
-    const text = at instanceof Error ? at.message || at.name : String(at)
+  for (let current: unknown = error; current !== undefined && parts.length < 6; ) {
+    const text = current instanceof Error ? current.message || current.name : String(current)
     if (!parts.some((part) => part.includes(text))) parts.push(text)
-    at = at instanceof Error ? at.cause : undefined
+    current = current instanceof Error ? current.cause : undefined
   }
   return parts.join(': ')
 }

@@ -1,14 +1,13 @@
 import { execFile } from 'node:child_process'
 import { constants, lstatSync } from 'node:fs'
-import type { FileHandle } from 'node:fs/promises'
-import { lstat, mkdir, open, readFile, rename, unlink } from 'node:fs/promises'
+import { type FileHandle, lstat, mkdir, open, readFile, rename, unlink } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 
 /**
- * Removes whatever stands at `path`, a folder with all in it too; nothing there is success. The
- * folder may be one that a container we do not trust writes to: Node's own recursive removal goes
- * by path and can be led out of it by a link put in at the right moment, GNU's never follows one.
+ * Removes a file or a directory tree; a missing path is not an error. An untrusted container may be
+ * writing to the directory. Node's recursive removal works by path, so a well-timed symlink could lead
+ * it outside; GNU rm never follows one.
  */
 export const removePath = async (path: string): Promise<void> => {
   try {
@@ -22,10 +21,9 @@ export const removePath = async (path: string): Promise<void> => {
 }
 
 /**
- * Replaces `path` by `text` so that a reader sees the old file or the new one and never a part. The
- * file beside it is opened without following links: the folder may be shared with containers we do
- * not trust. The disk is not waited for, which takes many times as long: what must outlive a crash
- * of the machine is written by `writeLasting`.
+ * Replaces `path` so that a reader sees either the old or the new content. The temporary file is opened
+ * without following symlinks, because the directory may be shared with untrusted containers. It does
+ * not fsync, which takes many times as long: use `writeDurable` for data that must survive a machine crash.
  */
 export const writeAtomic = async (
   path: string,
@@ -33,21 +31,21 @@ export const writeAtomic = async (
   mode = 0o644,
   group?: number,
 ): Promise<void> => {
-  await replaceBy(path, mode, async (file) => {
+  await replaceWithTempFile(path, mode, async (file) => {
     if (group !== undefined) await file.chown(0, group)
     await file.writeFile(text)
   })
 }
 
-/** Saves a value that only root may read, and makes the folder for it. */
+/** Saves a value that only root may read, creating its directory. */
 export const saveJson = async (path: string, value: unknown): Promise<void> => {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
   await writeAtomic(path, `${JSON.stringify(value)}\n`, 0o600)
 }
 
-/** `writeAtomic`, and on the disk when it resolves: after a crash too, all of it is there. */
+/** Like `writeAtomic`, but the file is on disk when it resolves. */
 export const writeDurable = async (path: string, text: string, mode = 0o644): Promise<void> => {
-  await replaceBy(path, mode, async (file) => {
+  await replaceWithTempFile(path, mode, async (file) => {
     await file.writeFile(text)
     await file.sync()
   })
@@ -55,26 +53,25 @@ export const writeDurable = async (path: string, text: string, mode = 0o644): Pr
   await folder.sync().finally(() => folder.close())
 }
 
-const replaceBy = async (
+const replaceWithTempFile = async (
   path: string,
   mode: number,
-  fill: (file: FileHandle) => Promise<void>,
+  write: (file: FileHandle) => Promise<void>,
 ): Promise<void> => {
-  const beside = `${path}.new`
-  await removePath(beside)
+  const tempPath = `${path}.new`
+  await removePath(tempPath)
   const { O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW } = constants
-  const file = await open(beside, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, mode)
+  const file = await open(tempPath, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, mode)
   try {
-    // The umask may have taken some of it.
+    // The umask may have cleared some bits.
     await file.chmod(mode)
-    await fill(file)
+    await write(file)
   } finally {
     await file.close()
   }
-  await rename(beside, path)
+  await rename(tempPath, path)
 }
 
-/** The file's text, or undefined when there is none. */
 export const readFileIfExists = async (
   path: string,
   encoding: BufferEncoding = 'utf8',
@@ -88,42 +85,43 @@ export const readFileIfExists = async (
 }
 
 /**
- * `writeAtomic` in a folder that others write to: what they put at `path`, a folder too, makes
- * way; nothing can be renamed over a folder.
+ * Like `writeAtomic`, for a directory that others write to. A directory at `path` is removed first,
+ * since a file cannot be renamed over one.
  */
 export const replaceFile = async (path: string, text: string | Buffer): Promise<void> => {
-  const found = await lstat(path).catch(() => undefined)
-  if (found?.isDirectory()) await removePath(path)
+  const existing = await lstat(path).catch(() => undefined)
+  if (existing?.isDirectory()) await removePath(path)
   await writeAtomic(path, text)
 }
 
-/** Two changes within one tick of the kernel's clock have the same time. */
+/** Two changes within one tick of the kernel's clock have the same timestamp. */
 const TICK_MS = 100
 
-type Stamp = { text: string; changedMs: number }
+type FileStamp = { text: string; changedMs: number }
 
-/** Changes with each change of the files: of all times of a file, nobody can set this one. */
-const stampOf = (paths: readonly string[]): Stamp => {
-  const states = paths.map((path) => lstatSync(path, { bigint: true, throwIfNoEntry: false }))
-  const times = states.map((state) => Number(state?.ctimeMs ?? 0))
-  const texts = states.map((state) => `${state?.ino} ${state?.ctimeNs} ${state?.size}`)
+/** Differs after any change of the files. It uses ctime, the one timestamp that nobody can set. */
+const readStamp = (paths: readonly string[]): FileStamp => {
+  const stats = paths.map((path) => lstatSync(path, { bigint: true, throwIfNoEntry: false }))
+  const times = stats.map((stat) => Number(stat?.ctimeMs ?? 0))
+  const texts = stats.map((stat) => `${stat?.ino} ${stat?.ctimeNs} ${stat?.size}`)
   return { text: texts.join(), changedMs: Math.max(...times) }
 }
 
 /**
- * Spares looking into files that nobody has touched since they were found right. To open and read a small file
- * costs Node a dozen times as much as to ask for its state.
+ * Skips the check of files that have not changed since they last passed it. In Node, opening and
+ * reading a small file costs a dozen times as much as a stat.
  */
 export const createFileChangeGuard = (paths: readonly string[]) => {
-  let right: string | undefined
+  let verifiedStamp: string | undefined
   return {
-    /** `look` says whether all was right; it is not called when nothing can have changed. */
-    unless: async (look: () => Promise<boolean>, { isNew }: { isNew: boolean }): Promise<void> => {
-      const before = stampOf(paths)
-      if (!isNew && before.text === right) return
-      right = undefined
-      const isOld = Date.now() - before.changedMs > TICK_MS
-      if ((await look()) && isOld && stampOf(paths).text === before.text) right = before.text
+    /** Runs `check`, which says whether the files are correct, unless they are unchanged and `isNew` is false. */
+    unless: async (check: () => Promise<boolean>, { isNew }: { isNew: boolean }): Promise<void> => {
+      const before = readStamp(paths)
+      if (!isNew && before.text === verifiedStamp) return
+      verifiedStamp = undefined
+      const isSettled = Date.now() - before.changedMs > TICK_MS
+      if ((await check()) && isSettled && readStamp(paths).text === before.text)
+        verifiedStamp = before.text
     },
   }
 }

@@ -1,55 +1,59 @@
 import { writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
-/** What the layers below `agent` need of a log. */
 export type Logger = {
-  debug(facts: object, message: string): void
-  info(facts: object, message: string): void
-  warn(facts: object, message: string): void
-  error(facts: object, message: string): void
+  debug(fields: object, message: string): void
+  info(fields: object, message: string): void
+  warn(fields: object, message: string): void
+  error(fields: object, message: string): void
 }
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const
 export type LogLevel = (typeof LEVELS)[number]
 
-export type LogOptions = {
-  /** Takes one line. */
+type LogOptions = {
+  /** Receives one line at a time. */
   write?: (line: string) => void
-  /** For a person: time, level, message, then the facts. Else one JSON object a line. */
+  /** Write time, level, message and fields for a human reader, instead of one JSON object per line. */
   readable?: boolean
   now?: () => Date
 }
 
-/** A structured log on stdout of what has at least this level; readable lines on a TTY. */
+/** A structured logger on stdout for messages of `level` and above. It writes readable lines on a TTY. */
 export const createLog = (
   level: LogLevel,
-  { write = toStdout, readable = isatty(1), now = () => new Date() }: LogOptions = {},
+  { write = writeToStdout, readable = isatty(1), now = () => new Date() }: LogOptions = {},
 ): Logger => {
-  const least = LEVELS.indexOf(level)
-  const show = readable ? forPerson : forProgram
-  const at = (each: LogLevel) => {
-    if (LEVELS.indexOf(each) < least) return () => {}
-    return (facts: object, message: string): void =>
-      write(`${show(each, now().toISOString(), facts, message)}\n`)
+  const minLevel = LEVELS.indexOf(level)
+  const format = readable ? formatReadable : formatJson
+  const createMethod = (messageLevel: LogLevel) => {
+    if (LEVELS.indexOf(messageLevel) < minLevel) return () => {}
+    return (fields: object, message: string): void =>
+      write(`${format(messageLevel, now().toISOString(), fields, message)}\n`)
   }
-  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+  return {
+    debug: createMethod('debug'),
+    info: createMethod('info'),
+    warn: createMethod('warn'),
+    error: createMethod('error'),
+  }
 }
 
-const forProgram = (level: LogLevel, time: string, facts: object, msg: string): string =>
-  JSON.stringify({ level, time, ...facts, msg })
+const formatJson = (level: LogLevel, time: string, fields: object, msg: string): string =>
+  JSON.stringify({ level, time, ...fields, msg })
 
-const forPerson = (level: LogLevel, time: string, facts: object, message: string): string => {
-  const rest = Object.entries(facts)
+const formatReadable = (level: LogLevel, time: string, fields: object, message: string): string => {
+  const rest = Object.entries(fields)
     .filter(([, value]) => value !== undefined)
     .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
   return [time.slice(11, 23), level, message, ...rest].join(' ')
 }
 
-// At once and to the end, since the process may be killed at any moment.
-const toStdout = (line: string): void => {
+// Writes synchronously and completely, since the process may be killed at any moment.
+const writeToStdout = (line: string): void => {
   try {
     for (let rest = Buffer.from(line); rest.length > 0; ) rest = rest.subarray(writeSync(1, rest))
   } catch {
-    // Nobody reads it, or the reader is too slow: the node goes on without its log.
+    // The reader is gone or too slow; the node continues without its log.
   }
 }

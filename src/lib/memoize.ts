@@ -1,11 +1,11 @@
-/** `make`, called once for each frozen object. Of a thousand members, all but one are the same after a change. */
-export const memoizeFrozen = <Key extends object, Value>(make: (key: Key) => Value) => {
-  const made = new WeakMap<Key, Value>()
+/** Caches `compute` for frozen objects. After a change in a cluster of 1,000, all members but one are the same objects. */
+export const memoizeFrozen = <Key extends object, Value>(compute: (key: Key) => Value) => {
+  const cache = new WeakMap<Key, Value>()
   return (key: Key): Value => {
-    const kept = made.get(key)
-    if (kept !== undefined) return kept
-    const value = make(key)
-    if (Object.isFrozen(key)) made.set(key, value)
+    const cached = cache.get(key)
+    if (cached !== undefined) return cached
+    const value = compute(key)
+    if (Object.isFrozen(key)) cache.set(key, value)
     return value
   }
 }

@@ -1,21 +1,20 @@
 import { connect, isIP } from 'node:net'
 
-/** `host:port`, an IPv6 address in brackets. */
+/** `host:port`, with an IPv6 address in brackets. */
 export const joinHostPort = (host: string, port: number): string =>
   isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
 
-/** What `joinHostPort` joined; `port` is NaN where there is none. */
+/** The inverse of `joinHostPort`. `port` is NaN if there is none. */
 export const splitHostPort = (address: string): { host: string; port: number } => {
   const [, host = address, port = Number.NaN] = /^(.*):(\d+)$/.exec(address) ?? []
   return { host: host.replace(/^\[|\]$/g, ''), port: Number(port) }
 }
 
-/** Whether an IP address leads to its own host only. */
 export const isLoopback = (ip = ''): boolean => ip.startsWith('127.') || ip === '::1'
 
 /**
- * Whether somebody takes a TCP connection at `address` (`ip:port`) within `ms`; nothing is sent.
- * Never rejects: what is no address answers nothing.
+ * Whether a TCP connection to `address` (`ip:port`) succeeds within `ms`. Sends nothing and never
+ * rejects: an invalid address gives false.
  */
 export const canConnectTcp = (
   address: string,
@@ -24,18 +23,18 @@ export const canConnectTcp = (
 ): Promise<boolean> =>
   new Promise((resolve) => {
     const { host, port } = splitHostPort(address)
-    // From a token or a file, so it may be anything.
+    // The address comes from a token or a file, so it may be anything.
     const isPort = Number.isInteger(port) && port >= 1 && port <= 65_535
     if (!isPort || signal?.aborted) return resolve(false)
     const socket = connect({ host, port })
-    const end = (answer: boolean): void => {
+    const end = (isConnected: boolean): void => {
       clearTimeout(timer)
       signal?.removeEventListener('abort', onAbort)
       socket.destroy()
-      resolve(answer)
+      resolve(isConnected)
     }
     const onAbort = (): void => end(false)
-    // Not the socket's own: that begins only once a name was resolved.
+    // Not the socket's own timeout, which starts only after name resolution.
     const timer = setTimeout(() => end(false), ms)
     signal?.addEventListener('abort', onAbort, { once: true })
     socket.once('connect', () => end(true))

@@ -1,19 +1,20 @@
-/** Fills a template with data. Rejects with the line and the reason. */
+/** Renders a template. Rejects with the line and the reason. */
 export type TemplateRenderer = (data: object) => Promise<string>
 
-const [RENDER_MS, MEMORY] = [2_000, 50_000_000]
+const RENDER_TIMEOUT_MS = 2_000
+const MEMORY_LIMIT = 50_000_000
 
-/** Reads a template in the language Liquid. Rejects with the line and the reason when it cannot be read. */
+/** Compiles a Liquid template. Rejects with the line and the reason if it is invalid. */
 export const compileTemplate = async (text: string): Promise<TemplateRenderer> => {
-  // Loaded when there is a template: few nodes have one.
+  // Loaded on demand, since few nodes have a template.
   const { Liquid } = await import('liquidjs')
   const liquid = new Liquid({
     strictFilters: true,
     ownPropertyOnly: true,
-    // A template sees no files.
+    // Templates cannot include files.
     templates: {},
-    renderLimit: RENDER_MS,
-    memoryLimit: MEMORY,
+    renderLimit: RENDER_TIMEOUT_MS,
+    memoryLimit: MEMORY_LIMIT,
   })
   const parsed = liquid.parse(text)
   return async (data) => String(await liquid.render(parsed, data))

@@ -1,24 +1,24 @@
 import { setTimeout as delay } from 'node:timers/promises'
 
-/** Resolves after `ms`, or at once when `signal` aborts; never rejects. */
+/** Resolves after `ms`, or as soon as `signal` aborts. Never rejects. */
 export const pause = async (ms: number, signal?: AbortSignal): Promise<void> => {
   await delay(ms, undefined, signal ? { signal } : {}).catch(() => {
-    // An abort is the caller's wish to go on, not a failure.
+    // An abort only ends the pause early.
   })
 }
 
 /**
- * About `ms`, until a moment at which others look too: several looks at a time wake the process, and the
- * processor, once.
+ * A delay of about `ms` that ends on a multiple of `ms`. Periodic checks then fire together, and wake
+ * the process and the CPU once.
  */
 export const alignedDelayMs = (ms: number): number => {
-  const rest = ms - (performance.now() % ms)
-  return rest < ms / 2 ? rest + ms : rest
+  const remainingMs = ms - (performance.now() % ms)
+  return remainingMs < ms / 2 ? remainingMs + ms : remainingMs
 }
 
 /**
- * The wait before try `attempt` (0 = first retry): `firstMs` doubling up to `maxMs`, with jitter
- * of up to ±20 % so that many waiters spread. `random` returns [0, 1).
+ * The delay before retry `attempt` (0 is the first): `firstMs`, doubling up to `maxMs`, with up to ±20 %
+ * jitter so that many clients spread out. `random` returns a value in [0, 1).
  */
 export const backoffMs = (
   attempt: number,
@@ -36,14 +36,14 @@ export const untilAborted = (signal: AbortSignal): Promise<void> =>
     else signal.addEventListener('abort', () => resolve(), { once: true })
   })
 
-/** Unix ms by a clock that nobody sets: it only goes forward, at the pace of time. */
+/** Unix ms from a monotonic clock, which is unaffected by changes to the system time. */
 export const monotonicNow = (): number => performance.timeOrigin + performance.now()
 
-const STEP_MS = 10_000
+const OFFSET_STEP_MS = 10_000
 
 /**
- * How many ms the clock that people see is ahead of the steady one, in steps of 10 s: it is set, and
- * goes on while the machine sleeps.
+ * How far the wall clock is ahead of the monotonic clock, rounded to 10 s. They diverge when the system
+ * time is set, and while the machine is suspended.
  */
 export const wallClockOffsetMs = (): number =>
-  Math.round((Date.now() - monotonicNow()) / STEP_MS) * STEP_MS
+  Math.round((Date.now() - monotonicNow()) / OFFSET_STEP_MS) * OFFSET_STEP_MS

@@ -14,26 +14,27 @@ import { join } from 'node:path'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { removePath, writeAtomic, writeDurable } from '../../src/lib/files.ts'
 
-describe('a file in a folder that others write to', () => {
+describe('a file in a directory that others can write to', () => {
   let root: string
   let shared: string
-  let precious: string
+  let outside: string
   before(() => {
     root = mkdtempSync(join(tmpdir(), 'sn-files-'))
   })
   beforeEach(() => {
     rmSync(root, { recursive: true })
     shared = join(root, 'shared')
-    precious = join(root, 'precious')
+    outside = join(root, 'precious')
     mkdirSync(shared, { recursive: true })
-    mkdirSync(precious)
-    writeFileSync(join(precious, 'file'), 'untouched')
+    mkdirSync(outside)
+    writeFileSync(join(outside, 'file'), 'untouched')
   })
   after(() => rmSync(root, { recursive: true }))
-  const untouched = () => assert.equal(readFileSync(join(precious, 'file'), 'utf8'), 'untouched')
+  const assertOutsideUntouched = () =>
+    assert.equal(readFileSync(join(outside, 'file'), 'utf8'), 'untouched')
 
   for (const write of [writeAtomic, writeDurable]) {
-    test(`is replaced as a whole by ${write.name}, and nothing is left beside it`, async () => {
+    test(`is replaced atomically by ${write.name}, leaving no temporary file`, async () => {
       const path = join(shared, 'a.json')
       await write(path, 'one')
       await write(path, 'two', 0o600)
@@ -43,32 +44,32 @@ describe('a file in a folder that others write to', () => {
     })
   }
 
-  test('is never written through a link, whether at its place or beside it', async () => {
+  test('is never written through a symlink at its path or its temporary path', async () => {
     const path = join(shared, 'a.json')
-    symlinkSync(join(precious, 'file'), path)
-    symlinkSync(join(precious, 'file'), `${path}.new`)
+    symlinkSync(join(outside, 'file'), path)
+    symlinkSync(join(outside, 'file'), `${path}.new`)
     await writeAtomic(path, 'mine')
     assert.equal(readFileSync(path, 'utf8'), 'mine')
-    untouched()
+    assertOutsideUntouched()
   })
 
-  test('takes the place of a folder, and what links in it lead to stays', async () => {
+  test('replaces a directory without following the symlinks in it', async () => {
     const path = join(shared, 'a.json')
     mkdirSync(join(path, 'deep'), { recursive: true })
-    symlinkSync(precious, join(path, 'deep', 'out'))
+    symlinkSync(outside, join(path, 'deep', 'out'))
     await removePath(path)
     assert.ok(!existsSync(path))
-    untouched()
+    assertOutsideUntouched()
     mkdirSync(`${path}.new`)
-    symlinkSync(precious, join(`${path}.new`, 'out'))
+    symlinkSync(outside, join(`${path}.new`, 'out'))
     await writeAtomic(path, 'mine')
-    untouched()
+    assertOutsideUntouched()
   })
 
-  test('a link to a folder is removed itself', async () => {
-    symlinkSync(precious, join(shared, 'link'))
+  test('a symlink to a directory is removed without its target', async () => {
+    symlinkSync(outside, join(shared, 'link'))
     await removePath(join(shared, 'link'))
-    untouched()
+    assertOutsideUntouched()
     await removePath(join(shared, 'not there'))
   })
 })

@@ -3,15 +3,15 @@ import { test } from 'node:test'
 import { createSerialQueue } from '../../src/lib/async.ts'
 import { pause } from '../../src/lib/time.ts'
 
-test('deeds in turn begin when the one before has ended, also one that failed', async () => {
-  const takeTurn = createSerialQueue()
+test('a serial queue starts each task after the previous one has settled, even if it failed', async () => {
+  const enqueue = createSerialQueue()
   const done: string[] = []
-  const first = takeTurn(async () => {
+  const first = enqueue(async () => {
     await pause(10)
     done.push('first')
     throw new Error('of the first')
   })
-  const second = takeTurn(async () => {
+  const second = enqueue(async () => {
     done.push('second')
     return 2
   })

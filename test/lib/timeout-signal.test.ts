@@ -7,31 +7,31 @@ import { eventually } from '../support/eventually.ts'
 const never = new AbortController().signal
 const late = (): Error => new Error('late')
 
-describe('a signal for one call', () => {
-  test('aborts when its time is over, with the reason that was given', async () => {
+describe('a timeout signal', () => {
+  test('aborts with the given reason when its time expires', async () => {
     const { signal } = createTimeoutSignal(never, 5, late)
     await eventually(() => assert.equal(signal.aborted, true))
     assert.equal(signal.reason.message, 'late')
   })
 
-  test('aborts together with the one that it belongs to, also when that was before', () => {
-    const outer = new AbortController()
-    const call = createTimeoutSignal(outer.signal, 60_000, late)
-    outer.abort('end')
+  test('aborts with its parent, even one that was already aborted', () => {
+    const parent = new AbortController()
+    const call = createTimeoutSignal(parent.signal, 60_000, late)
+    parent.abort('end')
     assert.equal(call.signal.reason, 'end')
     call.end()
-    const after = createTimeoutSignal(outer.signal, 60_000, late)
+    const after = createTimeoutSignal(parent.signal, 60_000, late)
     assert.equal(after.signal.reason, 'end')
     after.end()
   })
 
-  test('leaves nothing with a signal that lives longer', () => {
-    const outer = new AbortController()
-    for (let at = 0; at < 100; at++) createTimeoutSignal(outer.signal, 60_000, late).end()
-    assert.equal(getEventListeners(outer.signal, 'abort').length, 0)
+  test('leaves no listener on a longer-lived parent', () => {
+    const parent = new AbortController()
+    for (let count = 0; count < 100; count++) createTimeoutSignal(parent.signal, 60_000, late).end()
+    assert.equal(getEventListeners(parent.signal, 'abort').length, 0)
   })
 
-  test('has all the time there is once the call has begun', ({ mock }) => {
+  test('does not time out once its timer is cleared', ({ mock }) => {
     mock.timers.enable({ apis: ['setTimeout'] })
     const [call, other] = [createTimeoutSignal(never, 5, late), createTimeoutSignal(never, 5, late)]
     call.began()

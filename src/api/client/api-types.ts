@@ -1,3 +1,6 @@
+// Plain types, so that the package needs no dependencies. test/api/client/types.test.ts holds them
+// equal to the server's schemas.
+
 import type {
   HandlerAskOptions,
   HandlerChild,
@@ -5,26 +8,26 @@ import type {
   HandlerService,
 } from './handler-types.ts'
 
-/** A member of the cluster. `refused`: the invalid field for which its service is not shown. */
+/** A member of the cluster. `refused` names an invalid field, because of which its service is not listed. */
 export type Member = HandlerMember & { readonly refused?: string }
 
-/** What a live member serves. */
+/** The service of a live member. */
 export type Service = HandlerService
 
-/** Members or services at one moment; `stale`: Serf does not answer, this is what was known last. */
+/** A snapshot of members or services. `stale`: Serf is not responding, and this is the last known state. */
 export type Members = { index: string; stale: boolean; self: string; members: readonly Member[] }
 export type Services = { index: string; stale: boolean; services: readonly Service[] }
 
-/** Where a name of the hosts file leads; `forwarded`: to the forwarder of the node that answers. */
+/** What a name in the hosts file resolves to. `forwarded`: the address belongs to the node's proxy. */
 export type Name = {
   readonly name: string
   readonly ip: string
   readonly forwarded: boolean
-  /** The member names of those who answer there. */
+  /** The member names of the backends. */
   readonly members: readonly string[]
 }
 
-/** Who leads a role. `epoch`: of its claim, which grows with each; absent: it is only the oldest member. */
+/** The leader of a role. `epoch` grows with each claim; without it, the leader is merely the oldest member. */
 export type Leader = Pick<Service, 'id' | 'name' | 'role' | 'service_ip' | 'ports'> & {
   readonly epoch?: number
 }
@@ -45,19 +48,19 @@ export type Child = HandlerChild & {
   readonly since: string
   readonly next_try?: string
   readonly waiting_for?: readonly string[]
-  /** What it wrote last before it failed. */
+  /** The last lines that the child logged before it failed. */
   readonly last_lines?: readonly string[]
-  /** Absent: it does not run, or has no health check. */
+  /** Absent if the child is not running or has no health check. */
   readonly health?: {
     readonly status: 'starting' | 'healthy' | 'unhealthy'
     readonly since: string
-    /** Of the check that failed last. */
+    /** The output of the last failed check. */
     readonly output?: string
   }
   readonly warnings: readonly string[]
 }
 
-/** How much of the cluster a node sees. `since`: the last sign of a member, ISO 8601. */
+/** How much of the cluster a node sees. `since` is when a member was last seen, in ISO 8601. */
 export type Partition = {
   readonly split: boolean
   /** The node itself is cut off. */
@@ -73,30 +76,30 @@ export type Partition = {
   }[]
 }
 
-/** The epochs of the gossip key that a node holds; `kept_for`: members that need older ones. */
+/** The epochs of the gossip keys that a node holds. `kept_for`: members that still need older ones. */
 export type Keys = {
-  /** The one in use. */
+  /** The epoch in use. */
   readonly epoch: number
   readonly epochs: readonly number[]
   readonly members: number
   readonly kept_for: readonly string[]
 }
 
-/** The node that answers; no `service_ip`: its service is hidden. */
+/** The status of a node. `service_ip` is absent while its service is hidden. */
 export type NodeStatus = {
   readonly index: string
   readonly id: string
   readonly name: string
   readonly role: string
-  /** Of its service, also while that is hidden; older nodes do not send it. */
+  /** The address of its service, even while that is hidden. Older nodes do not send it. */
   readonly address?: string
   readonly cluster: string
   readonly version: string
-  /** From where it is reached: its own Docker engine, or every host of the cluster. */
+  /** Where it is reachable from: its own Docker engine, or every host of the cluster. */
   readonly reach: 'engine' | 'hosts'
   /** The container that publishes the ports that the node has not published itself. */
   readonly relay?: string
-  /** The roles that its children need or want; absent: none. */
+  /** The roles that its children need or want, if any. */
   readonly needs?: readonly string[]
   readonly phase: 'waiting' | 'joining' | 'up' | 'drained' | 'stopping'
   readonly ports: Readonly<Record<string, readonly string[]>>
@@ -105,17 +108,17 @@ export type NodeStatus = {
   readonly service_ip?: string
   readonly service_port: string
   readonly timestamp: string
-  /** Of its peer channel, as other nodes reach it; absent: it has none. */
+  /** The port at which other nodes reach its peer channel, if it has one. */
   readonly peer_port?: string
-  /** Of the gossip key; absent: 0. */
+  /** The epoch of the gossip key; absent if it is 0. */
   readonly epoch?: string
   readonly warnings: readonly string[]
-  /** Absent until the node has looked. */
+  /** Absent until the node's first partition check. */
   readonly partition?: Partition
   readonly children: readonly Child[]
 }
 
-/** Whether the node reaches the peer channel of another member; `none`: that has no such channel. */
+/** Whether the node reaches the peer channel of another member. `none`: the member has no peer channel. */
 export type Channel = {
   readonly id: string
   readonly name: string
@@ -142,9 +145,9 @@ export type EventRecord = {
   readonly name?: string
   readonly ltime?: number
   readonly payload?: string
-  /** In place of `payload` when the bytes are not text. */
+  /** Replaces `payload` if the bytes are not UTF-8. */
   readonly payload_base64?: string
-  /** Of a large event, in place of its payload, which is at `/v1/bodies/<payload_digest>`. */
+  /** The size of a large event, whose payload is at `/v1/bodies/<payload_digest>`. */
   readonly payload_bytes?: number
   readonly payload_digest?: string
   readonly members?: readonly Pick<Member, 'id' | 'name' | 'role' | 'addr' | 'status'>[]
@@ -165,8 +168,8 @@ export type Change = {
 }
 
 /**
- * A message of the stream. `reset`: part of `topic` is lost, so read it again. `id`: where a later
- * stream can go on.
+ * A message of the stream. `reset` means that messages of `topic` were lost, so read it again. Pass
+ * `id` as `after` to resume.
  */
 export type StreamMessage =
   | { type: 'catalog'; id: string; stale: boolean; changes: readonly Change[] }
@@ -175,7 +178,7 @@ export type StreamMessage =
 
 export type StreamOptions = {
   topics?: readonly ('catalog' | 'events')[]
-  /** Goes on after this id; else it begins now. */
+  /** Resumes after this message id. By default the stream starts now. */
   after?: string
   signal?: AbortSignal
 }
@@ -185,15 +188,12 @@ export type AskOptions = HandlerAskOptions & { signal?: AbortSignal }
 export type ConnectOptions = {
   /** The node's control socket. */
   socketPath?: string
-  /** Where the API is; `http://127.0.0.1:7380`, for programs in a child, when nothing is given. */
+  /** The URL of the API. Default: `http://127.0.0.1:7380`, which works in a child. */
   baseUrl?: string
   /** For a published API. */
   token?: string
-  /** Another node, by name or member id: reading calls are passed on to it, others are refused. */
+  /** Another node, by name or member id. Reading calls are forwarded to it, and others are refused. */
   node?: string
-  /**
-   * How long a call waits for an answer, in ms; 10 s when absent. Queries and watches have
-   * limits of their own.
-   */
+  /** How long a call waits for a response, in ms. Default: 10 s. Queries and watches have their own limits. */
   timeoutMs?: number
 }

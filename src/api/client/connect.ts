@@ -20,15 +20,15 @@ import { withReconnect } from './reconnect.ts'
 import { parseServerSentEvent, splitStream } from './stream-parsing.ts'
 import { createTransport, type TransportCall } from './transport.ts'
 
-const WAIT_MS = 60_000
-/** The server says something every 15 s. */
-const SILENCE_MS = 40_000
-/** The longest that a query may be given. */
-const ASK_MS = 65_000
-/** Children may take long to end. */
-const DRAIN_MS = 600_000
-/** A node tries for 20 s, and each try may take a while. */
-const ROTATE_MS = 90_000
+const WATCH_WAIT_MS = 60_000
+/** The server sends a heartbeat every 15 s. */
+const STREAM_IDLE_TIMEOUT_MS = 40_000
+/** Longer than the maximum timeout of a query. */
+const QUERY_TIMEOUT_MS = 65_000
+/** Children may take a long time to stop. */
+const DRAIN_TIMEOUT_MS = 600_000
+/** A node retries for 20 s, and each attempt may take a while. */
+const ROTATE_TIMEOUT_MS = 90_000
 
 type Watchable = {
   members: Members
@@ -38,72 +38,72 @@ type Watchable = {
 }
 
 export type WatchOptions = {
-  /** Of services only. */
+  /** Only for `services`. */
   role?: string
   signal?: AbortSignal
 }
 
-/** One node over its HTTP API. Calls reject with ApiError. */
+/** A client for the HTTP API of one node. Calls reject with ApiError. */
 export type Serfnode = {
   members(): Promise<Members['members']>
-  /** Those of one role with the oldest first. */
+  /** The services, optionally of one role, oldest first. */
   services(role?: string): Promise<Services['services']>
   node(): Promise<NodeStatus>
   children(): Promise<readonly Child[]>
-  /** Where the names of roles lead from this node. */
+  /** What the role names resolve to on this node. */
   names(): Promise<readonly Name[]>
-  /** The other members. */
+  /** The state of the peer channel to each other member. */
   channels(): Promise<readonly Channel[]>
-  /** The last events of the node, the oldest first. */
+  /** The latest events of the node, oldest first. */
   events(options?: { since?: number; limit?: number }): Promise<readonly EventRecord[]>
+  /** Emits a user event to the whole cluster. */
   raise(name: string, payload?: Payload): Promise<void>
-  /** Answers as they come, then the end with who said nothing in time. */
+  /** Sends a query. Yields answers as they arrive, then a final record with the members that stayed silent. */
   ask(name: string, payload?: Payload, options?: AskOptions): AsyncIterable<HandlerAskRecord>
-  /** With the right `control` only. */
-  /** Who leads each role. */
+  /** The leader of each role. */
   leaders(): Promise<readonly Leader[]>
   /** Makes this node the leader of its role; the newest claim wins. */
   lead(): Promise<{ role: string; epoch: number }>
-  /** With the right `control` only: hides the service of this node, and stops its children some time later. */
+  /** Hides the service of this node, and stops its children after a delay. Needs the right `control`. */
   drain(): Promise<void>
-  /** With the right `control` only: takes a drained node into use again. */
+  /** Puts a drained node back into service. Needs the right `control`, as do the three child actions. */
   undrain(): Promise<void>
   restartChild(name: string): Promise<void>
   stopChild(name: string): Promise<void>
   startChild(name: string): Promise<void>
   /** The epochs of the gossip key. */
   keys(): Promise<Keys>
-  /** With the right `control` only: a new gossip key for the whole cluster. */
+  /** Replaces the gossip key in the whole cluster. Needs the right `control`. */
   rotateKeys(options?: { signal?: AbortSignal }): Promise<Keys>
-  /** What is there now, and then after each change; goes on when the node was away. */
+  /** Yields the current state, then the state after each change. Reconnects if the node is unavailable. */
   watch<W extends keyof Watchable>(what: W, options?: WatchOptions): AsyncIterable<Watchable[W]>
-  /** Changes and events from now on; after a reconnect without a gap, or with a `reset`. */
+  /** Changes and events from now on. After a reconnect it resumes without a gap, or yields a `reset`. */
   stream(options?: StreamOptions): AsyncIterable<StreamMessage>
   /** Ends all calls, watches and streams. */
   close(): void
 }
 
-/** A client of one node. Nothing happens until the first call. */
+/** Creates a client for one node. It connects at the first call. */
 export const connect = (options: ConnectOptions = {}): Serfnode => {
   const transport = createTransport(options)
   const closed = new AbortController()
-  // One listener a call: Node would take more than ten for a leak.
+  // Each call adds a listener, and Node warns about a leak beyond ten.
   setMaxListeners(0, closed.signal)
   const timeoutMs = options.timeoutMs ?? 10_000
-  const until = (signal?: AbortSignal): AbortSignal =>
+  const withCloseSignal = (signal?: AbortSignal): AbortSignal =>
     signal ? AbortSignal.any([closed.signal, signal]) : closed.signal
 
   const get = async <T>(path: string, call: Partial<TransportCall> = {}): Promise<T> => {
     const signal = call.signal ?? closed.signal
-    return read(path, await transport.text(path, { timeoutMs, ...call, signal }))
+    return parseJson(path, await transport.text(path, { timeoutMs, ...call, signal }))
   }
   const post = async (path: string, body?: object, ms = timeoutMs): Promise<void> => {
     const text = body === undefined ? {} : { body: JSON.stringify(body) }
     const signal = closed.signal
     await transport.text(path, { method: 'POST', ...text, timeoutMs: ms, signal })
   }
-  const control = (verb: string) => (name: string) =>
-    post(`/v1/children/${encodeURIComponent(name)}/${verb}`)
+  const childAction = (action: string) => (name: string) =>
+    post(`/v1/children/${encodeURIComponent(name)}/${action}`)
 
   async function* ask(
     name: string,
@@ -112,7 +112,7 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
   ): AsyncGenerator<HandlerAskRecord, void, undefined> {
     const body = {
       name,
-      ...shown(payload),
+      ...encodePayload(payload),
       ...(Object.keys(filter).length > 0 && { filter }),
       ...(ms !== undefined && { timeout_ms: ms }),
     }
@@ -121,53 +121,54 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
       method: 'POST',
       headers,
       body: JSON.stringify(body),
-      timeoutMs: ASK_MS,
-      signal: until(signal),
+      timeoutMs: QUERY_TIMEOUT_MS,
+      signal: withCloseSignal(signal),
     }
-    for await (const line of splitStream(transport.pieces('/v1/queries', call), '\n')) {
-      yield recordOf(read('/v1/queries', line))
+    for await (const line of splitStream(transport.chunks('/v1/queries', call), '\n')) {
+      yield toAskRecord(parseJson('/v1/queries', line))
     }
   }
 
   async function* watch<W extends keyof Watchable>(
     what: W,
-    { role, signal: given }: WatchOptions = {},
+    { role, signal: callerSignal }: WatchOptions = {},
   ): AsyncGenerator<Watchable[W], void, undefined> {
-    const signal = until(given)
+    const signal = withCloseSignal(callerSignal)
     const filter = role === undefined ? '' : `&role=${encodeURIComponent(role)}`
     let index = 'none'
-    const once = async function* (): AsyncGenerator<Watchable[W]> {
-      const path = `/v1/${what}?watch=${index}&wait=${WAIT_MS}ms${filter}`
-      const found = await get<Watchable[W]>(path, { timeoutMs: WAIT_MS + timeoutMs, signal })
-      const isNews = found.index !== index
-      index = found.index
-      if (isNews) yield found
+    const poll = async function* (): AsyncGenerator<Watchable[W]> {
+      const path = `/v1/${what}?watch=${index}&wait=${WATCH_WAIT_MS}ms${filter}`
+      const state = await get<Watchable[W]>(path, { timeoutMs: WATCH_WAIT_MS + timeoutMs, signal })
+      const hasChanged = state.index !== index
+      index = state.index
+      if (hasChanged) yield state
     }
-    for await (const found of withReconnect(() => forever(once, signal), signal)) yield found
+    for await (const state of withReconnect(() => repeat(poll, signal), signal)) yield state
   }
 
   async function* stream({
     topics,
     after,
-    signal: given,
+    signal: callerSignal,
   }: StreamOptions = {}): AsyncGenerator<StreamMessage, void, undefined> {
-    const signal = until(given)
-    let last = after
+    const signal = withCloseSignal(callerSignal)
+    let lastId = after
     const path = topics
       ? `/v1/stream?topics=${[...new Set(topics)].sort().join(',')}`
       : '/v1/stream'
-    const once = async function* (): AsyncGenerator<StreamMessage> {
-      const headers: Record<string, string> = last === undefined ? {} : { 'last-event-id': last }
-      const pieces = transport.pieces(path, { headers, timeoutMs: SILENCE_MS, signal })
-      for await (const block of splitStream(pieces, '\n\n')) {
+    const readStream = async function* (): AsyncGenerator<StreamMessage> {
+      const headers: Record<string, string> =
+        lastId === undefined ? {} : { 'last-event-id': lastId }
+      const chunks = transport.chunks(path, { headers, timeoutMs: STREAM_IDLE_TIMEOUT_MS, signal })
+      for await (const block of splitStream(chunks, '\n\n')) {
         const message = parseServerSentEvent(block)
         if (!message) continue
-        last = message.id
-        const shown = messageOf(message)
-        if (shown) yield shown
+        lastId = message.id
+        const streamMessage = toStreamMessage(message)
+        if (streamMessage) yield streamMessage
       }
     }
-    yield* withReconnect(once, signal)
+    yield* withReconnect(readStream, signal)
   }
 
   return {
@@ -180,8 +181,8 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
     children: async () => (await get<Watchable['children']>('/v1/children')).children,
     leaders: async () => (await get<{ leaders: Leader[] }>('/v1/leaders')).leaders,
     lead: () => get('/v1/lead', { method: 'POST', timeoutMs }),
-    drain: () => post('/v1/drain', undefined, DRAIN_MS),
-    undrain: () => post('/v1/undrain', undefined, DRAIN_MS),
+    drain: () => post('/v1/drain', undefined, DRAIN_TIMEOUT_MS),
+    undrain: () => post('/v1/undrain', undefined, DRAIN_TIMEOUT_MS),
     names: async () => (await get<{ names: Name[] }>('/v1/names')).names,
     channels: async () => (await get<{ channels: Channel[] }>('/v1/channels')).channels,
     events: async ({ since, limit } = {}) => {
@@ -190,14 +191,18 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
       if (limit !== undefined) query.set('limit', `${limit}`)
       return (await get<{ events: EventRecord[] }>(`/v1/events?${query}`)).events
     },
-    raise: (name, payload) => post('/v1/events', { name, ...shown(payload) }),
+    raise: (name, payload) => post('/v1/events', { name, ...encodePayload(payload) }),
     ask,
-    restartChild: control('restart'),
-    stopChild: control('stop'),
-    startChild: control('start'),
+    restartChild: childAction('restart'),
+    stopChild: childAction('stop'),
+    startChild: childAction('start'),
     keys: () => get('/v1/keys'),
     rotateKeys: ({ signal } = {}) =>
-      get('/v1/keys/rotate', { method: 'POST', timeoutMs: ROTATE_MS, signal: until(signal) }),
+      get('/v1/keys/rotate', {
+        method: 'POST',
+        timeoutMs: ROTATE_TIMEOUT_MS,
+        signal: withCloseSignal(signal),
+      }),
     watch,
     stream,
     close: () => {
@@ -207,43 +212,44 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
   }
 }
 
-/** One answer after another, without a pause in between. */
-async function* forever<T>(
-  once: () => AsyncIterable<T>,
+/** Repeats a long poll without pausing in between. */
+async function* repeat<T>(
+  poll: () => AsyncIterable<T>,
   signal: AbortSignal,
 ): AsyncGenerator<T, void, undefined> {
-  while (!signal.aborted) yield* once()
+  while (!signal.aborted) yield* poll()
 }
 
-/** Something else may listen where the API is looked for. */
-const read = <T>(path: string, text: string): T => {
+/** Another program may be listening at the API's address. */
+const parseJson = <T>(path: string, text: string): T => {
   try {
     return JSON.parse(text)
   } catch (cause) {
-    throw new ApiError(`${path}: the answer is not JSON`, { status: 200, code: 'unknown', cause })
+    throw new ApiError(`${path}: the response is not JSON`, { status: 200, code: 'unknown', cause })
   }
 }
 
-const shown = (payload: Payload | undefined): object => {
+const encodePayload = (payload: Payload | undefined): object => {
   if (payload === undefined) return {}
   if (!(payload instanceof Uint8Array)) return { payload }
   return { payload_base64: Buffer.from(payload).toString('base64') }
 }
 
-type SentRecord =
+type WireQueryRecord =
   | { type: 'answer'; id: string; name: string; payload?: string; payload_base64?: string }
   | Extract<HandlerAskRecord, { type: 'end' }>
   | { type: 'error'; error: { detail: string; status: number; code: string } }
 
-const recordOf = (sent: SentRecord): HandlerAskRecord => {
-  if (sent.type === 'end') return sent
-  if (sent.type === 'error') throw new ApiError(`/v1/queries: ${sent.error.detail}`, sent.error)
-  const { type, id, name, payload, payload_base64 = '' } = sent
+const toAskRecord = (record: WireQueryRecord): HandlerAskRecord => {
+  if (record.type === 'end') return record
+  if (record.type === 'error')
+    throw new ApiError(`/v1/queries: ${record.error.detail}`, record.error)
+  const { type, id, name, payload, payload_base64 = '' } = record
   const bytes = payload === undefined ? Buffer.from(payload_base64, 'base64') : Buffer.from(payload)
   return { type, id, name, payload: bytes, text: payload ?? bytes.toString() }
 }
 
-const messageOf = ({
+const toStreamMessage = ({
   event,
   id,
   data,
@@ -252,14 +258,14 @@ const messageOf = ({
   id: string
   data: string
 }): StreamMessage | undefined => {
-  const read = JSON.parse(data)
+  const parsed = JSON.parse(data)
   switch (event) {
     case 'catalog':
-      return { type: 'catalog', id, stale: read.stale, changes: read.changes }
+      return { type: 'catalog', id, stale: parsed.stale, changes: parsed.changes }
     case 'event':
-      return { type: 'event', id, event: read }
+      return { type: 'event', id, event: parsed }
     case 'reset':
-      return { type: 'reset', id, topic: read.topic }
+      return { type: 'reset', id, topic: parsed.topic }
     default:
       return undefined
   }

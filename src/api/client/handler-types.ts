@@ -2,7 +2,7 @@
 export type HandlerMember = {
   /** Serf's member name. */
   readonly id: string
-  /** The name people see. */
+  /** The display name. */
   readonly name: string
   readonly role: string
   readonly addr: string
@@ -11,7 +11,7 @@ export type HandlerMember = {
   readonly tags: Readonly<Record<string, string>>
 }
 
-/** What a live member serves; everything in `ports` is reachable at `service_ip`. */
+/** The service of a live member. Everything in `ports` is reachable at `service_ip`. */
 export type HandlerService = {
   readonly id: string
   readonly name: string
@@ -21,18 +21,18 @@ export type HandlerService = {
   readonly serf_port: string
   readonly service_ip: string
   readonly service_port: string
-  /** Start of the node in unix seconds. */
+  /** The start time of the node, in Unix seconds. */
   readonly timestamp: string
 }
 
-/** All that this node knows of the cluster at one moment. */
+/** A snapshot of everything that this node knows about the cluster. */
 export type HandlerCatalog = {
   readonly version: number
   /** The member name of this node. */
   readonly self: string
   readonly members: readonly HandlerMember[]
   readonly services: readonly HandlerService[]
-  /** Serf does not answer: this is what was known last. */
+  /** Serf is not responding, and this is the last known state. */
   readonly stale: boolean
 }
 
@@ -46,12 +46,12 @@ export type HandlerChild = {
   readonly last_reason?: string
 }
 
-type Heard = {
+type HandlerEventBase = {
   /** The same on every node for user events and queries. */
   readonly id: string
-  /** When it was heard, ISO 8601. */
+  /** When the node received it, in ISO 8601. */
   readonly time: string
-  /** Aborts when the handler's time is over; nobody waits for it any longer. */
+  /** Aborts when the handler times out; its result is ignored after that. */
   readonly signal: AbortSignal
 }
 
@@ -62,34 +62,34 @@ export type MemberEventName =
   | 'member-update'
   | 'member-reap'
 
-/** Members that joined, left, failed, changed or were forgotten. */
-export type HandlerMemberEvent = Heard & {
+/** Members that joined, left, failed, changed or were reaped. */
+export type HandlerMemberEvent = HandlerEventBase & {
   readonly type: MemberEventName
   readonly members: readonly HandlerMember[]
 }
 
-type Carried = Heard & {
+type HandlerPayloadEvent = HandlerEventBase & {
   readonly name: string
   /** Serf's logical clock. */
   readonly ltime: number
   readonly payload: Uint8Array
   /** The payload as text. */
   readonly text: string
-  /** The payload as JSON. Throws SyntaxError when it is none. */
+  /** The payload parsed as JSON. Throws SyntaxError if it is not JSON. */
   json(): unknown
 }
 
-/** An event that somebody raised. */
-export type HandlerUserEvent = Carried & { readonly type: 'user' }
+/** An event that a user or program emitted. */
+export type HandlerUserEvent = HandlerPayloadEvent & { readonly type: 'user' }
 
-/** A question; what the handler returns is the answer. */
-export type HandlerQuery = Carried & { readonly type: 'query' }
+/** A query. The handler's return value is the answer. */
+export type HandlerQuery = HandlerPayloadEvent & { readonly type: 'query' }
 
-/** `start`: the node is up and its children run; `stop`: the node stops. */
-export type HandlerLifeEvent = Heard & { readonly type: 'start' | 'stop' }
+/** `start`: the node is up and its children are running. `stop`: the node is stopping. */
+export type HandlerLifeEvent = HandlerEventBase & { readonly type: 'start' | 'stop' }
 
-/** `split`: this node misses these members; `healed`: it misses nobody any more, these are back. */
-export type HandlerSplitEvent = Heard & {
+/** `split`: these members are missing. `healed`: these members are back, and none is missing any more. */
+export type HandlerSplitEvent = HandlerEventBase & {
   readonly type: 'split' | 'healed'
   readonly members: readonly HandlerMember[]
 }
@@ -101,17 +101,17 @@ export type HandlerEvent =
   | HandlerLifeEvent
   | HandlerSplitEvent
 
-/** Who is asked: all live members that every given filter fits. */
+/** Selects the live members to query. A member must match every given filter. */
 export type HandlerAskOptions = {
-  /** Member names or the names people see. */
+  /** Member names or display names. */
   nodes?: readonly string[]
   role?: string
-  /** Tag to the exact value. */
+  /** Exact values, by tag. */
   tags?: Readonly<Record<string, string>>
   timeoutMs?: number
 }
 
-/** An answer, then the end with who said nothing in time. */
+/** An answer, or the final record, which lists the members that did not answer in time. */
 export type HandlerAskRecord =
   | {
       readonly type: 'answer'
@@ -127,18 +127,18 @@ export type HandlerAskRecord =
       readonly silent: readonly { readonly id: string; readonly name: string }[]
     }
 
-/** Text and bytes go as they are, anything else as its JSON. */
+/** Strings and bytes are sent as they are, anything else as JSON. */
 export type Payload = string | Uint8Array | number | boolean | object | null
 
-/** This node, for the code of a handler. Every call rejects with an Error that says why. */
+/** The node, as a handler sees it. A failed call rejects with an Error that gives the reason. */
 export type HandlerNode = {
-  /** Serf's member name, the name people see, and the role. */
+  /** Serf's member name, the display name, and the role. */
   readonly self: { readonly id: string; readonly name: string; readonly role: string }
-  /** The catalog as it is now; it is only sent again when it has changed. */
+  /** The current catalog. It is transferred again only if it has changed. */
   catalog(): Promise<HandlerCatalog>
-  /** Raises a user event. Rejects over Serf's size and the node's rate. */
+  /** Emits a user event. Rejects if it exceeds Serf's size limit or the node's rate limit. */
   raise(name: string, payload?: Payload): Promise<void>
-  /** Asks the members; answers as they come, then the end. */
+  /** Queries the members. Yields answers as they arrive, then a final record. */
   ask(name: string, payload?: Payload, options?: HandlerAskOptions): AsyncIterable<HandlerAskRecord>
   children(): Promise<readonly HandlerChild[]>
   restartChild(name: string): Promise<void>
@@ -146,11 +146,11 @@ export type HandlerNode = {
   lead(): Promise<{ readonly role: string; readonly epoch: number }>
 }
 
-/** What a query is answered with: text, bytes, or anything else as JSON; nothing is no answer. */
+/** The answer to a query: a string, bytes, or any other value as JSON. Undefined means no answer. */
 export type Answer = Payload | undefined
 
-/** May be async. What comes back counts for queries only, as `Answer`. */
-type Hears<Event> = (event: Event, node: HandlerNode) => unknown
+/** May be async. The return value matters only for queries, as their `Answer`. */
+type HandlerFunction<Event> = (event: Event, node: HandlerNode) => unknown
 
 type MemberHandlers = {
   [Name in
@@ -159,25 +159,25 @@ type MemberHandlers = {
     | 'leave'
     | 'fail'
     | 'update'
-    | 'reap']?: Hears<HandlerMemberEvent>
+    | 'reap']?: HandlerFunction<HandlerMemberEvent>
 }
 
 /**
  * A handler module: `export default { 'user:deploy'(event, node) { ... } } satisfies Handlers`.
- * Of several keys that fit an event the most special one hears it.
+ * If several keys match an event, the most specific one handles it.
  */
 export type Handlers = MemberHandlers & {
-  [key: `user:${string}`]: Hears<HandlerUserEvent>
-  [key: `query:${string}`]: Hears<HandlerQuery>
+  [key: `user:${string}`]: HandlerFunction<HandlerUserEvent>
+  [key: `query:${string}`]: HandlerFunction<HandlerQuery>
   /** Every user event, every query. */
-  user?: Hears<HandlerUserEvent>
-  query?: Hears<HandlerQuery>
-  /** Changes of children's states, of all nodes. */
-  supervisor?: Hears<HandlerUserEvent>
-  start?: Hears<HandlerLifeEvent>
-  stop?: Hears<HandlerLifeEvent>
-  split?: Hears<HandlerSplitEvent>
-  healed?: Hears<HandlerSplitEvent>
-  /** Everything. */
-  '*'?: Hears<HandlerEvent>
+  user?: HandlerFunction<HandlerUserEvent>
+  query?: HandlerFunction<HandlerQuery>
+  /** State changes of children, on all nodes. */
+  supervisor?: HandlerFunction<HandlerUserEvent>
+  start?: HandlerFunction<HandlerLifeEvent>
+  stop?: HandlerFunction<HandlerLifeEvent>
+  split?: HandlerFunction<HandlerSplitEvent>
+  healed?: HandlerFunction<HandlerSplitEvent>
+  /** Every event. */
+  '*'?: HandlerFunction<HandlerEvent>
 }

@@ -1,4 +1,4 @@
-/** What `import ... from 'serfnode'` gives to other people's programs. */
+// The public API of `import ... from 'serfnode'`. This folder imports only Node's built-in modules.
 export { ApiError } from './api-error.ts'
 export type * from './api-types.ts'
 export { connect, type Serfnode, type WatchOptions } from './connect.ts'

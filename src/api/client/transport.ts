@@ -7,23 +7,23 @@ export type TransportCall = {
   method?: 'GET' | 'POST'
   headers?: Record<string, string>
   body?: string
-  /** How long the answer may take to begin, and silence in it to last. */
+  /** The longest wait for the response to start, and for each chunk of it. */
   timeoutMs: number
   signal: AbortSignal
 }
 
-export type Transport = {
-  /** The answer's text; rejects with ApiError unless it is a 2xx. */
+type Transport = {
+  /** The response body. Rejects with ApiError unless the status is 2xx. */
   text(path: string, call: TransportCall): Promise<string>
-  /** The answer as it comes. */
-  pieces(path: string, call: TransportCall): AsyncGenerator<string, void, undefined>
+  /** The response body as it arrives. */
+  chunks(path: string, call: TransportCall): AsyncGenerator<string, void, undefined>
   close(): void
 }
 
 const DEFAULT_URL = 'http://127.0.0.1:7380'
-const MOST_CHARS = 64 * 1024 * 1024
+const MAX_RESPONSE_CHARS = 64 * 1024 * 1024
 
-/** Calls over HTTP, by a unix socket or an address; connections are kept and used again. */
+/** HTTP over a unix socket or TCP, with keep-alive connections. */
 export const createTransport = (options: ConnectOptions): Transport => {
   const url = new URL(
     options.socketPath === undefined ? (options.baseUrl ?? DEFAULT_URL) : 'http://localhost',
@@ -32,15 +32,15 @@ export const createTransport = (options: ConnectOptions): Transport => {
   if (!isTls && url.protocol !== 'http:')
     throw new TypeError(`connect: ${url.protocol} is not HTTP`)
   const agent = isTls ? new TlsAgent({ keepAlive: true }) : new Agent({ keepAlive: true })
-  const ask = isTls ? tlsRequest : request
-  const place: RequestOptions =
+  const sendRequest = isTls ? tlsRequest : request
+  const target: RequestOptions =
     options.socketPath === undefined
       ? { hostname: url.hostname.replace(/^\[|\]$/g, ''), port: url.port }
       : { socketPath: options.socketPath }
   const bearer = options.token === undefined ? {} : { authorization: `Bearer ${options.token}` }
   const prefix = url.pathname.replace(/\/$/, '')
   const { node } = options
-  const pathOf = (path: string): string =>
+  const resolvePath = (path: string): string =>
     prefix + (node === undefined ? path : `/v1/nodes/${encodeURIComponent(node)}${path.slice(3)}`)
 
   const open = (path: string, call: TransportCall): Promise<IncomingMessage> =>
@@ -48,73 +48,73 @@ export const createTransport = (options: ConnectOptions): Transport => {
       const { method = 'GET', headers, body, timeoutMs, signal } = call
       const type = body === undefined ? {} : { 'content-type': 'application/json' }
       const length = body === undefined ? {} : { 'content-length': `${Buffer.byteLength(body)}` }
-      let answer: IncomingMessage | undefined
-      const asked = ask(
+      let response: IncomingMessage | undefined
+      const outgoing = sendRequest(
         {
-          ...place,
+          ...target,
           agent,
           method,
-          path: pathOf(path),
+          path: resolvePath(path),
           timeout: timeoutMs,
           signal,
           headers: { accept: 'application/json', ...type, ...length, ...bearer, ...headers },
         },
-        (begun) => {
-          answer = begun
-          resolve(begun)
+        (incoming) => {
+          response = incoming
+          resolve(incoming)
         },
       )
-      // An answer that has begun would only tell that its connection is gone.
-      asked.on('timeout', () => (answer ?? asked).destroy(timedOut(path, timeoutMs)))
-      asked.on('error', (error) => reject(failureOf(path, error, signal)))
-      asked.end(body)
+      // Once the response has started, destroying the request would report only a closed connection.
+      outgoing.on('timeout', () => (response ?? outgoing).destroy(timeoutError(path, timeoutMs)))
+      outgoing.on('error', (error) => reject(toCallError(path, error, signal)))
+      outgoing.end(body)
     })
 
-  async function* pieces(
+  async function* chunks(
     path: string,
     call: TransportCall,
   ): AsyncGenerator<string, void, undefined> {
-    const answer = await open(path, call)
-    answer.setEncoding('utf8')
-    const { statusCode: status = 0 } = answer
+    const response = await open(path, call)
+    response.setEncoding('utf8')
+    const { statusCode: status = 0 } = response
     try {
-      if (status >= 200 && status < 300) yield* answer as AsyncIterable<string>
-      else throw problemOf(path, status, await gather(answer))
+      if (status >= 200 && status < 300) yield* response as AsyncIterable<string>
+      else throw parseProblem(path, status, await readAll(response))
     } catch (error) {
-      throw failureOf(path, error, call.signal)
+      throw toCallError(path, error, call.signal)
     } finally {
-      if (!answer.complete) answer.destroy()
+      if (!response.complete) response.destroy()
     }
   }
 
   return {
-    pieces,
-    text: (path, call) => gather(pieces(path, call)),
+    chunks,
+    text: (path, call) => readAll(chunks(path, call)),
     close: () => agent.destroy(),
   }
 }
 
-const gather = async (pieces: AsyncIterable<string>): Promise<string> => {
+const readAll = async (chunks: AsyncIterable<string>): Promise<string> => {
   let text = ''
-  for await (const piece of pieces) {
-    text += piece
-    if (text.length > MOST_CHARS) throw new Error('the answer is too large')
+  for await (const chunk of chunks) {
+    text += chunk
+    if (text.length > MAX_RESPONSE_CHARS) throw new Error('the response is too large')
   }
   return text
 }
 
-const timedOut = (path: string, ms: number): ApiError =>
+const timeoutError = (path: string, ms: number): ApiError =>
   new ApiError(`${path}: no answer within ${ms} ms`, { status: 0, code: 'timeout' })
 
-/** An abort keeps its reason; everything else is an ApiError. */
-const failureOf = (path: string, error: unknown, signal: AbortSignal): unknown => {
+/** An abort keeps its reason. Everything else becomes an ApiError. */
+const toCallError = (path: string, error: unknown, signal: AbortSignal): unknown => {
   if (signal.aborted) return signal.reason
   if (error instanceof ApiError) return error
   const message = `${path}: ${error instanceof Error ? error.message || error.name : error}`
   return new ApiError(message, { status: 0, code: 'unreachable', cause: error })
 }
 
-const problemOf = (path: string, status: number, text: string): ApiError => {
+const parseProblem = (path: string, status: number, text: string): ApiError => {
   try {
     const { detail, code } = JSON.parse(text)
     return new ApiError(`${path}: ${detail}`, { status, code: String(code) })

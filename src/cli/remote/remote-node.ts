@@ -57,7 +57,7 @@ export const openRemoteNode = (
     lines: async function* (path) {
       const call = { timeoutMs: IDLE_TIMEOUT_MS, signal }
       try {
-        yield* splitStream(transport.pieces(`/v1${path}`, call), '\n')
+        yield* splitStream(transport.chunks(`/v1${path}`, call), '\n')
       } catch (error) {
         throw asCliError(error, node)
       }
