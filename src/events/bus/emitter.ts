@@ -10,87 +10,83 @@ import { EVENT_BURST, EVENTS_PER_SECOND, type RateLimiter } from './rate-limiter
 import type { EmitEvent } from './types.ts'
 
 export type EmitterOptions = {
-  /** Serf's connection for commands; throws when there is none. */
+  /** Serf's command connection; throws if there is none. */
   serf(): { event(name: string, payload: Uint8Array): Promise<void> }
   rate: Pick<RateLimiter, 'take'>
-  raised: PendingEvents
-  /** Where large payloads are kept for the others to fetch. */
+  pending: PendingEvents
+  /** Without it, payloads above gossip's limit are rejected. */
   large?: LargePayloadOptions | undefined
 }
 
 export type LargePayloadOptions = {
-  bodies: Pick<PayloadStore, 'offer'>
+  store: Pick<PayloadStore, 'offer'>
   /** The member id of this node. */
   self: string
-  /** Whether others can come for them. */
+  /** Whether other nodes can fetch payloads from this one. */
   isReady(): boolean
 }
 
-/** What was raised here and has not come back from Serf yet. */
 export type PendingEvents = ReturnType<typeof createPendingEvents>
 
-/** Serf gives an event that we raise back within milliseconds; later it was lost. */
-const COMES_BACK_MS = 10_000
+/** Serf echoes a local event within milliseconds. After this long it counts as lost. */
+const ECHO_TIMEOUT_MS = 10_000
 
-/** Remembers what this node raises, so that it is known again when Serf gives it back. */
+/** Tracks the events that this node has emitted, to recognize them when Serf echoes them. */
 export const createPendingEvents = (now: () => number) => {
-  const waiting = new Map<string, { since: number; via: string | undefined }[]>()
-  const drop = (hash: string, test: (at: number) => boolean): void => {
-    const rest = (waiting.get(hash) ?? []).filter(({ since }, at) => !test(at) && isFresh(since))
-    if (rest.length > 0) waiting.set(hash, rest)
-    else waiting.delete(hash)
+  const byHash = new Map<string, { since: number; via: string | undefined }[]>()
+  const prune = (hash: string, shouldDrop: (i: number) => boolean): void => {
+    const rest = (byHash.get(hash) ?? []).filter(({ since }, i) => !shouldDrop(i) && isFresh(since))
+    if (rest.length > 0) byHash.set(hash, rest)
+    else byHash.delete(hash)
   }
-  const isFresh = (since: number): boolean => now() - since < COMES_BACK_MS
+  const isFresh = (since: number): boolean => now() - since < ECHO_TIMEOUT_MS
   return {
     add: (hash: string, via: string | undefined): void => {
-      for (const other of [...waiting.keys()]) drop(other, () => false)
-      waiting.set(hash, [...(waiting.get(hash) ?? []), { since: now(), via }])
+      for (const other of [...byHash.keys()]) prune(other, () => false)
+      byHash.set(hash, [...(byHash.get(hash) ?? []), { since: now(), via }])
     },
-    /** Takes the oldest one with this content away; undefined when there is none. */
+    /** Removes and returns the oldest pending event with this hash, if any. */
     take: (hash: string): { via: string | undefined } | undefined => {
-      drop(hash, () => false)
-      const first = waiting.get(hash)?.[0]
-      drop(hash, (at) => at === 0)
+      prune(hash, () => false)
+      const first = byHash.get(hash)?.[0]
+      prune(hash, (i) => i === 0)
       return first
     },
   }
 }
 
-/** Raises user events within the limits of Serf, which itself drops without a word. */
+/** Emits user events, and rejects those beyond Serf's limits, which Serf would drop silently. */
 export const createEmitter =
-  ({ serf, rate, raised, large }: EmitterOptions): EmitEvent =>
+  ({ serf, rate, pending, large }: EmitterOptions): EmitEvent =>
   async (name, payload, { origin } = {}) => {
     const isLarge = payload.length > maxPayloadBytes(name) && large?.isReady() === true
-    checkEvent(name, isLarge ? NOTHING : payload)
-    if (isLarge) checkLarge(name, payload)
+    checkEvent(name, isLarge ? EMPTY_PAYLOAD : payload)
+    if (isLarge) checkLargeSize(name, payload)
     if (hasReferencePrefix(payload)) {
-      throw new EventError(
-        'payload',
-        `event ${name}: the payload begins with bytes that are reserved`,
-      )
+      throw new EventError('payload', `event ${name}: the payload begins with reserved bytes`)
     }
     const connection = serf()
     const waitMs = rate.take()
     if (waitMs > 0) {
       const limits = `${EVENTS_PER_SECOND} events a second, ${EVENT_BURST} at once`
-      throw tooMany(name, `a node can send ${limits}`, waitMs)
+      throw rateError(name, `a node can send ${limits}`, waitMs)
     }
-    const sent = isLarge ? keep(name, payload, large) : payload
+    const sent = isLarge ? storeLargePayload(name, payload, large) : payload
     const hash = contentHash(name, sent)
-    // Before it is sent: Serf may give it back before it says that it has taken it.
-    raised.add(hash, origin)
+    // Record it before sending: Serf may echo the event before it acknowledges the command.
+    pending.add(hash, origin)
     try {
       await connection.event(name, sent)
     } catch (error) {
-      raised.take(hash)
+      pending.take(hash)
       throw error
     }
   }
 
-const NOTHING = new Uint8Array(0)
+const EMPTY_PAYLOAD = new Uint8Array(0)
 
-const tooMany = (name: string, why: string, waitMs: number): EventError =>
-  new EventError('rate', `event ${name}: ${why}; try again in ${waitMs} ms`, {
+const rateError = (name: string, reason: string, waitMs: number): EventError =>
+  new EventError('rate', `event ${name}: ${reason}; try again in ${waitMs} ms`, {
     retryable: true,
     facts: {
       retry_after_ms: waitMs,
@@ -99,7 +95,7 @@ const tooMany = (name: string, why: string, waitMs: number): EventError =>
     },
   })
 
-const checkLarge = (name: string, { length }: Uint8Array): void => {
+const checkLargeSize = (name: string, { length }: Uint8Array): void => {
   if (length <= MAX_LARGE_PAYLOAD_BYTES) return
   const message = `event ${name}: the payload has ${length} bytes, at most ${MAX_LARGE_PAYLOAD_BYTES} are possible`
   throw new EventError('payload-size', message, {
@@ -107,20 +103,20 @@ const checkLarge = (name: string, { length }: Uint8Array): void => {
   })
 }
 
-/** Keeps a large payload, and gives what stands in for it. */
-const keep = (
+/** Stores a large payload, and returns the reference that is gossiped in its place. */
+const storeLargePayload = (
   name: string,
   payload: Uint8Array,
-  { bodies, self }: LargePayloadOptions,
+  { store, self }: LargePayloadOptions,
 ): Uint8Array => {
   let waitMs: number
   try {
-    waitMs = bodies.offer(payload)
+    waitMs = store.offer(payload)
   } catch (cause) {
-    const message = `event ${name}: its payload cannot be kept`
+    const message = `event ${name}: could not save its payload`
     throw new EventError('disk', message, { retryable: true, cause })
   }
   if (waitMs > 0)
-    throw tooMany(name, 'other nodes are still fetching earlier large payloads', waitMs)
+    throw rateError(name, 'other nodes are still fetching earlier large payloads', waitMs)
   return encodeReference({ digest: payloadDigest(payload), bytes: payload.length, origin: self })
 }

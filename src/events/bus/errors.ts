@@ -1,14 +1,14 @@
 import { SerfnodeError } from '../../lib/errors.ts'
 
 /**
- * - `name`, `payload-size`: what Serf would take and then drop, or refuse
- * - `payload`: one that begins as only our own stand-ins for large ones do
- * - `disk`: a large payload cannot be kept for the others to fetch
- * - `rate`: more events than this node may raise; `facts.retry_after_ms` says when the next one may
- * - `filter`: a filter that fits nothing, or everything by mistake
- * - `no-member`: nobody alive has the name that was asked for
- * - `timeout`: not a time that a query can last; or a large payload did not come in time
- * - `lost`: serf went away while it asked; or a large payload has had to make room
+ * - `name`, `payload-size`: Serf would refuse the event, or accept it and then drop it
+ * - `payload`: it begins with the prefix that is reserved for references to large payloads
+ * - `disk`: a large payload could not be saved for other nodes to fetch
+ * - `rate`: too many events; `facts.retry_after_ms` says when the next one is allowed
+ * - `filter`: the filter is invalid, such as an empty one
+ * - `no-member`: no live member has the requested name
+ * - `timeout`: the query's timeout is invalid, or a large payload did not arrive in time
+ * - `lost`: the connection to Serf closed during a query, or a large payload was evicted
  */
 export type EventErrorCode =
   | 'name'

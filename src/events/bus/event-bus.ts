@@ -1,3 +1,9 @@
+/*
+ * A node's events and queries. Outgoing events pass `emitter.ts` on their way to Serf. Incoming ones
+ * pass `receiver.ts`, which deduplicates them, records them in the history and dispatches them to
+ * the handlers. This module only wires the parts together.
+ */
+
 import type { Member } from '../../cluster/catalog/member.ts'
 import type { CatalogSnapshot } from '../../cluster/catalog/snapshot.ts'
 import type { Logger } from '../../lib/log.ts'
@@ -26,31 +32,31 @@ import type {
   RunQuery,
 } from './types.ts'
 
-/** What events need of Serf. */
+/** The part of the Serf client that the bus uses. */
 export type EventBusSerf = QuerySerf & { event(name: string, payload: Uint8Array): Promise<void> }
 
 export type EventBusOptions = {
-  /** The member name and the human one. */
+  /** The member id and the node name. */
   self: { id: string; name: string }
-  /** Where the history lives, as long as the node. */
+  /** The history's file, which outlives restarts of the agent. */
   path: string
   isAgentRestart: boolean
-  /** The connection for commands; throws when serf does not run. */
+  /** Serf's command connection; throws if Serf is not running. */
   serf(): EventBusSerf
   respond(serfId: number, payload: Uint8Array): Promise<void>
-  /** Whether the present serf had joined when an event of this Lamport time was brought. */
+  /** Whether the current Serf process had joined when the event with this Lamport time arrived. */
   isSettled(ltime: number): boolean
-  /** Whether a member may bring events of long ago even so; undefined: certainly not. */
+  /** Whether a member may still replay old events; undefined if certainly not. */
   mayReplayOldEvents?(): Promise<boolean> | undefined
   catalog: { snapshot(): CatalogSnapshot; changes(signal: AbortSignal): AsyncIterable<unknown> }
   own(): LocalNodeInfo
   handlers: EventHandlers
-  /** How payloads above gossip's limit go from node to node; absent: they do not. */
+  /** The transport for payloads above gossip's limit. Without it they are rejected. */
   large?: {
-    /** Where they are kept; a folder of its own. */
+    /** A dedicated folder for the payloads. */
     dir: string
     get: PayloadFetcherOptions['get']
-    /** Whether others can fetch from this node. */
+    /** Whether other nodes can fetch payloads from this one. */
     isReady(): boolean
   }
   log: Logger
@@ -58,51 +64,50 @@ export type EventBusOptions = {
   now?: () => number
 }
 
-/** Events and queries of one node, with their history. */
+/** `raise` and `ask` are named as in the public client and handler APIs. */
 export type EventBus = {
   raise: EmitEvent
   ask: RunQuery
   history: EventHistory
-  /** The payload of a large event; undefined when it is not kept (any more). */
+  /** The payload of a large event; undefined if it is not stored, or was evicted. */
   body(digest: string): Buffer | undefined
-  /** What Serf's stream brings. */
+  /** Receives a message from Serf's stream. */
   message(message: SerfMessage): void
-  /** The children as they are now, for 2015's event `supervisor`. */
+  /** Takes the current state of the children, for the 2015 event `supervisor`. */
   children(children: readonly WatchedChild[]): void
-  /** The node is up and its children run; told once in its life. */
+  /** Publishes `start`, once in the node's life, when the node is up and its children run. */
   start(): void
-  /** The node stops. */
+  /** Publishes `stop`. */
   stop(): void
-  /** This node misses members, or misses nobody any more. */
+  /** Publishes that this node has lost members, or has them all back. */
   split(event: PartitionEvent): void
-  /** Waits until all that is known of the children is told, at most so long. */
+  /** Waits at most `ms` until all pending `supervisor` events are emitted. */
   settle(ms: number): Promise<void>
-  /** Notes what handled an event. */
-  onHandled(id: string, by: HandlerResult): void
-  /** Each runs until the signal aborts, and may be run again when it fails. */
+  /** Records a handler's result in the history. */
+  onHandled(id: string, result: HandlerResult): void
+  /** Background loops. Each runs until the signal aborts, and may be restarted if it fails. */
   parts: { members(): Promise<void>; supervisor(): Promise<void> }
 }
 
-/** Plugs the parts of events together. */
 export const createEventBus = (options: EventBusOptions): EventBus => {
   const { self, path, serf, catalog, handlers, log, signal } = options
   const clock = options.now ?? (() => performance.now())
   const history = createEventHistory({ path, log })
-  const raised = createPendingEvents(clock)
+  const pending = createPendingEvents(clock)
   const members = (): readonly Member[] => catalog.snapshot().members
   const { large } = options
-  const kept = large && { ...large, bodies: openPayloadStore({ dir: large.dir, log }) }
-  const fetch = kept && createPayloadFetcher({ ...kept, self: self.id, members, log, signal })
-  const incoming = createEventReceiver({
+  const storage = large && { ...large, store: openPayloadStore({ dir: large.dir, log }) }
+  const fetch = storage && createPayloadFetcher({ ...storage, self: self.id, members, log, signal })
+  const receiver = createEventReceiver({
     self: self.name,
     history,
-    raised,
+    pending,
     dispatch: handlers.dispatch,
-    large: kept && fetch && { bodies: kept.bodies, fetch },
+    large: storage && fetch && { store: storage.store, fetch },
     answer: (query, key) => answer(query, key),
-    alone: () => {
+    isAlone: () => {
       const { version, members } = catalog.snapshot()
-      // Before the first list nothing is known, which is not the same as nobody being there.
+      // Before the first member list nothing is known, which is not the same as being alone.
       return version > 0 && !members.some(({ id, status }) => id !== self.id && status === 'alive')
     },
     isSettled: options.isSettled,
@@ -114,8 +119,8 @@ export const createEventBus = (options: EventBusOptions): EventBus => {
     own: options.own,
     answer: handlers.answer,
     respond: options.respond,
-    note: incoming.noteQuery,
-    onHandled: history.handled,
+    recordQuery: receiver.recordQuery,
+    onHandled: history.addResult,
     log,
     signal,
     now: clock,
@@ -124,12 +129,12 @@ export const createEventBus = (options: EventBusOptions): EventBus => {
   const raise = createEmitter({
     serf,
     rate,
-    raised,
-    large: kept && { ...kept, self: self.id },
+    pending,
+    large: storage && { ...storage, self: self.id },
   })
   const supervisor = createSupervisorEvents({
     node: self.id,
-    raise: createEmitter({ serf, rate: { take: rate.takeInTurn }, raised }),
+    emit: createEmitter({ serf, rate: { take: rate.takeReserved }, pending }),
     records: history.since(0),
     isNewNode: !options.isAgentRestart,
     log,
@@ -139,20 +144,20 @@ export const createEventBus = (options: EventBusOptions): EventBus => {
     raise,
     ask: createQueryRunner({ self: self.id, serf, members }),
     history,
-    body: (digest) => kept?.bodies.get(digest),
-    message: incoming.message,
-    children: supervisor.show,
-    start: incoming.start,
-    stop: incoming.stop,
-    split: (event) => incoming.tell(event),
+    body: (digest) => storage?.store.get(digest),
+    message: receiver.message,
+    children: supervisor.update,
+    start: receiver.start,
+    stop: receiver.stop,
+    split: (event) => receiver.publish(event),
     settle: supervisor.settle,
-    onHandled: history.handled,
+    onHandled: history.addResult,
     parts: {
       members: () =>
         emitMemberEvents({
           catalog,
-          told: history.told,
-          tell: (event) => incoming.tell(event),
+          reportedMembers: history.reportedMembers,
+          publish: (event) => receiver.publish(event),
           signal,
         }),
       supervisor: supervisor.run,

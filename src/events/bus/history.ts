@@ -3,199 +3,198 @@ import { createFeed } from '../../lib/feed.ts'
 import type { Logger } from '../../lib/log.ts'
 import { toPayloadFields } from '../../lib/strings.ts'
 import { contentHash, eventId } from './event-id.ts'
-import type { JournalEntry } from './journal.ts'
-import { openJournal, readJournal } from './journal.ts'
+import { type JournalEntry, openJournal, readJournal } from './journal.ts'
 import type { EventHistory, EventRecord, HandlerResult, NodeEvent, RawEvent } from './types.ts'
 
-const EVENTS_KEPT = 1_000
-/** Of their JSON: strangers may send larger events than we do. */
-const BYTES_KEPT = 2 * 1024 * 1024
-/** Serf itself repeats events of the last 512 ticks of its clock, of which each may have several. */
-const IDS_KEPT = 4_096
-const HANDLERS_KEPT = 32
+const MAX_EVENTS = 1_000
+/** Measured as JSON. Plain Serf agents may send larger events than Serfnode does. */
+const MAX_BYTES = 2 * 1024 * 1024
+/** Serf replays the events of its last 512 clock ticks, and a tick may have several. */
+const MAX_SEEN_IDS = 4_096
+const MAX_RESULTS_PER_EVENT = 32
 
 export type EventHistoryOptions = {
-  /** Lives as long as the node; absent: in memory alone. */
+  /** The journal's file. Without it the history is kept in memory only. */
   path?: string
   log: Logger
   now?: () => number
 }
 
 export type WritableEventHistory = EventHistory & {
-  /** Numbers and notes what happened, before anybody acts on it. */
+  /** Numbers and records an event. Call it before anything acts on the event. */
   add<H extends RawEvent>(
-    happening: H,
-    by?: { origin?: string; via?: string },
+    raw: H,
+    source?: { origin?: string; via?: string },
   ): H & Pick<NodeEvent, 'id' | 'index' | 'time'>
-  /** Whether a user event or query of this id was added before. */
+  /** Whether a user event or query with this id was added before. */
   hasSeen(id: string): boolean
   hasStarted(): boolean
   /** The greatest Lamport time of a user event, 0 before the first. */
   newest(): number
-  /** Members as they were told last, by their ids. */
-  told(): ReadonlyMap<string, Member>
-  handled(id: string, by: HandlerResult): void
+  /** The members as the latest member events reported them, by id. */
+  reportedMembers(): ReadonlyMap<string, Member>
+  addResult(id: string, by: HandlerResult): void
   close(): void
 }
 
-type Kept = { record: EventRecord; bytes: number }
+type SizedRecord = { record: EventRecord; bytes: number }
 
-/** The last events of a node's life, also over restarts of its agent. */
+/** The node's most recent events, which survive restarts of its agent. */
 export const createEventHistory = ({
   path,
   log,
   now = Date.now,
 }: EventHistoryOptions): WritableEventHistory => {
-  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const feed = createFeed<'changed'>({ limit: 1, instead: 'changed' })
   const seen = new Set<string>()
   const members = new Map<string, Member>()
-  let kept: Kept[] = []
-  let keptBytes = 0
+  let records: SizedRecord[] = []
+  let totalBytes = 0
   let last = 0
   let started = false
   let newest = 0
 
-  const see = (id: string): void => {
+  const markSeen = (id: string): void => {
     seen.add(id)
-    if (seen.size <= IDS_KEPT) return
+    if (seen.size <= MAX_SEEN_IDS) return
     for (const oldest of seen) {
       seen.delete(oldest)
       return
     }
   }
-  const keep = (record: EventRecord): void => {
+  const append = (record: EventRecord): void => {
     const bytes = JSON.stringify(record).length
-    kept.push({ record, bytes })
-    keptBytes += bytes
+    records.push({ record, bytes })
+    totalBytes += bytes
     last = record.index
     if (record.type === 'start') started = true
     if (record.type === 'user') newest = Math.max(newest, record.ltime ?? 0)
-    if (record.type === 'user' || record.type === 'query') see(record.id)
+    if (record.type === 'user' || record.type === 'query') markSeen(record.id)
     trim()
   }
   const trim = (): void => {
-    let drop = 0
-    while (kept.length - drop > EVENTS_KEPT || (keptBytes > BYTES_KEPT && drop < kept.length - 1)) {
-      keptBytes -= kept[drop++]!.bytes
+    let dropCount = 0
+    while (
+      records.length - dropCount > MAX_EVENTS ||
+      (totalBytes > MAX_BYTES && dropCount < records.length - 1)
+    ) {
+      totalBytes -= records[dropCount++]!.bytes
     }
-    if (drop > 0) kept = kept.slice(drop)
+    if (dropCount > 0) records = records.slice(dropCount)
   }
-  const note = (
+  const attachResult = (
     id: string,
     index: number | undefined,
-    by: HandlerResult,
+    result: HandlerResult,
   ): EventRecord | undefined => {
-    const at = kept.findLastIndex(
+    const position = records.findLastIndex(
       ({ record }) => record.id === id && (index === undefined || record.index === index),
     )
-    const found = kept[at]
-    if (!found || found.record.handled.length >= HANDLERS_KEPT) return undefined
-    const record = { ...found.record, handled: [...found.record.handled, by] }
-    const more = JSON.stringify(by).length + 1
-    kept[at] = { record, bytes: found.bytes + more }
-    keptBytes += more
+    const entry = records[position]
+    if (!entry || entry.record.handled.length >= MAX_RESULTS_PER_EVENT) return undefined
+    const record = { ...entry.record, handled: [...entry.record.handled, result] }
+    const addedBytes = JSON.stringify(result).length + 1
+    records[position] = { record, bytes: entry.bytes + addedBytes }
+    totalBytes += addedBytes
     trim()
     return record
   }
-  const tell = (changed: readonly Member[] = [], gone: readonly string[] = []): void => {
+  const updateMembers = (changed: readonly Member[] = [], gone: readonly string[] = []): void => {
     for (const member of changed) members.set(member.id, member)
     for (const id of gone) members.delete(id)
   }
-  const recall = (entry: JournalEntry): void => {
-    if (entry.kind === 'handled') note(entry.id, entry.index, entry.handled)
+  const replay = (entry: JournalEntry): void => {
+    if (entry.kind === 'handled') attachResult(entry.id, entry.index, entry.handled)
     if (entry.kind === 'event') {
-      keep(entry.record)
-      tell(entry.members, entry.gone)
+      append(entry.record)
+      updateMembers(entry.members, entry.gone)
     }
     if (entry.kind === 'state') {
       last = entry.last
       started = entry.started
       newest = entry.newest
-      for (const id of entry.seen) see(id)
-      tell(entry.members)
+      for (const id of entry.seen) markSeen(id)
+      updateMembers(entry.members)
     }
   }
-  const whole = (): JournalEntry[] => {
-    const state = { last: kept[0] ? kept[0].record.index - 1 : last, started, newest }
+  const compacted = (): JournalEntry[] => {
+    const state = { last: records[0] ? records[0].record.index - 1 : last, started, newest }
     return [
       { kind: 'state', ...state, seen: [...seen], members: [...members.values()] },
-      ...kept.map(({ record }): JournalEntry => ({ kind: 'event', record })),
+      ...records.map(({ record }): JournalEntry => ({ kind: 'event', record })),
     ]
   }
-  if (path !== undefined) for (const entry of readJournal(path, log)) recall(entry)
-  const journal = path === undefined ? undefined : openJournal({ path, whole, log, now })
+  if (path !== undefined) for (const entry of readJournal(path, log)) replay(entry)
+  const journal = path === undefined ? undefined : openJournal({ path, compacted, log, now })
 
   return {
     get last() {
       return last
     },
-    since: (index, limit = EVENTS_KEPT) => {
-      // Indexes have no gaps, so the place is known.
-      const first = kept[0]?.record.index ?? 0
+    since: (index, limit = MAX_EVENTS) => {
+      // Indexes have no gaps, so the position can be computed.
+      const first = records[0]?.record.index ?? 0
       const from = Math.max(0, index + 1 - first)
-      return kept.slice(from, from + limit).map(({ record }) => record)
+      return records.slice(from, from + limit).map(({ record }) => record)
     },
     changes: (signal) => feed.read(signal),
-    add: (happening, by) => {
+    add: (raw, source) => {
       const index = last + 1
       const event = {
-        ...happening,
-        id: idOf(happening, index),
+        ...raw,
+        id: toEventId(raw, index),
         index,
         time: new Date(now()).toISOString(),
       }
-      const record = toEventRecord(event, by)
-      keep(record)
-      const news = memberNews(happening)
-      tell(news.members, news.gone)
-      journal?.append({ kind: 'event', record, ...news })
-      feed.publish(['news'])
+      const record = toEventRecord(event, source)
+      append(record)
+      const changes = memberChanges(raw)
+      updateMembers(changes.members, changes.gone)
+      journal?.append({ kind: 'event', record, ...changes })
+      feed.publish(['changed'])
       return event
     },
     hasSeen: (id) => seen.has(id),
     hasStarted: () => started,
     newest: () => newest,
-    told: () => members,
-    handled: (id, by) => {
-      const record = note(id, undefined, by)
+    reportedMembers: () => members,
+    addResult: (id, result) => {
+      const record = attachResult(id, undefined, result)
       if (!record) return
-      journal?.append({ kind: 'handled', index: record.index, id, handled: by })
-      feed.publish(['news'])
+      journal?.append({ kind: 'handled', index: record.index, id, handled: result })
+      feed.publish(['changed'])
     },
     close: () => journal?.close(),
   }
 }
 
-const idOf = (happening: RawEvent, index: number): string =>
-  'payload' in happening
-    ? eventId(happening.ltime, contentHash(happening.name, happening.payload))
-    : `${happening.type}-${index}`
+const toEventId = (raw: RawEvent, index: number): string =>
+  'payload' in raw ? eventId(raw.ltime, contentHash(raw.name, raw.payload)) : `${raw.type}-${index}`
 
-const memberNews = (happening: RawEvent): { members?: readonly Member[]; gone?: string[] } => {
-  if (!('members' in happening)) return {}
-  // Whom this node misses is its own view, and no change of a member.
-  if (happening.type === 'split' || happening.type === 'healed') return {}
-  if (happening.type !== 'member-reap') return { members: happening.members }
-  return { gone: happening.members.map(({ id }) => id) }
+const memberChanges = (raw: RawEvent): { members?: readonly Member[]; gone?: string[] } => {
+  if (!('members' in raw)) return {}
+  // A partition is this node's own view, and changes no member.
+  if (raw.type === 'split' || raw.type === 'healed') return {}
+  if (raw.type !== 'member-reap') return { members: raw.members }
+  return { gone: raw.members.map(({ id }) => id) }
 }
 
 /** A record lists at most so many members, since a whole cluster may join at once. */
-const MEMBERS_SHOWN = 100
+const MAX_MEMBERS_PER_RECORD = 100
 
-/** An event as the history shows it. */
-export const toEventRecord = (
+const toEventRecord = (
   event: NodeEvent,
-  by: { origin?: string; via?: string } = {},
+  source: { origin?: string; via?: string } = {},
 ): EventRecord => {
   const { index, id, time, type } = event
-  return { index, id, time, type, ...details(event), ...by, handled: [] }
+  return { index, id, time, type, ...recordDetails(event), ...source, handled: [] }
 }
 
-const details = (event: RawEvent): Partial<EventRecord> => {
+const recordDetails = (event: RawEvent): Partial<EventRecord> => {
   if ('members' in event) {
-    const more_members = event.members.length - MEMBERS_SHOWN
+    const more_members = event.members.length - MAX_MEMBERS_PER_RECORD
     const members = event.members
-      .slice(0, MEMBERS_SHOWN)
+      .slice(0, MAX_MEMBERS_PER_RECORD)
       .map(({ id, name, role, addr, status }) => ({ id, name, role, addr, status }))
     return { members, ...(more_members > 0 && { more_members }) }
   }

@@ -4,7 +4,7 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { EventRecord, HandlerResult } from './types.ts'
 
-/** A line of the journal. `members` are as they were told last; `gone` those that were forgotten. */
+/** A line of the journal. `members` holds reported members, and `gone` the ids of reaped ones. */
 export type JournalEntry =
   | {
       kind: 'state'
@@ -18,30 +18,30 @@ export type JournalEntry =
   | { kind: 'handled'; index: number; id: string; handled: HandlerResult }
 
 const KINDS: readonly string[] = ['state', 'event', 'handled']
-const LINES_MAX = 4_000
-const BYTES_MAX = 4 * 1024 * 1024
+const MAX_LINES = 4_000
+const MAX_BYTES = 4 * 1024 * 1024
 const RETRY_MS = 5_000
 
-/** The entry in a line; undefined when it was cut off, or is of another version's making. */
+/** Parses a line; undefined if it is truncated, or of a kind from another version. */
 export const parseJournalEntry = (line: string): JournalEntry | undefined => {
   try {
-    const found: JournalEntry | null = JSON.parse(line)
-    return found && KINDS.includes(found.kind) ? found : undefined
+    const entry: JournalEntry | null = JSON.parse(line)
+    return entry && KINDS.includes(entry.kind) ? entry : undefined
   } catch {
-    // The agent was killed while it wrote: what the line would say was not acted upon.
+    // The agent was killed during the write, so nothing acted on this entry.
     return undefined
   }
 }
 
 export type JournalOptions = {
   path: string
-  /** All that is worth keeping, for a shorter file. */
-  whole(): readonly JournalEntry[]
+  /** The entries that reproduce the current state, to compact the file. */
+  compacted(): readonly JournalEntry[]
   log: Logger
   now(): number
 }
 
-/** What the file says; nothing when there is none, or it cannot be read. */
+/** Returns no entries if the file is missing or unreadable. */
 export const readJournal = (path: string, log: Logger): JournalEntry[] => {
   try {
     return readFileSync(path, 'utf8')
@@ -56,15 +56,15 @@ export const readJournal = (path: string, log: Logger): JournalEntry[] => {
 }
 
 /**
- * Keeps entries on disk, each before `append` returns, so that an agent that is killed knows them.
- * In step, since an event must be noted before anybody acts on it and none may wait for another; it
- * costs some microseconds. The disk itself is not waited for: the file is gone with the container.
+ * Appends entries to a file synchronously, so that they survive a killed agent. An event must be
+ * recorded before anything acts on it, and must not wait for another; a write takes microseconds.
+ * There is no fsync, since the file does not outlive the container.
  */
-export const openJournal = ({ path, whole, log, now }: JournalOptions) => {
+export const openJournal = ({ path, compacted, log, now }: JournalOptions) => {
   let fd: number | undefined
   let lines = 0
   let bytes = 0
-  let triedAt = Number.NEGATIVE_INFINITY
+  let failedAt = Number.NEGATIVE_INFINITY
 
   const close = (): void => {
     if (fd !== undefined) closeSync(fd)
@@ -72,7 +72,7 @@ export const openJournal = ({ path, whole, log, now }: JournalOptions) => {
   }
   const rewrite = (): void => {
     close()
-    const text = whole()
+    const text = compacted()
       .map((entry) => `${JSON.stringify(entry)}\n`)
       .join('')
     writeFileSync(`${path}.new`, text, { mode: 0o600 })
@@ -81,33 +81,33 @@ export const openJournal = ({ path, whole, log, now }: JournalOptions) => {
     lines = 0
     bytes = 0
   }
-  /** A write that failed may have left a part of a line: then all is written anew. */
+  /** A failed write may leave a partial line, so the file is closed and later rewritten. */
   const attempt = (write: () => void): void => {
     try {
       write()
     } catch (error) {
-      if (triedAt === Number.NEGATIVE_INFINITY) {
+      if (failedAt === Number.NEGATIVE_INFINITY) {
         log.warn(
           { path, error: describeError(error) },
           'could not save the history of events, trying again',
         )
       }
-      triedAt = now()
+      failedAt = now()
       close()
     }
   }
   const recover = (): void => {
-    if (now() - triedAt < RETRY_MS) return
+    if (now() - failedAt < RETRY_MS) return
     attempt(() => {
       rewrite()
-      if (triedAt > 0) log.info({ path }, 'the history of events is saved again')
-      triedAt = Number.NEGATIVE_INFINITY
+      if (failedAt > 0) log.info({ path }, 'the history of events is saved again')
+      failedAt = Number.NEGATIVE_INFINITY
     })
   }
   recover()
 
   return {
-    /** Never throws: with a full disk the node goes on from memory. */
+    /** Never throws: with a full disk the node continues from memory. */
     append: (entry: JournalEntry): void => {
       if (fd === undefined) {
         recover()
@@ -116,10 +116,10 @@ export const openJournal = ({ path, whole, log, now }: JournalOptions) => {
       const line = Buffer.from(`${JSON.stringify(entry)}\n`)
       const file = fd
       attempt(() => {
-        if (writeSync(file, line) < line.length) throw new Error('only a part was written')
+        if (writeSync(file, line) < line.length) throw new Error('short write')
         lines += 1
         bytes += line.length
-        if (lines > LINES_MAX || bytes > BYTES_MAX) rewrite()
+        if (lines > MAX_LINES || bytes > MAX_BYTES) rewrite()
       })
     },
     close,

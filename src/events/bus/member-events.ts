@@ -6,13 +6,13 @@ import type { MemberEvent } from './types.ts'
 
 export type MemberEventsOptions = {
   catalog: { snapshot(): CatalogSnapshot; changes(signal: AbortSignal): AsyncIterable<unknown> }
-  /** Members as they were told last, by their ids; `tell` changes it. */
-  told(): ReadonlyMap<string, Member>
-  tell(event: MemberEvent): void
+  /** The members as last reported, by id. `publish` updates it. */
+  reportedMembers(): ReadonlyMap<string, Member>
+  publish(event: MemberEvent): void
   signal: AbortSignal
 }
 
-const ORDER: readonly MemberChangeType[] = [
+const EVENT_ORDER: readonly MemberChangeType[] = [
   'member-join',
   'member-update',
   'member-leave',
@@ -21,40 +21,42 @@ const ORDER: readonly MemberChangeType[] = [
 ]
 
 /**
- * Tells the changes of the catalog as events, those of one moment together, until the signal aborts.
- * What was told last is compared with what is now, and not change by change: so an agent that was
- * restarted, or is slow, tells what really changed meanwhile.
+ * Publishes changes of the catalog as member events, grouped by type, until the signal aborts. It
+ * compares the last report with the current members instead of replaying each change, so that a
+ * restarted or slow agent reports the net change.
  */
 export const emitMemberEvents = async (options: MemberEventsOptions): Promise<void> => {
-  const { catalog, told, tell, signal } = options
-  const look = (): void => {
+  const { catalog, reportedMembers, publish, signal } = options
+  const publishChanges = (): void => {
     const { version, members } = catalog.snapshot()
-    // Before the first list nothing is known, which is not the same as nobody being there.
-    if (version > 0) for (const event of diffMembers(told(), members)) tell(event)
+    // Before the first member list nothing is known, which is not the same as no members.
+    if (version > 0) for (const event of diffMembers(reportedMembers(), members)) publish(event)
   }
-  await runOnEachChange(catalog.changes(signal), look)
+  await runOnEachChange(catalog.changes(signal), publishChanges)
 }
 
-/** What changed between the members that were told and those that are there now. */
+/** The events that lead from the reported members to the current ones. */
 export const diffMembers = (
-  told: ReadonlyMap<string, Member>,
+  reported: ReadonlyMap<string, Member>,
   members: readonly Member[],
 ): MemberEvent[] => {
-  const changed = new Map<MemberChangeType, Member[]>(ORDER.map((type) => [type, []]))
-  const here = new Set<string>()
+  const changed = new Map<MemberChangeType, Member[]>(EVENT_ORDER.map((type) => [type, []]))
+  const currentIds = new Set<string>()
   for (const member of members) {
-    here.add(member.id)
-    const before = told.get(member.id)
-    if (before && isSame(before, member)) continue
-    changed.get(classifyChange(before?.status, member.status))?.push(member)
+    currentIds.add(member.id)
+    const previous = reported.get(member.id)
+    if (previous && isSameMember(previous, member)) continue
+    changed.get(classifyChange(previous?.status, member.status))?.push(member)
   }
-  for (const member of told.values()) {
-    if (!here.has(member.id)) changed.get('member-reap')?.push(member)
+  for (const member of reported.values()) {
+    if (!currentIds.has(member.id)) changed.get('member-reap')?.push(member)
   }
-  return [...changed].flatMap(([type, some]) => (some.length > 0 ? [{ type, members: some }] : []))
+  return [...changed].flatMap(([type, group]) =>
+    group.length > 0 ? [{ type, members: group }] : [],
+  )
 }
 
-const isSame = (a: Member, b: Member): boolean =>
+const isSameMember = (a: Member, b: Member): boolean =>
   a === b ||
   (a.status === b.status &&
     a.addr === b.addr &&

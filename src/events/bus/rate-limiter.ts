@@ -1,46 +1,46 @@
-/** What gossip carries to all members without loss: more is dropped by Serf in silence. */
+/** The rate that gossip delivers to all members without loss. Serf silently drops more. */
 export const EVENTS_PER_SECOND = 10
 export const EVENT_BURST = 50
 
 export type RateLimiterOptions = {
-  /** Milliseconds of a clock that never goes back. */
+  /** A monotonic clock, in milliseconds. */
   now(): number
   perSecond?: number
-  atOnce?: number
+  burst?: number
 }
 
-/** A token bucket: full at first, filled again evenly. */
+/** A token bucket that starts full. */
 export const createRateLimiter = ({
   now,
   perSecond = EVENTS_PER_SECOND,
-  atOnce = EVENT_BURST,
+  burst = EVENT_BURST,
 }: RateLimiterOptions) => {
-  let tokens = atOnce
-  let filled = now()
-  let turn: number | undefined
+  let tokens = burst
+  let refilledAt = now()
+  let reservedAt: number | undefined
 
   const take = (): number => {
-    const at = now()
-    tokens = Math.min(atOnce, tokens + ((at - filled) * perSecond) / 1000)
-    filled = at
+    const time = now()
+    tokens = Math.min(burst, tokens + ((time - refilledAt) * perSecond) / 1000)
+    refilledAt = time
     if (tokens < 1) return Math.ceil(((1 - tokens) * 1000) / perSecond)
     tokens -= 1
     return 0
   }
   return {
-    /** Takes one: 0 when it may go now, else the milliseconds after which one may. */
+    /** Takes a token and returns 0, or returns the milliseconds until one is available. */
     take,
-    /** The same for one who tries again: whoever floods the node cannot take what it waits for. */
-    takeInTurn: (): number => {
-      if (turn === undefined) {
+    /** Like `take` for a caller that retries: reserves the next token, so a flood cannot starve it. */
+    takeReserved: (): number => {
+      if (reservedAt === undefined) {
         const waitMs = take()
         if (waitMs === 0) return 0
         tokens -= 1
-        turn = filled + waitMs
+        reservedAt = refilledAt + waitMs
       }
-      const left = Math.ceil(turn - now())
-      if (left > 0) return left
-      turn = undefined
+      const remainingMs = Math.ceil(reservedAt - now())
+      if (remainingMs > 0) return remainingMs
+      reservedAt = undefined
       return 0
     },
   }

@@ -1,3 +1,8 @@
+/*
+ * Receives user events and queries from Serf. Serf replays events, both to a process that has just
+ * joined and between members, so most of this module decides whether an event is new.
+ */
+
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
@@ -16,56 +21,53 @@ import type {
   UserEvent,
 } from './types.ts'
 
-/** A user event or query as Serf's stream brings it. */
+/** A user event or query from Serf's stream. */
 export type SerfMessage =
   | { type: 'user'; name: string; ltime: number; payload: Uint8Array }
   | { type: 'query'; id: number; name: string; ltime: number; payload: Uint8Array }
 
 export type EventReceiverOptions = {
-  /** The node's human name. */
+  /** The node name. */
   self: string
   history: WritableEventHistory
-  raised: PendingEvents
+  pending: PendingEvents
   dispatch: EventHandlers['dispatch']
-  /** Payloads of large events; absent: they are handed on as gossip brings them. */
+  /** Resolves large payloads. Without it, references are dispatched as they are. */
   large?:
-    | { fetch(ref: PayloadReference): Promise<boolean>; bodies: Pick<PayloadStore, 'get'> }
+    | { fetch(ref: PayloadReference): Promise<boolean>; store: Pick<PayloadStore, 'get'> }
     | undefined
   answer(query: QueryEvent, key: string): Promise<void>
   /** Whether no other member is alive. */
-  alone(): boolean
-  /**
-   * Whether the present serf had joined when this event was brought: before that, others bring it events of
-   * long ago.
-   */
+  isAlone(): boolean
+  /** Whether the current Serf process had joined when this event arrived. Until then it gets replays. */
   isSettled(ltime: number): boolean
-  /** Whether there is a member who may do so still; undefined, and absent: certainly not. */
+  /** Whether a member may still replay old events; undefined if certainly not. */
   mayReplayOldEvents?(): Promise<boolean> | undefined
   log: Logger
   signal: AbortSignal
   wait?: typeof pause
 }
 
-/** Serf lets any text pass; one with control characters would break whoever reads it by line. */
-const isName = (name: string): boolean => /^[^\p{Cc}]{1,256}$/u.test(name)
+/** Serf allows any name, but control characters would break line-based readers. */
+const isValidName = (name: string): boolean => /^[^\p{Cc}]{1,256}$/u.test(name)
 
-const WAITING_MAX = 64
-/** How long a member that repeats old events takes to be seen. */
-const SEEN_WITHIN_MS = 1_000
+const MAX_UNDECIDED = 64
+/** How long it takes until a member that replays old events appears in the catalog. */
+const MEMBER_VISIBLE_MS = 1_000
 
-/** What Serf brings, each event handed on at most once in the node's life. */
+/** Records and dispatches each event at most once in the node's life. */
 export const createEventReceiver = (options: EventReceiverOptions) => {
-  const { self, history, raised, dispatch, alone, log, signal, wait = pause } = options
-  const coming = new Set<string>()
-  let waiting = 0
+  const { self, history, pending, dispatch, isAlone, log, signal, wait = pause } = options
+  const fetching = new Set<string>()
+  let undecided = 0
   let refused = 0
 
-  const tell = (happening: RawEvent, by?: { origin?: string; via?: string }): void => {
-    const event = history.add(happening, by)
+  const publish = (raw: RawEvent, source?: { origin?: string; via?: string }): void => {
+    const event = history.add(raw, source)
     try {
-      dispatch(options.large ? withPayload(event, options.large.bodies) : event)
+      dispatch(options.large ? withLazyPayload(event, options.large.store) : event)
     } catch (error) {
-      // A defect of a handler's queue must not end the connection to serf.
+      // A bug in a handler's queue must not close the connection to Serf.
       log.error(
         { id: event.id, error: describeError(error) },
         'could not pass an event to the handlers',
@@ -73,66 +75,65 @@ export const createEventReceiver = (options: EventReceiverOptions) => {
     }
   }
 
-  type By = { origin?: string; via?: string } | undefined
-
-  /** A large event is heard when its payload is here. */
-  const hear = (event: UserEvent, by?: By): void => {
+  /** A large event is published only once its payload has been fetched. */
+  const accept = (event: UserEvent, source?: { origin?: string; via?: string }): void => {
     const ref = options.large && parseReference(event.payload)
     if (!ref) {
-      tell(event, by)
+      publish(event, source)
       return
     }
     const id = eventId(event.ltime, contentHash(event.name, event.payload))
-    if (coming.has(id)) return
-    coming.add(id)
-    void options.large?.fetch(ref).then((isHere) => {
-      coming.delete(id)
+    if (fetching.has(id)) return
+    fetching.add(id)
+    void options.large?.fetch(ref).then((isFetched) => {
+      fetching.delete(id)
       const { digest, bytes } = ref
-      if (isHere && !signal.aborted) tell({ ...event, large: { digest, bytes } }, by)
+      if (isFetched && !signal.aborted) publish({ ...event, large: { digest, bytes } }, source)
     })
   }
 
   /**
-   * A serf that was restarted while nobody else is alive counts from 1 again, and its events get
-   * ids that were there before. Only other members can bring an event a second time, or one of long
-   * ago, and a member that comes now is seen within a second.
+   * Decides about an event that looks old. A Serf that restarts with no other live member counts from 1
+   * again, so its new events reuse old ids. Only other members can replay an event, and one that is
+   * joining now appears within a second.
    */
-  const unlessRepeated = async (event: UserEvent): Promise<void> => {
+  const acceptIfStillAlone = async (event: UserEvent): Promise<void> => {
     const { name, ltime } = event
-    if (!alone() || waiting >= WAITING_MAX) {
+    if (!isAlone() || undecided >= MAX_UNDECIDED) {
       log.debug({ name, ltime }, 'event not passed on: a duplicate, or too old')
       return
     }
-    waiting++
-    await wait(SEEN_WITHIN_MS, signal)
-    waiting--
-    if (alone() && !signal.aborted) hear(event)
+    undecided++
+    await wait(MEMBER_VISIBLE_MS, signal)
+    undecided--
+    if (isAlone() && !signal.aborted) accept(event)
   }
 
-  /** Whoever joins a new serf brings it all that it remembers: only what is newer is news to us. */
+  /** A member that joins a new Serf replays all that it remembers, so only newer events are certain. */
   const mayBeOld = ({ ltime }: UserEvent): boolean =>
     history.newest() === 0 || ltime <= history.newest()
 
-  const unlessOld = async (event: UserEvent, isOld: Promise<boolean>): Promise<void> => {
+  const acceptUnlessReplayed = async (event: UserEvent, isOld: Promise<boolean>): Promise<void> => {
     const { name, ltime } = event
     if (await isOld) log.debug({ name, ltime }, 'event not passed on: too old')
-    else if (!signal.aborted) hear(event)
+    else if (!signal.aborted) accept(event)
   }
 
-  const hearUser = (event: UserEvent): void => {
+  const receiveUserEvent = (event: UserEvent): void => {
     const hash = contentHash(event.name, event.payload)
-    const ours = raised.take(hash)
+    const local = pending.take(hash)
     const isSettled = options.isSettled(event.ltime)
     const isOld = history.hasSeen(eventId(event.ltime, hash)) || (!isSettled && mayBeOld(event))
-    if (isOld && !ours) return void unlessRepeated(event)
-    const asked = !ours && mayBeOld(event) ? options.mayReplayOldEvents?.() : undefined
-    if (asked) void unlessOld(event, asked)
-    else hear(event, ours && { origin: self, ...(ours.via !== undefined && { via: ours.via }) })
+    if (isOld && !local) return void acceptIfStillAlone(event)
+    const isReplayed = !local && mayBeOld(event) ? options.mayReplayOldEvents?.() : undefined
+    if (isReplayed) void acceptUnlessReplayed(event, isReplayed)
+    else
+      accept(event, local && { origin: self, ...(local.via !== undefined && { via: local.via }) })
   }
 
   const refuse = ({ type, name }: SerfMessage): void => {
     refused++
-    // The 1st, 10th, 100th: a stranger must not fill the log.
+    // Log only the 1st, 10th, 100th and so on, so that another member cannot fill the log.
     if (!/^10*$/.test(String(refused))) return
     log.warn({ name: name.slice(0, 40), refused }, `ignored a ${type} with an invalid name`)
   }
@@ -140,37 +141,37 @@ export const createEventReceiver = (options: EventReceiverOptions) => {
   return {
     message: (message: SerfMessage): void => {
       const { name, ltime, payload } = message
-      if (!isName(name)) refuse(message)
-      else if (message.type === 'user') hearUser({ type: 'user', name, ltime, payload })
+      if (!isValidName(name)) refuse(message)
+      else if (message.type === 'user') receiveUserEvent({ type: 'user', name, ltime, payload })
       else {
         const query: QueryEvent = { type: 'query', name, ltime, payload, serfId: message.id }
         void options.answer(query, eventId(ltime, contentHash(name, payload)))
       }
     },
-    /** Numbers and notes a query; undefined when it was heard before. */
-    noteQuery: (query: QueryEvent): NodeQuery | undefined => {
+    /** Records a query in the history; undefined if it was received before. */
+    recordQuery: (query: QueryEvent): NodeQuery | undefined => {
       const id = eventId(query.ltime, contentHash(query.name, query.payload))
-      return history.hasSeen(id) && !alone() ? undefined : history.add(query)
+      return history.hasSeen(id) && !isAlone() ? undefined : history.add(query)
     },
-    tell,
-    /** The node is up and its children run: told once in its life. */
+    publish,
+    /** Publishes `start`, once in the node's life. */
     start: (): void => {
-      if (!history.hasStarted()) tell({ type: 'start' })
+      if (!history.hasStarted()) publish({ type: 'start' })
     },
-    stop: (): void => tell({ type: 'stop' }),
+    stop: (): void => publish({ type: 'stop' }),
   }
 }
 
-/** Its real payload is read when somebody wants it: many may wait for a handler that is behind. */
-const withPayload = (event: NodeEvent, bodies: Pick<PayloadStore, 'get'>): NodeEvent => {
+/** Reads a large payload lazily, because many events may be queued for a slow handler. */
+const withLazyPayload = (event: NodeEvent, store: Pick<PayloadStore, 'get'>): NodeEvent => {
   const large = event.type === 'user' ? event.large : undefined
   if (!large) return event
   const read = (): Uint8Array => {
-    const bytes = bodies.get(large.digest)
+    const bytes = store.get(large.digest)
     if (bytes) return bytes
     throw new EventError(
       'lost',
-      'the payload was deleted, because too many large events came meanwhile',
+      'the payload was deleted, because too many large events arrived meanwhile',
     )
   }
   return Object.defineProperty({ ...event }, 'payload', { get: read, enumerable: true })

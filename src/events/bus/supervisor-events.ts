@@ -15,12 +15,12 @@ import type { EmitEvent, EventRecord } from './types.ts'
 const SETTLE_CHECK_MS = 10
 
 export type SupervisorEventsOptions = {
-  /** The member name. */
+  /** The member id. */
   node: string
-  raise: EmitEvent
-  /** What was told before this agent was started. */
+  emit: EmitEvent
+  /** The history from before this agent started. */
   records: readonly EventRecord[]
-  /** Whether a child that nothing was told of is new; else it is as its predecessor saw it. */
+  /** If false, a child without a reported state is assumed unchanged since the previous agent. */
   isNewNode: boolean
   log: Logger
   signal: AbortSignal
@@ -28,91 +28,91 @@ export type SupervisorEventsOptions = {
 }
 
 /**
- * Raises 2015's event `supervisor` when a child's state changes. While it cannot be raised the
- * newest state of each child wins; what is left out is counted and said.
+ * Emits the 2015 event `supervisor` when a child's state changes. While events cannot be emitted,
+ * only the latest state of each child is kept; the skipped ones are counted and logged.
  */
 export const createSupervisorEvents = (options: SupervisorEventsOptions) => {
-  const { node, raise, log, signal, retryMs = 1_000 } = options
-  const told = lastReportedStates(options.records, node)
-  const waiting = new Map<string, WatchedChild>()
+  const { node, emit, log, signal, retryMs = 1_000 } = options
+  const reported = lastReportedStates(options.records, node)
+  const pending = new Map<string, WatchedChild>()
   const wake = createWaker()
-  let leftOut = 0
-  let telling: string | undefined
+  let skipped = 0
+  let emitting: string | undefined
 
-  /** How long to wait before the next try: 0 when it is told. */
-  const tell = async (child: WatchedChild): Promise<number> => {
-    const from = told.get(child.name) ?? 'STOPPED'
+  /** Resolves to 0 when done, or else to the milliseconds until the next attempt. */
+  const report = async (child: WatchedChild): Promise<number> => {
+    const from = reported.get(child.name) ?? 'STOPPED'
     const payload = supervisorPayload(child, from, node)
     if (!payload) return 0
-    telling = child.name
+    emitting = child.name
     try {
-      await raise(SUPERVISOR_EVENT, Buffer.from(JSON.stringify(payload)), { origin: 'supervisor' })
-      told.set(child.name, processState(child, from))
+      await emit(SUPERVISOR_EVENT, Buffer.from(JSON.stringify(payload)), { origin: 'supervisor' })
+      reported.set(child.name, processState(child, from))
       return 0
     } catch (error) {
-      const isRate = error instanceof EventError && error.code === 'rate'
-      if (isRate) return Number(error.facts['retry_after_ms'])
+      const isRateLimited = error instanceof EventError && error.code === 'rate'
+      if (isRateLimited) return Number(error.facts['retry_after_ms'])
       log.debug(
         { child: child.name, error: describeError(error) },
         'could not send the event "supervisor" yet, trying again',
       )
       return retryMs
     } finally {
-      telling = undefined
+      emitting = undefined
     }
   }
-  const sayLeftOut = (): void => {
-    if (leftOut === 0) return
+  const logSkipped = (): void => {
+    if (skipped === 0) return
     log.info(
-      { events: leftOut },
+      { events: skipped },
       'children changed quickly, so the event "supervisor" reports only their latest state',
     )
-    leftOut = 0
+    skipped = 0
   }
 
   return {
-    /** The children as they are now. */
-    show: (children: readonly WatchedChild[]): void => {
+    /** Takes the current state of the children. */
+    update: (children: readonly WatchedChild[]): void => {
       for (const child of children) {
-        const known = told.get(child.name)
-        if (known === undefined && !options.isNewNode) {
-          told.set(child.name, processState(child, 'STOPPED'))
+        const lastState = reported.get(child.name)
+        if (lastState === undefined && !options.isNewNode) {
+          reported.set(child.name, processState(child, 'STOPPED'))
           continue
         }
-        const isNews = supervisorPayload(child, known ?? 'STOPPED', node) !== undefined
-        const before = waiting.get(child.name)
-        if (before && before.state !== child.state) leftOut++
-        // While a state is being told, going back to the one before it is news too.
-        if (isNews || telling === child.name) waiting.set(child.name, child)
-        else waiting.delete(child.name)
+        const hasChanged = supervisorPayload(child, lastState ?? 'STOPPED', node) !== undefined
+        const queued = pending.get(child.name)
+        if (queued && queued.state !== child.state) skipped++
+        // While a state is being emitted, a return to the previous state is a change, too.
+        if (hasChanged || emitting === child.name) pending.set(child.name, child)
+        else pending.delete(child.name)
       }
-      if (waiting.size > 0) wake.now()
+      if (pending.size > 0) wake.now()
     },
-    /** Waits until all is told, at most so long. */
+    /** Waits at most `ms` until all pending events are emitted. */
     settle: async (ms: number): Promise<void> => {
-      const end = performance.now() + ms
-      while ((waiting.size > 0 || telling !== undefined) && performance.now() < end) {
+      const deadline = performance.now() + ms
+      while ((pending.size > 0 || emitting !== undefined) && performance.now() < deadline) {
         await pause(SETTLE_CHECK_MS, signal)
         if (signal.aborted) return
       }
     },
-    /** Raises what is to be told, until the signal aborts. */
+    /** Emits pending events until the signal aborts. */
     run: async (): Promise<void> => {
       while (!signal.aborted) {
         let waitMs = 60_000
-        for (const name of [...waiting.keys()]) {
-          const child = waiting.get(name)
+        for (const name of [...pending.keys()]) {
+          const child = pending.get(name)
           if (!child) continue
-          waiting.delete(name)
-          const retryIn = await tell(child)
+          pending.delete(name)
+          const retryIn = await report(child)
           if (retryIn === 0) continue
-          const newer = waiting.get(name)
-          if (!newer) waiting.set(name, child)
-          else if (newer.state !== child.state) leftOut++
+          const newer = pending.get(name)
+          if (!newer) pending.set(name, child)
+          else if (newer.state !== child.state) skipped++
           waitMs = retryIn
           break
         }
-        if (waiting.size === 0) sayLeftOut()
+        if (pending.size === 0) logSkipped()
         await wake.next(waitMs, signal)
       }
     },

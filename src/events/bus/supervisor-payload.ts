@@ -1,24 +1,24 @@
 import { maxPayloadBytes } from './limits.ts'
 import type { EventRecord } from './types.ts'
 
-/** What the event of 2015 needs to know of a child. */
+/** The part of a child's status that the `supervisor` event needs. */
 export type WatchedChild = {
   name: string
-  /** In our words, as in `serfnode ps`. */
+  /** As `serfnode ps` shows it. */
   state: string
-  /** Exits and failed starts in a row, 0 again once it has run for a while. */
+  /** Consecutive exits and failed starts; reset after the child has run for a while. */
   failures: number
-  /** Of the container's first process, while it runs. */
+  /** The pid of the container's first process, while it runs. */
   pid?: number
-  /** Of its last end. */
+  /** The code of its last exit. */
   exitCode?: number
-  /** What the health check of an unhealthy one has printed. */
+  /** The health check's output, if the child is unhealthy. */
   output?: string
 }
 
 /**
- * The words of 2015's supervisor, but for FATAL: a child that is not tried again has EXITED. One that is
- * UNHEALTHY runs.
+ * The states of supervisord, as in 2015. There is no FATAL: a child that is not retried has EXITED.
+ * An UNHEALTHY child is still running.
  */
 export type ProcessState =
   | 'STOPPED'
@@ -32,7 +32,7 @@ export type ProcessState =
 
 export const SUPERVISOR_EVENT = 'supervisor'
 
-/** The event's payload, in the fields of 2015. */
+/** The event's payload, with the field names of 2015. */
 export type SupervisorPayload = {
   eventname: `PROCESS_STATE_${ProcessState}`
   processname: string
@@ -40,11 +40,11 @@ export type SupervisorPayload = {
   from_state: ProcessState
   tries?: number
   pid?: number
-  /** 1: it ended with exit code 0. */
+  /** 1 if the exit code was 0. */
   expected?: 0 | 1
-  /** Of the health check that failed. */
+  /** The output of the failed health check. */
   output?: string
-  /** The member name. */
+  /** The member id. */
   node: string
 }
 
@@ -59,21 +59,21 @@ const STATES: Record<string, ProcessState> = {
   stopped: 'STOPPED',
 }
 
-const OUTPUT_MAX = 80
+const MAX_OUTPUT_LENGTH = 80
 
-/** After so many failures in a row a child is in a crash loop, and told again once it is well. */
-const LOOP = 2
+/** After this many consecutive failures, restarts are not reported until the child recovers. */
+const CRASH_LOOP_FAILURES = 2
 
 const HAS_RUN: ReadonlySet<ProcessState> = new Set(['RUNNING', 'UNHEALTHY', 'STOPPING', 'EXITED'])
 
-/** A child's state in the words of 2015: one that ended after it ran EXITED, else it is in BACKOFF. */
+/** Maps a child's state to supervisord's. A child in backoff has EXITED if it ran before. */
 export const processState = ({ state }: WatchedChild, from: ProcessState): ProcessState => {
   if (state === 'done' || state === 'failed') return 'EXITED'
   if (state !== 'backoff') return STATES[state] ?? 'UNKNOWN'
   return HAS_RUN.has(from) ? 'EXITED' : 'BACKOFF'
 }
 
-/** What is to be told of a child of which `from` was told last; undefined: nothing. */
+/** The event for a child whose last reported state is `from`; undefined if none is due. */
 export const supervisorPayload = (
   child: WatchedChild,
   from: ProcessState,
@@ -82,7 +82,7 @@ export const supervisorPayload = (
   const { name, failures, pid, exitCode } = child
   const to = processState(child, from)
   const isUpAgain = to === 'STARTING' || to === 'RUNNING'
-  if (to === from || (isUpAgain && failures >= LOOP)) return undefined
+  if (to === from || (isUpAgain && failures >= CRASH_LOOP_FAILURES)) return undefined
   const payload: SupervisorPayload = {
     eventname: `PROCESS_STATE_${to}`,
     processname: name,
@@ -96,24 +96,25 @@ export const supervisorPayload = (
   return to === 'UNHEALTHY' ? withOutput(payload, child.output ?? '') : payload
 }
 
-/** As much of it as gossip has room for beside the names. */
-const withOutput = (payload: SupervisorPayload, written: string): SupervisorPayload => {
-  const output = written.replace(/[^ -~]+/g, ' ').slice(0, OUTPUT_MAX)
-  const whole = { ...payload, output }
-  const isTooLong = JSON.stringify(whole).length > maxPayloadBytes(SUPERVISOR_EVENT)
-  return output === '' || isTooLong ? payload : whole
+/** Adds the health check's output, if the event still fits into gossip with it. */
+const withOutput = (payload: SupervisorPayload, rawOutput: string): SupervisorPayload => {
+  const output = rawOutput.replace(/[^ -~]+/g, ' ').slice(0, MAX_OUTPUT_LENGTH)
+  const extended = { ...payload, output }
+  const isTooLong = JSON.stringify(extended).length > maxPayloadBytes(SUPERVISOR_EVENT)
+  return output === '' || isTooLong ? payload : extended
 }
 
-/** What `node` told of its children, from the history. */
+/** The last state that `node` reported for each child, according to the history. */
 export const lastReportedStates = (
   records: readonly EventRecord[],
   node: string,
 ): Map<string, ProcessState> => {
-  const told = new Map<string, ProcessState>()
+  const states = new Map<string, ProcessState>()
   for (const { name, via, payload } of records) {
     if (name !== SUPERVISOR_EVENT || via !== SUPERVISOR_EVENT || payload === undefined) continue
-    const { processname, eventname, node: of } = JSON.parse(payload) as SupervisorPayload
-    if (of === node) told.set(processname, eventname.slice('PROCESS_STATE_'.length) as ProcessState)
+    const { processname, eventname, node: sender } = JSON.parse(payload) as SupervisorPayload
+    if (sender === node)
+      states.set(processname, eventname.slice('PROCESS_STATE_'.length) as ProcessState)
   }
-  return told
+  return states
 }

@@ -1,15 +1,15 @@
 import type { MemberChangeType } from '../../cluster/catalog/change.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
 
-/** Members that joined, left, failed, changed or were forgotten; those of one moment together. */
+/** Members that joined, left, failed, changed or were reaped, grouped by moment. */
 export type MemberEvent = {
   type: MemberChangeType
   members: readonly Member[]
 }
 
 /**
- * An event that somebody raised. `ltime` is Serf's logical clock. Of a `large` one the payload that
- * went over gossip only stands in for the real one.
+ * An event that a user or program emitted. `ltime` is Serf's Lamport time. For a `large` event,
+ * gossip carried only a reference to the payload.
  */
 export type UserEvent = {
   type: 'user'
@@ -19,7 +19,7 @@ export type UserEvent = {
   large?: { digest: string; bytes: number }
 }
 
-/** A question; `serfId` is for the answer. */
+/** `serfId` identifies the query in the response. */
 export type QueryEvent = {
   type: 'query'
   name: string
@@ -29,45 +29,44 @@ export type QueryEvent = {
 }
 
 /**
- * Of this node alone. `split`: it misses these members, whom it did not miss before; `healed`: it
- * misses nobody any more, and these are back.
+ * A local event. `split`: this node has newly lost these members. `healed`: it has all members
+ * again, and these are the ones that returned.
  */
 export type PartitionEvent = { type: 'split' | 'healed'; members: readonly Member[] }
 
-/** Of this node alone: it is up and its children run (once a life of the node), and: it stops. */
+/** A local event: the node is up and its children run (once in its life), or it is stopping. */
 export type LifecycleEvent = { type: 'start' | 'stop' }
 
-/** What happened, before this node has numbered it. */
+/** An event before this node has numbered it. */
 export type RawEvent = MemberEvent | UserEvent | QueryEvent | LifecycleEvent | PartitionEvent
 
 /**
- * What a node hears. `id` is the same on every node for user events and queries:
- * `<ltime>-<8 hex of name and payload>`; for others `<type>-<index>`. `index` grows by one with each
- * event of this node, and `time` is when it was heard, ISO 8601.
+ * A numbered event. The `id` of a user event or query is `<ltime>-<8 hex of name and payload>`, the
+ * same on every node; other events have `<type>-<index>`. `index` increases by one with each event on
+ * this node, and `time` is when it was received, in ISO 8601.
  */
 export type NodeEvent = { id: string; index: number; time: string } & RawEvent
 
-/** A question on its way to whoever answers it. */
 export type NodeQuery = Extract<NodeEvent, { type: 'query' }>
 
-/** Who hears what this node hears. Queries are only given to `answer`. */
+/** The consumer of a node's events. Queries go only to `answer`. */
 export type EventHandlers = {
   /** Must not block. */
   dispatch(event: NodeEvent): void
-  /** The answer to a query; undefined when nobody here has one. */
+  /** Resolves to undefined if no handler accepts the query. */
   answer(query: NodeQuery, signal: AbortSignal): Promise<Uint8Array | undefined>
 }
 
-/** How a handler fared with an event: `dropped` when its queue was full, `refused` by its breaker. */
+/** `dropped`: the handler's queue was full. `refused`: its circuit breaker was open. */
 export type HandlerOutcome = 'ok' | 'failed' | 'timeout' | 'dropped' | 'refused'
 
-/** What one handler made of one event. */
+/** The result of one handler for one event. */
 export type HandlerResult = { handler: string; outcome: HandlerOutcome; ms: number; error?: string }
 
 /** A member in an event of the history. */
 export type RecordedMember = Pick<Member, 'id' | 'name' | 'role' | 'addr' | 'status'>
 
-/** An event in the history; the JSON of HTTP and CLI. */
+/** An event in the history, as the HTTP API and the CLI serialize it. */
 export type EventRecord = {
   index: number
   id: string
@@ -75,38 +74,38 @@ export type EventRecord = {
   type: NodeEvent['type']
   name?: string
   ltime?: number
-  /** As text where it is text, else as base64. */
+  /** The payload is in one of these two: as text if it is valid text, or else as base64. */
   payload?: string
   payload_base64?: string
-  /** Of a large event, in place of its payload: how many bytes, and by what they are fetched. */
+  /** A large event has its size and digest in place of the payload. */
   payload_bytes?: number
   payload_digest?: string
-  /** At most 100 of them. */
+  /** At most 100. */
   members?: readonly RecordedMember[]
-  /** How many there were besides. */
+  /** The number of members beyond those listed. */
   more_members?: number
-  /** Who raised it, where that is known: the own name, for what this node raised. */
+  /** The name of the emitting node. Known only for local events. */
   origin?: string
-  /** How this node came to raise it, such as `pipe`. */
+  /** How a local event was emitted, such as `pipe`. */
   via?: string
   handled: readonly HandlerResult[]
 }
 
-/** The last events of this node, oldest first. */
+/** This node's most recent events, oldest first. */
 export type EventHistory = {
   /** The index of the newest event, 0 before the first. */
   readonly last: number
-  /** Events with a greater index than this, the first `limit` of them. */
+  /** The first `limit` events with an index greater than `index`. */
   since(index: number, limit?: number): EventRecord[]
-  /** An item whenever there is news, also of what handled an event: then look with `since`. */
+  /** Yields after each new event or handler result. Read the change with `since`. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
 }
 
-/** Who is asked: all live members that every given filter fits. Names are member names or human ones. */
+/** Selects the live members that match every given field. `nodes` has member ids or node names. */
 export type MemberQueryFilter = {
   nodes?: readonly string[]
   role?: string
-  /** Tag to the exact value. */
+  /** The exact value of each tag. */
   tags?: Readonly<Record<string, string>>
 }
 
@@ -114,18 +113,18 @@ export type MemberQueryRequest = {
   name: string
   payload: Uint8Array
   filter?: MemberQueryFilter
-  /** Without it Serf's own, which grows with the cluster: 3.2 s up to 9 members. */
+  /** Defaults to Serf's timeout, which grows with the cluster: 3.2 s up to 9 members. */
   timeoutMs?: number
 }
 
-/** Answers as they come, then who said nothing in time; `none`: how many have no answer to give. */
+/** Each answer as it arrives, then a summary. `none` counts empty responses; `silent` timed out. */
 export type MemberQueryRecord =
   | { type: 'answer'; id: string; name: string; payload: Uint8Array }
   | { type: 'end'; answered: number; none: number; silent: readonly { id: string; name: string }[] }
 
 /**
- * Raises a user event; `origin` says by what way it came, such as `pipe`. Rejects with EventError:
- * `name`, `payload-size`, `rate`, or with Serf's own error.
+ * Emits a user event. `origin` names the interface that it came through, such as `pipe`. Rejects with
+ * EventError `name`, `payload-size` or `rate`, or with Serf's error.
  */
 export type EmitEvent = (
   name: string,
@@ -134,9 +133,9 @@ export type EmitEvent = (
 ) => Promise<void>
 
 /**
- * Asks; ends as soon as every addressee has answered, and without a last record when `signal`
- * aborts. Throws EventError at the call, or from the loop: `no-member` before anything is sent, `lost`
- * when serf goes away meanwhile.
+ * Runs a query, which ends as soon as every recipient has responded. On abort it ends without a
+ * summary. Throws EventError at the call or during iteration: `no-member` before anything is sent,
+ * and `lost` if the connection to Serf closes.
  */
 export type RunQuery = (
   request: MemberQueryRequest,

@@ -6,47 +6,47 @@ import { createFileChangeGuard, replaceFile } from '../../lib/files.ts'
 import { hasContent } from './has-content.ts'
 import { renderById, renderByRole } from './render-json.ts'
 
-const NAMES = ['serfnodes_by_id.json', 'serfnodes_by_role.json'] as const
+const FILE_NAMES = ['serfnodes_by_id.json', 'serfnodes_by_role.json'] as const
 
 export type FilesOutputOptions = {
-  /** Folders that get both files: the node's root and the folder shared with the children. */
+  /** The folders that get both files: the node's root, and the one shared with the children. */
   folders?: readonly string[]
-  /** How often the files are looked at for what others did to them. */
+  /** How often to check the files for changes by other programs. */
   checkMs?: number
 }
 
-/** The services of the cluster as two JSON files. */
+/** Writes the services of the cluster to two JSON files. */
 export const filesOutput: CatalogOutput<FilesOutputOptions> = {
   name: 'files',
   run: async ({ folders = ['/', '/serfnode'], checkMs = 1_000, ...context }) => {
-    let shown: readonly NodeInfo[] | undefined
-    let texts: [string, Buffer][] = []
+    let renderedServices: readonly NodeInfo[] | undefined
+    let contents: [string, Buffer][] = []
 
-    const untouched = createFileChangeGuard(
-      folders.flatMap((folder) => NAMES.map((name) => join(folder, name))),
+    const guard = createFileChangeGuard(
+      folders.flatMap((folder) => FILE_NAMES.map((name) => join(folder, name))),
     )
     const update = (): Promise<void> =>
-      untouched.unless(look, { isNew: context.catalog.snapshot().services !== shown })
+      guard.unless(sync, { isNew: context.catalog.snapshot().services !== renderedServices })
 
-    /** Whether all files were right. */
-    const look = async (): Promise<boolean> => {
+    /** Resolves to true if all files were already up to date. */
+    const sync = async (): Promise<boolean> => {
       const { services } = context.catalog.snapshot()
-      // The same array as long as nothing changes: a thousand members are not rendered every second.
-      if (services !== shown) {
-        texts = [
-          [NAMES[0], Buffer.from(renderById(services))],
-          [NAMES[1], Buffer.from(renderByRole(services))],
+      // The array keeps its identity until it changes, so a large cluster is not rendered every second.
+      if (services !== renderedServices) {
+        contents = [
+          [FILE_NAMES[0], Buffer.from(renderById(services))],
+          [FILE_NAMES[1], Buffer.from(renderByRole(services))],
         ]
-        shown = services
+        renderedServices = services
       }
       const problems: string[] = []
-      let isRight = true
+      let isCurrent = true
       for (const folder of folders) {
-        for (const [name, text] of texts) {
-          // One folder that cannot be written must not keep the others back.
+        for (const [name, text] of contents) {
+          // A folder that cannot be written must not block the others.
           const path = join(folder, name)
           if (await hasContent(path, text)) continue
-          isRight = false
+          isCurrent = false
           await replaceFile(path, text).catch((error) => {
             problems.push(`write ${path}: ${describeError(error)}`)
           })
@@ -55,7 +55,7 @@ export const filesOutput: CatalogOutput<FilesOutputOptions> = {
       if (problems.length > 0) {
         throw new OutputError('not-written', problems.join('; '), { retryable: true })
       }
-      return isRight
+      return isCurrent
     }
 
     await runOutputLoop(context, { name: 'files', checkMs, update })

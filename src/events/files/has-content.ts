@@ -2,19 +2,20 @@ import { constants } from 'node:fs'
 import { open } from 'node:fs/promises'
 
 /**
- * Whether `path` is a plain file that holds exactly `text`. Children may write where it lies: a
- * link is not followed, a FIFO does not hold us, and no more is read than we wrote.
+ * Whether `path` is a regular file that holds exactly `text`. Children can write to its folder, so no
+ * link is followed, a FIFO does not block, and no more than `text.length` is read.
  */
 export const hasContent = async (path: string, text: Buffer): Promise<boolean> => {
   const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = constants
   const file = await open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK).catch(() => undefined)
-  if (!file) return false // Not there, or not ours: it is written anew, and writing tells why not.
+  // The caller rewrites a file that cannot be opened, and that write reports any problem.
+  if (!file) return false
   try {
-    const state = await file.stat()
-    if (!state.isFile() || state.size !== text.length) return false
-    const found = Buffer.allocUnsafe(text.length)
-    const { bytesRead } = await file.read(found, 0, found.length, 0)
-    return bytesRead === text.length && found.equals(text)
+    const stats = await file.stat()
+    if (!stats.isFile() || stats.size !== text.length) return false
+    const content = Buffer.allocUnsafe(text.length)
+    const { bytesRead } = await file.read(content, 0, content.length, 0)
+    return bytesRead === text.length && content.equals(text)
   } finally {
     await file.close()
   }

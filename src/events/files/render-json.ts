@@ -4,28 +4,28 @@ import { memoizeFrozen } from '../../lib/memoize.ts'
 
 /** The text of `serfnodes_by_id.json`: member name to node info. */
 export const renderById = (services: readonly NodeInfo[]): string =>
-  json(sorted(services.map((service) => [service.id, inObject(service)])))
+  renderObject(toSortedObject(services.map((service) => [service.id, renderInObject(service)])))
 
 /** The text of `serfnodes_by_role.json`: role to its node infos, oldest first. */
 export const renderByRole = (services: readonly NodeInfo[]): string =>
-  json(
-    sorted(
-      [...groupByRole(services)].map(([role, list]) => [
+  renderObject(
+    toSortedObject(
+      [...groupByRole(services)].map(([role, members]) => [
         role,
-        `[\n    ${list.map(inList).join(',\n    ')}\n  ]`,
+        `[\n    ${members.map(renderInList).join(',\n    ')}\n  ]`,
       ]),
     ),
   )
 
-// No prototype: a role `__proto__` is a key like any other.
-const sorted = <T>(entries: [string, T][]): Record<string, T> => {
+// Without a prototype, a role named `__proto__` is an ordinary key.
+const toSortedObject = <T>(entries: [string, T][]): Record<string, T> => {
   const object: Record<string, T> = Object.create(null)
   for (const [key, value] of entries.sort(([a], [b]) => (a < b ? -1 : 1))) object[key] = value
   return object
 }
 
-// The same members give the same bytes on every node.
-const inOrder = (service: NodeInfo): NodeInfo => ({
+// A fixed field order gives the same bytes for the same members on every node.
+const withFixedFieldOrder = (service: NodeInfo): NodeInfo => ({
   id: service.id,
   name: service.name,
   role: service.role,
@@ -37,14 +37,14 @@ const inOrder = (service: NodeInfo): NodeInfo => ({
   timestamp: service.timestamp,
 })
 
-const indented = (by: string) =>
+const createRenderer = (indent: string) =>
   memoizeFrozen((service: NodeInfo) =>
-    JSON.stringify(inOrder(service), null, 2).replaceAll('\n', `\n${by}`),
+    JSON.stringify(withFixedFieldOrder(service), null, 2).replaceAll('\n', `\n${indent}`),
   )
-const [inObject, inList] = [indented('  '), indented('    ')]
+const [renderInObject, renderInList] = [createRenderer('  '), createRenderer('    ')]
 
-/** As `JSON.stringify` with two spaces, of values that are rendered already. */
-const json = (texts: Record<string, string>): string => {
+/** Like `JSON.stringify` with two spaces, for values that are already rendered. */
+const renderObject = (texts: Record<string, string>): string => {
   const lines = Object.keys(texts).map((key) => `  ${JSON.stringify(key)}: ${texts[key]}`)
   return lines.length === 0 ? '{}\n' : `{\n${lines.join(',\n')}\n}\n`
 }

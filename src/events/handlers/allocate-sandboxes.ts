@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { createSandbox, type Sandbox, type SandboxLookup } from './sandbox.ts'
 import type { HandlerSpec } from './types.ts'
 
-/** Serf has 60000, dnsmasq 60001. Nothing else in the container may have one of these. */
+/** Reserved for handlers: nothing else in the container may use them. Serf has 60000, dnsmasq 60001. */
 export const FIRST_UID = 60_100
 export const LAST_UID = 60_999
 
@@ -11,23 +11,23 @@ export type AllocateSandboxesOptions = {
   specs: readonly HandlerSpec[]
   /** Holds a folder for each handler. */
   dir: string
-  /** The engine's socket, for those that asked for it. */
+  /** The Docker socket, for handlers that request it. */
   socketPath?: string | undefined
 }
 
 /**
- * A uid for each run that may go on at once, and a folder for each handler. Whatever still runs
- * under such a uid is of an agent that was killed, and is ended. Rejects when there are too many.
+ * Allocates a uid for each concurrent run, and a folder for each handler. Processes that a killed
+ * agent left under these uids are killed first. Rejects if there are not enough uids.
  */
 export const allocateSandboxes = async (
   options: AllocateSandboxesOptions,
 ): Promise<SandboxLookup> => {
   const { specs, dir, socketPath } = options
-  await endLeftovers()
-  // Each may pass through to its own folder, and none may look around.
+  await killLeftovers()
+  // Each handler can reach its own folder, but cannot list the others.
   await mkdir(dir, { recursive: true })
   await chmod(dir, 0o711)
-  const made = new Map<HandlerSpec, Sandbox[]>()
+  const bySpec = new Map<HandlerSpec, Sandbox[]>()
   const names = new Set<string>()
   let uid = FIRST_UID
   for (const spec of specs) {
@@ -36,10 +36,10 @@ export const allocateSandboxes = async (
     if (uid + count - 1 > LAST_UID) {
       throw new RangeError(`more than ${LAST_UID - FIRST_UID + 1} handlers at the same time`)
     }
-    const own = join(dir, folderName(spec.name, names))
-    await mkdir(own, { recursive: true })
-    await chmod(own, 0o770)
-    await chown(own, uid, gid)
+    const handlerDir = join(dir, folderName(spec.name, names))
+    await mkdir(handlerDir, { recursive: true })
+    await chmod(handlerDir, 0o770)
+    await chown(handlerDir, uid, gid)
     const socket = spec.dockerSocket ? socketPath : undefined
     const groups = socket === undefined ? [] : [(await stat(socket)).gid]
     const sandboxes = Array.from({ length: count }, (_, slot) =>
@@ -47,32 +47,32 @@ export const allocateSandboxes = async (
         uid: gid + slot,
         gid,
         groups,
-        dir: own,
+        dir: handlerDir,
         env: socket === undefined ? {} : { DOCKER_HOST: `unix://${socket}` },
       }),
     )
-    made.set(spec, sandboxes)
+    bySpec.set(spec, sandboxes)
     uid += count
   }
-  return (spec) => made.get(spec) ?? []
+  return (spec) => bySpec.get(spec) ?? []
 }
 
-/** A module is one process, whatever it handles at once. */
-export const sandboxCount = ({ kind, concurrency }: CellNeeds): number =>
-  kind === 'module' ? 1 : concurrency
+/** A module is one process, whatever its concurrency. */
+export const sandboxCount = ({
+  kind,
+  concurrency,
+}: Pick<HandlerSpec, 'kind' | 'concurrency'>): number => (kind === 'module' ? 1 : concurrency)
 
-type CellNeeds = Pick<HandlerSpec, 'kind' | 'concurrency'>
-
-/** `a/b` and `a_b` must not share one. */
+/** `a/b` and `a_b` must not share a folder. */
 const folderName = (name: string, taken: Set<string>): string => {
-  let own = name.replaceAll('/', '_')
-  while (taken.has(own)) own += '_'
-  taken.add(own)
-  return own
+  let folder = name.replaceAll('/', '_')
+  while (taken.has(folder)) folder += '_'
+  taken.add(folder)
+  return folder
 }
 
-/** Ends what runs under any handler's uid, in this container. */
-const endLeftovers = async (): Promise<void> => {
+/** Kills every process in this container that has a handler's uid. */
+const killLeftovers = async (): Promise<void> => {
   const uids = new Set<number>()
   for (const name of await readdir('/proc')) {
     if (!/^\d+$/.test(name)) continue

@@ -1,11 +1,11 @@
 import type { Readable } from 'node:stream'
 
-/** The beginning and the end of what a stream said; how much it was in all. */
+/** The start and the end of a stream's output, and its total size. */
 export type CapturedOutput = { head: Buffer; tail: Buffer; bytes: number }
 
 /**
- * Reads a stream to its end and keeps little of it: `headBytes` of its beginning, and of the rest
- * the last `tailBytes`. `onFlood` is called once when more than `floodBytes` came.
+ * Drains a stream, keeping its first `headBytes` and the last `tailBytes` of the rest. `onFlood` is
+ * called once when the total exceeds `floodBytes`.
  */
 export const capture = (
   stream: Readable,
@@ -19,15 +19,15 @@ export const capture = (
   const head: Buffer[] = []
   let tail = Buffer.alloc(0)
   let bytes = 0
-  let kept = 0
+  let headLength = 0
   stream.on('data', (chunk: Buffer) => {
     const before = bytes
     bytes += chunk.length
     if (before <= floodBytes && bytes > floodBytes) onFlood()
-    const forHead = chunk.subarray(0, headBytes - kept)
+    const forHead = chunk.subarray(0, headBytes - headLength)
     if (forHead.length > 0) {
-      kept += forHead.length
-      // A copy: the chunk may be a window on a buffer of 64 KB.
+      headLength += forHead.length
+      // Copy it, because the chunk may be a view of a 64 KB buffer.
       head.push(Buffer.from(forHead))
     }
     const rest = chunk.subarray(forHead.length)
@@ -35,12 +35,12 @@ export const capture = (
     tail = Buffer.concat([tail, rest.subarray(-tailBytes)])
     tail = Buffer.from(tail.subarray(-tailBytes))
   })
-  // A pipe that breaks is an end like any other.
+  // A broken pipe just ends the output.
   stream.on('error', () => {})
   return (): CapturedOutput => ({ head: Buffer.concat(head), tail, bytes })
 }
 
-/** The longest beginning of `text` within `limit` bytes that does not cut a character. */
+/** The longest prefix of `text` within `limit` bytes that does not split a character. */
 export const truncateUtf8 = (text: Uint8Array, limit: number): Uint8Array => {
   if (text.length <= limit) return text
   let end = Math.max(0, limit)
@@ -48,12 +48,12 @@ export const truncateUtf8 = (text: Uint8Array, limit: number): Uint8Array => {
   return text.subarray(0, end)
 }
 
-const SAYS_WHY = /^(FATAL ERROR|(\w+\.)*\w*(Error|Exception)\b)/
+const ERROR_LINE = /^(FATAL ERROR|(\w+\.)*\w*(Error|Exception)\b)/
 
-/** For a message: the line that names an error, else the last lines that say something. */
+/** A summary for a message: the last line that names an error, or else the last non-empty lines. */
 export const summarizeOutput = ({ head, tail }: CapturedOutput, limit = 400): string => {
   const text = Buffer.concat([head, tail]).toString('utf8')
-  const said = text.split('\n').flatMap((line) => line.trim() || [])
-  const why = said.findLast((line) => SAYS_WHY.test(line))
-  return why?.slice(0, limit) ?? said.slice(-4).join(' | ').slice(-limit)
+  const lines = text.split('\n').flatMap((line) => line.trim() || [])
+  const errorLine = lines.findLast((line) => ERROR_LINE.test(line))
+  return errorLine?.slice(0, limit) ?? lines.slice(-4).join(' | ').slice(-limit)
 }

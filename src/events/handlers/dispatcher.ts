@@ -1,3 +1,9 @@
+/*
+ * Runs the user's handlers. Each has its own queue and circuit breaker (`handler.ts`), and its own
+ * sandbox, so a slow or broken one affects no other. An executable is started for each event; a
+ * module stays loaded in a process of its own (`module/` on this side, `module-host/` in it).
+ */
+
 import type { Logger } from '../../lib/log.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import type { HandlerResult, NodeEvent } from '../bus/types.ts'
@@ -14,36 +20,34 @@ export type { HandlerReport, HandlerSpec } from './types.ts'
 
 export type DispatcherOptions = {
   specs: readonly HandlerSpec[]
-  /** This node as Serf knows it now. */
+  /** This node's current member data. */
   self: () => SelfMember
-  /** What modules may do and read. */
+  /** The API that modules can call. */
   client: ModuleClient
-  /** Where each handler's code runs. */
   sandboxes: SandboxLookup
-  /** The command that loads the module whose path follows. */
+  /** The module host's command, to which a module's path is appended. */
   host: readonly string[]
-  /** Bytes of an answer that Serf carries. */
+  /** The largest answer that Serf carries. */
   maxAnswerBytes: number
   onHandled: (eventId: string, handled: HandlerResult) => void
   log: Logger
   signal: AbortSignal
 }
 
-/** The most that a query waits for a module that still loads, and may have no answer at all. */
-const LOADING_MS = 1_000
+/** How long a query waits for a loading module, which may turn out not to handle it. */
+const LOAD_WAIT_MS = 1_000
 const IDLE_CHECK_MS = 20
 
-/** The user's code: hears events, answers queries; each handler apart from all others. */
 export const createHandlerDispatcher = (options: DispatcherOptions) => {
   const { specs, self, client, sandboxes, host, maxAnswerBytes, onHandled, log, signal } = options
-  const runs: (() => Promise<void>)[] = []
+  const moduleLoops: (() => Promise<void>)[] = []
 
-  const build = (spec: HandlerSpec): Handler => {
-    const cellsOfIt = sandboxes(spec)
+  const createHandlerFor = (spec: HandlerSpec): Handler => {
+    const handlerSandboxes = sandboxes(spec)
     let runner: HandlerRunner
     if (spec.kind === 'module') {
-      const [sandbox] = cellsOfIt
-      if (!sandbox) throw new RangeError(`${spec.name} has no cell`)
+      const [sandbox] = handlerSandboxes
+      if (!sandbox) throw new RangeError(`${spec.name} has no sandbox`)
       const module = createModuleRunner({
         spec,
         sandbox,
@@ -51,63 +55,69 @@ export const createHandlerDispatcher = (options: DispatcherOptions) => {
         self,
         host,
         maxAnswerBytes,
-        onReady: () => handler.pump(),
-        onBroken: (...how) => handler.broke(...how),
+        onReady: () => handler.startJobs(),
+        onCrash: (...args) => handler.reportCrash(...args),
         log,
         signal,
       })
       runner = module
-      runs.push(module.keepAlive)
+      moduleLoops.push(module.keepAlive)
     } else {
-      runner = createExecutableRunner({ spec, sandboxes: cellsOfIt, self, maxAnswerBytes, log })
+      runner = createExecutableRunner({
+        spec,
+        sandboxes: handlerSandboxes,
+        self,
+        maxAnswerBytes,
+        log,
+      })
     }
     const handler = createHandler({ spec, runner, onHandled, log, signal })
     return handler
   }
-  const handlers = specs.map(build)
+  const handlers = specs.map(createHandlerFor)
 
-  /** A module that loads just now is waited for, but not long, and nobody else waits with it. */
-  const hearsSoon = async (handler: Handler, event: NodeEvent): Promise<boolean> => {
-    const end = performance.now() + LOADING_MS
-    while (handler.hears(event) === undefined && performance.now() < end && !signal.aborted)
+  /** Waits briefly for a module that is still loading, without delaying other handlers. */
+  const acceptsOnceLoaded = async (handler: Handler, event: NodeEvent): Promise<boolean> => {
+    const deadline = performance.now() + LOAD_WAIT_MS
+    while (handler.accepts(event) === undefined && performance.now() < deadline && !signal.aborted)
       await pause(IDLE_CHECK_MS, signal)
-    return handler.hears(event) === true
+    return handler.accepts(event) === true
   }
 
   return {
-    /** Hands the event to all that hear it; never blocks, never throws. */
+    /** Queues the event for every handler that accepts it. Never blocks or throws. */
     dispatch: (event: NodeEvent): void => {
-      for (const handler of handlers) if (handler.hears(event) !== false) handler.push(event)
+      for (const handler of handlers) if (handler.accepts(event) !== false) handler.push(event)
     },
     /**
-     * The first answer that is not empty; empty bytes when those that hear the query have none or
-     * failed; undefined when nobody hears it. Settles when `until` aborts, too.
+     * Resolves to the first non-empty answer. If the accepting handlers have none or fail, or `until`
+     * aborts, it resolves to empty bytes; if no handler accepts the query, to undefined.
      */
     answer: async (query: NodeEvent, until: AbortSignal): Promise<Uint8Array | undefined> => {
-      let isHeard = false
-      const asked = handlers.map(async (handler) => {
-        // No turn of the event loop for those that are known: the order of events is kept.
-        if (!(handler.hears(query) ?? (await hearsSoon(handler, query)))) return undefined
-        isHeard = true
+      let isAccepted = false
+      const answers = handlers.map(async (handler) => {
+        // Do not await for a loaded handler, so that the query keeps its order among the events.
+        if (!(handler.accepts(query) ?? (await acceptsOnceLoaded(handler, query)))) return undefined
+        isAccepted = true
         return handler.ask(query)
       })
-      const answer = await firstAnswer(asked, until)
-      return isHeard ? answer : undefined
+      const answer = await firstAnswer(answers, until)
+      return isAccepted ? answer : undefined
     },
     report: (): HandlerReport[] => handlers.map((handler) => handler.report()),
-    /** Waits until those that hear the event `stop` are done with all they got, at most so long. */
+    /** Waits at most `ms` until the handlers of `stop` have finished all their events. */
     settle: async (ms: number): Promise<void> => {
-      const end = performance.now() + ms
-      const concerned = handlers.filter((one) => one.hears({ type: 'stop' }))
-      const isBusy = (): boolean => !concerned.every((one) => one.isIdle())
-      while (isBusy() && performance.now() < end && !signal.aborted) {
+      const deadline = performance.now() + ms
+      const stopHandlers = handlers.filter((handler) => handler.accepts({ type: 'stop' }))
+      const isBusy = (): boolean => !stopHandlers.every((handler) => handler.isIdle())
+      while (isBusy() && performance.now() < deadline && !signal.aborted) {
         await pause(IDLE_CHECK_MS, signal)
       }
     },
-    /** Runs the modules until the signal aborts; then nothing of any handler is left. */
+    /** Keeps the modules running until the signal aborts, then kills every handler process. */
     run: async (): Promise<void> => {
-      const all = runs.map((run) => run())
-      await Promise.all([...all, untilAborted(signal)])
+      const loops = moduleLoops.map((run) => run())
+      await Promise.all([...loops, untilAborted(signal)])
       await Promise.all(specs.flatMap((spec) => sandboxes(spec).map((sandbox) => sandbox.kill())))
     },
   }
@@ -115,21 +125,21 @@ export const createHandlerDispatcher = (options: DispatcherOptions) => {
 
 export type HandlerDispatcher = ReturnType<typeof createHandlerDispatcher>
 
-const NONE = new Uint8Array()
+const EMPTY_ANSWER = new Uint8Array()
 
 const firstAnswer = (
-  asked: readonly Promise<Uint8Array | undefined>[],
+  answers: readonly Promise<Uint8Array | undefined>[],
   until: AbortSignal,
 ): Promise<Uint8Array> =>
   new Promise((resolve) => {
-    const giveUp = (): void => resolve(NONE)
+    const giveUp = (): void => resolve(EMPTY_ANSWER)
     if (until.aborted) return giveUp()
     until.addEventListener('abort', giveUp, { once: true })
-    const each = asked.map(async (one) => {
-      const answer = await one
+    const settled = answers.map(async (pending) => {
+      const answer = await pending
       if (answer && answer.length > 0) resolve(answer)
     })
-    void Promise.all(each).then(() => {
+    void Promise.all(settled).then(() => {
       until.removeEventListener('abort', giveUp)
       giveUp()
     })

@@ -1,9 +1,12 @@
 import { SerfnodeError } from '../../lib/errors.ts'
 
 /**
- * `failed`: the user's code said so or broke; `timeout`; `stuck`: a module that the watchdog
- * ended; `output`: it printed more than anybody could want; `stopped`: by this node's end;
- * `wire`: a module broke the protocol of its pipe.
+ * - `failed`: the user's code threw, crashed or exited with an error
+ * - `timeout`: a run took too long
+ * - `stuck`: the watchdog killed a module
+ * - `output`: the handler printed too much
+ * - `stopped`: the node is shutting down
+ * - `wire`: a module violated the protocol of its pipe
  */
 export type HandlerErrorCode = 'failed' | 'timeout' | 'stuck' | 'output' | 'stopped' | 'wire'
 

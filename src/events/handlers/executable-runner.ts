@@ -11,30 +11,30 @@ import type { HandlerJob, HandlerRunner, HandlerRunResult, HandlerSpec } from '.
 
 export type ExecutableRunnerOptions = {
   spec: HandlerSpec
-  /** One for each run at once. */
+  /** One for each concurrent run. */
   sandboxes: readonly Sandbox[]
   self: () => SelfMember
   maxAnswerBytes: number
   log: Logger
 }
 
-const FLOOD_BYTES = 16 * 1024 * 1024
-const ERROR_HEAD = 1_024
-const ERROR_TAIL = 2_048
-/** What is waited for the end of what was killed. */
-const END_MS = 3_000
+const MAX_OUTPUT_BYTES = 16 * 1024 * 1024
+const STDERR_HEAD_BYTES = 1_024
+const STDERR_TAIL_BYTES = 2_048
+/** How long to wait for the pipes of a killed or exited process to close. */
+const CLOSE_TIMEOUT_MS = 3_000
 
-/** A program that is started for each event, called as Serf calls its event handlers. */
+/** Starts a program for each event, with Serf's calling convention for event handlers. */
 export const createExecutableRunner = (options: ExecutableRunnerOptions): HandlerRunner => {
   const { spec, sandboxes, self, maxAnswerBytes, log } = options
-  const say = createLineLogger(spec.name, log)
+  const logLine = createLineLogger(spec.name, log)
   return {
-    hears: (event) => findMatchingKey(spec.events, event) !== undefined,
+    accepts: (event) => findMatchingKey(spec.events, event) !== undefined,
     isReady: () => true,
-    about: () => ({ events: spec.events }),
+    status: () => ({ events: spec.events }),
     run: async ({ event }, { slot, signal }) => {
       const sandbox = sandboxes[slot]
-      if (!sandbox) throw new RangeError(`${spec.name} has no cell ${slot}`)
+      if (!sandbox) throw new RangeError(`${spec.name} has no sandbox ${slot}`)
       const result = await runOnce({
         file: spec.file,
         sandbox,
@@ -43,14 +43,14 @@ export const createExecutableRunner = (options: ExecutableRunnerOptions): Handle
         maxAnswerBytes,
         signal,
       })
-      say('stderr', result.errors)
-      if (event.type !== 'query') say('stdout', result.said)
+      logLine('stderr', result.stderr)
+      if (event.type !== 'query') logLine('stdout', result.stdout)
       return result
     },
   }
 }
 
-type RunOptions = {
+type ExecutableRun = {
   file: string
   sandbox: Sandbox
   event: HandlerJob['event']
@@ -60,97 +60,101 @@ type RunOptions = {
 }
 
 const runOnce = async (
-  run: RunOptions,
-): Promise<HandlerRunResult & { said: string; errors: string }> => {
+  run: ExecutableRun,
+): Promise<HandlerRunResult & { stdout: string; stderr: string }> => {
   const { file, sandbox, event, self, maxAnswerBytes, signal } = run
   signal.throwIfAborted()
-  // Before anything runs: the payload may be lost.
+  // Read the payload before starting anything: a large one may have been evicted.
   const input = serfInput(event)
   const child = sandbox.start([file], { env: serfEnvironment(event, self) })
-  // One that comes late would meet the next run of this cell.
+  // All kills are awaited, since a late one would hit the next run in this sandbox.
   const kills: Promise<void>[] = []
   const kill = (): Promise<void> => {
     const killing = sandbox.kill()
     kills.push(killing)
     return killing
   }
-  let broken: unknown
-  const end = (why: unknown): void => {
-    broken ??= why
+  let abortReason: unknown
+  const abort = (reason: unknown): void => {
+    abortReason ??= reason
     void kill()
   }
-  const flood = (): void =>
-    end(new HandlerError('output', `printed more than ${FLOOD_BYTES} bytes`))
-  const headBytes = Math.max(maxAnswerBytes + 4, ERROR_HEAD)
-  const said = capture(child.stdout!, { headBytes, floodBytes: FLOOD_BYTES, onFlood: flood })
-  const errors = capture(child.stderr!, {
-    headBytes: ERROR_HEAD,
-    tailBytes: ERROR_TAIL,
-    floodBytes: FLOOD_BYTES,
-    onFlood: flood,
+  const onFlood = (): void =>
+    abort(new HandlerError('output', `printed more than ${MAX_OUTPUT_BYTES} bytes`))
+  const headBytes = Math.max(maxAnswerBytes + 4, STDERR_HEAD_BYTES)
+  const capturedStdout = capture(child.stdout!, {
+    headBytes,
+    floodBytes: MAX_OUTPUT_BYTES,
+    onFlood,
   })
-  const onAbort = (): void => end(signal.reason)
+  const capturedStderr = capture(child.stderr!, {
+    headBytes: STDERR_HEAD_BYTES,
+    tailBytes: STDERR_TAIL_BYTES,
+    floodBytes: MAX_OUTPUT_BYTES,
+    onFlood,
+  })
+  const onAbort = (): void => abort(signal.reason)
   signal.addEventListener('abort', onAbort, { once: true })
-  // A program need not read what it is told.
+  // A program need not read its input.
   child.stdin?.on('error', () => {})
   child.stdin?.end(input)
   try {
-    const { code, killedBy } = await untilGone(child, kill, signal)
-    if (broken) throw stopped(broken)
+    const { code, killedBy } = await waitForExit(child, kill, signal)
+    if (abortReason) throw toStopError(abortReason)
     if (killedBy || code !== 0) {
-      const words = summarizeOutput(errors())
-      const how = killedBy ? `killed by ${killedBy}` : `exit ${code}`
-      throw new HandlerError('failed', words ? `${how}: ${words}` : how)
+      const summary = summarizeOutput(capturedStderr())
+      const status = killedBy ? `killed by ${killedBy}` : `exit ${code}`
+      throw new HandlerError('failed', summary ? `${status}: ${summary}` : status)
     }
   } finally {
     signal.removeEventListener('abort', onAbort)
     await Promise.all(kills)
   }
-  const { head, tail, bytes } = said()
+  const { head, tail, bytes } = capturedStdout()
   const answer = event.type === 'query' ? truncateUtf8(head, maxAnswerBytes) : undefined
-  const cut = answer && bytes > maxAnswerBytes ? bytes : 0
+  const truncatedFrom = answer && bytes > maxAnswerBytes ? bytes : 0
   return {
     ...(answer && { answer }),
-    ...(cut && { cut }),
-    said: summarizeOutput({ head, tail, bytes }),
-    errors: summarizeOutput(errors()),
+    ...(truncatedFrom && { truncatedFrom }),
+    stdout: summarizeOutput({ head, tail, bytes }),
+    stderr: summarizeOutput(capturedStderr()),
   }
 }
 
-const stopped = (why: unknown): HandlerError =>
-  why instanceof HandlerError
-    ? why
+const toStopError = (reason: unknown): HandlerError =>
+  reason instanceof HandlerError
+    ? reason
     : new HandlerError('stopped', 'stopped: the node or its agent is shutting down')
 
-type Gone = { code: number | null; killedBy: NodeJS.Signals | null }
+type ProcessExit = { code: number | null; killedBy: NodeJS.Signals | null }
 
-/** Until the process and all that held its pipes are gone; an end that was ordered is not waited for long. */
-const untilGone = (
+/** Waits until the process has exited and its pipes have closed, but only briefly after a kill. */
+const waitForExit = (
   child: ChildProcess,
   kill: () => Promise<void>,
   signal: AbortSignal,
-): Promise<Gone> =>
+): Promise<ProcessExit> =>
   new Promise((resolve, reject) => {
-    const gone = new AbortController()
-    const settle = (end: Gone): void => {
-      gone.abort()
+    const settled = new AbortController()
+    const settle = (exit: ProcessExit): void => {
+      settled.abort()
       for (const stream of [child.stdin, child.stdout, child.stderr]) stream?.destroy()
-      resolve(end)
+      resolve(exit)
     }
-    const soon = async (end: Gone): Promise<void> => {
-      await pause(END_MS, gone.signal)
-      settle(end)
+    const settleSoon = async (exit: ProcessExit): Promise<void> => {
+      await pause(CLOSE_TIMEOUT_MS, settled.signal)
+      settle(exit)
     }
     child.once('error', (cause) => {
-      gone.abort()
-      reject(new HandlerError('failed', 'start it', { cause }))
+      settled.abort()
+      reject(new HandlerError('failed', 'start the handler', { cause }))
     })
     child.once('close', (code, killedBy) => settle({ code, killedBy }))
     child.once('exit', async (code, killedBy) => {
-      // Its shell did not come to its last deed, which is to end whatever is left.
+      // A killed wrapper shell did not get to kill the remaining processes.
       if (killedBy) await kill()
-      await soon({ code, killedBy })
+      await settleSoon({ code, killedBy })
     })
-    const onAbort = (): void => void soon({ code: null, killedBy: 'SIGKILL' })
-    signal.addEventListener('abort', onAbort, { once: true, signal: gone.signal })
+    const onAbort = (): void => void settleSoon({ code: null, killedBy: 'SIGKILL' })
+    signal.addEventListener('abort', onAbort, { once: true, signal: settled.signal })
   })

@@ -12,26 +12,26 @@ import type { HandlerJob, HandlerReport, HandlerRunner, HandlerSpec } from './ty
 export type HandlerOptions = {
   spec: HandlerSpec
   runner: HandlerRunner
-  /** Notes what became of an event. */
+  /** Receives the result of each event. */
   onHandled: (eventId: string, handled: HandlerResult) => void
   log: Logger
-  /** Milliseconds that never go back, and the time of day. */
+  /** A monotonic clock in milliseconds, and the wall clock. */
   now?: () => number
   date?: () => Date
   signal: AbortSignal
 }
 
-const MESSAGE_LIMIT = 500
+const MAX_MESSAGE_LENGTH = 500
 
-/** One handler: what waits for it, what runs, how it fares. Nothing in here ever blocks another. */
+/** One handler's queue, circuit breaker and statistics. It never blocks another handler. */
 export const createHandler = (options: HandlerOptions) => {
   const { spec, runner, onHandled, log, signal } = options
   const { now = () => performance.now(), date = () => new Date() } = options
   const queue = createJobQueue()
   const breaker = createCircuitBreaker({ now })
   const times = createRunTimes()
-  const say = createThrottledWarning(log, now)
-  const free = Array.from({ length: spec.concurrency }, (_, slot) => slot)
+  const warn = createThrottledWarning(log, now)
+  const freeSlots = Array.from({ length: spec.concurrency }, (_, slot) => slot)
   const counts = { runs: 0, failures: 0, timeouts: 0, dropped: 0, refused: 0 }
   let last: Pick<HandlerReport, 'last_run' | 'last_error'> = {}
 
@@ -44,16 +44,16 @@ export const createHandler = (options: HandlerOptions) => {
     job.onAnswer?.(answer)
   }
 
-  const fail = (message: string): void => {
-    const short = message.slice(0, MESSAGE_LIMIT)
-    last = { ...last, last_error: { time: date().toISOString(), message: short } }
+  const recordFailure = (message: string): void => {
+    const truncated = message.slice(0, MAX_MESSAGE_LENGTH)
+    last = { ...last, last_error: { time: date().toISOString(), message: truncated } }
     breaker.failed()
     if (breaker.state() === 'open') {
       const facts = {
         handler: spec.name,
         retry_s: Math.round(((breaker.retryAt() ?? 0) - now()) / 1000),
       }
-      say('open', facts, 'handler keeps failing: it gets no events for a while')
+      warn('open', facts, 'handler keeps failing: it gets no events for a while')
     }
   }
 
@@ -64,63 +64,63 @@ export const createHandler = (options: HandlerOptions) => {
 
   const drop = (job: HandlerJob): void => {
     counts.dropped++
-    const facts = { handler: spec.name, event: nameOf(job.event) }
-    say('dropped', facts, 'handler is too slow and its queue is full: an event was lost')
+    const facts = { handler: spec.name, event: eventName(job.event) }
+    warn('dropped', facts, 'handler is too slow and its queue is full: an event was lost')
     finish(job, { outcome: 'dropped', ms: 0 })
   }
 
   const run = async (job: HandlerJob, slot: number): Promise<void> => {
-    const ended = new AbortController()
+    const abort = new AbortController()
     const timer = setTimeout(() => {
-      ended.abort(new HandlerError('timeout', `not done after ${spec.timeoutMs} ms`))
+      abort.abort(new HandlerError('timeout', `not done after ${spec.timeoutMs} ms`))
     }, spec.timeoutMs)
-    const onStop = (): void => ended.abort(signal.reason)
+    const onStop = (): void => abort.abort(signal.reason)
     signal.addEventListener('abort', onStop, { once: true })
-    const began = now()
-    breaker.begun()
-    const done = (): number => {
+    const startedAt = now()
+    breaker.started()
+    const endRun = (): number => {
       clearTimeout(timer)
       signal.removeEventListener('abort', onStop)
-      free.push(slot)
+      freeSlots.push(slot)
       counts.runs++
       last = { ...last, last_run: date().toISOString() }
-      const ms = Math.round((now() - began) * 100) / 100
+      const ms = Math.round((now() - startedAt) * 100) / 100
       times.add(ms)
       return ms
     }
     try {
-      const { answer, cut } = await runner.run(job, { slot, signal: ended.signal })
-      const ms = done()
+      const { answer, truncatedFrom } = await runner.run(job, { slot, signal: abort.signal })
+      const ms = endRun()
       breaker.succeeded()
-      if (cut)
-        say(
+      if (truncatedFrom)
+        warn(
           'cut',
-          { handler: spec.name, bytes: cut },
+          { handler: spec.name, bytes: truncatedFrom },
           'the answer of a handler was too long and was cut',
         )
       finish(job, { outcome: 'ok', ms }, answer)
     } catch (error) {
-      const ms = done()
+      const ms = endRun()
       if (error instanceof HandlerError && error.code === 'stopped') {
         return finish(job, { outcome: 'failed', ms, error: error.message })
       }
-      const late = ended.signal.aborted && !signal.aborted
+      const isTimeout = abort.signal.aborted && !signal.aborted
       counts.failures++
-      if (late) counts.timeouts++
+      if (isTimeout) counts.timeouts++
       const message = describeError(error)
-      fail(message)
-      const shown = {
+      recordFailure(message)
+      const facts = {
         handler: spec.name,
-        event: nameOf(job.event),
-        error: message.slice(0, MESSAGE_LIMIT),
+        event: eventName(job.event),
+        error: message.slice(0, MAX_MESSAGE_LENGTH),
       }
-      say('failed', shown, 'handler failed')
-      finish(job, { outcome: late ? 'timeout' : 'failed', ms, error: shown.error })
+      warn('failed', facts, 'handler failed')
+      finish(job, { outcome: isTimeout ? 'timeout' : 'failed', ms, error: facts.error })
     }
   }
 
-  const pump = (): void => {
-    while (free.length > 0 && queue.size > 0 && !signal.aborted) {
+  const startJobs = (): void => {
+    while (freeSlots.length > 0 && queue.size > 0 && !signal.aborted) {
       const gate = breaker.gate()
       if (gate === 'refuse') {
         for (const job of queue.clear()) refuse(job)
@@ -129,48 +129,49 @@ export const createHandler = (options: HandlerOptions) => {
       if (gate === 'wait' || !runner.isReady()) return
       const job = queue.shift()
       if (!job) return
-      // A module has said by now what it hears.
-      if (runner.hears(job.event) === false) {
+      // The module has loaded since the job was queued, and may not handle this event.
+      if (runner.accepts(job.event) === false) {
         job.onAnswer?.(undefined)
         continue
       }
-      void run(job, free.pop() ?? 0).then(pump)
+      void run(job, freeSlots.pop() ?? 0).then(startJobs)
     }
   }
 
   const push = (event: NodeEvent, onAnswer?: HandlerJob['onAnswer']): void => {
     const job: HandlerJob = { event, ids: [event.id], ...(onAnswer && { onAnswer }) }
     if (breaker.gate() === 'refuse') refuse(job)
-    else if (queue.push(job)) pump()
+    else if (queue.push(job)) startJobs()
     else drop(job)
   }
 
   return {
     spec,
-    hears: (event: EventSelector): boolean | undefined =>
-      findMatchingKey(spec.events, event) === undefined ? false : runner.hears(event),
+    accepts: (event: EventSelector): boolean | undefined =>
+      findMatchingKey(spec.events, event) === undefined ? false : runner.accepts(event),
     push,
-    /** Asks; the answer is undefined when it failed, was dropped or gave none. */
+    /** Resolves to the answer, or to undefined if the run failed, was dropped or gave none. */
     ask: (event: NodeEvent): Promise<Uint8Array | undefined> =>
       new Promise((resolve) => push(event, resolve)),
-    /** The runner became ready. */
-    pump,
-    /** The runner itself broke; `isCounted`: a run failed of it, which is the same failure. */
-    broke: (message: string, isCounted = false): void => {
-      if (!isCounted) fail(message)
-      say(
+    /** Starts queued jobs. Call it when the runner becomes ready. */
+    startJobs,
+    /** Reports a crash of the runner. `isCounted`: a run has already failed because of it. */
+    reportCrash: (message: string, isCounted = false): void => {
+      if (!isCounted) recordFailure(message)
+      warn(
         'broke',
-        { handler: spec.name, error: message.slice(0, MESSAGE_LIMIT) },
+        { handler: spec.name, error: message.slice(0, MAX_MESSAGE_LENGTH) },
         'handler ended unexpectedly',
       )
-      pump()
+      startJobs()
     },
-    /** Nothing runs, and nothing will soon: what waits for a module that is down waits for long. */
+    /** Nothing is running, and nothing will soon. Jobs for a module that is down do not count. */
     isIdle: (): boolean =>
-      free.length === spec.concurrency && (queue.size === 0 || runner.about().down === 'down'),
+      freeSlots.length === spec.concurrency &&
+      (queue.size === 0 || runner.status().down === 'down'),
     report: (): HandlerReport => {
-      const { down, ...about } = runner.about()
-      const running = spec.concurrency - free.length
+      const { down, ...runnerFields } = runner.status()
+      const running = spec.concurrency - freeSlots.length
       const retryAt = breaker.retryAt()
       const state = breaker.state()
       const [p50, p95] = [times.quantile(0.5), times.quantile(0.95)]
@@ -178,7 +179,7 @@ export const createHandler = (options: HandlerOptions) => {
         name: spec.name,
         kind: spec.kind,
         file: spec.file,
-        state: stateOf({ down, isBroken: state === 'open', running }),
+        state: toReportState({ down, isBroken: state === 'open', running }),
         ...counts,
         queue: queue.size,
         running,
@@ -186,7 +187,7 @@ export const createHandler = (options: HandlerOptions) => {
         ...(retryAt !== undefined && {
           retry_at: new Date(date().getTime() + retryAt - now()).toISOString(),
         }),
-        ...about,
+        ...runnerFields,
         ...last,
         ...(p50 !== undefined && { p50_ms: p50 }),
         ...(p95 !== undefined && { p95_ms: p95 }),
@@ -197,12 +198,12 @@ export const createHandler = (options: HandlerOptions) => {
 
 export type Handler = ReturnType<typeof createHandler>
 
-type Standing = { down: string | undefined; isBroken: boolean; running: number }
+type RunnerCondition = { down: string | undefined; isBroken: boolean; running: number }
 
-const stateOf = ({ down, isBroken, running }: Standing): HandlerReport['state'] => {
+const toReportState = ({ down, isBroken, running }: RunnerCondition): HandlerReport['state'] => {
   if (isBroken) return 'broken'
   if (down !== undefined) return down === 'starting' ? 'starting' : 'down'
   return running > 0 ? 'running' : 'idle'
 }
 
-const nameOf = (event: NodeEvent): string => ('name' in event ? event.name : event.type)
+const eventName = (event: NodeEvent): string => ('name' in event ? event.name : event.type)

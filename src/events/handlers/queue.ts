@@ -2,57 +2,61 @@ import type { NodeEvent } from '../bus/types.ts'
 import type { HandlerJob } from './types.ts'
 
 export const MAX_QUEUED_JOBS = 1_000
-/** Members in waiting events, all together; merging must not grow without end either. */
-const MEMBERS_LIMIT = 10_000
+/** The total of members in queued events, so that merging is bounded too. */
+const MAX_QUEUED_MEMBERS = 10_000
 
 /**
- * What waits for one handler. Member events of one type that wait behind each other become one,
- * as Serf does it; the last word on a member counts.
+ * The queue of one handler. Consecutive member events of one type are merged, as in Serf, and the
+ * latest data of a member wins.
  */
-export const createJobQueue = ({ limit = MAX_QUEUED_JOBS, membersLimit = MEMBERS_LIMIT } = {}) => {
-  let waiting: HandlerJob[] = []
+export const createJobQueue = ({
+  limit = MAX_QUEUED_JOBS,
+  membersLimit = MAX_QUEUED_MEMBERS,
+} = {}) => {
+  let jobs: HandlerJob[] = []
   let members = 0
 
   return {
     get size(): number {
-      return waiting.length
+      return jobs.length
     },
-    /** False when there is no room: the event is lost for this handler. */
+    /** Returns false if the queue is full, in which case this handler misses the event. */
     push: (job: HandlerJob): boolean => {
-      const last = waiting.at(-1)
+      const last = jobs.at(-1)
       const merged = last && merge(last, job)
-      const more = membersOf(merged ?? job) - (merged ? membersOf(last) : 0)
-      // A list that is longer than all the room has to get in at least when nobody waits.
-      const fits = more <= 0 || waiting.length === 0 || members + more <= membersLimit
-      if (!fits || (!merged && waiting.length >= limit)) return false
-      if (merged) waiting[waiting.length - 1] = merged
-      else waiting.push(job)
-      members += more
+      const addedMembers = memberCount(merged ?? job) - (merged ? memberCount(last) : 0)
+      // An event with more members than the limit must at least fit into an empty queue.
+      const fits = addedMembers <= 0 || jobs.length === 0 || members + addedMembers <= membersLimit
+      if (!fits || (!merged && jobs.length >= limit)) return false
+      if (merged) jobs[jobs.length - 1] = merged
+      else jobs.push(job)
+      members += addedMembers
       return true
     },
     shift: (): HandlerJob | undefined => {
-      const job = waiting.shift()
-      if (job) members -= membersOf(job)
+      const job = jobs.shift()
+      if (job) members -= memberCount(job)
       return job
     },
-    /** Takes all that waits. */
+    /** Removes and returns all jobs. */
     clear: (): HandlerJob[] => {
-      const all = waiting
-      waiting = []
+      const removed = jobs
+      jobs = []
       members = 0
-      return all
+      return removed
     },
   }
 }
 
-const membersOf = ({ event }: HandlerJob): number => ('members' in event ? event.members.length : 0)
+const memberCount = ({ event }: HandlerJob): number =>
+  'members' in event ? event.members.length : 0
 
-const merge = (before: HandlerJob, after: HandlerJob): HandlerJob | undefined => {
-  // Members that flap behind a handler that hangs are few, and their events are many.
-  if (before.ids.length >= MAX_QUEUED_JOBS) return undefined
-  const [a, b] = [before.event, after.event]
+const merge = (earlier: HandlerJob, later: HandlerJob): HandlerJob | undefined => {
+  // A few flapping members can produce many event ids while a handler hangs.
+  if (earlier.ids.length >= MAX_QUEUED_JOBS) return undefined
+  const [a, b] = [earlier.event, later.event]
   if (!('members' in a) || !('members' in b) || a.type !== b.type) return undefined
   const members = new Map([...a.members, ...b.members].map((member) => [member.id, member]))
   const event: NodeEvent = { ...b, members: [...members.values()] }
-  return { event, ids: [...before.ids, ...after.ids] }
+  return { event, ids: [...earlier.ids, ...later.ids] }
 }

@@ -3,32 +3,32 @@ import type { Readable } from 'node:stream'
 const WINDOW_MS = 1_000
 
 /**
- * Reads a stream no faster than `most` in a second, measured by `weigh`: whoever floods it waits,
- * and the agent has its time for others. `onData` false ends the reading.
+ * Reads at most `perSecond` units of a stream each second, as measured by `weigh`. A writer that
+ * floods the stream is blocked, and the agent stays responsive.
  */
 export const readThrottled = (
   stream: Readable,
   {
-    most,
+    perSecond,
     weigh,
     onData,
-  }: { most: number; weigh: (chunk: Buffer) => number; onData: (chunk: Buffer) => void },
+  }: { perSecond: number; weigh: (chunk: Buffer) => number; onData: (chunk: Buffer) => void },
 ): void => {
-  let began = performance.now()
-  let read = 0
+  let windowStart = performance.now()
+  let units = 0
   stream.on('data', (chunk: Buffer) => {
     const now = performance.now()
-    if (now - began >= WINDOW_MS) {
-      began = now
-      read = 0
+    if (now - windowStart >= WINDOW_MS) {
+      windowStart = now
+      units = 0
     }
-    read += weigh(chunk)
+    units += weigh(chunk)
     onData(chunk)
-    if (read < most || stream.isPaused()) return
+    if (units < perSecond || stream.isPaused()) return
     stream.pause()
-    setTimeout(() => stream.resume(), Math.max(1, began + WINDOW_MS - now)).unref()
+    setTimeout(() => stream.resume(), Math.max(1, windowStart + WINDOW_MS - now)).unref()
   })
   stream.on('error', () => {
-    // The end of the process says what there is to say.
+    // The exit of the process reports the problem.
   })
 }

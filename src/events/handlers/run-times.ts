@@ -1,4 +1,4 @@
-/** The durations of the last runs, for quantiles; memory is fixed. */
+/** A ring buffer of the latest run durations, for quantiles. */
 export const createRunTimes = (size = 256) => {
   const ring = new Float64Array(size)
   let count = 0
@@ -6,12 +6,12 @@ export const createRunTimes = (size = 256) => {
     add: (ms: number): void => {
       ring[count++ % size] = ms
     },
-    /** By the nearest rank, in milliseconds with two places; undefined before the first run. */
+    /** The nearest-rank quantile in milliseconds, to two decimals; undefined before the first run. */
     quantile: (q: number): number | undefined => {
-      const kept = Math.min(count, size)
-      if (kept === 0) return undefined
-      const sorted = ring.slice(0, kept).sort()
-      return Math.round(sorted[Math.max(0, Math.ceil(q * kept) - 1)]! * 100) / 100
+      const length = Math.min(count, size)
+      if (length === 0) return undefined
+      const sorted = ring.slice(0, length).sort()
+      return Math.round(sorted[Math.max(0, Math.ceil(q * length) - 1)]! * 100) / 100
     },
   }
 }

@@ -4,60 +4,66 @@ import { setPriority } from 'node:os'
 import { pause } from '../../lib/time.ts'
 import type { HandlerSpec } from './types.ts'
 
-/** Where one handler's code runs, apart from everybody else: a uid, a folder, an environment. */
+/** Isolates a handler's code with its own uid, folder and environment. */
 export type Sandbox = {
   dir: string
   /**
-   * Starts a command in it with pipes for stdin, stdout, stderr and, for a resident one, a
-   * fourth in both directions. What is not resident ends with all that it has forked.
+   * Starts a command with pipes for stdin, stdout and stderr. A `resident` one also gets a duplex pipe
+   * as descriptor 3. When any other command exits, everything that it forked is killed.
    */
   start(
     command: readonly string[],
     options: { env: SandboxEnvironment; resident?: boolean },
   ): ChildProcess
-  /** Kills all that runs in it, whatever it forked. */
+  /** Kills every process in the sandbox. */
   kill(): Promise<void>
 }
 
-/** The cells of a handler, one for each run that may go on at once. */
+/** The sandboxes of a handler, one for each concurrent run. */
 export type SandboxLookup = (spec: HandlerSpec) => readonly Sandbox[]
 
 export type SandboxEnvironment = Readonly<Record<string, string>>
 
-/** Debian's own, and nothing that the node was given: a token may be in there. */
+/** Debian's defaults. Nothing is inherited from the node, whose environment may hold a token. */
 export const BASE_ENVIRONMENT: SandboxEnvironment = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   LANG: 'C.UTF-8',
 }
 
-// Handlers are the first to go when memory is short, leave no core files, and have an end to their
-// forks: of one uid, of all nodes on the engine together, so that it is a generous one.
-const PREPARE =
+// Handlers are the first to be killed when memory is short, leave no core files, and have a process
+// limit. That limit is generous, because it counts one uid across all nodes on the engine.
+const PREPARE_SCRIPT =
   'umask 007; echo 500 2>/dev/null >/proc/self/oom_score_adj; ulimit -c 0; ulimit -p 1024'
-const RESIDENT = `${PREPARE}; exec "$@"`
-// The last deed of a run: whatever has its uid ends with it, a process that became a session of
-// its own too. The shell itself is not meant by kill -1.
-const ONCE = `${PREPARE}; "$@"; status=$?; kill -KILL -1 2>/dev/null; exit $status`
+const RESIDENT_SCRIPT = `${PREPARE_SCRIPT}; exec "$@"`
+// After a run, kill every process of its uid, even one that started its own session. `kill -1`
+// spares the shell itself.
+const ONE_SHOT_SCRIPT = `${PREPARE_SCRIPT}; "$@"; status=$?; kill -KILL -1 2>/dev/null; exit $status`
 
 const NICE = 5
-const KILL_MS = 2_000
+const KILL_TIMEOUT_MS = 2_000
 
 export type SandboxOptions = {
   uid: number
   gid: number
   groups: readonly number[]
   dir: string
-  /** What its code finds besides. */
+  /** Extra variables for the handler. */
   env: SandboxEnvironment
 }
 
 /**
- * A cell with a uid that nothing else in the container may have, so that killing by uid is exact.
- * No extra groups (a low gid may be the host's docker group), no way back to root by a setuid
- * program. `dir` has to be there.
+ * Nothing else in the container may use `uid`, so that killing by uid is exact. The sandbox inherits
+ * no groups (a low gid may be the host's docker group), and cannot regain root through a setuid
+ * program. `dir` must exist.
  */
-export const createSandbox = ({ uid, gid, groups, dir, env: own }: SandboxOptions): Sandbox => {
-  const become = [
+export const createSandbox = ({
+  uid,
+  gid,
+  groups,
+  dir,
+  env: sandboxEnv,
+}: SandboxOptions): Sandbox => {
+  const dropPrivileges = [
     '/usr/bin/setpriv',
     `--reuid=${uid}`,
     `--regid=${gid}`,
@@ -67,46 +73,53 @@ export const createSandbox = ({ uid, gid, groups, dir, env: own }: SandboxOption
   return {
     dir,
     start: (command, { env, resident = false }) => {
-      const script = resident ? RESIDENT : ONCE
-      // An agent that is killed takes them along, as far as they are not told otherwise.
-      const [file = '', ...args] = [...become, '--pdeathsig=KILL', '/bin/sh', '-c', script, 'sh']
+      const script = resident ? RESIDENT_SCRIPT : ONE_SHOT_SCRIPT
+      // If the agent is killed, the process dies with it, unless it resets the parent-death signal.
+      const [file = '', ...args] = [
+        ...dropPrivileges,
+        '--pdeathsig=KILL',
+        '/bin/sh',
+        '-c',
+        script,
+        'sh',
+      ]
       const child = spawn(file, [...args, ...command], {
         cwd: dir,
-        env: { ...BASE_ENVIRONMENT, HOME: dir, ...own, ...env },
+        env: { ...BASE_ENVIRONMENT, HOME: dir, ...sandboxEnv, ...env },
         stdio: ['pipe', 'pipe', 'pipe', ...(resident ? (['pipe'] as const) : [])],
         detached: true,
       })
-      // With no file descriptor left there are no pipes, and whoever asked fails before it listens.
+      // Without free file descriptors there are no pipes, and the caller throws before it listens.
       child.on('error', () => {})
-      // A resident one is there to be quick, and its watchdog ends what only burns time.
-      if (child.pid !== undefined && !resident) behind(child.pid)
+      // A resident process must respond quickly, and its watchdog kills it if it only burns CPU.
+      if (child.pid !== undefined && !resident) lowerPriority(child.pid)
       return child
     },
     kill: async () => {
-      const [file = '', ...args] = [...become, '/bin/sh', '-c', 'kill -KILL -1 2>/dev/null']
-      const late = new AbortController()
+      const [file = '', ...args] = [...dropPrivileges, '/bin/sh', '-c', 'kill -KILL -1 2>/dev/null']
+      const stop = new AbortController()
       let killer: ChildProcess | undefined
       try {
         killer = spawn(file, args, { cwd: '/', env: BASE_ENVIRONMENT, stdio: 'ignore' })
-        const ended = once(killer, 'exit', { signal: late.signal })
-        ended.catch(() => {})
-        await Promise.race([ended, pause(KILL_MS, late.signal)])
+        const exited = once(killer, 'exit', { signal: stop.signal })
+        exited.catch(() => {})
+        await Promise.race([exited, pause(KILL_TIMEOUT_MS, stop.signal)])
       } catch {
-        // The machine has no memory or no processes left; whoever asked goes on without.
+        // The machine is out of memory or processes. The caller continues without the kill.
       } finally {
-        late.abort()
-        // One that comes to its deed later would meet what has begun meanwhile.
+        stop.abort()
+        // A killer that ran late would hit the next run.
         killer?.kill('SIGKILL')
       }
     },
   }
 }
 
-// The agent, serf and the children come first.
-const behind = (pid: number): void => {
+// The agent, Serf and the children come first.
+const lowerPriority = (pid: number): void => {
   try {
     setPriority(pid, NICE)
   } catch {
-    // It has ended already.
+    // It has already exited.
   }
 }

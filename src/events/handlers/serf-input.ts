@@ -1,9 +1,9 @@
 import type { NodeEvent } from '../bus/types.ts'
 import type { SandboxEnvironment } from './sandbox.ts'
 
-/** This node as its handlers are told. */
+/** This node, as handlers see it. */
 export type SelfMember = {
-  /** Serf's member name. */
+  /** The member id, which Serf calls the name. */
   id: string
   name: string
   role: string
@@ -11,15 +11,15 @@ export type SelfMember = {
 }
 
 /**
- * The variables that Serf gives its event handlers (its `invoke.go`): names of tags in capitals,
- * whatever is no letter, digit or `_` as `_`.
+ * The variables that Serf gives its event handlers (see its `invoke.go`). Tag names are upper-cased,
+ * and any character but a letter, digit or `_` becomes `_`.
  */
 export const serfEnvironment = (event: NodeEvent, self: SelfMember): SandboxEnvironment => {
   const tags = Object.entries(self.tags).map(([name, value]) => [
     `SERF_TAG_${name.toUpperCase().replace(/[^A-Z0-9_]/g, '_')}`,
     value,
   ])
-  const all: Record<string, string> = {
+  const variables: Record<string, string> = {
     SERF_EVENT: event.type,
     SERF_SELF_NAME: self.id,
     SERF_SELF_ROLE: self.role,
@@ -33,26 +33,26 @@ export const serfEnvironment = (event: NodeEvent, self: SelfMember): SandboxEnvi
       SERF_QUERY_LTIME: String(event.ltime),
     }),
   }
-  // No variable can hold a zero byte.
+  // An environment variable cannot hold a zero byte.
   return Object.fromEntries(
-    Object.entries(all).map(([name, value]) => [name, value.replaceAll('\0', '')]),
+    Object.entries(variables).map(([name, value]) => [name, value.replaceAll('\0', '')]),
   )
 }
 
 const NEWLINE = 0x0a
 
-/** What Serf writes to stdin: a line for each member, or the payload with a newline at its end. */
+/** What Serf writes to a handler's stdin: a line per member, or the payload with a final newline. */
 export const serfInput = (event: NodeEvent): Buffer => {
   if ('members' in event) {
     const lines = event.members.map(({ id, addr, role, tags }) => {
       const pairs = Object.entries(tags).map(([name, value]) => `${name}=${value}`)
-      return `${[oneField(id), addr, oneField(role), oneField(pairs.join())].join('\t')}\n`
+      return `${[escapeField(id), addr, escapeField(role), escapeField(pairs.join())].join('\t')}\n`
     })
     return Buffer.from(lines.join(''))
   }
   if (!('payload' in event) || event.payload.length === 0) return Buffer.alloc(0)
-  const ends = event.payload.at(-1) === NEWLINE
-  return Buffer.concat([event.payload, Buffer.from(ends ? '' : '\n')])
+  const endsWithNewline = event.payload.at(-1) === NEWLINE
+  return Buffer.concat([event.payload, Buffer.from(endsWithNewline ? '' : '\n')])
 }
 
-const oneField = (text: string): string => text.replaceAll('\t', '\\t').replaceAll('\n', '\\n')
+const escapeField = (text: string): string => text.replaceAll('\t', '\\t').replaceAll('\n', '\\n')

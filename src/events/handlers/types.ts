@@ -2,14 +2,14 @@ import type { NodeEvent } from '../bus/types.ts'
 import type { BreakerState } from './circuit-breaker.ts'
 import type { EventSelector } from './event-keys.ts'
 
-/** A handler that was found, checked. */
+/** A validated handler. */
 export type HandlerSpec = {
-  /** What people see: the file's name, or its path when serfnode.yml names it. */
+  /** The display name: the file's name, or its path as serfnode.yml gives it. */
   name: string
-  /** Absolute. */
+  /** An absolute path. */
   file: string
   kind: 'executable' | 'module'
-  /** Event keys; see `event-keys.ts`. A module hears those of them that it exports. */
+  /** Event keys; see `event-keys.ts`. A module handles only those that it also exports. */
   events: readonly string[]
   timeoutMs: number
   /** How many events it may handle at once. */
@@ -17,27 +17,27 @@ export type HandlerSpec = {
   dockerSocket: boolean
 }
 
-/** One run, waiting or under way. `ids`: the events it stands for, several where they merged. */
+/** A queued or running run. `ids` lists its events, of which there are several after a merge. */
 export type HandlerJob = {
   event: NodeEvent
   ids: readonly string[]
-  /** Told how it ended; only of queries. */
+  /** For a query: receives the answer, if any. */
   onAnswer?: (answer: Uint8Array | undefined) => void
 }
 
-/** What a run gave: its answer, if it was a query, and how many bytes were too many. */
-export type HandlerRunResult = { answer?: Uint8Array; cut?: number }
+/** The answer to a query. If it was truncated, `truncatedFrom` is its full size in bytes. */
+export type HandlerRunResult = { answer?: Uint8Array; truncatedFrom?: number }
 
-/** How one handler's code is run; `slot` is below the handler's concurrency. */
+/** Runs one handler's code. `slot` is less than the handler's concurrency. */
 export type HandlerRunner = {
-  /** Undefined while a module that was never loaded has not said what it hears. */
-  hears(event: EventSelector): boolean | undefined
-  /** Whether a run may begin now. */
+  /** Whether the handler subscribes to the event; undefined until a module has first loaded. */
+  accepts(event: EventSelector): boolean | undefined
+  /** Whether a run may start now. */
   isReady(): boolean
   /** Settles soon after `signal` aborts. Rejects with HandlerError. */
   run(job: HandlerJob, options: { slot: number; signal: AbortSignal }): Promise<HandlerRunResult>
-  /** Facts of the runner for the report. */
-  about(): Pick<HandlerReport, 'pid' | 'restarts' | 'events'> & { down?: string }
+  /** The runner's part of the report. */
+  status(): Pick<HandlerReport, 'pid' | 'restarts' | 'events'> & { down?: string }
 }
 
 /** One handler as `serfnode handlers --json` and HTTP show it. Times are ISO 8601. */
@@ -46,9 +46,9 @@ export type HandlerReport = {
   kind: 'executable' | 'module'
   file: string
   events: readonly string[]
-  /** `down`: a module that does not run now; `broken`: the breaker refuses events. */
+  /** `down`: a module's process is not running. `broken`: the circuit breaker is open. */
   state: 'idle' | 'running' | 'starting' | 'down' | 'broken'
-  /** Runs that ended, and how many of them failed, timeouts included. */
+  /** Finished runs, and how many of them failed, including timeouts. */
   runs: number
   failures: number
   timeouts: number
@@ -57,18 +57,18 @@ export type HandlerReport = {
   refused: number
   queue: number
   running: number
-  /** Of a module: how often its process was started again. */
+  /** How often a module's process was restarted. */
   restarts?: number
   pid?: number
   breaker: BreakerState
-  /** When an open breaker tries again. */
+  /** When an open breaker allows a trial run. */
   retry_at?: string
   last_run?: string
   last_error?: { time: string; message: string }
-  /** Of the last 256 runs, in milliseconds. */
+  /** Quantiles of the last 256 runs. */
   p50_ms?: number
   p95_ms?: number
 }
 
-/** What `serfnode build` makes of a module, beside it: `deploy.ts.bundle.mjs`. */
+/** `serfnode build` writes a module's bundle next to it: `deploy.ts.bundle.mjs`. */
 export const BUNDLE_SUFFIX = '.bundle.mjs'

@@ -9,17 +9,17 @@ export type TemplateMember = {
   name: string
   role: string
   address: string
-  /** The number to connect to, by that on which the service listens: `80`, `53/udp`. */
+  /** The port to connect to, by the port that the service listens on: `80`, `53/udp`. */
   ports: Readonly<Record<string, string>>
   tags: Readonly<Record<string, string>>
   leader: boolean
 }
 
-/** What a template is filled with. */
+/** The variables of a template. */
 export type TemplateData = {
   /** The members of each role whose service is up, the oldest first. */
   roles: Readonly<Record<string, readonly TemplateMember[]>>
-  /** Who leads each role. */
+  /** The leader of each role. */
   leaders: Readonly<Record<string, TemplateMember>>
   /** The values of the store, by key. */
   kv: Readonly<Record<string, string>>
@@ -27,7 +27,7 @@ export type TemplateData = {
   self: Readonly<{ name: string; role: string; address: string; host: string }>
 }
 
-/** `ips`: where this node reaches each port of a member under its own number; absent: at its service. */
+/** `ips` has, by member id, the address at which no port is remapped. The default is `service_ip`. */
 export type TemplateSource = Pick<CatalogSnapshot, 'services' | 'members'> & {
   ips?: ReadonlyMap<string, string>
   kv?: readonly { key: string; value: string }[]
@@ -38,8 +38,8 @@ export const templateData = (
   self: TemplateData['self'],
 ): TemplateData => {
   const tags = new Map(snapshot.members.map((member) => [member.id, member.tags]))
-  const leading = new Map(listLeaders(snapshot).map(({ role, service }) => [role, service]))
-  const shown = (service: NodeInfo): TemplateMember => {
+  const leaders = new Map(listLeaders(snapshot).map(({ role, service }) => [role, service]))
+  const toMember = (service: NodeInfo): TemplateMember => {
     const { id, name, role, service_ip, ports } = service
     const address = snapshot.ips?.get(id) ?? service_ip
     return {
@@ -47,24 +47,24 @@ export const templateData = (
       name,
       role,
       address,
-      ports: portsOf(ports, address !== service_ip),
+      ports: toTemplatePorts(ports, address !== service_ip),
       tags: tags.get(id) ?? {},
-      leader: leading.get(role) === service,
+      leader: leaders.get(role) === service,
     }
   }
   const roles = [...groupByRole(snapshot.services)]
   return {
-    roles: Object.fromEntries(roles.map(([role, list]) => [role, list.map(shown)])),
-    leaders: Object.fromEntries([...leading].map(([role, service]) => [role, shown(service)])),
+    roles: Object.fromEntries(roles.map(([role, members]) => [role, members.map(toMember)])),
+    leaders: Object.fromEntries([...leaders].map(([role, service]) => [role, toMember(service)])),
     kv: Object.fromEntries((snapshot.kv ?? []).map(({ key, value }) => [key, value])),
     self,
   }
 }
 
-const portsOf = (ports: Ports, areOwn: boolean): Record<string, string> =>
+const toTemplatePorts = (ports: Ports, isUnmapped: boolean): Record<string, string> =>
   Object.fromEntries(
-    Object.entries(ports).flatMap(([key, [outside]]) => {
-      const port = areOwn ? key.split('/')[0] : outside
+    Object.entries(ports).flatMap(([key, [published]]) => {
+      const port = isUnmapped ? key.split('/')[0] : published
       return port === undefined ? [] : [[key.replace('/tcp', ''), port]]
     }),
   )

@@ -29,7 +29,7 @@ const TEXTS = [
 ]
 const ANY: unknown[] = [...TEXTS, 0, 7, null, true, [], {}, [''], { a: '' }, Number.NaN]
 
-test('whatever a filter is made of, no empty one and no empty text in one reaches serf', async () => {
+test('no random filter sends Serf an empty list or an empty string', async () => {
   const { pick, times, below } = createRandom(7)
   const members = [member('a'), member('b', { role: 'web' }), plainMember('a|b', { '': '' })]
   const text = () => (below(4) === 0 ? pick(ANY) : pick(TEXTS))
@@ -42,19 +42,19 @@ test('whatever a filter is made of, no empty one and no empty text in one reache
       const tags = times(3, () => [pick(TEXTS), text()])
       filter['tags'] = below(9) ? Object.fromEntries(tags) : pick(ANY)
     }
-    const ask = createQueryRunner({
+    const runQuery = createQueryRunner({
       self: 'a.000001',
       members: () => members,
       serf: () => ({
         query: async function* (request) {
           sent++
           const { filterNodes, filterTags } = request
-          const empty = (one: unknown) => typeof one !== 'string' || one === ''
-          const what = JSON.stringify(filter)
-          if (filterNodes) assert.ok(filterNodes.length > 0 && !filterNodes.some(empty), what)
+          const isEmpty = (value: unknown) => typeof value !== 'string' || value === ''
+          const label = JSON.stringify(filter)
+          if (filterNodes) assert.ok(filterNodes.length > 0 && !filterNodes.some(isEmpty), label)
           if (filterTags) {
-            const words = Object.entries(filterTags).flat()
-            assert.ok(words.length > 0 && !words.some(empty), what)
+            const strings = Object.entries(filterTags).flat()
+            assert.ok(strings.length > 0 && !strings.some(isEmpty), label)
           }
           yield* []
         },
@@ -62,7 +62,7 @@ test('whatever a filter is made of, no empty one and no empty text in one reache
     })
     const request = { name: 'load', payload: Buffer.alloc(0), filter: filter as MemberQueryFilter }
     try {
-      for await (const _ of ask(request, new AbortController().signal));
+      for await (const _ of runQuery(request, new AbortController().signal));
     } catch (error) {
       assert.ok(error instanceof EventError, `${JSON.stringify(filter)}: ${error}`)
     }
@@ -70,17 +70,17 @@ test('whatever a filter is made of, no empty one and no empty text in one reache
   assert.ok(sent > 1_000, `${sent} sent`)
 })
 
-test('whatever serf brings is handed on or refused, and the history stays readable', () => {
+test('random messages from Serf are dispatched once or rejected, and the history stays valid JSON', () => {
   const { pick, below } = createRandom(8)
   const history = createEventHistory({ log: recordingLogger() })
-  const heard: string[] = []
-  const incoming = createEventReceiver({
+  const dispatched: string[] = []
+  const receiver = createEventReceiver({
     self: 'a',
     history,
-    raised: createPendingEvents(() => 0),
-    dispatch: ({ id }) => heard.push(id),
+    pending: createPendingEvents(() => 0),
+    dispatch: ({ id }) => dispatched.push(id),
     answer: async () => {},
-    alone: () => false,
+    isAlone: () => false,
     isSettled: () => true,
     log: recordingLogger(),
     signal: new AbortController().signal,
@@ -89,18 +89,18 @@ test('whatever serf brings is handed on or refused, and the history stays readab
     const payload = Buffer.from(Array.from({ length: below(20) }, () => below(256)))
     const ltime = pick([0, 1, round, 2 ** 53, 1.8e19])
     const message: SerfMessage = { type: 'user', name: pick(TEXTS), ltime, payload }
-    incoming.message(message)
+    receiver.message(message)
   }
-  assert.equal(new Set(heard).size, heard.length)
+  assert.equal(new Set(dispatched).size, dispatched.length)
   for (const record of history.since(0))
     assert.deepEqual(JSON.parse(JSON.stringify(record)), record)
 })
 
-test('whatever stands in a line of the journal, it is an entry or nothing', () => {
+test('a random journal line parses to an entry or to undefined', () => {
   const { pick, times } = createRandom(9)
   const pieces = ['{', '}', '"kind"', ':', '"event"', ',', 'null', '[', ']', '1', '"state"']
   for (let round = 0; round < 20_000; round++) {
-    const found = parseJournalEntry(times(8, () => pick(pieces)).join(''))
-    assert.ok(found === undefined || typeof found.kind === 'string')
+    const entry = parseJournalEntry(times(8, () => pick(pieces)).join(''))
+    assert.ok(entry === undefined || typeof entry.kind === 'string')
   }
 })

@@ -8,26 +8,26 @@ import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 import { member } from './member.ts'
 
-const told = (...members: Member[]) => new Map(members.map((one) => [one.id, one]))
-const seen = (events: ReturnType<typeof diffMembers>) =>
+const byId = (...members: Member[]) => new Map(members.map((entry) => [entry.id, entry]))
+const summarize = (events: ReturnType<typeof diffMembers>) =>
   events.map(({ type, members }) => `${type} ${members.map(({ name }) => name).join(' ')}`)
 
-describe('what changed among the members', () => {
-  test('is told in the words of Serf, those of one moment together', () => {
+describe('member events', () => {
+  test("use Serf's event types, and group the members of one moment", () => {
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => member(name)) as [
       Member,
       Member,
       Member,
       Member,
     ]
-    assert.deepEqual(seen(diffMembers(told(), [a, b])), ['member-join a b'])
+    assert.deepEqual(summarize(diffMembers(byId(), [a, b])), ['member-join a b'])
     const next = [
       { ...a, tags: { ...a.tags, x: '1' } },
       { ...b, status: 'failed' as const },
       { ...c, status: 'left' as const },
       member('e'),
     ]
-    assert.deepEqual(seen(diffMembers(told(a, b, c, d), next)), [
+    assert.deepEqual(summarize(diffMembers(byId(a, b, c, d), next)), [
       'member-join e',
       'member-update a',
       'member-leave c',
@@ -36,13 +36,13 @@ describe('what changed among the members', () => {
     ])
   })
 
-  test('is nothing when only the objects are new', () => {
+  test('are not emitted when only the object identity changes', () => {
     const before = member('a')
     const after = structuredClone(before)
-    assert.deepEqual(diffMembers(told(before), [after]), [])
+    assert.deepEqual(diffMembers(byId(before), [after]), [])
   })
 
-  test('is found against what was told before the agent was restarted', async () => {
+  test('are computed against the last report from before an agent restart', async () => {
     const listed = (name: string, status: ListedMember['status'] = 'alive'): ListedMember => ({
       name: `${name}.000001`,
       addr: '10.0.0.1',
@@ -52,31 +52,31 @@ describe('what changed among the members', () => {
     })
     const run = async (history: ReturnType<typeof createEventHistory>, lists: ListedMember[][]) => {
       const catalog = createCatalog({ self: 'a.000001' })
-      const ended = new AbortController()
-      const heard: string[] = []
+      const stop = new AbortController()
+      const published: string[] = []
       const done = emitMemberEvents({
         catalog,
-        told: history.told,
-        tell: (event) => {
-          heard.push(`${event.type} ${event.members.map(({ name }) => name).join(' ')}`)
+        reportedMembers: history.reportedMembers,
+        publish: (event) => {
+          published.push(`${event.type} ${event.members.map(({ name }) => name).join(' ')}`)
           history.add(event)
         },
-        signal: ended.signal,
+        signal: stop.signal,
       })
       for (const list of lists) {
         catalog.apply(list)
-        await eventually(() => assert.equal(history.told().size, list.length))
+        await eventually(() => assert.equal(history.reportedMembers().size, list.length))
       }
-      ended.abort()
+      stop.abort()
       await done
-      return heard
+      return published
     }
     const history = createEventHistory({ log: recordingLogger() })
     assert.deepEqual(await run(history, [[listed('a')], [listed('a'), listed('b'), listed('c')]]), [
       'member-join a',
       'member-join b c',
     ])
-    // The next agent's catalog begins empty: nobody joins anew.
+    // The next agent's catalog starts empty, but known members do not join again.
     assert.deepEqual(await run(history, [[listed('a'), listed('b', 'failed'), listed('d')]]), [
       'member-join d',
       'member-failed b',

@@ -1,7 +1,7 @@
 import type { Member } from '../../../src/cluster/catalog/member.ts'
 
-/** A member as the catalog shows it: a Serfnode unless its tags say otherwise. */
-export const member = (name: string, change: Partial<Member> = {}): Member => ({
+/** A catalog member, which is a Serfnode unless its tags are overridden. */
+export const member = (name: string, overrides: Partial<Member> = {}): Member => ({
   id: `${name}.000001`,
   name,
   role: 'web',
@@ -9,9 +9,9 @@ export const member = (name: string, change: Partial<Member> = {}): Member => ({
   port: 7946,
   status: 'alive',
   tags: { name, role: 'web', timestamp: '1.000' },
-  ...change,
+  ...overrides,
 })
 
-/** An agent of plain Serf, which has none of our tags. */
+/** A plain Serf agent, without Serfnode's tags. */
 export const plainMember = (id: string, tags: Record<string, string> = {}): Member =>
   member(id, { id, role: tags['role'] ?? 'no_role', tags })

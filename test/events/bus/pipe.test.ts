@@ -5,7 +5,7 @@ import { lstatSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { lineSplitter, parseLine, servePipe } from '../../../src/events/bus/pipe.ts'
+import { createLineSplitter, parseLine, servePipe } from '../../../src/events/bus/pipe.ts'
 import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
@@ -15,17 +15,17 @@ describe('a line of the pipe', () => {
     assert.deepEqual(parseLine('["tick"]'), { name: 'tick', payload: '' })
   })
 
-  test('of any other form is refused, with what was found', () => {
+  test('is rejected in any other form, with what was found', () => {
     for (const line of ['', 'deploy', '{"a":1}', '[]', '[1]', '["a",1,2]', '[null,{}]', '["a"']) {
       assert.throws(() => parseLine(line), /expected \["event name", \{payload\}\], found /)
     }
   })
 
-  test('is found wherever the bytes are cut', () => {
+  test('is parsed wherever the stream is split', () => {
     const text = '["a",{"x":"é"}]\n\n["b"]\nrest'
     for (let cut = 0; cut <= text.length; cut++) {
       const lines: string[] = []
-      const split = lineSplitter(
+      const split = createLineSplitter(
         (line) => lines.push(line),
         () => assert.fail(),
       )
@@ -35,10 +35,10 @@ describe('a line of the pipe', () => {
     }
   })
 
-  test('without an end is dropped, told once, and the next one is read', () => {
+  test('is dropped and reported once when too long, and the next one is read', () => {
     const lines: string[] = []
     let tooLong = 0
-    const split = lineSplitter(
+    const split = createLineSplitter(
       (line) => lines.push(line),
       () => {
         tooLong++
@@ -53,8 +53,8 @@ describe('a line of the pipe', () => {
 describe('the pipe', () => {
   let dir: string
   let path: string
-  const ended = new AbortController()
-  const raised: { name: string; payload: string }[] = []
+  const stop = new AbortController()
+  const emitted: { name: string; payload: string }[] = []
   const log = recordingLogger()
   let served: Promise<void>
   const write = async (text: string): Promise<void> => {
@@ -69,24 +69,24 @@ describe('the pipe', () => {
       path,
       raise: async (name, payload) => {
         if (name === 'refused') throw new Error('too large')
-        raised.push({ name, payload })
+        emitted.push({ name, payload })
       },
       log,
-      signal: ended.signal,
+      signal: stop.signal,
     })
   })
   after(async () => {
-    ended.abort()
+    stop.abort()
     await served
     rmSync(dir, { recursive: true })
   })
 
-  test('takes lines of several writers, and a wrong one does not stop the next', async () => {
+  test('accepts lines from several writers, and continues after an invalid one', async () => {
     await eventually(() => assert.equal(Boolean(lstatSync(path).isFIFO()), true))
     await write('["one", {"n": 1}]\nnonsense\n["refused"]\n')
     await write('["two", {"n": 2}]\n')
-    await eventually(() => assert.equal(raised.length, 2))
-    assert.deepEqual(raised, [
+    await eventually(() => assert.equal(emitted.length, 2))
+    assert.deepEqual(emitted, [
       { name: 'one', payload: '{"n":1}' },
       { name: 'two', payload: '{"n":2}' },
     ])
@@ -100,13 +100,13 @@ describe('the pipe', () => {
     assert.equal(execFileSync('stat', ['-c', '%a', path], { encoding: 'utf8' }).trim(), '666')
   })
 
-  test('is made anew when it is removed or replaced, and a link is never followed', async () => {
+  test('is recreated when it is removed or replaced, and a link is never followed', async () => {
     const secret = join(dir, 'secret')
     writeFileSync(secret, 'untouched')
     rmSync(path)
     symlinkSync(secret, path)
     await eventually(() => assert.equal(Boolean(lstatSync(path).isFIFO()), true))
     await write('["three"]\n')
-    await eventually(() => assert.equal(raised.at(-1)?.name, 'three'))
+    await eventually(() => assert.equal(emitted.at(-1)?.name, 'three'))
   })
 })

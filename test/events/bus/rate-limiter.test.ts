@@ -3,8 +3,8 @@ import { describe, test } from 'node:test'
 import { createEmitter, createPendingEvents } from '../../../src/events/bus/emitter.ts'
 import { createRateLimiter } from '../../../src/events/bus/rate-limiter.ts'
 
-describe('the rate of a node', () => {
-  test('lets 50 events go at once, then one each 100 ms, and says how long to wait', () => {
+describe('the rate limiter', () => {
+  test('allows a burst of 50, then one every 100 ms, and says how long to wait', () => {
     let now = 0
     const rate = createRateLimiter({ now: () => now })
     assert.deepEqual(
@@ -21,56 +21,56 @@ describe('the rate of a node', () => {
   })
 })
 
-describe('the turn of one that tries again', () => {
-  test('comes, however many others take what there is', () => {
+describe('a reserved token', () => {
+  test('is granted however many other callers compete', () => {
     let now = 0
     const rate = createRateLimiter({ now: () => now })
-    for (let at = 0; at < 50; at++) rate.take()
-    assert.equal(rate.takeInTurn(), 100)
+    for (let i = 0; i < 50; i++) rate.take()
+    assert.equal(rate.takeReserved(), 100)
     let others = 0
     for (; now < 100; now += 1) if (rate.take() === 0) others++
-    assert.equal(others, 0, 'the first one is not theirs')
-    assert.equal(rate.takeInTurn(), 0)
+    assert.equal(others, 0, 'the first token is reserved')
+    assert.equal(rate.takeReserved(), 0)
     for (; now < 1_100; now += 1) if (rate.take() === 0) others++
     assert.ok(others >= 9 && others <= 10, `${others} of the next second`)
   })
 
-  test('is at once when there is room, and waits as long as it was told', () => {
+  test('is granted at once if one is free, and otherwise after the announced wait', () => {
     let now = 0
-    const rate = createRateLimiter({ now: () => now, atOnce: 1 })
-    assert.equal(rate.takeInTurn(), 0)
-    assert.equal(rate.takeInTurn(), 100)
+    const rate = createRateLimiter({ now: () => now, burst: 1 })
+    assert.equal(rate.takeReserved(), 0)
+    assert.equal(rate.takeReserved(), 100)
     now = 40
-    assert.equal(rate.takeInTurn(), 60)
+    assert.equal(rate.takeReserved(), 60)
     now = 100
-    assert.deepEqual([rate.takeInTurn(), rate.takeInTurn()], [0, 100])
+    assert.deepEqual([rate.takeReserved(), rate.takeReserved()], [0, 100])
   })
 })
 
-describe('raising an event', () => {
-  const world = () => {
+describe('emitting an event', () => {
+  const setUp = () => {
     const sent: string[] = []
     const clock = { now: 0 }
-    const raised = createPendingEvents(() => clock.now)
-    const raise = createEmitter({
+    const pending = createPendingEvents(() => clock.now)
+    const emit = createEmitter({
       serf: () => ({
         event: async (name) => {
           if (name === 'lost') throw new Error('no answer')
           sent.push(name)
         },
       }),
-      rate: createRateLimiter({ now: () => clock.now, perSecond: 10, atOnce: 2 }),
-      raised,
+      rate: createRateLimiter({ now: () => clock.now, perSecond: 10, burst: 2 }),
+      pending,
     })
-    return { sent, clock, raised, raise }
+    return { sent, clock, pending, emit }
   }
-  const none = Buffer.alloc(0)
+  const empty = Buffer.alloc(0)
 
-  test('beyond the rate is refused with the limit and the time, and nothing is sent', async () => {
-    const { raise, sent } = world()
-    await raise('a', none)
-    await raise('b', none)
-    await assert.rejects(raise('c', none), {
+  test('is rejected beyond the rate, with the limit and the wait, and nothing is sent', async () => {
+    const { emit, sent } = setUp()
+    await emit('a', empty)
+    await emit('b', empty)
+    await assert.rejects(emit('c', empty), {
       name: 'EventError',
       code: 'rate',
       retryable: true,
@@ -80,39 +80,39 @@ describe('raising an event', () => {
     assert.deepEqual(sent, ['a', 'b'])
   })
 
-  test('that is wrong in itself takes nothing from the rate', async () => {
-    const { raise, sent } = world()
-    await assert.rejects(raise('a b', none), { code: 'name' })
-    await assert.rejects(raise('a', Buffer.alloc(600)), { code: 'payload-size' })
-    await raise('a', none)
-    await raise('a', none)
+  test('uses no token when the event is invalid', async () => {
+    const { emit, sent } = setUp()
+    await assert.rejects(emit('a b', empty), { code: 'name' })
+    await assert.rejects(emit('a', Buffer.alloc(600)), { code: 'payload-size' })
+    await emit('a', empty)
+    await emit('a', empty)
     assert.deepEqual(sent, ['a', 'a'])
   })
 
-  test('is known again when Serf gives it back, once, by the way it came', async () => {
-    const { raise, raised, clock } = world()
+  test('is recognized once, with its origin, when Serf echoes it', async () => {
+    const { emit, pending, clock } = setUp()
     const { contentHash } = await import('../../../src/events/bus/event-id.ts')
-    await raise('deploy', none, { origin: 'pipe' })
-    const hash = contentHash('deploy', none)
-    assert.equal(raised.take(contentHash('deploy', Buffer.from('x'))), undefined)
-    assert.equal(raised.take(hash)?.via, 'pipe')
-    assert.equal(raised.take(hash), undefined)
-    await assert.rejects(raise('lost', none))
-    assert.equal(raised.take(contentHash('lost', none)), undefined)
+    await emit('deploy', empty, { origin: 'pipe' })
+    const hash = contentHash('deploy', empty)
+    assert.equal(pending.take(contentHash('deploy', Buffer.from('x'))), undefined)
+    assert.equal(pending.take(hash)?.via, 'pipe')
+    assert.equal(pending.take(hash), undefined)
+    await assert.rejects(emit('lost', empty))
+    assert.equal(pending.take(contentHash('lost', empty)), undefined)
     clock.now += 1_000
-    await raise('deploy', none)
+    await emit('deploy', empty)
     clock.now += 10_000
-    assert.equal(raised.take(hash), undefined, 'too long ago')
+    assert.equal(pending.take(hash), undefined, 'too long ago')
   })
 
-  test('the same one twice at once is known twice', async () => {
-    const { raise, raised } = world()
+  test('is recognized twice when it is emitted twice', async () => {
+    const { emit, pending } = setUp()
     const { contentHash } = await import('../../../src/events/bus/event-id.ts')
-    await raise('tick', none, { origin: 'a' })
-    await raise('tick', none, { origin: 'b' })
-    const hash = contentHash('tick', none)
+    await emit('tick', empty, { origin: 'a' })
+    await emit('tick', empty, { origin: 'b' })
+    const hash = contentHash('tick', empty)
     assert.deepEqual(
-      [raised.take(hash), raised.take(hash), raised.take(hash)].map((one) => one?.via),
+      [pending.take(hash), pending.take(hash), pending.take(hash)].map((entry) => entry?.via),
       ['a', 'b', undefined],
     )
   })

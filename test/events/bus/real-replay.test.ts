@@ -13,61 +13,61 @@ import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 import { startSerf } from '../../support/serf.ts'
 
-describe('a serf that was restarted and is joined by another', () => {
+describe('a restarted Serf that another member joins', () => {
   let dir: string
   before(() => {
     dir = mkdtempSync(join(tmpdir(), 'sn-replay-'))
   })
   after(() => rmSync(dir, { recursive: true }))
 
-  /** A node's life from one start of its serf to the end of it, joined by `neighbour`. */
-  const live = async (
+  /** Runs a node's Serf from start to exit, joined by `neighbour`, until `last` is dispatched. */
+  const runSerf = async (
     neighbour: Awaited<ReturnType<typeof connectSerf>>,
-    raise: () => Promise<void>,
+    emit: () => Promise<void>,
     last: string,
-  ): Promise<{ streamed: string[]; heard: string[] }> => {
+  ): Promise<{ streamed: string[]; dispatched: string[] }> => {
     await using serf = await startSerf()
     using stream = await connectSerf({ port: serf.rpcPort })
-    const ended = new AbortController()
+    const stop = new AbortController()
     const history = createEventHistory({ path: join(dir, 'events.jsonl'), log: recordingLogger() })
     const streamed: string[] = []
-    const heard: string[] = []
-    const incoming = createEventReceiver({
+    const dispatched: string[] = []
+    const receiver = createEventReceiver({
       self: 'node',
       history,
-      raised: createPendingEvents(() => performance.now()),
-      dispatch: (event) => 'name' in event && heard.push(event.name),
+      pending: createPendingEvents(() => performance.now()),
+      dispatch: (event) => 'name' in event && dispatched.push(event.name),
       answer: async () => {},
-      alone: () => false,
+      isAlone: () => false,
       isSettled: () => true,
       log: recordingLogger(),
-      signal: ended.signal,
+      signal: stop.signal,
     })
-    const events = stream.stream('user', ended.signal)
+    const events = stream.stream('user', stop.signal)
     await events.ready
     const reading = (async () => {
       for await (const event of events) {
         if (event.type !== 'user') continue
         streamed.push(event.name)
-        incoming.message(event)
+        receiver.message(event)
       }
     })()
     await neighbour.join([serf.address])
-    await raise()
-    await eventually(() => assert.ok(heard.includes(last), heard.join()))
-    ended.abort()
+    await emit()
+    await eventually(() => assert.ok(dispatched.includes(last), dispatched.join()))
+    stop.abort()
     await reading
     history.close()
-    return { streamed: streamed.sort(), heard: heard.sort() }
+    return { streamed: streamed.sort(), dispatched: dispatched.sort() }
   }
 
-  test('hears all events of before once more, and the node hands on none of them', async () => {
+  test('receives all earlier events again, and the node dispatches none of them', async () => {
     await using neighbour = await startSerf()
     using commands = await connectSerf({ port: neighbour.rpcPort })
-    const raise = (name: string) => () => commands.event(name)
-    const first = await live(commands, raise('one'), 'one')
-    assert.deepEqual(first.heard, ['one'])
-    const second = await live(commands, raise('two'), 'two')
-    assert.deepEqual(second, { streamed: ['one', 'two'], heard: ['two'] })
+    const emit = (name: string) => () => commands.event(name)
+    const first = await runSerf(commands, emit('one'), 'one')
+    assert.deepEqual(first.dispatched, ['one'])
+    const second = await runSerf(commands, emit('two'), 'two')
+    assert.deepEqual(second, { streamed: ['one', 'two'], dispatched: ['two'] })
   })
 })

@@ -11,7 +11,7 @@ import { deferred } from '../../../src/lib/async.ts'
 import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-const own: LocalNodeInfo = {
+const localNode: LocalNodeInfo = {
   id: 'web-1.abc123',
   name: 'web-1',
   role: 'web',
@@ -24,40 +24,40 @@ const own: LocalNodeInfo = {
   rpc_port: 7373,
 }
 
-const node = ({ answer = async () => undefined }: { answer?: EventHandlers['answer'] } = {}) => {
+const setUp = ({ answer = async () => undefined }: { answer?: EventHandlers['answer'] } = {}) => {
   const log = recordingLogger()
   const history = createEventHistory({ log })
-  const raised = createPendingEvents(() => 0)
-  const heard: NodeEvent[] = []
+  const pending = createPendingEvents(() => 0)
+  const dispatched: NodeEvent[] = []
   const responses: { id: number; text: string }[] = []
-  const world = { alone: false, settled: true, pause: deferred(), now: 0 }
+  const state = { isAlone: false, settled: true, pause: deferred(), now: 0 }
   const { signal } = new AbortController()
-  const incoming = createEventReceiver({
+  const receiver = createEventReceiver({
     self: 'web-1',
     history,
-    raised,
-    dispatch: (event) => heard.push(event),
-    answer: (query, key) => answering(query, key),
-    alone: () => world.alone,
-    isSettled: () => world.settled,
+    pending,
+    dispatch: (event) => dispatched.push(event),
+    answer: (query, key) => responder(query, key),
+    isAlone: () => state.isAlone,
+    isSettled: () => state.settled,
     log,
     signal,
-    wait: () => world.pause.promise,
+    wait: () => state.pause.promise,
   })
-  const answering = createQueryResponder({
-    own: () => own,
+  const responder = createQueryResponder({
+    own: () => localNode,
     answer,
     respond: async (id, payload) => {
       if (id === 666) throw new Error('past the deadline')
       responses.push({ id, text: Buffer.from(payload).toString() })
     },
-    note: incoming.noteQuery,
-    onHandled: history.handled,
+    recordQuery: receiver.recordQuery,
+    onHandled: history.addResult,
     log,
     signal,
-    now: () => world.now,
+    now: () => state.now,
   })
-  return { log, history, raised, heard, responses, world, incoming }
+  return { log, history, pending, dispatched, responses, state, receiver }
 }
 
 const user = (name: string, ltime: number, text = ''): SerfMessage => ({
@@ -75,15 +75,15 @@ const query = (name: string, id: number, ltime: number, text = ''): SerfMessage 
 })
 
 describe('a user event', () => {
-  test('is handed on at once, and once only, whatever serf repeats', () => {
-    const { incoming, heard } = node()
-    incoming.message(user('deploy', 3, 'v1'))
-    incoming.message(user('deploy', 3, 'v1'))
-    incoming.message(user('deploy', 3, 'v2'))
-    incoming.message(user('deploy', 4, 'v1'))
-    incoming.message(user('deploy', 3, 'v1'))
+  test('is dispatched at once, and only once, however often Serf repeats it', () => {
+    const { receiver, dispatched } = setUp()
+    receiver.message(user('deploy', 3, 'v1'))
+    receiver.message(user('deploy', 3, 'v1'))
+    receiver.message(user('deploy', 3, 'v2'))
+    receiver.message(user('deploy', 4, 'v1'))
+    receiver.message(user('deploy', 3, 'v1'))
     assert.deepEqual(
-      heard.map(({ id }) => id),
+      dispatched.map(({ id }) => id),
       [
         `3-${contentHash('deploy', Buffer.from('v1'))}`,
         `3-${contentHash('deploy', Buffer.from('v2'))}`,
@@ -92,11 +92,11 @@ describe('a user event', () => {
     )
   })
 
-  test('that this node raised says so, and how it came', () => {
-    const { incoming, raised, history } = node()
-    raised.add(contentHash('deploy', Buffer.alloc(0)), 'pipe')
-    incoming.message(user('deploy', 1))
-    incoming.message(user('deploy', 2))
+  test('from this node records its origin, and how it was emitted', () => {
+    const { receiver, pending, history } = setUp()
+    pending.add(contentHash('deploy', Buffer.alloc(0)), 'pipe')
+    receiver.message(user('deploy', 1))
+    receiver.message(user('deploy', 2))
     assert.deepEqual(
       history.since(0).map(({ origin, via }) => [origin, via]),
       [
@@ -106,87 +106,87 @@ describe('a user event', () => {
     )
   })
 
-  test('of a serf that counts anew is told when nobody is there who could repeat it', async () => {
-    const { incoming, heard, world, raised } = node()
-    incoming.message(user('tick', 1))
-    world.alone = true
-    incoming.message(user('tick', 1))
-    assert.equal(heard.length, 1, 'not known yet')
-    world.pause.resolve()
-    await eventually(() => assert.equal(heard.length, 2))
-    // A member that comes back repeats it, and is seen a little later.
-    world.pause = deferred()
-    incoming.message(user('tick', 1))
-    world.alone = false
-    world.pause.resolve()
-    await world.pause.promise
+  test('that reuses an old id is dispatched when no other member could have replayed it', async () => {
+    const { receiver, dispatched, state, pending } = setUp()
+    receiver.message(user('tick', 1))
+    state.isAlone = true
+    receiver.message(user('tick', 1))
+    assert.equal(dispatched.length, 1, 'still undecided')
+    state.pause.resolve()
+    await eventually(() => assert.equal(dispatched.length, 2))
+    // A returning member replays it, and appears in the catalog a little later.
+    state.pause = deferred()
+    receiver.message(user('tick', 1))
+    state.isAlone = false
+    state.pause.resolve()
+    await state.pause.promise
     await new Promise((done) => setImmediate(done))
-    assert.equal(heard.length, 2)
-    raised.add(contentHash('tick', Buffer.alloc(0)), undefined)
-    incoming.message(user('tick', 1))
-    assert.equal(heard.length, 3, 'raised here just now')
+    assert.equal(dispatched.length, 2)
+    pending.add(contentHash('tick', Buffer.alloc(0)), undefined)
+    receiver.message(user('tick', 1))
+    assert.equal(dispatched.length, 3, 'just emitted by this node')
   })
 
-  test('of long ago, which others bring to a new serf, is not handed on; a newer one is', async () => {
-    const { incoming, heard, world, raised } = node()
-    world.settled = false
-    incoming.message(user('old', 5))
-    assert.equal(heard.length, 0, 'nothing was heard before it')
-    raised.add(contentHash('mine', Buffer.alloc(0)), undefined)
-    incoming.message(user('mine', 6))
-    incoming.message(user('missed', 7))
-    incoming.message(user('old', 4))
-    const names = () => heard.map((event) => 'name' in event && event.name)
+  test('that is replayed to a new Serf is not dispatched, but a newer one is', async () => {
+    const { receiver, dispatched, state, pending } = setUp()
+    state.settled = false
+    receiver.message(user('old', 5))
+    assert.equal(dispatched.length, 0, 'the history has no event to compare with')
+    pending.add(contentHash('mine', Buffer.alloc(0)), undefined)
+    receiver.message(user('mine', 6))
+    receiver.message(user('missed', 7))
+    receiver.message(user('old', 4))
+    const names = () => dispatched.map((event) => 'name' in event && event.name)
     assert.deepEqual(names(), ['mine', 'missed'])
-    world.settled = true
-    incoming.message(user('late', 3))
-    assert.deepEqual(names(), ['mine', 'missed', 'late'], 'serf promises no order')
+    state.settled = true
+    receiver.message(user('late', 3))
+    assert.deepEqual(names(), ['mine', 'missed', 'late'], 'Serf does not guarantee order')
   })
 
-  test('of a serf that is new and alone is told a little later', async () => {
-    const { incoming, heard, world } = node()
-    Object.assign(world, { settled: false, alone: true })
-    incoming.message(user('first', 1))
-    assert.equal(heard.length, 0)
-    world.pause.resolve()
-    await eventually(() => assert.equal(heard.length, 1))
+  test('on a new Serf without other members is dispatched after a short wait', async () => {
+    const { receiver, dispatched, state } = setUp()
+    Object.assign(state, { settled: false, isAlone: true })
+    receiver.message(user('first', 1))
+    assert.equal(dispatched.length, 0)
+    state.pause.resolve()
+    await eventually(() => assert.equal(dispatched.length, 1))
   })
 
-  test('with a name that would break lines is refused, counted, and does not fill the log', () => {
-    const { incoming, heard, log } = node()
-    for (let at = 0; at < 150; at++) incoming.message(user('a\nb', at))
-    incoming.message(user('', 1))
-    incoming.message(query('a\u0000', 1, 1))
-    assert.deepEqual(heard, [])
+  test('with control characters in its name is rejected and counted, without flooding the log', () => {
+    const { receiver, dispatched, log } = setUp()
+    for (let i = 0; i < 150; i++) receiver.message(user('a\nb', i))
+    receiver.message(user('', 1))
+    receiver.message(query('a\u0000', 1, 1))
+    assert.deepEqual(dispatched, [])
     assert.equal(log.lines.length, 3)
-    incoming.message(user('two words', 1))
-    assert.equal(heard.length, 1, 'plain serf may send it')
+    receiver.message(user('two words', 1))
+    assert.equal(dispatched.length, 1, 'plain Serf may send it')
   })
 })
 
 describe('a query', () => {
-  test('for which nobody here has an answer is answered with nothing, at once', async () => {
-    const { incoming, responses, history, heard } = node()
-    incoming.message(query('load', 7, 1))
+  test('that no handler accepts gets an empty response at once', async () => {
+    const { receiver, responses, history, dispatched } = setUp()
+    receiver.message(query('load', 7, 1))
     await eventually(() => assert.deepEqual(responses, [{ id: 7, text: '' }]))
     assert.equal(history.since(0)[0]?.type, 'query')
-    assert.deepEqual(heard, [], 'it goes to those who answer')
+    assert.deepEqual(dispatched, [], 'a query is not dispatched as an event')
   })
 
-  test('goes to the handlers, and to nothing when they fail or say too much', async () => {
-    const asked: string[] = []
-    const { incoming, responses, log } = node({
+  test('goes to the handlers, and gets an empty response if they fail or answer too much', async () => {
+    const calls: string[] = []
+    const { receiver, responses, log } = setUp({
       answer: async ({ name, serfId, id }) => {
-        asked.push(`${name} ${serfId} ${id.split('-')[0]}`)
+        calls.push(`${name} ${serfId} ${id.split('-')[0]}`)
         if (name === 'broken') throw new Error('boom')
         return Buffer.from(name === 'long' ? 'x'.repeat(970) : 'ok')
       },
     })
-    incoming.message(query('load', 1, 5))
-    incoming.message(query('broken', 2, 6))
-    incoming.message(query('long', 3, 7))
+    receiver.message(query('load', 1, 5))
+    receiver.message(query('broken', 2, 6))
+    receiver.message(query('long', 3, 7))
     await eventually(() => assert.equal(responses.length, 3))
-    assert.deepEqual(asked, ['load 1 5', 'broken 2 6', 'long 3 7'])
+    assert.deepEqual(calls, ['load 1 5', 'broken 2 6', 'long 3 7'])
     assert.deepEqual(
       responses.map(({ id, text }) => [id, text]),
       [
@@ -198,28 +198,28 @@ describe('a query', () => {
     assert.match(JSON.stringify(log.lines), /boom.*"bytes":970,"limit":963/)
   })
 
-  test('that two ask at the same tick is answered to both, of one run; repeated later, with nothing', async () => {
+  test('from two members at one Lamport time shares one run, and a late repeat gets an empty response', async () => {
     let runs = 0
-    const { incoming, responses, history } = node({ answer: async () => Buffer.from(`${++runs}`) })
-    incoming.message(query('load', 1, 5))
-    incoming.message(query('load', 2, 5))
+    const { receiver, responses, history } = setUp({ answer: async () => Buffer.from(`${++runs}`) })
+    receiver.message(query('load', 1, 5))
+    receiver.message(query('load', 2, 5))
     await eventually(() => assert.equal(responses.length, 2))
     assert.deepEqual([runs, responses.map(({ text }) => text)], [1, ['1', '1']])
-    for (let at = 0; at < 300; at++) incoming.message(query('other', 10 + at, 10 + at))
-    incoming.message(query('load', 3, 5))
+    for (let i = 0; i < 300; i++) receiver.message(query('other', 10 + i, 10 + i))
+    receiver.message(query('load', 3, 5))
     await eventually(() => assert.equal(responses.length, 303))
     assert.equal(responses.find(({ id }) => id === 3)?.text, '')
     assert.equal(history.since(0).filter(({ name }) => name === 'load').length, 1)
   })
 
-  test('of a serf that counts anew is not answered with the answer of long ago', async () => {
+  test('after a restart of Serf does not get the cached answer of an old one', async () => {
     let runs = 0
-    const { incoming, responses, world } = node({ answer: async () => Buffer.from(`${++runs}`) })
-    world.alone = true
-    incoming.message(query('load', 1, 1))
+    const { receiver, responses, state } = setUp({ answer: async () => Buffer.from(`${++runs}`) })
+    state.isAlone = true
+    receiver.message(query('load', 1, 1))
     await eventually(() => assert.equal(responses.length, 1))
-    world.now += 60_000
-    incoming.message(query('load', 2, 1))
+    state.now += 60_000
+    receiver.message(query('load', 2, 1))
     await eventually(() => assert.equal(responses.length, 2))
     assert.deepEqual(
       responses.map(({ text }) => text),
@@ -227,15 +227,17 @@ describe('a query', () => {
     )
   })
 
-  test('`where` and `ports` are answered by the node, a question for parts leaves no trace', async () => {
-    const { incoming, responses, history } = node({ answer: async () => assert.fail() })
-    incoming.message(query('where', 1, 1))
-    incoming.message(query('where', 2, 2, 'nonsense'))
-    incoming.message(query('ports', 3, 3, '{"digest":"00000000","from":0}'))
+  test('for `where` or `ports` is answered by the node, and a chunk request is not recorded', async () => {
+    const { receiver, responses, history } = setUp({ answer: async () => assert.fail() })
+    receiver.message(query('where', 1, 1))
+    receiver.message(query('where', 2, 2, 'nonsense'))
+    receiver.message(query('ports', 3, 3, '{"digest":"00000000","from":0}'))
     await eventually(() => assert.equal(responses.length, 3))
-    const [where, wrong, part] = [1, 2, 3].map((id) => responses.find((one) => one.id === id)?.text)
+    const [where, invalid, chunk] = [1, 2, 3].map(
+      (id) => responses.find((response) => response.id === id)?.text,
+    )
     assert.equal(JSON.parse(where ?? '').ip, '10.0.0.1')
-    assert.deepEqual([wrong, part], ['', ''])
+    assert.deepEqual([invalid, chunk], ['', ''])
     assert.deepEqual(
       history.since(0).map(({ name, handled }) => [name, handled[0]?.handler]),
       [
@@ -245,29 +247,29 @@ describe('a query', () => {
     )
   })
 
-  test('of 2015 for another role is answered by nothing at all, as then', async () => {
-    const { incoming, responses } = node()
-    incoming.message(query('where', 1, 1, '{"role":"db"}'))
-    incoming.message(query('where', 2, 2, '{"role":"web"}'))
+  test('that is built in and names another role gets no response, as in 2015', async () => {
+    const { receiver, responses } = setUp()
+    receiver.message(query('where', 1, 1, '{"role":"db"}'))
+    receiver.message(query('where', 2, 2, '{"role":"web"}'))
     await eventually(() => assert.equal(responses[0]?.id, 2))
     assert.equal(responses.length, 1)
   })
 
-  test('that serf does not take an answer to any more is said, and nothing else happens', async () => {
-    const { incoming, log } = node()
-    incoming.message(query('load', 666, 1))
+  test('whose response Serf rejects is only logged', async () => {
+    const { receiver, log } = setUp()
+    receiver.message(query('load', 666, 1))
     await eventually(() => assert.match(JSON.stringify(log.lines), /past the deadline/))
   })
 })
 
-describe('the life of a node', () => {
-  test('is told: its start once, its stop', () => {
-    const { incoming, heard } = node()
-    incoming.start()
-    incoming.start()
-    incoming.stop()
+describe('the lifecycle events', () => {
+  test('are `start`, published only once, and `stop`', () => {
+    const { receiver, dispatched } = setUp()
+    receiver.start()
+    receiver.start()
+    receiver.stop()
     assert.deepEqual(
-      heard.map(({ id }) => id),
+      dispatched.map(({ id }) => id),
       ['start-1', 'stop-2'],
     )
   })

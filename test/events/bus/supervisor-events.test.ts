@@ -12,52 +12,55 @@ import { deferred } from '../../../src/lib/async.ts'
 import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-const node = (options: { isNewNode?: boolean; records?: EventRecord[] } = {}) => {
+const setUp = (options: { isNewNode?: boolean; records?: EventRecord[] } = {}) => {
   const log = recordingLogger()
-  const told: SupervisorPayload[] = []
-  const ended = new AbortController()
-  const world: { failure?: Error; tries: number; serf?: Promise<void> } = { tries: 0 }
+  const emitted: SupervisorPayload[] = []
+  const stop = new AbortController()
+  const fake: { failure?: Error; tries: number; serf?: Promise<void> } = { tries: 0 }
   const supervisor = createSupervisorEvents({
     node: 'web-1.abc123',
-    raise: async (name, payload, by) => {
-      world.tries++
-      assert.deepEqual([name, by], ['supervisor', { origin: 'supervisor' }])
-      if (world.failure) throw world.failure
-      await world.serf
-      told.push(JSON.parse(Buffer.from(payload).toString()))
+    emit: async (name, payload, source) => {
+      fake.tries++
+      assert.deepEqual([name, source], ['supervisor', { origin: 'supervisor' }])
+      if (fake.failure) throw fake.failure
+      await fake.serf
+      emitted.push(JSON.parse(Buffer.from(payload).toString()))
     },
     records: options.records ?? [],
     isNewNode: options.isNewNode ?? true,
     log,
-    signal: ended.signal,
+    signal: stop.signal,
     retryMs: 10,
   })
   const done = supervisor.run()
-  const show = async (...states: (Partial<WatchedChild> & { state: string })[]): Promise<void> => {
+  const setStates = async (
+    ...states: (Partial<WatchedChild> & { state: string })[]
+  ): Promise<void> => {
     for (const state of states) {
-      supervisor.show([{ name: 'app', failures: 0, ...state }])
-      // What is raised at once is told before the next state comes.
+      supervisor.update([{ name: 'app', failures: 0, ...state }])
+      // Let an immediate emit finish before the next state arrives.
       await new Promise((next) => setImmediate(next))
     }
   }
   return {
     log,
-    told,
-    world,
-    show,
+    emitted,
+    fake,
+    setStates,
     supervisor,
-    shown: () => told.map(({ from_state, eventname }) => `${from_state} ${eventname.slice(14)}`),
+    transitions: () =>
+      emitted.map(({ from_state, eventname }) => `${from_state} ${eventname.slice(14)}`),
     [Symbol.asyncDispose]: async () => {
-      ended.abort()
+      stop.abort()
       await done
     },
   }
 }
 
 describe('the event `supervisor`', () => {
-  test('tells each change of a child in the fields of 2015', async () => {
-    await using it = node()
-    await it.show(
+  test('reports each change of a child with the fields of 2015', async () => {
+    await using fixture = setUp()
+    await fixture.setStates(
       { state: 'waiting' },
       { state: 'pulling' },
       { state: 'starting' },
@@ -66,30 +69,41 @@ describe('the event `supervisor`', () => {
       { state: 'stopping' },
       { state: 'stopped', exitCode: 0 },
     )
-    const of = { processname: 'app', groupname: 'app', node: 'web-1.abc123' }
-    assert.deepEqual(it.told, [
-      { eventname: 'PROCESS_STATE_STARTING', from_state: 'STOPPED', tries: 0, ...of },
-      { eventname: 'PROCESS_STATE_RUNNING', from_state: 'STARTING', pid: 42, ...of },
-      { eventname: 'PROCESS_STATE_STOPPING', from_state: 'RUNNING', ...of },
-      { eventname: 'PROCESS_STATE_STOPPED', from_state: 'STOPPING', ...of },
+    const common = { processname: 'app', groupname: 'app', node: 'web-1.abc123' }
+    assert.deepEqual(fixture.emitted, [
+      { eventname: 'PROCESS_STATE_STARTING', from_state: 'STOPPED', tries: 0, ...common },
+      { eventname: 'PROCESS_STATE_RUNNING', from_state: 'STARTING', pid: 42, ...common },
+      { eventname: 'PROCESS_STATE_STOPPING', from_state: 'RUNNING', ...common },
+      { eventname: 'PROCESS_STATE_STOPPED', from_state: 'STOPPING', ...common },
     ])
   })
 
-  test('tells an end as expected when its code was 0', async () => {
+  test('reports an exit with code 0 as expected', async () => {
     for (const exitCode of [0, 3]) {
-      await using it = node()
-      await it.show({ state: 'running', pid: 1 }, { state: 'backoff', failures: 1, exitCode })
-      const { eventname, expected } = it.told.at(-1) ?? {}
+      await using fixture = setUp()
+      await fixture.setStates(
+        { state: 'running', pid: 1 },
+        { state: 'backoff', failures: 1, exitCode },
+      )
+      const { eventname, expected } = fixture.emitted.at(-1) ?? {}
       assert.deepEqual([eventname, expected], ['PROCESS_STATE_EXITED', exitCode === 0 ? 1 : 0])
     }
   })
 
-  test('tells of a child that falls ill what its check has printed, as far as there is room', async () => {
-    await using it = node()
+  test('includes the health check output of an unhealthy child, if it fits', async () => {
+    await using fixture = setUp()
     const output = `no answer\n${'"'.repeat(500)}`
-    await it.show({ state: 'running' }, { state: 'unhealthy', output }, { state: 'running' })
-    assert.deepEqual(it.shown(), ['STOPPED RUNNING', 'RUNNING UNHEALTHY', 'UNHEALTHY RUNNING'])
-    assert.match(it.told[1]?.output ?? '', /^no answer "+$/)
+    await fixture.setStates(
+      { state: 'running' },
+      { state: 'unhealthy', output },
+      { state: 'running' },
+    )
+    assert.deepEqual(fixture.transitions(), [
+      'STOPPED RUNNING',
+      'RUNNING UNHEALTHY',
+      'UNHEALTHY RUNNING',
+    ])
+    assert.match(fixture.emitted[1]?.output ?? '', /^no answer "+$/)
     const name = 'n'.repeat(250)
     const long = supervisorPayload(
       { name, state: 'unhealthy', failures: 0, output },
@@ -99,17 +113,17 @@ describe('the event `supervisor`', () => {
     assert.equal(long?.output, undefined)
   })
 
-  test('of a crash loop is told at its beginning and when it is over, not at every crash', async () => {
-    await using it = node()
-    await it.show({ state: 'starting' }, { state: 'running' })
+  test('reports the start and the end of a crash loop, not every crash', async () => {
+    await using fixture = setUp()
+    await fixture.setStates({ state: 'starting' }, { state: 'running' })
     for (let failures = 1; failures < 50; failures++) {
-      await it.show(
+      await fixture.setStates(
         { state: 'backoff', failures, exitCode: 1 },
         { state: 'starting', failures },
         { state: 'running', failures },
       )
     }
-    assert.deepEqual(it.shown(), [
+    assert.deepEqual(fixture.transitions(), [
       'STOPPED STARTING',
       'STARTING RUNNING',
       'RUNNING EXITED',
@@ -117,77 +131,84 @@ describe('the event `supervisor`', () => {
       'STARTING RUNNING',
       'RUNNING EXITED',
     ])
-    await it.show({ state: 'running', failures: 0 })
-    assert.equal(it.shown().at(-1), 'EXITED RUNNING')
+    await fixture.setStates({ state: 'running', failures: 0 })
+    assert.equal(fixture.transitions().at(-1), 'EXITED RUNNING')
   })
 
-  test('of a child that cannot even start is BACKOFF, with the tries', async () => {
-    await using it = node()
-    await it.show({ state: 'starting' })
+  test('reports BACKOFF, with the tries, for a child that cannot start', async () => {
+    await using fixture = setUp()
+    await fixture.setStates({ state: 'starting' })
     for (let failures = 1; failures < 50; failures++) {
-      await it.show({ state: 'backoff', failures }, { state: 'starting', failures })
+      await fixture.setStates({ state: 'backoff', failures }, { state: 'starting', failures })
     }
-    assert.deepEqual(it.shown(), [
+    assert.deepEqual(fixture.transitions(), [
       'STOPPED STARTING',
       'STARTING BACKOFF',
       'BACKOFF STARTING',
       'STARTING BACKOFF',
     ])
     assert.deepEqual(
-      it.told.map(({ tries }) => tries),
+      fixture.emitted.map(({ tries }) => tries),
       [0, 1, 1, 2],
     )
   })
 
-  test('waits while it cannot be raised: the newest state wins, what is left out is counted', async () => {
-    await using it = node()
-    it.world.failure = new Error('serf is not running')
-    await it.show({ state: 'starting' }, { state: 'running' })
-    await it.show({ state: 'backoff', failures: 1 }, { state: 'running', failures: 1 })
-    await eventually(() => assert.equal(it.world.tries > 2, true))
-    assert.deepEqual(it.told, [])
-    it.world.failure = new EventError('rate', 'too many', { facts: { retry_after_ms: 20 } })
-    await eventually(() => assert.equal(it.world.tries > 4, true))
-    delete it.world.failure
-    await eventually(() => assert.deepEqual(it.shown(), ['STOPPED RUNNING']))
+  test('keeps only the latest state while it cannot be emitted, and counts the skipped ones', async () => {
+    await using fixture = setUp()
+    fixture.fake.failure = new Error('serf is not running')
+    await fixture.setStates({ state: 'starting' }, { state: 'running' })
+    await fixture.setStates({ state: 'backoff', failures: 1 }, { state: 'running', failures: 1 })
+    await eventually(() => assert.equal(fixture.fake.tries > 2, true))
+    assert.deepEqual(fixture.emitted, [])
+    fixture.fake.failure = new EventError('rate', 'too many', { facts: { retry_after_ms: 20 } })
+    await eventually(() => assert.equal(fixture.fake.tries > 4, true))
+    delete fixture.fake.failure
+    await eventually(() => assert.deepEqual(fixture.transitions(), ['STOPPED RUNNING']))
     await eventually(() =>
       assert.deepEqual(
-        it.log.lines.filter(({ level }) => level === 'info').map(({ facts }) => facts),
+        fixture.log.lines.filter(({ level }) => level === 'info').map(({ facts }) => facts),
         [{ events: 3 }],
       ),
     )
   })
 
-  test('tells of a child that is back before it was told that it went', async () => {
-    await using it = node()
-    await it.show({ state: 'running', pid: 1 })
+  test('reports a child that recovers while its exit is still being emitted', async () => {
+    await using fixture = setUp()
+    await fixture.setStates({ state: 'running', pid: 1 })
     const slow = deferred()
-    it.world.serf = slow.promise
-    await it.show({ state: 'backoff', failures: 1, exitCode: 1 }, { state: 'running', pid: 2 })
+    fixture.fake.serf = slow.promise
+    await fixture.setStates(
+      { state: 'backoff', failures: 1, exitCode: 1 },
+      { state: 'running', pid: 2 },
+    )
     slow.resolve()
     await eventually(() => {
-      assert.deepEqual(it.shown(), ['STOPPED RUNNING', 'RUNNING EXITED', 'EXITED RUNNING'])
+      assert.deepEqual(fixture.transitions(), [
+        'STOPPED RUNNING',
+        'RUNNING EXITED',
+        'EXITED RUNNING',
+      ])
     })
-    assert.deepEqual(it.log.lines, [], 'nothing was left out')
+    assert.deepEqual(fixture.log.lines, [], 'nothing was skipped')
   })
 
-  test('is waited for at the end of a node, but not longer than there is time', async () => {
-    await using it = node()
+  test('is awaited at shutdown, up to a timeout', async () => {
+    await using fixture = setUp()
     const slow = deferred()
-    it.world.serf = slow.promise
-    it.supervisor.show([{ name: 'app', state: 'running', failures: 0 }])
+    fixture.fake.serf = slow.promise
+    fixture.supervisor.update([{ name: 'app', state: 'running', failures: 0 }])
     let isSettled = false
-    const settled = it.supervisor.settle(10_000).then(() => {
+    const settled = fixture.supervisor.settle(10_000).then(() => {
       isSettled = true
     })
-    await it.supervisor.settle(30)
-    assert.deepEqual([isSettled, it.told], [false, []])
+    await fixture.supervisor.settle(30)
+    assert.deepEqual([isSettled, fixture.emitted], [false, []])
     slow.resolve()
     await settled
-    assert.deepEqual(it.shown(), ['STOPPED RUNNING'])
+    assert.deepEqual(fixture.transitions(), ['STOPPED RUNNING'])
   })
 
-  test('after a restart of the agent tells only what changed since, if that is known', async () => {
+  test('reports only what has changed since the last report after an agent restart', async () => {
     const payload = JSON.stringify({
       eventname: 'PROCESS_STATE_RUNNING',
       processname: 'app',
@@ -203,11 +224,11 @@ describe('the event `supervisor`', () => {
       via: 'supervisor',
       handled: [],
     }
-    await using known = node({ isNewNode: false, records: [record] })
-    await known.show({ state: 'running' }, { state: 'stopped' })
-    assert.deepEqual(known.shown(), ['RUNNING STOPPED'])
-    await using unknown = node({ isNewNode: false })
-    await unknown.show({ state: 'running' }, { state: 'running' }, { state: 'stopped' })
-    assert.deepEqual(unknown.shown(), ['RUNNING STOPPED'])
+    await using known = setUp({ isNewNode: false, records: [record] })
+    await known.setStates({ state: 'running' }, { state: 'stopped' })
+    assert.deepEqual(known.transitions(), ['RUNNING STOPPED'])
+    await using unknown = setUp({ isNewNode: false })
+    await unknown.setStates({ state: 'running' }, { state: 'running' }, { state: 'stopped' })
+    assert.deepEqual(unknown.transitions(), ['RUNNING STOPPED'])
   })
 })

@@ -44,32 +44,32 @@ describe('the JSON files', () => {
     assert.equal(renderByRole([young, web, old]), renderByRole([old, web, young]))
   })
 
-  test('are empty objects when there is nobody', () => {
+  test('are empty objects when there are no services', () => {
     assert.deepEqual([renderById([]), renderByRole([])], ['{}\n', '{}\n'])
   })
 
-  test('carry any role and id as data, even past the catalog', () => {
+  test('treat any role and id as data, even if the catalog let it through', () => {
     for (const text of [...HOSTILE, 'constructor', 'toString', '7']) {
       const services = [{ ...web, role: text, id: text }, old]
-      const wanted = Buffer.from(text).toString() // a lone surrogate has no UTF-8
+      const roundTripped = Buffer.from(text).toString() // a lone surrogate has no UTF-8
       const roles = Object.entries(JSON.parse(Buffer.from(renderByRole(services)).toString()))
       assert.equal(roles.length, 2)
-      if (text === wanted)
+      if (text === roundTripped)
         assert.ok(
           roles.some(([role]) => role === text),
           JSON.stringify(text),
         )
-      if (text === wanted) assert.ok(Object.hasOwn(JSON.parse(renderById(services)), text))
+      if (text === roundTripped) assert.ok(Object.hasOwn(JSON.parse(renderById(services)), text))
     }
     assert.equal(({} as Record<string, unknown>)['role'], undefined)
   })
 })
 
-describe('the files surface', () => {
+describe('the files output', () => {
   const start = async (t: TestContext, extra: string[] = []) => {
     const folder = await mkdtemp(join(tmpdir(), 'sntest-files-'))
     const folders = [...extra, join(folder, 'root'), join(folder, 'shared')]
-    for (const each of folders.slice(extra.length)) await mkdir(each)
+    for (const path of folders.slice(extra.length)) await mkdir(path)
     const fake = fakeCatalog([old])
     const stop = new AbortController()
     const { log, lines } = recordingLog()
@@ -83,7 +83,7 @@ describe('the files surface', () => {
     const paths = ['root', 'shared'].flatMap((part) =>
       ['serfnodes_by_id.json', 'serfnodes_by_role.json'].map((name) => join(folder, part, name)),
     )
-    const show = (...services: (typeof old)[]) =>
+    const untilWritten = (...services: (typeof old)[]) =>
       eventually(
         () => {
           for (const path of paths) {
@@ -93,35 +93,35 @@ describe('the files surface', () => {
         },
         { every: 5 },
       )
-    return { ...fake, folder, paths, shared: paths[2] as string, show, lines, stop, done }
+    return { ...fake, folder, paths, shared: paths[2] as string, untilWritten, lines, stop, done }
   }
 
   test('writes both files into each folder, at once and after each change', async (t) => {
-    const { show, setServices } = await start(t)
-    await show(old)
+    const { untilWritten, setServices } = await start(t)
+    await untilWritten(old)
     setServices([web, young])
-    await show(web, young)
+    await untilWritten(web, young)
     setServices([])
-    await show()
+    await untilWritten()
   })
 
   test('writes nothing while nothing changes', async (t) => {
-    const { show, shared, snapshotReads } = await start(t)
-    await show(old)
+    const { untilWritten, shared, snapshotReads } = await start(t)
+    await untilWritten(old)
     const { mtimeNs } = statSync(shared, { bigint: true })
     const before = snapshotReads()
     await eventually(() => assert.equal(snapshotReads() > before + 3, true), { every: 5 })
     assert.equal(statSync(shared, { bigint: true }).mtimeNs, mtimeNs)
   })
 
-  test('puts back what a child changed, removed or replaced, and follows no link', async (t) => {
-    const { show, shared, folder } = await start(t)
-    await show(old)
+  test('restores a file that a child changed, removed or replaced, and follows no link', async (t) => {
+    const { untilWritten, shared, folder } = await start(t)
+    await untilWritten(old)
     const secret = join(folder, 'secret')
     writeFileSync(secret, 'secret')
-    const beside = join(folder, 'beside')
-    // In one step: in two, the surface may have put the file back in between.
-    const link = (to: string) => symlink(to, beside).then(() => rename(beside, shared))
+    const temporary = join(folder, 'beside')
+    // Rename in one step, or the output might restore the file in between.
+    const link = (to: string) => symlink(to, temporary).then(() => rename(temporary, shared))
     const asFolder = async (): Promise<void> => {
       await rm(shared, { force: true })
       await mkdir(shared).catch((error: NodeJS.ErrnoException) => {
@@ -129,7 +129,7 @@ describe('the files surface', () => {
         return asFolder()
       })
     }
-    for (const harm of [
+    for (const tamper of [
       () => writeFileSync(shared, '{"mysql": []}'),
       () => rm(shared),
       asFolder,
@@ -137,32 +137,34 @@ describe('the files surface', () => {
       () => link('/dev/zero'),
       () => copyFile(shared, join(folder, 'same')).then(() => link(join(folder, 'same'))),
       () => {
-        execFileSync('mkfifo', [beside])
-        return rename(beside, shared)
+        execFileSync('mkfifo', [temporary])
+        return rename(temporary, shared)
       },
       () => symlink(secret, `${shared}.new`).then(() => rm(shared)),
     ]) {
-      await harm()
+      await tamper()
       await eventually(() => assert.equal(Boolean(lstatSync(shared).isFile()), true), {
         every: 5,
       })
-      await show(old)
+      await untilWritten(old)
     }
     assert.equal(readFileSync(secret, 'utf8'), 'secret')
   })
 
-  test('lets a folder that is not there hinder no other, and says so once', async (t) => {
-    const { show, setServices, lines } = await start(t, [join(tmpdir(), 'sntest-not-there')])
-    await show(old)
+  test('writes the other folders when one is missing, and warns once', async (t) => {
+    const { untilWritten, setServices, lines } = await start(t, [
+      join(tmpdir(), 'sntest-not-there'),
+    ])
+    await untilWritten(old)
     setServices([web])
-    await show(web)
+    await untilWritten(web)
     assert.equal(lines.length, 1)
-    assert.match(JSON.stringify(lines), /could not write it.*sntest-not-there.*by_id.*ENOENT/)
+    assert.match(JSON.stringify(lines), /update files: failed.*sntest-not-there.*by_id.*ENOENT/)
   })
 
-  test('returns when it is told to stop', async (t) => {
-    const { show, stop, done, setServices, shared } = await start(t)
-    await show(old)
+  test('returns on abort', async (t) => {
+    const { untilWritten, stop, done, setServices, shared } = await start(t)
+    await untilWritten(old)
     stop.abort()
     await done
     setServices([web])

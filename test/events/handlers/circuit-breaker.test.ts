@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { createCircuitBreaker } from '../../../src/events/handlers/circuit-breaker.ts'
 import { createRunTimes } from '../../../src/events/handlers/run-times.ts'
 
-describe('the breaker', () => {
+describe('the circuit breaker', () => {
   const start = () => {
     const clock = { now: 0 }
     const breaker = createCircuitBreaker({
@@ -14,14 +14,14 @@ describe('the breaker', () => {
     })
     const fail = (times = 1): void => {
       for (let i = 0; i < times; i++) {
-        breaker.begun()
+        breaker.started()
         breaker.failed()
       }
     }
     return { clock, breaker, fail }
   }
 
-  test('opens after failures in a row, and not after others', () => {
+  test('opens only after consecutive failures', () => {
     const { breaker, fail } = start()
     fail(2)
     breaker.succeeded()
@@ -33,20 +33,20 @@ describe('the breaker', () => {
     assert.equal(breaker.retryAt(), 100)
   })
 
-  test('tries one run after its pause, and closes when that succeeds', () => {
+  test('allows one trial run after its pause, and closes when that succeeds', () => {
     const { clock, breaker, fail } = start()
     fail(3)
     clock.now = 100
     assert.equal(breaker.state(), 'half-open')
     assert.equal(breaker.gate(), 'go')
-    breaker.begun()
+    breaker.started()
     assert.equal(breaker.gate(), 'wait')
     breaker.succeeded()
     assert.equal(breaker.gate(), 'go')
     assert.equal(breaker.state(), 'closed')
   })
 
-  test('waits twice as long after each try that fails, up to its limit', () => {
+  test('doubles its pause after each failed trial, up to a limit', () => {
     const { clock, breaker, fail } = start()
     fail(3)
     const pauses = []
@@ -59,7 +59,7 @@ describe('the breaker', () => {
   })
 })
 
-test('quantiles are those of the last runs', () => {
+test('run time quantiles cover only the latest runs', () => {
   const times = createRunTimes(4)
   assert.equal(times.quantile(0.5), undefined)
   for (const ms of [1000, 1, 2, 3, 4]) times.add(ms)

@@ -11,20 +11,20 @@ import { stopClock } from '../../support/stop-clock.ts'
 import { fakeSandbox } from './fake-sandbox.ts'
 import { handlerSpec, numberedEvent, queryEvent, SELF, userEvent } from './samples.ts'
 
-/** So long that a test ends only because nothing waits for it. */
+/** Long enough that a test finishes only if nothing waits for it. */
 const TEN_MINUTES_MS = 600_000
 
 describe('the handlers of a node', () => {
   const sandbox = fakeSandbox()
-  const moduleCell = fakeSandbox()
-  const ended = new AbortController()
+  const moduleSandbox = fakeSandbox()
+  const stop = new AbortController()
   const script = (name: string, text: string, events: string[]): HandlerSpec => {
     const file = join(sandbox.dir, name)
     writeFileSync(file, `#!/bin/sh\n${text}\n`)
     chmodSync(file, 0o755)
     return handlerSpec({ name, file, events })
   }
-  /** A module host that is replaced by a command of the test. */
+  /** Starts a dispatcher whose module host is replaced by the command `host`. */
   const start = (specs: readonly HandlerSpec[], host: readonly string[] = ['false']) => {
     const handlers = createHandlerDispatcher({
       specs,
@@ -37,49 +37,49 @@ describe('the handlers of a node', () => {
         lead: async () => ({ role: 'web', epoch: 7 }),
         restartChild: async () => {},
       },
-      sandboxes: ({ kind }) => [kind === 'module' ? moduleCell : sandbox],
+      sandboxes: ({ kind }) => [kind === 'module' ? moduleSandbox : sandbox],
       host,
       maxAnswerBytes: 100,
       onHandled: () => {},
       log: recordingLogger(),
-      signal: ended.signal,
+      signal: stop.signal,
     })
     void handlers.run()
     return handlers
   }
   after(() => {
-    ended.abort()
+    stop.abort()
     sandbox[Symbol.dispose]()
-    moduleCell[Symbol.dispose]()
+    moduleSandbox[Symbol.dispose]()
   })
 
-  test('answer while a module that hangs at its import has not said what it hears', async (t) => {
+  test('answer a query while a module hangs in its import', async (t) => {
     const hung = handlerSpec({ name: 'hung.mjs', kind: 'module' })
     const handlers = start(
       [script('load', 'echo 1', ['query:load']), hung],
       ['sh', '-c', 'sleep 600', 'sh'],
     )
-    // Whoever waited for the module would wait for ever.
+    // With the clock stopped, any wait for the module would last forever.
     stopClock(t)
-    const answer = await handlers.answer(queryEvent('load'), ended.signal)
+    const answer = await handlers.answer(queryEvent('load'), stop.signal)
     assert.equal(Buffer.from(answer ?? '').toString(), '1\n')
   })
 
-  test('delay the end of the node only when they hear that it stops', async () => {
+  test('delay the shutdown only if they subscribe to `stop`', async () => {
     const long = script('long', 'sleep 600', ['user:deploy'])
     const last = script('last', 'sleep 0.3', ['stop'])
     const handlers = start([long, last])
     handlers.dispatch(userEvent('deploy'))
     handlers.dispatch(numberedEvent({ type: 'stop' } as const))
     await handlers.settle(TEN_MINUTES_MS)
-    const found = handlers.report().map(({ runs, running }) => ({ runs, running }))
-    assert.deepEqual(found, [
+    const reports = handlers.report().map(({ runs, running }) => ({ runs, running }))
+    assert.deepEqual(reports, [
       { runs: 0, running: 1 },
       { runs: 1, running: 0 },
     ])
   })
 
-  test('that cannot be loaded delay nothing, though events wait for them', async () => {
+  test('delay nothing if they cannot be loaded, even with events queued', async () => {
     const broken = handlerSpec({ name: 'broken.mjs', kind: 'module', events: ['*'] })
     const handlers = start([broken])
     handlers.dispatch(numberedEvent({ type: 'start' } as const))

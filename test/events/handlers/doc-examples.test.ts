@@ -5,8 +5,8 @@ import { describe, test } from 'node:test'
 
 const hasPython = spawnSync('python3', ['--version']).status === 0
 
-/** The Python that a page shows, without the indentation that a list gives it. */
-const scriptsOf = (page: string): string[] => {
+/** The Python blocks of a page, without the indentation of a list item. */
+const pythonBlocks = (page: string): string[] => {
   const text = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8')
   return [...text.matchAll(/^( *)```python\n([\s\S]*?)^ *```/gm)].map(
     ([, indent = '', script = '']) => script.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
@@ -22,22 +22,22 @@ const run = (script: string, input: string): { out: string; err: string } => {
   return { out: stdout, err: stderr }
 }
 
-describe('the Python on the pages', { skip: !hasPython && 'there is no python3' }, () => {
-  const [disk = ''] = scriptsOf('nodes/handlers.md')
-  const [join = '', deploy = '', load = ''] = scriptsOf('migrate/from-2015.md')
+describe('the Python examples in the docs', { skip: !hasPython && 'there is no python3' }, () => {
+  const [disk = ''] = pythonBlocks('nodes/handlers.md')
+  const [join = '', deploy = '', load = ''] = pythonBlocks('migrate/from-2015.md')
 
-  test('answers queries', () => {
+  test('answer queries', () => {
     assert.ok(JSON.parse(run(disk, '').out).free_mb > 0)
     assert.equal(JSON.parse(run(load, '{"unit": "1m"}\n').out).unit, '1m')
   })
 
-  test('reads members and payloads as they come', () => {
+  test('read members and payloads from stdin', () => {
     const line = 'web-1.abc\t10.0.0.1\tweb\trole=web,name=web-1\n'
     assert.equal(run(join, line + line).err, 'web-1.abc 10.0.0.1 web\n'.repeat(2))
-    const said = execFileSync('python3', ['-c', deploy.replace('/deploy.sh', '/bin/echo')], {
+    const output = execFileSync('python3', ['-c', deploy.replace('/deploy.sh', '/bin/echo')], {
       input: '{"version": "v42"}\n',
       encoding: 'utf8',
     })
-    assert.equal(said, 'v42\n')
+    assert.equal(output, 'v42\n')
   })
 })

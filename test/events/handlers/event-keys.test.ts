@@ -28,20 +28,20 @@ describe('the name of a handler file', () => {
     ['', undefined],
   ]
   for (const [name, key] of names) {
-    test(`${JSON.stringify(name)} says ${key ?? 'no event'}`, () => {
+    test(`${JSON.stringify(name)} subscribes to ${key ?? 'no event'}`, () => {
       assert.equal(eventKeyFromFileName(name), key)
     })
   }
 })
 
-test('the most special key hears an event', () => {
+test('the most specific key matches an event', () => {
   assert.equal(findMatchingKey(['*', 'user', 'user:a'], userEvent('a')), 'user:a')
   assert.equal(findMatchingKey(['*', 'user', 'user:a'], userEvent('b')), 'user')
   assert.equal(findMatchingKey(['*', 'user:a'], queryEvent('a')), '*')
   assert.equal(findMatchingKey(['member-leave'], joinEvent('x')), undefined)
 })
 
-test('serfnode.yml takes the same keys as files and modules do', async () => {
+test('serfnode.yml accepts the same keys as files and modules', async () => {
   const keys = [
     'join',
     'leave',

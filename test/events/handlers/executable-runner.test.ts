@@ -27,7 +27,7 @@ describe('an executable handler', () => {
   const run = async (
     script: string,
     event: NodeEvent,
-    { signal = new AbortController().signal, room = 100 } = {},
+    { signal = new AbortController().signal, limit = 100 } = {},
   ) => {
     const file = join(sandbox.dir, 'handler.sh')
     writeFileSync(file, `#!/bin/sh\n${script}\n`)
@@ -37,38 +37,38 @@ describe('an executable handler', () => {
       spec,
       sandboxes: [sandbox],
       self: () => SELF,
-      maxAnswerBytes: room,
+      maxAnswerBytes: limit,
       log: recordingLogger(),
     })
     const job = { event, ids: [event.id] }
-    const { answer, cut } = await executable.run(job, { slot: 0, signal })
-    return { text: answer && Buffer.from(answer).toString(), cut }
+    const { answer, truncatedFrom } = await executable.run(job, { slot: 0, signal })
+    return { text: answer && Buffer.from(answer).toString(), truncatedFrom }
   }
 
-  test('gets what Serf would give it, and answers by what it prints', async () => {
+  test("gets Serf's variables and input, and answers with its stdout", async () => {
     const script =
       'echo "$SERF_EVENT $SERF_QUERY_NAME $SERF_QUERY_LTIME $SERF_SELF_ROLE $(cat)"; echo no >&2'
     assert.deepEqual(await run(script, queryEvent('load', 'hello')), {
       text: 'query load 4 web hello\n',
-      cut: undefined,
+      truncatedFrom: undefined,
     })
   })
 
-  test('has no answer to events', async () => {
+  test('gives no answer to an event', async () => {
     assert.equal((await run('echo hello', userEvent('a'))).text, undefined)
   })
 
-  test('may leave its stdin alone', async () => {
-    const ids = Array.from({ length: 3_000 }, (_, at) => `member-${at}`)
+  test('need not read its stdin', async () => {
+    const ids = Array.from({ length: 3_000 }, (_, i) => `member-${i}`)
     await run('exec <&-; exit 0', joinEvent(...ids))
   })
 
-  test('is cut at what Serf carries, between characters', async () => {
-    const { text, cut } = await run("printf 'ääääää'", queryEvent('a'), { room: 5 })
-    assert.deepEqual({ text, cut }, { text: 'ää', cut: 12 })
+  test("has its answer truncated to Serf's limit, between characters", async () => {
+    const { text, truncatedFrom } = await run("printf 'ääääää'", queryEvent('a'), { limit: 5 })
+    assert.deepEqual({ text, truncatedFrom }, { text: 'ää', truncatedFrom: 12 })
   })
 
-  test('fails with its exit code and its last words', async () => {
+  test('fails with its exit code and a summary of its stderr', async () => {
     await assert.rejects(run('echo one; echo two >&2; exit 3', userEvent('a')), {
       code: 'failed',
       message: 'exit 3: two',
@@ -78,11 +78,11 @@ describe('an executable handler', () => {
     await assert.rejects(run('kill -9 $$', userEvent('a')), /killed by SIGKILL/)
   })
 
-  test('is killed at its timeout, whatever it thinks of signals', async () => {
-    const late = new AbortController()
+  test('is killed at its timeout, even if it ignores signals', async () => {
+    const timeout = new AbortController()
     const file = join(sandbox.dir, 'pid')
     const script = `trap '' TERM INT HUP; echo $$ >${file}; while :; do sleep 1; done`
-    const ended = assert.rejects(run(script, userEvent('a'), { signal: late.signal }), {
+    const rejected = assert.rejects(run(script, userEvent('a'), { signal: timeout.signal }), {
       code: 'timeout',
     })
     const pid = await eventually(() => {
@@ -90,12 +90,12 @@ describe('an executable handler', () => {
       assert.match(text, /^\d+\n$/)
       return Number(text)
     })
-    late.abort(new HandlerError('timeout', 'late'))
-    await ended
+    timeout.abort(new HandlerError('timeout', 'late'))
+    await rejected
     await eventually(() => assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' }))
   })
 
-  test('is killed when it prints without end, and little of it is kept', async () => {
+  test('is killed when it prints without end', async () => {
     await assert.rejects(run('exec yes', queryEvent('a')), { code: 'output' })
   })
 
@@ -103,9 +103,9 @@ describe('an executable handler', () => {
     let started = 0
     const counting = {
       ...sandbox,
-      start: (...how: Parameters<typeof sandbox.start>) => {
+      start: (...args: Parameters<typeof sandbox.start>) => {
         started++
-        return sandbox.start(...how)
+        return sandbox.start(...args)
       },
     }
     const executable = createExecutableRunner({
@@ -121,7 +121,7 @@ describe('an executable handler', () => {
     assert.equal(started, 0)
   })
 
-  test('that cannot be started fails in words', async () => {
+  test('fails with a message when it cannot be started', async () => {
     const missing = createExecutableRunner({
       spec: handlerSpec({ file: '/nowhere/x' }),
       sandboxes: [sandbox],
@@ -134,13 +134,13 @@ describe('an executable handler', () => {
     const job = { event, ids: [event.id] }
     await assert.rejects(missing.run(job, { slot: 0, signal }), {
       code: 'failed',
-      message: 'start it',
+      message: 'start the handler',
     })
   })
 })
 
-describe('what Serf tells its handlers', () => {
-  test('has tags in capitals, and no letters that no shell takes', () => {
+describe("Serf's calling convention", () => {
+  test('passes tags in upper case, with only the characters that a shell accepts', () => {
     const tags = { role: 'web', 'data-center': 'eu', 'a.b': '1\0' }
     const env = serfEnvironment(userEvent('deploy'), { ...SELF, tags })
     assert.deepEqual(env, {
@@ -155,7 +155,7 @@ describe('what Serf tells its handlers', () => {
     })
   })
 
-  test('has a line for each member', () => {
+  test('passes one line per member', () => {
     const members = [
       member('a', { tags: { role: 'web', x: '1' } }),
       member('b', { role: 'has\ttab', addr: '10.0.0.2', tags: { note: 'two\nlines' } }),
@@ -165,7 +165,7 @@ describe('what Serf tells its handlers', () => {
     assert.equal(serfInput(event).toString(), lines)
   })
 
-  test('has a newline behind a payload, once', () => {
+  test('ends a payload with exactly one newline', () => {
     for (const [payload, input] of [
       ['a', 'a\n'],
       ['a\n', 'a\n'],

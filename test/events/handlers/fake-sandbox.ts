@@ -4,16 +4,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { BASE_ENVIRONMENT, type Sandbox } from '../../../src/events/handlers/sandbox.ts'
 
-/** A cell without a uid of its own: what it starts is killed as a process group. */
+/** A sandbox without its own uid. It kills what it started by process group. */
 export const fakeSandbox = (): Sandbox & { [Symbol.dispose](): void } => {
-  const dir = mkdtempSync(join(tmpdir(), 'sntest-cell-'))
+  const dir = mkdtempSync(join(tmpdir(), 'sntest-sandbox-'))
   const started = new Set<number>()
   const killAll = (): void => {
     for (const pid of started) {
       try {
         process.kill(-pid, 'SIGKILL')
       } catch {
-        // Gone already.
+        // It has already exited.
       }
     }
     started.clear()

@@ -13,7 +13,7 @@ describe('the handlers of a folder', () => {
     chmodSync(join(dir, name), mode)
   }
 
-  test('are found by name and kind; what cannot be run is said', async () => {
+  test('are found by name and kind, with a warning for each that cannot run', async () => {
     put('member-join.sh', '#!/bin/sh', 0o755)
     put('user.deploy', '\x7fELF', 0o755)
     put('any.ts', '', 0o644)
@@ -51,7 +51,7 @@ describe('the handlers of a folder', () => {
     )
   })
 
-  test('are run as serfnode.yml says where it names them', async () => {
+  test('use the settings of serfnode.yml when it declares them', async () => {
     const file = join(dir, 'any.ts')
     const { specs } = await findHandlers(dir, [
       {
@@ -76,36 +76,36 @@ describe('the handlers of a folder', () => {
     assert.equal(specs.filter((spec) => spec.file === file).length, 1)
   })
 
-  test('have a name of their own beside those of serfnode.yml', async () => {
-    const written = { name: 'any.ts', file: join(dir, 'user.deploy'), events: ['*'] }
-    const { specs } = await findHandlers(dir, [written])
+  test('get a distinct name when a declared handler has theirs', async () => {
+    const declared = { name: 'any.ts', file: join(dir, 'user.deploy'), events: ['*'] }
+    const { specs } = await findHandlers(dir, [declared])
     assert.deepEqual(
       specs.map(({ name }) => name).filter((name) => name.includes('any')),
       ['any.ts', `${basename(dir)}/any.ts`],
     )
   })
 
-  test('are left out with a word when there are no more uids for them', async () => {
+  test('are skipped with a warning when the uids run out', async () => {
     const file = join(dir, 'user.deploy')
-    const written = Array.from({ length: 57 }, (_, at) => ({
-      name: `h${at}`,
+    const declared = Array.from({ length: 57 }, (_, i) => ({
+      name: `h${i}`,
       file,
       events: ['*'],
       concurrency: 16,
     }))
-    const { specs, warnings } = await findHandlers('/nowhere', written)
+    const { specs, warnings } = await findHandlers('/nowhere', declared)
     assert.equal(specs.length, 56)
     assert.deepEqual(warnings, [
       'handler h56 is not run: all handlers together may have at most 900 runs at once',
     ])
   })
 
-  test('are none where a file has the name of their folder, which is said', async () => {
+  test('are skipped with a warning when the folder is a file', async () => {
     const { warnings } = await findHandlers(join(dir, 'user.deploy'))
     assert.match(warnings.join(), /handlers in user.deploy\/ are not run: .*not a directory/)
   })
 
-  test('are none where there is no folder', async () => {
+  test('are none when the folder does not exist', async () => {
     assert.deepEqual(await findHandlers('/nowhere'), { specs: [], warnings: [] })
   })
 })

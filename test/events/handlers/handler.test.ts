@@ -16,30 +16,34 @@ import { handlerSpec, queryEvent, userEvent } from './samples.ts'
 
 type Run = { job: HandlerJob; slot: number; end: (result: HandlerRunResult | Error) => void }
 
-const ended = new AbortController()
+const stop = new AbortController()
 
-/** A handler whose runs the test ends itself. */
-const start = (more: Partial<HandlerSpec> = {}) => {
+/** A handler whose runs the test finishes. */
+const start = (overrides: Partial<HandlerSpec> = {}) => {
   const runs: Run[] = []
   const handled: (HandlerResult & { id: string })[] = []
   const runner: HandlerRunner = {
-    hears: () => true,
+    accepts: () => true,
     isReady: () => true,
-    about: () => ({ events: ['*'] }),
+    status: () => ({ events: ['*'] }),
     run: (job, { slot, signal }) => {
       const { promise, resolve, reject } = deferred<HandlerRunResult>()
       signal.addEventListener('abort', () => reject(signal.reason))
-      runs.push({ job, slot, end: (as) => (as instanceof Error ? reject(as) : resolve(as)) })
+      runs.push({
+        job,
+        slot,
+        end: (outcome) => (outcome instanceof Error ? reject(outcome) : resolve(outcome)),
+      })
       return promise
     },
   }
   const log = recordingLogger()
   const handler = createHandler({
-    spec: handlerSpec(more),
+    spec: handlerSpec(overrides),
     runner,
-    onHandled: (id, one) => handled.push({ id, ...one }),
+    onHandled: (id, result) => handled.push({ id, ...result }),
     log,
-    signal: ended.signal,
+    signal: stop.signal,
   })
   const until = (count: number) =>
     eventually(() => assert.equal(handled.length, count, JSON.stringify(handler.report())))
@@ -49,7 +53,7 @@ const start = (more: Partial<HandlerSpec> = {}) => {
 const FAILURE = new HandlerError('failed', 'exit 1')
 
 describe('a handler', () => {
-  after(() => ended.abort())
+  after(() => stop.abort())
 
   test('runs one event at a time and reports them', async () => {
     const { runs, handler, handled, until } = start()
@@ -72,18 +76,18 @@ describe('a handler', () => {
         [b.id, 'failed', 'exit 1'],
       ],
     )
-    const { runs: ended, failures, last_error, p50_ms } = handler.report()
-    assert.deepEqual([ended, failures, last_error?.message], [2, 1, 'exit 1'])
+    const { runs: finished, failures, last_error, p50_ms } = handler.report()
+    assert.deepEqual([finished, failures, last_error?.message], [2, 1, 'exit 1'])
     assert.ok(p50_ms !== undefined)
   })
 
-  test('runs as many at once as it may, each in a slot of its own', () => {
+  test('runs up to its concurrency at once, each run in its own slot', () => {
     const { runs, handler } = start({ concurrency: 2 })
     for (const name of ['a', 'b', 'c']) handler.push(userEvent(name))
     assert.deepEqual(runs.map(({ slot }) => slot).sort(), [0, 1])
   })
 
-  test('is ended at its timeout', async () => {
+  test('is aborted at its timeout', async () => {
     const { handler, handled, until } = start({ timeoutMs: 20 })
     handler.push(userEvent('a'))
     await until(1)
@@ -92,7 +96,7 @@ describe('a handler', () => {
     assert.equal(handler.report().timeouts, 1)
   })
 
-  test('drops what finds its queue full, counts it and says it once', async () => {
+  test('drops events when its queue is full, counts them and warns once', async () => {
     const { handler, handled, log } = start()
     for (let i = 0; i < 1_003; i++) handler.push(userEvent('a'))
     assert.equal(handler.report().queue, 1_000)
@@ -104,7 +108,7 @@ describe('a handler', () => {
     assert.equal(log.lines.filter(({ message }) => /queue is full/.test(message)).length, 1)
   })
 
-  test('refuses events after repeated failures, those that wait too', async () => {
+  test('refuses new and queued events after repeated failures', async () => {
     const { runs, handler, handled, until } = start()
     for (let i = 0; i < 7; i++) handler.push(userEvent('a'))
     for (let i = 0; i < 5; i++) {
@@ -119,7 +123,7 @@ describe('a handler', () => {
     assert.equal(runs.length, 5)
   })
 
-  test('gives the answer to a query, and none when it failed', async () => {
+  test('returns the answer to a query, and none when the run failed', async () => {
     const { runs, handler } = start()
     const first = handler.ask(queryEvent('load'))
     runs[0]?.end({ answer: Buffer.from('0.5') })

@@ -8,12 +8,12 @@ import { recordingLogger } from '../../support/recording-logger.ts'
 import { fakeSandbox } from './fake-sandbox.ts'
 import { handlerSpec, queryEvent, SELF } from './samples.ts'
 
-/** A process that speaks the module's side of the pipe. */
+/** A command that implements the module's side of the protocol. */
 const program = (source: string): string[] => [
   process.execPath,
   '-e',
   `const { writeSync, createReadStream } = require('node:fs')
-   const say = (message) => writeSync(3, JSON.stringify(message) + '\\n')
+   const send = (message) => writeSync(3, JSON.stringify(message) + '\\n')
    ${source}`,
 ]
 
@@ -21,59 +21,59 @@ describe('the process of a module', () => {
   const sandbox = fakeSandbox()
   after(() => sandbox[Symbol.dispose]())
 
-  test('is read slowly when it floods its pipe with long messages', async () => {
-    const ended = new AbortController()
+  test('is throttled when it floods its pipe with long messages', async () => {
+    const stop = new AbortController()
     let bytes = 0
-    const life = startModuleProcess({
+    const child = startModuleProcess({
       sandbox,
       command: program(
-        `for (;;) say({ type: 'call', id: 1, method: 'x'.repeat(60_000), args: [] })`,
+        `for (;;) send({ type: 'call', id: 1, method: 'x'.repeat(60_000), args: [] })`,
       ),
       onMessage: (message) => {
         if (message.type === 'call') bytes += message.method.length
       },
-      say: () => {},
-      signal: ended.signal,
+      logLine: () => {},
+      signal: stop.signal,
     })
-    const began = performance.now()
-    // 5 MB in each second and a little of the last piece: the eleventh comes when two have gone by.
+    const startedAt = performance.now()
+    // At 5 MB a second plus part of a chunk, the eleventh MB arrives after two seconds.
     await eventually(() => assert.ok(bytes > 11_000_000))
-    const seconds = (performance.now() - began) / 1_000
-    ended.abort()
-    await life.ended
+    const seconds = (performance.now() - startedAt) / 1_000
+    stop.abort()
+    await child.ended
     assert.ok(seconds > 1.9, `${bytes} bytes in ${seconds} s`)
   })
 
-  test('takes as many large events at once as a module may run', async () => {
-    const ended = new AbortController()
+  test('accepts as many large events at once as a module may run', async () => {
+    const stop = new AbortController()
     let isDone = false
-    const life = startModuleProcess({
+    const child = startModuleProcess({
       sandbox,
       command: program(
-        `say({ type: 'ready', keys: ['user'] })
+        `send({ type: 'ready', keys: ['user'] })
          require('node:readline').createInterface({ input: createReadStream('', { fd: 3 }) })
            .on('line', (line) => {
              const { type, seq } = JSON.parse(line)
-             say(type === 'event' ? { type: 'done', seq } : { type: 'pong' })
+             send(type === 'event' ? { type: 'done', seq } : { type: 'pong' })
            })`,
       ),
       onMessage: (message) => {
         isDone ||= message.type === 'done' && message.seq === 16
       },
-      say: () => {},
-      signal: ended.signal,
+      logLine: () => {},
+      signal: stop.signal,
     })
     const payload = Buffer.alloc(1_000_000).toString('base64')
     const event = { id: '1', time: '', type: 'user', name: 'deploy', ltime: 1, payload } as const
-    for (let seq = 1; seq <= 16; seq++) life.send({ type: 'event', seq, event })
+    for (let seq = 1; seq <= 16; seq++) child.send({ type: 'event', seq, event })
     await eventually(() => assert.equal(isDone, true))
-    ended.abort()
-    await life.ended
+    stop.abort()
+    await child.ended
   })
 
-  test('that ends within a run has failed once', async () => {
-    const ended = new AbortController()
-    const broken: [string, boolean][] = []
+  test('counts as one failure when it exits during a run', async () => {
+    const stop = new AbortController()
+    const crashes: [string, boolean][] = []
     const module = createModuleRunner({
       spec: handlerSpec({ kind: 'module' }),
       sandbox,
@@ -87,22 +87,22 @@ describe('the process of a module', () => {
       },
       self: () => SELF,
       host: program(
-        `say({ type: 'ready', keys: ['query'] })
+        `send({ type: 'ready', keys: ['query'] })
          createReadStream('', { fd: 3 }).on('data', (text) => /"event"/.test(text) && process.exit(3))`,
       ),
       maxAnswerBytes: 100,
       onReady: () => {},
-      onBroken: (...how) => broken.push(how),
+      onCrash: (...args) => crashes.push(args),
       log: recordingLogger(),
-      signal: ended.signal,
+      signal: stop.signal,
     })
     const running = module.keepAlive()
     await eventually(() => assert.equal(Boolean(module.isReady()), true))
     const job = { event: queryEvent('a'), ids: ['a'] }
-    await assert.rejects(module.run(job, { slot: 0, signal: ended.signal }), /exit 3/)
-    await eventually(() => assert.equal(module.about().restarts, 1))
-    ended.abort()
+    await assert.rejects(module.run(job, { slot: 0, signal: stop.signal }), /exit 3/)
+    await eventually(() => assert.equal(module.status().restarts, 1))
+    stop.abort()
     await running
-    assert.deepEqual(broken, [['exit 3', true]])
+    assert.deepEqual(crashes, [['exit 3', true]])
   })
 })

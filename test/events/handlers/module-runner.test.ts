@@ -24,15 +24,15 @@ import {
 
 const HOST = await compileProgram('src/events/handlers/module-host/main.ts')
 
-/** One module, run by the real module host; its cell has no uid of its own. */
+/** Runs one module in the real module host, in a sandbox without its own uid. */
 const start = (source: string) => {
   const sandbox = fakeSandbox()
   const file = join(sandbox.dir, 'module.mjs')
   writeFileSync(file, source)
-  const ended = new AbortController()
+  const abort = new AbortController()
   const catalog = createCatalog({ self: SELF.id })
   catalog.apply([{ name: 'a.1', addr: '10.0.0.1', port: 7946, tags: {}, status: 'alive' }])
-  const did: string[] = []
+  const calls: string[] = []
   const handled: HandlerResult[] = []
   const log = recordingLogger()
   const handlers = createHandlerDispatcher({
@@ -41,16 +41,16 @@ const start = (source: string) => {
     client: {
       raise: async (name, payload, options) => {
         if (name === 'bad') throw new EventError('rate', 'too many')
-        did.push(`raise ${name} ${Buffer.from(payload)} by ${options?.origin}`)
+        calls.push(`raise ${name} ${Buffer.from(payload)} by ${options?.origin}`)
       },
       ask: async function* ({ name, filter = {} }: MemberQueryRequest) {
         checkFilter(filter)
-        did.push(`ask ${name} ${JSON.stringify(filter)}`)
+        calls.push(`ask ${name} ${JSON.stringify(filter)}`)
         yield { type: 'answer', id: 'a.1', name: 'a', payload: Buffer.from('one') }
         yield { type: 'end', answered: 1, none: 0, silent: [] }
       },
       snapshot: () => {
-        did.push('catalog')
+        calls.push('catalog')
         return catalog.snapshot()
       },
       children: () => [
@@ -58,29 +58,29 @@ const start = (source: string) => {
       ],
       lead: async () => ({ role: 'web', epoch: 7 }),
       restartChild: async (name) => {
-        did.push(`restart ${name}`)
+        calls.push(`restart ${name}`)
       },
     },
     sandboxes: (): readonly Sandbox[] => [sandbox],
     host: [process.execPath, HOST],
     maxAnswerBytes: 100,
-    onHandled: (_, one) => handled.push(one),
+    onHandled: (_, result) => handled.push(result),
     log,
-    signal: ended.signal,
+    signal: abort.signal,
   })
   const running = handlers.run()
   const ask = async (name: string, payload = ''): Promise<string> =>
     Buffer.from(
-      (await handlers.answer(queryEvent(name, payload), ended.signal)) ?? 'nobody',
+      (await handlers.answer(queryEvent(name, payload), abort.signal)) ?? 'nobody',
     ).toString()
-  const tell = (event: NodeEvent): void => handlers.dispatch(event)
+  const dispatch = (event: NodeEvent): void => handlers.dispatch(event)
   const ready = () => eventually(() => assert.equal(handlers.report()[0]?.state, 'idle'))
   const stop = async (): Promise<void> => {
-    ended.abort()
+    abort.abort()
     await running
     sandbox[Symbol.dispose]()
   }
-  return { handlers, ask, tell, ready, did, handled, log, stop }
+  return { handlers, ask, dispatch, ready, calls, handled, log, stop }
 }
 
 describe('a module', () => {
@@ -115,11 +115,11 @@ describe('a module', () => {
   after(() => module.stop())
 
   test('keeps its state from event to event', async (t) => {
-    // It need not have loaded yet. A query waits for that a second, which is never over here.
+    // The module may still be loading. A query waits a second for that, which never ends here.
     stopClock(t)
-    module.tell(joinEvent('a', 'b'))
-    module.tell(userEvent('add', '5'))
-    module.tell(userEvent('of no interest'))
+    module.dispatch(joinEvent('a', 'b'))
+    module.dispatch(userEvent('add', '5'))
+    module.dispatch(userEvent('of no interest'))
     assert.equal(await module.ask('count'), '7')
     await eventually(() => assert.equal(module.handled.length, 3))
   })
@@ -128,49 +128,51 @@ describe('a module', () => {
     assert.equal(await module.ask('members'), '[true,"web-1","a.1"]')
   })
 
-  test('is sent the catalog once, however many ask for it at the same time', async () => {
-    module.did.length = 0
+  test('is sent the catalog once for concurrent requests', async () => {
+    module.calls.length = 0
     assert.equal(await module.ask('crowd'), '100')
-    assert.deepEqual(module.did, ['catalog'])
-    module.did.length = 0
+    assert.deepEqual(module.calls, ['catalog'])
+    module.calls.length = 0
   })
 
-  test('raises events with text, bytes, or anything else as JSON', async () => {
+  test('emits events with text, bytes, or any other value as JSON', async () => {
     module.handled.length = 0
-    module.did.length = 0
-    module.tell(userEvent('raise'))
+    module.calls.length = 0
+    module.dispatch(userEvent('raise'))
     await eventually(() => assert.equal(module.handled.length, 1))
-    const payloads = module.did.map((did) => /^raise r (.*) by/.exec(did)?.[1])
+    const payloads = module.calls.map((calls) => /^raise r (.*) by/.exec(calls)?.[1])
     assert.deepEqual(payloads, ['text', 'ok', '{"version":3}', '[1,"b"]', '7', ''])
     assert.match(module.handled[0]?.error ?? '', /a function cannot be a payload/)
-    module.did.length = 0
+    module.calls.length = 0
   })
 
-  test('raises, asks and restarts children, and is told why not', async () => {
+  test('emits, queries and restarts children, and receives the errors', async () => {
     module.handled.length = 0
-    module.tell(userEvent('do', 'it'))
+    module.dispatch(userEvent('do', 'it'))
     await eventually(() => assert.equal(module.handled.length, 1))
-    assert.deepEqual(module.did, [
+    assert.deepEqual(module.calls, [
       'raise done it by handler module.mjs',
       'restart db',
       'ask who {"role":"web"}',
     ])
     assert.match(module.handled[0]?.error ?? '', /^Error: refused: too many \(module\.mjs:\d+/)
     await eventually(() => {
-      const said = module.log.lines.flatMap(({ facts }) => ('stdout' in facts ? facts.stdout : []))
-      assert.deepEqual(said, ['answer one', 'end undefined'])
+      const printed = module.log.lines.flatMap(({ facts }) =>
+        'stdout' in facts ? facts.stdout : [],
+      )
+      assert.deepEqual(printed, ['answer one', 'end undefined'])
     })
   })
 
-  test('answers within what Serf carries, and nothing when it fails', async () => {
+  test("answers within Serf's limit, and with nothing when it fails", async () => {
     assert.equal(await module.ask('long'), 'x'.repeat(100))
     assert.equal(await module.ask('throw'), '')
     assert.match(module.handlers.report()[0]?.last_error?.message ?? '', /^TypeError: no \(module/)
     assert.equal(await module.ask('nothing'), '')
-    assert.equal(await module.ask('what nobody hears'), 'nobody')
+    assert.equal(await module.ask('unhandled'), 'nobody')
   })
 
-  test('never gets an empty filter to Serf', async () => {
+  test('cannot send an empty filter to Serf', async () => {
     assert.equal(await module.ask('empty-filter'), '')
     assert.match(
       module.handlers.report()[0]?.last_error?.message ?? '',
@@ -178,18 +180,18 @@ describe('a module', () => {
     )
   })
 
-  test('is not handed an event whose payload is lost, and goes on', async () => {
+  test('is not given an event whose payload was evicted, and keeps running', async () => {
     module.handled.length = 0
-    module.tell(eventWithLostPayload('add'))
+    module.dispatch(eventWithLostPayload('add'))
     await eventually(() => assert.equal(module.handled.length, 1))
     assert.deepEqual(
       [module.handled[0]?.outcome, module.handled[0]?.error],
-      ['failed', 'the payload is not kept any more'],
+      ['failed', 'the payload was evicted'],
     )
     assert.equal(await module.ask('count'), '7')
   })
 
-  test('is started again when it ends', async () => {
+  test('is restarted when it exits', async () => {
     assert.equal(await module.ask('exit'), '')
     assert.equal(await module.ask('count'), '0')
     const [report] = module.handlers.report()
@@ -198,7 +200,7 @@ describe('a module', () => {
   })
 })
 
-test('a module that throws at import is shown with the place, and delays no query', async (t) => {
+test('a module that throws at import is reported with the location, and delays no query', async (t) => {
   const module = start(`throw new RangeError('at import')`)
   try {
     await eventually(() => assert.equal(module.handlers.report()[0]?.state, 'down'))
@@ -213,8 +215,8 @@ test('a module that throws at import is shown with the place, and delays no quer
   }
 })
 
-test('a module without handlers is told what was expected', async () => {
-  for (const [source, words] of [
+test('a module without valid handlers gets an error that says what was expected', async () => {
+  for (const [source, message] of [
     ['export const x = 1', /no handlers: expected export default/],
     ['export default { deploy() {} }', /no such event: deploy/],
     ['export default { start: 1 }', /start: expected a function/],
@@ -223,7 +225,7 @@ test('a module without handlers is told what was expected', async () => {
     const module = start(source)
     try {
       await eventually(() =>
-        assert.match(module.handlers.report()[0]?.last_error?.message ?? '', words),
+        assert.match(module.handlers.report()[0]?.last_error?.message ?? '', message),
       )
     } finally {
       await module.stop()

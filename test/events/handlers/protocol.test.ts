@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import {
-  createLineReader,
-  parseModuleMessage,
-} from '../../../src/events/handlers/module/protocol.ts'
+import { parseModuleMessage } from '../../../src/events/handlers/module/parse-module-message.ts'
+import { createLineReader } from '../../../src/events/handlers/module/protocol.ts'
 
-describe('what a module sends', () => {
-  test('is taken when it is right', () => {
+describe('a message from a module', () => {
+  test('is accepted when it is valid', () => {
     for (const message of [
       { type: 'ready', keys: ['user:a'] },
       { type: 'pong' },
@@ -21,7 +19,7 @@ describe('what a module sends', () => {
     }
   })
 
-  test('is refused when it is not', () => {
+  test('is rejected when it is invalid', () => {
     for (const line of [
       '',
       'x',
@@ -43,22 +41,23 @@ describe('what a module sends', () => {
   })
 })
 
-describe('lines', () => {
-  test('come out whole, however the bytes are cut', () => {
+describe('the line reader', () => {
+  test('yields whole lines, however the bytes are split', () => {
     const bytes = Buffer.from('one\n\nzwö\nthree')
     for (let size = 1; size <= bytes.length; size++) {
       const lines: string[] = []
-      const cut = createLineReader(100, (line) => lines.push(line))
-      for (let at = 0; at < bytes.length; at += size) assert.ok(cut(bytes.subarray(at, at + size)))
+      const read = createLineReader(100, (line) => lines.push(line))
+      for (let offset = 0; offset < bytes.length; offset += size)
+        assert.ok(read(bytes.subarray(offset, offset + size)))
       assert.deepEqual(lines, ['one', '', 'zwö'])
     }
   })
 
-  test('that are too long are refused, with an end and without', () => {
+  test('rejects a line that is too long, terminated or not', () => {
     assert.equal(createLineReader(3, () => {})(Buffer.from('four\n')), false)
     assert.equal(createLineReader(3, () => {})(Buffer.from('four')), false)
-    const cut = createLineReader(3, () => {})
-    assert.ok(cut(Buffer.from('tw')))
-    assert.equal(cut(Buffer.from('o2\n')), false)
+    const read = createLineReader(3, () => {})
+    assert.ok(read(Buffer.from('tw')))
+    assert.equal(read(Buffer.from('o2\n')), false)
   })
 })

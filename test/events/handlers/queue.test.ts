@@ -5,11 +5,11 @@ import type { HandlerJob } from '../../../src/events/handlers/types.ts'
 import { joinEvent, member, numberedEvent, userEvent } from './samples.ts'
 
 const job = (event: HandlerJob['event']): HandlerJob => ({ event, ids: [event.id] })
-const membersOf = (of: HandlerJob | undefined): string[] =>
-  of && 'members' in of.event ? of.event.members.map(({ id }) => id) : []
+const memberIds = (queued: HandlerJob | undefined): string[] =>
+  queued && 'members' in queued.event ? queued.event.members.map(({ id }) => id) : []
 
-describe('what waits for a handler', () => {
-  test('comes out in order, and is refused when the room is full', () => {
+describe('the queue of a handler', () => {
+  test('keeps jobs in order, and rejects them when full', () => {
     const queue = createJobQueue({ limit: 2 })
     assert.ok(queue.push(job(userEvent('a'))))
     assert.ok(queue.push(job(userEvent('b'))))
@@ -21,7 +21,7 @@ describe('what waits for a handler', () => {
     assert.ok(queue.push(job(userEvent('d'))))
   })
 
-  test('merges member events of one type that follow each other, as Serf does', () => {
+  test('merges consecutive member events of one type, as Serf does', () => {
     const queue = createJobQueue()
     const events = [
       joinEvent('a'),
@@ -31,10 +31,10 @@ describe('what waits for a handler', () => {
     ]
     for (const event of events) queue.push(job(event))
     const merged = queue.shift()
-    assert.deepEqual(membersOf(merged), ['a', 'b'])
+    assert.deepEqual(memberIds(merged), ['a', 'b'])
     assert.deepEqual(merged?.ids, [events[0]?.id, events[1]?.id])
     assert.equal(queue.shift()?.event.type, 'start')
-    assert.deepEqual(membersOf(queue.shift()), ['c'])
+    assert.deepEqual(memberIds(queue.shift()), ['c'])
   })
 
   test('does not merge joins with leaves', () => {
@@ -44,17 +44,17 @@ describe('what waits for a handler', () => {
     assert.equal(queue.size, 2)
   })
 
-  test('merges no more than a bounded number of events into one', () => {
+  test('merges only a bounded number of events into one', () => {
     const queue = createJobQueue()
     for (let i = 0; i < 1_001; i++) queue.push(job(joinEvent('a')))
     assert.deepEqual([queue.shift()?.ids.length, queue.shift()?.ids.length], [1_000, 1])
   })
 
-  test('has room for a bounded number of members, however they merge', () => {
+  test('holds a bounded number of members, however they merge', () => {
     const queue = createJobQueue({ membersLimit: 3 })
-    assert.ok(queue.push(job(joinEvent('a', 'b', 'c', 'd'))), 'one alone always gets in')
+    assert.ok(queue.push(job(joinEvent('a', 'b', 'c', 'd'))), 'an empty queue takes any event')
     assert.equal(queue.push(job(joinEvent('e'))), false)
-    assert.ok(queue.push(job(joinEvent('a'))), 'who is known takes no more room')
+    assert.ok(queue.push(job(joinEvent('a'))), 'a queued member needs no more room')
     queue.shift()
     assert.ok(queue.push(job(joinEvent('e'))))
   })

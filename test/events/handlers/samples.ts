@@ -3,7 +3,7 @@ import { EventError } from '../../../src/events/bus/errors.ts'
 import type { NodeEvent } from '../../../src/events/bus/types.ts'
 import type { HandlerSpec } from '../../../src/events/handlers/types.ts'
 
-export const member = (id: string, more: Partial<Member> = {}): Member => ({
+export const member = (id: string, overrides: Partial<Member> = {}): Member => ({
   id,
   name: id,
   role: 'web',
@@ -11,17 +11,17 @@ export const member = (id: string, more: Partial<Member> = {}): Member => ({
   port: 7946,
   status: 'alive',
   tags: {},
-  ...more,
+  ...overrides,
 })
 
 let index = 0
 
-/** An event of this node, with an index of its own. */
+/** Gives an event the next index, as the history would. */
 export const numberedEvent = <T extends { type: NodeEvent['type'] }>(
-  happening: T,
+  event: T,
 ): T & { id: string; index: number; time: string } => {
   index++
-  return { ...happening, id: `${happening.type}-${index}`, index, time: '2026-01-01T00:00:00.000Z' }
+  return { ...event, id: `${event.type}-${index}`, index, time: '2026-01-01T00:00:00.000Z' }
 }
 
 export const joinEvent = (...ids: string[]): NodeEvent =>
@@ -30,10 +30,10 @@ export const joinEvent = (...ids: string[]): NodeEvent =>
 export const userEvent = (name: string, payload = ''): NodeEvent =>
   numberedEvent({ type: 'user', name, ltime: 3, payload: Buffer.from(payload) })
 
-/** A large event whose payload has had to make room. */
+/** A large event whose payload was evicted. */
 export const eventWithLostPayload = (name: string): NodeEvent => {
   const get = (): Uint8Array => {
-    throw new EventError('lost', 'the payload is not kept any more')
+    throw new EventError('lost', 'the payload was evicted')
   }
   return Object.defineProperty({ ...userEvent(name) }, 'payload', { get, enumerable: true })
 }
@@ -47,7 +47,7 @@ export const queryEvent = (name: string, payload = '') =>
     serfId: 7,
   } as const)
 
-export const handlerSpec = (more: Partial<HandlerSpec>): HandlerSpec => ({
+export const handlerSpec = (overrides: Partial<HandlerSpec>): HandlerSpec => ({
   name: 'test',
   file: '/test',
   kind: 'executable',
@@ -55,7 +55,7 @@ export const handlerSpec = (more: Partial<HandlerSpec>): HandlerSpec => ({
   timeoutMs: 600_000,
   concurrency: 1,
   dockerSocket: false,
-  ...more,
+  ...overrides,
 })
 
 export const SELF = { id: 'web-1.abc', name: 'web-1', role: 'web', tags: { role: 'web' } }

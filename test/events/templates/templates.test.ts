@@ -13,57 +13,61 @@ import { recordingLogger } from '../../support/recording-logger.ts'
 const PAGE = resolve(import.meta.dirname, '../../../docs/nodes/templates.md')
 const SELF = { name: 'me', role: 'proxy', address: '10.0.0.9', host: 'h1' }
 
-const memberOf = (at: number, role: string, tags: Record<string, string> = {}): ListedMember => ({
-  name: `${role}-${at}`,
-  addr: `10.0.0.${at}`,
+const listedMember = (
+  i: number,
+  role: string,
+  tags: Record<string, string> = {},
+): ListedMember => ({
+  name: `${role}-${i}`,
+  addr: `10.0.0.${i}`,
   port: 7946,
   status: 'alive',
-  tags: { name: `${role}-${at}`, role, service: `10.0.0.${at}`, timestamp: `${100 + at}`, ...tags },
+  tags: { name: `${role}-${i}`, role, service: `10.0.0.${i}`, timestamp: `${100 + i}`, ...tags },
 })
 const WEB = { ports: '80t32768|9100t9100' }
 const MEMBERS = [
-  memberOf(1, 'web', WEB),
-  memberOf(2, 'web', WEB),
+  listedMember(1, 'web', WEB),
+  listedMember(2, 'web', WEB),
 
-  memberOf(3, 'redis', { ports: '6379t6379' }),
-  memberOf(4, 'redis', { ports: '6379t6379', lead: '9' }),
+  listedMember(3, 'redis', { ports: '6379t6379' }),
+  listedMember(4, 'redis', { ports: '6379t6379', lead: '9' }),
 ]
 
-const fill = async (text: string, members: ListedMember[]): Promise<string> => {
+const render = async (text: string, members: ListedMember[]): Promise<string> => {
   const catalog = createCatalog({ self: 'me' })
   catalog.apply(members)
   return (await compileTemplate(text))(templateData(catalog.snapshot(), SELF))
 }
 
-describe('the examples of the page', () => {
+describe('the template examples in the docs', () => {
   const example = (name: string): string => {
     const text = readFileSync(PAGE, 'utf8')
-    const found = new RegExp(`\`\`\`liquid ${name}\\n([\\s\\S]*?)\`\`\``).exec(text)?.[1]
-    assert.ok(found, name)
-    return found
+    const block = new RegExp(`\`\`\`liquid ${name}\\n([\\s\\S]*?)\`\`\``).exec(text)?.[1]
+    assert.ok(block, name)
+    return block
   }
 
-  test('list each web server at the port at which it is reached', async () => {
-    const text = await fill(example('nginx'), MEMBERS)
+  test('list each web server with the port at which it is reachable', async () => {
+    const text = await render(example('nginx'), MEMBERS)
     assert.deepEqual(text.match(/server 10.*/g), ['server 10.0.0.1:80;', 'server 10.0.0.2:80;'])
-    assert.match(await fill(example('nginx'), []), /server 127\.0\.0\.1:1;/)
-    assert.equal(await fill(example('hosts'), MEMBERS), '10.0.0.1 web-1\n10.0.0.2 web-2\n\n')
+    assert.match(await render(example('nginx'), []), /server 127\.0\.0\.1:1;/)
+    assert.equal(await render(example('hosts'), MEMBERS), '10.0.0.1 web-1\n10.0.0.2 web-2\n\n')
   })
 
-  test('send writes to the member that leads', async () => {
-    const text = await fill(example('haproxy'), MEMBERS)
+  test('send writes to the leader', async () => {
+    const text = await render(example('haproxy'), MEMBERS)
     assert.match(text, /server redis-4 10\.0\.0\.4:6379\n$/)
   })
 
-  test('are JSON where Prometheus wants that, with many members and with none', async () => {
-    const targets = JSON.parse(await fill(example('prometheus'), MEMBERS))
+  test('give Prometheus valid JSON, with many members and with none', async () => {
+    const targets = JSON.parse(await render(example('prometheus'), MEMBERS))
     assert.deepEqual(targets[1], { targets: ['10.0.0.2:9100'], labels: { node: 'web-2' } })
-    assert.deepEqual(JSON.parse(await fill(example('prometheus'), [])), [])
+    assert.deepEqual(JSON.parse(await render(example('prometheus'), [])), [])
   })
 })
 
 describe('the ports of a member', () => {
-  test('are its own where this node reaches all of them, else those of its host', async () => {
+  test('are unmapped where this node reaches all of them, and otherwise the published ones', async () => {
     const catalog = createCatalog({ self: 'me' })
     catalog.apply(MEMBERS)
     const ips = new Map([['web-1', '127.77.0.1']])
@@ -73,10 +77,10 @@ describe('the ports of a member', () => {
   })
 })
 
-describe('a file made from a template', () => {
-  const ended = new AbortController()
-  after(() => ended.abort())
-  const keeping = (
+describe('a file rendered from a template', () => {
+  const stop = new AbortController()
+  after(() => stop.abort())
+  const start = (
     every: number,
     deliver: (text: string) => Promise<void>,
     read: () => Promise<string | undefined> = async () => undefined,
@@ -88,11 +92,11 @@ describe('a file made from a template', () => {
       self: SELF,
       catalog,
       log: recordingLogger(),
-      signal: ended.signal,
+      signal: stop.signal,
       checkMs: 50,
       read,
-      deliver: async (_, now) => {
-        await deliver(now)
+      deliver: async (_, rendered) => {
+        await deliver(rendered)
         return true
       },
     })
@@ -100,9 +104,9 @@ describe('a file made from a template', () => {
     return { catalog, templates }
   }
 
-  test('is there at the start of the child, and follows the members from then on', async () => {
+  test('exists when the child starts, and then follows the members', async () => {
     const delivered: string[] = []
-    const { catalog, templates } = keeping(0, async (text) => void delivered.push(text))
+    const { catalog, templates } = start(0, async (text) => void delivered.push(text))
     catalog.apply(MEMBERS.slice(0, 1))
     const [file] = await templates.filesOf('proxy')
     assert.deepEqual([file?.text, delivered], ['web-1 ', []])
@@ -110,32 +114,32 @@ describe('a file made from a template', () => {
     await untilEqual(() => delivered, ['web-1 web-2 '])
   })
 
-  test('goes on to follow them when the agent was restarted, and is not written without need', async () => {
+  test('keeps following the members after an agent restart, without needless writes', async () => {
     const delivered: string[] = []
     const deliver = async (text: string) => void delivered.push(text)
-    const { catalog } = keeping(0, deliver, async () => 'web-1 ')
+    const { catalog } = start(0, deliver, async () => 'web-1 ')
     catalog.apply(MEMBERS.slice(0, 1))
     catalog.apply(MEMBERS)
     await untilEqual(() => delivered, ['web-1 web-2 '])
   })
 
-  test('changes at most once in its time while many members come', async () => {
+  test('changes at most once per interval while many members join', async () => {
     const delivered: string[] = []
-    const { catalog, templates } = keeping(500, async (text) => void delivered.push(text))
+    const { catalog, templates } = start(500, async (text) => void delivered.push(text))
     await templates.filesOf('proxy')
-    const many = Array.from({ length: 50 }, (_, at) => memberOf(at + 1, 'web'))
-    for (const at of many.keys()) {
-      catalog.apply(many.slice(0, at + 1))
+    const many = Array.from({ length: 50 }, (_, i) => listedMember(i + 1, 'web'))
+    for (const i of many.keys()) {
+      catalog.apply(many.slice(0, i + 1))
       await pause(2)
     }
     await untilEqual(() => delivered.at(-1)?.split(' ').length, 51)
     assert.ok(delivered.length <= 3, `${delivered.length} changes`)
   })
 
-  test('is tried again when the child has refused it', async () => {
+  test('is delivered again after the child rejected it', async () => {
     let refusals = 2
     const delivered: string[] = []
-    const { catalog, templates } = keeping(0, async (text) => {
+    const { catalog, templates } = start(0, async (text) => {
       if (refusals-- > 0) throw new Error('refused')
       delivered.push(text)
     })

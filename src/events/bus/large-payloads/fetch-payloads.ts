@@ -8,11 +8,11 @@ import { type PayloadReference, payloadDigest } from './payload-reference.ts'
 import type { PayloadStore } from './payload-store.ts'
 
 export type PayloadFetcherOptions = {
-  /** The member name of this node. */
+  /** The member id of this node. */
   self: string
-  bodies: PayloadStore
+  store: PayloadStore
   members(): readonly Member[]
-  /** The answer to GET `path` of that member, of `mostBytes` at most; rejects with what is wrong. */
+  /** Requests `path` from a member. Rejects if that fails, or if the body exceeds `maxBytes`. */
   get(member: Member, path: string, maxBytes: number, signal: AbortSignal): Promise<Buffer>
   log: Logger
   signal: AbortSignal
@@ -20,63 +20,63 @@ export type PayloadFetcherOptions = {
   random?: () => number
 }
 
-const AT_ONCE = 2
-const WAITING_MAX = 256
-/** After so long it is given up: the event is not heard here. */
-const GIVEN_UP_MS = 60_000
-const RETRY = { firstMs: 200, maxMs: 4_000 }
+const MAX_CONCURRENT_FETCHES = 2
+const MAX_PENDING_FETCHES = 256
+/** After this long the event is dropped on this node. */
+const FETCH_TIMEOUT_MS = 60_000
+const RETRY_BACKOFF = { firstMs: 200, maxMs: 4_000 }
 
 /**
- * Fetches payloads from the member that raised them or, while that is not reached or is busy, from
- * another that may have them by now. Resolves to whether it is here; never rejects.
+ * Fetches a payload from the member that emitted it or, while that one is unreachable or busy, from
+ * another that may have it by now. Resolves to whether the payload is stored; never rejects.
  */
 export const createPayloadFetcher = (options: PayloadFetcherOptions) => {
-  const { self, bodies, log, signal } = options
+  const { self, store, log, signal } = options
   const { wait = pause, random = Math.random } = options
-  const coming = new Map<string, Promise<boolean>>()
-  const turns = createTurns(AT_ONCE)
+  const inFlight = new Map<string, Promise<boolean>>()
+  const limited = createSemaphore(MAX_CONCURRENT_FETCHES)
 
-  /** The origin at every second try, and first. */
-  const chooseOf = (origin: string, liars: ReadonlySet<string>, tries: number) => {
+  /** The origin on the first and every second attempt, and a random other member in between. */
+  const chooseSource = (origin: string, corruptSources: ReadonlySet<string>, attempt: number) => {
     const others = options
       .members()
-      .filter(({ id, status }) => id !== self && status === 'alive' && !liars.has(id))
-    const first = others.find(({ id }) => id === origin)
+      .filter(({ id, status }) => id !== self && status === 'alive' && !corruptSources.has(id))
+    const originMember = others.find(({ id }) => id === origin)
     const rest = others.filter(({ id }) => id !== origin)
-    if (first && (tries % 2 === 0 || rest.length === 0)) return first
+    if (originMember && (attempt % 2 === 0 || rest.length === 0)) return originMember
     return rest[Math.floor(random() * rest.length)]
   }
 
-  /** False when it is another one than the event promises. */
+  /** Resolves to false if the payload does not match the reference. */
   const fetchOnce = async (
     ref: PayloadReference,
-    from: Member,
-    until: AbortSignal,
+    source: Member,
+    deadline: AbortSignal,
   ): Promise<boolean> => {
-    const bytes = await options.get(from, `/v1/bodies/${ref.digest}`, ref.bytes, until)
+    const bytes = await options.get(source, `/v1/bodies/${ref.digest}`, ref.bytes, deadline)
     if (bytes.length !== ref.bytes || payloadDigest(bytes) !== ref.digest) return false
-    bodies.keep(bytes)
+    store.put(bytes)
     return true
   }
 
-  const tryUntil = async (ref: PayloadReference, until: AbortSignal): Promise<boolean> => {
-    const liars = new Set<string>()
+  const fetchWithRetry = async (ref: PayloadReference, deadline: AbortSignal): Promise<boolean> => {
+    const corruptSources = new Set<string>()
     let problem = 'there is no other member'
-    for (let tries = 0; !until.aborted; tries++) {
-      if (bodies.has(ref.digest)) return true
-      const from = chooseOf(ref.origin, liars, tries)
+    for (let attempt = 0; !deadline.aborted; attempt++) {
+      if (store.has(ref.digest)) return true
+      const source = chooseSource(ref.origin, corruptSources, attempt)
       try {
-        if (from && (await turns(() => fetchOnce(ref, from, until), until))) return true
-        if (from) {
-          problem = `the payload from ${from.name} does not match the event`
-          liars.add(from.id)
-          log.warn({ digest: ref.digest, from: from.id }, problem)
+        if (source && (await limited(() => fetchOnce(ref, source, deadline), deadline))) return true
+        if (source) {
+          problem = `the payload from ${source.name} does not match the event`
+          corruptSources.add(source.id)
+          log.warn({ digest: ref.digest, from: source.id }, problem)
         }
       } catch (error) {
-        // That its time is over does not say what was wrong before.
-        if (!until.aborted || tries === 0) problem = describeError(error)
+        // Keep the earlier problem, which says more than the final timeout.
+        if (!deadline.aborted || attempt === 0) problem = describeError(error)
       }
-      await wait(backoffMs(tries, RETRY, random), until)
+      await wait(backoffMs(attempt, RETRY_BACKOFF, random), deadline)
     }
     if (!signal.aborted) {
       const facts = { digest: ref.digest, bytes: ref.bytes, origin: ref.origin, problem }
@@ -86,63 +86,63 @@ export const createPayloadFetcher = (options: PayloadFetcherOptions) => {
   }
 
   const fetch = async (ref: PayloadReference): Promise<boolean> => {
-    const until = createTimeoutSignal(signal, GIVEN_UP_MS, tooLate)
+    const timeout = createTimeoutSignal(signal, FETCH_TIMEOUT_MS, timeoutError)
     try {
-      return await tryUntil(ref, until.signal)
+      return await fetchWithRetry(ref, timeout.signal)
     } finally {
-      until.end()
+      timeout.end()
     }
   }
 
   return (ref: PayloadReference): Promise<boolean> => {
-    if (bodies.has(ref.digest)) return Promise.resolve(true)
-    const before = coming.get(ref.digest)
-    if (before) return before
-    if (ref.origin === self || coming.size >= WAITING_MAX) {
-      const why =
+    if (store.has(ref.digest)) return Promise.resolve(true)
+    const existing = inFlight.get(ref.digest)
+    if (existing) return existing
+    if (ref.origin === self || inFlight.size >= MAX_PENDING_FETCHES) {
+      const reason =
         ref.origin === self ? 'was already deleted' : 'is one of too many at the same time'
-      log.warn({ digest: ref.digest }, `a large event was lost: its payload ${why}`)
+      log.warn({ digest: ref.digest }, `a large event was lost: its payload ${reason}`)
       return Promise.resolve(false)
     }
-    const mine = fetch(ref).finally(() => coming.delete(ref.digest))
-    coming.set(ref.digest, mine)
-    return mine
+    const fetching = fetch(ref).finally(() => inFlight.delete(ref.digest))
+    inFlight.set(ref.digest, fetching)
+    return fetching
   }
 }
 
-const tooLate = (): EventError =>
-  new EventError('timeout', `it did not arrive within ${GIVEN_UP_MS / 1000} s`)
+const timeoutError = (): EventError =>
+  new EventError('timeout', `it did not arrive within ${FETCH_TIMEOUT_MS / 1000} s`)
 
-/** So many at a time; the others wait for their turn, until `signal` aborts: then it rejects. */
-const createTurns = (most: number) => {
-  let held = 0
+/** Runs at most `limit` tasks at a time. A waiting task rejects when its `signal` aborts. */
+const createSemaphore = (limit: number) => {
+  let running = 0
   const waiting = new Set<() => void>()
-  const turn = async (signal: AbortSignal): Promise<void> => {
-    const mine = deferred()
-    const leave = (): void => {
-      // Else its turn has come in the same moment.
-      if (waiting.delete(mine.resolve)) mine.reject(signal.reason)
+  const acquire = async (signal: AbortSignal): Promise<void> => {
+    const granted = deferred()
+    const cancel = (): void => {
+      // If it is no longer waiting, it got its turn in the same moment.
+      if (waiting.delete(granted.resolve)) granted.reject(signal.reason)
     }
-    signal.addEventListener('abort', leave, { once: true })
-    waiting.add(mine.resolve)
+    signal.addEventListener('abort', cancel, { once: true })
+    waiting.add(granted.resolve)
     try {
-      await mine.promise
+      await granted.promise
     } finally {
-      signal.removeEventListener('abort', leave)
+      signal.removeEventListener('abort', cancel)
     }
   }
-  return async <T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> => {
+  return async <T>(task: () => Promise<T>, signal: AbortSignal): Promise<T> => {
     signal.throwIfAborted()
-    if (held >= most) await turn(signal)
-    else held++
+    if (running >= limit) await acquire(signal)
+    else running++
     try {
-      return await work()
+      return await task()
     } finally {
       const [next] = waiting
       if (next) {
         waiting.delete(next)
         next()
-      } else held--
+      } else running--
     }
   }
 }

@@ -13,116 +13,117 @@ import type { Logger } from '../../../lib/log.ts'
 import { monotonicNow } from '../../../lib/time.ts'
 import { payloadDigest } from './payload-reference.ts'
 
-/** On disk, all together; handlers may be behind, and other nodes have to come for them. */
-const BYTES_KEPT = 32 * 1024 * 1024
-/** Of those that this node raised a moment ago and others are still fetching. */
-const FRESH_BYTES = 16 * 1024 * 1024
+/** The total on disk. Payloads stay because handlers may lag, and other nodes fetch them. */
+const MAX_TOTAL_BYTES = 32 * 1024 * 1024
+/** The limit for fresh payloads: recent local ones, which other nodes may still be fetching. */
+const MAX_FRESH_BYTES = 16 * 1024 * 1024
 const FRESH_MS = 60_000
-/** The ending of what this node raised. */
-const OWN = '.own'
-const NAME = /^([\w-]{43})(\.own)?$/
+/** The file suffix of payloads that this node emitted. */
+const LOCAL_SUFFIX = '.own'
+const FILE_NAME = /^([\w-]{43})(\.own)?$/
 
 export type PayloadStoreOptions = {
-  /** A folder of its own, closed to others. */
+  /** A dedicated folder that other users cannot read. */
   dir: string
   log: Logger
-  /** Milliseconds of a clock that nobody sets. */
+  /** A monotonic clock, in milliseconds. */
   now?: () => number
 }
 
-/** Payloads of large events, by their digests. */
+/** The payloads of large events, by digest. */
 export type PayloadStore = {
-  /** Keeps one that this node raises; gives how long to wait, in ms, when there is no room: else 0. */
+  /** Stores a local payload and returns 0. Without room, returns the milliseconds to wait. */
   offer(bytes: Uint8Array): number
-  /** Keeps one that was fetched; the oldest make room. */
-  keep(bytes: Uint8Array): void
+  /** Stores a fetched payload, evicting the oldest ones. */
+  put(bytes: Uint8Array): void
   has(digest: string): boolean
   get(digest: string): Buffer | undefined
 }
 
-type Kept = { bytes: number; at: number; isOwn: boolean }
+type StoredPayload = { bytes: number; storedAt: number; isLocal: boolean }
 
-/** They are files, so that a queue of events costs no memory and an agent that is killed has them. */
+/** Payloads are files, so that queued events cost no memory and survive a killed agent. */
 export const openPayloadStore = ({
   dir,
   log,
   now = monotonicNow,
 }: PayloadStoreOptions): PayloadStore => {
-  const kept = new Map<string, Kept>()
-  // The name tells whose it is, also to the next agent.
-  const pathOf = (digest: string, isOwn: boolean): string =>
-    join(dir, isOwn ? `${digest}${OWN}` : digest)
+  const stored = new Map<string, StoredPayload>()
+  // The suffix tells the next agent which payloads are local.
+  const payloadPath = (digest: string, isLocal: boolean): string =>
+    join(dir, isLocal ? `${digest}${LOCAL_SUFFIX}` : digest)
 
-  const drop = (digest: string, { isOwn }: Kept): void => {
-    kept.delete(digest)
-    rmSync(pathOf(digest, isOwn), { force: true })
+  const evict = (digest: string, { isLocal }: StoredPayload): void => {
+    stored.delete(digest)
+    rmSync(payloadPath(digest, isLocal), { force: true })
   }
-  const sum = (test: (one: Kept) => boolean = () => true): number =>
-    [...kept.values()].reduce((all, one) => (test(one) ? all + one.bytes : all), 0)
-  const isFresh = ({ isOwn, at }: Kept): boolean => isOwn && now() - at < FRESH_MS
+  const totalBytes = (include: (entry: StoredPayload) => boolean = () => true): number =>
+    [...stored.values()].reduce((sum, entry) => (include(entry) ? sum + entry.bytes : sum), 0)
+  const isFresh = ({ isLocal, storedAt }: StoredPayload): boolean =>
+    isLocal && now() - storedAt < FRESH_MS
 
-  const write = (bytes: Uint8Array, isOwn: boolean): void => {
+  const write = (bytes: Uint8Array, isLocal: boolean): void => {
     const digest = payloadDigest(bytes)
-    const before = kept.get(digest)
-    let held = sum() - (before?.bytes ?? 0) + bytes.length
-    for (const [other, one] of kept) {
-      if (held <= BYTES_KEPT) break
-      if (other === digest || isFresh(one)) continue
-      drop(other, one)
-      held -= one.bytes
+    const existing = stored.get(digest)
+    let total = totalBytes() - (existing?.bytes ?? 0) + bytes.length
+    for (const [other, entry] of stored) {
+      if (total <= MAX_TOTAL_BYTES) break
+      if (other === digest || isFresh(entry)) continue
+      evict(other, entry)
+      total -= entry.bytes
     }
     mkdirSync(dir, { recursive: true, mode: 0o700 })
-    const path = pathOf(digest, isOwn)
+    const path = payloadPath(digest, isLocal)
     writeFileSync(`${path}.new`, bytes, { mode: 0o600 })
     renameSync(`${path}.new`, path)
-    kept.delete(digest)
-    if (before && before.isOwn !== isOwn) drop(digest, before)
-    kept.set(digest, { bytes: bytes.length, at: now(), isOwn })
+    stored.delete(digest)
+    if (existing && existing.isLocal !== isLocal) evict(digest, existing)
+    stored.set(digest, { bytes: bytes.length, storedAt: now(), isLocal })
   }
 
-  recall(dir, kept, { log, now })
+  loadExisting(dir, stored, { log, now })
   return {
     offer: (bytes) => {
-      const fresh = [...kept.values()].filter(isFresh)
-      const before = kept.get(payloadDigest(bytes))
-      const already = before && isFresh(before) ? before.bytes : 0
-      if (sum(isFresh) - already + bytes.length > FRESH_BYTES) {
-        return Math.max(1, Math.min(...fresh.map(({ at }) => at + FRESH_MS - now())))
+      const fresh = [...stored.values()].filter(isFresh)
+      const existing = stored.get(payloadDigest(bytes))
+      const replacedBytes = existing && isFresh(existing) ? existing.bytes : 0
+      if (totalBytes(isFresh) - replacedBytes + bytes.length > MAX_FRESH_BYTES) {
+        return Math.max(1, Math.min(...fresh.map(({ storedAt }) => storedAt + FRESH_MS - now())))
       }
       write(bytes, true)
       return 0
     },
-    keep: (bytes) => write(bytes, false),
-    has: (digest) => kept.has(digest),
+    put: (bytes) => write(bytes, false),
+    has: (digest) => stored.has(digest),
     get: (digest) => {
-      const one = kept.get(digest)
-      if (!one) return undefined
+      const entry = stored.get(digest)
+      if (!entry) return undefined
       try {
-        return readFileSync(pathOf(digest, one.isOwn))
+        return readFileSync(payloadPath(digest, entry.isLocal))
       } catch (error) {
         log.warn({ digest, error: describeError(error) }, 'could not read the payload of an event')
-        kept.delete(digest)
+        stored.delete(digest)
         return undefined
       }
     },
   }
 }
 
-/** What a former agent kept, the oldest first. */
-const recall = (
+/** Loads the payloads of a previous agent, oldest first. */
+const loadExisting = (
   dir: string,
-  kept: Map<string, Kept>,
+  stored: Map<string, StoredPayload>,
   { log, now }: { log: Logger; now: () => number },
 ): void => {
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     const files = readdirSync(dir).map((name) => ({ name, ...ageAndSize(join(dir, name)) }))
     for (const { name, ageMs, bytes } of files.sort((a, b) => b.ageMs - a.ageMs)) {
-      const [, digest, own] = NAME.exec(name) ?? []
-      // Of a time to come it is when the clock was set back meanwhile.
-      const at = now() - Math.max(0, ageMs)
-      const isNew = digest !== undefined && !kept.has(digest)
-      if (isNew) kept.set(digest, { bytes, at, isOwn: own !== undefined })
+      const [, digest, suffix] = FILE_NAME.exec(name) ?? []
+      // The age is negative if the clock was set back meanwhile.
+      const storedAt = now() - Math.max(0, ageMs)
+      const isNew = digest !== undefined && !stored.has(digest)
+      if (isNew) stored.set(digest, { bytes, storedAt, isLocal: suffix !== undefined })
       else rmSync(join(dir, name), { force: true })
     }
   } catch (error) {

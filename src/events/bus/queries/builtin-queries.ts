@@ -3,74 +3,75 @@ import { encodePortChunk, parseChunkRequest } from '../../../cluster/catalog/por
 import { sortedPortKeys } from '../../../cluster/catalog/ports.ts'
 import { maxAnswerBytes } from '../limits.ts'
 
-/** What this node answers to the queries of 2015 that every node knows. */
+/** The data for the two queries of 2015 that every node answers itself: `where` and `ports`. */
 export type LocalNodeInfo = NodeInfo & { rpc_port: number }
 
-/** The role that a query of 2015 asks for: nobody else answers it, so nobody else need be asked. */
+/** The role that a built-in query asks for. Other roles do not answer, and need not be queried. */
 export const queriedRole = (name: string, payload: string): string | undefined => {
   if (!isBuiltinQuery(name)) return undefined
-  const { role } = parse(payload)
+  const { role } = parsePayload(payload)
   return typeof role === 'string' && role !== '' ? role : undefined
 }
 
-/** Whether every node answers this query by itself. */
 export const isBuiltinQuery = (name: string): boolean => name === 'where' || name === 'ports'
 
-/** Whether this is a node's question for ports without room in the tags: of no interest to people. */
+/** Whether this is a node's internal request for ports that did not fit into the tags. */
 export const isPortChunkQuery = (name: string, payload: string): boolean =>
-  name === 'ports' && parseChunkRequest(parse(payload)) !== undefined
+  name === 'ports' && parseChunkRequest(parsePayload(payload)) !== undefined
 
 /**
- * The answer to `where` and `ports` with payload `{"role": r}` (empty: every role), undefined when
- * the query is not for this node. `where` keeps 2015's `ip advertise rpc bind`, `ports` its `ip`
- * and `ports`; both have all fields of the node's info besides, as far as they fit. Nodes ask each
- * other for ports without room in the tags, part by part; see `catalog/port-parts`.
+ * Answers `where` and `ports` with the payload `{"role": r}`, or with none for every role. Undefined
+ * if the query is not for this node. `where` keeps the fields `ip advertise rpc bind` of 2015, and
+ * `ports` keeps `ip ports`; both add the node's info as far as it fits. Nodes also use `ports` to
+ * fetch long port lists in chunks; see `catalog/port-chunks.ts`.
  */
 export const answerBuiltinQuery = (
   name: string,
   payload: string,
-  own: LocalNodeInfo,
+  node: LocalNodeInfo,
 ): string | undefined => {
   if (!isBuiltinQuery(name)) return undefined
-  const asked = parse(payload)
-  const part = name === 'ports' ? parseChunkRequest(asked) : undefined
-  if (part) return encodePortChunk(part, own.ports)
-  if (asked.role !== own.role && payload.trim() !== '') return undefined
-  const { rpc_port, ...info } = own
-  const needed =
+  const request = parsePayload(payload)
+  const chunk = name === 'ports' ? parseChunkRequest(request) : undefined
+  if (chunk) return encodePortChunk(chunk, node.ports)
+  if (request.role !== node.role && payload.trim() !== '') return undefined
+  const { rpc_port, ...info } = node
+  const legacyFields =
     name === 'where'
       ? {
-          ip: own.serf_ip,
-          advertise: `${own.serf_ip}:${own.serf_port}`,
+          ip: node.serf_ip,
+          advertise: `${node.serf_ip}:${node.serf_port}`,
           rpc: `127.0.0.1:${rpc_port}`,
-          bind: `0.0.0.0:${own.serf_port}`,
+          bind: `0.0.0.0:${node.serf_port}`,
         }
-      : { ip: own.service_ip, ports: own.ports }
-  const full = JSON.stringify({ ...info, ...needed })
-  if (Buffer.byteLength(full) <= maxAnswerBytes(own.id)) return full
-  const { ports, ...small } = info
-  return name === 'ports' ? portsThatFit(own) : JSON.stringify({ ...small, ...needed })
+      : { ip: node.service_ip, ports: node.ports }
+  const full = JSON.stringify({ ...info, ...legacyFields })
+  if (Buffer.byteLength(full) <= maxAnswerBytes(node.id)) return full
+  const { ports, ...infoWithoutPorts } = info
+  return name === 'ports'
+    ? truncatedPortsAnswer(node)
+    : JSON.stringify({ ...infoWithoutPorts, ...legacyFields })
 }
 
-/** `more_ports` says how many there are besides, in a plain answer that cannot carry them all. */
-const portsThatFit = ({ id, service_ip, ports }: LocalNodeInfo): string => {
+/** A `ports` answer with as many ports as fit. `more_ports` counts the rest. */
+const truncatedPortsAnswer = ({ id, service_ip, ports }: LocalNodeInfo): string => {
   const keys = sortedPortKeys(ports)
   const fitted: Record<string, Ports[string]> = {}
-  const text = (count: number): string => {
+  const render = (count: number): string => {
     const more_ports = keys.length - count
     return JSON.stringify({ ip: service_ip, ports: fitted, id, ...(more_ports && { more_ports }) })
   }
-  let answer = text(0)
-  for (const [at, key] of keys.entries()) {
+  let answer = render(0)
+  for (const [i, key] of keys.entries()) {
     fitted[key] = ports[key] ?? []
-    const next = text(at + 1)
+    const next = render(i + 1)
     if (Buffer.byteLength(next) > maxAnswerBytes(id)) break
     answer = next
   }
   return answer
 }
 
-const parse = (payload: string): { role?: unknown } => {
+const parsePayload = (payload: string): { role?: unknown } => {
   try {
     return JSON.parse(payload) ?? {}
   } catch {

@@ -10,38 +10,38 @@ export type SerfQuery = SerfFilter & {
 }
 export type SerfAnswer = { type: 'ack' | 'response' | 'done'; from: string; payload: Uint8Array }
 
-/** What asking needs of Serf. */
+/** The part of the Serf client that queries use. */
 export type QuerySerf = {
   query(request: SerfQuery, signal: AbortSignal): AsyncIterable<SerfAnswer>
 }
 
 export type QueryWithRetryOptions = {
   serf: QuerySerf
-  /** The member that asks. */
+  /** The id of the querying member. */
   self: string
   /** The members that have not answered yet. */
   waiting(): Iterable<string>
   signal: AbortSignal
-  againMs?: number
+  retryAfterMs?: number
 }
 
-/** A member that receives the query reports it within a third of this time. */
-const AGAIN_MS = 1_000
+/** A member acknowledges a query within a third of this time. */
+const RETRY_AFTER_MS = 1_000
 
 /**
- * Gives the answers to a query, and `done` at the end. Gossip is random: among five members, about one query
- * in 150 does not reach everybody. Serf reports which members have received it. The others are asked once
+ * Yields the responses to a query, and `done` at the end. Gossip is random: among five members, about
+ * one query in 150 misses one of them. Members that have not acknowledged the query are queried once
  * more, by name.
  */
 export async function* queryWithRetry(
   request: SerfQuery,
-  { serf, self, waiting, signal, againMs = AGAIN_MS }: QueryWithRetryOptions,
+  { serf, self, waiting, signal, retryAfterMs = RETRY_AFTER_MS }: QueryWithRetryOptions,
 ): AsyncGenerator<SerfAnswer, void, undefined> {
-  const over = new AbortController()
-  const either = AbortSignal.any([signal, over.signal])
-  const heard = new Set<string>()
-  type Next = { stream: AsyncIterator<SerfAnswer>; result: IteratorResult<SerfAnswer> }
-  const streams = new Map<AsyncIterator<SerfAnswer>, Promise<Next>>()
+  const stop = new AbortController()
+  const running = AbortSignal.any([signal, stop.signal])
+  const acknowledged = new Set<string>()
+  type StreamItem = { stream: AsyncIterator<SerfAnswer>; result: IteratorResult<SerfAnswer> }
+  const streams = new Map<AsyncIterator<SerfAnswer>, Promise<StreamItem>>()
   const read = (stream: AsyncIterator<SerfAnswer>): void => {
     streams.set(
       stream,
@@ -49,54 +49,54 @@ export async function* queryWithRetry(
     )
   }
   const send = (query: SerfQuery): void =>
-    read(serf.query({ ...query, requestAck: true }, either)[Symbol.asyncIterator]())
+    read(serf.query({ ...query, requestAck: true }, running)[Symbol.asyncIterator]())
 
   const { name, payload, timeoutMs } = request
-  const isLong = timeoutMs === undefined || timeoutMs > againMs
-  let again = isLong ? pause(againMs, either) : undefined
-  let last: SerfAnswer | undefined
+  const hasTimeToRetry = timeoutMs === undefined || timeoutMs > retryAfterMs
+  let retryTimer = hasTimeToRetry ? pause(retryAfterMs, running) : undefined
+  let done: SerfAnswer | undefined
   try {
     send(request)
     while (streams.size > 0) {
-      const next = await Promise.race([...streams.values(), ...(again ? [again] : [])])
-      if (either.aborted) return
+      const next = await Promise.race([...streams.values(), ...(retryTimer ? [retryTimer] : [])])
+      if (running.aborted) return
       if (!next) {
-        again = undefined
-        const filterNodes = namesThatFit(name, payload, self, waiting(), heard)
-        const rest = timeoutMs === undefined ? {} : { timeoutMs: timeoutMs - againMs }
-        if (filterNodes.length > 0) send({ name, payload, filterNodes, ...rest })
+        retryTimer = undefined
+        const filterNodes = namesThatFit(name, payload, self, waiting(), acknowledged)
+        const remaining = timeoutMs === undefined ? {} : { timeoutMs: timeoutMs - retryAfterMs }
+        if (filterNodes.length > 0) send({ name, payload, filterNodes, ...remaining })
         continue
       }
       const { stream, result } = next
-      // Without `done` the connection is lost, and with it the other query.
+      // A stream that ends without `done` has lost the connection, and so has the other.
       if (result.done) return
       if (result.value.type === 'done') {
-        last = result.value
+        done = result.value
         streams.delete(stream)
         continue
       }
-      heard.add(result.value.from)
+      acknowledged.add(result.value.from)
       read(stream)
       yield result.value
     }
-    if (last) yield last
+    if (done) yield done
   } finally {
-    over.abort()
+    stop.abort()
     await Promise.allSettled(streams.values())
   }
 }
 
-/** Some wait in vain where not all names fit: Serf's queries have little room. */
+/** The members to retry, as far as their names fit into a query. The rest time out. */
 const namesThatFit = (
   name: string,
   payload: Uint8Array,
   self: string,
   waiting: Iterable<string>,
-  heard: ReadonlySet<string>,
+  acknowledged: ReadonlySet<string>,
 ): string[] => {
   const names: string[] = []
   for (const id of waiting) {
-    if (heard.has(id) || !isMemberName(id)) continue
+    if (acknowledged.has(id) || !isMemberName(id)) continue
     if (maxQueryBytes(name, self, { filterNodes: [...names, id] }) < payload.length) break
     names.push(id)
   }

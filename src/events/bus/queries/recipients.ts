@@ -3,49 +3,47 @@ import type { Member } from '../../../cluster/catalog/member.ts'
 import { EventError, MAX_QUERY_BYTES, msgpackSize } from '../limits.ts'
 import type { MemberQueryFilter } from '../types.ts'
 
-/** A filter in Serf's words: exact names, and Go regular expressions by tag. */
+/** A filter as Serf takes it: exact member ids, and Go regular expressions by tag. */
 export type SerfFilter = { filterNodes?: string[]; filterTags?: Record<string, string> }
 
-/** About as many fit into the 1024 bytes of a query; looking up many more would block the node. */
-const NODES_MAX = 100
-const TAGS_MAX = 16
+/** About as many fit into a query's 1024 bytes, and looking up many more would block the node. */
+const MAX_NODES = 100
+const MAX_TAGS = 16
 /** A tag has at most 512 bytes. */
-const TEXT = /^[^\p{Cc}]{1,512}$/u
-const EXPECTED_TEXT = '1 to 512 characters without control characters'
+const VALUE_PATTERN = /^[^\p{Cc}]{1,512}$/u
+const EXPECTED_VALUE = '1 to 512 characters without control characters'
 
 /**
- * The one check of a filter, whoever asks. Throws EventError `filter`. An empty list or text is
- * refused, since it would fit everybody or nobody by mistake, and can crash every Serf that gets it.
+ * Validates the filter of any caller, and throws EventError `filter`. An empty list or string is
+ * rejected: it would match everything or nothing by accident, and can crash every receiving Serf.
  */
 export const checkFilter = ({ nodes, role, tags }: MemberQueryFilter): void => {
-  if (nodes !== undefined && !(Array.isArray(nodes) && areTexts(nodes, NODES_MAX))) {
-    throw wrong('nodes', `a list of 1 to ${NODES_MAX} names, each of ${EXPECTED_TEXT}`)
+  if (nodes !== undefined && !(Array.isArray(nodes) && areValidValues(nodes, MAX_NODES))) {
+    throw filterError('nodes', `a list of 1 to ${MAX_NODES} names, each of ${EXPECTED_VALUE}`)
   }
-  if (role !== undefined && !isText(role)) throw wrong('role', EXPECTED_TEXT)
-  if (tags !== undefined && !areTags(tags)) {
-    throw wrong('tags', `1 to ${TAGS_MAX} tags, each name and value of ${EXPECTED_TEXT}`)
+  if (role !== undefined && !isValidValue(role)) throw filterError('role', EXPECTED_VALUE)
+  if (tags !== undefined && !areValidTags(tags)) {
+    throw filterError('tags', `1 to ${MAX_TAGS} tags, each name and value of ${EXPECTED_VALUE}`)
   }
 }
 
-const isText = (value: unknown): boolean => typeof value === 'string' && TEXT.test(value)
+const isValidValue = (value: unknown): boolean =>
+  typeof value === 'string' && VALUE_PATTERN.test(value)
 
-const areTexts = (values: readonly unknown[], most: number): boolean =>
-  values.length > 0 && values.length <= most && values.every(isText)
+const areValidValues = (values: readonly unknown[], maxCount: number): boolean =>
+  values.length > 0 && values.length <= maxCount && values.every(isValidValue)
 
-const areTags = (tags: unknown): boolean =>
+const areValidTags = (tags: unknown): boolean =>
   typeof tags === 'object' &&
   tags !== null &&
   !Array.isArray(tags) &&
-  areTexts(Object.keys(tags), TAGS_MAX) &&
-  Object.values(tags).every(isText)
+  areValidValues(Object.keys(tags), MAX_TAGS) &&
+  Object.values(tags).every(isValidValue)
 
-const wrong = (part: string, expected: string): EventError =>
+const filterError = (part: string, expected: string): EventError =>
   new EventError('filter', `query filter, ${part}: expected ${expected}`)
 
-/**
- * Live members that every given filter fits. Throws EventError `no-member` for a name that nobody
- * alive has.
- */
+/** The live members that match the filter. Throws EventError `no-member` for an unknown name. */
 export const matchingMembers = (
   members: readonly Member[],
   filter: MemberQueryFilter,
@@ -53,60 +51,64 @@ export const matchingMembers = (
   const { nodes, role, tags = {} } = filter
   const alive = members.filter(({ status }) => status === 'alive')
   for (const name of nodes ?? []) {
-    if (alive.some((member) => isCalled(member, name))) continue
-    const known = members.find((member) => isCalled(member, name))
-    const why = known ? `it is ${known.status}` : 'no member of that name'
-    throw new EventError('no-member', `ask ${name}: ${why}`, { facts: { name } })
+    if (alive.some((member) => hasName(member, name))) continue
+    const inactive = members.find((member) => hasName(member, name))
+    const reason = inactive ? `it is ${inactive.status}` : 'no member of that name'
+    throw new EventError('no-member', `query ${name}: ${reason}`, { facts: { name } })
   }
   return alive.filter(
     (member) =>
-      (!nodes || nodes.some((name) => isCalled(member, name))) &&
+      (!nodes || nodes.some((name) => hasName(member, name))) &&
       (role === undefined || member.tags['role'] === role) &&
       Object.entries(tags).every(([tag, value]) => member.tags[tag] === value),
   )
 }
 
-/** A member whose Serf name no node can have is never asked by name. */
-const isCalled = ({ id, name }: Member, wanted: string): boolean =>
-  (id === wanted || name === wanted) && isMemberName(id)
+/** A member whose id is invalid for a node is never queried by name. */
+const hasName = ({ id, name }: Member, requested: string): boolean =>
+  (id === requested || name === requested) && isMemberName(id)
 
 /**
- * The members of `asked` to wait for: all Serfnodes, since each answers, if only with zero bytes. A
- * plain Serf agent without a handler stays silent, so it is waited for only when it is named or when
- * no Serfnode is asked.
+ * The recipients to wait for: all Serfnodes, since each responds, if only with zero bytes. A plain
+ * Serf agent without a handler stays silent, so it counts only if it is named, or if no recipient is
+ * a Serfnode.
  */
 export const expectedResponders = (
-  asked: readonly Member[],
+  recipients: readonly Member[],
   { nodes }: MemberQueryFilter,
 ): Member[] => {
-  const sure = asked.filter(isSerfnode)
-  return nodes || sure.length === 0 ? [...asked] : sure
+  const serfnodes = recipients.filter(isSerfnode)
+  return nodes || serfnodes.length === 0 ? [...recipients] : serfnodes
 }
 
 const isSerfnode = ({ id, tags }: Member): boolean =>
   isMemberName(id) && tags['name'] !== undefined && tags['timestamp'] !== undefined
 
-const quoted = (text: string): string => `^${text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&')}$`
+const exactPattern = (text: string): string => `^${text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&')}$`
 
-/** The filter for Serf, where names that people see are replaced by member names. */
-export const toSerfFilter = (filter: MemberQueryFilter, asked: readonly Member[]): SerfFilter => {
-  const wanted = Object.entries({
+/** Converts a filter for Serf, replacing node names with member ids. */
+export const toSerfFilter = (
+  filter: MemberQueryFilter,
+  recipients: readonly Member[],
+): SerfFilter => {
+  const tags = Object.entries({
     ...filter.tags,
     ...(filter.role !== undefined && { role: filter.role }),
   })
-  const filterTags = Object.fromEntries(wanted.map(([tag, value]) => [tag, quoted(value)]))
+  const filterTags = Object.fromEntries(tags.map(([tag, value]) => [tag, exactPattern(value)]))
   return {
-    ...(filter.nodes && { filterNodes: asked.map(({ id }) => id) }),
-    ...(wanted.length > 0 && { filterTags }),
+    ...(filter.nodes && { filterNodes: recipients.map(({ id }) => id) }),
+    ...(tags.length > 0 && { filterTags }),
   }
 }
 
-// Serf's messageQuery: type byte, map header, its keys; a Lamport time and an id of 32 bits, an
-// IPv4 address, a port, the filters' header, flags, relay factor and a time-out of 64 bits.
-const KEYS = 'xLTimexIDxAddrxPortxSourceNodexFiltersxFlagsxRelayFactorxTimeoutxNamexPayload'.length
-const ENVELOPE = 1 + 1 + KEYS + 5 + 5 + 5 + 3 + 3 + 1 + 1 + 9
+// Serf's messageQuery: type byte, map header and keys; then a 32-bit Lamport time and id, an IPv4
+// address, a port, the filters' header, flags, the relay factor and a 64-bit timeout.
+const KEY_BYTES = 'xLTimexIDxAddrxPortxSourceNodexFiltersxFlagsxRelayFactorxTimeoutxNamexPayload'
+  .length
+const ENVELOPE_BYTES = 1 + 1 + KEY_BYTES + 5 + 5 + 5 + 3 + 3 + 1 + 1 + 9
 
-/** The most payload bytes of a query of this name and filter, asked by the member `self`. */
+/** The largest payload of a query with this name and filter, sent by the member `self`. */
 export const maxQueryBytes = (name: string, self: string, filter: SerfFilter): number => {
   const size = (text: string): number => msgpackSize(Buffer.byteLength(text))
   const { filterNodes, filterTags = {} } = filter
@@ -116,6 +118,6 @@ export const maxQueryBytes = (name: string, self: string, filter: SerfFilter): n
   const tags = Object.entries(filterTags).map(([tag, expression]) =>
     msgpackSize(1 + 1 + size('Tag') + size(tag) + size('Expr') + size(expression)),
   )
-  const filters = tags.reduce((sum, one) => sum + one, nodes)
-  return MAX_QUERY_BYTES - ENVELOPE - size(self) - filters - size(name) - 3
+  const filters = tags.reduce((sum, bytes) => sum + bytes, nodes)
+  return MAX_QUERY_BYTES - ENVELOPE_BYTES - size(self) - filters - size(name) - 3
 }

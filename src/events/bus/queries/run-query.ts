@@ -14,95 +14,99 @@ import {
 } from './recipients.ts'
 
 export type QueryRunnerOptions = {
-  /** The member name of the node that asks. */
+  /** The id of the querying member. */
   self: string
   /** Throws when there is no connection. */
   serf(): QuerySerf
-  /** As they are now. */
+  /** The current members. */
   members(): Promise<readonly Member[]> | readonly Member[]
-  /** How often it is looked whether those who have not answered are still alive. */
-  lookMs?: number
-  /** When members that have not heard the query are asked once more. */
-  againMs?: number
+  /** How often to check that the members which have not responded are still alive. */
+  livenessCheckMs?: number
+  /** When to repeat the query for members that have not acknowledged it. */
+  retryAfterMs?: number
 }
 
-const LOOK_MS = 500
+const LIVENESS_CHECK_MS = 500
 /** An hour. */
-const TIMEOUT_MAX = 3_600_000
+const MAX_TIMEOUT_MS = 3_600_000
 
-type Someone = { id: string; name: string }
+type Recipient = { id: string; name: string }
 
-/** Asks the members that fit, and does not wait for anybody who has answered. */
+/** Queries the matching members, and finishes as soon as all of them have responded. */
 export const createQueryRunner =
   (options: QueryRunnerOptions): RunQuery =>
   (request, signal) => {
     const { name, filter = {}, timeoutMs } = request
     checkQueryName(name)
     checkFilter(filter)
-    const isTime = Number.isInteger(timeoutMs) && timeoutMs! > 0 && timeoutMs! <= TIMEOUT_MAX
-    if (timeoutMs !== undefined && !isTime) {
-      throw new EventError('timeout', `query ${name}: a time-out is 1 to ${TIMEOUT_MAX} ms`)
+    const isValidTimeout =
+      Number.isInteger(timeoutMs) && timeoutMs! > 0 && timeoutMs! <= MAX_TIMEOUT_MS
+    if (timeoutMs !== undefined && !isValidTimeout) {
+      throw new EventError(
+        'timeout',
+        `query ${name}: the timeout must be 1 to ${MAX_TIMEOUT_MS} ms`,
+      )
     }
-    return askThem(request, options, signal)
+    return collectAnswers(request, options, signal)
   }
 
-async function* askThem(
+async function* collectAnswers(
   { name, payload, filter = {}, timeoutMs }: MemberQueryRequest,
-  { self, serf, members, lookMs = LOOK_MS, againMs }: QueryRunnerOptions,
+  { self, serf, members, livenessCheckMs = LIVENESS_CHECK_MS, retryAfterMs }: QueryRunnerOptions,
   signal: AbortSignal,
 ): AsyncGenerator<MemberQueryRecord, void, undefined> {
-  const known = await members()
+  const allMembers = await members()
   const role = queriedRole(name, Buffer.from(payload).toString())
-  const asked = matchingMembers(known, filter).filter(
+  const recipients = matchingMembers(allMembers, filter).filter(
     ({ tags }) => role === undefined || tags['role'] === role,
   )
-  const toSerf = toSerfFilter({ ...filter, ...(role !== undefined && { role }) }, asked)
-  checkSize(name, payload, maxQueryBytes(name, self, toSerf))
-  const names = new Map(known.map((member) => [member.id, member.name]))
-  const waiting = new Map<string, Someone>(
-    expectedResponders(asked, filter).map((member) => [
+  const serfFilter = toSerfFilter({ ...filter, ...(role !== undefined && { role }) }, recipients)
+  checkSize(name, payload, maxQueryBytes(name, self, serfFilter))
+  const names = new Map(allMembers.map((member) => [member.id, member.name]))
+  const waiting = new Map<string, Recipient>(
+    expectedResponders(recipients, filter).map((member) => [
       member.id,
       { id: member.id, name: member.name },
     ]),
   )
-  const gone: Someone[] = []
-  const heard = new Set<string>()
+  const gone: Recipient[] = []
+  const responded = new Set<string>()
   let answered = 0
   let isDone = false
 
-  const over = new AbortController()
-  const either = AbortSignal.any([signal, over.signal])
-  /** Whoever dies or leaves meanwhile will not answer any more. */
-  const watch = async (): Promise<void> => {
+  const stop = new AbortController()
+  const running = AbortSignal.any([signal, stop.signal])
+  /** Stops waiting for members that fail or leave meanwhile. */
+  const watchLiveness = async (): Promise<void> => {
     for (;;) {
-      await pause(lookMs, either)
-      if (either.aborted) return
-      const now = new Map((await members()).map((member) => [member.id, member.status]))
-      for (const [id, someone] of waiting) {
-        if (now.get(id) === 'alive') continue
+      await pause(livenessCheckMs, running)
+      if (running.aborted) return
+      const statuses = new Map((await members()).map((member) => [member.id, member.status]))
+      for (const [id, recipient] of waiting) {
+        if (statuses.get(id) === 'alive') continue
         waiting.delete(id)
-        gone.push(someone)
+        gone.push(recipient)
       }
-      if (waiting.size === 0) over.abort()
+      if (waiting.size === 0) stop.abort()
     }
   }
 
   if (waiting.size > 0) {
-    const watching = watch().catch(() => {
-      // Serf does not answer: the query says so itself.
+    const watching = watchLiveness().catch(() => {
+      // If Serf is unreachable, the query reports that itself.
     })
-    const request = { name, payload, ...toSerf, ...(timeoutMs !== undefined && { timeoutMs }) }
+    const request = { name, payload, ...serfFilter, ...(timeoutMs !== undefined && { timeoutMs }) }
     try {
-      const options = { serf: serf(), self, waiting: () => waiting.keys(), signal: either }
+      const options = { serf: serf(), self, waiting: () => waiting.keys(), signal: running }
       const records = queryWithRetry(request, {
         ...options,
-        ...(againMs !== undefined && { againMs }),
+        ...(retryAfterMs !== undefined && { retryAfterMs }),
       })
       for await (const record of records) {
         const id = escapeText(record.from)
         isDone ||= record.type === 'done'
-        if (record.type !== 'response' || heard.has(id)) continue
-        heard.add(id)
+        if (record.type !== 'response' || responded.has(id)) continue
+        responded.add(id)
         waiting.delete(id)
         if (record.payload.length > 0) {
           answered++
@@ -111,29 +115,29 @@ async function* askThem(
         if (waiting.size === 0) break
       }
     } finally {
-      over.abort()
+      stop.abort()
       await watching
     }
   }
   if (signal.aborted) return
-  // A connection that is closed from our side ends without a word.
+  // A connection that is closed locally ends the stream without an error.
   if (waiting.size > 0 && !isDone) {
     throw new EventError('lost', `query ${name}: the connection to serf was lost`, {
       retryable: true,
     })
   }
-  const silent = [...gone, ...waiting.values()].filter(({ id }) => !heard.has(id))
-  yield { type: 'end', answered, none: heard.size - answered, silent }
+  const silent = [...gone, ...waiting.values()].filter(({ id }) => !responded.has(id))
+  yield { type: 'end', answered, none: responded.size - answered, silent }
 }
 
-const checkSize = (name: string, payload: Uint8Array, room: number): void => {
-  if (payload.length <= room) return
+const checkSize = (name: string, payload: Uint8Array, limit: number): void => {
+  if (payload.length <= limit) return
   const bytes = payload.length
   throw new EventError(
     'payload-size',
-    room < 0
-      ? `query ${name}: its filter is ${-room} bytes too long for serf`
-      : `query ${name}: the payload has ${bytes} bytes, at most ${room} fit with this name and filter`,
-    { facts: { bytes, limit: Math.max(0, room) } },
+    limit < 0
+      ? `query ${name}: its filter is ${-limit} bytes too long for serf`
+      : `query ${name}: the payload has ${bytes} bytes, at most ${limit} fit with this name and filter`,
+    { facts: { bytes, limit: Math.max(0, limit) } },
   )
 }

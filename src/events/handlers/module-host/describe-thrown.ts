@@ -1,29 +1,29 @@
 import { dirname, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** What was thrown in one line, with its place in the module's own folder. */
+/** Describes a thrown value in one line, with its location in the module's folder. */
 export const describeThrown = (thrown: unknown, file: string): string => {
-  if (!(thrown instanceof Error)) return `thrown: ${show(thrown)}`
-  const place = placeIn(thrown.stack ?? '', dirname(file))
-  return `${thrown.name}: ${thrown.message}${place && ` (${place})`}`
+  if (!(thrown instanceof Error)) return `thrown: ${stringify(thrown)}`
+  const location = findLocation(thrown.stack ?? '', dirname(file))
+  return `${thrown.name}: ${thrown.message}${location && ` (${location})`}`
 }
 
-const show = (thrown: unknown): string => {
+const stringify = (thrown: unknown): string => {
   try {
     return String(thrown)
   } catch {
-    // An object may even refuse to be shown.
+    // Converting an object to a string can throw, too.
     return typeof thrown
   }
 }
 
-const placeIn = (stack: string, folder: string): string => {
-  for (const [, found = '', at = ''] of stack.matchAll(
+const findLocation = (stack: string, folder: string): string => {
+  for (const [, file = '', position = ''] of stack.matchAll(
     /(file:\/\/\/[^\s)]+?|\/[^\s():]+)(:\d+(?::\d+)?)/g,
   )) {
-    const path = found.startsWith('file:') ? fileURLToPath(found) : found
+    const path = file.startsWith('file:') ? fileURLToPath(file) : file
     const inside = relative(folder, path)
-    if (!inside.startsWith('..')) return inside + at
+    if (!inside.startsWith('..')) return inside + position
   }
   return ''
 }

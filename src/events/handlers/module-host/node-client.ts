@@ -9,34 +9,37 @@ import { MAX_LARGE_PAYLOAD_BYTES } from '../../bus/limits.ts'
 import type { FromModule, ToModule } from '../module/protocol.ts'
 import { decodePayload } from './payloads.ts'
 
-type Reply = Extract<ToModule, { type: 'item' | 'result' }>
-type Call = { onItem: (value: unknown) => void; onEnd: (error?: Error, value?: unknown) => void }
+type CallReply = Extract<ToModule, { type: 'item' | 'result' }>
+type PendingCall = {
+  onItem: (value: unknown) => void
+  onEnd: (error?: Error, value?: unknown) => void
+}
 
-/** The `node` object for the user's code: it sends calls over the pipe, and `take` receives the replies. */
+/** The `node` object of the user's code, which sends calls to the agent and gets them `onReply`. */
 export const createNodeClient = (send: (message: FromModule) => void) => {
-  const calls = new Map<number, Call>()
-  let last = 0
+  const calls = new Map<number, PendingCall>()
+  let lastId = 0
   let catalog: HandlerCatalog | undefined
-  let asking: Promise<HandlerCatalog> | undefined
+  let catalogRequest: Promise<HandlerCatalog> | undefined
   let self = { id: '', name: '', role: '' }
 
-  const begin = (method: string, args: readonly unknown[], call: Call): number => {
-    const id = ++last
+  const startCall = (method: string, args: readonly unknown[], call: PendingCall): number => {
+    const id = ++lastId
     calls.set(id, call)
     send({ type: 'call', id, method, args })
     return id
   }
-  const ask = <T>(method: string, ...args: unknown[]): Promise<T> =>
+  const request = <T>(method: string, ...args: unknown[]): Promise<T> =>
     new Promise((resolve, reject) => {
-      begin(method, args, {
+      startCall(method, args, {
         onItem: () => {},
         onEnd: (error, value) => (error ? reject(error) : resolve(value as T)),
       })
     })
 
-  const newest = async (): Promise<HandlerCatalog> => {
+  const fetchCatalog = async (): Promise<HandlerCatalog> => {
     // The agent sends no catalog when this version is still the newest.
-    catalog = (await ask<HandlerCatalog | undefined>('catalog', catalog?.version)) ?? catalog
+    catalog = (await request<HandlerCatalog | undefined>('catalog', catalog?.version)) ?? catalog
     if (!catalog) throw new Error('the node sent no catalog')
     return catalog
   }
@@ -46,20 +49,20 @@ export const createNodeClient = (send: (message: FromModule) => void) => {
       return self
     },
     catalog: () => {
-      // Calls at the same time share one answer, which has hundreds of KB in a large cluster.
-      asking ??= newest().finally(() => {
-        asking = undefined
+      // Concurrent calls share one request: a large cluster's catalog has hundreds of KB.
+      catalogRequest ??= fetchCatalog().finally(() => {
+        catalogRequest = undefined
       })
-      return asking
+      return catalogRequest
     },
-    raise: async (name, payload) => ask<void>('raise', name, encoded(payload)),
-    children: () => ask<readonly HandlerChild[]>('children'),
-    lead: () => ask<{ role: string; epoch: number }>('lead'),
-    restartChild: (name) => ask<void>('restartChild', name),
+    raise: async (name, payload) => request<void>('raise', name, encodePayload(payload)),
+    children: () => request<readonly HandlerChild[]>('children'),
+    lead: () => request<{ role: string; epoch: number }>('lead'),
+    restartChild: (name) => request<void>('restartChild', name),
     ask: async function* (name, payload, options) {
-      const records = queueOf<HandlerAskRecord>()
-      const id = begin('ask', [name, encoded(payload), options], {
-        onItem: (value) => records.push(decoded(value as WireRecord)),
+      const records = createAsyncQueue<HandlerAskRecord>()
+      const id = startCall('ask', [name, encodePayload(payload), options], {
+        onItem: (value) => records.push(decodeRecord(value as WireRecord)),
         onEnd: (error) => records.end(error),
       })
       try {
@@ -70,7 +73,7 @@ export const createNodeClient = (send: (message: FromModule) => void) => {
     },
   }
 
-  const reply = (message: Reply): void => {
+  const reply = (message: CallReply): void => {
     const call = calls.get(message.id)
     if (!call) return
     if (message.type === 'item') {
@@ -82,25 +85,23 @@ export const createNodeClient = (send: (message: FromModule) => void) => {
   }
   return {
     node,
-    take: {
-      reply,
-      self: (now: typeof self): void => {
-        self = now
-      },
+    onReply: reply,
+    setSelf: (member: typeof self): void => {
+      self = member
     },
   }
 }
 
 type WireRecord = { type: string; payload?: string }
 
-const decoded = (record: WireRecord): HandlerAskRecord => {
+const decodeRecord = (record: WireRecord): HandlerAskRecord => {
   if (record.type !== 'answer') return record as unknown as HandlerAskRecord
   return { ...record, ...decodePayload(record.payload) } as unknown as HandlerAskRecord
 }
 
-const encoded = (payload: Payload = ''): string => {
-  const isWritten = typeof payload === 'string' || payload instanceof Uint8Array
-  const text = isWritten ? payload : JSON.stringify(payload)
+const encodePayload = (payload: Payload = ''): string => {
+  const isRaw = typeof payload === 'string' || payload instanceof Uint8Array
+  const text = isRaw ? payload : JSON.stringify(payload)
   if (text === undefined) throw new TypeError(`a ${typeof payload} cannot be a payload`)
   const bytes = Buffer.from(text as string)
   if (bytes.length > MAX_LARGE_PAYLOAD_BYTES) {
@@ -109,26 +110,26 @@ const encoded = (payload: Payload = ''): string => {
   return bytes.toString('base64')
 }
 
-/** Keeps records until they are read. */
-const queueOf = <T>() => {
-  const waiting: T[] = []
-  let over: { error: Error | undefined } | undefined
+/** Buffers items until they are read. */
+const createAsyncQueue = <T>() => {
+  const items: T[] = []
+  let ended: { error: Error | undefined } | undefined
   let wake = (): void => {}
   return {
-    push: (one: T): void => {
-      waiting.push(one)
+    push: (item: T): void => {
+      items.push(item)
       wake()
     },
     end: (error?: Error): void => {
-      over = { error }
+      ended = { error }
       wake()
     },
     read: async function* (): AsyncGenerator<T> {
       for (;;) {
-        yield* waiting.splice(0)
-        if (waiting.length > 0) continue
-        if (over?.error) throw over.error
-        if (over) return
+        yield* items.splice(0)
+        if (items.length > 0) continue
+        if (ended?.error) throw ended.error
+        if (ended) return
         await new Promise<void>((resolve) => {
           wake = resolve
         })

@@ -3,29 +3,29 @@ import { findMatchingKey, parseEventKey } from '../event-keys.ts'
 
 export type HandlerFunction = (event: HandlerEvent, node: HandlerNode) => unknown
 
-const SHAPE = "export default { 'user:deploy'(event, node) {} }"
+const EXAMPLE = "export default { 'user:deploy'(event, node) {} }"
 
-/** The functions that a module exports by default, by what they hear. Throws TypeError. */
-export const readExports = (found: unknown) => {
-  const module = found as { default?: unknown }
-  // What was compiled to CommonJS has its default export inside.
+/** Indexes the functions of a module's default export by event key. Throws TypeError. */
+export const readExports = (imported: unknown) => {
+  const module = imported as { default?: unknown }
+  // A module that was compiled to CommonJS nests its default export.
   const inner = (module.default as { default?: unknown } | undefined)?.default
   const handlers = inner ?? module.default
   if (typeof handlers !== 'object' || handlers === null) {
-    throw new TypeError(`no handlers: expected ${SHAPE}`)
+    throw new TypeError(`no handlers: expected ${EXAMPLE}`)
   }
   const functions = new Map<string, HandlerFunction>()
-  for (const [name, hears] of Object.entries(handlers)) {
+  for (const [name, handler] of Object.entries(handlers)) {
     const key = parseEventKey(name)
-    if (key === undefined) throw new TypeError(`no such event: ${name}; expected as in ${SHAPE}`)
-    if (typeof hears !== 'function') throw new TypeError(`${name}: expected a function`)
-    // Bound, so that `this` is the object, as it looks in the source.
-    functions.set(key, hears.bind(handlers) as HandlerFunction)
+    if (key === undefined) throw new TypeError(`no such event: ${name}; expected as in ${EXAMPLE}`)
+    if (typeof handler !== 'function') throw new TypeError(`${name}: expected a function`)
+    // Bind it, so that `this` is the exported object, as the source suggests.
+    functions.set(key, handler.bind(handlers) as HandlerFunction)
   }
-  if (functions.size === 0) throw new TypeError(`handles no events: expected ${SHAPE}`)
+  if (functions.size === 0) throw new TypeError(`handles no events: expected ${EXAMPLE}`)
   return {
     keys: [...functions.keys()],
-    handlerOf: (event: HandlerEvent): HandlerFunction | undefined =>
+    findHandler: (event: HandlerEvent): HandlerFunction | undefined =>
       functions.get(findMatchingKey(functions.keys(), event) ?? ''),
   }
 }

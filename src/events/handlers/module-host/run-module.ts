@@ -8,73 +8,73 @@ import { createNodeClient } from './node-client.ts'
 import { encodeAnswer, toHandlerEvent } from './payloads.ts'
 import { readExports } from './read-exports.ts'
 
-/** A snapshot of a thousand members has some hundred KB. */
-const LINE_LIMIT = 64 * 1024 * 1024
+/** The catalog of a thousand members has a few hundred KB. */
+const MAX_LINE_BYTES = 64 * 1024 * 1024
 
-/** Loads the module and calls its functions as the agent tells over the pipe, until that closes. */
+/** Loads the module, and calls its functions for the agent's events until the pipe closes. */
 export const runModule = async (file: string, pipe: Socket): Promise<void> => {
   const send = (message: FromModule): void => {
     pipe.write(`${JSON.stringify(message)}\n`)
   }
-  const sayBroken = (error: unknown): void => {
+  const reportCrash = (error: unknown): void => {
     const message: FromModule = { type: 'broken', message: describeThrown(error, file) }
     try {
-      // At once: the process ends with this very tick.
+      // Write synchronously, because the process exits in this tick.
       writeSync(
         (pipe as unknown as { _handle: { fd: number } })._handle.fd,
         `${JSON.stringify(message)}\n`,
       )
     } catch {
-      // The agent finds the error in what is printed.
+      // The agent then takes the error from stderr.
     }
   }
-  process.on('uncaughtExceptionMonitor', sayBroken)
-  // Without the agent there is nobody to work for.
+  process.on('uncaughtExceptionMonitor', reportCrash)
+  // The module must not outlive the agent.
   pipe.once('close', () => process.exit(0))
   pipe.on('error', () => process.exit(0))
 
-  const { node, take } = createNodeClient(send)
-  const stops = new Map<number, AbortController>()
+  const { node, onReply, setSelf } = createNodeClient(send)
+  const aborts = new Map<number, AbortController>()
   const loaded = loadModule(file)
 
   const onEvent = async ({ seq, event }: ToModule & { type: 'event' }): Promise<void> => {
-    const stop = new AbortController()
-    stops.set(seq, stop)
+    const abort = new AbortController()
+    aborts.set(seq, abort)
     try {
-      const shown = toHandlerEvent(event, stop.signal)
-      const hears = (await loaded).handlerOf(shown)
-      const answer = hears ? encodeAnswer(await hears(shown, node)) : undefined
-      const isAnswer = shown.type === 'query' && answer !== undefined
+      const handlerEvent = toHandlerEvent(event, abort.signal)
+      const handler = (await loaded).findHandler(handlerEvent)
+      const answer = handler ? encodeAnswer(await handler(handlerEvent, node)) : undefined
+      const isAnswer = handlerEvent.type === 'query' && answer !== undefined
       send({ type: 'done', seq, ...(isAnswer && { answer: answer.toString('base64') }) })
     } catch (error) {
       send({ type: 'done', seq, error: describeThrown(error, file) })
     } finally {
-      stops.delete(seq)
+      aborts.delete(seq)
     }
   }
   const onMessage = (message: ToModule): void => {
     if (message.type === 'ping') send({ type: 'pong' })
     else if (message.type === 'event') void onEvent(message)
-    else if (message.type === 'abort') stops.get(message.seq)?.abort()
-    else if (message.type === 'hello') take.self(message.self)
-    else take.reply(message)
+    else if (message.type === 'abort') aborts.get(message.seq)?.abort()
+    else if (message.type === 'hello') setSelf(message.self)
+    else onReply(message)
   }
   pipe.on(
     'data',
-    createLineReader(LINE_LIMIT, (line) => onMessage(JSON.parse(line))),
+    createLineReader(MAX_LINE_BYTES, (line) => onMessage(JSON.parse(line))),
   )
   try {
     send({ type: 'ready', keys: (await loaded).keys })
   } catch (error) {
     console.error(error)
-    sayBroken(error)
+    reportCrash(error)
     process.exit(1)
   }
 }
 
 const loadModule = async (file: string) => {
-  // What `serfnode build` made of it; else the source, from which the runtime takes the types.
+  // Prefer the bundle from `serfnode build`. For the source, the runtime strips the types.
   const bundle = `${file}${BUNDLE_SUFFIX}`
-  const found: unknown = await import(pathToFileURL(existsSync(bundle) ? bundle : file).href)
-  return readExports(found)
+  const imported: unknown = await import(pathToFileURL(existsSync(bundle) ? bundle : file).href)
+  return readExports(imported)
 }

@@ -5,7 +5,7 @@ import type { EmitEvent, MemberQueryFilter, MemberQueryRequest, RunQuery } from 
 import { HandlerError } from '../errors.ts'
 import type { ToModule } from './protocol.ts'
 
-/** What modules may do and read; the agent provides it. */
+/** The API that modules can call, provided by the agent. */
 export type ModuleClient = {
   raise: EmitEvent
   ask: RunQuery
@@ -15,16 +15,16 @@ export type ModuleClient = {
   lead(): Promise<{ role: string; epoch: number }>
 }
 
-const CALLS_AT_ONCE = 64
+const MAX_CONCURRENT_CALLS = 64
 
 export type ModuleCallsOptions = {
   client: ModuleClient
-  /** The origin of the events that the module raises. */
+  /** The origin of the events that the module emits. */
   origin: string
   send: (message: ToModule) => void
 }
 
-/** Performs the calls of one module; `end` aborts those that still run. */
+/** Performs the calls of one module. `end` aborts those that are still running. */
 export const createModuleCalls = ({ client, origin, send }: ModuleCallsOptions) => {
   const running = new Map<number, AbortController>()
 
@@ -37,21 +37,25 @@ export const createModuleCalls = ({ client, origin, send }: ModuleCallsOptions) 
     if (method === 'catalog') return newerThan(first, client.snapshot())
     if (method === 'children') return client.children()
     if (method === 'lead') return client.lead()
-    if (method === 'raise') return client.raise(text(first), bytes(second), { origin })
-    if (method === 'restartChild') return client.restartChild(text(first))
+    if (method === 'raise') return client.raise(parseName(first), parsePayload(second), { origin })
+    if (method === 'restartChild') return client.restartChild(parseName(first))
     if (method !== 'ask') throw new HandlerError('wire', `no such call: ${method.slice(0, 40)}`)
-    const request = { name: text(first), payload: bytes(second), ...askOptions(third) }
+    const request = {
+      name: parseName(first),
+      payload: parsePayload(second),
+      ...parseQueryOptions(third),
+    }
     const signal = running.get(id)?.signal ?? AbortSignal.abort()
     for await (const record of client.ask(request, signal)) {
-      send({ type: 'item', id, value: onWire(record) })
+      send({ type: 'item', id, value: encodeRecord(record) })
     }
     return undefined
   }
 
   return {
     call: async (id: number, method: string, args: readonly unknown[]): Promise<void> => {
-      if (running.size >= CALLS_AT_ONCE || running.has(id)) {
-        send({ type: 'result', id, error: `more than ${CALLS_AT_ONCE} calls at once` })
+      if (running.size >= MAX_CONCURRENT_CALLS || running.has(id)) {
+        send({ type: 'result', id, error: `more than ${MAX_CONCURRENT_CALLS} calls at once` })
         return
       }
       running.set(id, new AbortController())
@@ -66,7 +70,7 @@ export const createModuleCalls = ({ client, origin, send }: ModuleCallsOptions) 
     },
     cancel: (id: number): void => running.get(id)?.abort(),
     end: (): void => {
-      for (const one of running.values()) one.abort()
+      for (const call of running.values()) call.abort()
     },
   }
 }
@@ -75,28 +79,29 @@ export const createModuleCalls = ({ client, origin, send }: ModuleCallsOptions) 
 const newerThan = (version: unknown, snapshot: CatalogSnapshot): CatalogSnapshot | undefined =>
   version === snapshot.version ? undefined : snapshot
 
-const onWire = <T extends object>(record: T): object =>
+const encodeRecord = <T extends object>(record: T): object =>
   'payload' in record && record.payload instanceof Uint8Array
     ? { ...record, payload: Buffer.from(record.payload).toString('base64') }
     : record
 
-const wrong = (what: string): HandlerError => new HandlerError('wire', `expected ${what}`)
+const argumentError = (expected: string): HandlerError =>
+  new HandlerError('wire', `expected ${expected}`)
 
-const text = (value: unknown): string => {
+const parseName = (value: unknown): string => {
   if (typeof value === 'string' && value !== '') return value
-  throw wrong('a name')
+  throw argumentError('a name')
 }
 
-const bytes = (value: unknown): Uint8Array => {
+const parsePayload = (value: unknown): Uint8Array => {
   if (value === undefined || value === null) return new Uint8Array()
   if (typeof value === 'string') return Buffer.from(value, 'base64')
-  throw wrong('a payload')
+  throw argumentError('a payload')
 }
 
-/** The options as they came; `ask` checks them. */
-const askOptions = (value: unknown): Pick<MemberQueryRequest, 'filter' | 'timeoutMs'> => {
+/** Passes the options on unchecked, since the query runner validates them. */
+const parseQueryOptions = (value: unknown): Pick<MemberQueryRequest, 'filter' | 'timeoutMs'> => {
   if (value === undefined || value === null) return {}
-  if (typeof value !== 'object') throw wrong('options')
+  if (typeof value !== 'object') throw argumentError('options')
   const { timeoutMs, ...filter } = value as MemberQueryFilter & { timeoutMs?: unknown }
   return { filter, ...(timeoutMs !== undefined && { timeoutMs: Number(timeoutMs) }) }
 }

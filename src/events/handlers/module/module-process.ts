@@ -6,21 +6,22 @@ import { HandlerError } from '../errors.ts'
 import { type LineLogger, logOutput } from '../logging.ts'
 import { readThrottled } from '../read-throttled.ts'
 import type { Sandbox } from '../sandbox.ts'
-import { createLineReader, type FromModule, parseModuleMessage, type ToModule } from './protocol.ts'
+import { parseModuleMessage } from './parse-module-message.ts'
+import { createLineReader, type FromModule, type ToModule } from './protocol.ts'
 
-/** Loading may compile a large bundle on a small, busy machine; after it nothing may block for so long. */
-const LOAD_MS = 60_000
+/** Loading may compile a large bundle on a small, busy machine. Afterwards the shorter limit applies. */
+const LOAD_TIMEOUT_MS = 60_000
 const TICK_MS = 1_000
-const SILENT_MS = 5_000
-/** An event of a megabyte, in base64. */
-const LINE_LIMIT = 1_500_000
-/** Of messages, a line or a KB of one each: reading them costs by both. */
-const READ_EACH_SECOND = 5_000
-/** What waits to be read by the module: 16 of the largest events, and more means that it does not read. */
-const UNREAD_LIMIT = 32 * 1024 * 1024
-const ERROR_BYTES = 4_096
-/** The heap has a bound of its own; what lies beside it, as buffers do, has this one. */
-const MEMORY_MB = 256
+const SILENCE_TIMEOUT_MS = 5_000
+/** Enough for an event of one megabyte in base64. */
+const MAX_LINE_BYTES = 1_500_000
+/** Each line and each KB costs one unit, since reading is expensive in both. */
+const READ_UNITS_PER_SECOND = 5_000
+/** Room for 16 of the largest events. More means that the module is not reading. */
+const MAX_UNREAD_BYTES = 32 * 1024 * 1024
+const STDERR_BYTES = 4_096
+/** The heap has its own limit. This one also covers memory outside of it, such as buffers. */
+const MAX_MEMORY_MB = 256
 const PAGE_BYTES = 4_096
 
 export type ModuleProcessOptions = {
@@ -28,109 +29,111 @@ export type ModuleProcessOptions = {
   /** The module host and its argument. */
   command: readonly string[]
   onMessage: (message: FromModule) => void
-  /** What it prints. */
-  say: LineLogger
+  /** Receives the module's output. */
+  logLine: LineLogger
   signal: AbortSignal
 }
 
 export type ModuleProcess = {
   pid: number | undefined
   send(message: ToModule): void
-  /** Resolves when nothing of it is left, with the reason. */
+  /** Resolves with the reason once the process and everything that it forked are gone. */
   ended: Promise<HandlerError>
 }
 
-/** One process of a module, from its start to its end, with the watchdog that may end it. */
+/** Starts one process of a module, with a watchdog that kills it if it hangs or grows too large. */
 export const startModuleProcess = (options: ModuleProcessOptions): ModuleProcess => {
-  const { sandbox, command, onMessage, say, signal } = options
+  const { sandbox, command, onMessage, logLine, signal } = options
   const env = { MALLOC_TRIM_THRESHOLD_: '131072' }
   const child = sandbox.start(command, { env, resident: true })
   const pipe = child.stdio[3] as Duplex
-  let why: HandlerError | undefined
-  let heardAt = performance.now()
+  let killReason: HandlerError | undefined
+  let lastMessageAt = performance.now()
   let loaded = false
 
-  const end = (reason: HandlerError): void => {
-    if (why) return
-    why = reason
+  const kill = (reason: HandlerError): void => {
+    if (killReason) return
+    killReason = reason
     void sandbox.kill()
   }
   const onLine = (line: string): void => {
-    if (why) return
-    heardAt = performance.now()
+    if (killReason) return
+    lastMessageAt = performance.now()
     try {
       const message = parseModuleMessage(line)
       if (message.type === 'ready') loaded = true
-      if (message.type === 'broken') end(new HandlerError('failed', message.message))
+      if (message.type === 'broken') kill(new HandlerError('failed', message.message))
       else onMessage(message)
     } catch (error) {
-      end(error as HandlerError)
+      kill(error as HandlerError)
     }
   }
-  const cut = createLineReader(LINE_LIMIT, onLine)
+  const readLines = createLineReader(MAX_LINE_BYTES, onLine)
   readThrottled(pipe, {
-    most: READ_EACH_SECOND,
+    perSecond: READ_UNITS_PER_SECOND,
     weigh: (chunk) => countLines(chunk) + chunk.length / 1024,
     onData: (chunk) => {
-      if (!cut(chunk))
-        end(new HandlerError('wire', `the module sent more than ${LINE_LIMIT} bytes in a line`))
+      if (!readLines(chunk))
+        kill(
+          new HandlerError('wire', `the module sent more than ${MAX_LINE_BYTES} bytes in a line`),
+        )
     },
   })
-  pipe.once('close', () => end(new HandlerError('failed', 'ended')))
+  pipe.once('close', () => kill(new HandlerError('failed', 'ended')))
   child.stdin?.destroy()
   const { stdout, stderr } = child
-  if (stdout && stderr) logOutput({ stdout, stderr }, say)
-  const errors = capture(stderr!, {
-    headBytes: ERROR_BYTES,
-    tailBytes: ERROR_BYTES,
+  if (stdout && stderr) logOutput({ stdout, stderr }, logLine)
+  const capturedStderr = capture(stderr!, {
+    headBytes: STDERR_BYTES,
+    tailBytes: STDERR_BYTES,
     floodBytes: Number.POSITIVE_INFINITY,
     onFlood: () => {},
   })
 
   const send = (message: ToModule): void => {
-    if (why || !pipe.writable) return
+    if (killReason || !pipe.writable) return
     pipe.write(`${JSON.stringify(message)}\n`)
-    if (pipe.writableLength > UNREAD_LIMIT)
-      end(new HandlerError('stuck', 'it does not read its pipe'))
+    if (pipe.writableLength > MAX_UNREAD_BYTES)
+      kill(new HandlerError('stuck', 'it does not read its pipe'))
   }
-  const watch = watchdog({
-    silentMs: () => performance.now() - heardAt,
-    limitMs: () => (loaded ? SILENT_MS : LOAD_MS),
-    forgive: () => {
-      heardAt = performance.now()
+  const watchdogTimer = startWatchdog({
+    silentMs: () => performance.now() - lastMessageAt,
+    limitMs: () => (loaded ? SILENCE_TIMEOUT_MS : LOAD_TIMEOUT_MS),
+    resetSilence: () => {
+      lastMessageAt = performance.now()
     },
     tick: () => {
-      const megabytes = memoryOf(child.pid)
-      if (megabytes > MEMORY_MB) {
-        end(new HandlerError('stuck', `uses ${megabytes} MB, over ${MEMORY_MB}: killed`))
+      const megabytes = residentMegabytes(child.pid)
+      if (megabytes > MAX_MEMORY_MB) {
+        kill(new HandlerError('stuck', `uses ${megabytes} MB, over ${MAX_MEMORY_MB}: killed`))
       }
     },
     ping: () => loaded && send({ type: 'ping' }),
     onSilence: (ms) => {
-      const said = loaded ? 'does not answer' : 'is not loaded'
-      end(new HandlerError('stuck', `${said} after ${Math.round(ms / 1000)} s: killed`))
+      const symptom = loaded ? 'does not answer' : 'is not loaded'
+      kill(new HandlerError('stuck', `${symptom} after ${Math.round(ms / 1000)} s: killed`))
     },
   })
   const onAbort = (): void =>
-    end(new HandlerError('stopped', 'stopped: the node or its agent is shutting down'))
+    kill(new HandlerError('stopped', 'stopped: the node or its agent is shutting down'))
   signal.addEventListener('abort', onAbort, { once: true })
   if (signal.aborted) onAbort()
 
-  const ended = gone(child).then(async (how) => {
-    watch.stop()
+  const ended = waitForExit(child).then(async (status) => {
+    watchdogTimer.stop()
     signal.removeEventListener('abort', onAbort)
-    // What it forked has no master any more.
+    // Kill whatever it forked.
     await sandbox.kill()
     pipe.destroy()
-    if (why && why.message !== 'ended') return why
-    const words = summarizeOutput(errors())
-    return new HandlerError('failed', words ? `${how}: ${words}` : how)
+    if (killReason && killReason.message !== 'ended') return killReason
+    const summary = summarizeOutput(capturedStderr())
+    return new HandlerError('failed', summary ? `${status}: ${summary}` : status)
   })
   return { pid: child.pid, send, ended }
 }
 
-/** What a process holds, in MB; 0 when it is gone, and where there is no /proc. */
-const memoryOf = (pid: number | undefined): number => {
+/** The resident memory of a process in MB; 0 if it has exited, or without /proc. */
+const residentMegabytes = (pid: number | undefined): number => {
   try {
     const [, pages] = readFileSync(`/proc/${pid}/statm`, 'latin1').split(' ')
     return Math.round((Number(pages) * PAGE_BYTES) / 1024 / 1024)
@@ -139,39 +142,39 @@ const memoryOf = (pid: number | undefined): number => {
   }
 }
 
-const gone = (child: ChildProcess): Promise<string> =>
+const waitForExit = (child: ChildProcess): Promise<string> =>
   new Promise((resolve) => {
     child.once('error', (error) => resolve(`cannot be started: ${error.message}`))
     child.once('exit', (code, signal) => {
-      // What it said last is still in the pipes.
+      // Its last output is still in the pipes.
       setTimeout(() => resolve(signal ? `killed by ${signal}` : `exit ${code}`), 50)
     })
   })
 
 const countLines = (chunk: Buffer): number => {
   let lines = 0
-  for (let at = chunk.indexOf(0x0a); at >= 0; at = chunk.indexOf(0x0a, at + 1)) lines++
+  for (let i = chunk.indexOf(0x0a); i >= 0; i = chunk.indexOf(0x0a, i + 1)) lines++
   return lines
 }
 
 /**
- * Tells when the module has been silent for too long. A tick that comes late itself says nothing
- * about the module: the machine was busy, or asleep.
+ * Calls `onSilence` when the module has been silent for too long. A tick that is itself late resets
+ * the timer, since the machine was busy or suspended.
  */
-const watchdog = (options: {
+const startWatchdog = (options: {
   silentMs: () => number
   limitMs: () => number
-  forgive: () => void
+  resetSilence: () => void
   tick: () => void
   ping: () => void
   onSilence: (ms: number) => void
 }) => {
-  const { silentMs, limitMs, forgive, tick, ping, onSilence } = options
+  const { silentMs, limitMs, resetSilence, tick, ping, onSilence } = options
   let tickedAt = performance.now()
   const timer = setInterval(() => {
-    const late = performance.now() - tickedAt - TICK_MS
+    const delayMs = performance.now() - tickedAt - TICK_MS
     tickedAt = performance.now()
-    if (late > TICK_MS) forgive()
+    if (delayMs > TICK_MS) resetSilence()
     tick()
     if (silentMs() > limitMs()) onSilence(silentMs())
     else if (silentMs() > TICK_MS) ping()

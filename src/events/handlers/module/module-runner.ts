@@ -19,43 +19,43 @@ export type ModuleRunnerOptions = {
   sandbox: Sandbox
   client: ModuleClient
   self: () => SelfMember
-  /** The command that loads the module whose path follows. */
+  /** The module host's command, to which the module's path is appended. */
   host: readonly string[]
   maxAnswerBytes: number
-  /** It has loaded, for the first time or again. */
+  /** Called each time that the module has loaded. */
   onReady: () => void
-  /** It ended; `isCounted`: while it ran something, which has failed of it. */
-  onBroken: (message: string, isCounted: boolean) => void
+  /** Called when the process exits. `isCounted`: a run has already failed because of it. */
+  onCrash: (message: string, isCounted: boolean) => void
   log: Logger
   signal: AbortSignal
 }
 
-/** So long alive, and it counts as healthy again. */
+/** A process that has run this long resets the restart backoff. */
 const HEALTHY_MS = 60_000
 
-/** A module in a process of its own that stays: loaded once, started again whenever it ends. */
+/** Keeps a module loaded in a process of its own, and restarts that whenever it exits. */
 export const createModuleRunner = (options: ModuleRunnerOptions) => {
-  const { spec, sandbox, client, self, host, maxAnswerBytes, onReady, onBroken, log, signal } =
+  const { spec, sandbox, client, self, host, maxAnswerBytes, onReady, onCrash, log, signal } =
     options
   const runs = new Map<number, Deferred<HandlerRunResult>>()
-  let life: ModuleProcess | undefined
+  let current: ModuleProcess | undefined
   let isReady = false
   let keys: readonly string[] | undefined
-  const say = createLineLogger(spec.name, log)
+  const logLine = createLineLogger(spec.name, log)
   let seq = 0
-  let lives = 0
+  let starts = 0
   let failures = 0
 
   const onDone = ({ seq, answer, error }: FromModule & { type: 'done' }): void => {
     const run = runs.get(seq)
     runs.delete(seq)
     if (error !== undefined) run?.reject(new HandlerError('failed', error))
-    else run?.resolve(resultOf(answer, maxAnswerBytes))
+    else run?.resolve(toRunResult(answer, maxAnswerBytes))
   }
 
-  const onKeys = (found: readonly string[]): void => {
-    const known = found.flatMap((key) => parseEventKey(key) ?? [])
-    const unknown = found.filter((key) => parseEventKey(key) === undefined)
+  const onKeys = (exported: readonly string[]): void => {
+    const known = exported.flatMap((key) => parseEventKey(key) ?? [])
+    const unknown = exported.filter((key) => parseEventKey(key) === undefined)
     if (unknown.length > 0) {
       log.warn(
         { handler: spec.name, unknown: unknown.slice(0, 5) },
@@ -67,9 +67,9 @@ export const createModuleRunner = (options: ModuleRunnerOptions) => {
     onReady()
   }
 
-  const live = async (): Promise<{ why: HandlerError; isCounted: boolean }> => {
-    lives++
-    const mine = startModuleProcess({
+  const runProcess = async (): Promise<{ exitError: HandlerError; isCounted: boolean }> => {
+    starts++
+    const started = startModuleProcess({
       sandbox,
       command: [...host, spec.file],
       onMessage: (message) => {
@@ -78,91 +78,91 @@ export const createModuleRunner = (options: ModuleRunnerOptions) => {
         else if (message.type === 'call') void calls.call(message.id, message.method, message.args)
         else if (message.type === 'cancel') calls.cancel(message.id)
       },
-      say,
+      logLine,
       signal,
     })
-    const calls = createModuleCalls({ client, origin: `handler ${spec.name}`, send: mine.send })
-    life = mine
+    const calls = createModuleCalls({ client, origin: `handler ${spec.name}`, send: started.send })
+    current = started
     const { id, name, role } = self()
-    mine.send({ type: 'hello', self: { id, name, role } })
-    const why = await mine.ended
-    life = undefined
+    started.send({ type: 'hello', self: { id, name, role } })
+    const exitError = await started.ended
+    current = undefined
     isReady = false
     calls.end()
     const isCounted = runs.size > 0
-    for (const run of runs.values()) run.reject(why)
+    for (const run of runs.values()) run.reject(exitError)
     runs.clear()
-    return { why, isCounted }
+    return { exitError, isCounted }
   }
 
   const runner: HandlerRunner = {
-    hears: (event) => {
+    accepts: (event) => {
       if (keys) return findMatchingKey(keys, event) !== undefined
-      // One that cannot be loaded must not make those wait who ask.
+      // A module that fails to load must not delay queries.
       return failures > 0 && event.type === 'query' ? false : undefined
     },
     isReady: () => isReady,
-    about: () => ({
+    status: () => ({
       events: keys ?? spec.events,
-      restarts: Math.max(0, lives - 1),
-      ...(life?.pid !== undefined && { pid: life.pid }),
-      ...(!isReady && { down: life ? 'starting' : 'down' }),
+      restarts: Math.max(0, starts - 1),
+      ...(current?.pid !== undefined && { pid: current.pid }),
+      ...(!isReady && { down: current ? 'starting' : 'down' }),
     }),
-    run: async ({ event }, { signal: ending }) => {
-      if (!life) throw new HandlerError('failed', 'its process does not run')
-      // Before it counts as a run: the payload may be lost.
-      const told = wireEvent(event)
-      const mine = ++seq
+    run: async ({ event }, { signal: runSignal }) => {
+      if (!current) throw new HandlerError('failed', 'its process is not running')
+      // Encode before registering the run: a large payload may have been evicted.
+      const encoded = toWireEvent(event)
+      const runSeq = ++seq
       const run = deferred<HandlerRunResult>()
-      runs.set(mine, run)
+      runs.set(runSeq, run)
       const onAbort = (): void => {
-        runs.delete(mine)
-        life?.send({ type: 'abort', seq: mine })
-        const { reason } = ending
+        runs.delete(runSeq)
+        current?.send({ type: 'abort', seq: runSeq })
+        const { reason } = runSignal
         run.reject(reason instanceof HandlerError ? reason : new HandlerError('stopped', 'ended'))
       }
-      ending.addEventListener('abort', onAbort, { once: true })
-      life.send({ type: 'event', seq: mine, event: told })
+      runSignal.addEventListener('abort', onAbort, { once: true })
+      current.send({ type: 'event', seq: runSeq, event: encoded })
       try {
         return await run.promise
       } finally {
-        ending.removeEventListener('abort', onAbort)
+        runSignal.removeEventListener('abort', onAbort)
       }
     },
   }
 
   return {
     ...runner,
-    /** Until the signal aborts. */
+    /** Restarts the process until the signal aborts. */
     keepAlive: async (): Promise<void> => {
       while (!signal.aborted) {
-        const began = performance.now()
-        const { why, isCounted } = await live().catch((error: unknown) => ({
-          why: asHandlerError(error),
+        const startedAt = performance.now()
+        const { exitError, isCounted } = await runProcess().catch((error: unknown) => ({
+          exitError: toStartError(error),
           isCounted: false,
         }))
         if (signal.aborted) return
-        if (performance.now() - began > HEALTHY_MS) failures = 0
+        if (performance.now() - startedAt > HEALTHY_MS) failures = 0
         const waitMs = backoffMs(failures++, { firstMs: 500, maxMs: 60_000 })
-        onBroken(why.message, isCounted)
+        onCrash(exitError.message, isCounted)
         await pause(waitMs, signal)
       }
     },
   }
 }
 
-/** The machine may have no memory to start it with. */
-const asHandlerError = (cause: unknown): HandlerError =>
+/** Spawning can fail, for example without memory. */
+const toStartError = (cause: unknown): HandlerError =>
   new HandlerError('failed', `cannot be started: ${describeError(cause)}`, { cause })
 
-const resultOf = (answer: string | undefined, room: number): HandlerRunResult => {
+const toRunResult = (answer: string | undefined, limit: number): HandlerRunResult => {
   if (answer === undefined) return {}
-  const whole = Buffer.from(answer, 'base64')
-  const cut = whole.length > room ? whole.length : 0
-  return { answer: truncateUtf8(whole, room), ...(cut && { cut }) }
+  const bytes = Buffer.from(answer, 'base64')
+  const truncatedFrom = bytes.length > limit ? bytes.length : 0
+  return { answer: truncateUtf8(bytes, limit), ...(truncatedFrom && { truncatedFrom }) }
 }
 
-const wireEvent = (event: NodeEvent): WireEvent => {
+const toWireEvent = (event: NodeEvent): WireEvent => {
   const { id, time, type } = event
   if ('members' in event) return { id, time, type, members: event.members }
   if (!('payload' in event)) return { id, time, type }

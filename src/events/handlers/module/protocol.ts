@@ -1,11 +1,9 @@
-import { HandlerError } from '../errors.ts'
-
 /*
- * Between the agent and a module's process: one JSON object a line, in both directions of one
- * pipe. Bytes are base64. Everything that a module sends is checked here.
+ * The protocol between the agent and a module's process: one JSON object per line, in both directions
+ * of one pipe, with bytes as base64. `parse-module-message.ts` validates what a module sends.
  */
 
-/** An event as a module gets it. */
+/** An event as it is sent to a module. */
 export type WireEvent = {
   id: string
   time: string
@@ -32,49 +30,9 @@ export type FromModule =
   | { type: 'call'; id: number; method: string; args: readonly unknown[] }
   | { type: 'cancel'; id: number }
 
-const KEYS_LIMIT = 1_000
-
-/** What a line from a module says. Throws HandlerError `wire`. */
-export const parseModuleMessage = (line: string): FromModule => {
-  const found = parse(line)
-  const { type, keys, message, seq, answer, error, id, method, args } = found
-  if (type === 'pong') return { type }
-  if (type === 'ready' && isTexts(keys) && keys.length <= KEYS_LIMIT) return { type, keys }
-  if (type === 'broken' && typeof message === 'string') return { type, message }
-  if (type === 'done' && isCount(seq) && isTextOrNone(answer) && isTextOrNone(error)) {
-    return {
-      type,
-      seq,
-      ...(answer !== undefined && { answer }),
-      ...(error !== undefined && { error }),
-    }
-  }
-  if (type === 'call' && isCount(id) && typeof method === 'string' && Array.isArray(args)) {
-    return { type, id, method, args }
-  }
-  if (type === 'cancel' && isCount(id)) return { type, id }
-  throw new HandlerError('wire', `the module sent ${JSON.stringify(line.slice(0, 80))}`)
-}
-
-const parse = (line: string): Record<string, unknown> => {
-  try {
-    const value: unknown = JSON.parse(line)
-    if (typeof value === 'object' && value !== null) return value as Record<string, unknown>
-  } catch {
-    // Said below, with what came.
-  }
-  throw new HandlerError('wire', `the module sent ${JSON.stringify(line.slice(0, 80))}`)
-}
-
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value)
-const isTextOrNone = (value: unknown): value is string | undefined =>
-  value === undefined || typeof value === 'string'
-const isTexts = (value: unknown): value is string[] =>
-  Array.isArray(value) && value.every((one) => typeof one === 'string' && one.length <= 80)
-
 const NEWLINE = 0x0a
 
-/** Cuts bytes into lines; false when one is longer than `limit` bytes, and then no more are read. */
+/** Splits bytes into lines. Returns false, and stops, at a line longer than `limit` bytes. */
 export const createLineReader = (limit: number, onLine: (line: string) => void) => {
   let parts: Buffer[] = []
   let length = 0

@@ -29,113 +29,113 @@ before(() => {
 })
 after(() => rmSync(dir, { recursive: true }))
 
-const kept = () => openPayloadStore({ dir: join(dir, `${folders++}`), log: recordingLogger() })
+const newStore = () => openPayloadStore({ dir: join(dir, `${folders++}`), log: recordingLogger() })
 
-describe('raising a large event', () => {
-  const world = ({ isReady = true } = {}) => {
-    const bodies = kept()
+describe('emitting a large event', () => {
+  const setUp = ({ isReady = true } = {}) => {
+    const store = newStore()
     const sent: { name: string; payload: Uint8Array }[] = []
-    const raise = createEmitter({
+    const emit = createEmitter({
       serf: () => ({ event: async (name, payload) => void sent.push({ name, payload }) }),
       rate: createRateLimiter({ now: () => 0 }),
-      raised: createPendingEvents(() => 0),
-      large: { bodies, self: SELF, isReady: () => isReady },
+      pending: createPendingEvents(() => 0),
+      large: { store, self: SELF, isReady: () => isReady },
     })
-    return { bodies, sent, raise }
+    return { store, sent, emit }
   }
 
-  test('sends what stands in for it, and keeps the rest for the others', async () => {
-    const { raise, sent, bodies } = world()
+  test('gossips a reference, and stores the payload for other nodes', async () => {
+    const { emit, sent, store } = setUp()
     const payload = Buffer.alloc(MAX_LARGE_PAYLOAD_BYTES, 5)
-    await raise('deploy', payload)
+    await emit('deploy', payload)
     const ref = parseReference(sent[0]?.payload ?? Buffer.alloc(0))
     assert.deepEqual([ref?.bytes, ref?.origin], [MAX_LARGE_PAYLOAD_BYTES, SELF])
-    assert.deepEqual(bodies.get(ref?.digest ?? ''), payload)
+    assert.deepEqual(store.get(ref?.digest ?? ''), payload)
   })
 
-  test('leaves what gossip can carry as it is', async () => {
-    const { raise, sent } = world()
+  test('leaves a payload that fits into gossip unchanged', async () => {
+    const { emit, sent } = setUp()
     const payload = Buffer.alloc(maxPayloadBytes('deploy'), 5)
-    await raise('deploy', payload)
+    await emit('deploy', payload)
     assert.deepEqual(sent, [{ name: 'deploy', payload }])
   })
 
-  test('is refused above a megabyte, and where others cannot come for it', async () => {
-    const { raise, sent } = world()
-    await assert.rejects(raise('deploy', Buffer.alloc(MAX_LARGE_PAYLOAD_BYTES + 1)), {
+  test('is rejected above a megabyte, and when other nodes cannot fetch it', async () => {
+    const { emit, sent } = setUp()
+    await assert.rejects(emit('deploy', Buffer.alloc(MAX_LARGE_PAYLOAD_BYTES + 1)), {
       code: 'payload-size',
       message: /1000001 bytes, at most 1000000 are possible/,
     })
-    const alone = world({ isReady: false })
-    await assert.rejects(alone.raise('deploy', Buffer.alloc(600)), { code: 'payload-size' })
-    await assert.rejects(raise('de ploy', Buffer.alloc(600)), { code: 'name' })
-    assert.deepEqual([sent, alone.sent], [[], []])
+    const unreachable = setUp({ isReady: false })
+    await assert.rejects(unreachable.emit('deploy', Buffer.alloc(600)), { code: 'payload-size' })
+    await assert.rejects(emit('de ploy', Buffer.alloc(600)), { code: 'name' })
+    assert.deepEqual([sent, unreachable.sent], [[], []])
   })
 
-  test('waits while the others still fetch sixteen of them', async () => {
-    const { raise, sent } = world()
-    for (let fill = 0; fill < 16; fill++) await raise('deploy', Buffer.alloc(1_000_000, fill))
-    await assert.rejects(raise('deploy', Buffer.alloc(1_000_000, 16)), (error: Error) => {
+  test('is rate-limited while sixteen fresh payloads are stored', async () => {
+    const { emit, sent } = setUp()
+    for (let fill = 0; fill < 16; fill++) await emit('deploy', Buffer.alloc(1_000_000, fill))
+    await assert.rejects(emit('deploy', Buffer.alloc(1_000_000, 16)), (error: Error) => {
       const { code, facts } = error as Error & { code: string; facts: { retry_after_ms: number } }
       assert.equal(code, 'rate')
       assert.ok(facts.retry_after_ms > 50_000 && facts.retry_after_ms <= 60_000)
       return true
     })
     assert.equal(sent.length, 16)
-    await raise('deploy', Buffer.from('a small one'))
+    await emit('deploy', Buffer.from('a small one'))
   })
 
-  test('cannot be feigned by a payload that looks like one', async () => {
-    const { raise } = world()
-    const feigned = encodeReference({ digest: 'x'.repeat(43), bytes: 5, origin: SELF })
-    await assert.rejects(raise('deploy', feigned), { code: 'payload' })
+  test('cannot be forged with a payload that looks like a reference', async () => {
+    const { emit } = setUp()
+    const forged = encodeReference({ digest: 'x'.repeat(43), bytes: 5, origin: SELF })
+    await assert.rejects(emit('deploy', forged), { code: 'payload' })
   })
 })
 
-describe('hearing a large event', () => {
-  const world = () => {
-    const bodies = kept()
+describe('receiving a large event', () => {
+  const setUp = () => {
+    const store = newStore()
     const history = createEventHistory({ log: recordingLogger() })
-    const heard: NodeEvent[] = []
+    const dispatched: NodeEvent[] = []
     const fetched: PayloadReference[] = []
-    const here = deferred<boolean>()
-    const incoming = createEventReceiver({
+    const fetchResult = deferred<boolean>()
+    const receiver = createEventReceiver({
       self: 'web-1',
       history,
-      raised: createPendingEvents(() => 0),
-      dispatch: (event) => heard.push(event),
+      pending: createPendingEvents(() => 0),
+      dispatch: (event) => dispatched.push(event),
       large: {
-        bodies,
+        store,
         fetch: (ref) => {
           fetched.push(ref)
-          return here.promise
+          return fetchResult.promise
         },
       },
       answer: async () => {},
-      alone: () => false,
+      isAlone: () => false,
       isSettled: () => true,
       log: recordingLogger(),
       signal: new AbortController().signal,
     })
     const payload = Buffer.alloc(500_000, 9)
     const digest = payloadDigest(payload)
-    bodies.keep(payload)
+    store.put(payload)
     const ref = { digest, bytes: payload.length, origin: 'db-1.00000b' }
-    return { history, heard, fetched, here, incoming, payload, ref }
+    return { history, dispatched, fetched, fetchResult, receiver, payload, ref }
   }
 
-  test('is heard once, when its payload is here, as if it had come whole', async () => {
-    const { incoming, heard, fetched, here, payload, ref, history } = world()
-    const wire = encodeReference(ref)
-    const message = { type: 'user' as const, name: 'deploy', ltime: 5, payload: wire }
-    incoming.message(message)
-    incoming.message(message)
-    assert.deepEqual([heard.length, fetched.length], [0, 1])
-    here.resolve(true)
-    await eventually(() => assert.equal(heard.length, 1))
-    incoming.message(message)
-    assert.equal(heard.length, 1)
-    const [event] = heard
+  test('dispatches it once, with its full payload, when that has been fetched', async () => {
+    const { receiver, dispatched, fetched, fetchResult, payload, ref, history } = setUp()
+    const reference = encodeReference(ref)
+    const message = { type: 'user' as const, name: 'deploy', ltime: 5, payload: reference }
+    receiver.message(message)
+    receiver.message(message)
+    assert.deepEqual([dispatched.length, fetched.length], [0, 1])
+    fetchResult.resolve(true)
+    await eventually(() => assert.equal(dispatched.length, 1))
+    receiver.message(message)
+    assert.equal(dispatched.length, 1)
+    const [event] = dispatched
     assert.ok(event?.type === 'user')
     assert.deepEqual(event.payload, payload)
     const [record] = history.since(0)
@@ -143,27 +143,27 @@ describe('hearing a large event', () => {
       [record?.payload, record?.payload_base64, record?.payload_bytes, record?.payload_digest],
       [undefined, undefined, payload.length, ref.digest],
     )
-    // The same on every node, since it is of what went over gossip.
+    // The id derives from the gossiped reference, so it is the same on every node.
     assert.match(event.id, /^5-[0-9a-f]{8}$/)
   })
 
-  test('is not heard when its payload cannot be had', async () => {
-    const { incoming, heard, here, ref, history } = world()
-    const wire = encodeReference(ref)
-    incoming.message({ type: 'user', name: 'deploy', ltime: 5, payload: wire })
-    here.resolve(false)
-    await here.promise
+  test('dispatches nothing when the payload cannot be fetched', async () => {
+    const { receiver, dispatched, fetchResult, ref, history } = setUp()
+    const reference = encodeReference(ref)
+    receiver.message({ type: 'user', name: 'deploy', ltime: 5, payload: reference })
+    fetchResult.resolve(false)
+    await fetchResult.promise
     await new Promise((resolve) => setImmediate(resolve))
-    assert.deepEqual([heard, history.since(0)], [[], []])
+    assert.deepEqual([dispatched, history.since(0)], [[], []])
   })
 
-  test('fails its handler alone when so many came that it is gone', async () => {
-    const { incoming, heard, here, ref } = world()
-    const wire = encodeReference({ ...ref, digest: 'z'.repeat(43) })
-    incoming.message({ type: 'user', name: 'deploy', ltime: 5, payload: wire })
-    here.resolve(true)
-    await eventually(() => assert.equal(heard.length, 1))
-    const [event] = heard
+  test('fails only the handler that reads an evicted payload', async () => {
+    const { receiver, dispatched, fetchResult, ref } = setUp()
+    const reference = encodeReference({ ...ref, digest: 'z'.repeat(43) })
+    receiver.message({ type: 'user', name: 'deploy', ltime: 5, payload: reference })
+    fetchResult.resolve(true)
+    await eventually(() => assert.equal(dispatched.length, 1))
+    const [event] = dispatched
     assert.throws(() => event?.type === 'user' && event.payload, { code: 'lost' })
   })
 })

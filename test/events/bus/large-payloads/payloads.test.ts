@@ -26,17 +26,17 @@ before(() => {
 after(() => rmSync(dir, { recursive: true }))
 const folder = (): string => join(dir, `${folders++}`)
 
-describe('what stands in for a large payload', () => {
+describe('a payload reference', () => {
   const ref = { digest: payloadDigest(body(1)), bytes: MB, origin: `${'n'.repeat(120)}.00000a` }
 
-  test('fits into gossip with any name, and reads as it was written', () => {
+  test('fits into gossip with any name, and round-trips', () => {
     assert.ok(encodeReference(ref).length <= maxPayloadBytes('n'.repeat(64)))
     assert.deepEqual(parseReference(encodeReference(ref)), ref)
   })
 
-  test('is not read into anything that could not be sent', () => {
+  test('is rejected when malformed or out of range', () => {
     const text = encodeReference(ref).toString('latin1')
-    for (const wrong of [
+    for (const invalid of [
       text.slice(1),
       text.slice(0, -ref.origin.length),
       `${text} x`,
@@ -48,96 +48,100 @@ describe('what stands in for a large payload', () => {
       '',
       '{}',
     ]) {
-      assert.equal(parseReference(Buffer.from(wrong, 'latin1')), undefined, JSON.stringify(wrong))
+      assert.equal(
+        parseReference(Buffer.from(invalid, 'latin1')),
+        undefined,
+        JSON.stringify(invalid),
+      )
     }
     assert.equal(hasReferencePrefix(Buffer.from('deploy')), false)
   })
 })
 
-describe('payloads that are kept', () => {
-  test('are given by their digest, also to an agent that was restarted', () => {
-    const place = folder()
-    const bodies = openPayloadStore({ dir: place, log: recordingLogger() })
-    assert.equal(bodies.offer(body(1)), 0)
-    bodies.keep(body(2))
-    writeFileSync(join(place, `${payloadDigest(body(3))}.new`), 'cut off')
-    const again = openPayloadStore({ dir: place, log: recordingLogger() })
-    for (const one of [bodies, again]) {
-      assert.deepEqual(one.get(payloadDigest(body(1))), body(1))
-      assert.deepEqual(one.get(payloadDigest(body(2))), body(2))
-      assert.equal(one.get('x'.repeat(43)), undefined)
-      assert.equal(one.get('../../etc/passwd'), undefined)
+describe('the payload store', () => {
+  test('returns payloads by digest, also after an agent restart', () => {
+    const storeDir = folder()
+    const store = openPayloadStore({ dir: storeDir, log: recordingLogger() })
+    assert.equal(store.offer(body(1)), 0)
+    store.put(body(2))
+    writeFileSync(join(storeDir, `${payloadDigest(body(3))}.new`), 'cut off')
+    const reopened = openPayloadStore({ dir: storeDir, log: recordingLogger() })
+    for (const opened of [store, reopened]) {
+      assert.deepEqual(opened.get(payloadDigest(body(1))), body(1))
+      assert.deepEqual(opened.get(payloadDigest(body(2))), body(2))
+      assert.equal(opened.get('x'.repeat(43)), undefined)
+      assert.equal(opened.get('../../etc/passwd'), undefined)
     }
-    assert.equal(readdirSync(place).length, 2)
+    assert.equal(readdirSync(storeDir).length, 2)
   })
 
-  test('have bounded room: the oldest go, but not those that others still fetch', () => {
+  test('evicts the oldest payloads, except those that other nodes may still fetch', () => {
     const clock = { now: 1_000_000 }
-    const place = folder()
-    const bodies = openPayloadStore({ dir: place, log: recordingLogger(), now: () => clock.now })
-    for (let fill = 0; fill < 16; fill++) assert.equal(bodies.offer(body(fill)), 0)
+    const storeDir = folder()
+    const store = openPayloadStore({ dir: storeDir, log: recordingLogger(), now: () => clock.now })
+    for (let fill = 0; fill < 16; fill++) assert.equal(store.offer(body(fill)), 0)
     clock.now += 1_000
-    assert.equal(bodies.offer(body(16)), 59_000)
-    for (let fill = 100; fill < 140; fill++) bodies.keep(body(fill))
-    assert.ok(readdirSync(place).length <= 33)
-    assert.equal(bodies.has(payloadDigest(body(0))), true)
-    assert.equal(bodies.has(payloadDigest(body(139))), true)
-    assert.equal(bodies.has(payloadDigest(body(100))), false)
+    assert.equal(store.offer(body(16)), 59_000)
+    for (let fill = 100; fill < 140; fill++) store.put(body(fill))
+    assert.ok(readdirSync(storeDir).length <= 33)
+    assert.equal(store.has(payloadDigest(body(0))), true)
+    assert.equal(store.has(payloadDigest(body(139))), true)
+    assert.equal(store.has(payloadDigest(body(100))), false)
     clock.now += 60_000
-    assert.equal(bodies.offer(body(16)), 0)
-    assert.equal(bodies.has(payloadDigest(body(0))), false)
+    assert.equal(store.offer(body(16)), 0)
+    assert.equal(store.has(payloadDigest(body(0))), false)
   })
 
-  test('of long ago take no room of new ones, however the clock was set meanwhile', () => {
-    const place = folder()
-    const old = openPayloadStore({ dir: place, log: recordingLogger() })
+  test('lets payloads age normally after the clock was set back', () => {
+    const storeDir = folder()
+    const old = openPayloadStore({ dir: storeDir, log: recordingLogger() })
     for (let fill = 0; fill < 16; fill++) assert.equal(old.offer(body(fill)), 0)
     const later = Date.now() / 1000 + 3_600
-    for (const name of readdirSync(place)) utimesSync(join(place, name), later, later)
+    for (const name of readdirSync(storeDir)) utimesSync(join(storeDir, name), later, later)
     const clock = { now: 0 }
-    const bodies = openPayloadStore({ dir: place, log: recordingLogger(), now: () => clock.now })
-    assert.equal(bodies.offer(body(16)), 60_000)
+    const store = openPayloadStore({ dir: storeDir, log: recordingLogger(), now: () => clock.now })
+    assert.equal(store.offer(body(16)), 60_000)
     clock.now += 60_000
-    assert.equal(bodies.offer(body(16)), 0)
+    assert.equal(store.offer(body(16)), 0)
   })
 
-  test('take room of new ones by what this node raised only, also after a restart', () => {
-    const place = folder()
-    const old = openPayloadStore({ dir: place, log: recordingLogger() })
+  test('counts only local payloads as fresh, also after a restart', () => {
+    const storeDir = folder()
+    const old = openPayloadStore({ dir: storeDir, log: recordingLogger() })
     assert.equal(old.offer(body(0)), 0)
-    old.keep(body(1))
-    for (let fill = 100; fill < 116; fill++) old.keep(body(fill))
-    // Fetched first, and then raised by this node too.
+    old.put(body(1))
+    for (let fill = 100; fill < 116; fill++) old.put(body(fill))
+    // Fetched first, then also emitted by this node.
     assert.equal(old.offer(body(1)), 0)
-    const bodies = openPayloadStore({ dir: place, log: recordingLogger() })
-    assert.deepEqual(bodies.get(payloadDigest(body(1))), body(1))
-    assert.deepEqual(bodies.get(payloadDigest(body(100))), body(100))
-    for (let fill = 2; fill < 16; fill++) assert.equal(bodies.offer(body(fill)), 0)
-    assert.notEqual(bodies.offer(body(16)), 0)
-    assert.equal(readdirSync(place).length, 32)
+    const store = openPayloadStore({ dir: storeDir, log: recordingLogger() })
+    assert.deepEqual(store.get(payloadDigest(body(1))), body(1))
+    assert.deepEqual(store.get(payloadDigest(body(100))), body(100))
+    for (let fill = 2; fill < 16; fill++) assert.equal(store.offer(body(fill)), 0)
+    assert.notEqual(store.offer(body(16)), 0)
+    assert.equal(readdirSync(storeDir).length, 32)
   })
 
-  test('take room once, however often the same is raised', () => {
-    const bodies = openPayloadStore({ dir: folder(), log: recordingLogger() })
-    for (let time = 0; time < 20; time++) assert.equal(bodies.offer(body(1)), 0)
-    for (let fill = 2; fill < 17; fill++) assert.equal(bodies.offer(body(fill)), 0)
-    assert.equal(bodies.offer(body(1)), 0)
+  test('counts a payload once, however often it is emitted', () => {
+    const store = openPayloadStore({ dir: folder(), log: recordingLogger() })
+    for (let time = 0; time < 20; time++) assert.equal(store.offer(body(1)), 0)
+    for (let fill = 2; fill < 17; fill++) assert.equal(store.offer(body(fill)), 0)
+    assert.equal(store.offer(body(1)), 0)
   })
 
-  test('that are gone from the disk are gone, and nothing breaks', () => {
-    const place = folder()
+  test('forgets a payload whose file has disappeared', () => {
+    const storeDir = folder()
     const log = recordingLogger()
-    const bodies = openPayloadStore({ dir: place, log })
-    bodies.keep(body(1, 10))
-    rmSync(place, { recursive: true })
-    mkdirSync(place)
-    assert.equal(bodies.get(payloadDigest(body(1, 10))), undefined)
-    assert.equal(bodies.has(payloadDigest(body(1, 10))), false)
+    const store = openPayloadStore({ dir: storeDir, log })
+    store.put(body(1, 10))
+    rmSync(storeDir, { recursive: true })
+    mkdirSync(storeDir)
+    assert.equal(store.get(payloadDigest(body(1, 10))), undefined)
+    assert.equal(store.has(payloadDigest(body(1, 10))), false)
     assert.equal(log.lines.length, 1)
   })
 })
 
-describe('a payload that is fetched', () => {
+describe('fetching a payload', () => {
   const ref = { digest: payloadDigest(body(7, 100)), bytes: 100, origin: 'db-1.00000a' }
   const members = ['db-1', 'web-1', 'web-2'].map((name) => member(name))
   const origin = { ...members[0]!, id: ref.origin }
@@ -146,95 +150,97 @@ describe('a payload that is fetched', () => {
   before(() => mock.timers.enable({ apis: ['setTimeout'] }))
   after(() => mock.timers.reset())
 
-  const fetching = (get: (id: string, tries: number, until: AbortSignal) => Promise<Buffer>) => {
-    const asked: string[] = []
+  const setUp = (get: (id: string, tries: number, deadline: AbortSignal) => Promise<Buffer>) => {
+    const sources: string[] = []
     const log = recordingLogger()
-    const bodies = openPayloadStore({ dir: folder(), log })
+    const store = openPayloadStore({ dir: folder(), log })
     const fetch = createPayloadFetcher({
       self: 'own.000001',
-      bodies,
+      store,
       members: () => others,
-      get: async ({ id }, path, maxBytes, until) => {
+      get: async ({ id }, path, maxBytes, deadline) => {
         assert.match(path, /^\/v1\/bodies\/[\w-]{43}$/)
         assert.equal(maxBytes, 100)
-        asked.push(id)
-        return get(id, asked.length, until)
+        sources.push(id)
+        return get(id, sources.length, deadline)
       },
       log,
       signal: new AbortController().signal,
       wait: async (ms) => mock.timers.tick(ms),
       random: () => 0,
     })
-    return { fetch, asked, bodies, log }
+    return { fetch, sources, store, log }
   }
 
-  test('comes from its origin, once for all who want it', async () => {
-    const { fetch, asked, bodies } = fetching(async () => body(7, 100))
+  test('requests it from its origin, once for all callers', async () => {
+    const { fetch, sources, store } = setUp(async () => body(7, 100))
     assert.deepEqual(await Promise.all([fetch(ref), fetch(ref)]), [true, true])
     assert.equal(await fetch(ref), true)
-    assert.deepEqual(asked, [ref.origin])
-    assert.deepEqual(bodies.get(ref.digest), body(7, 100))
+    assert.deepEqual(sources, [ref.origin])
+    assert.deepEqual(store.get(ref.digest), body(7, 100))
   })
 
-  test('comes from another that has it while its origin is not reached', async () => {
-    const { fetch, asked } = fetching(async (id) => {
+  test('falls back to another member while the origin is unreachable', async () => {
+    const { fetch, sources } = setUp(async (id) => {
       if (id === ref.origin) throw new Error('not reached')
       return body(7, 100)
     })
     assert.equal(await fetch(ref), true)
-    assert.deepEqual(asked, [ref.origin, others[1]!.id])
+    assert.deepEqual(sources, [ref.origin, others[1]!.id])
   })
 
-  test('is refused when it is another one, and who gave it is not asked again', async () => {
-    const { fetch, asked, bodies, log } = fetching(async (id, tries) => {
+  test('rejects a mismatching payload, and does not ask its source again', async () => {
+    const { fetch, sources, store, log } = setUp(async (id, tries) => {
       if (id === ref.origin) return body(8, 100)
       if (tries < 5) throw new Error('not there yet')
       return body(7, 100)
     })
     assert.equal(await fetch(ref), true)
-    assert.equal(asked.filter((id) => id === ref.origin).length, 1)
-    assert.equal(bodies.has(payloadDigest(body(8, 100))), false)
+    assert.equal(sources.filter((id) => id === ref.origin).length, 1)
+    assert.equal(store.has(payloadDigest(body(8, 100))), false)
     assert.match(log.lines[0]?.message ?? '', /does not match the event/)
   })
 
-  test('is given up after a minute, and said once', async () => {
-    const { fetch, asked, log } = fetching(async () => {
+  test('gives up after a minute, with one warning', async () => {
+    const { fetch, sources, log } = setUp(async () => {
       throw new Error('not reached')
     })
     assert.equal(await fetch(ref), false)
-    assert.ok(asked.length > 10 && asked.length < 40, `${asked.length} tries`)
+    assert.ok(sources.length > 10 && sources.length < 40, `${sources.length} tries`)
     assert.deepEqual(
       log.lines.map(({ level }) => level),
       ['warn'],
     )
   })
 
-  test('is given up after a minute too when it waits for its turn, or what comes stalls', async () => {
-    const { fetch, asked, log } = fetching(
-      (_id, _tries, until) =>
+  test('also gives up after a minute when it is queued or stalled', async () => {
+    const { fetch, sources, log } = setUp(
+      (_id, _tries, deadline) =>
         new Promise((_resolve, reject) => {
-          until.addEventListener('abort', () => reject(until.reason))
+          deadline.addEventListener('abort', () => reject(deadline.reason))
         }),
     )
-    const all = ['a', 'b', 'c'].map((letter) => fetch({ ...ref, digest: letter.repeat(43) }))
+    const results = ['a', 'b', 'c'].map((letter) => fetch({ ...ref, digest: letter.repeat(43) }))
     mock.timers.tick(59_000)
     await new Promise((resolve) => setImmediate(resolve))
-    assert.deepEqual([asked.length, log.lines.length], [2, 0])
+    assert.deepEqual([sources.length, log.lines.length], [2, 0])
     mock.timers.tick(1_000)
-    assert.deepEqual(await Promise.all(all), [false, false, false])
-    assert.deepEqual([asked.length, log.lines.length], [2, 3])
+    assert.deepEqual(await Promise.all(results), [false, false, false])
+    assert.deepEqual([sources.length, log.lines.length], [2, 3])
   })
 
-  test('goes on for others after one that was given up', async () => {
+  test('works for other payloads after a timeout', async () => {
     let isHanging = true
-    const { fetch } = fetching(async (_id, _tries, until) => {
+    const { fetch } = setUp(async (_id, _tries, deadline) => {
       if (!isHanging) return body(7, 100)
       await new Promise((_resolve, reject) => {
-        until.addEventListener('abort', () => reject(until.reason))
+        deadline.addEventListener('abort', () => reject(deadline.reason))
       })
       return body(7, 100)
     })
-    const hanging = ['a', 'b', 'c', 'd'].map((one) => fetch({ ...ref, digest: one.repeat(43) }))
+    const hanging = ['a', 'b', 'c', 'd'].map((letter) =>
+      fetch({ ...ref, digest: letter.repeat(43) }),
+    )
     await new Promise((resolve) => setImmediate(resolve))
     mock.timers.tick(60_000)
     assert.deepEqual(await Promise.all(hanging), [false, false, false, false])
@@ -242,9 +248,9 @@ describe('a payload that is fetched', () => {
     assert.equal(await fetch(ref), true)
   })
 
-  test('of this very node is not asked of others when it is gone', async () => {
-    const { fetch, asked } = fetching(async () => body(7, 100))
+  test('does not ask other members for an evicted local payload', async () => {
+    const { fetch, sources } = setUp(async () => body(7, 100))
     assert.equal(await fetch({ ...ref, origin: 'own.000001' }), false)
-    assert.deepEqual(asked, [])
+    assert.deepEqual(sources, [])
   })
 })

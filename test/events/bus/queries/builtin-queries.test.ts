@@ -7,7 +7,7 @@ import {
   type LocalNodeInfo,
 } from '../../../../src/events/bus/queries/builtin-queries.ts'
 
-const own: LocalNodeInfo = {
+const localNode: LocalNodeInfo = {
   id: 'db-1.abc123',
   name: 'db-1',
   role: 'db',
@@ -21,61 +21,61 @@ const own: LocalNodeInfo = {
 }
 const manyPorts = (count: number) =>
   Object.fromEntries(
-    Array.from({ length: count }, (_, at) => [`${20_000 + at}/tcp`, [`${20_000 + at}`]]),
+    Array.from({ length: count }, (_, i) => [`${20_000 + i}/tcp`, [`${20_000 + i}`]]),
   )
-const ask = (name: string, payload: string, of = own) => {
-  const answer = answerBuiltinQuery(name, payload, of)
+const query = (name: string, payload: string, node = localNode) => {
+  const answer = answerBuiltinQuery(name, payload, node)
   return answer === undefined ? undefined : JSON.parse(answer)
 }
 
-describe('the queries of 2015', () => {
-  test('where: says where the node is, with all of its info besides', () => {
-    const answer = ask('where', '{"role":"db"}')
+describe('the built-in queries', () => {
+  test('`where` returns the addresses of the node, and all of its info', () => {
+    const answer = query('where', '{"role":"db"}')
     assert.equal(answer.ip, '10.0.0.1')
     assert.equal(answer.advertise, '10.0.0.1:7946')
     assert.equal(answer.bind, '0.0.0.0:7946')
     assert.equal(answer.rpc, '127.0.0.1:7373')
-    const { rpc_port: _, ...info } = own
+    const { rpc_port: _, ...info } = localNode
     for (const [key, value] of Object.entries(info)) assert.deepEqual(answer[key], value)
   })
 
-  test("ports: says the service's address and its ports, udp as udp", () => {
-    const answer = ask('ports', '{"role":"db"}')
+  test('`ports` returns the address of the service, and its ports with their protocols', () => {
+    const answer = query('ports', '{"role":"db"}')
     assert.equal(answer.ip, '10.0.0.2')
-    assert.deepEqual(answer.ports, own.ports)
+    assert.deepEqual(answer.ports, localNode.ports)
   })
 
-  test('are answered by the role that is asked, or by all when none is named', () => {
-    assert.equal(ask('where', '{"role":"web"}'), undefined)
-    assert.ok(ask('where', ''))
-    for (const wrong of ['{"role"', '[]', 'null', '"db"', '{"rule":"db"}']) {
-      assert.equal(ask('ports', wrong), undefined)
+  test('are answered by the requested role, or by every role if none is given', () => {
+    assert.equal(query('where', '{"role":"web"}'), undefined)
+    assert.ok(query('where', ''))
+    for (const invalid of ['{"role"', '[]', 'null', '"db"', '{"rule":"db"}']) {
+      assert.equal(query('ports', invalid), undefined)
     }
-    assert.equal(ask('uptime', '{"role":"db"}'), undefined)
+    assert.equal(query('uptime', '{"role":"db"}'), undefined)
   })
 
-  test('fit what Serf carries even with very many ports, and say how many more there are', () => {
+  test("fit Serf's limit even with many ports, and count the omitted ones", () => {
     for (const count of [40, 45, 300]) {
-      const all = manyPorts(count)
-      const of = { ...own, ports: all }
-      const where = answerBuiltinQuery('where', '', of) ?? ''
+      const allPorts = manyPorts(count)
+      const node = { ...localNode, ports: allPorts }
+      const where = answerBuiltinQuery('where', '', node) ?? ''
       assert.ok(Buffer.byteLength(where) < 970)
       assert.equal(JSON.parse(where).ip, '10.0.0.1')
-      assert.ok((answerBuiltinQuery('ports', '{"role":"db"}', of) ?? '').length < 970)
-      const { ip, ports, more_ports = 0 } = ask('ports', '{"role":"db"}', of)
+      assert.ok((answerBuiltinQuery('ports', '{"role":"db"}', node) ?? '').length < 970)
+      const { ip, ports, more_ports = 0 } = query('ports', '{"role":"db"}', node)
       assert.equal(ip, '10.0.0.2')
-      const told = Object.keys(ports).length
-      assert.ok(told >= 40)
-      assert.equal(told + more_ports, count)
-      assert.deepEqual({ ...all, ...ports }, all)
+      const listed = Object.keys(ports).length
+      assert.ok(listed >= 40)
+      assert.equal(listed + more_ports, count)
+      assert.deepEqual({ ...allPorts, ...ports }, allPorts)
     }
   })
 
-  test('ports: gives another node a part of all, in the short code', () => {
+  test('`ports` returns a compact chunk of the port list to another node', () => {
     const ports = manyPorts(300)
     const payload = encodeChunkRequest({ digest: digestPorts(ports), from: 0 })
-    assert.deepEqual(ask('ports', payload, { ...own, ports }), { code: '20000-20299t' })
-    assert.equal(ask('ports', payload), undefined, 'it has others now')
-    assert.equal(ask('where', payload, { ...own, ports }), undefined)
+    assert.deepEqual(query('ports', payload, { ...localNode, ports }), { code: '20000-20299t' })
+    assert.equal(query('ports', payload), undefined, 'the digest no longer matches')
+    assert.equal(query('where', payload, { ...localNode, ports }), undefined)
   })
 })

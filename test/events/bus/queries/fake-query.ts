@@ -6,69 +6,69 @@ import { pause } from '../../../../src/lib/time.ts'
 
 export type ScriptedReply = { from: string; text?: string; afterMs?: number; type?: 'ack' }
 
-/** So long that a test ends only because nobody waits for it. */
+/** Long enough that a test finishes only if nothing waits for it. */
 export const TEN_MINUTES_MS = 600_000
 
-/** A serf that gives the answers it is told, and is done after `doneMs`. */
-const serfOf = (said: readonly ScriptedReply[], doneMs = TEN_MINUTES_MS) => {
+/** A fake Serf that yields the scripted replies, and `done` after `doneMs`. */
+const fakeSerf = (replies: readonly ScriptedReply[], doneMs = TEN_MINUTES_MS) => {
   const requests: SerfQuery[] = []
-  const left: boolean[] = []
+  const closedStreams: boolean[] = []
   const serf: QuerySerf = {
     query: async function* (request, signal) {
       requests.push(request)
-      const began = performance.now()
+      const startedAt = performance.now()
       try {
-        for (const { from, text = '', afterMs = 0, type = 'response' as const } of said) {
+        for (const { from, text = '', afterMs = 0, type = 'response' as const } of replies) {
           await pause(afterMs, signal)
           if (signal.aborted) return
           yield { type, from, payload: Buffer.from(text) }
         }
-        await pause(doneMs - (performance.now() - began), signal)
+        await pause(doneMs - (performance.now() - startedAt), signal)
         if (!signal.aborted) yield { type: 'done' as const, from: '', payload: Buffer.alloc(0) }
       } finally {
-        left.push(true)
+        closedStreams.push(true)
       }
     },
   }
-  return { serf, requests, left }
+  return { serf, requests, closedStreams }
 }
 
-/** Asks these members through a serf that gives these answers. */
+/** Runs a query against these members, through a Serf that yields these replies. */
 export const runFakeQuery = async (
   members: Member[] | (() => Member[]),
-  said: readonly ScriptedReply[],
+  replies: readonly ScriptedReply[],
   {
     filter,
     doneMs,
     signal,
-    lookMs = 10,
-    againMs = TEN_MINUTES_MS,
+    livenessCheckMs = 10,
+    retryAfterMs = TEN_MINUTES_MS,
     ...rest
   }: Partial<MemberQueryRequest> & {
     doneMs?: number
     signal?: AbortSignal
-    lookMs?: number
-    againMs?: number
+    livenessCheckMs?: number
+    retryAfterMs?: number
   } = {},
 ) => {
-  const { serf, requests, left } = serfOf(said, doneMs)
-  const now = typeof members === 'function' ? members : () => members
-  const asking = createQueryRunner({
+  const { serf, requests, closedStreams } = fakeSerf(replies, doneMs)
+  const currentMembers = typeof members === 'function' ? members : () => members
+  const runQuery = createQueryRunner({
     self: 'a.000001',
     serf: () => serf,
-    members: now,
-    lookMs,
-    againMs,
+    members: currentMembers,
+    livenessCheckMs,
+    retryAfterMs,
   })
   const request = { name: 'load', payload: Buffer.alloc(0), ...(filter && { filter }), ...rest }
   const records: MemberQueryRecord[] = []
-  for await (const record of asking(request, signal ?? new AbortController().signal)) {
+  for await (const record of runQuery(request, signal ?? new AbortController().signal)) {
     records.push(record)
   }
   const end = records.at(-1)
-  const answers = records.flatMap((one) =>
-    one.type === 'answer' ? [`${one.name} ${Buffer.from(one.payload)}`] : [],
+  const answers = records.flatMap((record) =>
+    record.type === 'answer' ? [`${record.name} ${Buffer.from(record.payload)}`] : [],
   )
   const silent = end?.type === 'end' ? end.silent.map(({ name }) => name) : undefined
-  return { answers, end, silent, requests, left }
+  return { answers, end, silent, requests, closedStreams }
 }

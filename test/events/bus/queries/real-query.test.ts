@@ -11,21 +11,21 @@ import { connectSerf } from '../../../support/connect-serf.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { type RunningSerf, startSerf } from '../../../support/serf.ts'
 
-/** So long that a test ends only because nobody waits for it. */
+/** Long enough that a test finishes only if nothing waits for it. */
 const AN_HOUR_MS = 3_600_000
 
-describe('asking three real serfs', () => {
+describe('a query among three real Serf agents', () => {
   const names = ['ask-a', 'ask-b', 'ask-c']
   const serfs: RunningSerf[] = []
   const connections: SerfConnection[] = []
-  const ended = new AbortController()
+  const stop = new AbortController()
   let commands: SerfConnection
 
-  /** Answers `load` with its name, and everything else with zero bytes. */
-  const answering = async (serf: RunningSerf): Promise<void> => {
+  /** Answers `load` with the agent's name, and everything else with zero bytes. */
+  const startResponder = async (serf: RunningSerf): Promise<void> => {
     const connection = await connectSerf({ port: serf.rpcPort })
     connections.push(connection)
-    const events = connection.stream('query', ended.signal)
+    const events = connection.stream('query', stop.signal)
     await events.ready
     const answerAll = async (): Promise<void> => {
       for await (const event of events) {
@@ -34,9 +34,9 @@ describe('asking three real serfs', () => {
         await connection.respond(event.id, Buffer.from(text))
       }
     }
-    // The end may come between a question and its answer.
+    // The test may end between a query and its response.
     void answerAll().catch((error) => {
-      if (!ended.signal.aborted) throw error
+      if (!stop.signal.aborted) throw error
     })
   }
   before(async () => {
@@ -44,45 +44,47 @@ describe('asking three real serfs', () => {
       const tags = { name, role: name === 'ask-b' ? 'd.b' : 'dxb', timestamp: '1.000' }
       serfs.push(await startSerf({ name, tags, profile: 'lan' }))
     }
-    for (const serf of serfs) await answering(serf)
+    for (const serf of serfs) await startResponder(serf)
     commands = await connectSerf({ port: serfs[0]!.rpcPort })
     connections.push(commands)
     await commands.join(serfs.slice(1).map(({ address }) => address))
     await eventually(async () => assert.equal((await commands.members()).length, 3))
   })
   after(async () => {
-    ended.abort()
+    stop.abort()
     for (const connection of connections) connection.close()
     for (const serf of serfs) await serf[Symbol.asyncDispose]()
   })
 
-  const ask = async (name: string, filter: MemberQueryFilter = {}) => {
-    const asking = createQueryRunner({
+  const queryCluster = async (name: string, filter: MemberQueryFilter = {}) => {
+    const runQuery = createQueryRunner({
       self: 'ask-a',
       serf: () => commands,
-      members: async () => (await commands.members()).map((one) => parseMember(one).member),
+      members: async () => (await commands.members()).map((listed) => parseMember(listed).member),
     })
     const records = []
     const request = { name, payload: Buffer.alloc(0), filter, timeoutMs: AN_HOUR_MS }
-    for await (const record of asking(request, ended.signal)) records.push(record)
-    const answers = records.flatMap((one) => (one.type === 'answer' ? [one.name] : [])).sort()
+    for await (const record of runQuery(request, stop.signal)) records.push(record)
+    const answers = records
+      .flatMap((record) => (record.type === 'answer' ? [record.name] : []))
+      .sort()
     return { answers, end: records.at(-1) }
   }
 
-  test('ends when all have answered, be it with zero bytes', async () => {
-    const load = await ask('load')
+  test('ends when all have responded, even with zero bytes', async () => {
+    const load = await queryCluster('load')
     assert.deepEqual(load.answers, names)
-    const none = await ask('nothing')
+    const none = await queryCluster('nothing')
     assert.deepEqual(none.end, { type: 'end', answered: 0, none: 3, silent: [] })
   })
 
-  test('of a role reaches that role alone, a dot being a dot', async () => {
-    assert.deepEqual((await ask('load', { role: 'd.b' })).answers, ['ask-b'])
-    assert.deepEqual((await ask('load', { nodes: ['ask-c'] })).answers, ['ask-c'])
-    assert.deepEqual((await ask('load', { tags: { name: 'ask-a' } })).answers, ['ask-a'])
+  test('reaches only the filtered members, and matches a dot literally', async () => {
+    assert.deepEqual((await queryCluster('load', { role: 'd.b' })).answers, ['ask-b'])
+    assert.deepEqual((await queryCluster('load', { nodes: ['ask-c'] })).answers, ['ask-c'])
+    assert.deepEqual((await queryCluster('load', { tags: { name: 'ask-a' } })).answers, ['ask-a'])
   })
 
-  test('with a payload that just fits by our count is taken by serf', async () => {
+  test('is accepted by Serf with a payload of exactly the computed maximum', async () => {
     const filters = [
       {},
       {
@@ -91,11 +93,11 @@ describe('asking three real serfs', () => {
       },
     ]
     for (const filter of filters) {
-      const room = maxQueryBytes('load', 'ask-a', filter)
+      const limit = maxQueryBytes('load', 'ask-a', filter)
       const query = { name: 'load', ...filter, timeoutMs: AN_HOUR_MS }
-      await commands.query({ ...query, payload: Buffer.alloc(room) }).ready
+      await commands.query({ ...query, payload: Buffer.alloc(limit) }).ready
       await assert.rejects(
-        commands.query({ ...query, payload: Buffer.alloc(room + 20) }).ready,
+        commands.query({ ...query, payload: Buffer.alloc(limit + 20) }).ready,
         /query exceeds limit of 1024 bytes/,
       )
     }
