@@ -29,7 +29,10 @@ export type CommandContext = {
   inNode: boolean
   /** The node's runtime folder, `/run/serfnode`. */
   runDir: string
-  /** Connects to the engine chosen by `engine`, DOCKER_HOST or the current context; else the local one. */
+  /**
+   * Connects to the engine chosen by `engine`, DOCKER_HOST or the current context; else the local
+   * one.
+   */
   docker(): Promise<Docker>
 }
 

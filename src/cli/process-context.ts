@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
 import type { ProcessContext } from './command.ts'
-import type { EngineConnection } from './engine/connect.ts'
+import type { ConnectedEngine } from './engine/connect.ts'
 import { createScreen } from './output/screen.ts'
 
 /** The node's runtime files. The image's entry point creates the folder when it starts a node. */
@@ -13,10 +13,10 @@ export const createProcessContext = (
   signal: AbortSignal,
 ): ProcessContext & { close: () => Promise<void> } => {
   const { env, stdin, stdout, stderr } = process
-  let opening: Promise<EngineConnection> | undefined
+  let opening: Promise<ConnectedEngine> | undefined
   const closed = new AbortController()
 
-  const open = async (choice: EngineChoice): Promise<EngineConnection> => {
+  const open = async (choice: EngineChoice): Promise<ConnectedEngine> => {
     const { openEngine, localRegistryLogins, resolveEngineAddress } = await import(
       './engine/connect.ts'
     )
@@ -34,7 +34,8 @@ export const createProcessContext = (
     out: createScreen(stdout, env),
     err: createScreen(stderr, env),
     signal,
-    // True even before the agent is up; otherwise the command would act on other nodes of the engine.
+    // True even before the agent is up; otherwise the command would act on other nodes of the
+    // engine.
     inNode: existsSync(RUN_DIR) && existsSync(ENTRY_PATH),
     runDir: RUN_DIR,
     docker: async (choice) => {

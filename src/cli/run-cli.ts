@@ -1,5 +1,5 @@
-// Parses a command line, runs its command, and turns the result or error into an exit code. A command
-// that is about one node is forwarded into that node when it is called from outside.
+// Parses a command line, runs its command, and turns the result or error into an exit code. A
+// command that is about one node is forwarded into that node when it is called from outside.
 
 import { CommanderError, Command as Program } from 'commander'
 import { VERSION } from '../lib/version.ts'
@@ -121,7 +121,9 @@ const parentCommand = (program: Program, name: string): Program =>
   program.commands.find((existing) => existing.name() === name) ??
   program.command(name).description(PARENT_COMMANDS[name] ?? '')
 
-/** Arguments and options by name, in one object. An argument overrides the option of the same name. */
+/**
+ * Arguments and options by name, in one object. An argument overrides the option of the same name.
+ */
 const parsedOptions = (parser: Program): Record<string, unknown> => {
   const args = parser.registeredArguments
     .map((argument, index) => [argument.name(), parser.processedArgs[index]])

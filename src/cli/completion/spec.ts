@@ -1,7 +1,9 @@
 import type { Argument, Option } from 'commander'
 import { COMMANDS, PARENT_COMMANDS } from '../registry.ts'
 
-/** Where the completions of a value come from: fixed words, names on the engine, files, or nowhere. */
+/**
+ * Where the completions of a value come from: fixed words, names on the engine, files, or nowhere.
+ */
 export type CompletionSource =
   | { type: 'words'; words: readonly string[] }
   | { type: 'names'; of: 'nodes' | 'targets' }

@@ -20,7 +20,8 @@ const toAction = (kind: CompletionSource): string => {
     case 'files':
       return '_files'
     case 'anything':
-      // An empty list. With no action, zsh lists an option that is typed here but does not insert it.
+      // An empty list. With no action, zsh lists an option that is typed here but does not insert
+      // it.
       return '( )'
   }
 }
@@ -42,7 +43,10 @@ const commandCase = (command: CommandCompletion): string => {
   return `    ${command.name.replace(' ', '/')})\n      _arguments -s ${specs.join(' \\\n        ')} ;;`
 }
 
-/** The zsh script. Fixed words are embedded with their descriptions; names come from `serfnode __complete`. */
+/**
+ * The zsh script. Fixed words are embedded with their descriptions; names come from `serfnode
+ * __complete`.
+ */
 export const zshScript = (commands: readonly CommandCompletion[]): string => `#compdef serfnode
 # zsh completion for serfnode, printed by: serfnode completion zsh
 _serfnode_nodes() {

@@ -31,7 +31,10 @@ export const extractEngineFlags = (
 
 const STANDARD_SOCKET = '/var/run/docker.sock'
 
-/** The local engine's socket: the standard path, else below the host's root mount as in the 2015 Serfnode. */
+/**
+ * The local engine's socket: the standard path, else below the host's root mount as in the 2015
+ * Serfnode.
+ */
 export const defaultSocketPath = (
   env: NodeJS.ProcessEnv,
   exists: (path: string) => boolean = existsSync,

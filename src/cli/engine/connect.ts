@@ -12,7 +12,7 @@ import { defaultSocketPath } from './choice.ts'
 export const REMOTE_TIMEOUT_MS = 15_000
 
 /** An open engine; the caller has to close it. */
-export type EngineConnection = { docker: Docker; close(): Promise<void> }
+export type ConnectedEngine = { docker: Docker; close(): Promise<void> }
 
 /** The address of the engine that the flags, the environment or the current context select. */
 export const resolveEngineAddress = async ({
@@ -29,7 +29,7 @@ export const localRegistryLogins = (env: NodeJS.ProcessEnv): CredentialStore =>
 export const openEngine = async (
   address: EngineAddress,
   options: SshOptions & { logins: CredentialStore },
-): Promise<EngineConnection> => {
+): Promise<ConnectedEngine> => {
   const endpoint = await openEndpoint(address, options)
   const timeout = address.type === 'unix' ? {} : { timeoutMs: REMOTE_TIMEOUT_MS }
   return {

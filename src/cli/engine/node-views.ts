@@ -36,7 +36,10 @@ export type EngineNodeView = {
 
 type NodeViewEngine = Pick<Docker, 'listContainers' | 'readText' | 'logs'>
 
-/** Lists the engine's nodes with their children, including waiting and orphaned ones; or just the node `only`. */
+/**
+ * Lists the engine's nodes with their children, including waiting and orphaned ones; or just the
+ * node `only`.
+ */
 export const listNodeViews = async (
   docker: NodeViewEngine,
   only?: string,
@@ -53,9 +56,9 @@ export const listNodeViews = async (
   // The status also identifies the node. Reusing it saves an exec per node.
   const nodes = await describeNodes(docker, nodeContainers, statuses)
   const toView = async (node: EngineNode): Promise<EngineNodeView> => {
-    const own = children.filter(({ Labels }) => Labels[LABEL.owner] === node.containerId)
+    const owned = children.filter(({ Labels }) => Labels[LABEL.owner] === node.containerId)
     const ports = formatPublishedPorts(containers.find(({ Id }) => Id === node.containerId))
-    const view = toNodeView(node, ports, { own, replicas }, statuses.get(node.containerId))
+    const view = toNodeView(node, ports, { owned, replicas }, statuses.get(node.containerId))
     // A node with invalid settings exits before it can write a status, so read its log.
     const startupError = node.boot ? undefined : await readStartupError(docker, node.containerId)
     return startupError === undefined
@@ -85,16 +88,16 @@ export const withHostNames = (
 const toNodeView = (
   node: EngineNode,
   ports: string[],
-  { own, replicas }: Record<'own' | 'replicas', ContainerSummary[]>,
+  { owned, replicas }: Record<'owned' | 'replicas', ContainerSummary[]>,
   status: ReportedNodeStatus | undefined,
 ): EngineNodeView => {
   const running = node.state === 'running'
   const reported = status?.children ?? []
   // Replicas outlive their host's node, so no label ties them to it.
   const findContainer = ({ name, container }: ReportedChild) =>
-    own.find((summary) => childName(summary) === name) ??
+    owned.find((summary) => childName(summary) === name) ??
     replicas.find((summary) => primaryContainerName(summary) === container)
-  const unreported = own.filter(
+  const unreported = owned.filter(
     (summary) => !reported.some(({ name }) => name === childName(summary)),
   )
   const { role, cluster } = status ?? node.boot ?? {}

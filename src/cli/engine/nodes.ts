@@ -1,5 +1,6 @@
-// Finds the Serfnode containers on one Docker engine, and resolves the name that a user typed to one
-// of them. Learning who a node is costs an exec in its container, so these functions read few files.
+// Finds the Serfnode containers on one Docker engine, and resolves the name that a user typed to
+// one of them. Learning who a node is costs an exec in its container, so these functions read few
+// files.
 
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
@@ -57,7 +58,9 @@ export const findNodes = async (
   return describeNodes(docker, areAllNamed ? named : containers)
 }
 
-/** The id of the running node whose container is `name`; without a name, of the only running node. */
+/**
+ * The id of the running node whose container is `name`; without a name, of the only running node.
+ */
 export const findUnambiguousNode = (
   listed: readonly ContainerSummary[],
   name?: string,
@@ -70,7 +73,10 @@ export const findUnambiguousNode = (
   return second ? undefined : match?.Id
 }
 
-/** The nodes in these containers, oldest first. `known` has identities already read, by container id. */
+/**
+ * The nodes in these containers, oldest first. `known` has identities already read, by container
+ * id.
+ */
 export const describeNodes = async (
   docker: Pick<NodeListEngine, 'readText'>,
   containers: readonly ContainerSummary[],
@@ -90,8 +96,8 @@ const NON_NODE_COMMAND = new RegExp(
 )
 
 /**
- * Everything built from the image inherits its label. Children are told apart by their own label; the
- * CLI in a throw-away container and the steps of a `docker build` by their command.
+ * Everything built from the image inherits its label. Children are told apart by their own label;
+ * the CLI in a throw-away container and the steps of a `docker build` by their command.
  */
 export const isNode = ({ Labels, Command }: Pick<ContainerSummary, 'Labels' | 'Command'>) =>
   Labels[LABEL.image] !== undefined &&
@@ -127,8 +133,9 @@ const describeNode = async (
 }
 
 /**
- * Reads a file in a node's runtime folder: `gone` if the container was removed, undefined if the file is
- * missing or unreadable. A stopped container with broken mounts must not hide the other nodes.
+ * Reads a file in a node's runtime folder: `gone` if the container was removed, undefined if the
+ * file is missing or unreadable. A stopped container with broken mounts must not hide the other
+ * nodes.
  */
 export const readNodeFile = async (
   docker: Pick<Docker, 'readText'>,
@@ -157,12 +164,15 @@ const parseBootIdentity = (text: string | undefined): NodeBootIdentity | undefin
     const isHost = role === HOST_ROLE && typeof host === 'string'
     return { id, name, cluster, role, ...(isHost && { machine: host }) }
   } catch {
-    // The file is being written, or has another version's format: identify the node by its container.
+    // The file is being written, or has another version's format: identify the node by its
+    // container.
     return undefined
   }
 }
 
-/** Resolves a container name, node name, member id, container id prefix or host name, in this order. */
+/**
+ * Resolves a container name, node name, member id, container id prefix or host name, in this order.
+ */
 export const resolveNode = (nodes: readonly EngineNode[], name: string): EngineNode => {
   const matchers: ((node: EngineNode) => boolean)[] = [
     (node) => node.container === name,
@@ -185,11 +195,17 @@ export const resolveNode = (nodes: readonly EngineNode[], name: string): EngineN
   })
 }
 
-/** Whether `name` is an id as Docker prints it. Shorter ones, like `db` or `cafe`, may name remote nodes. */
+/**
+ * Whether `name` is an id as Docker prints it. Shorter ones, like `db` or `cafe`, may name remote
+ * nodes.
+ */
 export const matchesContainerId = (name: string, containerId: string): boolean =>
   /^[0-9a-f]{12,64}$/.test(name) && containerId.startsWith(name)
 
-/** Whether a node on this engine has this name. A host's name does not count: a service of that name wins. */
+/**
+ * Whether a node on this engine has this name. A host's name does not count: a service of that name
+ * wins.
+ */
 export const isOnEngine = (nodes: readonly EngineNode[], target: string): boolean =>
   nodes.some(
     ({ container, containerId, name, boot }) =>
@@ -197,8 +213,9 @@ export const isOnEngine = (nodes: readonly EngineNode[], target: string): boolea
   )
 
 /**
- * Selects a running node to query for its cluster: the named one, else the oldest that is up. Throws
- * CliError `no-node`, or `usage` with `chooseHint` if none is named and several clusters are running.
+ * Selects a running node to query for its cluster: the named one, else the oldest that is up.
+ * Throws CliError `no-node`, or `usage` with `chooseHint` if none is named and several clusters are
+ * running.
  */
 export const selectRunningNode = (
   nodes: readonly EngineNode[],

@@ -33,7 +33,10 @@ const terminalEnv = ({ out, env }: Pick<CommandContext, 'out' | 'env'>): string[
   ]
 }
 
-/** Runs a command line inside a node and returns its stdout. Rejects with CliError `failed` and its stderr. */
+/**
+ * Runs a command line inside a node and returns its stdout. Rejects with CliError `failed` and its
+ * stderr.
+ */
 export const captureInNode = async (
   docker: Docker,
   { containerId, container }: EngineNode,
@@ -79,7 +82,10 @@ const chooseContainer = async (
   return { containerId, isRemote }
 }
 
-/** Runs a command line inside a node of this engine, streams its output, and resolves to its exit code. */
+/**
+ * Runs a command line inside a node of this engine, streams its output, and resolves to its exit
+ * code.
+ */
 export const runInNode = async (
   argv: readonly string[],
   options: RunInNodeOptions,

@@ -22,7 +22,8 @@ export const collectEvents = (entries: readonly JournalEntry[]): EventRecord[] =
 
 /**
  * Yields batches of entries from the agent's journal and, with `follow`, new ones until the signal
- * aborts. The agent rewrites the file now and then, so the entries that it retains are yielded again.
+ * aborts. The agent rewrites the file now and then, so the entries that it retains are yielded
+ * again.
  */
 export async function* readHistory(
   path: string,

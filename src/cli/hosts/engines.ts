@@ -32,7 +32,10 @@ const dial = async ({ docker, id, signal }: LocalHostNode, target: TargetHost): 
   })
 }
 
-/** Connects to another host's Docker engine through this host's node. Each connection is an exec in that node. */
+/**
+ * Connects to another host's Docker engine through this host's node. Each connection is an exec in
+ * that node.
+ */
 export const connectHostEngine = (host: LocalHostNode, target: TargetHost): Docker => {
   const agent = createAsyncHttpAgent(() => dial(host, target), { keepAlive: true })
   return connectDocker({

@@ -1,4 +1,5 @@
-// The CLI's client for the API of a host's node. It works from outside the node, by an exec per call.
+// The CLI's client for the API of a host's node. It works from outside the node, by an exec per
+// call.
 
 import type { Members } from '../../api/client/api-types.ts'
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
@@ -13,7 +14,10 @@ const CALL_PATH = '/usr/lib/serfnode/call'
 /** A project's state after each change; `over` marks the last one. */
 export type ProjectProgress = { services: readonly ServiceView[]; over: boolean }
 
-/** Calls the API of the node in container `id` with all rights, and yields each line of the response. */
+/**
+ * Calls the API of the node in container `id` with all rights, and yields each line of the
+ * response.
+ */
 async function* callHost<Line = ProjectProgress>(
   docker: Docker,
   id: string,

@@ -8,7 +8,9 @@ import { warn } from '../output/screen.ts'
 
 const REMOVE_COMMAND = `docker network rm ${REPLICA_NETWORK}`
 
-/** Removes the network of a host's services, if Serfnode created it. Warns if the engine refuses. */
+/**
+ * Removes the network of a host's services, if Serfnode created it. Warns if the engine refuses.
+ */
 export const removeNetwork = async (
   docker: Pick<Docker, 'listNetworks' | 'inspectNetwork' | 'removeNetwork'>,
   err: Pick<CommandContext['err'], 'line' | 'paint'>,

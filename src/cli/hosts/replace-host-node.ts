@@ -12,8 +12,8 @@ const GRACE_S = 10
 const STOP_PROXY = ['s6-svc', '-wD', '-T', '2000', '-d', '/run/service/forward']
 
 /**
- * Replaces the node `before` with `next`. The old node keeps running until the new one is up, and then
- * hands over the address of the services, so new connections only wait for a moment.
+ * Replaces the node `before` with `next`. The old node keeps running until the new one is up, and
+ * then hands over the address of the services, so new connections only wait for a moment.
  */
 export const replaceHostNode = async (
   docker: Docker,

@@ -28,8 +28,8 @@ const ENDS_WITH_STDIN_VARIABLE = 'SERFNODE_ENDS_WITH_STDIN'
 export const ENDS_WITH_STDIN = `${ENDS_WITH_STDIN_VARIABLE}=1`
 
 /**
- * In a forwarded command, calls `abort` when stdin closes. Docker does not kill an exec whose caller
- * has disconnected; it only closes its stdin.
+ * In a forwarded command, calls `abort` when stdin closes. Docker does not kill an exec whose
+ * caller has disconnected; it only closes its stdin.
  */
 export const abortOnStdinEnd = (
   { env, stdin }: Pick<CommandContext, 'env' | 'stdin'>,

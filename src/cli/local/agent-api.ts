@@ -1,5 +1,5 @@
-// Calls from a command inside a node to that node's agent, over the control socket. Unless noted, they
-// reject with CliError, or with an error that `isAgentDown` accepts.
+// Calls from a command inside a node to that node's agent, over the control socket. Unless noted,
+// they reject with CliError, or with an error that `isAgentDown` accepts.
 
 import { join } from 'node:path'
 import { ApiError } from '../../api/client/api-error.ts'
@@ -15,8 +15,8 @@ export type AgentContext = Pick<CommandContext, 'runDir' | 'signal'>
 const ERROR_CODES: Record<number, CliErrorCode> = { 400: 'usage', 404: 'not-found', 413: 'usage' }
 
 /**
- * Whether the connection to the agent failed, so the caller may fall back to Serf. An agent that dies
- * later than that may already have carried out the request.
+ * Whether the connection to the agent failed, so the caller may fall back to Serf. An agent that
+ * dies later than that may already have carried out the request.
  */
 export const isAgentDown = (error: unknown): boolean =>
   error instanceof ApiError && (error.cause as { syscall?: unknown })?.syscall === 'connect'

@@ -9,7 +9,9 @@ import type { NodeReport } from './collect-report.ts'
 
 const TIMEOUT_MS = 2_000
 
-/** Inside a node: the cluster's hosts, from the local node if it is a host's, else from one that is. */
+/**
+ * Inside a node: the cluster's hosts, from the local node if it is a host's, else from one that is.
+ */
 export const fetchMachines = async ({ runDir, signal }: AgentContext): Promise<Machines> => {
   const agent = createTransport({ socketPath: join(runDir, 'control.sock') })
   const get = async <T>(path: string): Promise<T> =>

@@ -12,8 +12,8 @@ import { parseStatus } from '../node-status.ts'
 const OPEN_TIMEOUT_MS = 90_000
 
 /**
- * A host's node publishes no cluster ports until its token is requested. This makes it reachable from
- * other hosts permanently, without interrupting its services or their connections.
+ * A host's node publishes no cluster ports until its token is requested. This makes it reachable
+ * from other hosts permanently, without interrupting its services or their connections.
  */
 export const openToHosts = async ({ env, runDir, err, signal }: CommandContext): Promise<void> => {
   if (!isHostNode(env) || env['SERFNODE_REACH']) return

@@ -10,8 +10,9 @@ import { openSerf, readBootFile } from './open-serf.ts'
 const AGENT_TIMEOUT_MS = { min: 50, max: 60_000 }
 
 /**
- * Sends a query from the local node. Prefers the agent, which stays connected: Serf logs an error when a
- * client disconnects during a query. Falls back to Serf itself. Throws CliError or EventError.
+ * Sends a query from the local node. Prefers the agent, which stays connected: Serf logs an error
+ * when a client disconnects during a query. Falls back to Serf itself. Throws CliError or
+ * EventError.
  */
 export async function* queryMembers(
   request: MemberQueryRequest,

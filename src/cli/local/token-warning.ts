@@ -5,8 +5,8 @@ import { splitHostPort } from '../../lib/net.ts'
 type InterfaceAddresses = NodeJS.Dict<Pick<NetworkInterfaceInfo, 'address' | 'cidr' | 'family'>[]>
 
 /**
- * Warns if all seeds (`ip:port`) of a token are on the node's own Docker networks, because other hosts
- * cannot join with it. Undefined if there is nothing to warn about.
+ * Warns if all seeds (`ip:port`) of a token are on the node's own Docker networks, because other
+ * hosts cannot join with it. Undefined if there is nothing to warn about.
  */
 export const localSeedsWarning = (
   reach: string | undefined,

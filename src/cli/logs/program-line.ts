@@ -8,9 +8,9 @@ const NO_OP_SEQUENCE = /\x1b\[0?K|\x1b\(B/g
 const UNSAFE = /[^\P{Cc}\t]|[\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu
 
 /**
- * Formats the lines of one program like `docker logs`: tabs stay, and colours if they are enabled. Only
- * what could harm the terminal is escaped. A style that spans lines is reset at the end of each line and
- * restored on the next, because another program may print in between.
+ * Formats the lines of one program like `docker logs`: tabs stay, and colours if they are enabled.
+ * Only what could harm the terminal is escaped. A style that spans lines is reset at the end of
+ * each line and restored on the next, because another program may print in between.
  */
 export const createProgramLineFormatter = (colours: boolean): ((line: string) => string) => {
   let active: ActiveStyle = NO_STYLE

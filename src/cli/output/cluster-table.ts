@@ -12,7 +12,10 @@ import type { Column } from './table.ts'
 
 type ClusterRow = NodeRow<ClusterNodeView>
 
-/** On a terminal, host and node appear once, above the children. Otherwise each line repeats them, for grep. */
+/**
+ * On a terminal, host and node appear once, above the children. Otherwise each line repeats them,
+ * for grep.
+ */
 const clusterColumns = (nowMs: number, isTree: boolean): Column<ClusterRow>[] => [
   {
     title: 'HOST',

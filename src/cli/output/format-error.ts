@@ -26,8 +26,8 @@ const findHint = (error: unknown): string | undefined => {
 const isBug = (error: unknown): error is Error => error instanceof Error && !('code' in error)
 
 /**
- * The lines to print for an error: its chain of causes, then a hint if there is one. A ConfigError has one
- * line per problem, starting with FILE:LINE:COLUMN so that editors can jump to it.
+ * The lines to print for an error: its chain of causes, then a hint if there is one. A ConfigError
+ * has one line per problem, starting with FILE:LINE:COLUMN so that editors can jump to it.
  */
 export const formatError = (error: unknown, { paint }: Pick<Screen, 'paint'>): string[] => {
   if (error instanceof ConfigError) return printableLines(error.message).split('\n')

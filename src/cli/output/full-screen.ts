@@ -2,7 +2,8 @@ import type { CommandContext } from '../command.ts'
 import type { Screen } from './screen.ts'
 import { truncate } from './text-width.ts'
 
-// Switch to the alternate screen, hide the cursor and turn off line wrapping; LEAVE restores all three.
+// Switch to the alternate screen, hide the cursor and turn off line wrapping; LEAVE restores all
+// three.
 const ENTER = '\x1b[?1049h\x1b[?25l\x1b[?7l'
 const LEAVE = '\x1b[?7h\x1b[?25h\x1b[?1049l'
 const HOME = '\x1b[H'
@@ -13,8 +14,8 @@ const CLEAR_BELOW = '\x1b[J'
 const QUIT_KEYS = ['q', 'Q', '\x03', '\x04']
 
 /**
- * Renders a frame as one write that overwrites the previous frame line by line, to avoid flicker. Lines
- * that do not fit are dropped and counted on the last line.
+ * Renders a frame as one write that overwrites the previous frame line by line, to avoid flicker.
+ * Lines that do not fit are dropped and counted on the last line.
  */
 export const renderFrame = (text: string, { columns = 80, rows = 24 }: Partial<Screen>): string => {
   const lines = text.replace(/\n$/, '').split('\n')

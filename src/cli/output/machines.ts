@@ -23,7 +23,9 @@ export const displayName = ({ hosts, members }: Machines, idOrName: string): str
   return (member && findMemberHost(member, hosts)?.name) ?? idOrName
 }
 
-/** If `name` is a host's name and no member's, the name or id of that host's node; otherwise `name`. */
+/**
+ * If `name` is a host's name and no member's, the name or id of that host's node; otherwise `name`.
+ */
 export const toMemberName = ({ hosts, members }: Machines, name: string): string => {
   if (members.some((member) => member.id === name || member.name === name)) return name
   const [host, namesake] = hosts.filter((candidate) => candidate.name === name)

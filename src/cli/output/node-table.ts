@@ -44,7 +44,10 @@ export const stateStyle = (state: string): Style => STATE_STYLES[state] ?? 'dim'
 export const rowState = ({ node, child }: NodeRow<TableNode>): string =>
   child ? childState(child) : (node.phase ?? NODE_STATE_WORDS.get(node.state) ?? node.state)
 
-/** One word for a child's state. A running child that gets no connections is `starting` or `unhealthy`. */
+/**
+ * One word for a child's state. A running child that gets no connections is `starting` or
+ * `unhealthy`.
+ */
 export const childState = ({ state, health }: Pick<ReportedChild, 'state' | 'health'>): string =>
   state === 'running' && health && health.status !== 'healthy' ? health.status : state
 

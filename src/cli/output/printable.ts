@@ -11,8 +11,8 @@ const escapeChar = (char: string): string => {
 }
 
 /**
- * Escapes text from a member, child or engine for one line of a terminal. The names and tags of other
- * members can contain anything.
+ * Escapes text from a member, child or engine for one line of a terminal. The names and tags of
+ * other members can contain anything.
  */
 export const printable = (text: string): string => text.replace(UNSAFE, escapeChar)
 

@@ -1,7 +1,10 @@
 import type { Screen } from './screen.ts'
 import { truncate } from './text-width.ts'
 
-/** Progress messages of a long command: one line that is rewritten on a TTY, else a line per message. */
+/**
+ * Progress messages of a long command: one line that is rewritten on a TTY, else a line per
+ * message.
+ */
 export type Progress = {
   update(message: string): void
   /** Whether each message replaces the previous one, so that frequent updates are fine. */

@@ -41,7 +41,9 @@ const terminalWidth = (output: OutputStream, env: NodeJS.ProcessEnv): number | u
   return output.isTTY ? output.columns || 80 : undefined
 }
 
-/** Wraps an output stream. Honours NO_COLOR and FORCE_COLOR; COLUMNS overrides the terminal's width. */
+/**
+ * Wraps an output stream. Honours NO_COLOR and FORCE_COLOR; COLUMNS overrides the terminal's width.
+ */
 export const createScreen = (output: OutputStream, env: NodeJS.ProcessEnv): Screen => {
   const isTty = output.isTTY === true
   const forced = (env['FORCE_COLOR'] ?? '') !== '' && env['FORCE_COLOR'] !== '0'

@@ -11,9 +11,9 @@ export type Column<Row> = {
   /** Below this width the column is dropped. Default: 6, and never less than its title. */
   minWidth?: number
   /**
-   * How to shorten a value: `middle` (the default) keeps the end of a name, `end` keeps the start of a
-   * list, and `never` is for words that are useless in part. `below` is for sentences: they move to
-   * lines below their row, in all rows or in none.
+   * How to shorten a value: `middle` (the default) keeps the end of a name, `end` keeps the start
+   * of a list, and `never` is for words that are useless in part. `below` is for sentences: they
+   * move to lines below their row, in all rows or in none.
    */
   overflow?: 'middle' | 'end' | 'never' | 'below'
   /** Dropped if no row has a value. */
@@ -29,8 +29,8 @@ const totalWidth = (widths: readonly number[]): number =>
   widths.reduce((sum, width) => sum + width, 0) + GAP.length * Math.max(0, widths.length - 1)
 
 /**
- * Widths that fit in `maxWidth`. The least important columns shrink first, and are dropped (width 0) if
- * that is not enough.
+ * Widths that fit in `maxWidth`. The least important columns shrink first, and are dropped (width
+ * 0) if that is not enough.
  */
 const fitWidths = (columns: readonly ColumnWidth[], maxWidth: number): number[] => {
   const order = columns.map((_, index) => index).sort((a, b) => columns[b]!.rank - columns[a]!.rank)

@@ -24,8 +24,8 @@ export type ClusterNodeView = Omit<EngineNodeView, 'container' | 'image'> & {
 type ClusterMember = Members['members'][number]
 
 /**
- * Lists all nodes of the cluster, queried through the local agent. A node that does not answer is listed
- * with the reason. Rejects with CliError if the local agent does not answer.
+ * Lists all nodes of the cluster, queried through the local agent. A node that does not answer is
+ * listed with the reason. Rejects with CliError if the local agent does not answer.
  */
 export const listClusterNodes = async (context: AgentContext): Promise<ClusterNodeView[]> => {
   const results = await fetchMemberStatuses(context)

@@ -8,9 +8,9 @@ import { fetchMemberStatuses } from './cluster-view.ts'
 import { inferNodeContainer } from './remote-status.ts'
 
 /**
- * Handles a `--node` that names no member. If it names a container on this engine, runs the command in
- * there. If it names a host or a container on another host, calls `retry` with that node. Otherwise
- * rethrows `error`.
+ * Handles a `--node` that names no member. If it names a container on this engine, runs the command
+ * in there. If it names a host or a container on another host, calls `retry` with that node.
+ * Otherwise rethrows `error`.
  */
 export const retryByOtherName = async (
   error: unknown,
@@ -42,7 +42,10 @@ const isOnLocalEngine = async (node: string, { docker }: CommandContext): Promis
   }
 }
 
-/** Finds the node in the container of this name, on any host. Throws CliError `usage` if there are several. */
+/**
+ * Finds the node in the container of this name, on any host. Throws CliError `usage` if there are
+ * several.
+ */
 const findNodeByContainer = async (
   container: string,
   context: CommandContext,

@@ -6,8 +6,8 @@ import { printable } from '../output/printable.ts'
 import type { Progress } from '../output/progress.ts'
 
 /**
- * How far an update or rollback is. The API gives each replica's image but not its version, so replicas
- * can be counted by version only if the image name changes.
+ * How far an update or rollback is. The API gives each replica's image but not its version, so
+ * replicas can be counted by version only if the image name changes.
  */
 const describeProgress = ({
   state,

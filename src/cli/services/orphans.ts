@@ -8,7 +8,10 @@ type OrphanRemoverOptions = ProjectOptions & {
   remove(names: string[]): Promise<unknown>
 }
 
-/** Removes running services that are in no profile of the file, if the user agrees. Asks once per service. */
+/**
+ * Removes running services that are in no profile of the file, if the user agrees. Asks once per
+ * service.
+ */
 export const createOrphanRemover = (
   project: ComposeProject,
   options: OrphanRemoverOptions,

@@ -59,7 +59,9 @@ export const findProject = async (
   return project
 }
 
-/** Like `findProject`, but throws CliError `usage` if there is no file. `command` is for the hint. */
+/**
+ * Like `findProject`, but throws CliError `usage` if there is no file. `command` is for the hint.
+ */
 export const requireProject = async (
   options: ProjectOptions,
   context: Pick<CommandContext, 'cwd' | 'env' | 'err'>,

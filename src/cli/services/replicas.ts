@@ -101,7 +101,10 @@ const requireMatch = <Item extends ReplicaIdentity>(
   })
 }
 
-/** For a name without a container: if that service is waiting, throws CliError `not-found` with the reason. */
+/**
+ * For a name without a container: if that service is waiting, throws CliError `not-found` with the
+ * reason.
+ */
 export const assertNotWaiting = async (
   target: string,
   currentProject: string | undefined,
@@ -135,7 +138,10 @@ export const createServiceResolver = async (
   return (target: string) => requireMatch(known, target, currentProject)
 }
 
-/** The containers of these services on all hosts; without names, those of the project in this folder. */
+/**
+ * The containers of these services on all hosts; without names, those of the project in this
+ * folder.
+ */
 export const selectReplicas = async (
   names: readonly string[],
   options: ProjectOptions,

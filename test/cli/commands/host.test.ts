@@ -26,7 +26,10 @@ const RESPONSES: Record<string, object> = {
   '/v1/members': { members: [{ id: 'host-h4.000001', name: 'host-h4', status: 'left' }] },
 }
 
-/** Runs a command on an engine whose only node is that of h1; `posts` are its changes to the cluster. */
+/**
+ * Runs a command on an engine whose only node is that of h1; `posts` are its changes to the
+ * cluster.
+ */
 const run = async (...argv: string[]) => {
   const identity = { id: 'host-h1.000001', name: 'host-h1', role: 'host', cluster: 'default' }
   const boot = { ...identity, host: 'h1' }

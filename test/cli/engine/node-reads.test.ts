@@ -13,7 +13,9 @@ import { childContainer, container, fakeEngine, id } from './fake-engine.ts'
 const box = (letter: string, change: Partial<ContainerSummary> = {}) =>
   container({ Id: id(letter), Names: [`/box-${letter}`], ...change })
 
-/** An engine with the nodes `web-a` and so on. `read` records the letter of each node that is read. */
+/**
+ * An engine with the nodes `web-a` and so on. `read` records the letter of each node that is read.
+ */
 const recordingEngine = (containers: ContainerSummary[]) => {
   const files = containers.flatMap(({ Id }) => {
     const name = `web-${Id[0]}`

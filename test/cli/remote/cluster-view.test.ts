@@ -9,14 +9,7 @@ const LOCAL_ID = 'web-1.0000a1'
 const REMOTE_ID = 'db-1.00000f'
 
 describe('the nodes of a cluster on all hosts', () => {
-  const {
-    here: local,
-    far: remote,
-    start,
-    askFar: queryRemote,
-    run,
-    end,
-  } = twoNodes({ id: LOCAL_ID, name: 'web-1' })
+  const { local, remote, start, queryRemote, run, end } = twoNodes({ id: LOCAL_ID, name: 'web-1' })
   const member = (index: number, id: string, status: 'alive' | 'failed' | 'left' = 'alive') =>
     listedMember(index, { name: id, status, tags: { name: id.slice(0, -7), role: 'db' } })
   before(async () => {

@@ -14,15 +14,10 @@ import { twoNodes } from './two-nodes.ts'
 const REMOTE_ID = 'db-1.00000f'
 
 describe('a command with --node', () => {
-  const {
-    here: local,
-    far: remote,
-    runDir,
-    start,
-    askFar: queryRemote,
-    run,
-    end,
-  } = twoNodes({ id: 'own.000001', name: 'own' })
+  const { local, remote, runDir, start, queryRemote, run, end } = twoNodes({
+    id: 'own.000001',
+    name: 'own',
+  })
   let requests: string[] = []
   before(async () => {
     remote.become({ id: REMOTE_ID, name: 'db-1', role: 'db' })

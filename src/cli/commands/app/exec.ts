@@ -14,7 +14,9 @@ type ExecCommandOptions = ProjectOptions & {
 }
 type ExecRequest = { cmd: string[]; env: string[]; user?: string; signal: AbortSignal }
 
-/** Connects the local terminal to the remote one in raw mode, so each key is sent as it is pressed. */
+/**
+ * Connects the local terminal to the remote one in raw mode, so each key is sent as it is pressed.
+ */
 const execWithTty = async (
   docker: Docker,
   id: string,

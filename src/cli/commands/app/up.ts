@@ -52,7 +52,9 @@ const selectServices = (project: ComposeProject, names: readonly string[]): stri
   return declared.filter((name) => selected.has(name))
 }
 
-/** Fails early on conflicts that the engine would report only after half the project has started. */
+/**
+ * Fails early on conflicts that the engine would report only after half the project has started.
+ */
 const checkEngine = async (docker: Docker, project: ComposeProject): Promise<void> => {
   const labels = [`com.docker.compose.project=${project.name}`]
   const foreign = (await docker.listContainers({ labels })).filter(

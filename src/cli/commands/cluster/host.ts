@@ -41,7 +41,8 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
     )
     const hosted = replicas.filter((replica) => replica.host === lost?.id)
     const waiting = hosted.filter((replica) => replica.stuck).map(replicaName)
-    // A stopped replica, or one whose host has only just become unreachable, may have data and not wait.
+    // A stopped replica, or one whose host has only just become unreachable, may have data and not
+    // wait.
     const affected = waiting.join(', ') || (hosted.length > 0 && `services with data on ${name}`)
     const consequence = affected
       ? `${affected} will start elsewhere with empty volumes`

@@ -34,7 +34,9 @@ type KeyList = {
   epoch: number
   members: number
   keys: ListedKey[]
-  /** Unreachable members for which older keys are kept; absent if the agent does not report them. */
+  /**
+   * Unreachable members for which older keys are kept; absent if the agent does not report them.
+   */
   kept_for?: readonly string[]
 }
 

@@ -21,7 +21,9 @@ type DeployCommandOptions = DeployNodeOptions &
     docker?: boolean
   }
 
-/** Without a node image of the user's, the machine becomes a host that shares this one's services. */
+/**
+ * Without a node image of the user's, the machine becomes a host that shares this one's services.
+ */
 const targetsHost = async (
   { image, name, role, peer, tokenFile }: DeployCommandOptions,
   context: CommandContext,

@@ -7,7 +7,9 @@ import { findInstalledFile } from '../../installed-files.ts'
 
 type InitCommandOptions = { dir?: string }
 
-/** The template's first line points editors to this file. It is generated, so it is never outdated. */
+/**
+ * The template's first line points editors to this file. It is generated, so it is never outdated.
+ */
 const SCHEMA_FILE = 'serfnode.schema.json'
 
 const templatesDir = (): string => {

@@ -19,7 +19,9 @@ const isFolder = (path: string): Promise<boolean> =>
     () => false,
   )
 
-/** Reads the project at `path`, a folder or a YAML file. Throws ConfigError, with paths as given. */
+/**
+ * Reads the project at `path`, a folder or a YAML file. Throws ConfigError, with paths as given.
+ */
 const readProjectAt = async (cwd: string, path: string): Promise<NodeProject> => {
   const absolutePath = resolve(cwd, path)
   const relativePath = relative(cwd, absolutePath) || '.'
