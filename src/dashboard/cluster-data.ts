@@ -1,24 +1,25 @@
 import type { EventRecord, Member, NodeStatus, Service } from '../api/client/api-types.ts'
+import { machineName } from '../cluster/catalog/display-state.ts'
 import { PEER_PORT } from '../cluster/catalog/tags.ts'
 import type { TimelineEntry } from '../history/timeline.ts'
 import type { PlacementView } from '../scheduler/placement-view.ts'
 import type { ServiceView } from '../scheduler/service-view.ts'
 
-/** What the nodes have answered. */
+/** The latest responses of the nodes, from which the dashboard's model is built. */
 export type ClusterData = {
-  /** The member that is asked. */
+  /** The id of the member that the dashboard is connected to. */
   self: string
   members: readonly Member[]
-  /** Of each role the oldest first. */
+  /** The advertised services of nodes, oldest first within each role. */
   serving: readonly Service[]
-  /** By member: the last answer, and why there is no newer one. */
+  /** By member id: the last status, and why there is no newer one. */
   nodes: Map<string, { status?: NodeStatus | undefined; problem?: string }>
   events: readonly EventRecord[]
   hosts?: PlacementView | undefined
   services?: readonly ServiceView[] | undefined
-  /** Why these two may be out of date. */
-  workProblem?: string | undefined
-  moments: readonly TimelineEntry[]
+  /** Why `hosts` and `services` may be out of date. */
+  servicesProblem?: string | undefined
+  timeline: readonly TimelineEntry[]
 }
 
 export const emptyClusterData = (): ClusterData => ({
@@ -27,12 +28,12 @@ export const emptyClusterData = (): ClusterData => ({
   serving: [],
   nodes: new Map(),
   events: [],
-  moments: [],
+  timeline: [],
 })
 
 export const isAlive = ({ status }: Member): boolean => status === 'alive'
 
-/** The id of the host whose node it is. */
+/** The id of the host, if the member is a host's node. */
 export const getHostId = ({ tags }: Member): string | undefined => tags['work']
 
 export const startTimeMs = ({ tags }: Member): number => Number(tags['timestamp']) * 1000
@@ -40,29 +41,28 @@ export const startTimeMs = ({ tags }: Member): number => Number(tags['timestamp'
 /** The live nodes of hosts, oldest first. */
 export const hostMembers = ({ members }: ClusterData): Member[] =>
   members
-    .filter((one) => isAlive(one) && getHostId(one))
+    .filter((member) => isAlive(member) && getHostId(member))
     .sort((a, b) => startTimeMs(a) - startTimeMs(b))
 
-/** Who is asked about services. */
-export const hostToQuery = (known: ClusterData): Member | undefined => {
-  const all = hostMembers(known)
-  const answering = all.find(({ id }) => !known.nodes.get(id)?.problem)
-  return all.find(({ id }) => id === known.self) ?? answering ?? all[0]
+/** The host's node that is queried for services and placement. */
+export const hostToQuery = (data: ClusterData): Member | undefined => {
+  const candidates = hostMembers(data)
+  const responsive = candidates.find(({ id }) => !data.nodes.get(id)?.problem)
+  return candidates.find(({ id }) => id === data.self) ?? responsive ?? candidates[0]
 }
 
-/** The address of a member's machine; empty where the cluster is on one engine. */
+/** The address of a member's machine. Empty if the cluster is on a single engine. */
 export const machineAddress = ({ id, addr }: Member, { self, nodes }: ClusterData): string => {
-  const own = nodes.get(self)?.status
-  if ((nodes.get(id)?.status ?? own)?.reach === 'hosts') return addr
-  return own?.reach === 'hosts' ? own.serf_ip : ''
+  const local = nodes.get(self)?.status
+  if ((nodes.get(id)?.status ?? local)?.reach === 'hosts') return addr
+  return local?.reach === 'hosts' ? local.serf_ip : ''
 }
 
-/** The node of a host goes by the host's name. */
 export const displayName = (member: Member, { hosts }: ClusterData): string =>
-  hosts?.hosts.find(({ id }) => id === getHostId(member))?.name ?? member.name
+  machineName(member, hosts?.hosts ?? [])
 
 export const getPeerPort = ({ tags }: Member): number => Number(tags['peer_port'] ?? PEER_PORT)
 
-/** Gossip, the peer channel and the forwarder are nothing for a browser. */
+/** The ports of gossip, the peer channel and the proxy, which a browser cannot open. */
 export const isInternalPort = (member: Member, port: number): boolean =>
   [member.port, getPeerPort(member), Number(member.tags['fwd'])].includes(port)

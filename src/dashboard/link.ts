@@ -1,16 +1,20 @@
+// How the dashboard talks to nodes. `serfnode open` supplies the links; the dashboard does not know
+// how a node is reached.
+import * as v from 'valibot'
+
 import type { Member } from '../api/client/api-types.ts'
 import { createTimeoutSignal } from '../lib/async.ts'
 import { SerfnodeError } from '../lib/errors.ts'
-import { type Is, isMap } from '../lib/is.ts'
+import { isJsonObject } from '../lib/json-schemas.ts'
 import type { PortLink } from './protocol.ts'
 
-/** `refused`: a node has answered, and said no. */
+/** `refused`: a node responded with a client error. */
 export class DashboardError extends SerfnodeError<
   'refused' | 'no-answer' | 'not-found' | 'conflict'
 > {}
 
 export type LinkRequest = {
-  /** The member that is meant; absent: the one at the other end. */
+  /** The member that the request is for. If absent, the one at the other end of the link. */
   of?: Member | undefined
   method?: 'POST'
   body?: object
@@ -20,89 +24,92 @@ export type LinkRequest = {
 /** The HTTP API of a node. `path` is what follows `/v1`. */
 export type NodeLink = (
   path: string,
-  asking: LinkRequest,
+  request: LinkRequest,
 ) => Promise<{ status: number; body: AsyncIterable<Buffer> }>
 
-/** The ways to the nodes of a cluster. Each link lasts until its signal aborts. */
+/** Opens links to the nodes of a cluster. Each link lasts until its signal aborts. */
 export type NodeLinks = {
-  /** To a node of the engine, if possible not to the member `lost`. */
+  /** To a node on the local engine, avoiding the member `lost` if possible. */
   near(lost: string | undefined, signal: AbortSignal): Promise<NodeLink>
-  /** To any member over its peer channel, for reading. */
+  /** To any member over its peer channel, read-only. */
   far(member: Member, signal: AbortSignal): Promise<NodeLink>
-  /** To a member with all rights. `host`: a member beside it that runs services, if there is one. */
+  /** To a member, with full access. `host` is the host's node on the same machine, if there is one. */
   control(member: Member, host: Member | undefined, signal: AbortSignal): Promise<NodeLink>
-  /** What the engine has published of a node. */
+  /** The ports of a node that the engine has published. */
   published(member: string): Promise<readonly PortLink[]>
-  /** The machine of the engine; absent: this one. */
+  /** The machine of the engine. If absent, this one. */
   machine?: string | undefined
 }
 
-const ANSWER_MS = 10_000
-const MOST_CHARS = 64 * 1024 * 1024
+const DEFAULT_TIMEOUT_MS = 10_000
+const MAX_RESPONSE_CHARS = 64 * 1024 * 1024
 
 export async function* decodeUtf8(body: AsyncIterable<Buffer>): AsyncGenerator<string> {
   const decoder = new TextDecoder()
-  for await (const piece of body) yield decoder.decode(piece, { stream: true })
+  for await (const chunk of body) yield decoder.decode(chunk, { stream: true })
 }
 
-const parsed = async (body: AsyncIterable<Buffer>): Promise<unknown> => {
+const parseBody = async (body: AsyncIterable<Buffer>): Promise<unknown> => {
   let text = ''
-  for await (const piece of decodeUtf8(body)) {
-    text += piece
-    if (text.length > MOST_CHARS) throw new DashboardError('no-answer', 'the answer is too large')
+  for await (const chunk of decodeUtf8(body)) {
+    text += chunk
+    if (text.length > MAX_RESPONSE_CHARS)
+      throw new DashboardError('no-answer', 'the response is too large')
   }
   return JSON.parse(text)
 }
 
-/** The body of a good answer, as it comes. */
+/** Resolves with the body stream of a successful response. Throws DashboardError otherwise. */
 export const openResponse = async (
   link: NodeLink,
   path: string,
-  asking: LinkRequest,
+  request: LinkRequest,
 ): Promise<AsyncIterable<Buffer>> => {
-  const { status, body } = await link(path, asking)
+  const { status, body } = await link(path, request)
   if (status < 300) return body
-  const problem = await parsed(body).catch(() => undefined)
-  const why = isMap(problem) ? String(problem['detail']).slice(0, 500) : `status ${status}`
-  throw new DashboardError(status < 500 ? 'refused' : 'no-answer', why)
+  const problem = await parseBody(body).catch(() => undefined)
+  const detail = isJsonObject(problem)
+    ? String(problem['detail']).slice(0, 500)
+    : `status ${status}`
+  throw new DashboardError(status < 500 ? 'refused' : 'no-answer', detail)
 }
 
-/** Runs `work` with a signal that aborts after `ms`, and when it is done. */
+/** Runs `task` with a signal that aborts after `timeoutMs`, or when the task is done. */
 export const withDeadline = async <T>(
   signal: AbortSignal,
-  ms: number,
-  work: (signal: AbortSignal) => Promise<T>,
+  timeoutMs: number,
+  task: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> => {
   const done = new AbortController()
-  const until = createTimeoutSignal(
+  const timeout = createTimeoutSignal(
     signal,
-    ms,
-    () => new DashboardError('no-answer', `no answer within ${ms / 1000} s`),
+    timeoutMs,
+    () => new DashboardError('no-answer', `no response within ${timeoutMs / 1000} s`),
   )
   try {
-    until.signal.throwIfAborted()
-    const late = new Promise<never>((_, reject) =>
-      until.signal.addEventListener('abort', () => reject(until.signal.reason)),
+    timeout.signal.throwIfAborted()
+    const timedOut = new Promise<never>((_, reject) =>
+      timeout.signal.addEventListener('abort', () => reject(timeout.signal.reason)),
     )
-    return await Promise.race([late, work(done.signal)])
+    return await Promise.race([timedOut, task(done.signal)])
   } finally {
-    until.end()
+    timeout.end()
     done.abort()
   }
 }
 
-/** A whole answer that has passed the check `is`. */
+/** Reads a whole response. `schema` checks the part of `T` that the dashboard uses. */
 export const fetchJson = <T>(
   link: NodeLink,
   path: string,
-  is: Is,
-  { ms = ANSWER_MS, ...asking }: LinkRequest & { ms?: number },
+  schema: v.GenericSchema,
+  { timeoutMs = DEFAULT_TIMEOUT_MS, ...request }: LinkRequest & { timeoutMs?: number },
 ): Promise<T> =>
-  withDeadline(asking.signal, ms, async (signal) => {
-    const value = await parsed(await openResponse(link, path, { ...asking, signal }))
-    if (is(value)) return value as T
+  withDeadline(request.signal, timeoutMs, async (signal) => {
+    const value = await parseBody(await openResponse(link, path, { ...request, signal }))
+    if (v.is(schema, value)) return value as T
     throw new DashboardError(
       'no-answer',
-      `its answer to ${path.split('?')[0]} has an unexpected format`,
+      `its response to ${path.split('?')[0]} has an unexpected format`,
     )
   })

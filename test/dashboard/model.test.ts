@@ -34,11 +34,11 @@ describe('the picture of nodes', () => {
     const { state, since, affects } = items.get('node/db') ?? {}
     assert.deepEqual(
       [state, since, affects],
-      ['is missing', SINCE, ['role/db', 'role/api', 'role/web']],
+      ['is unreachable', SINCE, ['role/db', 'role/api', 'role/web']],
     )
     assert.deepEqual(
       ['host/@10.0.0.1', 'host/@10.0.0.2', 'child/db/app'].map((id) => items.get(id)?.state),
-      ['is up', 'is missing', 'cannot be seen'],
+      ['is up', 'is unreachable', 'is in an unknown state'],
     )
   })
 

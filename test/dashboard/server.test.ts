@@ -67,10 +67,10 @@ describe('the page', () => {
     const sessions = createSessions(() => now)
     const [early, late] = [sessions.invite(), sessions.invite()]
     now += 59_999
-    const session = sessions.enter(early) ?? ''
-    assert.equal(sessions.enter(early), undefined)
+    const session = sessions.redeem(early) ?? ''
+    assert.equal(sessions.redeem(early), undefined)
     now += 1
-    assert.equal(sessions.enter(late), undefined)
+    assert.equal(sessions.redeem(late), undefined)
     assert.deepEqual([session, early, ''].map(sessions.has), [true, false, false])
   })
 

@@ -6,37 +6,43 @@ import { DashboardError, type NodeLink, openResponse, withDeadline } from '../li
 import type { DashboardAction, DashboardItem } from '../protocol.ts'
 import { restartTargets } from './preview.ts'
 
-/** For one order, or until a container that was restarted is ready. */
-const STEP_MS = 120_000
+/** The limit for one request, and for a restarted container to become ready. */
+const STEP_TIMEOUT_MS = 120_000
 
-const linkTo = (
+const openControlLink = (
   member: Member,
-  { known, links }: ClusterMonitor,
+  { data, links }: ClusterMonitor,
   signal: AbortSignal,
 ): Promise<NodeLink> => {
-  const hosts = hostMembers(known)
-  const beside =
+  const hosts = hostMembers(data)
+  const hostNode =
     hosts.find(({ id }) => id === member.id) ??
-    hosts.find((one) => machineAddress(one, known) === machineAddress(member, known))
-  return links.control(member, beside, signal)
+    hosts.find((host) => machineAddress(host, data) === machineAddress(member, data))
+  return links.control(member, hostNode, signal)
 }
 
-/** Rejects if the node of a child cannot be given orders from here. Hosts always can. */
+/** Rejects if the item's node cannot be controlled from here. A host always can. */
 export const checkControlAccess = async (
   item: DashboardItem,
   cluster: ClusterMonitor,
   signal: AbortSignal,
 ): Promise<void> => {
   if (item.kind !== 'node' && item.kind !== 'child') return
-  await withDeadline(signal, STEP_MS, (until) => linkTo(cluster.memberOf(item), cluster, until))
+  await withDeadline(signal, STEP_TIMEOUT_MS, (stepSignal) =>
+    openControlLink(cluster.sourceMember(item), cluster, stepSignal),
+  )
 }
 
-const untilWell = async (
+const waitUntilRestarted = async (
   before: DashboardItem,
   cluster: ClusterMonitor,
   signal: AbortSignal,
 ): Promise<void> => {
-  for (const end = performance.now() + STEP_MS; performance.now() < end; await pause(100, signal)) {
+  for (
+    const deadline = performance.now() + STEP_TIMEOUT_MS;
+    performance.now() < deadline;
+    await pause(100, signal)
+  ) {
     signal.throwIfAborted()
     const { level, since } = cluster.item(before.id)
     if (since !== before.since && (level === 'ok' || (level === 'off' && before.level !== 'ok')))
@@ -44,11 +50,11 @@ const untilWell = async (
   }
   throw new DashboardError(
     'conflict',
-    `${before.name} is not ready after its restart, so the others were left alone`,
+    `${before.name} is not ready after its restart, so the others were not restarted`,
   )
 }
 
-/** Resolves when the nodes have taken the order. */
+/** Resolves when the nodes have accepted the action. */
 export const runAction = async (
   { verb, id, replicas, version }: DashboardAction,
   cluster: ClusterMonitor,
@@ -56,30 +62,30 @@ export const runAction = async (
 ): Promise<void> => {
   const item = cluster.item(id)
   const post = (member: Member, path: string, body?: object): Promise<void> =>
-    withDeadline(signal, STEP_MS, async (until) => {
-      await openResponse(await linkTo(member, cluster, until), path, {
+    withDeadline(signal, STEP_TIMEOUT_MS, async (stepSignal) => {
+      await openResponse(await openControlLink(member, cluster, stepSignal), path, {
         method: 'POST',
         ...(body && { body }),
-        signal: until,
+        signal: stepSignal,
       })
     })
   if (verb === 'restart') {
-    const all = restartTargets(item, cluster)
-    for (const one of all) {
+    const containers = restartTargets(item, cluster)
+    for (const container of containers) {
       await post(
-        cluster.memberOf(one),
-        `/children/${encodeURIComponent(one.source?.child ?? '')}/restart`,
+        cluster.sourceMember(container),
+        `/children/${encodeURIComponent(container.source?.child ?? '')}/restart`,
       )
-      if (one !== all.at(-1)) await untilWell(one, cluster, signal)
+      if (container !== containers.at(-1)) await waitUntilRestarted(container, cluster, signal)
     }
     return
   }
-  if (item.kind === 'node') return post(cluster.memberOf(item), `/${verb}`)
-  const host = hostToQuery(cluster.known)
-  if (!host) throw new DashboardError('conflict', 'no host answers')
-  const [, first = '', service = ''] = id.split('/')
+  if (item.kind === 'node') return post(cluster.sourceMember(item), `/${verb}`)
+  const host = hostToQuery(cluster.data)
+  if (!host) throw new DashboardError('conflict', 'no host is reachable')
+  const [, hostOrProject = '', service = ''] = id.split('/')
   if (item.kind === 'host')
-    return post(host, `/hosts/${encodeURIComponent(first)}`, { drained: verb === 'drain' })
+    return post(host, `/hosts/${encodeURIComponent(hostOrProject)}`, { drained: verb === 'drain' })
   const body = verb === 'scale' ? { replicas: { [service]: replicas } } : { service, version }
-  return post(host, `/projects/${encodeURIComponent(first)}/${verb}`, body)
+  return post(host, `/projects/${encodeURIComponent(hostOrProject)}/${verb}`, body)
 }

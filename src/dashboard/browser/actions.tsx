@@ -1,8 +1,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ActionPreview, ActionVerb, DashboardAction, DashboardItem } from '../protocol.ts'
-import { ask, useRepeated } from './requests.ts'
+import { postJson, usePolling } from './requests.ts'
 
-const WORDS: Record<ActionVerb, string> = {
+const VERB_LABELS: Record<ActionVerb, string> = {
   restart: 'Restart',
   scale: 'Scale',
   rollback: 'Roll back',
@@ -10,35 +10,43 @@ const WORDS: Record<ActionVerb, string> = {
   undrain: 'Undrain',
 }
 
-type Asking = { item: DashboardItem; verb: ActionVerb; onEnd(deed?: DashboardAction): void }
+type ConfirmDialogProps = {
+  item: DashboardItem
+  verb: ActionVerb
+  onEnd(action?: DashboardAction): void
+}
 
-/** Shows what will happen, and asks. */
-const Question = ({ item: { id, name, parts, previous }, verb, onEnd }: Asking) => {
+/** Previews an action and asks for confirmation. */
+const ConfirmDialog = ({
+  item: { id, name, parts, previous },
+  verb,
+  onEnd,
+}: ConfirmDialogProps) => {
   const dialog = useRef<HTMLDialogElement>(null)
   const [count, setCount] = useState(`${parts?.length}`)
-  const [found, setFound] = useState<ActionPreview & { count: string }>()
-  // As it was when the question was asked.
+  const [loaded, setLoaded] = useState<ActionPreview & { count: string }>()
+  // The version when the dialog opened, so that the rollback is refused if it has changed since.
   const [version] = useState(previous)
-  const deed: DashboardAction = {
+  const action: DashboardAction = {
     version,
     verb,
     id,
     ...(verb === 'scale' && count !== '' && { replicas: Number(count) }),
   }
-  const preview = found?.count === count ? found : undefined
+  const preview = loaded?.count === count ? loaded : undefined
 
   useLayoutEffect(() => dialog.current?.showModal(), [])
-  // The cluster may change while somebody thinks.
-  useRepeated(
+  // The cluster may change while the dialog is open.
+  usePolling(
     3_000,
     async (signal) => {
-      const answer = await ask<ActionPreview>('/preview', deed, signal).catch(
+      const response = await postJson<ActionPreview>('/preview', action, signal).catch(
         ({ message }: Error) => ({
           steps: [],
           refusal: message,
         }),
       )
-      if (!signal.aborted) setFound({ ...answer, count })
+      if (!signal.aborted) setLoaded({ ...response, count })
     },
     [count],
   )
@@ -47,10 +55,10 @@ const Question = ({ item: { id, name, parts, previous }, verb, onEnd }: Asking) 
     <dialog
       ref={dialog}
       aria-labelledby="question"
-      onClose={() => onEnd(dialog.current?.returnValue ? deed : undefined)}
+      onClose={() => onEnd(dialog.current?.returnValue ? action : undefined)}
     >
       <h2 id="question">
-        {WORDS[verb]} {name}
+        {VERB_LABELS[verb]} {name}
       </h2>
       {verb === 'scale' && (
         <label class="row">
@@ -65,7 +73,7 @@ const Question = ({ item: { id, name, parts, previous }, verb, onEnd }: Asking) 
         </label>
       )}
       <div aria-live="polite">
-        {!preview && <p class="quiet">Finding out what will happen</p>}
+        {!preview && <p class="quiet">Loading the preview</p>}
         <ul>
           {preview?.steps.map((step) => (
             <li key={step}>{step}</li>
@@ -83,35 +91,35 @@ const Question = ({ item: { id, name, parts, previous }, verb, onEnd }: Asking) 
           disabled={!preview || preview.refusal !== undefined}
           onClick={() => dialog.current?.close('yes')}
         >
-          {WORDS[verb]}
+          {VERB_LABELS[verb]}
         </button>
       </div>
     </dialog>
   )
 }
 
-export const Deeds = ({ item }: { item: DashboardItem }) => {
+export const Actions = ({ item }: { item: DashboardItem }) => {
   const [verb, setVerb] = useState<ActionVerb>()
   const [outcome, setOutcome] = useState('')
-  const onEnd = (deed?: DashboardAction): void => {
+  const onEnd = (action?: DashboardAction): void => {
     setVerb(undefined)
-    if (!deed) return
-    const say = (text: string) => setOutcome(`${WORDS[deed.verb]}: ${text}`)
-    say('under way')
-    ask('/act', deed).then(
-      () => say('the cluster has accepted the request'),
-      ({ message }: Error) => say(`failed: ${message}`),
+    if (!action) return
+    const report = (text: string) => setOutcome(`${VERB_LABELS[action.verb]}: ${text}`)
+    report('in progress')
+    postJson('/act', action).then(
+      () => report('the cluster has accepted the request'),
+      ({ message }: Error) => report(`failed: ${message}`),
     )
   }
   return (
     <div class="row">
-      {item.verbs?.map((one) => (
-        <button key={one} type="button" onClick={() => setVerb(one)}>
-          {WORDS[one]}…
+      {item.verbs?.map((available) => (
+        <button key={available} type="button" onClick={() => setVerb(available)}>
+          {VERB_LABELS[available]}…
         </button>
       ))}
       <span aria-live="polite">{outcome}</span>
-      {verb && <Question item={item} verb={verb} onEnd={onEnd} />}
+      {verb && <ConfirmDialog item={item} verb={verb} onEnd={onEnd} />}
     </div>
   )
 }

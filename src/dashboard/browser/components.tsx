@@ -3,25 +3,26 @@ import { useEffect, useState } from 'preact/hooks'
 import type { StatusLevel } from '../../history/timeline.ts'
 import type { DashboardItem } from '../protocol.ts'
 
-export const hrefOf = (id: string): string => `#/${id.split('/').map(encodeURIComponent).join('/')}`
+export const itemHref = (id: string): string =>
+  `#/${id.split('/').map(encodeURIComponent).join('/')}`
 
-export const counted = (count: number, one: string, many = `${one}s`): string =>
-  `${count.toLocaleString('en')} ${count === 1 ? one : many}`
+export const pluralize = (count: number, singular: string, plural = `${singular}s`): string =>
+  `${count.toLocaleString('en')} ${count === 1 ? singular : plural}`
 
-/** Each level has a shape of its own, and words stand beside it. */
-export const Mark = ({ level }: { level: StatusLevel }) => (
+/** Each level has its own shape, so color is not needed. Text next to it gives the state. */
+export const StatusIcon = ({ level }: { level: StatusLevel }) => (
   <span class={`mark ${level}`} aria-hidden="true" />
 )
 
-/** A small link to an item; `label` in place of its name. */
+/** A small link to an item. */
 export const Chip = ({ item, label = item.name }: { item: DashboardItem; label?: string }) => (
   <a
     class={`chip ${item.level}`}
-    href={hrefOf(item.id)}
+    href={itemHref(item.id)}
     title={`${item.name} ${item.state}`}
     aria-label={`${label} ${item.state}`}
   >
-    <Mark level={item.level} />
+    <StatusIcon level={item.level} />
     {label}
   </a>
 )
@@ -33,24 +34,26 @@ export const Section = ({ title, children }: { title: string; children: Componen
   </section>
 )
 
-const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
-const DAY = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' })
+const TIME_FORMAT = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
+const DATE_FORMAT = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' })
 
-/** With its day, unless that is today. */
-export const clockOf = (time: string | number): string => {
+/** Includes the date, unless it is today. */
+export const formatTime = (time: string | number): string => {
   const date = new Date(time)
   if (Number.isNaN(date.getTime())) return ''
-  return `${date.toDateString() === new Date().toDateString() ? '' : `${DAY.format(date)} `}${TIME.format(date)}`
+  return `${date.toDateString() === new Date().toDateString() ? '' : `${DATE_FORMAT.format(date)} `}${TIME_FORMAT.format(date)}`
 }
 
-const spanOf = (ms: number): string => {
-  const s = Math.max(0, Math.floor(ms / 1000))
-  if (s < 120) return `${s} s`
-  if (s < 7_200) return `${Math.floor(s / 60)} min`
-  return s < 172_800 ? `${Math.floor(s / 3_600)} h` : `${Math.floor(s / 86_400)} days`
+const formatDuration = (ms: number): string => {
+  const seconds = Math.max(0, Math.floor(ms / 1000))
+  if (seconds < 120) return `${seconds} s`
+  if (seconds < 7_200) return `${Math.floor(seconds / 60)} min`
+  return seconds < 172_800
+    ? `${Math.floor(seconds / 3_600)} h`
+    : `${Math.floor(seconds / 86_400)} days`
 }
 
-export const When = ({ time }: { time: string }) => {
+export const TimeAgo = ({ time }: { time: string }) => {
   const [, tick] = useState(0)
   useEffect(() => {
     const timer = setInterval(() => tick(Date.now()), 1_000)
@@ -58,18 +61,18 @@ export const When = ({ time }: { time: string }) => {
   }, [])
   return (
     <time dateTime={time}>
-      {clockOf(time)} ({spanOf(Date.now() - Date.parse(time))} ago)
+      {formatTime(time)} ({formatDuration(Date.now() - Date.parse(time))} ago)
     </time>
   )
 }
 
-/** The start of a list, and a button for more. */
-export const useMore = <T,>(all: readonly T[], first: number, step = 100) => {
-  const [most, setMost] = useState(first)
-  const button = all.length > most && (
-    <button type="button" class="more" onClick={() => setMost(most + step)}>
-      Show more ({all.length - most})
+/** Returns the first entries of a list, and a button that shows more. */
+export const useShowMore = <T,>(entries: readonly T[], initialLimit: number, step = 100) => {
+  const [limit, setLimit] = useState(initialLimit)
+  const button = entries.length > limit && (
+    <button type="button" class="more" onClick={() => setLimit(limit + step)}>
+      Show more ({entries.length - limit})
     </button>
   )
-  return [all.slice(0, most), button] as const
+  return [entries.slice(0, limit), button] as const
 }

@@ -2,17 +2,17 @@ import { Fragment } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { isProblem } from '../../history/timeline.ts'
 import type { DashboardItem, ItemDetails, PortLink } from '../protocol.ts'
-import { Deeds } from './actions.tsx'
-import { Chip, Mark, Section, useMore } from './components.tsx'
+import { Actions } from './actions.tsx'
+import { Chip, Section, StatusIcon, useShowMore } from './components.tsx'
 import { Log } from './log.tsx'
 import { Relations } from './relations.tsx'
-import { ask, useRepeated } from './requests.ts'
-import { byUrgency, itemsOf, type Shown } from './state.ts'
-import { Why } from './summary.tsx'
+import { postJson, usePolling } from './requests.ts'
+import { byUrgency, type DashboardState, getItems } from './state.ts'
+import { StatusDetails } from './summary.tsx'
 import { Timeline } from './timeline.tsx'
-import { Curves } from './usage-charts.tsx'
+import { UsageCharts } from './usage-charts.tsx'
 
-const PARTS: Partial<Record<DashboardItem['kind'], string>> = {
+const PARTS_TITLES: Partial<Record<DashboardItem['kind'], string>> = {
   host: 'Runs here',
   service: 'Replicas',
   role: 'Nodes',
@@ -20,91 +20,92 @@ const PARTS: Partial<Record<DashboardItem['kind'], string>> = {
 }
 
 const Port = ({ label, host = location.hostname, port }: PortLink) => {
-  const at = `${/^[^[]*:/.test(host) ? `[${host}]` : host}:${port}`
+  const address = `${/^[^[]*:/.test(host) ? `[${host}]` : host}:${port}`
   return (
     <a
       class="chip"
-      href={`${/ 8?443$/.test(label) ? 'https' : 'http'}://${at}/`}
+      href={`${/ 8?443$/.test(label) ? 'https' : 'http'}://${address}/`}
       target="_blank"
       rel="noreferrer"
     >
-      {label} at {at}
+      {label} at {address}
     </a>
   )
 }
 
-const Parts = ({ of, parts }: { of: DashboardItem; parts: readonly DashboardItem[] }) => {
-  const [some, more] = useMore(parts, 20, 500)
+const Parts = ({ parent, parts }: { parent: DashboardItem; parts: readonly DashboardItem[] }) => {
+  const [visible, moreButton] = useShowMore(parts, 20, 500)
   return (
-    <Section title={PARTS[of.kind] ?? ''}>
+    <Section title={PARTS_TITLES[parent.kind] ?? ''}>
       <ul class="parts">
-        {some.map((one) => (
-          <li key={one.id}>
-            <Chip item={one} /> {one.state}
-            {of.names && one.where && ` · ${one.where}`} <span class="quiet">{one.reason}</span>
+        {visible.map((part) => (
+          <li key={part.id}>
+            <Chip item={part} /> {part.state}
+            {parent.names && part.where && ` · ${part.where}`}{' '}
+            <span class="quiet">{part.reason}</span>
           </li>
         ))}
       </ul>
-      {more}
+      {moreButton}
     </Section>
   )
 }
 
 export const ItemPage = ({
   item,
-  shown: { items, moments },
+  dashboard: { items, moments },
 }: {
   item: DashboardItem
-  shown: Shown
+  dashboard: DashboardState
 }) => {
   const { id, kind, level, name, state, facts = [], lines = [] } = item
   const [details, setDetails] = useState<ItemDetails>()
-  useRepeated(5_000, async (signal) => setDetails(await ask('/details', { id }, signal)), [id])
+  usePolling(5_000, async (signal) => setDetails(await postJson('/details', { id }, signal)), [id])
   const [parents, parts] = [
-    itemsOf(items, item.parents),
-    itemsOf(items, item.parts).sort(byUrgency),
+    getItems(items, item.parents),
+    getItems(items, item.parts).sort(byUrgency),
   ]
   const ports = new Map(
-    [...(item.ports ?? []), ...(details?.ports ?? [])].map((one) => [one.label, one]),
+    [...(item.ports ?? []), ...(details?.ports ?? [])].map((port) => [port.label, port]),
   )
-  const named = [item, ...parents].find(({ names }) => names)
-  // The part in trouble, chosen once: a log must not change while it is read.
-  const chosen = useRef('')
-  const logged =
-    items.get(chosen.current) ??
+  const serviceOrRole = [item, ...parents].find(({ names }) => names)
+  // Prefers a failing part, and is chosen once: the log must not switch while it is being read.
+  const logItemId = useRef('')
+  const logItem =
+    items.get(logItemId.current) ??
     [...parts.filter(isProblem), item, ...parts].find(({ source }) => source)
-  chosen.current = logged?.id ?? ''
+  logItemId.current = logItem?.id ?? ''
   const ids = new Set([id, ...(kind === 'role' ? (item.parts ?? []) : [])])
   return (
     <>
-      <section class={`verdict small ${level}`} aria-label={`Summary of ${name}`}>
+      <section class={`summary small ${level}`} aria-label={`Summary of ${name}`}>
         <p class="chips quiet">
           {kind}
-          {parents.map((one) => (
-            <Fragment key={one.id}>
-              {one.kind === 'host' ? ' on' : ' of'}
-              <Chip item={one} />
+          {parents.map((parent) => (
+            <Fragment key={parent.id}>
+              {parent.kind === 'host' ? ' on' : ' of'}
+              <Chip item={parent} />
             </Fragment>
           ))}
         </p>
         <h1 tabIndex={-1}>
-          <Mark level={level} />
+          <StatusIcon level={level} />
           {name} {state}
         </h1>
-        <Why item={item} items={items} />
-        <Deeds item={item} />
+        <StatusDetails item={item} items={items} />
+        <Actions item={item} />
       </section>
       <div class="columns">
         <div>
-          {parts.length > 0 && <Parts of={item} parts={parts} />}
-          {named && <Relations item={named} items={items} />}
-          <Curves minutes={details?.minutes} />
+          {parts.length > 0 && <Parts parent={item} parts={parts} />}
+          {serviceOrRole && <Relations item={serviceOrRole} items={items} />}
+          <UsageCharts minutes={details?.minutes} />
           {lines.length > 0 && (
             <Section title="Log lines before its last exit">
               <pre class="card">{lines.join('\n')}</pre>
             </Section>
           )}
-          {logged && <Log item={logged} />}
+          {logItem && <Log item={logItem} />}
         </div>
         <div>
           {facts.length + ports.size > 0 && (
@@ -120,8 +121,8 @@ export const ItemPage = ({
                   <>
                     <dt>Ports</dt>
                     <dd class="chips">
-                      {[...ports.values()].map((one) => (
-                        <Port key={one.label} {...one} />
+                      {[...ports.values()].map((port) => (
+                        <Port key={port.label} {...port} />
                       ))}
                     </dd>
                   </>
@@ -132,7 +133,7 @@ export const ItemPage = ({
           <Timeline
             title="History"
             items={items}
-            moments={moments.filter(({ about }) => about.some((one) => ids.has(one)))}
+            entries={moments.filter(({ about }) => about.some((subject) => ids.has(subject)))}
           />
         </div>
       </div>

@@ -1,67 +1,68 @@
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DashboardItem, DashboardLogLine } from '../protocol.ts'
-import { clockOf, Section } from './components.tsx'
-import { follow, useRepeated } from './requests.ts'
+import { formatTime, Section } from './components.tsx'
+import { streamJson, usePolling } from './requests.ts'
 
-const KEPT = 500
-const TYPING_MS = 250
+const MAX_LINES = 500
+const SEARCH_DEBOUNCE_MS = 250
 
-const marked = (line: string, search: string) => {
-  const at = search ? line.toLowerCase().indexOf(search.toLowerCase()) : -1
-  return at < 0 ? (
+const highlight = (line: string, search: string) => {
+  const index = search ? line.toLowerCase().indexOf(search.toLowerCase()) : -1
+  return index < 0 ? (
     line
   ) : (
     <>
-      {line.slice(0, at)}
-      <mark>{line.slice(at, at + search.length)}</mark>
-      {line.slice(at + search.length)}
+      {line.slice(0, index)}
+      <mark>{line.slice(index, index + search.length)}</mark>
+      {line.slice(index + search.length)}
     </>
   )
 }
 
-/** The output of an item as it is written. It stands still while it is paused or scrolled up. */
+/** Follows the log of an item. It stops scrolling while it is paused or scrolled up. */
 export const Log = ({ item: { id, name } }: { item: DashboardItem }) => {
   const [typed, setTyped] = useState('')
   const [search, setSearch] = useState('')
   const [rows, setRows] = useState<readonly VNode[]>([])
-  const [held, setHeld] = useState<readonly VNode[]>()
+  const [pausedRows, setPausedRows] = useState<readonly VNode[]>()
   const box = useRef<HTMLDivElement>(null)
-  const top = useRef(0)
+  const followedScrollTop = useRef(0)
 
   useEffect(() => {
-    const timer = setTimeout(() => setSearch(typed), TYPING_MS)
+    const timer = setTimeout(() => setSearch(typed), SEARCH_DEBOUNCE_MS)
     return () => clearTimeout(timer)
   }, [typed])
-  useEffect(() => setHeld(undefined), [id, search])
-  useRepeated(
+  useEffect(() => setPausedRows(undefined), [id, search])
+  usePolling(
     2_000,
     async (signal) => {
       let count = 0
       setRows([])
-      for await (const lines of follow<DashboardLogLine[]>(
+      for await (const lines of streamJson<DashboardLogLine[]>(
         '/log',
         { id, ...(search && { search }) },
         signal,
       )) {
-        const news = lines.map(({ time, stream, line }) => (
+        const added = lines.map(({ time, stream, line }) => (
           <div key={count++} class={stream}>
-            <time>{clockOf(time)}</time> {marked(line, search)}
+            <time>{formatTime(time)}</time> {highlight(line, search)}
           </div>
         ))
-        setRows((before) => [...before, ...news].slice(-KEPT))
+        setRows((before) => [...before, ...added].slice(-MAX_LINES))
       }
     },
     [id, search],
   )
   useLayoutEffect(() => {
-    if (held || !box.current) return
+    if (pausedRows || !box.current) return
     box.current.scrollTop = box.current.scrollHeight
-    top.current = box.current.scrollTop
-  }, [rows, held])
+    followedScrollTop.current = box.current.scrollTop
+  }, [rows, pausedRows])
 
   const onScroll = (): void => {
-    if (!held && (box.current?.scrollTop ?? 0) < top.current - 20) setHeld(rows)
+    if (!pausedRows && (box.current?.scrollTop ?? 0) < followedScrollTop.current - 20)
+      setPausedRows(rows)
   }
   return (
     <Section title={`Log of ${name}`}>
@@ -73,8 +74,8 @@ export const Log = ({ item: { id, name } }: { item: DashboardItem }) => {
           maxLength={200}
           onInput={(event) => setTyped(event.currentTarget.value)}
         />
-        <button type="button" onClick={() => setHeld(held ? undefined : rows)}>
-          {held ? 'Follow' : 'Pause'}
+        <button type="button" onClick={() => setPausedRows(pausedRows ? undefined : rows)}>
+          {pausedRows ? 'Follow' : 'Pause'}
         </button>
       </div>
       <div
@@ -87,9 +88,11 @@ export const Log = ({ item: { id, name } }: { item: DashboardItem }) => {
         // biome-ignore lint/a11y/noNoninteractiveTabindex: so that the keyboard can scroll it
         tabIndex={0}
       >
-        {held ?? rows}
+        {pausedRows ?? rows}
         {rows.length === 0 && (
-          <span class="quiet">{search ? 'No recent line has this text.' : 'No lines yet.'}</span>
+          <span class="quiet">
+            {search ? 'No recent line contains this text.' : 'No lines yet.'}
+          </span>
         )}
       </div>
     </Section>

@@ -1,26 +1,26 @@
 import { render } from 'preact'
 import { useEffect, useMemo } from 'preact/hooks'
-import { hrefOf, Mark } from './components.tsx'
+import { itemHref, StatusIcon } from './components.tsx'
 import { ItemPage } from './item-page.tsx'
 import { Overview } from './overview.tsx'
-import { enter, useEvent } from './requests.ts'
-import { useCluster } from './state.ts'
-import { FirstLook, verdictOf } from './summary.tsx'
+import { logIn, useEvent } from './requests.ts'
+import { useDashboardState } from './state.ts'
+import { Summary, summarize } from './summary.tsx'
 
 const App = () => {
-  const shown = useCluster()
-  const { cluster, via, mayControl, items, phase, lost } = shown
+  const dashboard = useDashboardState()
+  const { cluster, via, mayControl, items, phase, lost } = dashboard
   const hash = useEvent('hashchange', () => (location.hash.length > 2 ? location.hash : ''))
   const item = useMemo(
-    () => hash && [...items.values()].find(({ id }) => hrefOf(id) === hash),
+    () => hash && [...items.values()].find(({ id }) => itemHref(id) === hash),
     [hash, items],
   )
-  const verdict = verdictOf(shown)
+  const summary = summarize(dashboard)
   const isLive = phase === 'live' && !lost
 
   useEffect(() => {
-    document.title = phase === 'asking' ? 'Serfnode' : `${verdict.text} · Serfnode`
-  }, [verdict.text])
+    document.title = phase === 'connecting' ? 'Serfnode' : `${summary.text} · Serfnode`
+  }, [summary.text])
   useEffect(() => {
     document.querySelector('h1')?.focus({ preventScroll: true })
     if (hash) scrollTo(0, 0)
@@ -32,9 +32,9 @@ const App = () => {
         <a href="#/" class="home">
           {hash ? '← Overview' : 'Serfnode'}
         </a>
-        <span role="status" class={item ? '' : 'unseen'}>
-          <Mark level={verdict.level} />
-          {verdict.text}
+        <span role="status" class={item ? '' : 'visually-hidden'}>
+          <StatusIcon level={summary.level} />
+          {summary.text}
         </span>
         {via && (
           <span class="quiet via">
@@ -44,16 +44,16 @@ const App = () => {
       </header>
       <main>
         {hash && !item && isLive && (
-          <p class="card">What this address names is not in the cluster at the moment.</p>
+          <p class="card">This item is not in the cluster at the moment.</p>
         )}
-        {(!item || (!isLive && phase !== 'asking')) && (
-          <FirstLook verdict={verdict} shown={shown} />
+        {(!item || (!isLive && phase !== 'connecting')) && (
+          <Summary summary={summary} dashboard={dashboard} />
         )}
         <div class={isLive ? '' : 'stale'}>
           {item ? (
-            <ItemPage key={item.id} item={item} shown={shown} />
+            <ItemPage key={item.id} item={item} dashboard={dashboard} />
           ) : (
-            items.size > 0 && <Overview shown={shown} />
+            items.size > 0 && <Overview dashboard={dashboard} />
           )}
         </div>
       </main>
@@ -68,8 +68,8 @@ addEventListener('keydown', (event) => {
   event.preventDefault()
   document.querySelector<HTMLElement>('[type=search]')?.focus()
 })
-// A new address that is pasted over the old one loads nothing.
-addEventListener('hashchange', enter)
+// Pasting a new address over the old one changes only the hash and does not reload the page.
+addEventListener('hashchange', logIn)
 
-await enter()
+await logIn()
 render(<App />, document.body)

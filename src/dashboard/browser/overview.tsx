@@ -1,8 +1,8 @@
 import type { VNode } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { DashboardItem } from '../protocol.ts'
-import { Chip, hrefOf, Mark, Section } from './components.tsx'
-import { byUrgency, type Items, itemsOf, type Shown } from './state.ts'
+import { Chip, itemHref, Section, StatusIcon } from './components.tsx'
+import { byUrgency, type DashboardState, getItems, type ItemMap } from './state.ts'
 import { Timeline } from './timeline.tsx'
 
 const GROUPS = [
@@ -11,22 +11,22 @@ const GROUPS = [
   ['Nodes', ['node']],
 ] as const
 
-const MOST_CHIPS = 12
-/** The browser lays out only those blocks of cards that can be seen. It fills one to four columns. */
-const BLOCK = 12
+const MAX_CHIPS = 12
+/** The browser lays out only the visible blocks of cards. A block fills one to four columns evenly. */
+const BLOCK_SIZE = 12
 
-const Card = ({ item, all }: { item: DashboardItem; all: readonly DashboardItem[] }) => {
+const Card = ({ item, allParts }: { item: DashboardItem; allParts: readonly DashboardItem[] }) => {
   const { id, kind, level, name, state, where } = item
-  const parts = all.toSorted(byUrgency).slice(0, MOST_CHIPS)
-  const labelOf = (part: DashboardItem): string =>
+  const parts = allParts.toSorted(byUrgency).slice(0, MAX_CHIPS)
+  const chipLabel = (part: DashboardItem): string =>
     kind === 'service'
       ? `${part.name.split('/').at(-1)}${part.where ? ` on ${part.where}` : ''}`
       : part.name
   return (
     <article class={`card ${level}`}>
       <h3>
-        <Mark level={level} />
-        <a href={hrefOf(id)}>{name}</a>
+        <StatusIcon level={level} />
+        <a href={itemHref(id)}>{name}</a>
       </h3>
       <p class="quiet">
         {kind === 'role' && 'role, '}
@@ -35,11 +35,11 @@ const Card = ({ item, all }: { item: DashboardItem; all: readonly DashboardItem[
       </p>
       <div class="chips">
         {parts.map((part) => (
-          <Chip key={part.id} item={part} label={labelOf(part)} />
+          <Chip key={part.id} item={part} label={chipLabel(part)} />
         ))}
-        {all.length > parts.length && (
-          <a class="chip" href={hrefOf(id)}>
-            {all.length - parts.length} more
+        {allParts.length > parts.length && (
+          <a class="chip" href={itemHref(id)}>
+            {allParts.length - parts.length} more
           </a>
         )}
       </div>
@@ -47,44 +47,47 @@ const Card = ({ item, all }: { item: DashboardItem; all: readonly DashboardItem[
   )
 }
 
-const drawn = new WeakMap<DashboardItem, { all: readonly DashboardItem[]; card: VNode }>()
+const cardCache = new WeakMap<DashboardItem, { parts: readonly DashboardItem[]; card: VNode }>()
 
-/** The same element as long as nothing on it changes, which Preact then passes over. */
-const cardOf = (item: DashboardItem, items: Items): VNode => {
-  const [all, before] = [itemsOf(items, item.parts), drawn.get(item)]
-  if (before && all.every((one, at) => one === before.all[at])) return before.card
-  const card = <Card key={item.id} item={item} all={all} />
-  drawn.set(item, { all, card })
+/** Returns the same element while the item and its parts are unchanged, so that Preact skips it. */
+const renderCard = (item: DashboardItem, items: ItemMap): VNode => {
+  const [parts, cached] = [getItems(items, item.parts), cardCache.get(item)]
+  if (cached && parts.every((part, index) => part === cached.parts[index])) return cached.card
+  const card = <Card key={item.id} item={item} allParts={parts} />
+  cardCache.set(item, { parts, card })
   return card
 }
 
-const Groups = ({ items, filter }: { items: Items; filter: string }) => {
-  const has = ({ name }: DashboardItem): boolean => name.toLowerCase().includes(filter)
+const Groups = ({ items, filter }: { items: ItemMap; filter: string }) => {
+  const matches = ({ name }: DashboardItem): boolean => name.toLowerCase().includes(filter)
   const groups = GROUPS.flatMap(([title, kinds]) => {
-    const all = [...items.values()]
+    const members = [...items.values()]
       .filter(
-        (one) =>
-          kinds.some((kind) => kind === one.kind) &&
-          (has(one) || itemsOf(items, one.parts).some(has)),
+        (item) =>
+          kinds.some((kind) => kind === item.kind) &&
+          (matches(item) || getItems(items, item.parts).some(matches)),
       )
       .sort(byUrgency)
-    const starts = Array.from({ length: Math.ceil(all.length / BLOCK) }, (_, at) => at * BLOCK)
-    return all.length === 0 ? (
+    const starts = Array.from(
+      { length: Math.ceil(members.length / BLOCK_SIZE) },
+      (_, index) => index * BLOCK_SIZE,
+    )
+    return members.length === 0 ? (
       []
     ) : (
       <Section key={title} title={title}>
         {starts.map((start) => (
           <div key={start} class={start > 0 ? 'cards later' : 'cards'}>
-            {all.slice(start, start + BLOCK).map((item) => cardOf(item, items))}
+            {members.slice(start, start + BLOCK_SIZE).map((item) => renderCard(item, items))}
           </div>
         ))}
       </Section>
     )
   })
-  return groups.length > 0 ? groups : <p>Nothing has this name.</p>
+  return groups.length > 0 ? groups : <p>No name matches.</p>
 }
 
-export const Overview = ({ shown: { items, moments } }: { shown: Shown }) => {
+export const Overview = ({ dashboard: { items, moments } }: { dashboard: DashboardState }) => {
   const [filter, setFilter] = useState('')
   const groups = useMemo(
     () => <Groups items={items} filter={filter.trim().toLowerCase()} />,
@@ -101,7 +104,7 @@ export const Overview = ({ shown: { items, moments } }: { shown: Shown }) => {
         />
         {groups}
       </div>
-      <Timeline title="Lately" moments={moments} items={items} />
+      <Timeline title="Recent changes" entries={moments} items={items} />
     </div>
   )
 }

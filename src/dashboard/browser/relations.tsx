@@ -1,50 +1,56 @@
 import type { DashboardItem } from '../protocol.ts'
-import { Chip, hrefOf, Mark, Section } from './components.tsx'
-import { type Items, itemsOf } from './state.ts'
+import { Chip, itemHref, Section, StatusIcon } from './components.tsx'
+import { getItems, type ItemMap } from './state.ts'
 
-const MOST_TARGETS = 6
+const MAX_BACKENDS = 6
 
-const Box = ({ item, items }: { item: DashboardItem; items: Items }) => (
+const Box = ({ item, items }: { item: DashboardItem; items: ItemMap }) => (
   <div class={`card ${item.level}`}>
     <h3>
-      <Mark level={item.level} />
-      <a href={hrefOf(item.id)}>{item.name}</a>
+      <StatusIcon level={item.level} />
+      <a href={itemHref(item.id)}>{item.name}</a>
     </h3>
     {item.names?.map(({ name, to }) => (
       <div key={name} class="chips">
         <span>
-          <code>{name}</code> leads {to.length > 0 ? 'to' : 'to nothing that is ready'}
+          <code>{name}</code> resolves {to.length > 0 ? 'to' : 'to nothing that is ready'}
         </span>
-        {itemsOf(items, to.slice(0, MOST_TARGETS)).map((one) => (
-          <Chip key={one.id} item={one} label={`${one.name.split('/').at(-1)} on ${one.where}`} />
+        {getItems(items, to.slice(0, MAX_BACKENDS)).map((backend) => (
+          <Chip
+            key={backend.id}
+            item={backend}
+            label={`${backend.name.split('/').at(-1)} on ${backend.where}`}
+          />
         ))}
-        {to.length > MOST_TARGETS && `and ${to.length - MOST_TARGETS} more`}
+        {to.length > MAX_BACKENDS && `and ${to.length - MAX_BACKENDS} more`}
       </div>
     ))}
   </div>
 )
 
-/** Who needs a service or role, and whom it needs, each with where its names lead. */
-export const Relations = ({ item, items }: { item: DashboardItem; items: Items }) => {
-  const users = [...items.values()].filter(({ names, needs }) => names && needs?.includes(item.id))
-  const [first = [], ...rest] = [users, [item], itemsOf(items, item.needs)].filter(
+/** A service or role between its dependents and its dependencies, each with the backends of its names. */
+export const Relations = ({ item, items }: { item: DashboardItem; items: ItemMap }) => {
+  const dependents = [...items.values()].filter(
+    ({ names, needs }) => names && needs?.includes(item.id),
+  )
+  const [first = [], ...rest] = [dependents, [item], getItems(items, item.needs)].filter(
     ({ length }) => length > 0,
   )
-  const boxes = (all: readonly DashboardItem[]) => (
+  const renderColumn = (column: readonly DashboardItem[]) => (
     <div class="boxes">
-      {all.map((one) => (
-        <Box key={one.id} item={one} items={items} />
+      {column.map((entry) => (
+        <Box key={entry.id} item={entry} items={items} />
       ))}
     </div>
   )
   return (
     <Section title="Relations">
       <div class="relations">
-        {boxes(first)}
-        {rest.map((all) => (
+        {renderColumn(first)}
+        {rest.map((column) => (
           <>
             <span class="arrow">needs</span>
-            {boxes(all)}
+            {renderColumn(column)}
           </>
         ))}
       </div>

@@ -1,23 +1,28 @@
 import { type Inputs, useEffect, useState } from 'preact/hooks'
 
-/** `serfnode open` has answered, and said no. */
-export class Refusal extends Error {}
+/** `serfnode open` responded with an error status. */
+export class RejectedRequestError extends Error {}
 
 const post = async (path: string, body: object, signal?: AbortSignal): Promise<Response> => {
   const headers = {
     'content-type': 'application/json',
     authorization: `Bearer ${localStorage.getItem('session')}`,
   }
-  const answer = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body), signal })
-  if (!answer.ok) throw new Refusal((await answer.json()).detail)
-  return answer
+  const response = await fetch(path, {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(body),
+    signal,
+  })
+  if (!response.ok) throw new RejectedRequestError((await response.json()).detail)
+  return response
 }
 
-export const ask = async <T>(path: string, body: object, signal?: AbortSignal): Promise<T> =>
+export const postJson = async <T>(path: string, body: object, signal?: AbortSignal): Promise<T> =>
   (await post(path, body, signal)).json()
 
-/** Each line of a stream. */
-export async function* follow<T>(
+/** Yields each line of an NDJSON response. */
+export async function* streamJson<T>(
   path: string,
   body: object,
   signal: AbortSignal,
@@ -26,23 +31,23 @@ export async function* follow<T>(
     .body!.pipeThrough(new TextDecoderStream())
     .getReader()
   let rest = ''
-  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
-    const lines = (rest + piece.value).split('\n')
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const lines = (rest + chunk.value).split('\n')
     rest = lines.pop() ?? ''
     for (const line of lines) yield JSON.parse(line)
   }
 }
 
-/** Changes the code in the address for a session. With a bad one, the session of before stays. */
-export const enter = async (): Promise<void> => {
+/** Exchanges the code in the address for a session. If the code is invalid, the old session stays. */
+export const logIn = async (): Promise<void> => {
   const code = /^#code=(.+)/.exec(location.hash)?.[1]
   if (!code) return
   history.replaceState(null, '', '/')
-  const found = await ask<{ session: string }>('/session', { code }).catch(() => undefined)
-  if (found) localStorage.setItem('session', found.session)
+  const result = await postJson<{ session: string }>('/session', { code }).catch(() => undefined)
+  if (result) localStorage.setItem('session', result.session)
 }
 
-/** What `read` gives, anew after each such event. */
+/** The value of `read`, updated at each `event` on the window. */
 export const useEvent = <T>(event: string, read: () => T): T => {
   const [value, setValue] = useState(read)
   useEffect(() => {
@@ -54,22 +59,22 @@ export const useEvent = <T>(event: string, read: () => T): T => {
   return value
 }
 
-/** Runs `work` again `ms` after each end or failure, while the page can be seen. */
-export const useRepeated = (
+/** Runs `task` again `ms` after it finishes or fails, while the tab is visible. */
+export const usePolling = (
   ms: number,
-  work: (signal: AbortSignal) => Promise<void>,
+  task: (signal: AbortSignal) => Promise<void>,
   inputs: Inputs,
 ): void => {
   const isHidden = useEvent('visibilitychange', () => document.hidden)
   useEffect(() => {
-    const end = new AbortController()
+    const controller = new AbortController()
     const run = async (): Promise<void> => {
-      if (isHidden || end.signal.aborted) return
-      // That nothing answers is shown once, at the top.
-      await work(end.signal).catch(() => {})
+      if (isHidden || controller.signal.aborted) return
+      // A lost connection is reported once, in the summary.
+      await task(controller.signal).catch(() => {})
       setTimeout(run, ms)
     }
     void run()
-    return () => end.abort()
+    return () => controller.abort()
   }, [isHidden, ...inputs])
 }

@@ -1,31 +1,31 @@
 import { useState } from 'preact/hooks'
 import { STATUS_LEVELS, type TimelineEntry } from '../../history/timeline.ts'
 import { type DashboardItem, type DashboardUpdate, HEARTBEAT_MS } from '../protocol.ts'
-import { follow, Refusal, useRepeated } from './requests.ts'
+import { RejectedRequestError, streamJson, usePolling } from './requests.ts'
 
-export type Items = ReadonlyMap<string, DashboardItem>
+export type ItemMap = ReadonlyMap<string, DashboardItem>
 
-/** All news so far. An item is the same object as long as it does not change. */
-export type Shown = Omit<DashboardUpdate, 'items' | 'gone' | 'moments'> & {
-  items: Items
+/** The sum of all updates so far. An unchanged item keeps its identity. */
+export type DashboardState = Omit<DashboardUpdate, 'items' | 'gone' | 'moments'> & {
+  items: ItemMap
   moments: readonly TimelineEntry[]
-  /** Of the way to `serfnode open`. */
-  phase: 'asking' | 'live' | 'ended' | 'refused'
+  /** The state of the connection to `serfnode open`. */
+  phase: 'connecting' | 'live' | 'disconnected' | 'refused'
 }
 
-const NOTHING: Shown = {
+const INITIAL_STATE: DashboardState = {
   cluster: '',
   via: '',
   mayControl: false,
   items: new Map(),
   moments: [],
-  phase: 'asking',
+  phase: 'connecting',
 }
 
-const after = (
-  before: Shown,
+const applyUpdate = (
+  before: DashboardState,
   { items, gone, moments = before.moments, ...rest }: DashboardUpdate,
-): Shown => {
+): DashboardState => {
   if (items.length + gone.length === 0)
     return { ...rest, items: before.items, moments, phase: 'live' }
   const next = new Map(before.items)
@@ -34,45 +34,45 @@ const after = (
   return { ...rest, items: next, moments, phase: 'live' }
 }
 
-export const useCluster = (): Shown => {
-  const [shown, setShown] = useState(NOTHING)
-  const become = (phase: Shown['phase']) => setShown((last) => ({ ...last, phase }))
-  useRepeated(
+export const useDashboardState = (): DashboardState => {
+  const [dashboard, setDashboard] = useState(INITIAL_STATE)
+  const setPhase = (phase: DashboardState['phase']) => setDashboard((last) => ({ ...last, phase }))
+  usePolling(
     1_000,
     async (signal) => {
-      // A connection may die without a word, as when a phone leaves the room.
-      const silent = new AbortController()
-      const wait = () => setTimeout(() => silent.abort(), 5 * HEARTBEAT_MS)
-      let [now, timer] = [NOTHING, wait()]
-      let end: Shown['phase'] = 'ended'
+      // A connection can die silently, for example when a phone leaves the Wi-Fi.
+      const watchdog = new AbortController()
+      const startWatchdog = () => setTimeout(() => watchdog.abort(), 5 * HEARTBEAT_MS)
+      let [current, timer] = [INITIAL_STATE, startWatchdog()]
+      let finalPhase: DashboardState['phase'] = 'disconnected'
       try {
-        for await (const news of follow<DashboardUpdate | null>(
+        for await (const update of streamJson<DashboardUpdate | null>(
           '/news',
           {},
-          AbortSignal.any([signal, silent.signal]),
+          AbortSignal.any([signal, watchdog.signal]),
         )) {
           clearTimeout(timer)
-          timer = wait()
-          if (!news) continue
-          now = after(now, news)
-          setShown(now)
+          timer = startWatchdog()
+          if (!update) continue
+          current = applyUpdate(current, update)
+          setDashboard(current)
         }
       } catch (error) {
-        if (error instanceof Refusal) end = 'refused'
+        if (error instanceof RejectedRequestError) finalPhase = 'refused'
       }
-      become(signal.aborted ? 'asking' : end)
+      setPhase(signal.aborted ? 'connecting' : finalPhase)
     },
     [],
   )
-  return shown
+  return dashboard
 }
 
-export const itemsOf = (items: Items, ids: readonly string[] = []): DashboardItem[] =>
+export const getItems = (items: ItemMap, ids: readonly string[] = []): DashboardItem[] =>
   ids.flatMap((id) => items.get(id) ?? [])
 
 const { compare } = new Intl.Collator('en', { numeric: true })
 
-/** Trouble first. Others keep their places when they start or stop. */
+/** Problems come first. Other items keep their position when they start or stop. */
 export const byUrgency = (a: DashboardItem, b: DashboardItem): number => {
   const rank = ({ level }: DashboardItem): number =>
     Math.min(STATUS_LEVELS.indexOf(level), STATUS_LEVELS.indexOf('busy'))

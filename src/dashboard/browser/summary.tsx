@@ -1,82 +1,83 @@
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import type { DashboardItem } from '../protocol.ts'
-import { Chip, counted, hrefOf, Mark, useMore, When } from './components.tsx'
-import { byUrgency, type Items, itemsOf, type Shown } from './state.ts'
+import { Chip, itemHref, pluralize, StatusIcon, TimeAgo, useShowMore } from './components.tsx'
+import { byUrgency, type DashboardState, getItems, type ItemMap } from './state.ts'
 
-/** What users notice comes first. Replicas, children and roles are in the trouble of one of these. */
-const WHOLES: readonly DashboardItem['kind'][] = ['service', 'node', 'host']
+/** In the order in which users notice them. Problems of other kinds of item show up in one of these. */
+const TOP_LEVEL_KINDS: readonly DashboardItem['kind'][] = ['service', 'node', 'host']
 
-export type Verdict = {
+export type ClusterSummary = {
   level: StatusLevel
   text: string
   more?: string
-  troubles: readonly DashboardItem[]
+  problems: readonly DashboardItem[]
 }
 
-export const verdictOf = ({ phase, lost, items }: Shown): Verdict => {
-  const only = (level: StatusLevel, text: string, more = ''): Verdict => ({
+export const summarize = ({ phase, lost, items }: DashboardState): ClusterSummary => {
+  const withoutProblems = (level: StatusLevel, text: string, more = ''): ClusterSummary => ({
     level,
     text,
     more,
-    troubles: [],
+    problems: [],
   })
-  if (phase === 'asking') return only('busy', 'Asking the cluster')
+  if (phase === 'connecting') return withoutProblems('busy', 'Connecting to the cluster')
   if (phase === 'refused')
-    return only(
+    return withoutProblems(
       'warn',
       'This address has expired',
-      'Each works once and for a minute. For a new one, press Enter where serfnode open runs.',
+      'An address works once, within a minute. For a new one, press Enter where serfnode open runs.',
     )
-  if (phase === 'ended')
-    return only(
+  if (phase === 'disconnected')
+    return withoutProblems(
       'warn',
       'Not connected',
-      'serfnode open has ended or cannot be reached. What you see below is out of date.',
+      'serfnode open has exited or cannot be reached. What you see below is out of date.',
     )
   if (lost)
-    return only(
+    return withoutProblems(
       'warn',
       'Looking for a node that answers',
       `What you see below is out of date: ${lost}.`,
     )
-  const all = [...items.values()]
-  const wholes = all.filter(({ kind }) => WHOLES.includes(kind))
-  const isOnLostHost = ({ parents, source }: DashboardItem): boolean =>
+  const allItems = [...items.values()]
+  const topLevel = allItems.filter(({ kind }) => TOP_LEVEL_KINDS.includes(kind))
+  const isOnUnreachableHost = ({ parents, source }: DashboardItem): boolean =>
     !source &&
-    itemsOf(items, parents).some(({ kind, level }) => kind === 'host' && level === 'down')
-  const troubles = wholes
-    .filter((one) => isProblem(one) && !isOnLostHost(one))
+    getItems(items, parents).some(({ kind, level }) => kind === 'host' && level === 'down')
+  const problems = topLevel
+    .filter((item) => isProblem(item) && !isOnUnreachableHost(item))
     .sort(
       (a, b) =>
         Number(b.isCause ?? false) - Number(a.isCause ?? false) ||
-        (a.level === b.level && WHOLES.indexOf(a.kind) - WHOLES.indexOf(b.kind)) ||
+        (a.level === b.level &&
+          TOP_LEVEL_KINDS.indexOf(a.kind) - TOP_LEVEL_KINDS.indexOf(b.kind)) ||
         byUrgency(a, b),
     )
-  const first = troubles[0] ?? wholes.find(({ level }) => level === 'busy')
-  if (first && troubles.length > 0) {
-    const more = troubles.length > 1 ? `and ${counted(troubles.length - 1, 'more problem')}` : ''
-    return { level: first.level, text: `${first.name} ${first.state}`, more, troubles }
+  const first = problems[0] ?? topLevel.find(({ level }) => level === 'busy')
+  if (first && problems.length > 0) {
+    const more = problems.length > 1 ? `and ${pluralize(problems.length - 1, 'more problem')}` : ''
+    return { level: first.level, text: `${first.name} ${first.state}`, more, problems }
   }
   const counts = (['host', 'service', 'replica', 'node'] as const).flatMap((kind) => {
-    const { length } = all.filter((one) => one.kind === kind)
-    return length > 0 ? counted(length, kind) : []
+    const { length } = allItems.filter((item) => item.kind === kind)
+    return length > 0 ? pluralize(length, kind) : []
   })
-  return only(
+  return withoutProblems(
     first ? 'busy' : 'ok',
     first ? `${first.name} ${first.state}` : 'All is well',
     counts.join(' · '),
   )
 }
 
-/** Why, since when, who else, and what to do. */
-export const Why = ({
+/** The reason for an item's state, its start, its impact and the next step. */
+export const StatusDetails = ({
   item: { reason, since, affects, advice },
   items,
 }: {
   item: DashboardItem
-  items: Items
+  items: ItemMap
 }) => {
-  const [affected, more] = useMore(itemsOf(items, affects), 5)
+  const [affected, moreButton] = useShowMore(getItems(items, affects), 5)
   return (
     <dl>
       {reason && (
@@ -89,7 +90,7 @@ export const Why = ({
         <>
           <dt>Since</dt>
           <dd>
-            <When time={since} />
+            <TimeAgo time={since} />
           </dd>
         </>
       )}
@@ -97,10 +98,10 @@ export const Why = ({
         <>
           <dt>Affects</dt>
           <dd class="chips">
-            {affected.map((one) => (
-              <Chip key={one.id} item={one} />
+            {affected.map((dependent) => (
+              <Chip key={dependent.id} item={dependent} />
             ))}
-            {more}
+            {moreButton}
           </dd>
         </>
       )}
@@ -114,33 +115,39 @@ export const Why = ({
   )
 }
 
-export const FirstLook = ({ verdict, shown }: { verdict: Verdict; shown: Shown }) => {
-  const [troubles, more] = useMore(verdict.troubles, 3)
-  const last = verdict.level === 'ok' && shown.moments.findLast(isProblem)
+export const Summary = ({
+  summary,
+  dashboard,
+}: {
+  summary: ClusterSummary
+  dashboard: DashboardState
+}) => {
+  const [problems, moreButton] = useShowMore(summary.problems, 3)
+  const lastProblem = summary.level === 'ok' && dashboard.moments.findLast(isProblem)
   return (
-    <section class={`verdict ${verdict.level}`} aria-label="Summary">
+    <section class={`summary ${summary.level}`} aria-label="Summary">
       <h1 tabIndex={-1}>
-        <Mark level={verdict.level} />
-        {verdict.text}
+        <StatusIcon level={summary.level} />
+        {summary.text}
       </h1>
-      {verdict.more && <p>{verdict.more}</p>}
-      {last && (
+      {summary.more && <p>{summary.more}</p>}
+      {lastProblem && (
         <p class="quiet">
-          Last trouble: {last.text}, <When time={last.time} />
+          Last problem: {lastProblem.text}, <TimeAgo time={lastProblem.time} />
         </p>
       )}
-      <div class="troubles">
-        {troubles.map((item) => (
+      <div class="problems">
+        {problems.map((item) => (
           <article key={item.id}>
             <h2>
-              <Mark level={item.level} />
-              <a href={hrefOf(item.id)}>{item.name}</a> {item.state}
+              <StatusIcon level={item.level} />
+              <a href={itemHref(item.id)}>{item.name}</a> {item.state}
             </h2>
-            <Why item={item} items={shown.items} />
+            <StatusDetails item={item} items={dashboard.items} />
           </article>
         ))}
       </div>
-      {more}
+      {moreButton}
     </section>
   )
 }

@@ -1,34 +1,34 @@
 import type { TimelineEntry } from '../../history/timeline.ts'
-import { clockOf, hrefOf, Mark, Section, useMore } from './components.tsx'
-import type { Items } from './state.ts'
+import { formatTime, itemHref, Section, StatusIcon, useShowMore } from './components.tsx'
+import type { ItemMap } from './state.ts'
 
-/** The newest first. */
+/** Shows the newest entry first. */
 export const Timeline = ({
   title,
-  moments,
+  entries,
   items,
 }: {
   title: string
-  moments: readonly TimelineEntry[]
-  items: Items
+  entries: readonly TimelineEntry[]
+  items: ItemMap
 }) => {
-  const [some, more] = useMore(moments.toReversed(), 15)
+  const [visible, moreButton] = useShowMore(entries.toReversed(), 15)
   return (
     <Section title={title}>
-      {some.length === 0 && <p class="quiet">Nothing has happened.</p>}
+      {visible.length === 0 && <p class="quiet">No changes yet.</p>}
       <ol class="timeline">
-        {some.map(({ time, level, text, about }) => {
-          const id = about.find((one) => items.has(one))
+        {visible.map(({ time, level, text, about }) => {
+          const id = about.find((subject) => items.has(subject))
           return (
             <li key={time + text}>
-              <time dateTime={time}>{clockOf(time)}</time>
-              <Mark level={level} />
-              {id ? <a href={hrefOf(id)}>{text}</a> : <span>{text}</span>}
+              <time dateTime={time}>{formatTime(time)}</time>
+              <StatusIcon level={level} />
+              {id ? <a href={itemHref(id)}>{text}</a> : <span>{text}</span>}
             </li>
           )
         })}
       </ol>
-      {more}
+      {moreButton}
     </Section>
   )
 }

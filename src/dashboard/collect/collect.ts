@@ -1,109 +1,128 @@
+// Keeps `ClusterData` up to date by watching the HTTP API of the nodes over one link.
+
+import type * as v from 'valibot'
 import type { EventRecord, Member, Members, Services } from '../../api/client/api-types.ts'
 import { MAX_TIMELINE_ENTRIES, type TimelineEntry } from '../../history/timeline.ts'
 import { describeError } from '../../lib/errors.ts'
-import type { Is } from '../../lib/is.ts'
 import type { PlacementView } from '../../scheduler/placement-view.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { type ClusterData, hostMembers, hostToQuery, startTimeMs } from '../cluster-data.ts'
 import { fetchJson } from '../link.ts'
 import { parseChildEvent } from '../model/event-timeline.ts'
 import { collectNodeStatuses } from './node-statuses.ts'
-import { isEvents, isHosts, isMembers, isMoments, isServices, isServing } from './schemas.ts'
+import {
+  EventsResponseSchema,
+  HostsResponseSchema,
+  MembersResponseSchema,
+  ProjectsResponseSchema,
+  ServicesResponseSchema,
+  TimelineResponseSchema,
+} from './schemas.ts'
 import { type CollectContext, forEachMember, watch } from './watch.ts'
 
-type Moments = { moments: readonly TimelineEntry[] }
+type TimelineResponse = { moments: readonly TimelineEntry[] }
 
-/** What a host has seen, and before its own start what the oldest one has. */
-const gatherMoments = async (of: Member, gathering: CollectContext): Promise<void> => {
-  const { link, known, onChange, signal } = gathering
-  let [earlier, own] = [known.moments, [] as readonly TimelineEntry[]]
+/** Follows a host's timeline, and takes what happened before its start from the oldest host. */
+const collectTimeline = async (of: Member, context: CollectContext): Promise<void> => {
+  const { link, data, onChange, signal } = context
+  let [earlier, recent] = [data.timeline, [] as readonly TimelineEntry[]]
   const merge = (): void => {
-    const start = Math.min(startTimeMs(of), ...own.slice(0, 1).map(({ time }) => Date.parse(time)))
-    known.moments = [...earlier.filter(({ time }) => Date.parse(time) < start), ...own].slice(
+    const start = Math.min(
+      startTimeMs(of),
+      ...recent.slice(0, 1).map(({ time }) => Date.parse(time)),
+    )
+    data.timeline = [...earlier.filter(({ time }) => Date.parse(time) < start), ...recent].slice(
       -MAX_TIMELINE_ENTRIES,
     )
   }
-  const watching = watch<Moments>(gathering, '/moments', isMoments, {
+  const watching = watch<TimelineResponse>(context, '/moments', TimelineResponseSchema, {
     of,
-    take: ({ moments }) => {
-      own = moments
+    onValue: ({ moments }) => {
+      recent = moments
       merge()
     },
   })
-  const [oldest = of] = hostMembers(known)
-  // Without its answer the line of time is only shorter.
-  const found =
+  const [oldest = of] = hostMembers(data)
+  // If the oldest host does not respond, the timeline is just shorter.
+  const response =
     oldest.id !== of.id &&
-    (await fetchJson<Moments>(link, '/moments', isMoments, { of: oldest, signal }).catch(
-      () => undefined,
-    ))
-  if (found) {
-    earlier = found.moments
+    (await fetchJson<TimelineResponse>(link, '/moments', TimelineResponseSchema, {
+      of: oldest,
+      signal,
+    }).catch(() => undefined))
+  if (response) {
+    earlier = response.moments
     merge()
     onChange()
   }
   await watching
 }
 
-const gatherWork = (of: Member, gathering: CollectContext) => {
-  const { known } = gathering
+const collectFromHost = (of: Member, context: CollectContext) => {
+  const { data } = context
   const problems = new Map<string, string>()
-  const follow = <T>(path: string, is: Is, partOf: (value: T) => Partial<ClusterData>) =>
-    watch<T>(gathering, path, is, {
+  const watchInto = <T>(
+    path: string,
+    schema: v.GenericSchema,
+    toData: (value: T) => Partial<ClusterData>,
+  ) =>
+    watch<T>(context, path, schema, {
       of,
-      take: (value) => {
+      onValue: (value) => {
         problems.delete(path)
-        Object.assign(known, partOf(value), { workProblem: [...problems.values()][0] })
+        Object.assign(data, toData(value), { servicesProblem: [...problems.values()][0] })
       },
       onError: (error) => {
-        known.workProblem = describeError(error)
-        problems.set(path, known.workProblem)
+        data.servicesProblem = describeError(error)
+        problems.set(path, data.servicesProblem)
       },
     })
   return Promise.all([
-    follow<PlacementView>('/hosts', isHosts, (hosts) => ({ hosts })),
-    follow<{ services: ServiceView[] }>('/projects', isServices, ({ services }) => ({ services })),
-    gatherMoments(of, gathering),
+    watchInto<PlacementView>('/hosts', HostsResponseSchema, (hosts) => ({ hosts })),
+    watchInto<{ services: ServiceView[] }>('/projects', ProjectsResponseSchema, ({ services }) => ({
+      services,
+    })),
+    collectTimeline(of, context),
   ])
 }
 
-/** Keeps all that is known up to date over one link, until the signal aborts. Rejects if it gives no members. */
-export const collect = async (given: CollectContext): Promise<void> => {
-  const { known } = given
+/** Runs until the signal aborts. Rejects if the list of members cannot be read. */
+export const collect = async (baseContext: CollectContext): Promise<void> => {
+  const { data } = baseContext
   const onChange = (): void => {
-    const host = hostToQuery(known)
+    const host = hostToQuery(data)
     if (!host)
-      Object.assign(known, { hosts: undefined, services: undefined, workProblem: undefined })
-    followWork(host ? [host] : [])
-    given.onChange()
+      Object.assign(data, { hosts: undefined, services: undefined, servicesProblem: undefined })
+    setQueriedHosts(host ? [host] : [])
+    baseContext.onChange()
   }
-  const gathering = { ...given, onChange }
-  const followWork = forEachMember(given, gatherWork)
-  const nodes = collectNodeStatuses(gathering)
+  const context = { ...baseContext, onChange }
+  const setQueriedHosts = forEachMember(baseContext, collectFromHost)
+  const nodes = collectNodeStatuses(context)
   let events: readonly EventRecord[] = []
   await Promise.all([
     nodes.run(),
-    watch<Members>(gathering, '/members', isMembers, {
-      take: ({ self, members }) => {
-        Object.assign(known, { self, members })
+    watch<Members>(context, '/members', MembersResponseSchema, {
+      onValue: ({ self, members }) => {
+        Object.assign(data, { self, members })
         nodes.onMembers()
       },
       onError: (error) => {
         throw error
       },
     }),
-    watch<Services>(given, '/services', isServing, {
-      take: ({ services }) => {
-        known.serving = services
+    watch<Services>(baseContext, '/services', ServicesResponseSchema, {
+      onValue: ({ services }) => {
+        data.serving = services
       },
     }),
-    watch<{ events: EventRecord[] }>(given, '/events', isEvents, {
-      take: ({ events: news }) => {
-        for (const one of news) nodes.askSoon(parseChildEvent(one)?.node ?? '')
-        events = [...events, ...news].slice(-MAX_TIMELINE_ENTRIES)
-        known.events = events
+    watch<{ events: EventRecord[] }>(baseContext, '/events', EventsResponseSchema, {
+      onValue: ({ events: added }) => {
+        for (const event of added) nodes.pollSoon(parseChildEvent(event)?.node ?? '')
+        events = [...events, ...added].slice(-MAX_TIMELINE_ENTRIES)
+        data.events = events
       },
-      // The next answer has them all again.
+      // The next response contains all events again.
       onError: () => {
         events = []
       },

@@ -1,94 +1,95 @@
 import { stripVTControlCharacters } from 'node:util'
+import * as v from 'valibot'
 import { splitStream } from '../../api/client/stream-parsing.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import { DashboardError, decodeUtf8, openResponse } from '../link.ts'
 import type { DashboardLogLine } from '../protocol.ts'
 import type { ClusterMonitor } from './monitor.ts'
-import { isLogLine } from './schemas.ts'
+import { LogLineSchema } from './schemas.ts'
 import { childController } from './watch.ts'
 
-const TAIL = 200
-const SEARCHED = 5_000
-/** With more lines a second, only the newest are read once a second: the node has more important work. */
-const FLOOD = 500
-const AGAIN_MS = 1_000
-const SEND_MS = 200
-const LONGEST = 2_000
+const TAIL_LINES = 200
+const SEARCH_TAIL_LINES = 5_000
+/** Above this rate only the newest lines are read, once a second, to spare the node. */
+const MAX_LINES_PER_SECOND = 500
+const RETRY_MS = 1_000
+const BATCH_INTERVAL_MS = 200
+const MAX_LINE_LENGTH = 2_000
 
-const LEFT_OUT = `More than ${FLOOD} lines a second: some are left out here. serfnode logs has all.`
+const FLOOD_NOTE = `More than ${MAX_LINES_PER_SECOND} lines a second: some are left out here. serfnode logs shows all of them.`
 
-/** An agent writes JSON with the message last; other programs of a node write text. */
-const inWords = (line: string): string => {
+/** The agent logs JSON, which is reformatted with the message first. A node's other programs log text. */
+const formatNodeLine = (line: string): string => {
   try {
     const { level, msg, time: _, ...rest } = JSON.parse(line)
-    const facts = Object.entries(rest).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
-    return msg ? [level, msg, ...facts].join('  ') : line
+    const fields = Object.entries(rest).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
+    return msg ? [level, msg, ...fields].join('  ') : line
   } catch {
     return line
   }
 }
 
-/** The output of an item in portions, also across restarts and moves. With `search`, only the lines that have it. */
+/** Yields an item's log in batches, across restarts and moves. `search` filters the lines. */
 export async function* followLog(
   cluster: ClusterMonitor,
   { id, search }: { id: string; search: string },
   signal: AbortSignal,
 ): AsyncGenerator<DashboardLogLine[]> {
-  let waiting: DashboardLogLine[] = []
+  let batch: DashboardLogLine[] = []
   let lastNote = ''
-  let reading: { member: string; last: string; end: AbortController } | undefined
+  let reading: { member: string; last: string; controller: AbortController } | undefined
 
   const note = (line: string): void => {
-    if (line !== lastNote) waiting.push({ time: new Date().toISOString(), stream: 'note', line })
+    if (line !== lastNote) batch.push({ time: new Date().toISOString(), stream: 'note', line })
     lastNote = line
   }
 
   const readOnce = async (): Promise<void> => {
     const item = cluster.item(id)
-    const [of, link] = [cluster.memberOf(item), cluster.link()]
-    const before = reading?.member === of.id ? reading.last : ''
-    const own = { member: of.id, last: before, end: childController(signal) }
-    reading = own
-    const tail = search && !before ? SEARCHED : TAIL
+    const [of, link] = [cluster.sourceMember(item), cluster.link()]
+    const resumeAfter = reading?.member === of.id ? reading.last : ''
+    const current = { member: of.id, last: resumeAfter, controller: childController(signal) }
+    reading = current
+    const tail = search && !resumeAfter ? SEARCH_TAIL_LINES : TAIL_LINES
     const child = item.source?.child
     const path = `${child ? `/children/${encodeURIComponent(child)}` : ''}/logs?follow=1&tail=${tail}`
-    const body = await openResponse(link, path, { of, signal: own.end.signal })
-    // By the lines' own times: a busy node hands on a flood slowly.
-    let [second, count, all] = ['', 0, 0]
+    const body = await openResponse(link, path, { of, signal: current.controller.signal })
+    // The rate is measured by the lines' timestamps, because a busy node delivers a flood slowly.
+    let [second, countInSecond, total] = ['', 0, 0]
     for await (const text of splitStream(decodeUtf8(body), '\n')) {
-      const one: DashboardLogLine = JSON.parse(text)
-      if (!isLogLine(one)) return
-      count = one.time.startsWith(second) ? count + 1 : 1
-      second = one.time.slice(0, 19)
-      if (++all > tail && count > FLOOD) return note(LEFT_OUT)
-      if (one.time <= before) continue
-      own.last = one.time
-      const line = stripVTControlCharacters(child ? one.line : inWords(one.line))
+      const entry: unknown = JSON.parse(text)
+      if (!v.is(LogLineSchema, entry)) return
+      countInSecond = entry.time.startsWith(second) ? countInSecond + 1 : 1
+      second = entry.time.slice(0, 19)
+      if (++total > tail && countInSecond > MAX_LINES_PER_SECOND) return note(FLOOD_NOTE)
+      if (entry.time <= resumeAfter) continue
+      current.last = entry.time
+      const line = stripVTControlCharacters(child ? entry.line : formatNodeLine(entry.line))
       if (!line.toLowerCase().includes(search.toLowerCase())) continue
       lastNote = ''
-      waiting.push({ time: one.time, stream: one.stream, line: line.slice(0, LONGEST) })
+      batch.push({ time: entry.time, stream: entry.stream, line: line.slice(0, MAX_LINE_LENGTH) })
     }
   }
 
-  const repeat = async (): Promise<void> => {
-    for (; !signal.aborted; await pause(AGAIN_MS, signal)) {
+  const readLoop = async (): Promise<void> => {
+    for (; !signal.aborted; await pause(RETRY_MS, signal)) {
       await readOnce().catch((error: unknown) => {
-        // A lost link is shown at the top of the page.
-        if (error instanceof DashboardError && cluster.now().lost === undefined)
-          note(`No log at this time: ${describeError(error)}`)
+        // A lost link is reported in the summary.
+        if (error instanceof DashboardError && cluster.current().lost === undefined)
+          note(`The log is unavailable: ${describeError(error)}`)
       })
-      reading?.end.abort()
+      reading?.controller.abort()
     }
   }
 
-  void repeat()
-  for (; !signal.aborted; await pause(SEND_MS, signal)) {
-    // A host that has died does not end the stream.
-    const member = cluster.now().picture?.items.get(id)?.source?.member
-    if (member !== reading?.member) reading?.end.abort()
-    const lines = waiting.slice(-FLOOD)
-    waiting = []
+  void readLoop()
+  for (; !signal.aborted; await pause(BATCH_INTERVAL_MS, signal)) {
+    // The stream from a host that has died never ends by itself.
+    const member = cluster.current().model?.items.get(id)?.source?.member
+    if (member !== reading?.member) reading?.controller.abort()
+    const lines = batch.slice(-MAX_LINES_PER_SECOND)
+    batch = []
     if (lines.length > 0) yield lines
   }
 }

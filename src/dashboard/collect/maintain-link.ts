@@ -1,105 +1,123 @@
+// Keeps a link to one node of the cluster. It prefers a node on the local engine, fails over to any
+// other member, and switches back when the local node has recovered.
+
 import type { NodeStatus } from '../../api/client/api-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import { type ClusterData, isAlive, machineAddress } from '../cluster-data.ts'
 import { fetchJson, type NodeLink, type NodeLinks, withDeadline } from '../link.ts'
-import { isNodeStatus } from './schemas.ts'
+import { NodeResponseSchema } from './schemas.ts'
 import { childController } from './watch.ts'
 
-const BEAT_MS = 1_000
-const SILENT_MS = 3_000
-const OPEN_MS = 20_000
-/** Several nodes are tried side by side, each so much later than the one before. */
+const PING_INTERVAL_MS = 1_000
+const PING_TIMEOUT_MS = 3_000
+const OPEN_TIMEOUT_MS = 20_000
+/** Several nodes are tried in parallel, each starting this much later than the one before. */
 const STAGGER_MS = 400
-const TRIED = 8
-const BACK_MS = 10_000
+const MEMBERS_PER_ATTEMPT = 8
+const SWITCH_BACK_INTERVAL_MS = 10_000
 
 export type MaintainLinkOptions = {
   links: NodeLinks
-  known: ClusterData
+  data: ClusterData
   /** Uses the link until its signal aborts. */
   use(link: NodeLink, signal: AbortSignal): Promise<void>
   onLost(reason: string): void
   signal: AbortSignal
 }
 
-/** The first link that answers. `round` moves on through the members. */
+/** Opens the first link that responds. Each `attempt` tries the next group of members. */
 const openAny = async (
-  { links, known, signal }: MaintainLinkOptions,
-  lost: string | undefined,
-  round: number,
+  { links, data, signal }: MaintainLinkOptions,
+  lostMember: string | undefined,
+  attempt: number,
 ) => {
-  const all = known.members
-    .filter((one) => one.status !== 'left' && machineAddress(one, known) === one.addr)
-    .sort((a, b) => Number(isAlive(b) && b.id !== lost) - Number(isAlive(a) && a.id !== lost))
-  const from = (round % Math.ceil(all.length / TRIED)) * TRIED
-  const ways = [
-    (until: AbortSignal) => links.near(lost, until),
-    ...all.slice(from, from + TRIED).map((one) => (until: AbortSignal) => links.far(one, until)),
-  ].map((open) => ({ open, end: childController(signal) }))
-  const tries = ways.map(({ open, end }, at) =>
-    withDeadline(end.signal, OPEN_MS, async (until) => {
-      // While nothing is wrong, the node that was chosen has time to be the first.
-      await pause(at * STAGGER_MS + (at > 0 && !lost ? SILENT_MS : 0), until)
-      const link = await open(end.signal)
-      await fetchJson(link, '/node', isNodeStatus, { signal: until })
-      return { link, end, isFar: at > 0 }
+  const candidates = data.members
+    .filter((member) => member.status !== 'left' && machineAddress(member, data) === member.addr)
+    .sort(
+      (a, b) =>
+        Number(isAlive(b) && b.id !== lostMember) - Number(isAlive(a) && a.id !== lostMember),
+    )
+  const offset =
+    (attempt % Math.ceil(candidates.length / MEMBERS_PER_ATTEMPT)) * MEMBERS_PER_ATTEMPT
+  const openers = [
+    (attemptSignal: AbortSignal) => links.near(lostMember, attemptSignal),
+    ...candidates
+      .slice(offset, offset + MEMBERS_PER_ATTEMPT)
+      .map((member) => (attemptSignal: AbortSignal) => links.far(member, attemptSignal)),
+  ].map((open) => ({ open, controller: childController(signal) }))
+  const attempts = openers.map(({ open, controller }, index) =>
+    withDeadline(controller.signal, OPEN_TIMEOUT_MS, async (attemptSignal) => {
+      // While nothing has failed, the local node gets a head start.
+      await pause(
+        index * STAGGER_MS + (index > 0 && !lostMember ? PING_TIMEOUT_MS : 0),
+        attemptSignal,
+      )
+      const link = await open(controller.signal)
+      await fetchJson(link, '/node', NodeResponseSchema, { signal: attemptSignal })
+      return { link, controller, isRemote: index > 0 }
     }),
   )
-  let found: Awaited<(typeof tries)[number]> | undefined
+  let winner: Awaited<(typeof attempts)[number]> | undefined
   try {
-    found = await Promise.any(tries)
-    return found
+    winner = await Promise.any(attempts)
+    return winner
   } catch (error) {
     throw (error as AggregateError).errors[0]
   } finally {
-    for (const { end } of ways) if (end !== found?.end) end.abort()
+    for (const { controller } of openers) if (controller !== winner?.controller) controller.abort()
   }
 }
 
-/** Rejects when the node no longer answers. */
-const beat = async (link: NodeLink, signal: AbortSignal): Promise<never> => {
+/** Rejects when the node stops responding. */
+const pingUntilFailure = async (link: NodeLink, signal: AbortSignal): Promise<never> => {
   for (;;) {
-    await pause(BEAT_MS, signal)
-    await fetchJson(link, '/node', isNodeStatus, { signal, ms: SILENT_MS })
+    await pause(PING_INTERVAL_MS, signal)
+    await fetchJson(link, '/node', NodeResponseSchema, { signal, timeoutMs: PING_TIMEOUT_MS })
   }
 }
 
-/** Resolves when a node of the engine answers again, and sees no less than the one that is asked in its place. */
-const untilBack = async (
-  { links, known }: MaintainLinkOptions,
+/** Resolves when a local node responds again and sees at least as many members as its substitute. */
+const waitForLocalNode = async (
+  { links, data }: MaintainLinkOptions,
   signal: AbortSignal,
 ): Promise<void> => {
-  const seenBy = (status: NodeStatus | undefined): number => status?.partition?.seen ?? 0
+  const membersSeen = (status: NodeStatus | undefined): number => status?.partition?.seen ?? 0
   while (!signal.aborted) {
-    await pause(BACK_MS, signal)
-    const status = await withDeadline(signal, OPEN_MS, async (until) =>
-      fetchJson<NodeStatus>(await links.near(undefined, until), '/node', isNodeStatus, {
-        signal: until,
-      }),
+    await pause(SWITCH_BACK_INTERVAL_MS, signal)
+    const status = await withDeadline(signal, OPEN_TIMEOUT_MS, async (attemptSignal) =>
+      fetchJson<NodeStatus>(
+        await links.near(undefined, attemptSignal),
+        '/node',
+        NodeResponseSchema,
+        {
+          signal: attemptSignal,
+        },
+      ),
     ).catch(() => undefined)
-    if (status && seenBy(status) >= seenBy(known.nodes.get(known.self)?.status)) return
+    if (status && membersSeen(status) >= membersSeen(data.nodes.get(data.self)?.status)) return
   }
 }
 
-/** Has a link to some node in use until the signal aborts. */
 export const maintainLink = async (options: MaintainLinkOptions): Promise<void> => {
-  const { known, use, onLost, signal } = options
-  let lost: string | undefined
+  const { data, use, onLost, signal } = options
+  let lostMember: string | undefined
   for (let failures = 0; !signal.aborted; ) {
     try {
-      const { link, end, isFar } = await openAny(options, lost, failures++)
+      const { link, controller, isRemote } = await openAny(options, lostMember, failures++)
       failures = 0
-      const back = isFar ? [untilBack(options, end.signal)] : []
-      await Promise.race([use(link, end.signal), beat(link, end.signal), ...back]).finally(() =>
-        end.abort(),
-      )
-      lost = undefined
+      const switchBack = isRemote ? [waitForLocalNode(options, controller.signal)] : []
+      await Promise.race([
+        use(link, controller.signal),
+        pingUntilFailure(link, controller.signal),
+        ...switchBack,
+      ]).finally(() => controller.abort())
+      lostMember = undefined
     } catch (error) {
       if (signal.aborted) return
-      lost = known.self
+      lostMember = data.self
       onLost(describeError(error))
-      if (failures > 0) await pause(BEAT_MS, signal)
+      if (failures > 0) await pause(PING_INTERVAL_MS, signal)
     }
   }
 }

@@ -10,18 +10,18 @@ import { collect } from './collect.ts'
 import { maintainLink } from './maintain-link.ts'
 import { childController } from './watch.ts'
 
-/** Answers about one change come within this time, and make one picture. */
-const SETTLE_MS = 100
-const MOST_REST_MS = 400
-/** For a page that is reloaded. */
+/** The responses about one change arrive within this time, and lead to one rebuild of the model. */
+const DEBOUNCE_MS = 100
+const MAX_THROTTLE_MS = 400
+/** Collection continues this long after the last viewer leaves, in case the page is reloading. */
 const LINGER_MS = 3_000
 const IDLE_MS = 10_000
 
-/** The cluster as the page shows it. Nodes are asked only while somebody looks. */
+/** Holds the dashboard's current model. Nodes are queried only while there is a viewer. */
 export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
-  const known = emptyClusterData()
+  const data = emptyClusterData()
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
-  let picture: DashboardModel | undefined
+  let model: DashboardModel | undefined
   let link: NodeLink | undefined
   let lost: DashboardUpdate['lost']
   let viewers = 0
@@ -29,34 +29,36 @@ export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
 
   const use = async (next: NodeLink, until: AbortSignal): Promise<void> => {
     const wake = createWaker()
-    const old = new Set<unknown>([
+    const stale = new Set<unknown>([
       undefined,
-      known.members,
-      known.hosts,
-      known.services,
-      ...known.nodes.values(),
+      data.members,
+      data.hosts,
+      data.services,
+      ...data.nodes.values(),
     ])
-    /** Half of the answers, or those of an earlier link, might look as if all were well. */
-    const isWhole = (): boolean => {
-      const work = hostToQuery(known) && !known.workProblem ? [known.hosts, known.services] : []
-      return ![known.members, known.nodes.get(known.self), ...work].some((one) => old.has(one))
+    /** Partial responses, or those of an earlier link, could make the cluster look healthy. */
+    const isComplete = (): boolean => {
+      const hostData = hostToQuery(data) && !data.servicesProblem ? [data.hosts, data.services] : []
+      return ![data.members, data.nodes.get(data.self), ...hostData].some((response) =>
+        stale.has(response),
+      )
     }
     link = next
-    const draw = async (): Promise<void> => {
+    const rebuildLoop = async (): Promise<void> => {
       for (;;) {
         await wake.next(IDLE_MS, until)
-        await pause(SETTLE_MS, until)
+        await pause(DEBOUNCE_MS, until)
         if (until.aborted) return
-        if (!isWhole()) continue
-        const began = performance.now()
-        picture = buildModel(known, Date.now(), links.machine)
+        if (!isComplete()) continue
+        const startedAt = performance.now()
+        model = buildModel(data, Date.now(), links.machine)
         lost = undefined
         feed.publish(['news'])
-        // A large cluster always has news, and the browser needs the processor, too.
-        await pause(Math.min(MOST_REST_MS, 10 * (performance.now() - began)), until)
+        // A large cluster changes all the time, and the browser needs CPU too.
+        await pause(Math.min(MAX_THROTTLE_MS, 10 * (performance.now() - startedAt)), until)
       }
     }
-    await Promise.all([draw(), collect({ link, known, onChange: wake.now, signal: until })])
+    await Promise.all([rebuildLoop(), collect({ link, data, onChange: wake.now, signal: until })])
   }
 
   const onLost = (reason: string): void => {
@@ -65,42 +67,44 @@ export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
     feed.publish(['news'])
   }
 
-  const leave = async (): Promise<void> => {
+  const removeViewer = async (): Promise<void> => {
     await pause(LINGER_MS, signal)
     if (--viewers > 0) return
     running?.abort()
-    running = picture = link = lost = undefined
+    running = model = link = lost = undefined
   }
 
   return {
     links,
-    known,
-    now: () => ({ picture, lost }),
-    /** Somebody looks until `until` aborts; gives an item at each change. */
-    look: (until: AbortSignal): AsyncIterable<unknown> => {
+    data,
+    current: () => ({ model, lost }),
+    /** Registers a viewer until `until` aborts, and yields at each change. */
+    subscribe: (until: AbortSignal): AsyncIterable<unknown> => {
       until.throwIfAborted()
       viewers++
-      until.addEventListener('abort', leave, { once: true })
+      until.addEventListener('abort', removeViewer, { once: true })
       if (!running) {
         running = childController(signal)
-        void maintainLink({ links, known, use, onLost, signal: running.signal })
+        void maintainLink({ links, data, use, onLost, signal: running.signal })
       }
       return feed.read(until)
     },
-    /** These three throw PageError. */
+    // The next three throw DashboardError.
     link: (): NodeLink => {
       if (link) return link
-      throw new DashboardError('no-answer', 'no node answers')
+      throw new DashboardError('no-answer', 'no node is reachable')
     },
     item: (id: string): DashboardItem => {
-      const found = picture?.items.get(id)
-      if (found) return found
-      throw new DashboardError('not-found', 'this is no longer in the cluster')
+      const item = model?.items.get(id)
+      if (item) return item
+      throw new DashboardError('not-found', 'this item is no longer in the cluster')
     },
-    memberOf: ({ source, name }: DashboardItem): Member => {
-      const found = known.members.find((one) => one.id === source?.member && isAlive(one))
-      if (found) return found
-      throw new DashboardError('conflict', `${name} is on no host that answers`)
+    sourceMember: ({ source, name }: DashboardItem): Member => {
+      const member = data.members.find(
+        (candidate) => candidate.id === source?.member && isAlive(candidate),
+      )
+      if (member) return member
+      throw new DashboardError('conflict', `${name} is not on a reachable host`)
     },
   }
 }

@@ -4,76 +4,76 @@ import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import { isAlive, startTimeMs } from '../cluster-data.ts'
 import { DashboardError, fetchJson } from '../link.ts'
-import { isNodeStatus } from './schemas.ts'
+import { NodeResponseSchema } from './schemas.ts'
 import { type CollectContext, forEachMember, watch } from './watch.ts'
 
-/** An agent hands on 64 requests at a time, and several people may look. */
-const WATCHED = 12
-const ASKERS = 4
-const ANSWER_MS = 3_000
-const REST_MS = 100
-const DUE_MS = 5_000
+/** An agent relays 64 requests at a time, and there may be several viewers. */
+const MAX_WATCHED = 12
+const POLL_CONCURRENCY = 4
+const POLL_TIMEOUT_MS = 3_000
+const POLL_PAUSE_MS = 100
+const POLL_INTERVAL_MS = 5_000
 
-/** Keeps the status of each node. The first ones are watched; others are asked in turn, and first if they have changed. */
-export const collectNodeStatuses = (gathering: CollectContext) => {
-  const { link, known, onChange, signal } = gathering
-  let others = new Map<string, { member: Member; askedAt: number }>()
+/** Keeps each node's status current. The first nodes are watched; the rest are polled, changed ones first. */
+export const collectNodeStatuses = (context: CollectContext) => {
+  const { link, data, onChange, signal } = context
+  let polled = new Map<string, { member: Member; polledAt: number }>()
 
-  const noting = ({ id }: Member) => ({
-    take: (status: NodeStatus) => void known.nodes.set(id, { status }),
+  const statusHandlers = ({ id }: Member) => ({
+    onValue: (status: NodeStatus) => void data.nodes.set(id, { status }),
     onError: (error: unknown): void => {
-      // One whose API is off is not in trouble for that.
+      // A node whose API is turned off has no problem.
       const isRefusal = error instanceof DashboardError && error.code === 'refused'
-      known.nodes.set(
-        id,
-        isRefusal ? {} : { ...known.nodes.get(id), problem: describeError(error) },
-      )
+      data.nodes.set(id, isRefusal ? {} : { ...data.nodes.get(id), problem: describeError(error) })
     },
   })
-  const watchAll = forEachMember(gathering, (of, own) =>
-    watch(own, '/node', isNodeStatus, { of, ...noting(of) }),
+  const watchAll = forEachMember(context, (of, memberContext) =>
+    watch(memberContext, '/node', NodeResponseSchema, { of, ...statusHandlers(of) }),
   )
 
-  const askInTurn = async (): Promise<void> => {
-    for (; !signal.aborted; await pause(REST_MS, signal)) {
-      const [next] = [...others.values()].sort((a, b) => a.askedAt - b.askedAt)
-      if (!next || next.askedAt > performance.now() - DUE_MS) continue
-      next.askedAt = performance.now()
+  const pollLoop = async (): Promise<void> => {
+    for (; !signal.aborted; await pause(POLL_PAUSE_MS, signal)) {
+      const [next] = [...polled.values()].sort((a, b) => a.polledAt - b.polledAt)
+      if (!next || next.polledAt > performance.now() - POLL_INTERVAL_MS) continue
+      next.polledAt = performance.now()
       const { member: of } = next
-      const { take, onError } = noting(of)
-      const before = JSON.stringify(known.nodes.get(of.id))
-      await fetchJson<NodeStatus>(link, '/node', isNodeStatus, { of, signal, ms: ANSWER_MS }).then(
-        take,
-        (error) => signal.aborted || onError(error),
-      )
-      if (JSON.stringify(known.nodes.get(of.id)) !== before) onChange()
+      const { onValue, onError } = statusHandlers(of)
+      const before = JSON.stringify(data.nodes.get(of.id))
+      await fetchJson<NodeStatus>(link, '/node', NodeResponseSchema, {
+        of,
+        signal,
+        timeoutMs: POLL_TIMEOUT_MS,
+      }).then(onValue, (error) => signal.aborted || onError(error))
+      if (JSON.stringify(data.nodes.get(of.id)) !== before) onChange()
     }
   }
-  const askSoon = (id: string): void => {
-    const found = others.get(id)
-    if (found) found.askedAt = -2 * DUE_MS
+  const pollSoon = (id: string): void => {
+    const entry = polled.get(id)
+    if (entry) entry.polledAt = -2 * POLL_INTERVAL_MS
   }
 
   return {
-    askSoon,
+    pollSoon,
     onMembers: (): void => {
-      const ids = new Set(known.members.map(({ id }) => id))
-      for (const id of known.nodes.keys()) if (!ids.has(id)) known.nodes.delete(id)
-      // A plain Serf agent has no start, and no API.
-      const all = known.members
+      const ids = new Set(data.members.map(({ id }) => id))
+      for (const id of data.nodes.keys()) if (!ids.has(id)) data.nodes.delete(id)
+      // A plain Serf agent has no start time and no API.
+      const members = data.members
         .filter(
-          (one) => one.id === known.self || (isAlive(one) && startTimeMs(one) > 0 && !one.refused),
+          (member) =>
+            member.id === data.self ||
+            (isAlive(member) && startTimeMs(member) > 0 && !member.refused),
         )
-        .sort((a, b) => Number(b.id === known.self) - Number(a.id === known.self))
-      watchAll(all.slice(0, WATCHED))
-      const before = others
-      others = new Map()
-      for (const member of all.slice(WATCHED)) {
-        const old = before.get(member.id)
-        others.set(member.id, { member, askedAt: old?.askedAt ?? -DUE_MS })
-        if (old && !isDeepStrictEqual(old.member, member)) askSoon(member.id)
+        .sort((a, b) => Number(b.id === data.self) - Number(a.id === data.self))
+      watchAll(members.slice(0, MAX_WATCHED))
+      const before = polled
+      polled = new Map()
+      for (const member of members.slice(MAX_WATCHED)) {
+        const previous = before.get(member.id)
+        polled.set(member.id, { member, polledAt: previous?.polledAt ?? -POLL_INTERVAL_MS })
+        if (previous && !isDeepStrictEqual(previous.member, member)) pollSoon(member.id)
       }
     },
-    run: () => Promise.all(Array.from({ length: ASKERS }, askInTurn)),
+    run: () => Promise.all(Array.from({ length: POLL_CONCURRENCY }, pollLoop)),
   }
 }

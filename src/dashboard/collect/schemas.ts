@@ -1,134 +1,144 @@
+// The part of each API response that the dashboard relies on. A member may run another release or
+// send anything at all, so these accept unknown fields and states and check only what is used.
+import * as v from 'valibot'
 import { STATUS_LEVELS } from '../../history/timeline.ts'
-import {
-  hasFields,
-  type Is,
-  isFlag,
-  isLike,
-  isListOf,
-  isMapOf,
-  isNumber,
-  isText,
-  mayBe,
-} from '../../lib/is.ts'
+import { dictionary, FiniteNumberSchema, StringListSchema } from '../../lib/json-schemas.ts'
+import { TolerantTaskStatusSchema } from '../../spec/task/status.ts'
 
-// What the page uses of each answer. A member may send anything.
+const optionalString = v.optional(v.string())
 
-const texts = isListOf(isText)
-const mayBeText = mayBe(isText)
-const isTime: Is = (value) => typeof value === 'string' && !Number.isNaN(Date.parse(value))
-const listOf = (fields: Record<string, Is>): Is => isListOf(hasFields(fields))
-const watched = (fields: Record<string, Is>): Is =>
-  hasFields({ index: isLike(/^[\w.-]{1,64}$/), ...fields })
-const named = { id: isText, name: isText }
+const time = v.pipe(
+  v.string(),
+  v.check((text) => !Number.isNaN(Date.parse(text))),
+)
 
-const isChild = hasFields({
-  name: isText,
-  container: isText,
-  image: isText,
-  state: isText,
-  since: isText,
-  restarts: isNumber,
-  last_reason: mayBeText,
-  warnings: texts,
-  last_lines: mayBe(texts),
-  waiting_for: mayBe(texts),
-  health: mayBe(hasFields({ status: isText, since: isText, output: mayBeText })),
+const identity = { id: v.string(), name: v.string() }
+
+const arrayOf = (entries: v.ObjectEntries) => v.array(v.object(entries))
+
+/** The index is sent back in a query string. */
+const watchable = (entries: v.ObjectEntries) =>
+  v.object({ index: v.pipe(v.string(), v.regex(/^[\w.-]{1,64}$/)), ...entries })
+
+const taskStatus = v.object({
+  ...v.omit(TolerantTaskStatusSchema, ['next_try']).entries,
+  restarts: FiniteNumberSchema,
 })
 
-export const isMembers = watched({
-  self: isText,
-  members: listOf({
-    ...named,
-    role: isText,
-    addr: isText,
-    status: isText,
-    tags: isMapOf(isText),
-    refused: mayBeText,
+export const MembersResponseSchema = watchable({
+  self: v.string(),
+  members: arrayOf({
+    ...identity,
+    role: v.string(),
+    addr: v.string(),
+    status: v.string(),
+    tags: dictionary(v.string()),
+    refused: optionalString,
   }),
 })
 
-export const isServing = watched({
-  services: listOf({ ...named, role: isText, service_ip: isText, ports: isMapOf(texts) }),
+export const ServicesResponseSchema = watchable({
+  services: arrayOf({
+    ...identity,
+    role: v.string(),
+    service_ip: v.string(),
+    ports: dictionary(StringListSchema),
+  }),
 })
 
-export const isNodeStatus = watched({
-  ...named,
-  cluster: isText,
-  version: isText,
-  phase: isText,
-  serf_ip: isText,
-  warnings: texts,
-  needs: mayBe(texts),
-  children: isListOf(isChild),
-  partition: mayBe(
-    hasFields({
-      isolated: isFlag,
-      missing: listOf({ ...named, role: isText, state: isText, since: isTime }),
+export const NodeResponseSchema = watchable({
+  ...identity,
+  cluster: v.string(),
+  version: v.string(),
+  phase: v.string(),
+  serf_ip: v.string(),
+  warnings: StringListSchema,
+  needs: v.optional(StringListSchema),
+  children: v.array(taskStatus),
+  partition: v.optional(
+    v.object({
+      isolated: v.boolean(),
+      missing: arrayOf({ ...identity, role: v.string(), state: v.string(), since: time }),
     }),
   ),
 })
 
-export const isEvents = watched({
-  events: listOf({
-    id: isText,
-    time: isTime,
-    type: isText,
-    name: mayBeText,
-    payload: mayBeText,
-    members: mayBe(listOf(named)),
-    more_members: mayBe(isNumber),
+export const EventsResponseSchema = watchable({
+  events: arrayOf({
+    id: v.string(),
+    time,
+    type: v.string(),
+    name: optionalString,
+    payload: optionalString,
+    members: v.optional(arrayOf(identity)),
+    more_members: v.optional(FiniteNumberSchema),
   }),
 })
 
-export const isHosts = watched({
-  self: isText,
-  hosts: listOf({
-    ...named,
-    member: isText,
-    state: isText,
-    labels: isMapOf(isText),
-    fetching: texts,
-    warnings: texts,
+export const HostsResponseSchema = watchable({
+  self: v.string(),
+  hosts: arrayOf({
+    ...identity,
+    member: v.string(),
+    state: v.string(),
+    labels: dictionary(v.string()),
+    fetching: StringListSchema,
+    warnings: StringListSchema,
   }),
-  replicas: listOf({
-    project: isText,
-    service: isText,
-    number: isNumber,
-    host: mayBeText,
-    only: mayBeText,
-    why: mayBeText,
-    stuck: mayBeText,
-    unfit: isMapOf(isText),
-    status: mayBe(isChild),
+  replicas: arrayOf({
+    project: v.string(),
+    service: v.string(),
+    number: FiniteNumberSchema,
+    host: optionalString,
+    only: optionalString,
+    why: optionalString,
+    stuck: optionalString,
+    unfit: dictionary(v.string()),
+    status: v.optional(taskStatus),
   }),
-  notices: listOf({ text: isText, time: isTime }),
+  notices: arrayOf({ text: v.string(), time }),
 })
 
-export const isServices = watched({
-  services: listOf({
-    project: isText,
-    name: isText,
-    image: isText,
-    version: isText,
-    state: isText,
-    needs: texts,
-    open_at: listOf({ port: isNumber, at: isText }),
-    previous: mayBe(hasFields({ image: isText, version: isText, differs: texts })),
-    trouble: mayBe(hasFields({ version: isText, reason: isText, lines: texts })),
-  }),
-})
-
-export const isMoments = watched({
-  moments: listOf({
-    time: isTime,
-    text: isText,
-    about: texts,
-    level: (one) => STATUS_LEVELS.some((level) => level === one),
+export const ProjectsResponseSchema = watchable({
+  services: arrayOf({
+    project: v.string(),
+    name: v.string(),
+    image: v.string(),
+    version: v.string(),
+    state: v.string(),
+    needs: StringListSchema,
+    open_at: arrayOf({ port: FiniteNumberSchema, at: v.string() }),
+    previous: v.optional(
+      v.object({ image: v.string(), version: v.string(), differs: StringListSchema }),
+    ),
+    trouble: v.optional(
+      v.object({ version: v.string(), reason: v.string(), lines: StringListSchema }),
+    ),
   }),
 })
 
-export const isUsage = hasFields({
-  usage: isMapOf(listOf({ at: isNumber, cpu: isNumber, memory: isNumber, connections: isNumber })),
+export const TimelineResponseSchema = watchable({
+  moments: arrayOf({
+    time,
+    text: v.string(),
+    about: StringListSchema,
+    level: v.picklist(STATUS_LEVELS),
+  }),
 })
 
-export const isLogLine = hasFields({ time: isText, stream: isLike(/^std(out|err)$/), line: isText })
+export const UsageResponseSchema = v.object({
+  usage: dictionary(
+    arrayOf({
+      at: FiniteNumberSchema,
+      cpu: FiniteNumberSchema,
+      memory: FiniteNumberSchema,
+      connections: FiniteNumberSchema,
+    }),
+  ),
+})
+
+export const LogLineSchema = v.object({
+  time: v.string(),
+  stream: v.picklist(['stdout', 'stderr']),
+  line: v.string(),
+})

@@ -1,44 +1,48 @@
 import { setMaxListeners } from 'node:events'
+import type * as v from 'valibot'
 import type { Member } from '../../api/client/api-types.ts'
-import type { Is } from '../../lib/is.ts'
 import { pause } from '../../lib/time.ts'
 import type { ClusterData } from '../cluster-data.ts'
 import { fetchJson, type NodeLink } from '../link.ts'
 
-/** What all who fill `known` over one link share. */
+/** Shared by everything that fills `data` over one link. */
 export type CollectContext = {
   link: NodeLink
-  known: ClusterData
+  data: ClusterData
   onChange(): void
   signal: AbortSignal
 }
 
 const WAIT_S = 20
-const ANSWER_MS = (WAIT_S + 10) * 1000
-/** A node that changes all the time is not asked more often. */
-const REST_MS = 200
-const AGAIN_MS = 1_000
+const TIMEOUT_MS = (WAIT_S + 10) * 1000
+/** A node that changes constantly is not queried more often than this. */
+const MIN_INTERVAL_MS = 200
+const RETRY_MS = 1_000
 
-export type WatchHandlers<T> = { of?: Member; take(value: T): void; onError?(error: unknown): void }
+export type WatchHandlers<T> = {
+  of?: Member
+  onValue(value: T): void
+  onError?(error: unknown): void
+}
 
-/** Hands on each new answer to `path` until the signal aborts. */
+/** Long-polls `path`, and passes on each new response until the signal aborts. */
 export const watch = async <T>(
   { link, onChange, signal }: CollectContext,
   path: string,
-  is: Is,
-  { of, take, onError }: WatchHandlers<T>,
+  schema: v.GenericSchema,
+  { of, onValue, onError }: WatchHandlers<T>,
 ): Promise<void> => {
-  for (let index = ''; !signal.aborted; await pause(index ? REST_MS : AGAIN_MS, signal)) {
+  for (let index = ''; !signal.aborted; await pause(index ? MIN_INTERVAL_MS : RETRY_MS, signal)) {
     try {
       const query = index && `?watch=${index}&wait=${WAIT_S}s`
-      const value = await fetchJson<T & { index: string }>(link, path + query, is, {
+      const value = await fetchJson<T & { index: string }>(link, path + query, schema, {
         of,
         signal,
-        ms: ANSWER_MS,
+        timeoutMs: TIMEOUT_MS,
       })
       if (value.index === index) continue
       index = value.index
-      take(value)
+      onValue(value)
     } catch (error) {
       if (signal.aborted) return
       index = ''
@@ -48,34 +52,34 @@ export const watch = async <T>(
   }
 }
 
-/** A controller that aborts with `signal`, too. */
+/** A controller that also aborts when `signal` does. */
 export const childController = (signal: AbortSignal): AbortController => {
-  const own = new AbortController()
-  setMaxListeners(0, own.signal)
-  const end = (): void => own.abort()
-  if (signal.aborted) end()
-  else signal.addEventListener('abort', end)
-  // Not by the option `signal`, which Node 20 forgets at a garbage collection.
-  own.signal.addEventListener('abort', () => signal.removeEventListener('abort', end))
-  return own
+  const child = new AbortController()
+  setMaxListeners(0, child.signal)
+  const abort = (): void => child.abort()
+  if (signal.aborted) abort()
+  else signal.addEventListener('abort', abort)
+  // Not through the listener option `signal`, which Node 20 loses in a garbage collection.
+  child.signal.addEventListener('abort', () => signal.removeEventListener('abort', abort))
+  return child
 }
 
-/** Keeps `run` going for each member of the last list that it was given. */
+/** Returns a function that keeps one `run` going for each member of the list last passed to it. */
 export const forEachMember = (
-  gathering: CollectContext,
-  run: (member: Member, gathering: CollectContext) => Promise<unknown>,
+  context: CollectContext,
+  run: (member: Member, context: CollectContext) => Promise<unknown>,
 ) => {
   const running = new Map<string, AbortController>()
   return (members: readonly Member[]): void => {
-    for (const [id, end] of running) {
-      if (members.some((one) => one.id === id)) continue
-      end.abort()
+    for (const [id, controller] of running) {
+      if (members.some((member) => member.id === id)) continue
+      controller.abort()
       running.delete(id)
     }
     for (const member of members.filter(({ id }) => !running.has(id))) {
-      const end = childController(gathering.signal)
-      running.set(member.id, end)
-      void run(member, { ...gathering, signal: end.signal })
+      const controller = childController(context.signal)
+      running.set(member.id, controller)
+      void run(member, { ...context, signal: controller.signal })
     }
   }
 }

@@ -1,38 +1,44 @@
+import * as v from 'valibot'
 import type { EventRecord } from '../../api/client/api-types.ts'
+import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import type { StatusLevel, TimelineEntry } from '../../history/timeline.ts'
-import { hasFields, isText } from '../../lib/is.ts'
 import { type ClusterData, displayName, getHostId } from '../cluster-data.ts'
 
-type ChildEvent = { eventname: string; processname: string; node: string; expected?: unknown }
+const ChildEventSchema = v.object({
+  eventname: v.string(),
+  processname: v.string(),
+  node: v.string(),
+  expected: v.optional(v.unknown()),
+})
 
-const isChildEvent = hasFields({ eventname: isText, processname: isText, node: isText })
+type ChildEvent = v.InferOutput<typeof ChildEventSchema>
 
-/** What the event `supervisor` says. */
+/** Parses the payload of a `supervisor` event. */
 export const parseChildEvent = ({ name, payload = '' }: EventRecord): ChildEvent | undefined => {
   try {
-    const found = name === 'supervisor' && JSON.parse(payload)
-    return isChildEvent(found) ? found : undefined
+    const parsed: unknown = name === 'supervisor' && JSON.parse(payload)
+    return v.is(ChildEventSchema, parsed) ? parsed : undefined
   } catch {
-    // Anybody may send an event of that name.
+    // Anyone can send an event of that name.
     return undefined
   }
 }
 
-const SAID = new Map<string, [StatusLevel, string]>([
+const EVENT_DESCRIPTIONS = new Map<string, [StatusLevel, string]>([
   ['member-join', ['ok', 'joined']],
   ['member-leave', ['off', 'left']],
-  ['member-failed', ['down', 'stopped answering']],
-  ['PROCESS_STATE_RUNNING', ['ok', 'runs']],
+  ['member-failed', ['down', `became ${UNREACHABLE}`]],
+  ['PROCESS_STATE_RUNNING', ['ok', 'is running']],
   ['PROCESS_STATE_EXITED', ['down', 'failed']],
   ['PROCESS_STATE_BACKOFF', ['down', 'could not start']],
   ['PROCESS_STATE_UNHEALTHY', ['down', 'is unhealthy']],
   ['PROCESS_STATE_STOPPED', ['off', 'was stopped']],
 ])
 
-/** Joins, deaths, children and users' events. */
-export const eventTimeline = (known: ClusterData): TimelineEntry[] => {
-  const { events, members } = known
-  const byId = new Map(members.map((one) => [one.id, one]))
+/** Timeline entries for membership changes, state changes of children, and user events. */
+export const eventTimeline = (data: ClusterData): TimelineEntry[] => {
+  const { events, members } = data
+  const byId = new Map(members.map((member) => [member.id, member]))
   return events.flatMap((event): TimelineEntry | TimelineEntry[] => {
     const { time, type, name, payload } = event
     const child = parseChildEvent(event)
@@ -40,16 +46,16 @@ export const eventTimeline = (known: ClusterData): TimelineEntry[] => {
       const text = `event ${name}${payload ? `: ${payload.slice(0, 120)}` : ''}`
       return { time, level: 'off', text, about: [] }
     }
-    const said =
+    const description =
       child?.expected === 1
         ? (['off', 'has finished'] as const)
-        : SAID.get(child?.eventname ?? type)
-    if (!said) return []
-    const [level, what] = said
+        : EVENT_DESCRIPTIONS.get(child?.eventname ?? type)
+    if (!description) return []
+    const [level, predicate] = description
     if (child) {
       const node = byId.get(child.node)?.name ?? child.node.replace(/\.\w+$/, '')
       const about = [`child/${node}/${child.processname}`, `node/${node}`]
-      return { time, level, text: `${child.processname} of ${node} ${what}`, about }
+      return { time, level, text: `${child.processname} of ${node} ${predicate}`, about }
     }
     return (event.members ?? []).map(({ id, name }) => {
       const member = byId.get(id)
@@ -57,7 +63,7 @@ export const eventTimeline = (known: ClusterData): TimelineEntry[] => {
       return {
         time,
         level,
-        text: `${host ? `the node of ${displayName(member, known)}` : name} ${what}`,
+        text: `${host ? `the node of ${displayName(member, data)}` : name} ${predicate}`,
         about: [host ? `host/${host}` : `node/${name}`],
       }
     })

@@ -1,90 +1,105 @@
 import type { Member } from '../../api/client/api-types.ts'
+import { hostDisplayState } from '../../cluster/catalog/display-state.ts'
 import type { HostView } from '../../scheduler/placement-view.ts'
 import { type ClusterData, isAlive, machineAddress } from '../cluster-data.ts'
 import type { DashboardItem } from '../protocol.ts'
 import {
-  CHECK_MACHINE,
   groupBy,
   type ItemStatus,
   memberProblem,
   type ProblemStarts,
   toFacts,
+  UNREACHABLE_STATUS,
   warningStatus,
 } from './item-status.ts'
 import { visibleMembers } from './nodes.ts'
 import { isUnreachable } from './services.ts'
 
-const hostLook = (host: HostView, member: Member | undefined, known: ClusterData): ItemStatus => {
-  const trouble = member && memberProblem(member, known)
-  if (isUnreachable(host) && trouble?.level !== 'down') {
-    return member?.status === 'left'
-      ? {
-          level: 'down',
-          state: 'is missing',
-          reason: 'its node was stopped',
-          advice: `Start its node again. If it is gone for good: serfnode forget ${host.name}`,
-        }
-      : {
-          level: 'down',
-          state: 'is missing',
-          reason: 'it is dead or cut off',
-          advice: CHECK_MACHINE,
-        }
-  }
-  const warnings = [...host.warnings, ...(known.nodes.get(host.member)?.status?.warnings ?? [])]
-  const level = host.state === 'up' ? 'ok' : host.state === 'drained' ? 'off' : 'busy'
-  return trouble ?? warningStatus(warnings, known) ?? { level, state: `is ${host.state}` }
-}
-
-/** The hosts that share services, and the machines of other nodes; without their parts. */
+/** The hosts that run services, and the machines of other nodes. The caller fills in `parts`. */
 export const hostItems = (
-  known: ClusterData,
-  troubled: ProblemStarts,
+  data: ClusterData,
+  problemStarts: ProblemStarts,
   machine: string | undefined,
 ) => {
-  const members = new Map(known.members.map((one) => [one.id, one]))
-  const byMachine = new Map<string, DashboardItem>()
-  const items = (known.hosts?.hosts ?? []).map((host): DashboardItem => {
-    const [id, member] = [`host/${host.id}`, members.get(host.member)]
-    const look = hostLook(host, member, known)
-    const item: DashboardItem = {
-      id,
-      kind: 'host',
-      name: host.name,
-      ...look,
-      since: look.since ?? troubled.get(id),
-      facts: toFacts({
-        Address: member && machineAddress(member, known),
-        Labels: Object.entries(host.labels)
-          .map((pair) => pair.join('='))
-          .join(', '),
-        'Fetching images': host.fetching.join(', '),
-        Serfnode: known.nodes.get(host.member)?.status?.version,
-      }),
-      ...(!isUnreachable(host) && {
-        verbs: [host.state === 'drained' ? 'undrain' : 'drain'],
-        source: { member: host.member, usage: '' },
-      }),
-    }
-    if (member) byMachine.set(machineAddress(member, known), item)
+  const members = new Map(data.members.map((member) => [member.id, member]))
+  const byAddress = new Map<string, DashboardItem>()
+  const items = (data.hosts?.hosts ?? []).map((host) => {
+    const member = members.get(host.member)
+    const item = hostItem(host, member, data, problemStarts)
+    if (member) byAddress.set(machineAddress(member, data), item)
     return item
   })
-  for (const [address, there] of groupBy(visibleMembers(known), (one) => [
-    machineAddress(one, known),
-  ])) {
-    if (byMachine.has(address)) continue
-    const isUp = there.some(isAlive)
-    const item: DashboardItem = {
-      id: `host/@${address}`,
-      kind: 'host',
-      name: address || (isUp ? (machine ?? 'this machine') : 'unknown'),
-      ...((!isUp && memberProblem(there[0]!, known)) || { level: 'ok', state: 'is up' }),
-    }
+  const nodesByAddress = groupBy(visibleMembers(data), (member) => [machineAddress(member, data)])
+  for (const [address, nodes] of nodesByAddress) {
+    if (byAddress.has(address)) continue
+    const item = machineItem(address, nodes, data, machine)
     items.push(item)
-    byMachine.set(address, item)
+    byAddress.set(address, item)
   }
   return {
     items,
-    hostOf: (member: Member): DashboardItem => byMachine.get(machineAddress(member, known))!,
+    findHost: (member: Member): DashboardItem => byAddress.get(machineAddress(member, data))!,
+  }
+}
+
+const hostItem = (
+  host: HostView,
+  member: Member | undefined,
+  data: ClusterData,
+  problemStarts: ProblemStarts,
+): DashboardItem => {
+  const id = `host/${host.id}`
+  const status = hostStatus(host, member, data)
+  return {
+    id,
+    kind: 'host',
+    name: host.name,
+    ...status,
+    since: status.since ?? problemStarts.get(id),
+    facts: toFacts({
+      Address: member && machineAddress(member, data),
+      Labels: Object.entries(host.labels)
+        .map((pair) => pair.join('='))
+        .join(', '),
+      'Fetching images': host.fetching.join(', '),
+      Serfnode: data.nodes.get(host.member)?.status?.version,
+    }),
+    ...(!isUnreachable(host) && {
+      verbs: [host.state === 'drained' ? 'undrain' : 'drain'],
+      source: { member: host.member, usage: '' },
+    }),
+  }
+}
+
+const hostStatus = (host: HostView, member: Member | undefined, data: ClusterData): ItemStatus => {
+  const problem = member && memberProblem(member, data)
+  const state = hostDisplayState(host.state, member?.status)
+  if (isUnreachable(host) && problem?.level !== 'down') {
+    if (state !== 'left') return UNREACHABLE_STATUS
+    return {
+      level: 'down',
+      state: 'has left',
+      reason: 'its node was stopped',
+      advice: `Start its node again. If it is gone for good: serfnode forget ${host.name}`,
+    }
+  }
+  const warnings = [...host.warnings, ...(data.nodes.get(host.member)?.status?.warnings ?? [])]
+  const level = state === 'up' ? 'ok' : state === 'drained' ? 'off' : 'busy'
+  return problem ?? warningStatus(warnings, data) ?? { level, state: `is ${state}` }
+}
+
+/** A machine that has nodes but runs no services, and so has no host record. */
+const machineItem = (
+  address: string,
+  nodes: readonly Member[],
+  data: ClusterData,
+  localMachine: string | undefined,
+): DashboardItem => {
+  const isUp = nodes.some(isAlive)
+  return {
+    id: `host/@${address}`,
+    kind: 'host',
+    name: address || (isUp ? (localMachine ?? 'this machine') : 'unknown'),
+    ...((!isUp && memberProblem(nodes[0]!, data)) || { level: 'ok', state: 'is up' }),
   }
 }

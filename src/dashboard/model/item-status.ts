@@ -1,23 +1,25 @@
+// Derives the status of containers and members: a level, a phrase, a reason and a hint.
+
 import type { Child, Member } from '../../api/client/api-types.ts'
+import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { type ClusterData, getPeerPort, hostToQuery, isAlive } from '../cluster-data.ts'
 import type { DashboardItem } from '../protocol.ts'
 
-/** How something is. */
 export type ItemStatus = Pick<
   DashboardItem,
   'level' | 'state' | 'reason' | 'since' | 'advice' | 'isCause'
 >
 
-/** By item: when its trouble began, if it has not been well again. */
+/** By item id: when its current problem began. */
 export type ProblemStarts = ReadonlyMap<string, string>
 
-/** `clock` in Unix ms. */
-export type StatusTimes = { troubled: ProblemStarts; clock: number }
+/** `clock` is in Unix ms. */
+export type StatusTimes = { problemStarts: ProblemStarts; clock: number }
 
-/** What has run for so long is well, even if the news of that was lost. */
-const STEADY_MS = 30_000
+/** A container that has run this long counts as healthy, even if the event that said so was lost. */
+const STABLE_MS = 30_000
 
 export const joinReasons = (parts: readonly (string | false | undefined)[]): string | undefined =>
   [...new Set(parts.filter(Boolean))].join('; ') || undefined
@@ -28,45 +30,45 @@ export const toFacts = (facts: Record<string, string | false | undefined>): [str
   )
 
 export const groupBy = <T>(
-  all: readonly T[],
-  keys: (one: T) => readonly string[],
+  values: readonly T[],
+  keys: (value: T) => readonly string[],
 ): Map<string, T[]> => {
-  const found = new Map<string, T[]>()
-  for (const one of all) {
-    for (const key of keys(one)) if (!found.get(key)?.push(one)) found.set(key, [one])
+  const groups = new Map<string, T[]>()
+  for (const value of values) {
+    for (const key of keys(value)) if (!groups.get(key)?.push(value)) groups.set(key, [value])
   }
-  return found
+  return groups
 }
 
-/** The part that has been in trouble longest. */
+/** The part that has had a problem for longest. */
 export const oldestProblem = (parts: readonly DashboardItem[]): DashboardItem | undefined =>
   parts.filter(isProblem).sort((a, b) => ((a.since ?? '~') < (b.since ?? '~') ? -1 : 1))[0]
 
-/** Of a whole, from its part in trouble. */
+/** Explains a parent's status by that of a failing part. */
 export const causedBy = ({ name, state, reason, since, advice }: DashboardItem) => ({
   reason: `${name} ${state}${reason ? `: ${reason}` : ''}`,
   since,
   advice,
 })
 
-const STATES = new Map<string, [StatusLevel, string, string?]>([
-  ['running', ['ok', 'runs']],
+const CONTAINER_STATES = new Map<string, [StatusLevel, string, string?]>([
+  ['running', ['ok', 'is running']],
   ['done', ['off', 'has finished']],
-  ['backoff', ['down', 'keeps failing', 'Read its log. It is tried again by itself.']],
-  ['failed', ['down', 'has failed', 'Read its log, then restart it. It is not tried again.']],
+  ['backoff', ['down', 'keeps failing', 'Read its log. It is retried automatically.']],
+  ['failed', ['down', 'has failed', 'Read its log, then restart it. It is not retried.']],
   ['stopped', ['warn', 'is stopped', 'Restart it, unless this is intended.']],
   ['paused', ['warn', 'is paused', 'On its host, run docker unpause.']],
 ])
 
-/** Of a child or a replica. */
+/** The status of a child or a replica. */
 export const containerItemStatus = (
   child: Child,
-  troubledSince: string | undefined,
+  problemSince: string | undefined,
   clock: number,
 ): ItemStatus => {
   const { state, since, health, waiting_for = [], last_reason, last_lines } = child
   if (health?.status === 'unhealthy') {
-    const advice = 'Read its log, and what its health check printed.'
+    const advice = 'Read its log and the output of its health check.'
     return {
       level: 'down',
       state: 'is unhealthy',
@@ -76,9 +78,9 @@ export const containerItemStatus = (
     }
   }
   if (waiting_for.length > 0) {
-    const isForRole = waiting_for.some((one) => one.startsWith('role '))
+    const isForRole = waiting_for.some((dependency) => dependency.startsWith('role '))
     const advice = isForRole
-      ? 'Start a node with that role, or look at the one that has it.'
+      ? 'Start a node with that role, or check the one that has it.'
       : undefined
     return {
       level: isForRole ? 'warn' : 'busy',
@@ -87,20 +89,23 @@ export const containerItemStatus = (
       advice,
     }
   }
-  // Between two failures it starts, and may even run.
-  const isLooping =
-    troubledSince !== undefined &&
+  // In a crash loop a container starts, and may even run, between failures.
+  const isCrashLoop =
+    problemSince !== undefined &&
     child.restarts > 1 &&
-    (state === 'starting' || (state === 'running' && clock - Date.parse(since) < STEADY_MS))
-  const [level, text, advice] = STATES.get(isLooping ? 'backoff' : state) ?? ['busy', `is ${state}`]
+    (state === 'starting' || (state === 'running' && clock - Date.parse(since) < STABLE_MS))
+  const [level, text, advice] = CONTAINER_STATES.get(isCrashLoop ? 'backoff' : state) ?? [
+    'busy',
+    `is ${state}`,
+  ]
   if (level === 'ok' || level === 'off') return { level, state: text, since }
-  const last = level === 'down' && last_lines?.at(-1)
+  const lastLine = level === 'down' && last_lines?.at(-1)
   return {
     level,
     state: text,
     advice,
-    since: (level !== 'busy' && troubledSince) || since,
-    reason: joinReasons([last_reason, last && `“${last}”`]),
+    since: (level !== 'busy' && problemSince) || since,
+    reason: joinReasons([last_reason, lastLine && `“${lastLine}”`]),
   }
 }
 
@@ -115,43 +120,41 @@ export const containerFacts = ({ container, restarts, last_reason, health, warni
 export const CHECK_MACHINE =
   'Check that its machine is on and connected, and that Docker and its node run there.'
 
-/** What is wrong with a member itself, whatever it runs. */
-export const memberProblem = (member: Member, known: ClusterData): ItemStatus | undefined => {
-  const { self, nodes, workProblem } = known
+export const UNREACHABLE_STATUS = {
+  level: 'down',
+  state: `is ${UNREACHABLE}`,
+  reason: 'it is down, or the network is partitioned',
+  advice: CHECK_MACHINE,
+} as const satisfies ItemStatus
+
+/** A problem with the member itself, regardless of what it runs. */
+export const memberProblem = (member: Member, data: ClusterData): ItemStatus | undefined => {
+  const { self, nodes, servicesProblem } = data
   const { partition } = nodes.get(self)?.status ?? {}
   const { state, since } = partition?.missing.find(({ id }) => id === member.id) ?? {}
   if (member.id === self && partition?.isolated) {
-    const advice = 'Check its network. The others may be well: run serfnode open on one of them.'
-    const others = known.members.filter(({ status }) => status === 'failed')
+    const advice =
+      'Check its network. The other nodes may be fine: run serfnode open on one of them.'
+    const failedMembers = data.members.filter(({ status }) => status === 'failed')
     return {
-      level: 'down',
-      state: 'is cut off',
+      ...UNREACHABLE_STATUS,
       reason: 'it reaches no other node',
       since: partition.missing[0]?.since,
       advice,
-      // If only one other machine is missing, that one may as well be dead.
-      isCause: new Set(others.map(({ addr }) => addr)).size > 1,
+      // If only one other machine is unreachable, that one may just as well be dead.
+      isCause: new Set(failedMembers.map(({ addr }) => addr)).size > 1,
     }
   }
   if (state === 'no gossip') {
-    const advice = `Let port ${Number(member.port)} through, for UDP and TCP.`
+    const advice = `Open port ${Number(member.port)} for UDP and TCP.`
     return {
-      level: 'down',
-      state: 'is cut off',
-      reason: 'it runs, but no gossip reaches it',
+      ...UNREACHABLE_STATUS,
+      reason: 'it is running, but no gossip reaches it',
       since,
       advice,
     }
   }
-  if (member.status === 'failed') {
-    return {
-      level: 'down',
-      state: 'is missing',
-      reason: 'it is dead or cut off',
-      since,
-      advice: CHECK_MACHINE,
-    }
-  }
+  if (member.status === 'failed') return { ...UNREACHABLE_STATUS, since }
   if (member.refused) {
     return {
       level: 'warn',
@@ -161,27 +164,29 @@ export const memberProblem = (member: Member, known: ClusterData): ItemStatus | 
     }
   }
   const { problem } = nodes.get(member.id) ?? {}
-  if (!problem && workProblem && hostToQuery(known)?.id === member.id) {
-    return { level: 'warn', state: 'does not show the services', reason: workProblem }
+  if (!problem && servicesProblem && hostToQuery(data)?.id === member.id) {
+    return { level: 'warn', state: 'does not report its services', reason: servicesProblem }
   }
   if (!isAlive(member) || !(problem || state)) return undefined
   return {
     level: 'warn',
-    state: 'does not answer',
+    state: 'does not respond',
     reason: problem,
     since,
-    advice: `If this lasts, check its machine, and that TCP port ${getPeerPort(member)} is let through.`,
+    advice: `If this persists, check its machine, and that TCP port ${getPeerPort(member)} is open.`,
   }
 }
 
-/** Not for what is over and stands in the line of time, nor for the address of a member that is shown as missing. */
+/** Leaves out notices, which are in the timeline, and warnings about members that are shown as unreachable. */
 export const warningStatus = (
   warnings: readonly string[],
   { hosts, members }: ClusterData,
 ): ItemStatus | undefined => {
-  const isShown = (text: string): boolean =>
-    hosts?.notices.some((one) => text.includes(one.text)) ||
-    members.some((one) => !isAlive(one) && text.startsWith(`${joinHostPort(one.addr, one.port)} `))
-  const reason = joinReasons(warnings.filter((text) => !isShown(text)))
+  const isShownElsewhere = (text: string): boolean =>
+    hosts?.notices.some((notice) => text.includes(notice.text)) ||
+    members.some(
+      (member) => !isAlive(member) && text.startsWith(`${joinHostPort(member.addr, member.port)} `),
+    )
+  const reason = joinReasons(warnings.filter((text) => !isShownElsewhere(text)))
   return reason ? { level: 'warn', state: 'has a warning', reason } : undefined
 }

@@ -1,3 +1,5 @@
+// Builds everything that the dashboard shows from the nodes' responses. It has no side effects.
+
 import { isProblem, MAX_TIMELINE_ENTRIES, type TimelineEntry } from '../../history/timeline.ts'
 import { type ClusterData, displayName } from '../cluster-data.ts'
 import type { DashboardItem } from '../protocol.ts'
@@ -15,58 +17,59 @@ export type DashboardModel = {
   moments: readonly TimelineEntry[]
 }
 
-const troubledOf = (moments: readonly TimelineEntry[]): Map<string, string> => {
-  const found = new Map<string, string>()
+const findProblemStarts = (moments: readonly TimelineEntry[]): Map<string, string> => {
+  const starts = new Map<string, string>()
   for (const {
     level,
     time,
     about: [id = ''],
   } of moments) {
-    if (level === 'ok' || level === 'off') found.delete(id)
-    else if (isProblem({ level }) && !found.has(id)) found.set(id, time)
+    if (level === 'ok' || level === 'off') starts.delete(id)
+    else if (isProblem({ level }) && !starts.has(id)) starts.set(id, time)
   }
-  return found
+  return starts
 }
 
-/** Finds the services and roles that have an item, or that need those, also through others. */
+/** Returns a function that finds the services and roles that contain an item or depend on those, transitively. */
 export const createImpactFinder = (items: ReadonlyMap<string, DashboardItem>) => {
-  const isNamed = ({ names }: DashboardItem): boolean => names !== undefined
-  const users = groupBy([...items.values()].filter(isNamed), ({ needs = [] }) => needs)
-  const above = (id: string): string[] => {
+  const isServiceOrRole = ({ names }: DashboardItem): boolean => names !== undefined
+  const dependents = groupBy([...items.values()].filter(isServiceOrRole), ({ needs = [] }) => needs)
+  const findContaining = (id: string): string[] => {
     const item = items.get(id)
-    return !item ? [] : isNamed(item) ? [id] : (item.parents ?? []).flatMap(above)
+    return !item ? [] : isServiceOrRole(item) ? [id] : (item.parents ?? []).flatMap(findContaining)
   }
   return ({ id, kind, parts = [] }: DashboardItem): string[] => {
-    const found = new Set((kind === 'host' ? parts : [id]).flatMap(above))
-    for (const one of found) for (const user of users.get(one) ?? []) found.add(user.id)
-    return [...found].filter((other) => other !== id)
+    const affected = new Set((kind === 'host' ? parts : [id]).flatMap(findContaining))
+    for (const affectedId of affected)
+      for (const dependent of dependents.get(affectedId) ?? []) affected.add(dependent.id)
+    return [...affected].filter((other) => other !== id)
   }
 }
 
-/** All that the page shows, of what the nodes have answered. `machine`: where the engine is. */
-export const buildModel = (known: ClusterData, clock: number, machine?: string): DashboardModel => {
-  const notices = (known.hosts?.notices ?? []).map(
+/** `machine` is the machine of the engine that `serfnode open` uses. */
+export const buildModel = (data: ClusterData, clock: number, machine?: string): DashboardModel => {
+  const notices = (data.hosts?.notices ?? []).map(
     ({ time, text }): TimelineEntry => ({ time, text, level: 'warn', about: [] }),
   )
   const moments = [
-    ...eventTimeline(known).slice(-MAX_TIMELINE_ENTRIES),
-    ...known.moments,
+    ...eventTimeline(data).slice(-MAX_TIMELINE_ENTRIES),
+    ...data.timeline,
     ...notices,
   ].sort((a, b) => Date.parse(a.time) - Date.parse(b.time))
-  const troubled = troubledOf(moments)
-  const hosts = hostItems(known, troubled, machine)
-  // Its replicas have been away since its last answer, not since that was noticed.
-  for (const { id, since } of hosts.items) if (since) troubled.set(id, since)
+  const problemStarts = findProblemStarts(moments)
+  const hosts = hostItems(data, problemStarts, machine)
+  // A host's replicas have been unreachable since its last response, not since that was noticed.
+  for (const { id, since } of hosts.items) if (since) problemStarts.set(id, since)
   const others = [
-    ...serviceItems(known, { troubled, clock }, machine),
-    ...nodeItems(known, { troubled, clock }, hosts.hostOf),
+    ...serviceItems(data, { problemStarts, clock }, machine),
+    ...nodeItems(data, { problemStarts, clock }, hosts.findHost),
   ]
   const parts = groupBy(others, ({ parents = [] }) => parents)
   for (const host of hosts.items) host.parts = (parts.get(host.id) ?? []).map(({ id }) => id)
-  const items = new Map([...hosts.items, ...others].map((one) => [one.id, one]))
-  const affected = createImpactFinder(items)
-  for (const item of items.values()) if (item.level === 'down') item.affects = affected(item)
-  const { cluster = '' } = known.nodes.get(known.self)?.status ?? {}
-  const asked = known.members.find(({ id }) => id === known.self)
-  return { cluster, via: asked ? displayName(asked, known) : '', items, moments }
+  const items = new Map([...hosts.items, ...others].map((item) => [item.id, item]))
+  const findAffected = createImpactFinder(items)
+  for (const item of items.values()) if (item.level === 'down') item.affects = findAffected(item)
+  const { cluster = '' } = data.nodes.get(data.self)?.status ?? {}
+  const connected = data.members.find(({ id }) => id === data.self)
+  return { cluster, via: connected ? displayName(connected, data) : '', items, moments }
 }

@@ -1,4 +1,5 @@
 import type { Member, Service } from '../../api/client/api-types.ts'
+import { memberDisplayState } from '../../cluster/catalog/display-state.ts'
 import {
   type ClusterData,
   getHostId,
@@ -21,81 +22,193 @@ import {
   warningStatus,
 } from './item-status.ts'
 
-const MOST_PORTS = 20
+const MAX_PORTS = 20
 
-/** The members that are shown as nodes. One that failed and is back under its name is one node. */
-export const visibleMembers = ({ self, members, nodes, hosts }: ClusterData): Member[] => {
+/** The members that are shown as nodes. A node that failed and is back under its name is shown once. */
+export const visibleMembers = (data: ClusterData): Member[] =>
+  [...groupBy([...data.members, ...reapedMembers(data)], ({ name }) => [name]).values()]
+    .flatMap((namesakes) =>
+      namesakes.some(isAlive)
+        ? namesakes.filter(isAlive)
+        : namesakes.sort((a, b) => startTimeMs(b) - startTimeMs(a)).slice(0, 1),
+    )
+    .filter((member) => member.status !== 'left' && !(data.hosts && getHostId(member)))
+
+/** Members that Serf has dropped from its list, but that the connected node still misses. */
+const reapedMembers = ({ self, members, nodes, hosts }: ClusterData): Member[] => {
   const listed = new Set(members.map(({ id }) => id))
-  // Serf may have forgotten those that the node still misses.
-  const missed = (nodes.get(self)?.status?.partition?.missing ?? [])
+  return (nodes.get(self)?.status?.partition?.missing ?? [])
     .filter(({ id }) => !listed.has(id) && !hosts?.hosts.some(({ member }) => member === id))
-    .map(
-      ({ id, name, role }): Member => ({
-        id,
-        name,
-        role,
-        addr: '',
-        port: 0,
-        status: 'failed',
-        tags: {},
-      }),
-    )
-  return [...groupBy([...members, ...missed], ({ name }) => [name]).values()]
-    .flatMap((same) =>
-      same.some(isAlive)
-        ? same.filter(isAlive)
-        : same.sort((a, b) => startTimeMs(b) - startTimeMs(a)).slice(0, 1),
-    )
-    .filter((one) => one.status !== 'left' && !(hosts && getHostId(one)))
+    .map(({ id, name, role }) => ({
+      id,
+      name,
+      role,
+      addr: '',
+      port: 0,
+      status: 'failed',
+      tags: {},
+    }))
 }
 
-const nodeLook = (
-  member: Member,
-  known: ClusterData,
-  children: readonly DashboardItem[],
-): ItemStatus => {
-  const { phase = 'up', warnings = [] } = known.nodes.get(member.id)?.status ?? {}
-  const worst = oldestProblem(children)
-  if (member.status === 'leaving') return { level: 'busy', state: 'is leaving' }
-  if (phase !== 'up') return { level: phase === 'drained' ? 'off' : 'busy', state: `is ${phase}` }
-  if (worst)
-    return {
-      level: worst.level,
-      state: member.tags['service'] ? 'works in part' : 'does not serve',
-      ...causedBy(worst),
-    }
-  if (children.some(({ level }) => level === 'busy')) return { level: 'busy', state: 'is starting' }
-  return (
-    warningStatus(warnings, known) ?? {
-      level: 'ok',
-      state: 'is up',
-      since: new Date(startTimeMs(member)).toJSON() ?? undefined,
-    }
-  )
+type NodeSubject = {
+  /** The part of the item id after `node/`. */
+  key: string
+  member: Member
+  host: DashboardItem
+  ports: readonly PortLink[]
 }
 
-const portsOf = ({ ports, service_ip }: Service): PortLink[] =>
+/** The items of nodes, their children and their roles. */
+export const nodeItems = (
+  data: ClusterData,
+  times: StatusTimes,
+  findHost: (member: Member) => DashboardItem,
+): DashboardItem[] => {
+  const services = new Map(data.serving.map((service) => [service.id, service]))
+  const itemIds = new Map<string, string>()
+  const usedKeys = new Set<string>()
+  const items = visibleMembers(data).flatMap((member) => {
+    // Keyed by name where possible, so that a node's page survives its restart.
+    const key = usedKeys.has(member.name) ? member.id : member.name
+    usedKeys.add(key)
+    itemIds.set(member.id, `node/${key}`)
+    const service = services.get(member.id)
+    const ports = service ? portLinks(service, member) : []
+    const subject = { key, member, host: findHost(member), ports }
+    const children = childItems(subject, data, times)
+    return [nodeItem(subject, children, data, times), ...children]
+  })
+  return [...items, ...roleItems(items, itemIds, data)]
+}
+
+const portLinks = ({ ports, service_ip }: Service, member: Member): PortLink[] =>
   Object.entries(ports)
-    .flatMap(([port, [at]]) =>
-      port.endsWith('/tcp') && at
-        ? { label: `port ${Number.parseInt(port, 10)}`, host: service_ip, port: Number(at) }
+    .flatMap(([port, [published]]) =>
+      port.endsWith('/tcp') && published
+        ? { label: `port ${Number.parseInt(port, 10)}`, host: service_ip, port: Number(published) }
         : [],
     )
-    .slice(0, MOST_PORTS)
+    .slice(0, MAX_PORTS)
+    .filter(({ port }) => !isInternalPort(member, port))
+
+const childItems = (
+  { key, member, host, ports }: NodeSubject,
+  data: ClusterData,
+  { problemStarts, clock }: StatusTimes,
+): DashboardItem[] =>
+  (data.nodes.get(member.id)?.status?.children ?? []).map((child): DashboardItem => {
+    const id = `child/${key}/${child.name}`
+    return {
+      id,
+      kind: 'child',
+      name: child.name,
+      parents: [`node/${key}`],
+      where: host.name,
+      ports,
+      facts: toFacts({ Image: child.image, ...containerFacts(child) }),
+      lines: child.last_lines,
+      ...(isAlive(member)
+        ? {
+            ...containerItemStatus(child, problemStarts.get(id), clock),
+            verbs: ['restart'],
+            source: { member: member.id, child: child.name, usage: child.name },
+          }
+        : { level: 'off', state: 'is in an unknown state' }),
+    }
+  })
+
+const nodeItem = (
+  { key, member, host, ports }: NodeSubject,
+  children: readonly DashboardItem[],
+  data: ClusterData,
+  { problemStarts }: StatusTimes,
+): DashboardItem => {
+  const id = `node/${key}`
+  const status = data.nodes.get(member.id)?.status
+  const problem = memberProblem(member, data)
+  const isDownOnLiveHost = problem?.advice === CHECK_MACHINE && host.level !== 'down'
+  return {
+    id,
+    kind: 'node',
+    name: member.name,
+    parts: children.map((child) => child.id),
+    where: host.name,
+    ports,
+    ...(problem
+      ? { ...problem, since: problem.since ?? problemStarts.get(id) }
+      : nodeStatus(member, data, children)),
+    ...(isDownOnLiveHost && {
+      advice: `Start its container on ${host.name} again; serfnode ps names it. If it is gone for good, run in any node: serf force-leave ${member.id}`,
+    }),
+    parents: [...(member.role === 'no_role' ? [] : [`role/${member.role}`]), host.id],
+    needs: (status?.needs ?? []).map((role) => `role/${role}`),
+    facts: toFacts({
+      Member: member.id,
+      Address: member.addr,
+      Serfnode: status?.version,
+      Warnings: status?.warnings.join('; '),
+    }),
+    ...(status &&
+      isAlive(member) && {
+        verbs: [status.phase === 'drained' ? 'undrain' : 'drain'],
+        source: { member: member.id, usage: '' },
+      }),
+  }
+}
+
+const nodeStatus = (
+  member: Member,
+  data: ClusterData,
+  children: readonly DashboardItem[],
+): ItemStatus => {
+  const { phase = 'up', warnings = [] } = data.nodes.get(member.id)?.status ?? {}
+  if (member.status === 'leaving') {
+    return { level: 'busy', state: `is ${memberDisplayState(member.status)}` }
+  }
+  if (phase !== 'up') return { level: phase === 'drained' ? 'off' : 'busy', state: `is ${phase}` }
+  const failing = oldestProblem(children)
+  if (failing) {
+    const state = member.tags['service'] ? 'is degraded' : 'is not serving'
+    return { level: failing.level, state, ...causedBy(failing) }
+  }
+  if (children.some(({ level }) => level === 'busy')) return { level: 'busy', state: 'is starting' }
+  const since = new Date(startTimeMs(member)).toJSON() ?? undefined
+  return warningStatus(warnings, data) ?? { level: 'ok', state: 'is up', since }
+}
+
+/** One item for each role that a node has or needs. `itemIds` maps member ids to item ids. */
+const roleItems = (
+  items: readonly DashboardItem[],
+  itemIds: ReadonlyMap<string, string>,
+  data: ClusterData,
+): DashboardItem[] => {
+  const nodesByRole = groupBy(items, ({ parents = [] }) =>
+    parents.filter((id) => id.startsWith('role/')),
+  )
+  const servicesByRole = groupBy(data.serving, ({ role }) => [`role/${role}`])
+  const roleIds = new Set([...nodesByRole.keys(), ...items.flatMap(({ needs = [] }) => needs)])
+  return [...roleIds].map((id) =>
+    roleItem(
+      id.slice('role/'.length),
+      nodesByRole.get(id) ?? [],
+      (servicesByRole.get(id) ?? []).flatMap((service) => itemIds.get(service.id) ?? []),
+    ),
+  )
+}
 
 const roleItem = (
   role: string,
   nodes: readonly DashboardItem[],
   serving: readonly string[],
 ): DashboardItem => {
-  const worst = oldestProblem(nodes)
-  const level = serving.length > 0 ? (worst ? 'warn' : 'ok') : worst ? 'down' : 'off'
+  const failing = oldestProblem(nodes)
+  const level = serving.length > 0 ? (failing ? 'warn' : 'ok') : failing ? 'down' : 'off'
   return {
     id: `role/${role}`,
     kind: 'role',
     name: role,
     level,
-    ...(worst && causedBy(worst)),
+    ...(failing && causedBy(failing)),
     state: nodes.length > 0 ? `has ${serving.length} of ${nodes.length} ready` : 'has no node',
     parts: nodes.map(({ id }) => id),
     needs: [...new Set(nodes.flatMap(({ needs = [] }) => needs))],
@@ -104,90 +217,4 @@ const roleItem = (
       { name: `all.${role}`, to: serving },
     ],
   }
-}
-
-/** Nodes with their children, and their roles. */
-export const nodeItems = (
-  known: ClusterData,
-  { troubled, clock }: StatusTimes,
-  hostOf: (member: Member) => DashboardItem,
-): DashboardItem[] => {
-  const services = new Map(known.serving.map((one) => [one.id, one]))
-  const [ids, taken] = [new Map<string, string>(), new Set<string>()]
-  const items = visibleMembers(known).flatMap((member): DashboardItem[] => {
-    // By name, so that its page stays when it is restarted.
-    const key = taken.has(member.name) ? member.id : member.name
-    const id = `node/${key}`
-    taken.add(key)
-    ids.set(member.id, id)
-    const { status } = known.nodes.get(member.id) ?? {}
-    const [host, service, trouble] = [
-      hostOf(member),
-      services.get(member.id),
-      memberProblem(member, known),
-    ]
-    const isThere = status !== undefined && isAlive(member)
-    const shared = {
-      where: host.name,
-      ports: service ? portsOf(service).filter(({ port }) => !isInternalPort(member, port)) : [],
-    }
-    const children = (status?.children ?? []).map(
-      (child): DashboardItem => ({
-        id: `child/${key}/${child.name}`,
-        kind: 'child',
-        name: child.name,
-        parents: [id],
-        ...shared,
-        ...(isThere
-          ? containerItemStatus(child, troubled.get(`child/${key}/${child.name}`), clock)
-          : { level: 'off', state: 'cannot be seen' }),
-        facts: toFacts({ Image: child.image, ...containerFacts(child) }),
-        lines: child.last_lines,
-        ...(isThere && {
-          verbs: ['restart'],
-          source: { member: member.id, child: child.name, usage: child.name },
-        }),
-      }),
-    )
-    const node: DashboardItem = {
-      id,
-      kind: 'node',
-      name: member.name,
-      parts: children.map((one) => one.id),
-      ...shared,
-      ...(trouble
-        ? { ...trouble, since: trouble.since ?? troubled.get(id) }
-        : nodeLook(member, known, children)),
-      ...(trouble?.advice === CHECK_MACHINE &&
-        host.level !== 'down' && {
-          advice: `Start its container on ${host.name} again; serfnode ps names it. If it is gone for good, run in any node: serf force-leave ${member.id}`,
-        }),
-      parents: [...(member.role === 'no_role' ? [] : [`role/${member.role}`]), host.id],
-      needs: (status?.needs ?? []).map((role) => `role/${role}`),
-      facts: toFacts({
-        Member: member.id,
-        Address: member.addr,
-        Serfnode: status?.version,
-        Warnings: status?.warnings.join('; '),
-      }),
-      ...(isThere && {
-        verbs: [status.phase === 'drained' ? 'undrain' : 'drain'],
-        source: { member: member.id, usage: '' },
-      }),
-    }
-    return [node, ...children]
-  })
-  const ofRole = groupBy(items, ({ parents = [] }) =>
-    parents.filter((id) => id.startsWith('role/')),
-  )
-  const serving = groupBy(known.serving, ({ role }) => [`role/${role}`])
-  const roles = [...new Set([...ofRole.keys(), ...items.flatMap(({ needs = [] }) => needs)])].map(
-    (id) =>
-      roleItem(
-        id.slice('role/'.length),
-        ofRole.get(id) ?? [],
-        (serving.get(id) ?? []).flatMap((one) => ids.get(one.id) ?? []),
-      ),
-  )
-  return [...items, ...roles]
 }

@@ -17,12 +17,12 @@ import { streamUpdates } from './updates.ts'
 export type DashboardRoutesOptions = {
   cluster: ClusterMonitor
   mayControl: boolean
-  /** Somebody has given an order, such as `restart shop/web`. */
+  /** Called with a description of each action that a user starts, such as `restart shop/web`. */
   onDeed(text: string): void
   signal: AbortSignal
 }
 
-type Call = (body: unknown, gone: AbortSignal) => RouteResponse | Promise<RouteResponse>
+type DashboardRoute = (body: unknown, closed: AbortSignal) => RouteResponse | Promise<RouteResponse>
 
 const ItemBodySchema = v.strictObject({ id: ShortStringSchema })
 const LogBodySchema = v.strictObject({
@@ -36,7 +36,8 @@ const ActionBodySchema = v.strictObject({
   version: v.optional(ShortStringSchema),
 })
 
-const ONLY_READ = 'This page may only look. To act, run: serfnode open --control'
+const READ_ONLY_MESSAGE =
+  'This dashboard is read-only. To make changes, run: serfnode open --control'
 
 const stream = (values: AsyncIterable<unknown>): RouteResponse => {
   const lines = async function* () {
@@ -45,56 +46,56 @@ const stream = (values: AsyncIterable<unknown>): RouteResponse => {
   return { type: NDJSON_TYPE, body: lines() }
 }
 
-/** What a browser with a session may ask, by path. */
+/** The routes for a browser that has a session, by path. */
 export const createDashboardRoutes = ({
   cluster,
   mayControl,
   onDeed,
   signal,
-}: DashboardRoutesOptions): ReadonlyMap<string, Call> => {
-  const deedOf = (body: unknown): DashboardAction => {
+}: DashboardRoutesOptions): ReadonlyMap<string, DashboardRoute> => {
+  const parseAction = (body: unknown): DashboardAction => {
     const fields = parseBody(ActionBodySchema, body)
     const { id, name, verbs } = cluster.item(fields.id)
-    const verb = verbs?.find((one) => one === fields.verb)
-    if (!verb) throw new HttpError('json', `that cannot be done with ${name} at the moment`)
+    const verb = verbs?.find((available) => available === fields.verb)
+    if (!verb) throw new HttpError('json', `this action is not available for ${name} at the moment`)
     if (verb !== 'scale') return { verb, id, version: fields.version }
     const { replicas } = fields
     if (replicas === undefined) throw new HttpError('json', 'replicas is missing')
     return { verb, id, replicas }
   }
 
-  const calls: Record<string, Call> = {
-    '/news': (_, gone) => stream(streamUpdates(cluster, mayControl, gone)),
-    '/details': async (body, gone) =>
-      json(await fetchDetails(cluster, parseBody(ItemBodySchema, body).id, gone)),
-    '/log': (body, gone) => {
+  const routes: Record<string, DashboardRoute> = {
+    '/news': (_, closed) => stream(streamUpdates(cluster, mayControl, closed)),
+    '/details': async (body, closed) =>
+      json(await fetchDetails(cluster, parseBody(ItemBodySchema, body).id, closed)),
+    '/log': (body, closed) => {
       const { id, search = '' } = parseBody(LogBodySchema, body)
-      return stream(followLog(cluster, { id, search }, gone))
+      return stream(followLog(cluster, { id, search }, closed))
     },
-    '/preview': async (body, gone) => {
-      const deed = deedOf(body)
-      const steps = await previewAction(deed, cluster, gone)
+    '/preview': async (body, closed) => {
+      const action = parseAction(body)
+      const steps = await previewAction(action, cluster, closed)
       const refusal = mayControl
-        ? await checkControlAccess(cluster.item(deed.id), cluster, gone).then(
+        ? await checkControlAccess(cluster.item(action.id), cluster, closed).then(
             () => undefined,
             describeError,
           )
-        : ONLY_READ
+        : READ_ONLY_MESSAGE
       return json({ steps, refusal } satisfies ActionPreview)
     },
     '/act': async (body) => {
-      if (!mayControl) throw new HttpError('forbidden', ONLY_READ)
-      const deed = deedOf(body)
-      const { kind, name } = cluster.item(deed.id)
+      if (!mayControl) throw new HttpError('forbidden', READ_ONLY_MESSAGE)
+      const action = parseAction(body)
+      const { kind, name } = cluster.item(action.id)
       onDeed(
-        `${deed.verb} ${kind === 'child' ? deed.id.slice('child/'.length) : name}${deed.replicas === undefined ? '' : `=${deed.replicas}`}`,
+        `${action.verb} ${kind === 'child' ? action.id.slice('child/'.length) : name}${action.replicas === undefined ? '' : `=${action.replicas}`}`,
       )
-      // It goes on when the browser is closed.
+      // The action continues if the browser is closed.
       const done = childController(signal)
-      cluster.look(done.signal)
-      await runAction(deed, cluster, done.signal).finally(() => done.abort())
+      cluster.subscribe(done.signal)
+      await runAction(action, cluster, done.signal).finally(() => done.abort())
       return json({})
     },
   }
-  return new Map(Object.entries(calls))
+  return new Map(Object.entries(routes))
 }

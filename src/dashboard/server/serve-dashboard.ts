@@ -25,27 +25,26 @@ const SessionBodySchema = v.strictObject({ code: ShortStringSchema })
 
 export type DashboardOptions = Omit<DashboardRoutesOptions, 'cluster'> & {
   links: NodeLinks
-  /** Has the files that `browser/` was bundled to. */
+  /** The directory with the bundle of `browser/`. */
   folder: string
   place: { host: string; port: number }
-  /** With its key; absent: plain HTTP. */
+  /** A certificate with its key, in PEM. If absent, the server uses plain HTTP. */
   certificate?: string | undefined
 }
 
-const FILES = [
+const STATIC_FILES = [
   ['/', 'index.html', 'text/html'],
   ['/main.js', 'main.js', 'text/javascript'],
   ['/style.css', 'style.css', 'text/css'],
 ] as const
 
-const HEADERS = {
+const SECURITY_HEADERS = {
   'content-security-policy': [
     "default-src 'none'",
     "script-src 'self'",
     "style-src 'self'",
     "connect-src 'self'",
     'img-src data:',
-
     "base-uri 'none'",
     "form-action 'none'",
     "frame-ancestors 'none'",
@@ -57,70 +56,70 @@ const HEADERS = {
 
 const STALLED_MS = 30_000
 
-/** Serves the page until the signal aborts. Resolves when it listens; `invite` gives an address for one browser. */
+/** Serves the dashboard until the signal aborts. `invite` returns an address for one browser. */
 export const serveDashboard = async (options: DashboardOptions): Promise<{ invite(): string }> => {
   const { links, folder, place, certificate } = options
   const { signal } = childController(options.signal)
   const scheme = certificate ? 'https' : 'http'
   const guard = createGuard({ hosts: [], scheme })
   const sessions = createSessions()
-  const calls = createDashboardRoutes({
+  const routes = createDashboardRoutes({
     ...options,
     signal,
     cluster: createClusterMonitor(links, signal),
   })
   const files = new Map<string, RouteResponse>()
-  for (const [path, name, type] of FILES) {
+  for (const [path, name, type] of STATIC_FILES) {
     files.set(path, { type: `${type}; charset=utf-8`, body: await readFile(join(folder, name)) })
   }
 
-  const handle = async (request: IncomingMessage, gone: AbortSignal): Promise<RouteResponse> => {
+  const handle = async (request: IncomingMessage, closed: AbortSignal): Promise<RouteResponse> => {
     const { method, url = '', headers } = request
-    // They say nothing about the cluster, and the address may be opened from a page such as a web terminal.
+    // Static files reveal nothing about the cluster, and the address may be opened from another site, such as a web terminal.
     const file = method === 'GET' && files.get(url)
     if (file) return file
     guard(headers)
     if (method === 'POST' && url === '/session') {
-      const session = sessions.enter(parseBody(SessionBodySchema, await readJson(request)).code)
+      const session = sessions.redeem(parseBody(SessionBodySchema, await readJson(request)).code)
       if (session) return json({ session })
     }
-    // Not a cookie: that would go to every other port of this machine, too.
+    // Not a cookie, which the browser would also send to every other port of this machine.
     if (!sessions.has(headers.authorization?.replace(/^Bearer /, '') ?? '')) {
       throw new HttpError(
         'unauthorized',
-        'this address was used already, or is more than a minute old',
+        'this address has already been used, or is more than a minute old',
       )
     }
-    const call = method === 'POST' && calls.get(url)
-    if (!call) throw new HttpError('no-route', 'there is nothing at this address')
-    return call(await readJson(request), gone)
+    const route = method === 'POST' && routes.get(url)
+    if (!route) throw new HttpError('no-route', 'there is nothing at this address')
+    return route(await readJson(request), closed)
   }
 
   const onRequest = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const gone = childController(signal)
-    response.on('close', () => gone.abort())
-    const answer = await handle(request, gone.signal).catch((error: unknown) => ({
+    const closed = childController(signal)
+    response.on('close', () => closed.abort())
+    const result = await handle(request, closed.signal).catch((error: unknown) => ({
       ...json({ detail: describeError(error) }),
       status: toProblem(error).status,
     }))
     await sendResponse(
       response,
-      { ...answer, headers: HEADERS },
+      { ...result, headers: SECURITY_HEADERS },
       { withoutBody: false, stalledMs: STALLED_MS },
     ).catch(() => response.destroy())
   }
 
-  const how = { headersTimeout: 10_000, requestTimeout: 15_000 }
+  const timeouts = { headersTimeout: 10_000, requestTimeout: 15_000 }
   const server = certificate
     ? createTlsServer(
-        { ...how, cert: certificate, key: certificate, handshakeTimeout: 10_000 },
+        { ...timeouts, cert: certificate, key: certificate, handshakeTimeout: 10_000 },
         onRequest,
       )
-    : createServer(how, onRequest)
+    : createServer(timeouts, onRequest)
   server.maxConnections = 256
   await once(server.listen({ ...place, signal }), 'listening')
   signal.addEventListener('abort', () => server.closeAllConnections())
-  const at = joinHostPort(place.host, (server.address() as AddressInfo).port)
-  // After `#`, so that no preview of the link uses it up, and no log has it.
-  return { invite: () => `${scheme}://${at}/#code=${sessions.invite()}` }
+  const authority = joinHostPort(place.host, (server.address() as AddressInfo).port)
+  // The code is in the fragment, so that link previews do not use it up and logs do not contain it.
+  return { invite: () => `${scheme}://${authority}/#code=${sessions.invite()}` }
 }

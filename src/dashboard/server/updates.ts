@@ -4,30 +4,32 @@ import type { ClusterMonitor } from '../collect/monitor.ts'
 import type { DashboardModel } from '../model/model.ts'
 import { type DashboardUpdate, HEARTBEAT_MS } from '../protocol.ts'
 
-/** What has changed for one browser, no faster than it reads. Null: nothing is known yet. */
+/** Yields the changes for one browser, no faster than it reads them. Null means that nothing is known yet. */
 export async function* streamUpdates(
   cluster: ClusterMonitor,
   mayControl: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<DashboardUpdate | null> {
   const wake = createWaker()
-  void runOnEachChange(cluster.look(signal), wake.now)
+  void runOnEachChange(cluster.subscribe(signal), wake.now)
   let sent: DashboardModel | undefined
   for (; !signal.aborted; await wake.next(HEARTBEAT_MS, signal)) {
-    const { picture, lost } = cluster.now()
-    if (!picture) {
+    const { model, lost } = cluster.current()
+    if (!model) {
       yield lost ? { cluster: '', via: '', mayControl, lost, items: [], gone: [] } : null
       continue
     }
-    const { items, moments, ...rest } = picture
+    const { items, moments, ...rest } = model
     yield {
       ...rest,
       mayControl,
       lost,
-      items: [...items.values()].filter((one) => !isDeepStrictEqual(one, sent?.items.get(one.id))),
+      items: [...items.values()].filter(
+        (item) => !isDeepStrictEqual(item, sent?.items.get(item.id)),
+      ),
       gone: [...(sent?.items.keys() ?? [])].filter((id) => !items.has(id)),
       ...(!isDeepStrictEqual(moments, sent?.moments) && { moments }),
     }
-    sent = picture
+    sent = model
   }
 }
