@@ -40,7 +40,6 @@ export const nodeStatus = (
   reach: 'hosts',
   phase: 'up',
   ports: {},
-
   serf_ip: addr,
   serf_port: '7946',
   service_port: '0',
@@ -50,20 +49,20 @@ export const nodeStatus = (
   ...rest,
 })
 
-/** Stands in for nodes where there cannot be real ones: a thousand, or one that lies. `answers` are by path. */
+/** Stands in for nodes that cannot be real: a thousand, or one that sends nonsense. `answers` is by path. */
 export const fakeCluster = (
   members: Member[],
-  answers: Record<string, (of: Member) => object> = {},
+  responses: Record<string, (of: Member) => object> = {},
 ) => {
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
-  const all: typeof answers = {
+  const handlers: typeof responses = {
     '/members': () => ({ self: members[0]?.id, members }),
     '/services': () => ({
-      services: members.map((one) => ({ ...one, service_ip: one.addr, ports: {} })),
+      services: members.map((node) => ({ ...node, service_ip: node.addr, ports: {} })),
     }),
     '/events': () => ({ events: [] }),
     '/node': nodeStatus,
-    ...answers,
+    ...responses,
   }
   const posted: string[] = []
   const opened: AbortSignal[] = []
@@ -72,7 +71,7 @@ export const fakeCluster = (
     const { pathname, searchParams } = new URL(path, 'http://node')
     if (method) posted.push(path)
     if (searchParams.get('watch') === `${index}`) await feed.read(signal).next()
-    const text = JSON.stringify({ ...all[pathname]?.(of), index: `${index}` })
+    const text = JSON.stringify({ ...handlers[pathname]?.(of), index: `${index}` })
     return { status: 200, body: Readable.from([Buffer.from(text)]) }
   }
   const open = async (signal: AbortSignal): Promise<NodeLink> => {

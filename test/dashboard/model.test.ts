@@ -5,23 +5,25 @@ import { emptyClusterData } from '../../src/dashboard/cluster-data.ts'
 import { buildModel } from '../../src/dashboard/model/model.ts'
 import { child, member, nodeStatus, SINCE } from './fake-cluster.ts'
 
-const itemsOf = (members: Member[], status: Record<string, Partial<NodeStatus>> = {}) =>
+const buildItems = (members: Member[], status: Record<string, Partial<NodeStatus>> = {}) =>
   buildModel(
     {
       ...emptyClusterData(),
       self: members[0]!.id,
       members,
-      nodes: new Map(members.map((one) => [one.id, { status: nodeStatus(one, status[one.name]) }])),
+      nodes: new Map(
+        members.map((node) => [node.id, { status: nodeStatus(node, status[node.name]) }]),
+      ),
     },
     Date.parse(SINCE),
   ).items
 
-describe('the picture of nodes', () => {
+describe('the dashboard model', () => {
   const failed = member('db', { role: 'db', addr: '10.0.0.2', status: 'failed' })
 
-  test('has a missing one with its time, its machine, and all who need it, also in a circle', () => {
+  test('shows an unreachable node with its time, its machine and its dependents, even in a cycle', () => {
     const missing = [{ ...failed, state: 'cut or dead', since: SINCE } as const]
-    const items = itemsOf(
+    const items = buildItems(
       [member('web', { role: 'web' }), member('api', { role: 'api' }), failed],
       {
         web: {
@@ -42,20 +44,24 @@ describe('the picture of nodes', () => {
     )
   })
 
-  test('has the node that is asked as the cause when it misses all others, on several machines', () => {
+  test('names the connected node as the cause when it reaches none of several other machines', () => {
     const causes = (addrs: string[]) => {
-      const others = addrs.map((addr, at) => member(`db${at}`, { addr, status: 'failed' }))
-      const missing = others.map((one) => ({ ...one, state: 'cut or dead' as const, since: SINCE }))
+      const others = addrs.map((addr, index) => member(`db${index}`, { addr, status: 'failed' }))
+      const missing = others.map((node) => ({
+        ...node,
+        state: 'cut or dead' as const,
+        since: SINCE,
+      }))
       const partition = { split: true, isolated: true, seen: 1, known: addrs.length + 1, missing }
-      const items = itemsOf([member('web'), ...others], { web: { partition } })
+      const items = buildItems([member('web'), ...others], { web: { partition } })
       return [...items.values()].flatMap(({ id, isCause }) => (isCause ? id : []))
     }
     assert.deepEqual(causes(['10.0.0.2', '10.0.0.3']), ['node/web'])
     assert.deepEqual(causes(['10.0.0.2', '10.0.0.2']), [])
   })
 
-  test('has one that is back under its name once, and none that has left', () => {
-    const items = itemsOf([
+  test('shows a node that is back under its name once, and none that has left', () => {
+    const items = buildItems([
       { ...failed, id: 'db.2', status: 'alive' },
       failed,
       member('old', { status: 'left' }),
@@ -68,9 +74,9 @@ describe('the picture of nodes', () => {
     )
   })
 
-  test('has a finished job as no trouble, and an unhealthy child with what its check printed', () => {
+  test('treats a finished job as healthy, and shows the check output of an unhealthy child', () => {
     const health = { status: 'unhealthy', since: SINCE, output: 'disk full' } as const
-    const items = itemsOf([member('a'), member('b')], {
+    const items = buildItems([member('a'), member('b')], {
       a: { children: [child('job', { state: 'done' })] },
       b: { children: [child('db', { health })] },
     })

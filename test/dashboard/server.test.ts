@@ -14,26 +14,26 @@ import { createSessions } from '../../src/dashboard/server/sessions.ts'
 import { untilEqual } from '../support/eventually.ts'
 import { fakeCluster, member, nodeStatus } from './fake-cluster.ts'
 
-const served = async (nodes = fakeCluster([member('a')]), mayControl = false) => {
-  const end = new AbortController()
+const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = false) => {
+  const controller = new AbortController()
   const folder = await mkdtemp(join(tmpdir(), 'serfnode-page-'))
   for (const name of ['index.html', 'main.js', 'style.css']) await writeFile(join(folder, name), '')
-  const page = await serveDashboard({
+  const dashboard = await serveDashboard({
     ...parseListenAddress(),
     links: nodes.links,
     folder,
     mayControl,
     onDeed: () => {},
-    signal: end.signal,
+    signal: controller.signal,
   })
   await rm(folder, { recursive: true })
-  const { origin, hash } = new URL(page.invite())
+  const { origin, hash } = new URL(dashboard.invite())
   let session = ''
-  const post = async (path: string, body = {}, more = {}): Promise<IncomingMessage> => {
+  const post = async (path: string, body = {}, extraHeaders = {}): Promise<IncomingMessage> => {
     const headers = {
       'content-type': 'application/json',
       authorization: `Bearer ${session}`,
-      ...more,
+      ...extraHeaders,
     }
     return (
       await once(
@@ -45,24 +45,24 @@ const served = async (nodes = fakeCluster([member('a')]), mayControl = false) =>
   ;({ session } = (await json(await post('/session', { code: hash.slice('#code='.length) }))) as {
     session: string
   })
-  const look = async () => {
-    const answer = await post('/news')
+  const view = async () => {
+    const response = await post('/news')
     const items = new Map<string, DashboardItem>()
     const follow = async () => {
-      for await (const line of splitStream(answer.setEncoding('utf8'), '\n')) {
-        for (const one of (JSON.parse(line) as DashboardUpdate | null)?.items ?? [])
-          items.set(one.id, one)
+      for await (const line of splitStream(response.setEncoding('utf8'), '\n')) {
+        for (const item of (JSON.parse(line) as DashboardUpdate | null)?.items ?? [])
+          items.set(item.id, item)
       }
     }
     follow().catch(() => {})
     await untilEqual(() => items.has('child/a/app'), true)
-    return { items, leave: () => answer.destroy() }
+    return { items, leave: () => response.destroy() }
   }
-  return { nodes, post, look, [Symbol.dispose]: () => end.abort() }
+  return { nodes, post, view, [Symbol.dispose]: () => controller.abort() }
 }
 
-describe('the page', () => {
-  test('has addresses that work once and for a minute', () => {
+describe('the dashboard server', () => {
+  test('issues addresses that work once, within a minute', () => {
     let now = 1
     const sessions = createSessions(() => now)
     const [early, late] = [sessions.invite(), sessions.invite()]
@@ -74,60 +74,62 @@ describe('the page', () => {
     assert.deepEqual([session, early, ''].map(sessions.has), [true, false, false])
   })
 
-  test('answers neither without a session, nor to another site, port or name', async () => {
-    using page = await served()
-    const strangers = [
+  test('rejects requests without a session, and from another site, port or host name', async () => {
+    using dashboard = await startDashboard()
+    const foreignHeaders = [
       { authorization: '' },
       { origin: 'http://127.0.0.1:8080' },
       { 'sec-fetch-site': 'cross-site' },
       { host: 'other.example' },
     ]
     for (const path of ['/news', '/details', '/log', '/preview', '/act']) {
-      const answers = await Promise.all(strangers.map((headers) => page.post(path, {}, headers)))
+      const responses = await Promise.all(
+        foreignHeaders.map((headers) => dashboard.post(path, {}, headers)),
+      )
       assert.deepEqual(
-        answers.map(({ statusCode }) => statusCode),
+        responses.map(({ statusCode }) => statusCode),
         [401, 403, 403, 421],
       )
     }
   })
 
-  test('gives orders only with the right "control", and only those that fit', async () => {
+  test('runs actions only with --control, and only those that the item offers', async () => {
     for (const mayControl of [false, true]) {
-      using page = await served(undefined, mayControl)
-      await page.look()
+      using dashboard = await startDashboard(undefined, mayControl)
+      await dashboard.view()
       for (const verb of ['restart', 'drain', 'keys/rotate'])
-        await page.post('/act', { verb, id: 'child/a/app' })
-      assert.deepEqual(page.nodes.posted, mayControl ? ['/children/app/restart'] : [])
+        await dashboard.post('/act', { verb, id: 'child/a/app' })
+      assert.deepEqual(dashboard.nodes.posted, mayControl ? ['/children/app/restart'] : [])
     }
   })
 
-  test('asks no node while nobody looks', async () => {
-    using page = await served()
-    assert.equal(page.nodes.openLinks(), 0)
-    const { leave } = await page.look()
-    assert.equal(page.nodes.openLinks(), 1)
+  test('queries no node while there is no viewer', async () => {
+    using dashboard = await startDashboard()
+    assert.equal(dashboard.nodes.openLinks(), 0)
+    const { leave } = await dashboard.view()
+    assert.equal(dashboard.nodes.openLinks(), 1)
     leave()
-    await untilEqual(page.nodes.openLinks, 0)
+    await untilEqual(dashboard.nodes.openLinks, 0)
   })
 
-  test('shows all of more nodes than it watches, though one answers nonsense', async () => {
-    const members = ['a', ...Array.from({ length: 20 }, (_, at) => `n${at}`)].map((name) =>
+  test('shows more nodes than it watches, even if one sends an invalid response', async () => {
+    const members = ['a', ...Array.from({ length: 20 }, (_, index) => `n${index}`)].map((name) =>
       member(name),
     )
-    using page = await served(
+    using dashboard = await startDashboard(
       fakeCluster(members, {
         '/node': (of) => ({ ...nodeStatus(of), ...(of.name === 'n3' && { children: [null] }) }),
       }),
     )
-    const { items } = await page.look()
+    const { items } = await dashboard.view()
     await untilEqual(() => [...items.values()].filter(({ kind }) => kind === 'child').length, 20)
     await untilEqual(() => items.get('node/n3')?.level, 'warn')
   })
 
-  test('is encrypted beyond this machine, and never on all addresses', () => {
+  test('uses TLS beyond this machine, and never listens on all addresses', () => {
     assert.deepEqual(parseListenAddress('7000'), { place: { host: '127.0.0.1', port: 7000 } })
     assert.match(parseListenAddress('10.0.0.5').certificate ?? '', /BEGIN CERTIFICATE/)
-    for (const wrong of ['0.0.0.0', '[::]:80', '70000', 'desk', ''])
-      assert.throws(() => parseListenAddress(wrong), { code: 'usage' })
+    for (const invalid of ['0.0.0.0', '[::]:80', '70000', 'desk', ''])
+      assert.throws(() => parseListenAddress(invalid), { code: 'usage' })
   })
 })

@@ -5,7 +5,7 @@ import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { createSimulation } from './simulation.ts'
 
-/** What runs after these versions were started on h1, and a rollback was asked of h2. */
+/** The running versions after these were deployed on h1 and a rollback was requested on h2. */
 const afterRollback = (...versions: ServiceSpec[]): string[] => {
   const sim = createSimulation(2)
   for (const web of versions) {
@@ -15,19 +15,19 @@ const afterRollback = (...versions: ServiceSpec[]): string[] => {
   sim.on('h2', (table, view) => rollbackService(table, view, 'shop/web'))
   sim.run(10_000)
   return sim.hosts.flatMap(({ id, containers }) =>
-    [...containers.values()].map((one) => `${id} ${one.spec.version[0]}`),
+    [...containers.values()].map((container) => `${id} ${container.spec.version[0]}`),
   )
 }
 
 describe('a rollback', () => {
   const second = spec({ version: 'bbbbbbbb', replicas: 2 })
 
-  test('goes to the last other version that ran well, and keeps the number of replicas', () => {
+  test('returns to the previous stable version, and keeps the replica count', () => {
     const bad = { ...second, version: 'cccccccc', image: 'bad' }
     assert.deepEqual(afterRollback(spec(), second, second, bad), ['h1 a', 'h2 a'])
   })
 
-  test('finds the folders of that version on their host', () => {
+  test('runs that version on the host that has its paths', () => {
     assert.deepEqual(afterRollback(placed({ of_home: ['path /srv/conf'] }), second), [
       'h1 a',
       'h1 a',
@@ -39,16 +39,16 @@ describe('a rollback', () => {
   })
 })
 
-test('a rollback that is ordered twice does not bring the newer version back', () => {
+test('a rollback that is requested twice does not bring the newer version back', () => {
   const sim = createSimulation(1)
   for (const version of ['aaaaaaaa', 'bbbbbbbb']) {
     sim.up('h1', { web: spec({ version }) })
     sim.run(5_000)
   }
-  const back = () =>
+  const rollBack = () =>
     sim.on('h1', (table, view) => rollbackService(table, view, 'shop/web', 'aaaaaaaa'))
-  back()
-  assert.throws(back, /has changed meanwhile/)
+  rollBack()
+  assert.throws(rollBack, /has changed meanwhile/)
 })
 
 test('a failed migration does not undo the rollback of a service that needs it', () => {

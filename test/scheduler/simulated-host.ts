@@ -10,13 +10,13 @@ import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 const START_MS = 800
 const EPOCH = 1_800_000_000_000
 
-/** The image `bad` never gets ready, and `job` ends well. Without `upAt` it does not run. */
+/** The image `bad` never becomes ready, and `job` exits with 0. Without `upAt` it is not running. */
 export type SimulatedContainer = { spec: ServiceSpec; createdAt: number; upAt?: number | undefined }
 
 export const isUp = ({ spec, upAt }: SimulatedContainer, now: number): boolean =>
   upAt !== undefined && upAt <= now && spec.image !== 'bad'
 
-const copyOf = (container: SimulatedContainer, now: number): ReplicaReport => {
+const toReport = (container: SimulatedContainer, now: number): ReplicaReport => {
   const { version, image } = container.spec
   const isReady = isUp(container, now)
   const state = isReady && image === 'job' ? 'done' : 'running'
@@ -38,40 +38,40 @@ const copyOf = (container: SimulatedContainer, now: number): ReplicaReport => {
   }
 }
 
-/** The product's table and decisions on a host whose engine and clock are simulated. */
+/** The real table and scheduler on a host whose engine and clock are simulated. */
 export const createSimulatedHost = (
   id: string,
   time: { now: number },
   onStart: (key: string) => void,
 ) => {
-  let lives = 0
+  let starts = 0
   const clock = (): number => EPOCH + time.now + host.skewMs
-  const newLife = (records: TableEntry[]) => {
-    const table = createTable({ by: id, incarnation: `${++lives}`, now: clock, records })
-    const decide = createScheduler({ self: id, table, hasPeer: false })
+  const startNode = (records: TableEntry[]) => {
+    const table = createTable({ by: id, incarnation: `${++starts}`, now: clock, records })
+    const schedule = createScheduler({ self: id, table, hasPeer: false })
     return {
       table,
-      decide,
-      member: `${id}.${lives}`,
+      schedule,
+      member: `${id}.${starts}`,
       wakeAt: 0,
-      seen: '',
+      lastIndex: '',
       members: new Map<string, ObservedMember>(),
     }
   }
 
-  const follow = (view: ClusterView): void => {
+  const reconcile = (view: ClusterView): void => {
     const { containers } = host
-    const wanted = new Set<string>()
+    const desired = new Set<string>()
     for (const [project, { services }] of Object.entries(localAssignments(view))) {
       for (const [name, { spec, numbers, turn, waits, ends }] of Object.entries(services)) {
-        if (ends === 'later') wanted.add(`${project}/${name}/1`)
+        if (ends === 'later') desired.add(`${project}/${name}/1`)
         for (const number of numbers) {
           const key = `${project}/${name}/${number}`
-          wanted.add(key)
-          const there = containers.get(key)
-          const isRight = there?.upAt !== undefined && there.spec.version === spec.version
-          const isLater = there && isUp(there, time.now) && number > (turn ?? number)
-          if (isRight || isLater || waits?.[number]?.length) continue
+          desired.add(key)
+          const existing = containers.get(key)
+          const isUpToDate = existing?.upAt !== undefined && existing.spec.version === spec.version
+          const awaitsTurn = existing && isUp(existing, time.now) && number > (turn ?? number)
+          if (isUpToDate || awaitsTurn || waits?.[number]?.length) continue
           containers.set(key, { spec, createdAt: clock(), upAt: time.now + START_MS })
           for (const volume of spec.placement.volumes) host.data.add(volume)
           host.wakeAt = 0
@@ -81,7 +81,7 @@ export const createSimulatedHost = (
     }
     for (const [key, { upAt = 0 }] of containers) {
       if (upAt > time.now) host.wakeAt = Math.min(host.wakeAt, upAt)
-      if (wanted.has(key) || view.state.projects.size === 0) continue
+      if (desired.has(key) || view.state.projects.size === 0) continue
       containers.delete(key)
       host.wakeAt = 0
     }
@@ -93,15 +93,15 @@ export const createSimulatedHost = (
     skewMs: 0,
     busyMs: 0,
     memory: 1e9,
-    ...newLife([]),
+    ...startNode([]),
     containers: new Map<string, SimulatedContainer>(),
     data: new Set<string>(),
     view: undefined as ClusterView | undefined,
     step: (): void => {
       const { now } = time
-      if (now < host.wakeAt && host.seen === host.table.index()) return
-      const all = [...host.containers]
-      const { view, wakeAt } = host.decide({
+      if (now < host.wakeAt && host.lastIndex === host.table.index()) return
+      const containers = [...host.containers]
+      const { view, wakeAt } = host.schedule({
         facts: {
           name: id,
           member: host.member,
@@ -115,27 +115,27 @@ export const createSimulatedHost = (
         },
         local: {
           containers: new Map(
-            all.map(([key, { createdAt, upAt }]) => [
+            containers.map(([key, { createdAt, upAt }]) => [
               key,
               { createdAt, isRunning: upAt !== undefined },
             ]),
           ),
-          reports: new Map(all.map(([key, one]) => [key, copyOf(one, now)])),
+          reports: new Map(containers.map(([key, container]) => [key, toReport(container, now)])),
         },
         members: [...host.members.values()],
         now,
         clock: clock(),
       })
-      Object.assign(host, { view, wakeAt, seen: host.table.index() })
-      follow(view)
+      Object.assign(host, { view, wakeAt, lastIndex: host.table.index() })
+      reconcile(view)
     },
     kill: (): void => {
       host.isOn = false
-      for (const one of host.containers.values()) one.upAt = undefined
+      for (const container of host.containers.values()) container.upAt = undefined
     },
-    /** With the records that its disk has. */
+    /** Starts a new node with `records` on its disk: by default, those that the last one had. */
     boot: (records?: TableEntry[]): void => {
-      Object.assign(host, { isOn: true }, newLife(records ?? host.table.all()))
+      Object.assign(host, { isOn: true }, startNode(records ?? host.table.all()))
     },
   }
   return host

@@ -1,141 +1,143 @@
-// The part of each API response that the dashboard relies on. A member may run another release or
-// send anything at all, so these accept unknown fields and states and check only what is used.
+// The part of each API response that the dashboard relies on, derived from the API's own schemas. A
+// member may run another release or send anything at all, so these accept unknown fields and states.
 import * as v from 'valibot'
+import { MemberSchema, ServiceSchema } from '../../api/schema/catalog.ts'
+import { EventSchema } from '../../api/schema/events.ts'
+import { NodeSchema, PartitionSchema } from '../../api/schema/node.ts'
+import {
+  HostSchema,
+  ProjectServiceSchema,
+  ReplicaSchema,
+  TimelineSchema,
+  UsageSchema,
+} from '../../api/schema/projects.ts'
 import { STATUS_LEVELS } from '../../history/timeline.ts'
 import { dictionary, FiniteNumberSchema, StringListSchema } from '../../lib/json-schemas.ts'
-import { TolerantTaskStatusSchema } from '../../spec/task/status.ts'
+import { TaskStatusSchema } from '../../spec/task/status.ts'
 
-const optionalString = v.optional(v.string())
+/** The properties in which valibot's composite schemas keep their parts. */
+type SchemaParts = Record<'wrapped' | 'item' | 'value', v.GenericSchema> & {
+  entries: Record<string, v.GenericSchema>
+}
+
+/** Keeps the JSON types of a schema, and drops its formats, ranges, enumerations and strictness. */
+const loosen = (schema: v.GenericSchema): v.GenericSchema => {
+  const { wrapped, item, value, entries } = schema as v.GenericSchema & SchemaParts
+  switch (schema.type) {
+    case 'string':
+    case 'picklist':
+      return v.string()
+    case 'number':
+      return FiniteNumberSchema
+    case 'optional':
+      return v.optional(loosen(wrapped))
+    case 'array':
+      return v.array(loosen(item))
+    case 'record':
+      return dictionary(loosen(value))
+    case 'strict_object':
+      return pickLoosely({ entries }, Object.keys(entries))
+    default:
+      return schema
+  }
+}
+
+/** Checks the `fields` of an API schema loosely, and those in `overrides` as given there. */
+const pickLoosely = <Field extends string>(
+  { entries }: { entries: Record<Field, v.GenericSchema> },
+  fields: readonly NoInfer<Field>[],
+  overrides: Partial<Record<NoInfer<Field>, v.GenericSchema>> = {},
+): v.GenericSchema =>
+  v.object({
+    ...Object.fromEntries(fields.map((field) => [field, loosen(entries[field])])),
+    ...(overrides as v.ObjectEntries),
+  })
+
+/** The index is sent back in a query string. */
+const index = v.pipe(v.string(), v.regex(/^[\w.-]{1,64}$/))
+
+const watchable = (entries: v.ObjectEntries) => v.object({ index, ...entries })
 
 const time = v.pipe(
   v.string(),
   v.check((text) => !Number.isNaN(Date.parse(text))),
 )
 
-const identity = { id: v.string(), name: v.string() }
-
-const arrayOf = (entries: v.ObjectEntries) => v.array(v.object(entries))
-
-/** The index is sent back in a query string. */
-const watchable = (entries: v.ObjectEntries) =>
-  v.object({ index: v.pipe(v.string(), v.regex(/^[\w.-]{1,64}$/)), ...entries })
-
-const taskStatus = v.object({
-  ...v.omit(TolerantTaskStatusSchema, ['next_try']).entries,
-  restarts: FiniteNumberSchema,
-})
+const taskStatus = loosen(v.omit(TaskStatusSchema, ['next_try']))
 
 export const MembersResponseSchema = watchable({
   self: v.string(),
-  members: arrayOf({
-    ...identity,
-    role: v.string(),
-    addr: v.string(),
-    status: v.string(),
-    tags: dictionary(v.string()),
-    refused: optionalString,
-  }),
+  members: v.array(
+    pickLoosely(MemberSchema, ['id', 'name', 'role', 'addr', 'status', 'tags', 'refused']),
+  ),
 })
 
 export const ServicesResponseSchema = watchable({
-  services: arrayOf({
-    ...identity,
-    role: v.string(),
-    service_ip: v.string(),
-    ports: dictionary(StringListSchema),
-  }),
+  services: v.array(pickLoosely(ServiceSchema, ['id', 'name', 'role', 'service_ip', 'ports'])),
 })
 
-export const NodeResponseSchema = watchable({
-  ...identity,
-  cluster: v.string(),
-  version: v.string(),
-  phase: v.string(),
-  serf_ip: v.string(),
-  warnings: StringListSchema,
-  needs: v.optional(StringListSchema),
-  children: v.array(taskStatus),
-  partition: v.optional(
-    v.object({
-      isolated: v.boolean(),
-      missing: arrayOf({ ...identity, role: v.string(), state: v.string(), since: time }),
+const partition = pickLoosely(PartitionSchema, ['isolated'], {
+  missing: v.array(
+    pickLoosely(PartitionSchema.entries.missing.item, ['id', 'name', 'role', 'state'], {
+      since: time,
     }),
   ),
 })
 
+export const NodeResponseSchema = pickLoosely(
+  NodeSchema,
+  ['id', 'name', 'cluster', 'version', 'phase', 'serf_ip', 'warnings', 'needs'],
+  { index, children: v.array(taskStatus), partition: v.optional(partition) },
+)
+
 export const EventsResponseSchema = watchable({
-  events: arrayOf({
-    id: v.string(),
-    time,
-    type: v.string(),
-    name: optionalString,
-    payload: optionalString,
-    members: v.optional(arrayOf(identity)),
-    more_members: v.optional(FiniteNumberSchema),
-  }),
+  events: v.array(
+    pickLoosely(EventSchema, ['id', 'type', 'name', 'payload', 'more_members'], {
+      time,
+      members: v.optional(v.array(pickLoosely(MemberSchema, ['id', 'name']))),
+    }),
+  ),
 })
 
 export const HostsResponseSchema = watchable({
   self: v.string(),
-  hosts: arrayOf({
-    ...identity,
-    member: v.string(),
-    state: v.string(),
-    labels: dictionary(v.string()),
-    fetching: StringListSchema,
-    warnings: StringListSchema,
-  }),
-  replicas: arrayOf({
-    project: v.string(),
-    service: v.string(),
-    number: FiniteNumberSchema,
-    host: optionalString,
-    only: optionalString,
-    why: optionalString,
-    stuck: optionalString,
-    unfit: dictionary(v.string()),
-    status: v.optional(taskStatus),
-  }),
-  notices: arrayOf({ text: v.string(), time }),
+  hosts: v.array(
+    pickLoosely(HostSchema, ['id', 'name', 'member', 'state', 'labels', 'fetching', 'warnings']),
+  ),
+  replicas: v.array(
+    pickLoosely(
+      ReplicaSchema,
+      ['project', 'service', 'number', 'host', 'only', 'why', 'stuck', 'unfit'],
+      { status: v.optional(taskStatus) },
+    ),
+  ),
+  notices: v.array(v.object({ text: v.string(), time })),
 })
 
 export const ProjectsResponseSchema = watchable({
-  services: arrayOf({
-    project: v.string(),
-    name: v.string(),
-    image: v.string(),
-    version: v.string(),
-    state: v.string(),
-    needs: StringListSchema,
-    open_at: arrayOf({ port: FiniteNumberSchema, at: v.string() }),
-    previous: v.optional(
-      v.object({ image: v.string(), version: v.string(), differs: StringListSchema }),
+  services: v.array(
+    pickLoosely(
+      ProjectServiceSchema,
+      ['project', 'name', 'image', 'version', 'state', 'needs', 'open_at', 'trouble'],
+      {
+        previous: v.optional(
+          v.object({ image: v.string(), version: v.string(), differs: StringListSchema }),
+        ),
+      },
     ),
-    trouble: v.optional(
-      v.object({ version: v.string(), reason: v.string(), lines: StringListSchema }),
-    ),
-  }),
+  ),
 })
 
 export const TimelineResponseSchema = watchable({
-  moments: arrayOf({
-    time,
-    text: v.string(),
-    about: StringListSchema,
-    level: v.picklist(STATUS_LEVELS),
-  }),
-})
-
-export const UsageResponseSchema = v.object({
-  usage: dictionary(
-    arrayOf({
-      at: FiniteNumberSchema,
-      cpu: FiniteNumberSchema,
-      memory: FiniteNumberSchema,
-      connections: FiniteNumberSchema,
+  moments: v.array(
+    pickLoosely(TimelineSchema.entries.moments.item, ['text', 'about'], {
+      time,
+      level: v.picklist(STATUS_LEVELS),
     }),
   ),
 })
+
+export const UsageResponseSchema = loosen(UsageSchema)
 
 export const LogLineSchema = v.object({
   time: v.string(),

@@ -7,13 +7,13 @@ import { createKv } from '../../../src/cluster/store/kv.ts'
 import { createTable } from '../../../src/cluster/store/table.ts'
 import { openTable } from '../../../src/cluster/store/table-file.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'records-'))
-after(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync(join(tmpdir(), 'records-'))
+after(() => rmSync(directory, { recursive: true }))
 
 const tableAt = (by: string, ms: number) => createTable({ by, incarnation: by, now: () => ms })
 
 describe('a table', () => {
-  test('takes a write that knew the one before it, though its clock is behind', () => {
+  test('keeps a write that followed an earlier one, even if its clock is behind', () => {
     const [ahead, behind] = [tableAt('a', 9_000), tableAt('b', 1)]
     ahead.put('key', 'first')
     behind.merge(ahead.all())
@@ -23,17 +23,17 @@ describe('a table', () => {
     assert.equal(ahead.get('key')?.value, 'second')
   })
 
-  test('agrees with another one on two writes of the same moment', () => {
+  test('agrees with a peer on two simultaneous writes', () => {
     const [a, b] = [tableAt('a', 100), tableAt('b', 100)]
     a.put('key', 'a')
     b.put('key', 'b')
-    const [ofA, ofB] = [a.all(), b.all()]
-    a.merge(ofB)
-    b.merge(ofA)
+    const [entriesA, entriesB] = [a.all(), b.all()]
+    a.merge(entriesB)
+    b.merge(entriesA)
     assert.deepEqual(a.all(), b.all())
   })
 
-  test('gives what is new after an index, and all for an index of another life', () => {
+  test('returns the changes after an index, and everything for an index of another incarnation', () => {
     const table = tableAt('a', 100)
     table.put('old', 1)
     const index = table.index()
@@ -41,8 +41,8 @@ describe('a table', () => {
     assert.deepEqual([table.since(index).records.length, table.since('z.1').records.length], [1, 2])
   })
 
-  test('opens with what was saved: removals and unknown fields too', async () => {
-    const path = join(folder, 'saved.json')
+  test('reopens with what was saved, including tombstones and unknown fields', async () => {
+    const path = join(directory, 'saved.json')
     const table = await openTable(path, 'a')
     const later = { key: 'later', epoch: 1, by: 'b', value: 1, unknown: true }
     table.merge([later])
@@ -54,9 +54,9 @@ describe('a table', () => {
   })
 })
 
-describe('the store for users', () => {
-  test('takes 64 KB and no more, under a plain key', async () => {
-    const kv = createKv(await openTable(join(folder, 'kv.json'), 'a'))
+describe('the key-value store', () => {
+  test('accepts strings of up to 64 KB under valid keys', async () => {
+    const kv = createKv(await openTable(join(directory, 'kv.json'), 'a'))
     await kv.put('a/b', 'x'.repeat(65_536))
     await assert.rejects(kv.put('a/b', 'é'.repeat(32_769)), /65536 bytes, not 65538/)
     await assert.rejects(kv.put('a b', ''), /a key has/)

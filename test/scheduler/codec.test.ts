@@ -1,0 +1,216 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { createTable } from '../../src/cluster/store/table.ts'
+import {
+  createStateDecoder,
+  hostCodec,
+  hostSpecCodec,
+  moveCodec,
+  noticeCodec,
+  type RecordCodec,
+  readVersionVector,
+  serviceCodec,
+} from '../../src/scheduler/codec.ts'
+
+// Records as release 3b39d06 stores and replicates them. Hosts of that release share the table with
+// current ones, so these fixtures must not change.
+
+const storedSpec = (version: string) => ({
+  version,
+  replicas: 2,
+  image: 'app',
+  image_id: 'sha256:1',
+  image_mark: 'mark',
+  placement: {
+    is_global: false,
+    is_once: true,
+    constraints: [{ key: 'node.labels.disk', is: true, value: 'ssd' }],
+    most_per_host: 1,
+    memory: 0,
+    cpus: 0.5,
+    volumes: ['shop_data'],
+    has_data: true,
+    has_folder: false,
+    of_home: ['path /srv/conf'],
+  },
+  container: { Image: 'app' },
+  host: {},
+  files: [],
+  listens: [80],
+  exposes: [],
+  has_udp: false,
+  ports: [{ target: 80, published: '8080' }],
+  networks: [],
+  aliases: [],
+  needs: [{ service: 'db', condition: 'service_healthy' }],
+  restart: { policy: 'always' },
+  in_place: true,
+})
+
+const FAILURE = { version: 'dddddddd', reason: 'exited with code 1', lines: ['no password'] }
+
+const SERVICE = {
+  spec: storedSpec('cccccccc'),
+  home: 'h1',
+  inFile: 3,
+  isProven: false,
+  before: storedSpec('bbbbbbbb'),
+  homeBefore: 'h2',
+  previous: { spec: storedSpec('aaaaaaaa'), home: 'h3' },
+  isBack: true,
+  refused: FAILURE,
+  isGoing: false,
+  wishes: { h1: 2, h2: 1 },
+}
+
+const REPORT = {
+  version: 'cccccccc',
+  hasRun: true,
+  isReady: true,
+  status: {
+    name: 'shop/web.1',
+    container: 'shop-web-1',
+    image: 'app',
+    state: 'running',
+    since: '2027-01-15T08:00:00.000Z',
+    restarts: 0,
+    warnings: [],
+  },
+  serves: 'ready',
+  trouble: FAILURE,
+}
+
+const CLAIM = { phase: 'held', born: 1_800_000_000_000, why: 'its data is there', wish: 3 }
+
+const HOST = {
+  name: 'h1',
+  member: 'host-76c618.3fa9c1',
+  arch: 'amd64',
+  memory: 1e9,
+  cpus: 2,
+  forwarder: 7840,
+  engineLabels: { zone: 'a' },
+  data: ['shop_data'],
+  fetching: [],
+  ports: { shop: { of: 'abc123', trouble: 'port 8080 is in use' } },
+  isWaking: false,
+  used: { shop_data: 1_800_000_000_000 },
+  claims: {
+    'shop/web/1': { ...CLAIM, copy: REPORT },
+    'shop/web/2': { ...CLAIM, phase: 'new' },
+    'shop/web/3': { ...CLAIM, phase: 'asleep' },
+    'shop/web/4': { ...CLAIM, phase: 'going' },
+  },
+}
+
+const HOST_SPEC = { isDrained: true, labels: { disk: 'ssd' }, forgotten: 5 }
+const MOVE = { born: 7, to: 'h2' }
+const NOTICE = { text: 'a replica of shop/web ran twice', at: 1_800_000_000_000 }
+
+const assertRoundTrip = <Value>(codec: RecordCodec<Value>, stored: object): void => {
+  const decoded = codec.decode(stored)
+  assert.ok(decoded)
+  assert.equal(JSON.stringify(codec.encode(decoded)), JSON.stringify(stored))
+}
+
+const tableWith = (records: Record<string, unknown>) => {
+  const table = createTable({ by: 'h1', incarnation: '1', now: () => 1 })
+  for (const [key, value] of Object.entries(records)) table.put(key, value)
+  return table
+}
+
+describe('the record codec', () => {
+  test('encodes each kind of record exactly as it was stored', () => {
+    assertRoundTrip(serviceCodec, SERVICE)
+    assertRoundTrip(hostCodec, HOST)
+    assertRoundTrip(hostSpecCodec, HOST_SPEC)
+    assertRoundTrip(moveCodec, MOVE)
+    assertRoundTrip(noticeCodec, NOTICE)
+  })
+
+  test('decodes stored keys and fields to their in-memory names', () => {
+    const table = tableWith({
+      'service/shop/web': SERVICE,
+      'host/h1': HOST,
+      'order/h1': HOST_SPEC,
+      'move/shop/web/1': MOVE,
+      'notice/twice/shop/web': NOTICE,
+    })
+    const { services, hosts, hostSpecs, moves, notices } = createStateDecoder()(table.all())
+    assert.deepEqual(services.get('shop/web'), {
+      spec: SERVICE.spec,
+      home: 'h1',
+      fileReplicas: 3,
+      converged: false,
+      rollbackTarget: SERVICE.before,
+      rollbackHome: 'h2',
+      lastStable: SERVICE.previous,
+      isRollback: true,
+      rolloutFailure: FAILURE,
+      deleting: false,
+      versionVector: { h1: 2, h2: 1 },
+    })
+    const { proxyPort, isSyncing, dataUsedAt, ports, claims = {} } = hosts.get('h1') ?? {}
+    assert.deepEqual(
+      [proxyPort, isSyncing, dataUsedAt, ports],
+      [7840, false, HOST.used, { shop: { configHash: 'abc123', error: 'port 8080 is in use' } }],
+    )
+    assert.deepEqual(claims['shop/web/1'], {
+      phase: 'active',
+      claimedAt: CLAIM.born,
+      reason: CLAIM.why,
+      revision: 3,
+      report: REPORT,
+    })
+    assert.deepEqual(
+      Object.values(claims).map(({ phase }) => phase),
+      ['active', 'pending', 'suspended', 'releasing'],
+    )
+    assert.equal(hostSpecs.get('h1')?.forgottenUntil, 5)
+    assert.deepEqual(moves.get('shop/web/1'), { claimedAt: 7, to: 'h2' })
+    assert.deepEqual(notices.get('twice/shop/web'), NOTICE)
+  })
+
+  test("keeps a newer host's fields, even one that has an in-memory name", () => {
+    const service = { ...SERVICE, spec: { ...SERVICE.spec, gpu: 1 }, added: 1, converged: 'soon' }
+    assertRoundTrip(serviceCodec, service)
+    assert.equal(serviceCodec.decode(service)?.converged, false)
+    const claims = { 'shop/web/1': { ...CLAIM, added: 1, copy: { ...REPORT, added: 1 } } }
+    assertRoundTrip(hostCodec, { ...HOST, added: 1, claims })
+    assertRoundTrip(hostSpecCodec, { ...HOST_SPEC, added: 1 })
+  })
+
+  test('checks and keeps keys that are special to JavaScript objects', () => {
+    for (const key of ['constructor', '__proto__']) {
+      assertRoundTrip(hostSpecCodec, { labels: { [key]: 'x' } })
+      assertRoundTrip(hostCodec, { ...HOST, claims: { [key]: CLAIM } })
+      assert.equal(hostSpecCodec.decode({ labels: { [key]: 1 } }), undefined)
+    }
+  })
+
+  test('rejects arrays for objects, infinite numbers and in-memory phase names', () => {
+    assert.equal(hostSpecCodec.decode([]), undefined)
+    assert.equal(hostSpecCodec.decode({ labels: [] }), undefined)
+    assert.equal(moveCodec.decode(JSON.parse('{"born":1e999,"to":"h2"}')), undefined)
+    const claims = { 'shop/web/1': { ...CLAIM, phase: 'active' } }
+    assert.equal(hostCodec.decode({ ...HOST, claims }), undefined)
+  })
+
+  test('treats a tombstone as no service, but keeps its project and version vector', () => {
+    const tombstone = serviceCodec.encode({ versionVector: { h1: 2 } })
+    assert.deepEqual(tombstone, { wishes: { h1: 2 } })
+    const table = tableWith({ 'service/shop/web': tombstone })
+    const { services, projects } = createStateDecoder()(table.all())
+    assert.deepEqual([services.size, [...projects]], [0, ['shop']])
+    assert.deepEqual(readVersionVector(table, 'shop/web'), { h1: 2 })
+  })
+
+  test('returns the same object for a record until it is written again', () => {
+    const [table, decode] = [tableWith({ 'host/h1': HOST }), createStateDecoder()]
+    const host = () => decode(table.all()).hosts.get('h1')
+    const first = host()
+    assert.equal(host(), first)
+    table.put('host/h1', { ...HOST })
+    assert.notEqual(host(), first)
+  })
+})
