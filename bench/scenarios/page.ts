@@ -50,7 +50,7 @@ const live = (context: Context): Promise<Figure[]> =>
         await lab.kill(asked)
         await whenShown(page, /Looking for a node/)
         switches.push(((await whenShown(page, /^(?!Looking)/)) - began) / 1000)
-        await whenShown(page, /down|missing/)
+        await whenShown(page, /down|unreachable/)
         await lab.boot(asked)
       }
     } finally {
@@ -147,13 +147,13 @@ const large = async ({ runs }: Context): Promise<Figure[]> => {
   ]
   const changing = setInterval(change, 1_000)
   try {
-    const place = { host: '127.0.0.1', port: 0 }
+    const listenAddress = { host: '127.0.0.1', port: 0 }
     const served = await serveDashboard({
       links,
-      place,
-      folder: join(DIST, 'page'),
+      listenAddress,
+      assetDir: join(DIST, 'page'),
       mayControl: false,
-      onDeed: () => {},
+      onAction: () => {},
       signal: end.signal,
     })
     const [loads, frames]: [number[], number[]] = [[], []]

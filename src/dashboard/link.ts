@@ -15,7 +15,7 @@ export class DashboardError extends SerfnodeError<
 
 export type LinkRequest = {
   /** The member that the request is for. If absent, the one at the other end of the link. */
-  of?: Member | undefined
+  target?: Member | undefined
   method?: 'POST'
   body?: object
   signal: AbortSignal
@@ -30,9 +30,9 @@ export type NodeLink = (
 /** Opens links to the nodes of a cluster. Each link lasts until its signal aborts. */
 export type NodeLinks = {
   /** To a node on the local engine, avoiding the member `lost` if possible. */
-  near(lost: string | undefined, signal: AbortSignal): Promise<NodeLink>
+  local(lost: string | undefined, signal: AbortSignal): Promise<NodeLink>
   /** To any member over its peer channel, read-only. */
-  far(member: Member, signal: AbortSignal): Promise<NodeLink>
+  remote(member: Member, signal: AbortSignal): Promise<NodeLink>
   /** To a member, with full access. `host` is the host's node on the same machine, if there is one. */
   control(member: Member, host: Member | undefined, signal: AbortSignal): Promise<NodeLink>
   /** The ports of a node that the engine has published. */

@@ -52,7 +52,7 @@ export const nodeStatus = (
 /** Stands in for nodes that cannot be real: a thousand, or one that sends nonsense. `answers` is by path. */
 export const fakeCluster = (
   members: Member[],
-  responses: Record<string, (of: Member) => object> = {},
+  responses: Record<string, (target: Member) => object> = {},
 ) => {
   const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
   const handlers: typeof responses = {
@@ -67,11 +67,11 @@ export const fakeCluster = (
   const posted: string[] = []
   const opened: AbortSignal[] = []
   let index = 1
-  const link: NodeLink = async (path, { of = members[0]!, method, signal }) => {
+  const link: NodeLink = async (path, { target = members[0]!, method, signal }) => {
     const { pathname, searchParams } = new URL(path, 'http://node')
     if (method) posted.push(path)
     if (searchParams.get('watch') === `${index}`) await feed.read(signal).next()
-    const text = JSON.stringify({ ...handlers[pathname]?.(of), index: `${index}` })
+    const text = JSON.stringify({ ...handlers[pathname]?.(target), index: `${index}` })
     return { status: 200, body: Readable.from([Buffer.from(text)]) }
   }
   const open = async (signal: AbortSignal): Promise<NodeLink> => {
@@ -79,8 +79,8 @@ export const fakeCluster = (
     return link
   }
   const links: NodeLinks = {
-    near: (_, signal) => open(signal),
-    far: (_, signal) => open(signal),
+    local: (_, signal) => open(signal),
+    remote: (_, signal) => open(signal),
     control: (_, __, signal) => open(signal),
     published: async () => [],
   }

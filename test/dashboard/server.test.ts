@@ -16,17 +16,18 @@ import { fakeCluster, member, nodeStatus } from './fake-cluster.ts'
 
 const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = false) => {
   const controller = new AbortController()
-  const folder = await mkdtemp(join(tmpdir(), 'serfnode-page-'))
-  for (const name of ['index.html', 'main.js', 'style.css']) await writeFile(join(folder, name), '')
+  const assetDir = await mkdtemp(join(tmpdir(), 'serfnode-page-'))
+  for (const name of ['index.html', 'main.js', 'style.css'])
+    await writeFile(join(assetDir, name), '')
   const dashboard = await serveDashboard({
     ...parseListenAddress(),
     links: nodes.links,
-    folder,
+    assetDir,
     mayControl,
-    onDeed: () => {},
+    onAction: () => {},
     signal: controller.signal,
   })
-  await rm(folder, { recursive: true })
+  await rm(assetDir, { recursive: true })
   const { origin, hash } = new URL(dashboard.invite())
   let session = ''
   const post = async (path: string, body = {}, extraHeaders = {}): Promise<IncomingMessage> => {
@@ -118,7 +119,10 @@ describe('the dashboard server', () => {
     )
     using dashboard = await startDashboard(
       fakeCluster(members, {
-        '/node': (of) => ({ ...nodeStatus(of), ...(of.name === 'n3' && { children: [null] }) }),
+        '/node': (target) => ({
+          ...nodeStatus(target),
+          ...(target.name === 'n3' && { children: [null] }),
+        }),
       }),
     )
     const { items } = await dashboard.view()
@@ -127,7 +131,9 @@ describe('the dashboard server', () => {
   })
 
   test('uses TLS beyond this machine, and never listens on all addresses', () => {
-    assert.deepEqual(parseListenAddress('7000'), { place: { host: '127.0.0.1', port: 7000 } })
+    assert.deepEqual(parseListenAddress('7000'), {
+      listenAddress: { host: '127.0.0.1', port: 7000 },
+    })
     assert.match(parseListenAddress('10.0.0.5').certificate ?? '', /BEGIN CERTIFICATE/)
     for (const invalid of ['0.0.0.0', '[::]:80', '70000', 'desk', ''])
       assert.throws(() => parseListenAddress(invalid), { code: 'usage' })

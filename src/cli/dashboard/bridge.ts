@@ -41,10 +41,10 @@ export const openBridge = async (
   // Each request fails with the same error.
   session.on('error', () => {})
   lifetime.addEventListener('abort', () => session.destroy(), { once: true })
-  return async (path, { of, method = 'GET', body, signal }) => {
+  return async (path, { target, method = 'GET', body, signal }) => {
     const headers = {
       ':method': method,
-      ':path': `/v1${of ? `/nodes/${encodeURIComponent(of.id)}` : ''}${path}`,
+      ':path': `/v1${target ? `/nodes/${encodeURIComponent(target.id)}` : ''}${path}`,
       ...(body && { 'content-type': 'application/json' }),
     }
     const stream = session.request(headers, { endStream: !body, signal })

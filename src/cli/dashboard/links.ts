@@ -37,9 +37,9 @@ export const openLinks = async (
   const published = new Map<string, readonly PortLink[]>()
 
   const peerChannelTo = (member: Member) => {
-    const place =
+    const address =
       !member.refused && isIP(member.addr) && findPeerAddress({ ...member, refused: undefined })
-    if (dial && place) return { dial, place }
+    if (dial && address) return { dial, address }
     throw new DashboardError('refused', `${member.name} has no peer channel`)
   }
   const listRunningNodes = async (engine: Docker) =>
@@ -54,8 +54,8 @@ export const openLinks = async (
   const connectEngines = (host: Member, signal: AbortSignal): Promise<Docker>[] => {
     const target = { id: getHostId(host) ?? '', name: host.name }
     const agent = createAsyncHttpAgent(async () => {
-      const { dial, place } = peerChannelTo(host)
-      return dial.tunnel(place, { path: target.id, answerMs: REMOTE_TIMEOUT_MS, signal })
+      const { dial, address } = peerChannelTo(host)
+      return dial.tunnel(address, { path: target.id, answerMs: REMOTE_TIMEOUT_MS, signal })
     })
     return [
       findHostNode(docker).then((hostNode) =>
@@ -88,7 +88,7 @@ export const openLinks = async (
 
   return {
     machine,
-    near: async (lost, signal) => {
+    local: async (lost, signal) => {
       const rank = ({ boot, container }: EngineNode): number =>
         boot?.id === lost ? 2 : container === entryNode.container ? 0 : 1
       const [node] = (await listRunningNodes(docker))
@@ -101,13 +101,13 @@ export const openLinks = async (
         throw new DashboardError('no-answer', 'no node of this cluster is running on the engine')
       return openBridge(docker, node.containerId, signal)
     },
-    far:
+    remote:
       async (member): Promise<NodeLink> =>
-      async (path, { of, signal }) => {
-        const { dial, place } = peerChannelTo(of ?? member)
+      async (path, { target, signal }) => {
+        const { dial, address } = peerChannelTo(target ?? member)
         // After a restart another member of the cluster has that address, and can answer instead.
         return dial.open(
-          { ...place, id: of?.id },
+          { ...address, id: target?.id },
           { path: `/v1${path}`, answerMs: RESPONSE_TIMEOUT_MS, signal },
         )
       },

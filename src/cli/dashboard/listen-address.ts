@@ -8,12 +8,16 @@ import { CliError } from '../cli-error.ts'
 /** Parses `--listen`. Any address other than loopback gets a self-signed certificate. */
 export const parseListenAddress = (
   listen = '0',
-): Pick<DashboardOptions, 'place' | 'certificate'> => {
+): Pick<DashboardOptions, 'listenAddress' | 'certificate'> => {
   const address = /^\d+$/.test(listen)
     ? `127.0.0.1:${listen}`
     : listen.replace(/^localhost\b/, '127.0.0.1')
-  const place = isIP(address) ? { host: address, port: 0 } : splitHostPort(address)
-  if (!isIP(place.host) || /^[0.:]+$/.test(place.host) || !(place.port <= 65_535)) {
+  const listenAddress = isIP(address) ? { host: address, port: 0 } : splitHostPort(address)
+  if (
+    !isIP(listenAddress.host) ||
+    /^[0.:]+$/.test(listenAddress.host) ||
+    !(listenAddress.port <= 65_535)
+  ) {
     throw new CliError(
       'usage',
       `--listen ${listen}: expected a port, one IP address of this machine, or both`,
@@ -22,11 +26,11 @@ export const parseListenAddress = (
       },
     )
   }
-  if (isLoopback(place.host)) return { place }
+  if (isLoopback(listenAddress.host)) return { listenAddress }
   // Browsers do not accept Ed25519, and some reject a serial number they have seen with another key.
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   return {
-    place,
+    listenAddress,
     certificate: createSelfSignedPem(privateKey, 'serfnode', Buffer.from([1, ...randomBytes(15)])),
   }
 }

@@ -118,7 +118,7 @@ export const previewAction = async (
       `/hosts?${new URLSearchParams(query)}`,
       HostsResponseSchema,
       {
-        of: hostToQuery(cluster.data),
+        target: hostToQuery(cluster.data),
         signal,
       },
     )

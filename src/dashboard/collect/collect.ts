@@ -23,12 +23,12 @@ import { type CollectContext, forEachMember, watch } from './watch.ts'
 type TimelineResponse = { moments: readonly TimelineEntry[] }
 
 /** Follows a host's timeline, and takes what happened before its start from the oldest host. */
-const collectTimeline = async (of: Member, context: CollectContext): Promise<void> => {
+const collectTimeline = async (target: Member, context: CollectContext): Promise<void> => {
   const { link, data, onChange, signal } = context
   let [earlier, recent] = [data.timeline, [] as readonly TimelineEntry[]]
   const merge = (): void => {
     const start = Math.min(
-      startTimeMs(of),
+      startTimeMs(target),
       ...recent.slice(0, 1).map(({ time }) => Date.parse(time)),
     )
     data.timeline = [...earlier.filter(({ time }) => Date.parse(time) < start), ...recent].slice(
@@ -36,18 +36,18 @@ const collectTimeline = async (of: Member, context: CollectContext): Promise<voi
     )
   }
   const watching = watch<TimelineResponse>(context, '/moments', TimelineResponseSchema, {
-    of,
+    target,
     onValue: ({ moments }) => {
       recent = moments
       merge()
     },
   })
-  const [oldest = of] = hostMembers(data)
+  const [oldest = target] = hostMembers(data)
   // If the oldest host does not respond, the timeline is just shorter.
   const response =
-    oldest.id !== of.id &&
+    oldest.id !== target.id &&
     (await fetchJson<TimelineResponse>(link, '/moments', TimelineResponseSchema, {
-      of: oldest,
+      target: oldest,
       signal,
     }).catch(() => undefined))
   if (response) {
@@ -58,7 +58,7 @@ const collectTimeline = async (of: Member, context: CollectContext): Promise<voi
   await watching
 }
 
-const collectFromHost = (of: Member, context: CollectContext) => {
+const collectFromHost = (target: Member, context: CollectContext) => {
   const { data } = context
   const problems = new Map<string, string>()
   const watchInto = <T>(
@@ -67,7 +67,7 @@ const collectFromHost = (of: Member, context: CollectContext) => {
     toData: (value: T) => Partial<ClusterData>,
   ) =>
     watch<T>(context, path, schema, {
-      of,
+      target,
       onValue: (value) => {
         problems.delete(path)
         Object.assign(data, toData(value), { servicesProblem: [...problems.values()][0] })
@@ -82,7 +82,7 @@ const collectFromHost = (of: Member, context: CollectContext) => {
     watchInto<{ services: ServiceView[] }>('/projects', ProjectsResponseSchema, ({ services }) => ({
       services,
     })),
-    collectTimeline(of, context),
+    collectTimeline(target, context),
   ])
 }
 

@@ -28,18 +28,20 @@ export const fetchDetails = async (
   const sums = new Map<number, UsageMinute>()
 
   const worker = async (): Promise<void> => {
-    for (const of of members) {
+    for (const target of members) {
       // Nodes of older releases keep no usage history.
       const response = await fetchJson<{ usage: UsageHistory }>(
         cluster.link(),
         '/usage',
         UsageResponseSchema,
         {
-          of,
+          target,
           signal,
         },
       ).catch(() => undefined)
-      const names = new Set(sources.flatMap(({ member, usage }) => (member === of.id ? usage : [])))
+      const names = new Set(
+        sources.flatMap(({ member, usage }) => (member === target.id ? usage : [])),
+      )
       for (const [name, minutes] of Object.entries(response?.usage ?? {})) {
         for (const { at, cpu, memory, connections } of names.has(name) ? minutes : []) {
           const sum = sums.get(at) ?? { at, cpu: 0, memory: 0, connections: 0 }

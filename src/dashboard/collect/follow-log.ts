@@ -47,14 +47,14 @@ export async function* followLog(
 
   const readOnce = async (): Promise<void> => {
     const item = cluster.item(id)
-    const [of, link] = [cluster.sourceMember(item), cluster.link()]
-    const resumeAfter = reading?.member === of.id ? reading.last : ''
-    const current = { member: of.id, last: resumeAfter, controller: childController(signal) }
+    const [target, link] = [cluster.sourceMember(item), cluster.link()]
+    const resumeAfter = reading?.member === target.id ? reading.last : ''
+    const current = { member: target.id, last: resumeAfter, controller: childController(signal) }
     reading = current
     const tail = search && !resumeAfter ? SEARCH_TAIL_LINES : TAIL_LINES
     const child = item.source?.child
     const path = `${child ? `/children/${encodeURIComponent(child)}` : ''}/logs?follow=1&tail=${tail}`
-    const body = await openResponse(link, path, { of, signal: current.controller.signal })
+    const body = await openResponse(link, path, { target, signal: current.controller.signal })
     // The rate is measured by the lines' timestamps, because a busy node delivers a flood slowly.
     let [second, countInSecond, total] = ['', 0, 0]
     for await (const text of splitStream(decodeUtf8(body), '\n')) {

@@ -41,10 +41,10 @@ const openAny = async (
   const offset =
     (attempt % Math.ceil(candidates.length / MEMBERS_PER_ATTEMPT)) * MEMBERS_PER_ATTEMPT
   const openers = [
-    (attemptSignal: AbortSignal) => links.near(lostMember, attemptSignal),
+    (attemptSignal: AbortSignal) => links.local(lostMember, attemptSignal),
     ...candidates
       .slice(offset, offset + MEMBERS_PER_ATTEMPT)
-      .map((member) => (attemptSignal: AbortSignal) => links.far(member, attemptSignal)),
+      .map((member) => (attemptSignal: AbortSignal) => links.remote(member, attemptSignal)),
   ].map((open) => ({ open, controller: childController(signal) }))
   const attempts = openers.map(({ open, controller }, index) =>
     withDeadline(controller.signal, OPEN_TIMEOUT_MS, async (attemptSignal) => {
@@ -87,7 +87,7 @@ const waitForLocalNode = async (
     await pause(SWITCH_BACK_INTERVAL_MS, signal)
     const status = await withDeadline(signal, OPEN_TIMEOUT_MS, async (attemptSignal) =>
       fetchJson<NodeStatus>(
-        await links.near(undefined, attemptSignal),
+        await links.local(undefined, attemptSignal),
         '/node',
         NodeResponseSchema,
         {

@@ -27,8 +27,8 @@ export const collectNodeStatuses = (context: CollectContext) => {
       data.nodes.set(id, isRefusal ? {} : { ...data.nodes.get(id), problem: describeError(error) })
     },
   })
-  const watchAll = forEachMember(context, (of, memberContext) =>
-    watch(memberContext, '/node', NodeResponseSchema, { of, ...statusHandlers(of) }),
+  const watchAll = forEachMember(context, (target, memberContext) =>
+    watch(memberContext, '/node', NodeResponseSchema, { target, ...statusHandlers(target) }),
   )
 
   const pollLoop = async (): Promise<void> => {
@@ -36,15 +36,15 @@ export const collectNodeStatuses = (context: CollectContext) => {
       const [next] = [...polled.values()].sort((a, b) => a.polledAt - b.polledAt)
       if (!next || next.polledAt > performance.now() - POLL_INTERVAL_MS) continue
       next.polledAt = performance.now()
-      const { member: of } = next
-      const { onValue, onError } = statusHandlers(of)
-      const before = JSON.stringify(data.nodes.get(of.id))
+      const { member: target } = next
+      const { onValue, onError } = statusHandlers(target)
+      const before = JSON.stringify(data.nodes.get(target.id))
       await fetchJson<NodeStatus>(link, '/node', NodeResponseSchema, {
-        of,
+        target,
         signal,
         timeoutMs: POLL_TIMEOUT_MS,
       }).then(onValue, (error) => signal.aborted || onError(error))
-      if (JSON.stringify(data.nodes.get(of.id)) !== before) onChange()
+      if (JSON.stringify(data.nodes.get(target.id)) !== before) onChange()
     }
   }
   const pollSoon = (id: string): void => {

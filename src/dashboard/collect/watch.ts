@@ -20,7 +20,7 @@ const MIN_INTERVAL_MS = 200
 const RETRY_MS = 1_000
 
 export type WatchHandlers<T> = {
-  of?: Member
+  target?: Member
   onValue(value: T): void
   onError?(error: unknown): void
 }
@@ -30,13 +30,13 @@ export const watch = async <T>(
   { link, onChange, signal }: CollectContext,
   path: string,
   schema: v.GenericSchema,
-  { of, onValue, onError }: WatchHandlers<T>,
+  { target, onValue, onError }: WatchHandlers<T>,
 ): Promise<void> => {
   for (let index = ''; !signal.aborted; await pause(index ? MIN_INTERVAL_MS : RETRY_MS, signal)) {
     try {
       const query = index && `?watch=${index}&wait=${WAIT_S}s`
       const value = await fetchJson<T & { index: string }>(link, path + query, schema, {
-        of,
+        target,
         signal,
         timeoutMs: TIMEOUT_MS,
       })

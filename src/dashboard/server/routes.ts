@@ -18,7 +18,7 @@ export type DashboardRoutesOptions = {
   cluster: ClusterMonitor
   mayControl: boolean
   /** Called with a description of each action that a user starts, such as `restart shop/web`. */
-  onDeed(text: string): void
+  onAction(text: string): void
   signal: AbortSignal
 }
 
@@ -50,7 +50,7 @@ const stream = (values: AsyncIterable<unknown>): RouteResponse => {
 export const createDashboardRoutes = ({
   cluster,
   mayControl,
-  onDeed,
+  onAction,
   signal,
 }: DashboardRoutesOptions): ReadonlyMap<string, DashboardRoute> => {
   const parseAction = (body: unknown): DashboardAction => {
@@ -87,7 +87,7 @@ export const createDashboardRoutes = ({
       if (!mayControl) throw new HttpError('forbidden', READ_ONLY_MESSAGE)
       const action = parseAction(body)
       const { kind, name } = cluster.item(action.id)
-      onDeed(
+      onAction(
         `${action.verb} ${kind === 'child' ? action.id.slice('child/'.length) : name}${action.replicas === undefined ? '' : `=${action.replicas}`}`,
       )
       // The action continues if the browser is closed.

@@ -26,8 +26,8 @@ const SessionBodySchema = v.strictObject({ code: ShortStringSchema })
 export type DashboardOptions = Omit<DashboardRoutesOptions, 'cluster'> & {
   links: NodeLinks
   /** The directory with the bundle of `browser/`. */
-  folder: string
-  place: { host: string; port: number }
+  assetDir: string
+  listenAddress: { host: string; port: number }
   /** A certificate with its key, in PEM. If absent, the server uses plain HTTP. */
   certificate?: string | undefined
 }
@@ -58,7 +58,7 @@ const STALLED_MS = 30_000
 
 /** Serves the dashboard until the signal aborts. `invite` returns an address for one browser. */
 export const serveDashboard = async (options: DashboardOptions): Promise<{ invite(): string }> => {
-  const { links, folder, place, certificate } = options
+  const { links, assetDir, listenAddress, certificate } = options
   const { signal } = childController(options.signal)
   const scheme = certificate ? 'https' : 'http'
   const guard = createGuard({ hosts: [], scheme })
@@ -70,7 +70,7 @@ export const serveDashboard = async (options: DashboardOptions): Promise<{ invit
   })
   const files = new Map<string, RouteResponse>()
   for (const [path, name, type] of STATIC_FILES) {
-    files.set(path, { type: `${type}; charset=utf-8`, body: await readFile(join(folder, name)) })
+    files.set(path, { type: `${type}; charset=utf-8`, body: await readFile(join(assetDir, name)) })
   }
 
   const handle = async (request: IncomingMessage, closed: AbortSignal): Promise<RouteResponse> => {
@@ -117,9 +117,9 @@ export const serveDashboard = async (options: DashboardOptions): Promise<{ invit
       )
     : createServer(timeouts, onRequest)
   server.maxConnections = 256
-  await once(server.listen({ ...place, signal }), 'listening')
+  await once(server.listen({ ...listenAddress, signal }), 'listening')
   signal.addEventListener('abort', () => server.closeAllConnections())
-  const authority = joinHostPort(place.host, (server.address() as AddressInfo).port)
+  const authority = joinHostPort(listenAddress.host, (server.address() as AddressInfo).port)
   // The code is in the fragment, so that link previews do not use it up and logs do not contain it.
   return { invite: () => `${scheme}://${authority}/#code=${sessions.invite()}` }
 }

@@ -121,7 +121,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await untilRegion('Facts', /Why there .*(fewest|tie-break)/)
     await untilRegion(
       'Relations',
-      /web\.shop\.serf leads to web\.1 on h\d web\.2 on h\d needs shop\/api/,
+      /web\.shop\.serf resolves to web\.1 on h\d web\.2 on h\d needs shop\/api/,
     )
     const [opened] = await Promise.all([
       page.context().waitForEvent('page'),
@@ -149,7 +149,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await visit('Hosts', 'h2')
     await untilRegion('Facts', /note=<img src=x/)
     await page.keyboard.press('Escape')
-    await untilRegion('Lately', /event note: <img src=x/)
+    await untilRegion('Recent changes', /event note: <img src=x/)
     await visit('Services', 'shop/db')
     assert.doesNotMatch(await untilRegion('Log of shop/db.1', / 400$/), /img/)
     await page.keyboard.type('/IMG')
@@ -170,7 +170,10 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     }
     await untilRegion('Log of', /calm again$/)
     await visit('Services', 'shop/api')
-    await performAction('Restart', /shop\/api does not answer meanwhile\.\s+This affects shop\/web/)
+    await performAction(
+      'Restart',
+      /shop\/api is unavailable in the meantime\.\s+This affects shop\/web/,
+    )
     await overview(/^All is well/)
   })
 
@@ -180,7 +183,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await visit('Services', 'shop/web')
     const [, host] =
       /starts on (h\d)/.exec(await performAction('Scale', /web\.3 starts on h/, '3')) ?? []
-    await untilRegion('Replicas', new RegExp(`web\\.3 runs · ${host}`))
+    await untilRegion('Replicas', new RegExp(`web\\.3 is running · ${host}`))
     await performAction('Scale', /web\.3 is removed/, '2')
     await untilEqual(async () => (await web()).length, 2)
     const old = await web()
@@ -199,7 +202,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await untilMatch(() => fetchShop(h1), /^two /)
     await visit('Hosts', 'h2')
     await performAction('Drain', /db\.1 remains on h2[\s\S]*web\.\d moves from h2 to h1/)
-    await untilRegion('Runs here', /^Runs here shop\/db\.1 runs$/)
+    await untilRegion('Runs here', /^Runs here shop\/db\.1 is running$/)
     await performAction('Undrain', /takes new replicas/)
     await overview(/^All is well/)
   })
@@ -216,13 +219,13 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     })
     await untilRegion(
       'Summary',
-      /^post does not serve .*mailer keeps failing: .*code 3.*no password/,
+      /^post is not serving .*mailer keeps failing: .*code 3.*no password/,
     )
     await visit('Nodes', /^mailer /)
     await untilRegion('Log of mailer', /no password/)
     await run(h2, 'rm', '-f', 'mail')
     const [suggestedCommand = ''] =
-      /serf force-leave \S+/.exec(await overview(/^post is missing.*force-leave/)) ?? []
+      /serf force-leave \S+/.exec(await overview(/^post is unreachable.*force-leave/)) ?? []
     await h1.docker('exec', 'serfnode-host', ...suggestedCommand.split(' '))
     await overview(/^All is well/)
   })
@@ -236,7 +239,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     assert.match(phone.url(), /^https:/)
     await findRegion(phone, 'Services').getByRole('link', { name: 'shop/api' }).click()
     await phone.getByRole('button', { name: 'Restart…' }).click()
-    await untilMatch(() => phone.getByRole('dialog').innerText(), /may only look/)
+    await untilMatch(() => phone.getByRole('dialog').innerText(), /is read-only/)
     assert.equal(await phone.evaluate('document.documentElement.scrollWidth'), 360)
     await phone.close()
     // One process remains for the other window.
@@ -250,31 +253,34 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await lab.split(['h1'], ['h2'])
     await untilRegion(
       'Summary',
-      /^shop\/db is down.* waits for h2, which has its data Since .*ago\) Affects shop\/api shop\/web To do Bring h2 back.* h2 is missing/,
+      /^shop\/db is down.* waits for h2, which has its data Since .*ago\) Affects shop\/api shop\/web To do Bring h2 back.* h2 is unreachable/,
     )
     const { y = 0, height = Infinity } = (await findRegion(page, 'Summary').boundingBox()) ?? {}
     assert.ok(y + height <= 768, `it ends at ${y + height}`)
     assert.deepEqual(await findViolations(page), [])
     await lab.heal()
-    await untilRegion('Summary', /^All is well.* Last trouble/)
-    await untilRegion('Lately', /h2 is up.* h2 is gone/)
+    await untilRegion('Summary', /^All is well.* Last problem/)
+    await untilRegion('Recent changes', /h2 is up.* h2 is unreachable/)
   })
 
   test('fails over to the other host during a partition, and back', async () => {
     const banner = () => page.getByRole('banner').innerText()
     await lab.cut({ host: 'h1', how: 'input' })
     await untilMatch(banner, /as h2 sees it/)
-    await untilRegion('Summary', /h1 is missing/)
+    await untilRegion('Summary', /h1 is unreachable/)
     await lab.heal()
     await untilMatch(banner, /All is well\s+cluster default, as h1 sees it/)
   })
 
   test('fails over when its host dies, and still accepts actions', async () => {
     await lab.kill('h1')
-    await untilRegion('Summary', /^h1 is missing .*h1 is missing Why it is dead or cut off/)
+    await untilRegion(
+      'Summary',
+      /^h1 is unreachable .*h1 is unreachable Why it is down, or the network is partitioned/,
+    )
     assert.match(await page.getByRole('banner').innerText(), /as h2 sees it/)
     await visit('Services', 'shop/web')
-    await untilRegion('History', /web\.\d goes to h2: h1 was gone/)
+    await untilRegion('History', /web\.\d goes to h2: h1 was unreachable/)
     await performAction('Scale', /web\.3 starts on h2/, '3')
     await untilRegion('Summary', /has 3 of 3 ready/)
   })
@@ -283,7 +289,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await lab.kill('h2')
     await overview(/^Looking for a node that answers/)
     await lab.boot('h2')
-    await untilRegion('Summary', /h1 is missing/)
+    await untilRegion('Summary', /h1 is unreachable/)
     assert.deepEqual(errors, [])
   })
 })

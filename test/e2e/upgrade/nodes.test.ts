@@ -86,7 +86,7 @@ describe('nodes of the first release', () => {
         .getByRole('link', { name: /^db( |$)/ })
         .click()
       await untilMatch(regionText(page, 'Log of db'), /written/)
-      await untilMatch(regionText(page, 'Last hour'), /No figures/)
+      await untilMatch(regionText(page, 'Last hour'), /No data/)
     })
 
   test('are replaced by nodes of this version, whose children keep their data', async () => {

@@ -36,7 +36,7 @@ export const open = defineCommand<OpenCommandOptions>({
   runsIn: 'anywhere',
   run: async ({ node, control = false, listen, browser }, context) => {
     const { out, err, env, signal } = context
-    const { place, certificate } = parseListenAddress(listen)
+    const { listenAddress, certificate } = parseListenAddress(listen)
     if (context.inNode && !certificate) {
       throw new CliError(
         'usage',
@@ -46,8 +46,8 @@ export const open = defineCommand<OpenCommandOptions>({
         },
       )
     }
-    const folder = findInstalledFile('dist/page')
-    if (!folder)
+    const assetDir = findInstalledFile('dist/page')
+    if (!assetDir)
       throw new CliError('failed', 'the dashboard files are missing', {
         hint: 'in the checkout: npm ci',
       })
@@ -59,15 +59,15 @@ export const open = defineCommand<OpenCommandOptions>({
       entryNode,
       address.type === 'unix' ? undefined : address.host,
     )
-    const onDeed = (text: string): void =>
+    const onAction = (text: string): void =>
       err.line(printable(`${new Date().toISOString().slice(0, 19)}Z  ${text}`))
     const dashboard = await serveDashboard({
       links,
-      folder,
-      place,
+      assetDir,
+      listenAddress,
       certificate,
       mayControl: control,
-      onDeed,
+      onAction,
       signal,
     }).catch((cause: unknown) => {
       throw new CliError('failed', 'serve the dashboard', {
