@@ -12,7 +12,10 @@ export const LABEL = {
   /** The name of the node's container. */
   nodeContainer: 'io.serfnode.node-container',
   child: 'io.serfnode.child',
-  /** On a replica, in place of `child` and `owner`: its id, which begins with `project/service/number`. */
+  /**
+   * On a replica, in place of `child` and `owner`: its id, which begins with
+   * `project/service/number`.
+   */
   replica: 'io.serfnode.replica',
   /** The id of the node's container. */
   owner: 'io.serfnode.owner',
@@ -24,7 +27,10 @@ export const LABEL = {
   madeOf: 'io.serfnode.made-of',
   /** On a node created by `serfnode deploy`: the hash of its configuration. */
   deployed: 'io.serfnode.deployed',
-  /** Anonymous volumes borrowed from the node or from siblings. Removing the container tries them too. */
+  /**
+   * Anonymous volumes borrowed from the node or from siblings. Removing the container tries them
+   * too.
+   */
   volumes: 'io.serfnode.volumes',
   /** Anonymous volumes inherited from an earlier container of the same task or node. */
   inherited: 'io.serfnode.inherited',
@@ -45,7 +51,9 @@ export const LABEL = {
 export const childContainerName = (child: string, nodeContainer: string): string =>
   `${child}_app_${nodeContainer}`
 
-/** The id of the task that a container belongs to. Undefined if it is neither a child nor a replica. */
+/**
+ * The id of the task that a container belongs to. Undefined if it is neither a child nor a replica.
+ */
 export const getTaskId = (labels: Readonly<Record<string, string>>): string | undefined =>
   labels[LABEL.child] ?? labels[LABEL.replica]
 

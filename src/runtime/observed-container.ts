@@ -84,7 +84,10 @@ const toContainerHealth = ({ Health }: ContainerState): ContainerHealth | undefi
   }
 }
 
-/** Converts the engine's RFC 3339 time to Unix ms. The engine writes year 1 for never, which becomes 0. */
+/**
+ * Converts the engine's RFC 3339 time to Unix ms. The engine writes year 1 for never, which becomes
+ * 0.
+ */
 export const parseEngineTime = (text: string): number => Math.max(0, Date.parse(text) || 0)
 
 export const isUp = ({ status }: Pick<ObservedContainer, 'status'>): boolean =>

@@ -52,7 +52,9 @@ export const stopAndRemoveContainer = async (
   for (const name of removable) await removeVolumeIfFree(docker, name)
 }
 
-/** The anonymous volume at /serfnode. It holds no user data, so it is removed with its last user. */
+/**
+ * The anonymous volume at /serfnode. It holds no user data, so it is removed with its last user.
+ */
 export const findSharedVolume = ({
   mounts,
 }: Pick<ObservedContainer, 'mounts'>): string | undefined =>

@@ -10,8 +10,8 @@ export const isSwarmTask = (labels: Readonly<Record<string, string>>): boolean =
 const SWARM_TASK_NAME_LABEL = 'com.docker.swarm.task.name'
 
 /**
- * The slot of a Swarm task, which its successor shares: `web.3`, or the service and host for a global
- * service. Undefined for a container that is not a Swarm task.
+ * The slot of a Swarm task, which its successor shares: `web.3`, or the service and host for a
+ * global service. Undefined for a container that is not a Swarm task.
  */
 export const swarmTaskSlot = (labels: Readonly<Record<string, string>>): string | undefined => {
   const { [SWARM_TASK_LABEL]: id, [SWARM_TASK_NAME_LABEL]: name } = labels

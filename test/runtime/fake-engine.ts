@@ -13,8 +13,8 @@ import { inspected, volume } from './fixtures.ts'
 type FakeContainer = { inspect: ContainerInspect; unnamed: string[] }
 
 /**
- * An in-memory engine with containers and volumes. Like Docker, it creates anonymous volumes, removes them
- * only with `-v`, and refuses names and volumes that are in use.
+ * An in-memory engine with containers and volumes. Like Docker, it creates anonymous volumes,
+ * removes them only with `-v`, and refuses names and volumes that are in use.
  */
 export const createFakeEngine = (images: Record<string, string[]> = {}) => {
   const containers = new Map<string, FakeContainer>()

@@ -24,7 +24,10 @@ export const sleeper = (name: string, rest: Partial<ChildSettings> = {}): ChildS
 
 const running = new Set<AbortController>()
 
-/** Aborts leftover supervisors, and removes a suite's nodes and children, including those of a killed run. */
+/**
+ * Aborts leftover supervisors, and removes a suite's nodes and children, including those of a
+ * killed run.
+ */
 export const sweep = async (suite: string): Promise<void> => {
   for (const control of running) control.abort()
   const containers = await docker.listContainers({ all: true, labels: ['io.serfnode.test'] })

@@ -23,12 +23,16 @@ export type FollowHostOptions = {
 }
 
 const IDLE_POLL_MS = 60_000
-/** While there are services, poll faster: one that runs only on other hosts causes no event here. */
+/**
+ * While there are services, poll faster: one that runs only on other hosts causes no event here.
+ */
 const ACTIVE_POLL_MS = 10_000
 /** The host's node writes a new name a moment after the container has started. */
 const SETTLE_MS = 500
 
-/** Lets this node's children reach the services on its host by name, as services reach each other. */
+/**
+ * Lets this node's children reach the services on its host by name, as services reach each other.
+ */
 export const followHost = async ({
   engine,
   boot,

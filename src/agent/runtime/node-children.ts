@@ -19,7 +19,9 @@ export type NodeChildrenOptions = {
   stop: AbortSignal
 }
 
-/** Distributes the state of the children to the status file, events, the proxy and the node's tags. */
+/**
+ * Distributes the state of the children to the status file, events, the proxy and the node's tags.
+ */
 export const createNodeChildren = (options: NodeChildrenOptions) => {
   const { status, events, role, forward, own, membership, stop } = options
   let children: readonly TaskStatus[] = []

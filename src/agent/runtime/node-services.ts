@@ -61,7 +61,8 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     options.onChildren(localTaskStatuses(next))
     const notices = currentNotices(next, Date.now()).map(({ text }) => text)
     options.onProblem('notices', notices.join('; ') || undefined)
-    // Changes that arrive during the initial sync happened long ago, so they stay out of the timeline.
+    // Changes that arrive during the initial sync happened long ago, so they stay out of the
+    // timeline.
     if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())
     feed.publish(['news'])
   }
@@ -83,7 +84,8 @@ export const createNodeServices = (options: NodeServicesOptions) => {
         onProblem,
       }).open()
       if (!opened) return
-      // Only now: until the network is ours, a node that is being replaced still writes the same files.
+      // Only now: until the network is ours, a node that is being replaced still writes the same
+      // files.
       host = await openHostScheduling({
         ...options,
         engine: localEngine,

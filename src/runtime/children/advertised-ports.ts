@@ -12,8 +12,8 @@ type ChildPorts = Pick<ChildSettings, 'ports' | 'expose'>
 type ContainerPorts = { Config: Pick<ContainerInspect['Config'], 'ExposedPorts'> }
 
 /**
- * The ports to advertise to other nodes. At the node's own address, each port that is published or that
- * a child declares maps to itself. At a host address, each maps to the ports published there.
+ * The ports to advertise to other nodes. At the node's own address, each port that is published or
+ * that a child declares maps to itself. At a host address, each maps to the ports published there.
  */
 export const advertisedPorts = (
   published: PortMap,
@@ -34,9 +34,9 @@ export const advertisedPorts = (
 }
 
 /**
- * The TCP ports for which other hosts need this node's proxy: all that the node publishes or that the
- * children or their images declare, except the node's own `nodePorts`. Empty if the service's address
- * offers each of them under its own number.
+ * The TCP ports for which other hosts need this node's proxy: all that the node publishes or that
+ * the children or their images declare, except the node's own `nodePorts`. Empty if the service's
+ * address offers each of them under its own number.
  */
 export const proxiedPorts = (
   advertised: AdvertisedPorts,

@@ -21,8 +21,8 @@ const REMOVAL_TIMEOUT_MS = 30_000
 
 /**
  * The children of a node started with `docker run --rm` are removed with it. From inside the node a
- * `docker restart` looks the same as a stop, so a helper container that outlives the node watches what
- * becomes of it. Without the helper, the children stay for the next node of that name.
+ * `docker restart` looks the same as a stop, so a helper container that outlives the node watches
+ * what becomes of it. Without the helper, the children stay for the next node of that name.
  */
 export const startAutoRemoveHelper = async (
   docker: Pick<
@@ -71,8 +71,8 @@ const helperBody = (
 })
 
 /**
- * Runs in the helper. `run` is `<container id>@<start time>` of the node. If the node is removed, so are its
- * children, with the volumes that they did not inherit. If it starts again, they stay.
+ * Runs in the helper. `run` is `<container id>@<start time>` of the node. If the node is removed,
+ * so are its children, with the volumes that they did not inherit. If it starts again, they stay.
  */
 export const removeChildrenAfterNode = async (
   docker: RemovalDocker,

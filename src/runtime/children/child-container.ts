@@ -9,7 +9,10 @@ import { childMounts } from './child-mounts.ts'
 import { toHealthcheck, toHostConfig } from './host-config.ts'
 import type { ParentNode } from './parent-node.ts'
 
-/** The container of `child`. `volumeSources` holds the mounts of the containers named in `volumes_from`. */
+/**
+ * The container of `child`. `volumeSources` holds the mounts of the containers named in
+ * `volumes_from`.
+ */
 export const childContainer = (
   child: ChildSettings,
   node: ParentNode,
@@ -41,8 +44,8 @@ export const childContainer = (
       Mounts: mounts,
     },
   }
-  // The hash leaves out the identity variables: a changed address recreates the container only if the
-  // settings refer to it.
+  // The hash leaves out the identity variables: a changed address recreates the container only if
+  // the settings refer to it.
   const specHash = stableHash({ body, labels: child.labels })
   const Env = toEnvList([...Object.entries(identity ?? {}), ...environment])
   const swarmTask = node.inspect.Config.Labels[SWARM_TASK_LABEL]

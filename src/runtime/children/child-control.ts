@@ -12,8 +12,8 @@ type ChildLogOptions = { tail: number; follow: boolean; signal: AbortSignal }
 export type ChildControl = ReturnType<typeof createChildControl>
 
 /**
- * Starts, stops and restarts children as a user would with `docker stop` and the like. The reconciler sees
- * the engine's events and treats them as manual actions.
+ * Starts, stops and restarts children as a user would with `docker stop` and the like. The
+ * reconciler sees the engine's events and treats them as manual actions.
  */
 export const createChildControl = ({
   docker,

@@ -15,8 +15,8 @@ type ChildMounts = {
 }
 
 /**
- * A child's mounts: the node's shareable mounts, those of the containers in `volumes_from`, and its own.
- * At the same target, the later one wins.
+ * A child's mounts: the node's shareable mounts, those of the containers in `volumes_from`, and its
+ * own. At the same target, the later one wins.
  */
 export const childMounts = (
   child: Pick<ChildSettings, 'volumes' | 'volumes_from' | 'tmpfs'>,
@@ -49,7 +49,8 @@ export const childMounts = (
   const entries = [...byTarget.values()].sort((a, b) => (a.spec.Target < b.spec.Target ? -1 : 1))
   const sockets = socketSources(node.inspect.Mounts, node)
   return {
-    // The engine creates the missing source of a Bind, as for `docker run -v`, but not that of a Mount.
+    // The engine creates the missing source of a Bind, as for `docker run -v`, but not that of a
+    // Mount.
     binds: entries.flatMap(({ declared }) =>
       declared && usesBindSyntax(declared) ? [formatBind(declared)] : [],
     ),
@@ -73,7 +74,10 @@ export const childMounts = (
 const exposesPath = ({ Type, Source }: MountSpec, socket: string): boolean =>
   Type === 'bind' && Source !== undefined && isWithin(socket, Source)
 
-/** Only Binds support options such as `z`, even for volumes. They cannot express a path with a colon. */
+/**
+ * Only Binds support options such as `z`, even for volumes. They cannot express a path with a
+ * colon.
+ */
 const usesBindSyntax = ({ type, source = '', target, options }: ChildMount): boolean =>
   (type === 'bind' || options !== undefined) && !`${source}${target}`.includes(':')
 

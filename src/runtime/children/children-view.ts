@@ -1,4 +1,5 @@
-// Builds the view of its children that the rest of the node works from: statuses, ports and documents.
+// Builds the view of its children that the rest of the node works from: statuses, ports and
+// documents.
 import type { ContainerInspect, PortMap } from '../../drivers/docker/container-types.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
@@ -42,7 +43,9 @@ export type ChildrenView = {
   /** The names of the children that are up. */
   up: string[]
   ports: AdvertisedPorts
-  /** Ports of unhealthy children, which the service does without. Absent if it is complete, or down. */
+  /**
+   * Ports of unhealthy children, which the service does without. Absent if it is complete, or down.
+   */
   out?: readonly string[]
   /** Ports that other hosts reach through this node's proxy. */
   proxiedPorts: readonly number[]
@@ -82,7 +85,10 @@ export type ChildrenViewPublisher = {
   markStopped: () => void
 }
 
-/** Builds a view from each pass of the reconciler, logs what has changed, and publishes views that differ. */
+/**
+ * Builds a view from each pass of the reconciler, logs what has changed, and publishes views that
+ * differ.
+ */
 export const createViewPublisher = (options: ChildrenViewOptions): ChildrenViewPublisher => {
   const { node, children, log, onChange, now } = options
   const statusTracker = createStatusTracker(log, now)

@@ -67,8 +67,8 @@ const toDeviceConfig = ({
 }
 
 /**
- * Without `logging`, a child uses the engine's default driver, but its log files are bounded. The node's own
- * LogConfig reveals the engine's default driver and options.
+ * Without `logging`, a child uses the engine's default driver, but its log files are bounded. The
+ * node's own LogConfig reveals the engine's default driver and options.
  */
 const toLogConfig = (
   { logging }: HostConfigSettings,

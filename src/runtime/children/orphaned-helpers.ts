@@ -9,8 +9,8 @@ import { findPossibleOwners } from './orphans.ts'
 const SHORT_LIVED = ['host-address', 'source-port', 'redirect']
 
 /**
- * Removes the short-lived helpers of the nodes of `cluster` that will never run again. `exitedTask` is a
- * Swarm task that the engine may still list as running. Never rejects.
+ * Removes the short-lived helpers of the nodes of `cluster` that will never run again. `exitedTask`
+ * is a Swarm task that the engine may still list as running. Never rejects.
  */
 export const removeOrphanedHelpers = async (
   docker: Pick<RuntimeDocker, 'listContainers' | 'removeContainer'>,

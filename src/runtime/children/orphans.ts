@@ -39,7 +39,8 @@ const HELPER_POLL_MS = 200
 
 /**
  * All orphans of the engine. Children and nodes come from one listing, so that they are consistent.
- * `exitedTask` is a Swarm task whose exit the engine has reported but which it may still list as running.
+ * `exitedTask` is a Swarm task whose exit the engine has reported but which it may still list as
+ * running.
  */
 export const findOrphans = async (
   docker: Pick<RuntimeDocker, 'listContainers'>,
@@ -80,8 +81,8 @@ export const findPossibleOwners = (
   )
 
 /**
- * The orphans of its cluster that the node `heir` may remove: those of a node with its name, and those of
- * Swarm tasks, whose successors have other names and may run on other hosts.
+ * The orphans of its cluster that the node `heir` may remove: those of a node with its name, and
+ * those of Swarm tasks, whose successors have other names and may run on other hosts.
  */
 export const removableOrphans = (
   orphans: readonly Orphan[],
@@ -94,9 +95,9 @@ export const removableOrphans = (
   )
 
 /**
- * Stops and removes orphans concurrently, and resolves to the failures. By default their volumes are kept
- * for a successor: the next Swarm task in the same slot, else the volume scope `heir`, else the next node
- * with the old node's name.
+ * Stops and removes orphans concurrently, and resolves to the failures. By default their volumes
+ * are kept for a successor: the next Swarm task in the same slot, else the volume scope `heir`,
+ * else the next node with the old node's name.
  */
 export const removeOrphans = async (
   docker: RemovalDocker,
@@ -124,7 +125,10 @@ export const removeOrphans = async (
   })
 }
 
-/** Returns a function that removes the orphans of `node`'s predecessors. After a clean sweep it does nothing. */
+/**
+ * Returns a function that removes the orphans of `node`'s predecessors. After a clean sweep it does
+ * nothing.
+ */
 export const createOrphanSweeper = ({
   docker,
   node,
@@ -138,7 +142,10 @@ export const createOrphanSweeper = ({
 }) => {
   let sweepsLeft = MAX_SWEEPS
 
-  /** The children of a `--rm` node are being removed with their volumes, which must not be inherited. */
+  /**
+   * The children of a `--rm` node are being removed with their volumes, which must not be
+   * inherited.
+   */
   const findAfterHelpers = async (): Promise<Orphan[]> => {
     for (let polls = 0; ; polls++) {
       const orphans = removableOrphans(await findOrphans(docker), node)

@@ -2,12 +2,15 @@ import type { ContainerInspect, PortMap } from '../../drivers/docker/container-t
 import type { ChildPort, ChildSettings } from '../../spec/types.ts'
 import { isSwarmTask } from '../swarm-task.ts'
 
-/** In these network modes Docker publishes nothing, or everything is on the host's network anyway. */
+/**
+ * In these network modes Docker publishes nothing, or everything is on the host's network anyway.
+ */
 const MODES_WITHOUT_PUBLISHING = /^(host|none|container:.*)$/
 
 /**
- * Warns about a child's `ports` that are not published. Docker can publish only on the node, and a plain
- * `docker run` of the node knows nothing about serfnode.yml. `relayed` holds the ports that a relay publishes.
+ * Warns about a child's `ports` that are not published. Docker can publish only on the node, and a
+ * plain `docker run` of the node knows nothing about serfnode.yml. `relayed` holds the ports that a
+ * relay publishes.
  */
 export const unpublishedPortsWarning = (
   { ports }: Pick<ChildSettings, 'ports'>,
@@ -31,7 +34,9 @@ export const unpublishedPortsWarning = (
   return `${missing.join(', ')} ${verb} not published on the node: docker run ${options}`
 }
 
-/** Warns about a child's `ports` that are published under another number because theirs is in use. */
+/**
+ * Warns about a child's `ports` that are published under another number because theirs is in use.
+ */
 export const remappedPortsWarning = (
   { ports }: Pick<ChildSettings, 'ports'>,
   relayed: PortMap,

@@ -29,8 +29,8 @@ export type RemoveNodeOptions = {
 }
 
 /**
- * Stops the node `id`, which stops its children and leaves the cluster. Then removes the children, newest
- * first, and the node. Containers that are already gone are ignored.
+ * Stops the node `id`, which stops its children and leaves the cluster. Then removes the children,
+ * newest first, and the node. Containers that are already gone are ignored.
  */
 export const removeNode = async (
   docker: RemovalDocker & Pick<Docker, 'listVolumes' | 'exec'>,
@@ -67,8 +67,8 @@ export const removeNode = async (
 }
 
 /**
- * Removes a node's helpers and resolves to their number. The engine would remove them by itself, but Podman
- * refuses to remove the node until then.
+ * Removes a node's helpers and resolves to their number. The engine would remove them by itself,
+ * but Podman refuses to remove the node until then.
  */
 export const removeHelpers = async (docker: RemovalDocker, owner: string): Promise<number> => {
   const labels = [`${LABEL.owner}=${owner}`, LABEL.helper]

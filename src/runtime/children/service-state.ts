@@ -1,4 +1,5 @@
-// Decides from the state of its children whether a node advertises its service, and with which ports.
+// Decides from the state of its children whether a node advertises its service, and with which
+// ports.
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { isHealthy } from '../reconciler/health-policy.ts'
 import type { PlannedTask } from '../reconciler/plan-types.ts'
@@ -17,8 +18,9 @@ type ChildrenByHealth = { up: string[]; unhealthy: string[] }
 
 /**
  * The service is up while every child is, or while it can do without the ports in `out`. Undefined
- * keeps the last report valid: before the first observation, because an earlier agent may have reported
- * children that are still running; and once the node is stopping, because that hides the service anyway.
+ * keeps the last report valid: before the first observation, because an earlier agent may have
+ * reported children that are still running; and once the node is stopping, because that hides the
+ * service anyway.
  */
 export const toServiceState = (
   view: {
@@ -36,8 +38,8 @@ export const toServiceState = (
 }
 
 /**
- * `up` names the children that are healthy or done, `unhealthy` those that are running but not healthy.
- * A child that has just restarted is in neither until it has settled.
+ * `up` names the children that are healthy or done, `unhealthy` those that are running but not
+ * healthy. A child that has just restarted is in neither until it has settled.
  */
 export const classifyChildren = (tasks: readonly PlannedTask[], now: number): ChildrenByHealth => {
   const result: ChildrenByHealth = { up: [], unhealthy: [] }

@@ -12,7 +12,9 @@ const RETRY_MS = 200
 
 type StopDeadline = { until: number; now: () => number }
 
-/** Stops a node's children until none is up. Rejects with the last failure when the deadline passes. */
+/**
+ * Stops a node's children until none is up. Rejects with the last failure when the deadline passes.
+ */
 export const stopChildren = async (
   docker: Pick<RuntimeDocker, 'listContainers' | 'inspectContainer' | 'stopContainer'>,
   {
@@ -49,8 +51,9 @@ export const stopChildren = async (
 
 /**
  * Stops `containers`, which are in start order, from last to first, each with as much of its grace
- * period as the deadline allows. A slow container keeps its grace period, but the next one is signalled
- * in the meantime. Resolves when all have stopped or time is up; a failed stop counts as finished.
+ * period as the deadline allows. A slow container keeps its grace period, but the next one is
+ * signalled in the meantime. Resolves when all have stopped or time is up; a failed stop counts as
+ * finished.
  */
 export const stopInReverse = async (
   docker: Pick<RuntimeDocker, 'stopContainer'>,
@@ -74,9 +77,9 @@ export const stopInReverse = async (
 }
 
 /**
- * How long the `remaining` containers wait for the one that is stopping. All are signalled within half
- * of the time, because those that are stopped last are usually the databases. If there is more time
- * than all of them need, each gets its whole grace period before the next is signalled.
+ * How long the `remaining` containers wait for the one that is stopping. All are signalled within
+ * half of the time, because those that are stopped last are usually the databases. If there is more
+ * time than all of them need, each gets its whole grace period before the next is signalled.
  */
 export const maxWaitForPreviousMs = (
   remaining: readonly ObservedContainer[],

@@ -8,8 +8,8 @@ export const STOP_TIMEOUT_FILE = '/run/serfnode/given-ms'
 const EXEC_TIMEOUT_MS = 5_000
 
 /**
- * Stops the node `id`, which first stops its children and leaves the cluster. The timeout is written into the
- * node, because from inside it can see only the timeout that it was created with.
+ * Stops the node `id`, which first stops its children and leaves the cluster. The timeout is
+ * written into the node, because from inside it can see only the timeout that it was created with.
  */
 export const stopNodeContainer = async (
   docker: Pick<Docker, 'exec' | 'stopContainer'>,

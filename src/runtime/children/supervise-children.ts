@@ -37,9 +37,13 @@ export type SuperviseChildrenOptions = Omit<ChildrenViewOptions, 'now'> & {
   }
   /** What all children wait for before their first start, if anything. */
   startBlocker?: () => string | undefined
-  /** Children that are stopped for a drain start again with the node, whatever their restart policy. */
+  /**
+   * Children that are stopped for a drain start again with the node, whatever their restart policy.
+   */
   isDrained?: () => boolean
-  /** Files for a child besides its configs and secrets. If this rejects, the child is not started. */
+  /**
+   * Files for a child besides its configs and secrets. If this rejects, the child is not started.
+   */
   extraFiles?: (child: string) => Promise<readonly FileToWrite[]>
   /** Where the children that have finished are saved for the next start of the node. */
   finalStatesFile?: string
@@ -67,8 +71,8 @@ export type ChildSupervisor = {
 const RESYNC_MS = 10_000
 
 /**
- * Starts the node's children and keeps them running, adopting the containers of an earlier agent. No
- * error of the engine ends the supervision; only `signal` and `stopAll` do.
+ * Starts the node's children and keeps them running, adopting the containers of an earlier agent.
+ * No error of the engine ends the supervision; only `signal` and `stopAll` do.
  */
 export const superviseChildren = (options: SuperviseChildrenOptions): ChildSupervisor => {
   const { docker, node, roles, log, random, finalStatesFile, now = monotonicNow } = options
@@ -158,7 +162,8 @@ const shutDown = async (
   const until = now() + deadlineMs
   publisher.markStopping()
   const helperStarted = children.length > 0 ? startAutoRemoveHelper(docker, node, log) : undefined
-  // Let a start in progress finish. Otherwise the child could come up after the children are listed.
+  // Let a start in progress finish. Otherwise the child could come up after the children are
+  // listed.
   await waitAtMost(ended, deadlineMs / 4)
   try {
     await stopChildren(docker, { nodeId: node.containerId, children, until, now })
@@ -173,7 +178,8 @@ const shutDown = async (
   }
   if (helperStarted) await waitAtMost(helperStarted, until - now())
   if (!isSwarmTask(node.inspect.Config.Labels)) return
-  // This ignores the deadline: Swarm does not say how long it waits, and no node may follow this one.
+  // This ignores the deadline: Swarm does not say how long it waits, and no node may follow this
+  // one.
   await ended
   await removeChildrenOfSwarmTask(docker, node, log)
 }

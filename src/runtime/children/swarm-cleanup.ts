@@ -8,8 +8,8 @@ import { findOrphans, removeOrphans } from './orphans.ts'
 import type { ParentNode } from './parent-node.ts'
 
 /**
- * Removes the children and helpers that this cluster's Swarm tasks have left, now that the container `task`
- * has exited. Never rejects: the next node that starts removes whatever remains.
+ * Removes the children and helpers that this cluster's Swarm tasks have left, now that the
+ * container `task` has exited. Never rejects: the next node that starts removes whatever remains.
  */
 export const cleanUpAfterSwarmTask = async (
   docker: RemovalDocker,
@@ -32,8 +32,9 @@ export const cleanUpAfterSwarmTask = async (
 }
 
 /**
- * Removes the children of a node that is a Swarm task, because Swarm never restarts a task. Their volumes are
- * kept for the next task in its slot. A child that cannot be removed is left to the next node of the cluster.
+ * Removes the children of a node that is a Swarm task, because Swarm never restarts a task. Their
+ * volumes are kept for the next task in its slot. A child that cannot be removed is left to the
+ * next node of the cluster.
  */
 export const removeChildrenOfSwarmTask = async (
   docker: RemovalDocker,

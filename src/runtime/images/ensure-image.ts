@@ -5,8 +5,8 @@ import type { RuntimeDocker } from '../docker.ts'
 import { TaskError } from '../errors.ts'
 
 /**
- * Makes sure that the image is present, and resolves to a warning if the local one could not be refreshed.
- * Rejects with TaskError `image`, or with the Docker error if the engine is unreachable.
+ * Makes sure that the image is present, and resolves to a warning if the local one could not be
+ * refreshed. Rejects with TaskError `image`, or with the Docker error if the engine is unreachable.
  */
 export const ensureImage = async (
   docker: Pick<RuntimeDocker, 'inspectImage' | 'pullImage'>,

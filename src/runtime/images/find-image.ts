@@ -4,12 +4,14 @@ import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 
 export type ImageIdentity = Pick<ServiceSpec, 'image' | 'image_id' | 'image_mark' | 'image_digest'>
 
-/** By service version: the reference under which this engine has its image. Absent if it is missing. */
+/**
+ * By service version: the reference under which this engine has its image. Absent if it is missing.
+ */
 export type LocalImageNames = ReadonlyMap<string, string>
 
 /**
- * The reference under which an engine has exactly this image, or undefined. That is its name, unless the name
- * points to another image there, as it does after a rollback.
+ * The reference under which an engine has exactly this image, or undefined. That is its name,
+ * unless the name points to another image there, as it does after a rollback.
  */
 export const findImage = async (
   docker: Pick<Docker, 'inspectImage'>,

@@ -31,17 +31,22 @@ const STUCK_AFTER_FAILURES = 4
 const PROGRESS_INTERVAL_MS = 1_000
 const REGISTRY_IDLE_MS = 15_000
 
-/** Fetches the images that this engine is missing: from their registry, or else from another host. */
+/**
+ * Fetches the images that this engine is missing: from their registry, or else from another host.
+ */
 export const createImageFetcher = (options: ImageFetcherOptions) => {
   const { docker, log, onChange } = options
 
-  /** Pulls only by digest: a registry may hold another image under the name of a locally built one. */
+  /**
+   * Pulls only by digest: a registry may hold another image under the name of a locally built one.
+   */
   const pull = async ({ image, image_digest }: ImageIdentity, signal: AbortSignal) => {
     if (image_digest === undefined) return
     await docker
       .pullImage(image_digest, { signal, quietMs: REGISTRY_IDLE_MS })
       .catch(async (error) => {
-        // The pull is aborted as soon as the engine has the image, which may be before its stream ends.
+        // The pull is aborted as soon as the engine has the image, which may be before its stream
+        // ends.
         if (!(await docker.inspectImage(image_digest))) throw error
       })
     if (!image.includes('@')) await docker.tagImage(image_digest, image)

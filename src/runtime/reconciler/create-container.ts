@@ -18,15 +18,17 @@ type CreateRequest = {
   task: Task
   desired: DesiredContainer
   owner: TaskOwner
-  /** The task's current containers. They keep their volumes, and get their names back on failure. */
+  /**
+   * The task's current containers. They keep their volumes, and get their names back on failure.
+   */
   replaces: readonly ObservedContainer[]
 }
 
 type CreateWarnings = { engine: string[]; volumes: string[] }
 
 /**
- * Creates a task's container with the anonymous volumes of the containers that it replaces, and with
- * those that earlier containers have left.
+ * Creates a task's container with the anonymous volumes of the containers that it replaces, and
+ * with those that earlier containers have left.
  */
 export const createTaskContainer = async (
   docker: RuntimeDocker,
@@ -106,8 +108,8 @@ const ownedVolumesByLastUse = (containers: readonly ObservedContainer[]): OwnedV
 }
 
 /**
- * Excludes volumes that the same task of another node is running on: two databases would corrupt one
- * volume. Other containers that mount it have asked to share it, and do not count.
+ * Excludes volumes that the same task of another node is running on: two databases would corrupt
+ * one volume. Other containers that mount it have asked to share it, and do not count.
  */
 const excludeInUse = async (
   docker: Pick<RuntimeDocker, 'listContainers'>,

@@ -196,7 +196,9 @@ const recordStepFailure = (
   return recordFailure(mayHaveLostImage ? recordImageReady(history, false) : history, reason, clock)
 }
 
-/** Records why we restarted a task that did not fail. An ongoing failure is the more useful reason. */
+/**
+ * Records why we restarted a task that did not fail. An ongoing failure is the more useful reason.
+ */
 const withReason = (history: TaskHistory, reason: string): TaskHistory =>
   history.failures > 0 ? history : { ...history, reason }
 

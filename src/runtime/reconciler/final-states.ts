@@ -1,4 +1,5 @@
-// Saves the final states that outlast a restart of the node, as `{ [containerId]: { state, finishedAt } }`.
+// Saves the final states that outlast a restart of the node, as `{ [containerId]: { state,
+// finishedAt } }`.
 import { readFileIfExists, saveJson } from '../../lib/files.ts'
 import type { PlannedTask } from './plan-types.ts'
 import type { FinalState, FinalStates } from './restart-policy.ts'

@@ -21,8 +21,8 @@ export const unhealthyRestartAt = (
     : Number.POSITIVE_INFINITY
 
 /**
- * Whether a running container may get connections. The engine's first verdict can take a whole check
- * interval, so until then a successful startup probe is enough.
+ * Whether a running container may get connections. The engine's first verdict can take a whole
+ * check interval, so until then a successful startup probe is enough.
  */
 export const isHealthy = (
   { health }: Pick<ObservedContainer, 'health'>,

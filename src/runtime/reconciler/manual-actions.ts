@@ -6,9 +6,10 @@ export type ManualAction = 'killed' | 'stopped'
 const SIGKILL = '9'
 
 /**
- * Records a user's `docker stop` or `docker kill`, and ignores our own. `docker stop` emits kill, die
- * and stop; `docker kill` and a crash emit no stop. A stop begins with the stop signal, so a sequence
- * that begins with SIGKILL is either no stop, or emits its stop before anything is restarted.
+ * Records a user's `docker stop` or `docker kill`, and ignores our own. `docker stop` emits kill,
+ * die and stop; `docker kill` and a crash emit no stop. A stop begins with the stop signal, so a
+ * sequence that begins with SIGKILL is either no stop, or emits its stop before anything is
+ * restarted.
  */
 export const recordManualAction = (
   actions: Map<string, ManualAction>,

@@ -59,7 +59,10 @@ export const updateHistory = (
   memory.histories.set(taskId, update(getHistory(memory, taskId)))
 }
 
-/** Matches containers with tasks, records in `memory` what has happened, and returns the planner's input. */
+/**
+ * Matches containers with tasks, records in `memory` what has happened, and returns the planner's
+ * input.
+ */
 export const trackTasks = (
   { tasks, containers, downtimeEndedAt }: TaskSet,
   memory: ReconcilerMemory,
@@ -77,7 +80,10 @@ export const trackTasks = (
   }
 }
 
-/** A task that is neither desired nor has a container is forgotten: a later one with its id starts afresh. */
+/**
+ * A task that is neither desired nor has a container is forgotten: a later one with its id starts
+ * afresh.
+ */
 const forgetOtherTasks = (memory: ReconcilerMemory, taskIds: ReadonlySet<string>): void => {
   for (const byTask of [memory.histories, memory.lastContainers, memory.lastLines]) {
     for (const id of byTask.keys()) if (!taskIds.has(id)) byTask.delete(id)

@@ -19,7 +19,9 @@ export const plan = (input: ReconcileInput): ReconcilePlan => {
   }
 }
 
-/** A task that is making progress towards its first start goes first; one that is stuck does not. */
+/**
+ * A task that is making progress towards its first start goes first; one that is stuck does not.
+ */
 const holdsUpLaterTasks = (
   { history, activeStep, decision }: PlannedTask,
   now: number,
@@ -37,7 +39,10 @@ const planRemovals = (
     .filter(({ status }) => status !== 'removing')
     .map((container) => ({ type: 'remove', container }))
 
-/** A task's containers besides the primary one. A `create` step removes those that it replaces itself. */
+/**
+ * A task's containers besides the primary one. A `create` step removes those that it replaces
+ * itself.
+ */
 const findDuplicates = ({ containers, activeStep, decision }: PlannedTask) =>
   activeStep || decision.step?.type === 'create'
     ? []

@@ -1,6 +1,7 @@
-// The one loop that keeps containers running, for children and replicas alike. Each pass observes the
-// engine, asks a TaskSource for the desired tasks, plans, reports, and starts the planned steps in the
-// background. Docker events, finished steps and timers trigger the next pass; errors back off.
+// The one loop that keeps containers running, for children and replicas alike. Each pass observes
+// the engine, asks a TaskSource for the desired tasks, plans, reports, and starts the planned steps
+// in the background. Docker events, finished steps and timers trigger the next pass; errors back
+// off.
 import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
@@ -41,7 +42,9 @@ export type TaskSource<Observation, Desired extends DesiredTasks> = {
   /** Reads from the engine. The result is discarded if a step finishes in the meantime. */
   observe(): Promise<Observation>
   desiredTasks(observation: Observation): Desired
-  /** Runs before the steps start. Returns the time at which the source needs another pass, if any. */
+  /**
+   * Runs before the steps start. Returns the time at which the source needs another pass, if any.
+   */
   report(desired: Desired, result: PassResult): number | undefined
   afterStepsStarted?(desired: Desired): Promise<void>
   onPassSucceeded?(): void
@@ -186,7 +189,10 @@ export const createReconciler = (options: ReconcilerOptions) => {
   }
   return {
     ...handle,
-    /** Resolves once `signal` has aborted and the running steps have finished. Rejects only for a bug. */
+    /**
+     * Resolves once `signal` has aborted and the running steps have finished. Rejects only for a
+     * bug.
+     */
     run: async <Observation, Desired extends DesiredTasks>(
       source: TaskSource<Observation, Desired>,
     ): Promise<void> => {

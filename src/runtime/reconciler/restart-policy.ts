@@ -8,16 +8,16 @@ import type { TrackedTask } from './tracked-task.ts'
 export type FinalState = 'done' | 'failed' | 'stopped'
 
 /**
- * Final states by container id. They are saved across restarts of the node, because the engine shows
- * no difference between a job that completed and a server that was stopped with its node.
+ * Final states by container id. They are saved across restarts of the node, because the engine
+ * shows no difference between a job that completed and a server that was stopped with its node.
  */
 export type FinalStates = ReadonlyMap<string, { state: FinalState; finishedAt: number }>
 
 /** What is needed to tell why a container exited. */
 export type ExitContext = {
   /**
-   * When the node (for children) or the engine (for replicas) last came back, in Unix ms. An earlier
-   * exit was caused by that downtime and is not the container's failure.
+   * When the node (for children) or the engine (for replicas) last came back, in Unix ms. An
+   * earlier exit was caused by that downtime and is not the container's failure.
    */
   downtimeEndedAt: number
   /** By container id. */

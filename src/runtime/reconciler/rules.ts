@@ -61,7 +61,9 @@ const createContainer = (context: RuleContext): TaskDecision => {
   return { state: 'starting', step: { type: 'create', task, desired, replaces: containers } }
 }
 
-/** `pull: always` asks the registry at each start of the node, not only when a container is created. */
+/**
+ * `pull: always` asks the registry at each start of the node, not only when a container is created.
+ */
 const refreshImage: ContainerRule = ({ task, history, input }, { startedAt }) => {
   const ranBeforeDowntime = startedAt > 0 && startedAt < input.downtimeEndedAt
   if (task.pull !== 'always' || !ranBeforeDowntime || history.image.isRefreshed) return undefined

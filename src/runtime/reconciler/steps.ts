@@ -12,7 +12,10 @@ import type { ReconcileStep } from './plan-types.ts'
 import type { Task, TaskOwner } from './task.ts'
 import type { ActiveStep } from './tracked-task.ts'
 
-/** Gives a child without data its network back within 5 s of the node, unless it sets a longer grace. */
+/**
+ * Gives a child without data its network back within 5 s of the node, unless it sets a longer
+ * grace.
+ */
 const REATTACH_GRACE_S = 2
 
 /** How long a registry may be silent when there is a local image to fall back on. */
@@ -68,7 +71,8 @@ const create = async (
     context.onWarning('image', await ensureImage(docker, task, { signal, onPull }))
     context.onImageReady()
   }
-  // A user has removed the container. `docker rm` leaves its volumes behind; `docker rm -v` does not.
+  // A user has removed the container. `docker rm` leaves its volumes behind; `docker rm -v` does
+  // not.
   if (replaces.length === 0 && lastContainer) {
     await markLeftoverVolumes(docker, lastContainer, { scope: owner.volumeScope })
   }
@@ -124,7 +128,9 @@ const prepareStart = async (
   context.signal.throwIfAborted()
 }
 
-/** The engine writes the file, so the image needs no shell. A read-only container goes without it. */
+/**
+ * The engine writes the file, so the image needs no shell. A read-only container goes without it.
+ */
 export const writeMeFile = async (
   { meDocument }: Task,
   { id }: ObservedContainer,

@@ -163,7 +163,9 @@ export const recordImageFailure = (
   }
 }
 
-/** Clears the image's failures. With `isReady` false, the next create checks for the image again. */
+/**
+ * Clears the image's failures. With `isReady` false, the next create checks for the image again.
+ */
 export const recordImageReady = (history: TaskHistory, isReady = true): TaskHistory => ({
   ...history,
   image: { isReady, failures: 0, notBefore: 0, isRefreshed: true },

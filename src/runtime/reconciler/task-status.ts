@@ -13,7 +13,9 @@ export type TaskResult = PlannedTask & {
   lastLines?: readonly string[] | undefined
 }
 
-/** Keeps the last status of each task, in order to log changes and to know since when a state holds. */
+/**
+ * Keeps the last status of each task, in order to log changes and to know since when a state holds.
+ */
 export const createStatusTracker = (log: Logger, now: () => number) => {
   let previous = new Map<string, LoggedStatus>()
   return {

@@ -17,7 +17,9 @@ export type Task = {
   /** The container name to show while it has no container. */
   containerName: string
   image: string
-  /** The id that `image` resolves to now. Absent: a change of image does not replace the container. */
+  /**
+   * The id that `image` resolves to now. Absent: a change of image does not replace the container.
+   */
   imageId?: string | undefined
   pull: ChildSettings['pull']
   /** Absent: no container is created, and an existing one is not replaced. */

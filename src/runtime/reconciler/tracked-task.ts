@@ -13,7 +13,9 @@ export type TrackedTask = {
   activeStep?: ActiveStep | undefined
 }
 
-/** Of a task's containers, prefers one that is up, then one with the desired spec, then the oldest. */
+/**
+ * Of a task's containers, prefers one that is up, then one with the desired spec, then the oldest.
+ */
 export const primaryContainer = ({
   task: { desired },
   containers,
@@ -38,7 +40,9 @@ export const isUpToDate = (
   return !(container.startedAt < downtimeEndedAt && hasNewImage(task, container))
 }
 
-/** Whether the task's image name now resolves to another image than the container was created from. */
+/**
+ * Whether the task's image name now resolves to another image than the container was created from.
+ */
 export const hasNewImage = (task: Task, container: ObservedContainer): boolean =>
   task.imageId !== undefined &&
   container.imageId !== undefined &&

@@ -24,8 +24,9 @@ const MAX_SEEN_EVENTS = 512
 const STABLE_STREAM_MS = 5000
 
 /**
- * Delivers each event of the containers with `label` once, until `signal` aborts. A broken stream is reopened
- * where it broke off. The engine keeps only its last 256 events, so list the containers in `onOpen`.
+ * Delivers each event of the containers with `label` once, until `signal` aborts. A broken stream
+ * is reopened where it broke off. The engine keeps only its last 256 events, so list the containers
+ * in `onOpen`.
  */
 export const watchContainers = async (
   docker: Pick<RuntimeDocker, 'events'>,

@@ -2,7 +2,10 @@ import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { getTaskId, LABEL } from '../labels.ts'
 import { REPLICA_NETWORK } from './replica-container.ts'
 
-/** Finds the node that runs services on this engine, and its address on a network shared with the node `self`. */
+/**
+ * Finds the node that runs services on this engine, and its address on a network shared with the
+ * node `self`.
+ */
 export const findHostNode = (
   containers: readonly ContainerSummary[],
   self: string,

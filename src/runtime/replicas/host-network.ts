@@ -49,7 +49,10 @@ const LABELS = { [LABEL.helper]: 'network' }
 const RETRY_MS = 200
 const MAX_ATTEMPTS = 20
 
-/** Lets the engine choose a subnet, then recreates the network with only the lower half for containers. */
+/**
+ * Lets the engine choose a subnet, then recreates the network with only the lower half for
+ * containers.
+ */
 const createNetwork = async (docker: NetworkDocker): Promise<DockerNetwork> => {
   for (let attempt = 1; ; attempt++) {
     try {

@@ -27,7 +27,10 @@ export const assignmentsNeedingImages = (assignments: HostAssignments): ServiceA
     .flatMap(({ services }) => Object.values(services))
     .filter(({ numbers, isStandby }) => numbers.length > 0 || isStandby)
 
-/** Reads volumes and images at most once a second, unless a container is gone or an image is missing. */
+/**
+ * Reads volumes and images at most once a second, unless a container is gone or an image is
+ * missing.
+ */
 export const createEngineCache = (docker: Pick<RuntimeDocker, 'listVolumes' | 'inspectImage'>) => {
   let data: { readAt: number; containerIds: readonly string[]; value: string[] } | undefined
   let images: { readAt: number; value: LocalImageNames } | undefined

@@ -24,8 +24,9 @@ export type ProjectPorts = {
 }
 
 /**
- * Adds to each project one container that publishes the ports of all its services on the host. The kernel
- * forwards connections to the service's virtual address, so no traffic passes through a program there.
+ * Adds to each project one container that publishes the ports of all its services on the host. The
+ * kernel forwards connections to the service's virtual address, so no traffic passes through a
+ * program there.
  */
 export const withPortPublishers = (
   assignments: HostAssignments,
@@ -77,13 +78,17 @@ const findHostPorts = (
   return byService
 }
 
-/** Includes services without replicas: any change recreates the publisher and drops its connections. */
+/**
+ * Includes services without replicas: any change recreates the publisher and drops its connections.
+ */
 const listPorts = (services: ProjectServices) =>
   Object.entries(services).flatMap(([service, { spec, ends }]) =>
     ends ? [] : spec.ports.map((port) => ({ service, ...port })),
   )
 
-/** Inside the publisher the ports are numbered from 1, because two services may both use port 80. */
+/**
+ * Inside the publisher the ports are numbered from 1, because two services may both use port 80.
+ */
 const innerPort = (index: number): string => `${index + 1}/tcp`
 
 const toPublisherSpec = (

@@ -1,5 +1,5 @@
-// When a replica may get connections. One with a health check must be healthy; one without must accept
-// a connection on one of its ports.
+// When a replica may get connections. One with a health check must be healthy; one without must
+// accept a connection on one of its ports.
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { pause } from '../../lib/time.ts'

@@ -7,7 +7,10 @@ import { type Replica, type ReplicaSlot, replicaId } from './rollout.ts'
 /** The network that all replicas of a host share. */
 export const REPLICA_NETWORK = 'serfnode'
 
-/** The volume scope of replicas. It does not depend on the name of the host's node, which can change. */
+/**
+ * The volume scope of replicas. It does not depend on the name of the host's node, which can
+ * change.
+ */
 export const HOST_VOLUME_SCOPE = 'serfnode-host'
 
 /** `shop-web-1`, or the service's `container_name`. */

@@ -7,11 +7,14 @@ import { replicaKey } from './rollout.ts'
 export type ReplicaFailure = { version: string; reason: string; lines: readonly string[] }
 
 /**
- * The state of a replica on one host, where it may have two containers during an update. It is stored in the
- * host's record and sent to other hosts, so its field names and values are fixed.
+ * The state of a replica on one host, where it may have two containers during an update. It is
+ * stored in the host's record and sent to other hosts, so its field names and values are fixed.
  */
 export type ReplicaReport = {
-  /** The version of its newest container, which the next three fields describe. Empty if it has none. */
+  /**
+   * The version of its newest container, which the next three fields describe. Empty if it has
+   * none.
+   */
   version: string
   hasRun: boolean
   /** It may get connections, or has completed. */

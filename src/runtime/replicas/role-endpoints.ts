@@ -7,7 +7,10 @@ const DNS_NAME = /^[a-z0-9_]([a-z0-9_.-]{0,252}[a-z0-9_])?$/i
 /** The key of a role among the host's virtual addresses. */
 export const roleKey = (name: string): string => `role ${name}`
 
-/** Lets replicas reach node roles: each gets a virtual address with the backends of the node's own endpoint. */
+/**
+ * Lets replicas reach node roles: each gets a virtual address with the backends of the node's own
+ * endpoint.
+ */
 export const roleEndpoints = (
   endpoints: EndpointsByName,
   addresses: Readonly<Record<string, string>>,

@@ -1,6 +1,6 @@
-// Decides which containers of its replicas a host needs right now. During an update a replica may have
-// two: the new one starts beside the old one, which drains once the new one is ready. The scheduler says
-// whose turn it is, and the reconciler does the starting and removing. Pure.
+// Decides which containers of its replicas a host needs right now. During an update a replica may
+// have two: the new one starts beside the old one, which drains once the new one is ready. The
+// scheduler says whose turn it is, and the reconciler does the starting and removing. Pure.
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments, ServiceAssignment } from './assignments.ts'
@@ -8,7 +8,9 @@ import type { HostAssignments, ServiceAssignment } from './assignments.ts'
 /** Identifies one of the replicas of a service. */
 export type ReplicaSlot = { project: string; service: string; number: number }
 
-/** A container that must exist. Any container of an assigned project that is not listed is removed. */
+/**
+ * A container that must exist. Any container of an assigned project that is not listed is removed.
+ */
 export type Replica = ReplicaSlot & {
   id: string
   spec: ServiceSpec
@@ -163,7 +165,10 @@ const keep = (
   replica: { ...slot, id: taskId, spec, intent: 'keep' },
 })
 
-/** Keeps a running container for `drainMs`, and then for as long as it has connections, within limits. */
+/**
+ * Keeps a running container for `drainMs`, and then for as long as it has connections, within
+ * limits.
+ */
 const drain = (
   { slot, assignment: { spec } }: SlotState,
   container: ObservedContainer,
@@ -184,3 +189,11 @@ const drain = (
     wakeAt: isWithinDrainTime ? since + drainMs : input.now + CONNECTION_POLL_MS,
   }
 }
+
+/** The replicas that begin to run a new version under their old task id. */
+export const findInPlaceUpdates = (before: RolloutPlan, after: RolloutPlan): Replica[] =>
+  after.replicas.filter(({ id, intent, spec }) => {
+    const previous = before.replicas.findLast((replica) => replica.id === id)
+    if (!previous || intent !== 'run' || !spec.in_place) return false
+    return previous.intent !== 'run' || previous.spec.version !== spec.version
+  })

@@ -1,6 +1,9 @@
 import { quickHash } from '../../lib/hash.ts'
 
-/** The subnet of a host's replicas. Containers get addresses in the lower half, services in the upper one. */
+/**
+ * The subnet of a host's replicas. Containers get addresses in the lower half, services in the
+ * upper one.
+ */
 export type HostSubnet = {
   subnet: string
   gateway: string
@@ -34,8 +37,8 @@ export const splitSubnet = (subnet: string): HostSubnet | undefined => {
 }
 
 /**
- * Allocates an address in the upper half for each name. Programs may cache addresses, so a name keeps its
- * address for good, even while it is unused. Names that do not fit are left out.
+ * Allocates an address in the upper half for each name. Programs may cache addresses, so a name
+ * keeps its address for good, even while it is unused. Names that do not fit are left out.
  */
 export const allocateAddresses = (
   names: Iterable<string>,
@@ -44,7 +47,8 @@ export const allocateAddresses = (
 ): Record<string, string> => {
   const [ip = '', bits] = upper.split('/')
   const first = toNumber(ip)
-  // Excludes the first address, which looks like a network address, the node's, and the broadcast address.
+  // Excludes the first address, which looks like a network address, the node's, and the broadcast
+  // address.
   const capacity = 2 ** (32 - Number(bits)) - 3
   const addresses = { ...known }
   const taken = new Set(Object.values(known))

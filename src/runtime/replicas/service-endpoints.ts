@@ -5,12 +5,17 @@ import type { ObservedReplicas } from './observed-replicas.ts'
 import { PORT_PUBLISHER } from './published-ports.ts'
 import { containerAddress } from './readiness.ts'
 
-/** The proxy of another host that runs a service, and the number of replicas that are ready there. */
+/**
+ * The proxy of another host that runs a service, and the number of replicas that are ready there.
+ */
 export type RemoteReplicas = { id: string; ip: string; port: number; ready: number }
 
 type BackendCandidate = { backend: Backend; isReady: boolean }
 
-/** Nothing listens here, so the proxy holds connections for a while until there is a container again. */
+/**
+ * Nothing listens here, so the proxy holds connections for a while until there is a container
+ * again.
+ */
 const PLACEHOLDER_BACKEND: Backend = { id: '', ip: '127.0.0.1', port: 1, isRemoteProxy: false }
 
 export const serviceAddressKey = (project: string, service: string): string =>
@@ -63,7 +68,10 @@ const toRemoteCandidate = ({ ready, ...proxy }: RemoteReplicas): BackendCandidat
   isReady: ready > 0,
 })
 
-/** Prefers ready replicas, but falls back to running ones: a program may answer before its health check passes. */
+/**
+ * Prefers ready replicas, but falls back to running ones: a program may answer before its health
+ * check passes.
+ */
 const selectBackends = (candidates: readonly BackendCandidate[]): Backend[] => {
   if (candidates.length === 0) return [PLACEHOLDER_BACKEND]
   const ready = candidates.filter(({ isReady }) => isReady)

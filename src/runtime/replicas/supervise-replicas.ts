@@ -1,5 +1,6 @@
-// Feeds a host's replicas to the reconciler. Each pass turns the scheduler's assignments into a rollout
-// plan, the plan into tasks, and the results into ObservedReplicas for the scheduler and the proxy.
+// Feeds a host's replicas to the reconciler. Each pass turns the scheduler's assignments into a
+// rollout plan, the plan into tasks, and the results into ObservedReplicas for the scheduler and
+// the proxy.
 import type { ContainerInspect, HostConfig } from '../../drivers/docker/container-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
@@ -43,7 +44,13 @@ import {
 } from './readiness.ts'
 import { HOST_VOLUME_SCOPE, replicaName } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
-import { parseReplicaId, planRollout, type Replica, type RolloutPlan } from './rollout.ts'
+import {
+  findInPlaceUpdates,
+  parseReplicaId,
+  planRollout,
+  type Replica,
+  type RolloutPlan,
+} from './rollout.ts'
 
 export type SuperviseReplicasOptions = {
   docker: RuntimeDocker & ImageFetcherOptions['docker']
@@ -204,7 +211,7 @@ const createReplicaSource = (
       dns,
       logConfig: options.logConfig(),
     }
-    const replicas = indexById(rollout.replicas)
+    const replicas = new Map(rollout.replicas.map((replica) => [replica.id, replica]))
     const tasks = [...replicas.values()].map((replica) => toReplicaTask(replica, context))
     return {
       tasks,
@@ -252,7 +259,8 @@ const createReplicaSource = (
     probePorts(desired)
     const readyIds = desired.containers.filter(isContainerReady).map(({ id }) => id)
     publish(desired, result, readyIds)
-    // The rollout was planned with the readiness from before this pass, so a change needs another pass.
+    // The rollout was planned with the readiness from before this pass, so a change needs another
+    // pass.
     const hasChanged = result.hasFinalStatesChanged || readyIds.join() !== previousReadyIds
     previousReadyIds = readyIds.join()
     return hasChanged ? monotonicNow() : desired.rollout.wakeAt
@@ -269,20 +277,9 @@ const createReplicaSource = (
   }
 }
 
-const indexById = (replicas: readonly Replica[]): Map<string, Replica> =>
-  new Map(replicas.map((replica) => [replica.id, replica]))
-
-/** The replicas that begin to run a new version under their old task id. */
-const findInPlaceUpdates = (before: RolloutPlan, after: RolloutPlan): Replica[] => {
-  const earlier = indexById(before.replicas)
-  return after.replicas.filter(({ id, intent, spec }) => {
-    const previous = earlier.get(id)
-    if (!previous || intent !== 'run' || !spec.in_place) return false
-    return previous.intent !== 'run' || previous.spec.version !== spec.version
-  })
-}
-
-/** A container that started beside its predecessor has a temporary name until the real one is free. */
+/**
+ * A container that started beside its predecessor has a temporary name until the real one is free.
+ */
 const assignFinalNames = async (
   { rollout, containers }: DesiredReplicas,
   { docker, log }: SuperviseReplicasOptions,

@@ -9,7 +9,9 @@ import { normalizeMountPath } from './mount-path.ts'
 /** A younger container that is not a child may be just a backup job. */
 const MIN_WRITER_AGE_MS = 60_000
 
-/** The containers that could write to the same data as a child of `owner`. Nodes themselves do not. */
+/**
+ * The containers that could write to the same data as a child of `owner`. Nodes themselves do not.
+ */
 export const findOtherWriters = (
   running: readonly ContainerSummary[],
   owner: string,
@@ -22,8 +24,8 @@ export const findOtherWriters = (
   )
 
 /**
- * Warns about a child's data that other containers can also write to. Two nodes of one image mount the same
- * named volume, and two databases corrupt a volume that they share.
+ * Warns about a child's data that other containers can also write to. Two nodes of one image mount
+ * the same named volume, and two databases corrupt a volume that they share.
  */
 export const concurrentWriterWarnings = (
   { Mounts, Config }: Pick<ContainerInspect, 'Mounts' | 'Config'>,

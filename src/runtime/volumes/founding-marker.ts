@@ -1,5 +1,5 @@
-// A founding marker records that a node has founded its role. It is an empty, labelled volume, because it
-// must outlive the node's container, as the data of its children does.
+// A founding marker records that a node has founded its role. It is an empty, labelled volume,
+// because it must outlive the node's container, as the data of its children does.
 
 import { createHash } from 'node:crypto'
 import type { DockerVolume } from '../../drivers/docker/client.ts'
@@ -18,7 +18,8 @@ export const readFoundingMarker = async (
   key: FoundingKey,
 ): Promise<FoundingMarker | undefined> =>
   findFoundingMarkers(await docker.listVolumes()).find(
-    // A marker from an early release has no scope, and applies to all nodes of the role on the engine.
+    // A marker from an early release has no scope, and applies to all nodes of the role on the
+    // engine.
     ({ cluster, role, scope }) =>
       cluster === key.cluster && role === key.role && (scope === key.scope || scope === ''),
   )

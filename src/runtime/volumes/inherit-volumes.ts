@@ -11,10 +11,11 @@ type VolumeInheritance = {
 }
 
 /**
- * Mounts into `body` the volumes that earlier containers of the task have left, each at its old target, unless
- * the settings mount something else there. Of two candidates for one target, the first wins. A volume that
- * the settings no longer declare is not mounted. One that the old image declared is, because otherwise an
- * image that has moved its data would start with an empty directory.
+ * Mounts into `body` the volumes that earlier containers of the task have left, each at its old
+ * target, unless the settings mount something else there. Of two candidates for one target, the
+ * first wins. A volume that the settings no longer declare is not mounted. One that the old image
+ * declared is, because otherwise an image that has moved its data would start with an empty
+ * directory.
  */
 export const inheritVolumes = (
   body: ContainerCreate,
@@ -86,8 +87,8 @@ const unmountedVolumeWarning = ({ name, target }: OwnedVolume, reason: string): 
   `volume ${name.slice(0, 12)} is kept with its data but not mounted at ${target}, because ${reason}; to see it: serfnode gc`
 
 /**
- * Warns when the settings have replaced a named volume: an application that starts with an empty volume looks
- * as if it had lost its data.
+ * Warns when the settings have replaced a named volume: an application that starts with an empty
+ * volume looks as if it had lost its data.
  */
 export const swappedVolumeWarnings = (
   replaces: readonly Pick<ObservedContainer, 'mounts'>[],

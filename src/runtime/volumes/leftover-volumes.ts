@@ -1,5 +1,6 @@
-// When a container is removed, the engine forgets whose its anonymous volumes were, and a volume cannot be
-// labelled afterwards. So each such volume gets a marker: an empty volume whose labels describe it.
+// When a container is removed, the engine forgets whose its anonymous volumes were, and a volume
+// cannot be labelled afterwards. So each such volume gets a marker: an empty volume whose labels
+// describe it.
 
 import type { ContainerSummary, DockerVolume } from '../../drivers/docker/client.ts'
 import type { RuntimeDocker } from '../docker.ts'
@@ -49,7 +50,10 @@ export const findLeftoverVolumes = (volumes: readonly DockerVolume[]): LeftoverV
     .sort((a, b) => b.usedAt - a.usedAt || (a.marker < b.marker ? -1 : 1))
 }
 
-/** Writes markers for a container's volumes before it is removed. Skips those that a successor already mounts. */
+/**
+ * Writes markers for a container's volumes before it is removed. Skips those that a successor
+ * already mounts.
+ */
 export const markLeftoverVolumes = async (
   docker: Pick<RuntimeDocker, 'listContainers' | 'createVolume' | 'removeVolume'>,
   container: ObservedContainer,
@@ -98,7 +102,10 @@ export const lastUsedAt = (
   now: number,
 ): number => (isUp({ status }) || status === 'paused' ? now : finishedAt)
 
-/** The volumes of the same task's other containers, on any node. For a node, those of the other nodes. */
+/**
+ * The volumes of the same task's other containers, on any node. For a node, those of the other
+ * nodes.
+ */
 const findSuccessorVolumes = (
   containers: readonly ContainerSummary[],
   { id, labels }: ObservedContainer,

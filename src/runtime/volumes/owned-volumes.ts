@@ -43,8 +43,8 @@ export const findOwnedVolumes = ({
 }
 
 /**
- * A volume scope identifies a node across replacements of its container, so that the successor's children
- * inherit the right volumes. It is the container's name, or the slot of a Swarm task.
+ * A volume scope identifies a node across replacements of its container, so that the successor's
+ * children inherit the right volumes. It is the container's name, or the slot of a Swarm task.
  */
 export const nodeVolumeScope = ({
   Name,

@@ -7,7 +7,10 @@ import { container } from '../fixtures.ts'
 describe('stopping children', () => {
   type Stop = (id: string) => Promise<void>
 
-  /** Stops a, b and c, whose grace periods exceed the deadline, and returns the timeout that each got. */
+  /**
+   * Stops a, b and c, whose grace periods exceed the deadline, and returns the timeout that each
+   * got.
+   */
   const stopThree = async (stop: Stop, deadlineMs: number, now = () => 0) => {
     const graces: Record<string, number> = {}
     const docker = {
@@ -47,7 +50,10 @@ describe('stopping children', () => {
     assert.deepEqual(begun, ['c', 'b', 'a'])
   })
 
-  /** When containers with these grace periods are signalled, in stop order, if all ignore the signal. */
+  /**
+   * When containers with these grace periods are signalled, in stop order, if all ignore the
+   * signal.
+   */
   const signals = (graces: number[], deadlineMs: number): number[] => {
     const containers = graces.map((stopTimeoutS, index) => container(`c${index}`, { stopTimeoutS }))
     const times = [0]

@@ -7,7 +7,10 @@ import { container, spec } from './fixtures.ts'
 
 const DRAIN_MS = 1_000
 
-/** Plans a rollout in which exactly the containers in `ready` are ready. `summary` lists `id intent`. */
+/**
+ * Plans a rollout in which exactly the containers in `ready` are ready. `summary` lists `id
+ * intent`.
+ */
 const decide = (
   web: Omit<ServiceAssignment, 'numbers'>,
   containers: readonly ObservedContainer[],

@@ -8,7 +8,9 @@ const [owned, named, borrowed] = ['a', 'b', 'c'].map((letter) => letter.repeat(6
 const mount = (Name: string | undefined, Destination: string) =>
   ({ Type: 'volume', Name, Destination }) as ContainerInspect['Mounts'][number]
 
-/** A child with a volume of its own, one that is mounted by name, and one borrowed from a sibling. */
+/**
+ * A child with a volume of its own, one that is mounted by name, and one borrowed from a sibling.
+ */
 const childWith = (Binds: string[]) =>
   findOwnedVolumes({
     Mounts: [mount(owned, '/data'), mount(named, '/given'), mount(borrowed, '/lent')],

@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { ObservedContainer } from '../../../src/runtime/observed-container.ts'
+import { finalStatesToPersist } from '../../../src/runtime/reconciler/final-states.ts'
+import { plan } from '../../../src/runtime/reconciler/plan.ts'
+import { newHistory } from '../../../src/runtime/reconciler/task-history.ts'
+import type { TrackedTask } from '../../../src/runtime/reconciler/tracked-task.ts'
+import {
+  type ReplicaTaskContext,
+  toReplicaTask,
+} from '../../../src/runtime/replicas/replica-tasks.ts'
+import type { Replica } from '../../../src/runtime/replicas/rollout.ts'
+import { formatPlan, NODE_STARTED_AT, reconcileInput } from '../reconcile-input.ts'
+import { container, spec } from './fixtures.ts'
+
+const EXITED = { status: 'exited', finishedAt: NODE_STARTED_AT + 1, exitCode: 1 } as const
+const PULLING = new Map([['sha256:1', { description: 'image app', isStuck: false }]])
+
+/** Replica `number` of shop/web. With `observed`, it has a container and has run before. */
+const replica = (
+  number: number,
+  {
+    intent = 'run',
+    observed,
+    fetching = new Map(),
+  }: {
+    intent?: Replica['intent']
+    observed?: Partial<ObservedContainer>
+    fetching?: ReplicaTaskContext['fetching']
+  } = {},
+): TrackedTask => {
+  const id = `shop/web/${number}`
+  const context = {
+    assignments: {},
+    fetching,
+    images: new Map(),
+    takenNames: new Set<string>(),
+    dns: '10.0.0.1',
+    logConfig: undefined,
+  }
+  return {
+    task: toReplicaTask(
+      { project: 'shop', service: 'web', number, id, spec: spec(), intent },
+      context,
+    ),
+    containers: observed ? [container(id, undefined, observed)] : [],
+    history: { ...newHistory(), hasStarted: observed !== undefined },
+  }
+}
+
+const planFor = (...tasks: TrackedTask[]): string[] => formatPlan(reconcileInput(tasks))
+
+describe('the task of a replica', () => {
+  test('does not wait for earlier replicas to start', () => {
+    assert.deepEqual(planFor(replica(1), replica(2)), [
+      'shop/web/1 starting create',
+      'shop/web/2 starting create',
+    ])
+  })
+
+  test('is not restarted when the node of its host restarts', () => {
+    assert.deepEqual(planFor(replica(1, { observed: { startedAt: NODE_STARTED_AT - 1 } })), [
+      'shop/web/1 running',
+    ])
+  })
+
+  test('waits for its dependencies before every start', () => {
+    assert.deepEqual(planFor(replica(1, { observed: EXITED, fetching: PULLING })), [
+      'shop/web/1 waiting (image app)',
+    ])
+  })
+
+  test('of an old version is restarted whatever its successor waits for, unless it is draining', () => {
+    const old = (intent: Replica['intent']) =>
+      planFor(replica(1, { intent, observed: EXITED, fetching: PULLING }))
+    assert.deepEqual(old('keep'), ['shop/web/1 starting start'])
+    assert.deepEqual(old('drain'), ['shop/web/1 failed'])
+  })
+
+  test('stays stopped across restarts of the node after a manual stop, even with `restart: always`', () => {
+    const manualActions = new Map([['c', 'stopped' as const]])
+    const { tasks } = plan(
+      reconcileInput([replica(1, { observed: { ...EXITED, id: 'c' } })], { manualActions }),
+    )
+    assert.equal(finalStatesToPersist(new Map(), tasks).get('c')?.state, 'stopped')
+  })
+})
