@@ -142,7 +142,7 @@ describe('the HTTP API, used from a child with only curl', () => {
       assert.equal(status, 204, text)
     }
     await act('stop')
-    await untilChild(ctl, 'tools', { state: 'stopped', last_reason: 'stopped by hand' })
+    await untilChild(ctl, 'tools', { state: 'stopped', last_reason: 'stopped manually' })
     await pause(2_000)
     assert.equal(await containerState(tools), 'exited')
     await act('start')
