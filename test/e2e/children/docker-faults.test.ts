@@ -148,7 +148,7 @@ describe('a node whose Docker socket is faulty', () => {
     await proxy.close()
     const other = await cluster.start(`other-${name}`)
     await docker('kill', two)
-    await untilLogged(node, /could not ask the Docker engine about the children/)
+    await untilLogged(node, /could not query the Docker engine about the children/)
     // Allow many retries. There is no condition to wait for.
     await pause(5_000)
     // Membership does not need the engine.
@@ -162,7 +162,7 @@ describe('a node whose Docker socket is faulty', () => {
     await eventually(async () => {
       assert.equal(countLines(await readLog(node), /the Docker engine answers again/), 1)
     })
-    assert.equal(countLines(log, /could not ask the Docker engine about the children/), 1)
+    assert.equal(countLines(log, /could not query the Docker engine about the children/), 1)
   })
 })
 
