@@ -117,11 +117,11 @@ describe('a child that has to wait', () => {
       if (status.state !== 'backoff') throw new Error(`it is ${status.state}`)
       return status
     })
-    assert.match(backingOff.last_reason ?? '', new RegExp(`image ${late} is not here`))
+    assert.match(backingOff.last_reason ?? '', new RegExp(`image ${late} is missing`))
     assert.ok(backingOff.next_try)
     await docker('tag', BASE, late)
     await untilState(cluster.child('node', 'missing'), 'running')
-    assert.equal(countLines(await readLog(node), /is not here/), 1)
+    assert.equal(countLines(await readLog(node), /is missing/), 1)
   })
 
   test('for a role starts when the role appears', async () => {
