@@ -124,11 +124,11 @@ describe('an engine error comes with a hint', () => {
     const expected: [child: string, reason: RegExp][] = [
       [
         'missing',
-        /^image sntest-advice-no-such-image is not here: .*\(.*docker build(,| or) docker pull/,
+        /^image sntest-advice-no-such-image is missing: .*\(.*docker build(,| or) docker pull/,
       ],
       [
         'never',
-        /^image sntest-advice-no-such-image is not here \(pull is "never": get the image with docker build/,
+        /^image sntest-advice-no-such-image is missing \(pull is "never": get the image with docker build/,
       ],
       ['odd', /executable file not found.*\(the image has no such program/],
       ['full', /no space left on device \(the engine's disk is full: docker system df/],
