@@ -58,7 +58,7 @@ describe('the status of a node', () => {
     const [app, missing] = report.children
     assert.deepEqual([app.name, app.state, app.restarts], ['app', 'running', 0])
     assert.ok(Date.parse(app.since) <= Date.now() && Date.parse(missing.next_try) > 0)
-    assert.match(missing.last_reason, new RegExp(`${MISSING} is not here \\(.*docker pull`))
+    assert.match(missing.last_reason, new RegExp(`${MISSING} is missing \\(.*docker pull`))
 
     await eventually(async () => {
       const { service_ip, serf_ip, hidden } = await status(other)
