@@ -12,7 +12,6 @@ import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
-import { engineDownUntil } from '../../runtime/replicas/engine-downtime.ts'
 import { openHostStore } from '../../runtime/replicas/host-store.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
 import {
@@ -135,7 +134,6 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     finalStatesFile: REPLICA_EXITS_FILE,
     canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,
-    engineDownUntil: engineDownUntil(inspect),
     logConfig: () => defaultLogConfig(inspect),
     remoteEngines: () => (view ? engines.remoteEngines(view) : []),
     assignments: (containers, data) => {

@@ -4,6 +4,7 @@ import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { findImage, type LocalImageNames } from '../images/find-image.ts'
 import { isAnonymousVolume, LABEL } from '../labels.ts'
+import { parseEngineTime } from '../observed-container.ts'
 import { findLeftoverVolumes } from '../volumes/leftover-volumes.ts'
 import type { HostAssignments, ServiceAssignment } from './assignments.ts'
 import { parseReplicaId, replicaKey } from './rollout.ts'
@@ -87,4 +88,19 @@ const findLocalImages = async (
     return name === undefined ? [] : [[spec.version, name] as const]
   })
   return new Map((await Promise.all(entries)).flat())
+}
+
+/** A stopping engine stops its containers one after another, within about this time. */
+const ENGINE_SHUTDOWN_MS = 15_000
+
+/**
+ * The time, in Unix ms, until which containers exited because the engine stopped rather than by
+ * themselves. It is derived from the last exit of the host's node, and is 0 if that container has
+ * never exited.
+ */
+export const engineDownUntil = ({ State }: Pick<ContainerInspect, 'State'>): number => {
+  const finishedAt = parseEngineTime(State.FinishedAt)
+  return finishedAt === 0
+    ? 0
+    : Math.min(parseEngineTime(State.StartedAt), finishedAt + ENGINE_SHUTDOWN_MS)
 }

@@ -28,6 +28,7 @@ import {
   assignmentsNeedingImages,
   createEngineCache,
   type EngineCache,
+  engineDownUntil,
   inspectReplicas,
 } from './observe-engine.ts'
 import {
@@ -58,8 +59,6 @@ export type SuperviseReplicasOptions = {
   remoteEngines: ImageFetcherOptions['remoteEngines']
   /** The container of the host's node. */
   node: ContainerInspect
-  /** Containers that exited before this time, in Unix ms, did so because the engine stopped. */
-  engineDownUntil: number
   /** What must run here, given the containers and the data on this host. */
   assignments(containers: readonly ObservedContainer[], data: readonly string[]): HostAssignments
   /** The DNS server of the replicas. */
@@ -217,7 +216,7 @@ const createReplicaSource = (
       tasks,
       containers,
       owner,
-      downtimeEndedAt: options.engineDownUntil,
+      downtimeEndedAt: engineDownUntil(node),
       inspects,
       rollout,
       replicas,
