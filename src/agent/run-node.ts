@@ -233,7 +233,15 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     onTables: (tables) => void republish(own.update({ tables })),
   })
   const templates = createNodeTemplates({ ...common, forward, kv: records.kv })
-  const children = createNodeChildren({ status, events, role, forward, own, membership, stop })
+  const children = createNodeChildren({
+    status,
+    events,
+    role,
+    proxy: forward,
+    localNode: own,
+    membership,
+    stop,
+  })
   const services = createNodeServices({
     ...common,
     forward,
@@ -276,13 +284,13 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     privatePaths: options.privatePaths,
     boot,
     names: forward.names,
-    filesOf: templates.filesOf,
-    waitsFor: role.waitsFor,
+    templateFiles: templates.filesOf,
+    startBlocker: role.waitsFor,
     isDrained: role.isDrained,
     relayed: reach.published,
     log,
     signal,
-    onChange: children.show,
+    onChange: children.update,
   })
 
   wakeChildren = supervision.wake

@@ -30,9 +30,9 @@ export type ChildSupervisionOptions = {
   /** The names that children can resolve. */
   names: EndpointSource
   /** The rendered templates that a child gets before each start. */
-  filesOf: NodeTemplates['filesOf']
+  templateFiles: NodeTemplates['filesOf']
   /** What all children wait for before their first start, if anything. */
-  waitsFor(): string | undefined
+  startBlocker(): string | undefined
   /** The children stay stopped while this is true. */
   isDrained(): boolean
   /** The ports that the node's relay publishes. */
@@ -117,8 +117,8 @@ export const startChildSupervision = async (
       settings.service_ip === undefined && boot.ports_at === 'own'
         ? 'container'
         : { host: settings.service_ip ?? boot.serf_ip },
-    startBlocker: options.waitsFor,
-    extraFiles: options.filesOf,
+    startBlocker: options.startBlocker,
+    extraFiles: options.templateFiles,
     isDrained: options.isDrained,
     relayed: options.relayed,
     nodePorts: [boot.bind_port, boot.peer_bind],

@@ -12,8 +12,8 @@ export type NodeChildrenOptions = {
   status: StatusFile
   events: Pick<AgentEvents, 'updateChildren'>
   role: Pick<NodeRole, 'founding'>
-  forward: Pick<NodeProxy, 'serve'>
-  own: LocalNodeState
+  proxy: Pick<NodeProxy, 'serve'>
+  localNode: LocalNodeState
   membership: Pick<Membership, 'publish'>
   /** Aborts when the node stops. */
   stop: AbortSignal
@@ -23,7 +23,7 @@ export type NodeChildrenOptions = {
  * Distributes the state of the children to the status file, events, the proxy and the node's tags.
  */
 export const createNodeChildren = (options: NodeChildrenOptions) => {
-  const { status, events, role, forward, own, membership, stop } = options
+  const { status, events, role, proxy, localNode, membership, stop } = options
   let children: readonly TaskStatus[] = []
   let replicas: readonly TaskStatus[] = []
   const writeStatus = (): void => status.set({ children: [...children, ...replicas] })
@@ -34,7 +34,7 @@ export const createNodeChildren = (options: NodeChildrenOptions) => {
       writeStatus()
     },
     findReplicaContainer: (child: string) => replicas.find(({ name }) => name === child)?.container,
-    show: (view: ChildrenSummary): void => {
+    update: (view: ChildrenSummary): void => {
       children = view.children
       writeStatus()
       status.setWarning('engine', view.engineError)
@@ -42,8 +42,8 @@ export const createNodeChildren = (options: NodeChildrenOptions) => {
       events.updateChildren({ processes: view.processes, up: service?.up ?? false })
       if (!service) return
       if (service.up) role.founding.up()
-      forward.serve(view.proxiedPorts)
-      const advertised = own.update({ ...service, isForwarded: view.proxiedPorts.length > 0 })
+      proxy.serve(view.proxiedPorts)
+      const advertised = localNode.update({ ...service, isForwarded: view.proxiedPorts.length > 0 })
       status.setAdvertised(advertised)
       void membership.publish(advertised)
     },
