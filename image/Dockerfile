@@ -1,6 +1,6 @@
-# The image `serfnode`. Its context is made by scripts/image.ts: node (the official binary),
-# agent.cjs, cli.cjs, module-host.cjs and host-address.cjs (bundles of src/), rootfs/ (from
-# image/rootfs, with fixed modes).
+# The `serfnode` image. scripts/image.ts prepares the build context: node (the official binary), the
+# bundles of src/ (agent.cjs, cli.cjs, module-host.cjs, host-address.cjs) and rootfs/ (image/rootfs
+# with fixed modes).
 ARG BASE=debian:trixie-slim
 
 FROM ${BASE} AS strip
@@ -12,9 +12,9 @@ COPY node /node
 RUN strip --strip-unneeded /node && chmod 0755 /node && /node --version
 
 FROM ${BASE}
-# One layer, so that what is removed at its end was never there. The policy keeps the package from
-# starting a serf of its own during the build. Of OpenSSH only ssh itself is kept,
-# for engines elsewhere, of iptables what the relay's rules say, and of iproute2 `ip`.
+# One layer, so that the files removed at the end take no space. The policy stops the package from
+# starting its own Serf during the build. Only ssh is kept of OpenSSH (for remote engines), only the
+# extensions that our rules use of iptables, and only `ip` of iproute2.
 RUN set -eu; \
     policy=/usr/sbin/policy-rc.d; \
     if [ -e "$policy" ]; then policy=; else printf '#!/bin/sh\nexit 101\n' > "$policy"; chmod 755 "$policy"; fi; \

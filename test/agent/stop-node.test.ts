@@ -5,17 +5,17 @@ import { recordingLogger } from '../support/recording-logger.ts'
 
 type Options = Parameters<typeof stopNode>[0]
 
-/** How long handlers were given for `stop`; unless told otherwise, serf hangs. */
+/** Returns the time that handlers get for `stop`. By default, Serf hangs. */
 const settleMs = async (
   givenMs: number,
   publish: () => Promise<void> = () => new Promise(() => {}),
 ): Promise<number> => {
-  let given = Number.NaN
+  let handlerMs = Number.NaN
   await stopNode({
     events: { stop: () => {}, settle: async () => {} },
     handlers: {
       settle: async (ms) => {
-        given = ms
+        handlerMs = ms
       },
     },
     membership: { publish },
@@ -25,10 +25,10 @@ const settleMs = async (
     drainMs: 0,
     log: recordingLogger(),
   })
-  return given
+  return handlerMs
 }
 
-test('in a short stop neither a serf that hangs nor a handler takes all of the time', async () => {
+test('with a short stop timeout, neither a hanging Serf nor a handler uses up the time', async () => {
   const ended: string[] = []
   const long = settleMs(10_000).then(() => ended.push('long'))
   assert.ok((await settleMs(1_000)) < 100)
@@ -37,7 +37,7 @@ test('in a short stop neither a serf that hangs nor a handler takes all of the t
   assert.deepEqual(ended, ['short', 'long'])
 })
 
-test('handlers have 3 s for the event stop from when it is told', async (t) => {
+test('handlers get 3 s from the moment the stop event is emitted', async (t) => {
   let now = 0
   t.mock.method(performance, 'now', () => now)
   const publish = async () => {
@@ -46,7 +46,7 @@ test('handlers have 3 s for the event stop from when it is told', async (t) => {
   assert.equal(await settleMs(10_000, publish), 2_300)
 })
 
-test('what is to be told of the children is waited for once they are stopped, if there is time', async () => {
+test('events about the children are awaited after they have stopped, within the time limit', async () => {
   const steps: string[] = []
   await stopNode({
     events: {

@@ -26,7 +26,7 @@ describe('the image', () => {
 
   const sh = (command: string) => inside(node, 'sh', '-c', command)
 
-  test('carries its version in labels, and at most 140 MB above its base', async () => {
+  test('has its version in labels, and is at most 140 MB larger than its base', async () => {
     const [image, base] = await Promise.all([inspect(IMAGE), inspect(BASE)])
     assert.equal(image.Config.Labels['io.serfnode.image'], version)
     assert.equal(image.Config.Labels['org.opencontainers.image.version'], version)
@@ -40,7 +40,7 @@ describe('the image', () => {
     assert.match(await sh('dpkg -s serf'), /^Version: 0\.10\.1-1/m)
   })
 
-  test('runs s6 as process 1, which reaps what was left behind', async () => {
+  test('runs s6 as PID 1, which reaps orphans', async () => {
     assert.match(await sh("tr '\\0' ' ' < /proc/1/cmdline"), /^s6-svscan /)
     await sh('sh -c "sleep 0.2 & exec true" ; sleep 0.5')
     await eventually(async () =>
@@ -48,7 +48,7 @@ describe('the image', () => {
     )
   })
 
-  test('runs serf without root, without its groups and without capabilities', async () => {
+  test('runs Serf without root, supplementary groups or capabilities', async () => {
     const status = await sh('cat /proc/$(pidof serf)/status')
     assert.match(status, /^Uid:\s+60000\s+60000\s+60000\s+60000$/m)
     assert.match(status, /^Gid:\s+60000\s+60000\s+60000\s+60000$/m)
@@ -56,7 +56,7 @@ describe('the image', () => {
     assert.match(status, /^CapEff:\s+0+$/m)
   })
 
-  test('lets root ask serf, and nobody who does not know the key', async () => {
+  test('lets root use the Serf RPC, and refuses callers without the key', async () => {
     assert.equal((await aliveMembers(node)).length, 1)
     const bare = await tryDocker(['exec', node, '/usr/bin/serf', 'members'])
     assert.match(bare.stdout + bare.stderr, /Authentication required/)
@@ -64,17 +64,17 @@ describe('the image', () => {
     assert.match(other.stdout + other.stderr, /Authentication required/)
   })
 
-  test('finds serf where the settings put its RPC', async () => {
+  test('finds the Serf RPC at the configured port', async () => {
     const other = await cluster.start('port', { yml: 'serfnode: {rpc_port: 7474}\n' })
     await inside(other, '/me')
     assert.ok((await aliveMembers(other)).length > 0)
     await docker('rm', '-fv', other)
   })
 
-  test('shows the key to serf in no list of processes', async () => {
+  test('does not expose the RPC key in the process list', async () => {
     const key = await inside(node, 'cat', '/run/serfnode/rpc-auth')
     assert.ok(key.length > 20)
-    // Beside a command of the wrapper that lasts.
+    // Lists the processes while a long-running command of the wrapper is active.
     const script = `
       serf monitor > /dev/null &
       until [ "$(readlink /proc/$!/exe)" = /usr/bin/serf ]; do sleep 0.1; done
@@ -85,7 +85,7 @@ describe('the image', () => {
     assert.ok(!lines.includes(key))
   })
 
-  test('has its agent back after it was killed, with serf untouched', async () => {
+  test('restarts a killed agent and leaves Serf running', async () => {
     const serf = await sh('pidof serf')
     const agent = await sh('pidof node')
     await sh(`kill -9 ${agent}`)
@@ -96,10 +96,10 @@ describe('the image', () => {
     assert.equal(await sh('pidof serf'), serf)
   })
 
-  test('ends well when it is stopped: serf leaves, the exit code is 0', async () => {
+  test('stops cleanly: Serf leaves and the exit code is 0', async () => {
     const other = await cluster.start('other', { role: 'other' })
     await untilMembers(other, 2)
-    // Docker would kill it after ten minutes, and the exit code were another.
+    // Docker would kill it only after ten minutes, with another exit code.
     await docker('stop', '-t', '600', node)
     assert.equal((await inspect(node)).State.ExitCode, 0)
     await eventually(async () => {
@@ -111,21 +111,30 @@ describe('the image', () => {
     await untilMembers(node, 1)
   })
 
-  test('says where it is only in its own life, not what a restarted container still has', async () => {
-    const left =
+  test('does not let /me print an address left over from before a container restart', async () => {
+    const script =
       'mkdir -p /run/serfnode; echo old | tee /run/serfnode/me /agent_up; timeout 0.5 /me'
     const label = ['--label', 'io.serfnode.test=image']
-    const ran = await tryDocker(['run', '--rm', ...label, '--entrypoint', 'sh', IMAGE, '-c', left])
-    assert.deepEqual([ran.code, ran.stdout], [124, 'old\n'])
+    const result = await tryDocker([
+      'run',
+      '--rm',
+      ...label,
+      '--entrypoint',
+      'sh',
+      IMAGE,
+      '-c',
+      script,
+    ])
+    assert.deepEqual([result.code, result.stdout], [124, 'old\n'])
   })
 
-  test('ends with 2 and one message when a setting is wrong', async () => {
-    const ran = await cluster.runToEnd('wrong', { yml: 'serfnod: {}\n' })
-    assert.equal(ran.code, 2)
-    assert.match(ran.stderr + ran.stdout, /serfnode\.yml:1:1.*serfnod/)
+  test('exits with 2 and one message if a setting is invalid', async () => {
+    const result = await cluster.runToEnd('wrong', { yml: 'serfnod: {}\n' })
+    assert.equal(result.code, 2)
+    assert.match(result.stderr + result.stdout, /serfnode\.yml:1:1.*serfnod/)
   })
 
-  test('prints functions for a shell that call its CLI', async () => {
+  test('prints shell functions that call its CLI', async () => {
     const alias = await docker('run', '--rm', '--label', 'io.serfnode.test=image', IMAGE, '/alias')
     const script = `${alias}\nserfnode version; sf version`
     const { SERFNODE_IMAGE: _, ...env } = process.env
@@ -133,7 +142,7 @@ describe('the image', () => {
     assert.equal(stdout.split(version).length - 1, 2, stdout)
   })
 
-  test('is what a Dockerfile of 2015 builds on', async () => {
+  test('works as the base of a Dockerfile from 2015', async () => {
     const folder = join(cluster.folder, 'wrapped')
     mkdirSync(folder)
     writeFileSync(join(folder, 'serfnode.yml'), 'serfnode: {role: wrapped}\n')

@@ -10,7 +10,7 @@ const take = async <T>(source: AsyncIterable<T>, count: number): Promise<T[]> =>
 const feed = () => createFeed<string>({ limit: 3, instead: 'look' })
 
 describe('a feed', () => {
-  test('gives what was published since it was asked for, before the first read too', async () => {
+  test('delivers items published after the subscription, even before the first read', async () => {
     const { publish, read } = feed()
     publish(['early'])
     const items = read(new AbortController().signal)
@@ -26,7 +26,7 @@ describe('a feed', () => {
     assert.deepEqual(await items, ['a'])
   })
 
-  test('gives a slow reader one item instead of many, then goes on', async () => {
+  test('replaces the backlog of a slow reader with one item, then continues', async () => {
     const { publish, read } = feed()
     const items = read(new AbortController().signal)
     for (let item = 0; item < 10_000; item++) publish([`${item}`])
@@ -35,7 +35,7 @@ describe('a feed', () => {
     assert.equal((await items.next()).value, 'next')
   })
 
-  test('does not let one slow reader harm another', async () => {
+  test('does not let one slow reader affect another', async () => {
     const { publish, read } = feed()
     read(new AbortController().signal)
     const quick = read(new AbortController().signal)
@@ -55,7 +55,7 @@ describe('a feed', () => {
     assert.deepEqual(await take(read(stop.signal), 1), [])
   })
 
-  test('forgets a reader that broke off', async () => {
+  test('unsubscribes a reader that stops iterating', async () => {
     const { publish, read } = feed()
     const items = read(new AbortController().signal)
     publish(['a'])

@@ -6,15 +6,15 @@ import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-type Happening = {
+type FakeEvent = {
   action: 'start' | 'die'
   id: string
   second: number
   labels?: Record<string, string>
 }
 
-/** As a list and an inspection show a container. */
-const at = (address: string) => ({
+/** A container at `address`, with the fields of both a listing and an inspection. */
+const containerAt = (address: string) => ({
   NetworkSettings: { Networks: { bridge: { IPAddress: address } }, Ports: {} },
   Labels: {},
   Config: { Labels: {} },
@@ -22,33 +22,33 @@ const at = (address: string) => ({
 })
 
 /**
- * What is told when `streams` of events come one after the other; `running` is what each list shows,
- * undefined for one that fails, `started` the addresses of those that start later.
+ * Returns what the watcher reports for consecutive `streams` of events. `running` is the result of
+ * each listing (undefined: it fails), and `started` has the addresses of containers that start later.
  */
-const toldOf = async (
-  streams: Happening[][],
+const watchEvents = async (
+  streams: FakeEvent[][],
   running: (Record<string, string> | undefined)[],
   started: Record<string, string> = {},
 ) => {
   const ended = new AbortController()
-  const told: unknown[][] = []
+  const reports: unknown[][] = []
   const open = new Set<AbortSignal>()
   const docker = {
     listContainers: async () => {
       const list = running.shift()
       if (!list) throw new Error('no answer in time')
-      return Object.entries(list).map(([Id, where]) => ({ Id, ...at(where) }))
+      return Object.entries(list).map(([Id, address]) => ({ Id, ...containerAt(address) }))
     },
     inspectContainer: async (id: string) => {
-      const where = started[id]
-      if (where === undefined) throw new DockerError('not-found', `${id} is not there`)
-      return at(where)
+      const address = started[id]
+      if (address === undefined) throw new DockerError('not-found', `${id} is not there`)
+      return containerAt(address)
     },
     events: ({ signal }: { signal: AbortSignal }) => {
       open.add(signal)
       const follow = async function* (): AsyncGenerator<Partial<DockerEvent>> {
-        const happenings = streams.shift()
-        for (const { action, id, second, labels = {} } of happenings ?? []) {
+        const events = streams.shift()
+        for (const { action, id, second, labels = {} } of events ?? []) {
           yield { Action: action, Actor: { ID: id, Attributes: labels }, timeNano: second * 1e9 }
         }
         if (streams.length === 0) ended.abort()
@@ -60,34 +60,35 @@ const toldOf = async (
   const stillOpen = () => [...open].filter((signal) => !signal.aborted).length
   await watchNodeDeaths({
     docker,
-    onDeath: (...death) => told.push(stillOpen() === 1 ? death : [`${stillOpen()} streams open`]),
-    onTaskEnd: (id) => told.push([`task ${id} has ended`]),
+    onDeath: (...death) =>
+      reports.push(stillOpen() === 1 ? death : [`${stillOpen()} streams open`]),
+    onTaskEnd: (id) => reports.push([`task ${id} has ended`]),
     log: recordingLogger(),
     signal: ended.signal,
   })
-  return told
+  return reports
 }
 
-describe('the death of a node on this engine', () => {
-  test('is told with the addresses that it had', async () => {
-    const told = await toldOf(
+describe('watchNodeDeaths', () => {
+  test('reports a death with the addresses that the node had', async () => {
+    const reports = await watchEvents(
       [[{ action: 'die', id: 'a', second: 7 }]],
       [{ a: '172.17.0.2', b: '172.17.0.3' }],
     )
-    assert.deepEqual(told, [[['172.17.0.2'], 7]])
+    assert.deepEqual(reports, [[['172.17.0.2'], 7]])
   })
 
-  test('is told once more when it was a task of Docker Swarm, which is not started again', async () => {
+  test('also reports the end of a Docker Swarm task, which never restarts', async () => {
     const labels = { 'com.docker.swarm.task.id': 'x' }
-    const told = await toldOf(
+    const reports = await watchEvents(
       [[{ action: 'die', id: 'a', second: 7, labels }]],
       [{ a: '10.0.1.2' }],
     )
-    assert.deepEqual(told, [[['10.0.1.2'], 7], ['task a has ended']])
+    assert.deepEqual(reports, [[['10.0.1.2'], 7], ['task a has ended']])
   })
 
-  test('is told of one that started later, and of one that died before a list was made', async () => {
-    const told = await toldOf(
+  test('reports nodes from the initial listing and nodes that started later', async () => {
+    const reports = await watchEvents(
       [
         [
           { action: 'start', id: 'b', second: 1 },
@@ -98,22 +99,22 @@ describe('the death of a node on this engine', () => {
       [{ a: '172.17.0.2' }],
       { b: '172.17.0.3' },
     )
-    assert.deepEqual(told, [
+    assert.deepEqual(reports, [
       [['172.17.0.2'], 2],
       [['172.17.0.3'], 3],
     ])
   })
 
-  test('is told after the engine was away, by addresses that are looked up anew', async () => {
-    const told = await toldOf(
+  test('looks the addresses up again after the engine was unavailable', async () => {
+    const reports = await watchEvents(
       [[], [{ action: 'die', id: 'a', second: 9 }]],
       [{ a: '172.17.0.2' }, { a: '172.17.0.8' }],
     )
-    assert.deepEqual(told, [[['172.17.0.8'], 9]])
+    assert.deepEqual(reports, [[['172.17.0.8'], 9]])
   })
 
-  test('is told after a start of one that had gone before it was looked at', async () => {
-    const told = await toldOf(
+  test('keeps going if a started container is gone before it is inspected', async () => {
+    const reports = await watchEvents(
       [
         [
           { action: 'start', id: 'gone', second: 1 },
@@ -122,17 +123,17 @@ describe('the death of a node on this engine', () => {
       ],
       [{ a: '172.17.0.2' }],
     )
-    assert.deepEqual(told, [[['172.17.0.2'], 2]])
+    assert.deepEqual(reports, [[['172.17.0.2'], 2]])
   })
 
-  test('is told after a list that failed, which leaves no stream open', async () => {
-    const died: Happening = { action: 'die', id: 'a', second: 7 }
-    const told = await toldOf([[died]], [undefined, { a: '172.17.0.2' }])
-    assert.deepEqual(told, [[['172.17.0.2'], 7]])
+  test('retries after a failed listing without leaking the event stream', async () => {
+    const died: FakeEvent = { action: 'die', id: 'a', second: 7 }
+    const reports = await watchEvents([[died]], [undefined, { a: '172.17.0.2' }])
+    assert.deepEqual(reports, [[['172.17.0.2'], 7]])
   })
 
-  test('of one without an address of its own is left to Serf', async () => {
-    const told = await toldOf([[{ action: 'die', id: 'a', second: 7 }]], [{ a: '' }])
-    assert.deepEqual(told, [[[], 7]])
+  test('reports no addresses for a node that has none of its own', async () => {
+    const reports = await watchEvents([[{ action: 'die', id: 'a', second: 7 }]], [{ a: '' }])
+    assert.deepEqual(reports, [[[], 7]])
   })
 })

@@ -4,7 +4,7 @@ import { createEngineNodes } from '../../../src/agent/cluster/engine-nodes.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-type Listed = {
+type FakeContainer = {
   Id: string
   ip: string
   State?: string
@@ -12,7 +12,7 @@ type Listed = {
   Env?: string[]
 }
 
-const open = (...listed: Listed[]) => {
+const createNodes = (...listed: FakeContainer[]) => {
   const read: string[] = []
   const docker = {
     inspectContainer: async (id: string) => ({
@@ -47,10 +47,10 @@ const open = (...listed: Listed[]) => {
   return { ...nodes, read }
 }
 
-describe('the nodes that the engine shows', () => {
-  test('are neither this one, children and helpers, nor those that are being removed', async () => {
+describe('the other nodes on the engine', () => {
+  test('exclude this node, children, helpers and containers that are being removed', async () => {
     const ip = '172.17.0.5'
-    const nodes = open(
+    const nodes = createNodes(
       { Id: 'self', ip },
       { Id: 'child', ip, Labels: { 'io.serfnode.child': 'x' } },
       { Id: 'relay', ip, Labels: { 'io.serfnode.helper': 'relay' } },
@@ -63,8 +63,8 @@ describe('the nodes that the engine shows', () => {
     assert.equal(await nodes.findContainerAddress('child'), undefined)
   })
 
-  test('are not read when their variables name another cluster', async () => {
-    const nodes = open(
+  test('are not read if their environment names another cluster', async () => {
+    const nodes = createNodes(
       { Id: 'other', ip: '172.17.0.5', Env: ['SERFNODE_CLUSTER=d'] },
       { Id: 'empty', ip: '172.17.0.6', Env: ['SERFNODE_CLUSTER='] },
       { Id: 'same', ip: '172.17.0.7', Env: ['ROLE=c', 'SERFNODE_CLUSTER=c '] },

@@ -20,15 +20,15 @@ import { recordingLogger } from '../../support/recording-logger.ts'
 
 const SELF = listedMember(1)
 
-describe('a node that may be cut off', () => {
+describe('partition detection in the agent', () => {
   let dir: string
   before(async () => {
     dir = await mkdtemp(join(tmpdir(), 'sn-split-'))
   })
   after(() => rm(dir, { recursive: true }))
 
-  /** Its split view over a catalog of plain lists; nobody is probed. */
-  const running = (name: string, change: Partial<NodePartitionOptions> = {}) => {
+  /** Runs partition detection on a catalog that the test fills. No probes are sent. */
+  const startDetection = (name: string, change: Partial<NodePartitionOptions> = {}) => {
     const ended = new AbortController()
     const catalog = createCatalog({ self: SELF.name })
     const path = join(dir, `${name}.json`)
@@ -59,19 +59,21 @@ describe('a node that may be cut off', () => {
       shown,
       log,
       path,
-      /** The other two, in these states; undefined: not on the list. */
+      /** Sets the statuses of the other two members. Undefined removes one from the list. */
       see: (...statuses: (MemberStatus | undefined)[]) =>
         catalog.apply([
           SELF,
-          ...statuses.flatMap((status, at) => (status ? [listedMember(at + 2, { status })] : [])),
+          ...statuses.flatMap((status, index) =>
+            status ? [listedMember(index + 2, { status })] : [],
+          ),
         ]),
       file: async (): Promise<Partition> => JSON.parse(await readFile(path, 'utf8')),
-      /** Waits until it has looked at so many. */
+      /** Waits until partition.json counts this many members. */
       untilKnown: (known: number) =>
         eventually(async () => {
           assert.equal(JSON.parse(await readFile(path, 'utf8')).known, known)
         }),
-      /** What it has told, in short. */
+      /** The emitted events, as type and member names. */
       news: () => told.map(({ type, members }) => [type, ...members.map(({ name }) => name)]),
       async [Symbol.asyncDispose]() {
         ended.abort()
@@ -80,8 +82,8 @@ describe('a node that may be cut off', () => {
     }
   }
 
-  test('tells whom it misses, in its file before the event, and that nobody is missing', async () => {
-    await using node = running('tells')
+  test('writes missing members to partition.json before it emits the event', async () => {
+    await using node = startDetection('tells')
     node.see('alive', 'alive')
     await eventually(async () => assert.deepEqual((await node.file()).seen, 3))
     assert.deepEqual(node.news(), [])
@@ -95,14 +97,14 @@ describe('a node that may be cut off', () => {
       node.split.lost().map(({ addr }) => addr),
       ['172.17.0.3'],
     )
-    // Serf forgets it, this node does not.
+    // Serf forgets the member, but this node does not.
     node.see('alive', undefined)
     await eventually(async () => assert.equal((await node.file()).known, 3))
     assert.equal(node.split.lost().length, 1)
   })
 
-  test('tells that nobody is missing any more', async () => {
-    await using node = running('healing')
+  test('emits healed when no member is missing any more', async () => {
+    await using node = startDetection('healing')
     node.see('alive', 'alive')
     await node.untilKnown(3)
     node.see('failed', 'alive')
@@ -112,7 +114,7 @@ describe('a node that may be cut off', () => {
     assert.equal((await node.file()).split, false)
   })
 
-  test('tells once more when it finds that it is itself cut off, and heals once', async () => {
+  test('emits split again when the node becomes isolated, and healed only once', async () => {
     const unreachable = { channel: 'unreachable', reach: 'unreachable' } as const
     const silent = { ...unreachable, misses: 1, hasAnswered: true }
     const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
@@ -123,7 +125,7 @@ describe('a node that may be cut off', () => {
       changes: (until: AbortSignal) => feed.read(until),
       run: async () => {},
     }
-    await using node = running('isolated', { probes })
+    await using node = startDetection('isolated', { probes })
     node.see('alive', 'alive')
     await node.untilKnown(3)
     node.see('failed', 'alive')
@@ -142,7 +144,7 @@ describe('a node that may be cut off', () => {
     assert.equal(node.news().length, 4)
   })
 
-  test('leads no name to one that answers neither it nor Serf', async () => {
+  test('hides the service of a member that answers neither its probes nor those of Serf', async () => {
     const unreachable = { channel: 'unreachable', reach: 'unreachable' } as const
     const silent = { ...unreachable, misses: 4, hasAnswered: true }
     const probes = {
@@ -155,18 +157,18 @@ describe('a node that may be cut off', () => {
         createFeed<'news'>({ limit: 1, instead: 'news' }).read(until),
       run: async () => {},
     }
-    await using node = running('doubted', { probes })
-    const served = () => node.catalog.snapshot().services.map(({ name }) => name)
+    await using node = startDetection('doubted', { probes })
+    const serviceNames = () => node.catalog.snapshot().services.map(({ name }) => name)
     node.see('alive', 'alive')
     await node.untilKnown(3)
-    assert.ok(served().includes('web-2'))
+    assert.ok(serviceNames().includes('web-2'))
     const suspect = `memberlist: Suspect ${listedMember(2).name} has failed, no acks received`
     node.split.line(parseLogLine(suspect))
-    await eventually(() => assert.deepEqual(served(), ['web-1', 'web-3']))
+    await eventually(() => assert.deepEqual(serviceNames(), ['web-1', 'web-3']))
   })
 
-  test('does not miss one that its engine has seen die', async () => {
-    await using node = running('dead')
+  test('does not report a member as missing if the engine saw it die', async () => {
+    await using node = startDetection('dead')
     node.see('alive', 'alive')
     await node.untilKnown(3)
     node.split.markDead(['172.17.0.3'], 1_800_000_000)
@@ -175,9 +177,9 @@ describe('a node that may be cut off', () => {
     assert.deepEqual([node.news(), node.split.lost()], [[], []])
   })
 
-  test('goes on where its former agent was', async () => {
+  test('does not repeat the events of the previous agent', async () => {
     {
-      await using node = running('former')
+      await using node = startDetection('former')
       node.see('alive', 'alive')
       await node.untilKnown(3)
       node.see('alive', 'failed')
@@ -197,22 +199,22 @@ describe('a node that may be cut off', () => {
         members: [{ ...listedMember(3), id: listedMember(3).name, name: 'web-3', role: 'web' }],
       },
     ]
-    await using node = running('former', { isAgentRestart: true, remembered, records })
+    await using node = startDetection('former', { isAgentRestart: true, remembered, records })
     node.see('alive', 'failed')
     await eventually(async () => assert.equal((await node.file()).missing.length, 1))
     assert.deepEqual(node.news(), [])
   })
 
-  test('writes its file again when a child has spoilt it', async () => {
-    await using node = running('spoilt')
+  test('restores partition.json after a child has overwritten it', async () => {
+    await using node = startDetection('spoilt')
     node.see('alive', 'alive')
     await eventually(async () => assert.equal((await node.file()).seen, 3))
     await writeFile(node.path, '{"split": true}')
     await eventually(async () => assert.equal((await node.file()).seen, 3))
   })
 
-  test('that cannot write its file or its peers goes on', async () => {
-    await using node = running('full', {
+  test('keeps working if it cannot write partition.json or peers.json', async () => {
+    await using node = startDetection('full', {
       path: join(dir, 'nowhere', 'partition.json'),
       save: async () => {
         throw new Error('no space left')

@@ -7,7 +7,7 @@ import { createFakeNode, startServer } from '../../api/server/fake-node.ts'
 import { freePort } from '../../support/free-port.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-const channel = (id: string) => {
+const createChannel = (id: string) => {
   const stop = new AbortController()
   const log = recordingLogger()
   return {
@@ -28,74 +28,80 @@ const memberAt = (port: number, change: Partial<Member> = {}): Member => ({
   ...change,
 })
 
-const call = { path: '/v1/node', answerMs: 60_000, signal: new AbortController().signal }
+const request = { path: '/v1/node', answerMs: 60_000, signal: new AbortController().signal }
 
 describe('the peer channel of a node', () => {
-  test('is between nodes of one secret', async () => {
-    using one = channel('db-1.00000b')
-    using other = channel('web-1.0000a1')
+  test('connects nodes that share a secret', async () => {
+    using client = createChannel('db-1.00000b')
+    using server = createChannel('web-1.0000a1')
     const secret = randomBytes(32)
-    one.useSecret(secret)
-    other.useSecret(secret)
+    client.useSecret(secret)
+    server.useSecret(secret)
     const port = await freePort()
     const node = createFakeNode()
     const digest = 'd'.repeat(43)
     node.bodies.set(digest, Buffer.from('large'))
-    const place = { host: '127.0.0.1', port }
+    const address = { host: '127.0.0.1', port }
     await using _served = await startServer(node, [
-      { address: place, secure: other.secure, right: 'peer' },
+      { address, secure: server.secure, right: 'peer' },
     ])
-    const { status, body } = await one.get(memberAt(port), call)
+    const { status, body } = await client.get(memberAt(port), request)
     let text = ''
-    for await (const piece of body) text += piece
+    for await (const chunk of body) text += chunk
     assert.deepEqual([status, JSON.parse(text).name], [200, 'web-1'])
-    const { signal } = call
-    assert.equal(await one.probe(memberAt(port), signal), true)
-    const bytes = await one.fetch(memberAt(port), `/v1/bodies/${digest}`, 5, signal)
+    const { signal } = request
+    assert.equal(await client.probe(memberAt(port), signal), true)
+    const bytes = await client.fetch(memberAt(port), `/v1/bodies/${digest}`, 5, signal)
     assert.equal(`${bytes}`, 'large')
-    await assert.rejects(one.fetch(memberAt(port), '/v1/bodies/x', 5, signal), {
+    await assert.rejects(client.fetch(memberAt(port), '/v1/bodies/x', 5, signal), {
       code: 'peer-answer',
     })
   })
 
-  test('lets no other cluster in, and says so the 1st and the 10th time', async () => {
-    using stranger = channel('db-1.00000b')
-    using own = channel('web-1.0000a1')
+  test('refuses another cluster, and logs the 1st and the 10th attempt', async () => {
+    using stranger = createChannel('db-1.00000b')
+    using local = createChannel('web-1.0000a1')
     stranger.useSecret(randomBytes(32))
-    own.useSecret(randomBytes(32))
+    local.useSecret(randomBytes(32))
     const port = await freePort()
-    const place = { host: '127.0.0.1', port }
+    const address = { host: '127.0.0.1', port }
     await using _served = await startServer(createFakeNode(), [
-      { address: place, secure: own.secure, right: 'peer' },
+      { address, secure: local.secure, right: 'peer' },
     ])
-    for (let at = 0; at < 12; at++) {
-      await assert.rejects(stranger.get(memberAt(port), call), { code: 'peer-key' })
+    for (let attempt = 0; attempt < 12; attempt++) {
+      await assert.rejects(stranger.get(memberAt(port), request), { code: 'peer-key' })
     }
-    assert.equal(own.refused(), 12)
-    const said = own.log.lines.map(({ message }) => message)
-    assert.equal(said.length, 2)
+    assert.equal(local.refused(), 12)
+    const messages = local.log.lines.map(({ message }) => message)
+    assert.equal(messages.length, 2)
     assert.match(
-      said[0] ?? '',
+      messages[0] ?? '',
       /^peer channel: 127\.0\.0\.1 did not prove that it has the key of this cluster/,
     )
   })
 
-  test('is none without a secret, and each reason is told', async () => {
-    using own = channel('db-1.00000b')
+  test('explains why a request cannot be sent', async () => {
+    using local = createChannel('db-1.00000b')
     const none = { code: 'peer-none' }
-    await assert.rejects(own.get(memberAt(1), call), {
+    await assert.rejects(local.get(memberAt(1), request), {
       ...none,
       message: /does not have the secret/,
     })
-    assert.deepEqual([own.isOpen(), own.probe(memberAt(1), call.signal)], [false, undefined])
-    own.useSecret(undefined)
-    assert.equal(await own.secure, undefined)
-    await assert.rejects(own.get(memberAt(1), call), { ...none, message: /SERFNODE_INSECURE/ })
-    using with_ = channel('db-1.00000b')
-    with_.useSecret(randomBytes(32))
+    assert.deepEqual([local.isOpen(), local.probe(memberAt(1), request.signal)], [false, undefined])
+    local.useSecret(undefined)
+    assert.equal(await local.secure, undefined)
+    await assert.rejects(local.get(memberAt(1), request), { ...none, message: /SERFNODE_INSECURE/ })
+    using encrypted = createChannel('db-1.00000b')
+    encrypted.useSecret(randomBytes(32))
     const plain = memberAt(1, { tags: {} })
-    await assert.rejects(with_.get(plain, call), { ...none, message: /it is a plain Serf agent/ })
+    await assert.rejects(encrypted.get(plain, request), {
+      ...none,
+      message: /it is a plain Serf agent/,
+    })
     const refused = memberAt(1, { refused: 'role' })
-    await assert.rejects(with_.get(refused, call), { ...none, message: /its tags are invalid/ })
+    await assert.rejects(encrypted.get(refused, request), {
+      ...none,
+      message: /its tags are invalid/,
+    })
   })
 })

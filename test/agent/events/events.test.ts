@@ -30,7 +30,7 @@ describe('the events of a node', () => {
   })
   after(() => rmSync(dir, { recursive: true }))
 
-  const node = ({ path = join(dir, `${files++}`), isAgentRestart = false } = {}) => {
+  const createNode = ({ path = join(dir, `${files++}`), isAgentRestart = false } = {}) => {
     const raised: string[] = []
     const heard: string[] = []
     const catalog = createCatalog({ self: boot.id })
@@ -72,14 +72,14 @@ describe('the events of a node', () => {
     tags: { name, role: 'web', timestamp: '1.000' },
   })
 
-  test('begin with `start` when serf is up and the children run, whichever is first', () => {
+  test('begin with `start` once Serf and the children are up, in either order', () => {
     for (const isChildrenFirst of [true, false]) {
-      const { events, heard } = node()
-      const both = [events.onSerfUp, () => events.updateChildren(running)]
+      const { events, heard } = createNode()
+      const steps = [events.onSerfUp, () => events.updateChildren(running)]
       events.updateChildren(waiting)
-      for (const each of isChildrenFirst ? both.reverse() : both) {
+      for (const step of isChildrenFirst ? steps.reverse() : steps) {
         assert.deepEqual(heard, [])
-        each()
+        step()
       }
       events.updateChildren(waiting)
       events.updateChildren(running)
@@ -88,17 +88,17 @@ describe('the events of a node', () => {
     }
   })
 
-  test('have no second `start` when only the agent was restarted', () => {
-    const first = node()
+  test('have no second `start` after an agent restart', () => {
+    const first = createNode()
     first.events.onSerfUp()
     first.events.updateChildren(running)
-    const second = node({ path: first.path, isAgentRestart: true })
+    const second = createNode({ path: first.path, isAgentRestart: true })
     second.events.onSerfUp()
     second.events.updateChildren(running)
     assert.deepEqual([first.heard, second.heard], [['start-1'], []])
   })
 
-  test('do not take the node for alone before a new agent knows the members', () => {
+  test('do not assume that the node is alone before a restarted agent knows the members', () => {
     const query = {
       type: 'query',
       id: 1,
@@ -106,18 +106,18 @@ describe('the events of a node', () => {
       ltime: 7,
       payload: Buffer.alloc(0),
     } as const
-    const first = node()
+    const first = createNode()
     first.events.message(query)
-    const second = node({ path: first.path, isAgentRestart: true })
+    const second = createNode({ path: first.path, isAgentRestart: true })
     second.events.message(query)
-    assert.equal(second.events.history.last, 1, 'it was heard before')
+    assert.equal(second.events.history.last, 1, 'the query was received before')
     second.catalog.apply([listed('web-1')])
     second.events.message({ ...query, payload: Buffer.from('x') })
     assert.equal(second.events.history.last, 2)
   })
 
-  test('tell of the children once somebody is there to hear it', async () => {
-    const { events, raised, catalog, end } = node()
+  test('report on the children only once another member can receive it', async () => {
+    const { events, raised, catalog, end } = createNode()
     const done = events.parts.supervisor()
     events.updateChildren(running)
     catalog.apply([listed('web-1')])

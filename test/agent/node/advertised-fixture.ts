@@ -1,6 +1,6 @@
 import type { Advertisement } from '../../../src/network/advertise/advertisement.ts'
 
-/** A node that is reached on its own engine. */
+/** A node that is reachable only on its own engine. */
 export const ADVERTISED: Advertisement = {
   reach: 'engine',
   serf_ip: '10.0.0.1',

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { readSavedRole, saveRole } from '../../../src/agent/node/saved-role.ts'
 
-describe('what a node keeps of its role', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'kept-role-'))
+describe('the saved role state', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'saved-role-'))
   after(() => rm(folder, { recursive: true }))
 
-  test('is changed in parts, and each part can go again', async () => {
+  test('can be updated and cleared field by field', async () => {
     const path = join(folder, 'state/role.json')
     assert.deepEqual(await readSavedRole(path), {})
     await Promise.all([saveRole({ lead: 7 }, path), saveRole({ isDrained: true }, path)])
@@ -19,7 +19,7 @@ describe('what a node keeps of its role', async () => {
     assert.deepEqual(await readSavedRole(path), {})
   })
 
-  test('counts as nothing when it cannot be read', async () => {
+  test('is empty if the file is invalid', async () => {
     const path = join(folder, 'damaged')
     for (const text of ['', '{"lead":', '[]', 'null', '{"lead":"7","isDrained":1}']) {
       await writeFile(path, text)

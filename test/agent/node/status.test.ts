@@ -7,7 +7,7 @@ import { createStatusFile, type NodeStatus } from '../../../src/agent/node/statu
 import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-const first: NodeStatus = {
+const initial: NodeStatus = {
   id: 'web-1.abc123',
   name: 'web-1',
   role: 'web',
@@ -33,12 +33,12 @@ describe('the status file', () => {
   after(() => rm(folder, { recursive: true }))
   const read = async (path: string) => JSON.parse(await readFile(path, 'utf8'))
 
-  test('ends with what was set last, however the changes come', async () => {
+  test('ends up with the latest status after any sequence of changes', async () => {
     const path = join(folder, 'status.json')
-    const status = createStatusFile(first, recordingLogger(), path)
+    const status = createStatusFile(initial, recordingLogger(), path)
     status.set({})
     await status.flushed()
-    // A change to what is written already, and another one in the same breath.
+    // A change that is already written, followed at once by a real one.
     status.set({})
     status.set({ phase: 'up' })
     await eventually(async () => assert.equal((await read(path)).phase, 'up'))
@@ -53,9 +53,9 @@ describe('the status file', () => {
     assert.equal((await stat(path)).mode & 0o777, 0o600)
   })
 
-  test('tells what is told to others, and that nothing is any more', async () => {
-    const path = join(folder, 'told.json')
-    const status = createStatusFile(first, recordingLogger(), path)
+  test('shows the advertised service, and drops it when it is hidden', async () => {
+    const path = join(folder, 'advertised.json')
+    const status = createStatusFile(initial, recordingLogger(), path)
     const {
       id: _,
       cluster: _c,
@@ -63,21 +63,21 @@ describe('the status file', () => {
       phase: _p,
       warnings: _w,
       children: _ch,
-      ...facts
-    } = first
-    status.setAdvertised({ ...facts, service_ip: '172.17.0.2', ports: { '80/tcp': ['80'] } })
+      ...advertised
+    } = initial
+    status.setAdvertised({ ...advertised, service_ip: '172.17.0.2', ports: { '80/tcp': ['80'] } })
     await status.flushed()
     const { service_ip, ports } = await read(path)
     assert.deepEqual([service_ip, ports], ['172.17.0.2', { '80/tcp': ['80'] }])
-    status.setAdvertised(facts)
+    status.setAdvertised(advertised)
     await status.flushed()
     assert.equal('service_ip' in (await read(path)), false)
   })
 
-  test('that cannot be written is said and does not throw', async () => {
+  test('logs a failed write instead of throwing', async () => {
     const log = recordingLogger()
     const path = join(folder, 'later', 'status.json')
-    const status = createStatusFile(first, log, path)
+    const status = createStatusFile(initial, log, path)
     status.set({ phase: 'waiting' })
     await status.flushed()
     assert.equal(log.lines.length, 1)

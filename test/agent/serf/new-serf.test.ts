@@ -11,129 +11,129 @@ import { runningSession } from '../../support/serf-session.ts'
 
 const NEW = { newMs: 60_000 }
 
-test('a new serf that others joined first takes nothing of before when it joins itself', async () => {
+test('a new Serf that was joined first ignores old events when it joins another', async () => {
   await using serf = await startSerf()
   await using old = await startSerf()
   await using other = await startSerf()
-  using raiser = await connectSerf({ port: old.rpcPort })
+  using emitter = await connectSerf({ port: old.rpcPort })
   using joiner = await connectSerf({ port: other.rpcPort })
-  await raiser.event('long-ago')
+  await emitter.event('long-ago')
   await joiner.join([serf.address])
   let lists = 0
   await using running = runningSession({ ...NEW, port: serf.rpcPort, apply: () => lists++ })
-  const { session, heard } = running
-  // It may have been read twice already.
+  const { session, heard: received } = running
+  // The list may have been read twice already.
   await untilEqual(() => lists > 0, true)
   await session.join([old.address])
-  await raiser.event('now')
-  await eventually(() => assert.equal(heard.includes('now'), true))
-  assert.deepEqual(heard, ['now'])
+  await emitter.event('now')
+  await eventually(() => assert.equal(received.includes('now'), true))
+  assert.deepEqual(received, ['now'])
 })
 
-test('a new serf that joins another new one first takes nothing of before from an old one', async () => {
+test('a new Serf that joins another new one first still ignores the events of an old one', async () => {
   await using serf = await startSerf()
   await using old = await startSerf()
   await using other = await startSerf()
-  using raiser = await connectSerf({ port: old.rpcPort })
-  await raiser.event('long-ago')
+  using emitter = await connectSerf({ port: old.rpcPort })
+  await emitter.event('long-ago')
   await using running = runningSession({ ...NEW, port: serf.rpcPort })
-  const { session, heard } = running
+  const { session, heard: received } = running
   await eventually(() => session.join([other.address]))
   await session.join([old.address])
-  await raiser.event('now')
-  await eventually(() => assert.equal(heard.includes('now'), true))
-  assert.deepEqual(heard, ['now'])
+  await emitter.event('now')
+  await eventually(() => assert.equal(received.includes('now'), true))
+  assert.deepEqual(received, ['now'])
 })
 
-/** Whether one of whom `ready` holds hears, by its first join, what was raised a moment before. */
-const hearsAtFirstJoin = async (
-  part: Pick<SerfSessionOptions, 'isFounder' | 'newMs'>,
-  ready: (serf: RunningSerf, isTold: () => boolean) => Promise<void>,
+/** Returns the events, emitted just before, that a node receives through its first join after `ready`. */
+const receivedOnFirstJoin = async (
+  options: Pick<SerfSessionOptions, 'isFounder' | 'newMs'>,
+  ready: (serf: RunningSerf, hasOthers: () => boolean) => Promise<void>,
 ): Promise<string[]> => {
   await using serf = await startSerf()
   await using other = await startSerf()
-  using raiser = await connectSerf({ port: other.rpcPort })
-  await raiser.event('on-its-way')
+  using emitter = await connectSerf({ port: other.rpcPort })
+  await emitter.event('on-its-way')
   let others = 0
   await using running = runningSession({
-    ...part,
+    ...options,
     port: serf.rpcPort,
     othersAlive: () => others,
     update: (_, members) => {
       others = members.length
     },
   })
-  const { session, heard } = running
+  const { session, heard: received } = running
   await eventually(() => session.commands())
   await ready(serf, () => others > 0)
   await session.join([other.address])
-  await eventually(() => assert.equal(heard.length, 1))
-  return heard
+  await eventually(() => assert.equal(received.length, 1))
+  return received
 }
 
-test('who founded the cluster loses nothing when it joins a member for the first time', async () => {
-  const heard = await hearsAtFirstJoin({ ...NEW, isFounder: () => true }, async () => {})
-  assert.deepEqual(heard, ['on-its-way'])
+test('the founder of a cluster loses no events on its first join', async () => {
+  const received = await receivedOnFirstJoin({ ...NEW, isFounder: () => true }, async () => {})
+  assert.deepEqual(received, ['on-its-way'])
 })
 
-test('a serf that others joined when it was new no more loses nothing', async () => {
+test('a Serf that was joined after it stopped being new loses no events', async () => {
   await using joiner = await startSerf()
   using commands = await connectSerf({ port: joiner.rpcPort })
-  const part = { isFounder: () => false, newMs: 1 }
-  const heard = await hearsAtFirstJoin(part, async (serf, isTold) => {
+  const options = { isFounder: () => false, newMs: 1 }
+  const received = await receivedOnFirstJoin(options, async (serf, hasOthers) => {
     await commands.join([serf.address])
-    // Told at once, long before the whole list is read again.
-    await eventually(() => assert.equal(isTold(), true))
+    // Reported at once, long before the full list is read again.
+    await eventually(() => assert.equal(hasOthers(), true))
   })
-  assert.deepEqual(heard, ['on-its-way'])
+  assert.deepEqual(received, ['on-its-way'])
 })
 
-test('a serf that has joined one who runs for long is new no more, and loses nothing', async () => {
+test('a Serf that has joined a long-running member is no longer new and loses no events', async () => {
   const longAgo = `${Math.floor(Date.now() / 1000) - 60}.000`
   await using serf = await startSerf()
   await using settled = await startSerf({ tags: { timestamp: longAgo } })
   await using other = await startSerf()
-  using raiser = await connectSerf({ port: other.rpcPort })
-  await raiser.event('on-its-way')
+  using emitter = await connectSerf({ port: other.rpcPort })
+  await emitter.event('on-its-way')
   await using running = runningSession({ ...NEW, port: serf.rpcPort })
-  const { session, heard } = running
+  const { session, heard: received } = running
   await eventually(() => session.join([settled.address]))
   await session.join([other.address])
-  await eventually(() => assert.deepEqual(heard, ['on-its-way']))
+  await eventually(() => assert.deepEqual(received, ['on-its-way']))
 })
 
-test('what others bring to a new serf is heard before it has joined, not after', async () => {
+test('events replayed to a new Serf are delivered before its join, not after', async () => {
   await using serf = await startSerf()
   await using old = await startSerf()
-  using raiser = await connectSerf({ port: old.rpcPort })
-  await raiser.event('long-ago')
-  const told = deferred()
+  using emitter = await connectSerf({ port: old.rpcPort })
+  await emitter.event('long-ago')
+  const tagsAccepted = deferred()
   let isConnected = false
-  const heard: string[] = []
+  const received: string[] = []
   await using running = runningSession({
     ...NEW,
     port: serf.rpcPort,
-    // Serf may take its time over the tags.
+    // Serf may be slow to accept the tags.
     onConnected: () => {
       isConnected = true
-      return told.promise
+      return tagsAccepted.promise
     },
-    onMessage: ({ name }) => heard.push(`${name} ${session.isSettled()}`),
+    onMessage: ({ name }) => received.push(`${name} ${session.isSettled()}`),
   })
   const { session } = running
   try {
     await eventually(() => assert.equal(isConnected, true))
-    await raiser.join([serf.address])
-    await eventually(() => assert.deepEqual(heard, ['long-ago false']))
+    await emitter.join([serf.address])
+    await eventually(() => assert.deepEqual(received, ['long-ago false']))
     await session.join([old.address])
     assert.equal(session.isSettled(), true)
   } finally {
-    told.resolve()
+    tagsAccepted.resolve()
   }
 })
 
-/** What a new node takes for news after `meet`, when an old member with old events is about. */
-const newsAfter = async (
+/** Returns the events that a new node treats as new after `meet`, given an old member with old events. */
+const newEventsAfter = async (
   meet: (
     session: ReturnType<typeof runningSession>['session'],
     at: { serf: RunningSerf; twin: RunningSerf; old: RunningSerf; come: () => Promise<unknown> },
@@ -145,16 +145,16 @@ const newsAfter = async (
   await using serf = await startSerf(startedAgo(0))
   await using twin = await startSerf(startedAgo(0))
   await using old = await startSerf(startedAgo(600))
-  using raiser = await connectSerf({ port: old.rpcPort })
-  await raiser.event('long-ago')
-  const news: string[] = []
+  using emitter = await connectSerf({ port: old.rpcPort })
+  await emitter.event('long-ago')
+  const newEvents: string[] = []
   let others = 0
   await using running = runningSession({
     port: serf.rpcPort,
     onMessage: async (message) => {
       if (message.type !== 'user') return
       const isOld = !session.isSettled(message.ltime) || (await session.mayReplayOldEvents())
-      if (!isOld) news.push(message.name)
+      if (!isOld) newEvents.push(message.name)
     },
     update: (_, members) => {
       others = members.length
@@ -162,36 +162,36 @@ const newsAfter = async (
   })
   const { session } = running
   await eventually(() => session.commands())
-  await meet(session, { serf, twin, old, come: () => raiser.join([serf.address]) })
+  await meet(session, { serf, twin, old, come: () => emitter.join([serf.address]) })
   await eventually(() => assert.ok(others > 0))
-  // It has met the old one by then, however they met.
+  // By now it has joined the old member, however they met.
   await eventually(() => assert.equal(session.mayReplayOldEvents(), undefined))
-  await raiser.event('now')
-  await eventually(() => assert.equal(news.includes('now'), true))
-  return news
+  await emitter.event('now')
+  await eventually(() => assert.equal(newEvents.includes('now'), true))
+  return newEvents
 }
 
-test('an old member that comes to a node which is slow to join brings no news of before', async () => {
-  const news = await newsAfter(async (session, { come }) => {
+test('old events are ignored if an old member joins a node that is slow to join', async () => {
+  const newEvents = await newEventsAfter(async (session, { come }) => {
     await eventually(() => assert.equal(session.isSettled(), true))
     await come()
   })
-  assert.deepEqual(news, ['now'])
+  assert.deepEqual(newEvents, ['now'])
 })
 
-test('nor does one that comes when the node has joined only another new one', async () => {
-  const news = await newsAfter(async (session, { twin, come }) => {
+test('old events are ignored if an old member joins a node that has joined only a new one', async () => {
+  const newEvents = await newEventsAfter(async (session, { twin, come }) => {
     await session.join([twin.address])
     await come()
   })
-  assert.deepEqual(news, ['now'])
+  assert.deepEqual(newEvents, ['now'])
 })
 
-test('nor does one that the node joins later, after another new one', async () => {
-  const news = await newsAfter(async (session, { twin, old }) => {
+test('old events are ignored if a node joins an old member after a new one', async () => {
+  const newEvents = await newEventsAfter(async (session, { twin, old }) => {
     await session.join([twin.address])
     await eventually(() => assert.equal(session.isSettled(), true))
     await session.join([old.address])
   })
-  assert.deepEqual(news, ['now'])
+  assert.deepEqual(newEvents, ['now'])
 })

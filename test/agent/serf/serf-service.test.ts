@@ -4,16 +4,16 @@ import { type AddressInfo, createServer } from 'node:net'
 import { describe, test } from 'node:test'
 import { findListenerInode } from '../../../src/agent/serf/serf-service.ts'
 
-const HEAD =
+const HEADER =
   '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode'
 const line = (local: string, state: string, inode: number) =>
   `   0: ${local} 00000000:0000 ${state} 00000000:00000000 00:00000000 00000000 60000        0 ${inode} 1 ffff 100 0 0 10 0`
 
-describe('who listens at the port of the RPC', () => {
-  test('is the socket that listens on loopback, or on all addresses', () => {
+describe('findListenerInode', () => {
+  test('prefers a listener on loopback to one on all addresses', () => {
     // 0x1CCD is 7373.
     const table = [
-      HEAD,
+      HEADER,
       line('0100007F:1CCD', '01', 11),
       line('020011AC:1CCD', '0A', 12),
       line('00000000:1CCD', '0A', 13),
@@ -25,7 +25,7 @@ describe('who listens at the port of the RPC', () => {
     assert.equal(findListenerInode(table.join('\n'), 7374), undefined)
   })
 
-  test('is found in the table of this very machine', async () => {
+  test('finds a real listener in /proc/net/tcp', async () => {
     const server = createServer()
     await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
     const { port } = server.address() as AddressInfo

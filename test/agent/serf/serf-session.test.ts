@@ -9,37 +9,37 @@ import { eventually } from '../../support/eventually.ts'
 import { startSerf } from '../../support/serf.ts'
 import { createTestSession, runningSession } from '../../support/serf-session.ts'
 
-test('a query that arrives while the tags are being told is not lost', async () => {
+test('a query that arrives while the tags are being sent is not lost', async () => {
   await using serf = await startSerf()
-  using asker = await connectSerf({ port: serf.rpcPort })
+  using client = await connectSerf({ port: serf.rpcPort })
   const ended = new AbortController()
-  const heard: string[] = []
+  const received: string[] = []
   const session = createTestSession({
     port: serf.rpcPort,
     onConnected: async () => {
-      await asker.query({ name: 'ports', timeoutMs: 100 }).ready
+      await client.query({ name: 'ports', timeoutMs: 100 }).ready
     },
-    onMessage: ({ type, name }) => heard.push(`${type} ${name}`),
+    onMessage: ({ type, name }) => received.push(`${type} ${name}`),
     signal: ended.signal,
   })
   const done = session.run()
   try {
-    // On a busy machine the session may have had to begin a second time, and asks again.
-    await eventually(() => assert.equal(heard[0], 'query ports'))
+    // On a busy machine the session may have reconnected, which sends the query again.
+    await eventually(() => assert.equal(received[0], 'query ports'))
   } finally {
     ended.abort()
     await done
   }
 })
 
-test('the members are read while serf is still gossiping new tags', async () => {
+test('members can be listed while Serf is still gossiping new tags', async () => {
   await using serf = await startSerf({ profile: 'lan' })
   await using other = await startSerf({ profile: 'lan' })
   await using running = runningSession({ port: serf.rpcPort })
   const { session } = running
   await eventually(() => session.join([other.address]))
   let changes = 0
-  // On a busy machine both answers may be read at once. On one connection the order is never this one.
+  // On a busy machine both answers may arrive together. A single connection never gives this order.
   await eventually(async () => {
     const answered: string[] = []
     await Promise.all([
@@ -53,44 +53,44 @@ test('the members are read while serf is still gossiping new tags', async () => 
   })
 })
 
-test('an event that is on its way while a member is joined once more is not lost', async () => {
+test('an event in flight is not lost when a member is joined again', async () => {
   await using serf = await startSerf({ profile: 'lan' })
   await using other = await startSerf({ profile: 'lan' })
-  using raiser = await connectSerf({ port: other.rpcPort })
+  using emitter = await connectSerf({ port: other.rpcPort })
   const ended = new AbortController()
-  const heard: string[] = []
+  const received: string[] = []
   let alive = 0
   const session = createTestSession({
     port: serf.rpcPort,
     apply: (members) => {
       alive = members.length
     },
-    onMessage: ({ name }) => heard.push(name),
+    onMessage: ({ name }) => received.push(name),
     signal: ended.signal,
   })
   const done = session.run()
   try {
-    await raiser.event('before')
+    await emitter.event('before')
     await eventually(() => session.join([other.address]))
     await eventually(() => assert.equal(alive, 2))
-    for (let at = 1; at <= 5; at++) {
-      await raiser.event(`event-${at}`)
+    for (let index = 1; index <= 5; index++) {
+      await emitter.event(`event-${index}`)
       await session.join([other.address])
     }
-    const all = [1, 2, 3, 4, 5].map((at) => `event-${at}`)
-    await eventually(() => assert.deepEqual(heard.sort(), all))
+    const expected = [1, 2, 3, 4, 5].map((index) => `event-${index}`)
+    await eventually(() => assert.deepEqual(received.sort(), expected))
   } finally {
     ended.abort()
     await done
   }
 })
 
-test('an answer that comes after serf was restarted does not go to another question', async () => {
+test('an answer sent after Serf restarted does not go to another query', async () => {
   const first = await startSerf()
   await using _ = first
   const { rpcPort } = first
   const ended = new AbortController()
-  const heard = new Map<string, number>()
+  const received = new Map<string, number>()
   let connected = 0
   const session = createTestSession({
     port: rpcPort,
@@ -98,27 +98,27 @@ test('an answer that comes after serf was restarted does not go to another quest
       connected++
     },
     onMessage: (message) => {
-      if (message.type === 'query') heard.set(message.name, message.id)
+      if (message.type === 'query') received.set(message.name, message.id)
     },
     signal: ended.signal,
   })
-  const idOf = async (name: string): Promise<number> => {
-    await eventually(() => assert.equal(heard.has(name), true))
-    return heard.get(name)!
+  const waitForQueryId = async (name: string): Promise<number> => {
+    await eventually(() => assert.equal(received.has(name), true))
+    return received.get(name)!
   }
   const done = session.run()
   try {
     await eventually(() => assert.equal(connected, 1))
     using before = await connectSerf({ port: rpcPort })
     await before.query({ name: 'slow' }).ready
-    const slow = await idOf('slow')
+    const slow = await waitForQueryId('slow')
     first.kill()
     await first.exited
     await using __ = await startSerf({ config: { rpc_addr: `127.0.0.1:${rpcPort}` } })
     await eventually(() => assert.equal(connected, 2))
-    using asker = await connectSerf({ port: rpcPort })
-    const answers = asker.query({ name: 'other', timeoutMs: 600_000 })
-    const other = await idOf('other')
+    using client = await connectSerf({ port: rpcPort })
+    const answers = client.query({ name: 'other', timeoutMs: 600_000 })
+    const other = await waitForQueryId('other')
     await assert.rejects(session.respond(slow, Buffer.from('of slow')), { code: 'asker-gone' })
     await session.respond(other, Buffer.from('of other'))
     for await (const { type, payload } of answers) {
@@ -132,7 +132,7 @@ test('an answer that comes after serf was restarted does not go to another quest
   }
 })
 
-test('what stands apart does not wait for the join of a host that accepts and says nothing', async () => {
+test('a dedicated connection does not wait for a join of a host that never answers', async () => {
   await using serf = await startSerf({ profile: 'lan' })
   const ended = new AbortController()
   const session = createTestSession({ port: serf.rpcPort, signal: ended.signal })
@@ -142,7 +142,7 @@ test('what stands apart does not wait for the join of a host that accepts and sa
   try {
     await eventually(() => session.commands())
     const { port } = silent.address() as AddressInfo
-    // Serf gives up after 10 s: on a busy machine that may be before the answer, which then shows nothing.
+    // Serf gives up after 10 s. On a busy machine that may precede the answer, so retry.
     await eventually(async () => {
       const before = sockets.length
       let isJoining = true
@@ -153,7 +153,7 @@ test('what stands apart does not wait for the join of a host that accepts and sa
           isJoining = false
         })
       await eventually(() => assert.equal(sockets.length > before, true))
-      const members = await session.withConnection((one) => one.members())
+      const members = await session.withConnection((connection) => connection.members())
       const wasJoining = isJoining
       for (const socket of sockets) socket.destroy()
       assert.equal(await joining, 0)
@@ -166,9 +166,9 @@ test('what stands apart does not wait for the join of a host that accepts and sa
   }
 })
 
-test("lines of Serf's log of before the connection are told as old", async () => {
+test('log lines from before the connection are marked as old', async () => {
   await using serf = await startSerf()
-  // The log has seconds only.
+  // The log has a resolution of one second.
   await pause(2_100)
   const ended = new AbortController()
   const lines: { message: string; isOld: boolean }[] = []
@@ -181,8 +181,8 @@ test("lines of Serf's log of before the connection are told as old", async () =>
   try {
     await eventually(() => assert.equal(lines.length > 0, true))
     assert.equal(lines[0]?.isOld, true, lines[0]?.message)
-    using asker = await connectSerf({ port: serf.rpcPort })
-    await asker.tags({ set: { some: 'tag' } })
+    using client = await connectSerf({ port: serf.rpcPort })
+    await client.tags({ set: { some: 'tag' } })
     await eventually(() => assert.equal(lines.at(-1)?.isOld, false))
   } finally {
     ended.abort()

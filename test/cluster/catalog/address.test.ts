@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { isNodeAddress } from '../../../src/cluster/catalog/address.ts'
 
-describe('an address of a node', () => {
+describe('a node address', () => {
   for (const text of ['172.17.0.2', '10.0.0.1', '203.0.113.9', 'fd00::5', '2001:db8::1']) {
     test(`may be ${text}`, () => assert.ok(isNodeAddress(text)))
   }

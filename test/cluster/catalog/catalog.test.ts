@@ -3,14 +3,14 @@ import { describe, test } from 'node:test'
 import { createCatalog, type ListedMember } from '../../../src/cluster/catalog/catalog.ts'
 import { createRandom, HOSTILE, listedMember } from './random.ts'
 
-const open = () => createCatalog({ self: 'web-1.000001' })
+const newCatalog = () => createCatalog({ self: 'web-1.000001' })
 
-/** All changes from one list of members to the next; the joining of a last one ends them. */
-const changesOf = async (
+/** Returns the changes between two member lists. A sentinel member marks their end. */
+const collectChanges = async (
   before: readonly ListedMember[],
   after: readonly ListedMember[],
 ): Promise<string[]> => {
-  const catalog = open()
+  const catalog = newCatalog()
   catalog.apply(before)
   const changes = catalog.changes(new AbortController().signal)
   catalog.apply(after)
@@ -25,8 +25,8 @@ const changesOf = async (
 }
 
 describe('the catalog', () => {
-  test('takes some members alone: the others stay, and who is not listed any more is gone', () => {
-    const catalog = open()
+  test('updates only the named members, and removes those that are no longer listed', () => {
+    const catalog = newCatalog()
     const names = () => catalog.snapshot().members.map(({ name, status }) => `${name} ${status}`)
     catalog.apply([listedMember(1), listedMember(2), listedMember(3)])
     const [, second] = catalog.snapshot().members
@@ -41,12 +41,12 @@ describe('the catalog', () => {
   })
 
   test('is empty and stale before the first list', () => {
-    const { version, self, members, services, stale } = open().snapshot()
+    const { version, self, members, services, stale } = newCatalog().snapshot()
     assert.deepEqual([version, self, members, services, stale], [0, 'web-1.000001', [], [], true])
   })
 
-  test('shows members and the services of those alive', () => {
-    const catalog = open()
+  test('lists all members, and the services of live ones', () => {
+    const catalog = newCatalog()
     catalog.apply([listedMember(2), listedMember(1), listedMember(3, { status: 'failed' })])
     const { members, services, counts, stale, version } = catalog.snapshot()
     assert.deepEqual(
@@ -61,11 +61,11 @@ describe('the catalog', () => {
     assert.deepEqual([stale, version], [false, 1])
   })
 
-  test('lets no name lead to a member whose address a newer one has', () => {
-    const catalog = open()
-    const at = { addr: '10.0.0.9', port: 7946 }
-    const dead = listedMember(1, at)
-    const hidden = listedMember(2, at)
+  test('hides the service of a member whose address a newer one has taken', () => {
+    const catalog = newCatalog()
+    const address = { addr: '10.0.0.9', port: 7946 }
+    const dead = listedMember(1, address)
+    const hidden = listedMember(2, address)
     hidden.tags = { ...hidden.tags, timestamp: String(Number(dead.tags['timestamp']) + 60) }
     delete (hidden.tags as Record<string, string>)['service']
     catalog.apply([dead, hidden, listedMember(3)])
@@ -75,8 +75,8 @@ describe('the catalog', () => {
     assert.deepEqual(names(), ['web-1', 'web-3'])
   })
 
-  test('keeps its snapshot while nothing changes, in whatever order members are listed', () => {
-    const catalog = open()
+  test('keeps its snapshot while nothing changes, whatever the order of the list', () => {
+    const catalog = newCatalog()
     const members = [listedMember(1), listedMember(2), listedMember(3)]
     catalog.apply(members)
     const first = catalog.snapshot()
@@ -85,47 +85,47 @@ describe('the catalog', () => {
   })
 
   test('keeps the objects of members that did not change', () => {
-    const catalog = open()
+    const catalog = newCatalog()
     catalog.apply([listedMember(1), listedMember(2)])
     const first = catalog.snapshot()
     catalog.apply([listedMember(1), listedMember(2, { status: 'failed' })])
     assert.equal(catalog.snapshot().members[0], first.members[0])
     assert.equal(catalog.snapshot().services[0], first.services[0])
-    assert.equal(first.members[1]?.status, 'alive', 'an old snapshot stays as it was')
+    assert.equal(first.members[1]?.status, 'alive', 'an old snapshot does not change')
   })
 
-  test('gives snapshots that nobody can change', () => {
-    const catalog = open()
-    const mine = listedMember(1)
-    catalog.apply([mine, listedMember(2, { tags: { role: '__proto__' } })])
+  test('returns deeply frozen snapshots', () => {
+    const catalog = newCatalog()
+    const reused = listedMember(1)
+    catalog.apply([reused, listedMember(2, { tags: { role: '__proto__' } })])
     const frozen = (value: unknown): boolean =>
       typeof value !== 'object' ||
       value === null ||
       (Object.isFrozen(value) && Object.values(value).every(frozen))
     assert.ok(frozen(catalog.snapshot()))
     const before = catalog.snapshot()
-    ;(mine.tags as Record<string, string>)['role'] = 'changed'
-    catalog.apply([mine, listedMember(2, { tags: { role: '__proto__' } })])
+    ;(reused.tags as Record<string, string>)['role'] = 'changed'
+    catalog.apply([reused, listedMember(2, { tags: { role: '__proto__' } })])
     assert.equal(before.services[0]?.role, 'web')
     assert.equal(catalog.snapshot().services[0]?.role, 'changed')
   })
 
-  test('takes a service away with the step in which its member fails, leaves or hides it', () => {
+  test('removes a service as soon as its member fails, leaves or hides it', () => {
     for (const gone of [
       [listedMember(1, { status: 'failed' as const })],
       [listedMember(1, { status: 'leaving' as const })],
       [listedMember(1, { tags: { service: '' } })],
       [],
     ]) {
-      const catalog = open()
+      const catalog = newCatalog()
       catalog.apply([listedMember(1)])
       catalog.apply(gone)
       assert.deepEqual(catalog.snapshot().services, [])
     }
   })
 
-  test('stays as it was, and says so, while Serf does not answer', async () => {
-    const catalog = open()
+  test('keeps its content and is marked stale while Serf does not answer', async () => {
+    const catalog = newCatalog()
     catalog.apply([listedMember(1)])
     const { services } = catalog.snapshot()
     catalog.markStale()
@@ -139,24 +139,24 @@ describe('the catalog', () => {
     assert.equal(catalog.snapshot().version, 3)
   })
 
-  test('refuses one poisoned member of 50 and keeps the other 49, for every poison', () => {
+  test('refuses one hostile member of 50 and keeps the other 49, for every hostile value', () => {
     const honest = Array.from({ length: 49 }, (_, number) => listedMember(number + 1))
     const fields = ['name', 'role', 'ip', 'service', 'ports', 'serf_port', 'timestamp'] as const
-    for (const poison of HOSTILE) {
+    for (const hostileValue of HOSTILE) {
       for (const field of fields) {
-        const catalog = open()
-        const bad = listedMember(50, { tags: { [field]: poison, evil: poison } })
+        const catalog = newCatalog()
+        const bad = listedMember(50, { tags: { [field]: hostileValue, evil: hostileValue } })
         catalog.apply([...honest.slice(0, 25), bad, ...honest.slice(25)])
         const { services, members } = catalog.snapshot()
         const others = services.filter(({ id }) => id !== bad.name)
-        assert.equal(others.length, 49, `${field}=${JSON.stringify(poison)}`)
+        assert.equal(others.length, 49, `${field}=${JSON.stringify(hostileValue)}`)
         assert.equal(members.length, 50)
       }
     }
   })
 
-  test('lets no refused member push out another by taking its address', () => {
-    const catalog = open()
+  test('does not let a refused member evict another by claiming its address', () => {
+    const catalog = newCatalog()
     const tags = { timestamp: '9999999999', role: '../x' }
     catalog.apply([listedMember(1), listedMember(2, { addr: listedMember(1).addr, tags })])
     assert.deepEqual(
@@ -165,8 +165,8 @@ describe('the catalog', () => {
     )
   })
 
-  test('counts whom it refused, by field, until they are gone or better', () => {
-    const catalog = open()
+  test('counts refused members by field until they are gone or valid', () => {
+    const catalog = newCatalog()
     catalog.apply([
       listedMember(1, { tags: { role: 'localhost' } }),
       listedMember(2, { tags: { role: 'a\nb' } }),
@@ -185,7 +185,7 @@ describe('the catalog', () => {
   })
 })
 
-describe('changes of the catalog', () => {
+describe('catalog changes', () => {
   const cases: [string, ListedMember[], ListedMember, string[]][] = [
     ['a new member', [], listedMember(1), ['member-join web-1 alive']],
     [
@@ -201,13 +201,13 @@ describe('changes of the catalog', () => {
       ['member-leave web-1 left'],
     ],
     [
-      'the beginning of a leave',
+      'the start of a leave',
       [listedMember(1)],
       listedMember(1, { status: 'leaving' }),
       ['member-update web-1 leaving'],
     ],
     [
-      'a leave that was called off',
+      'a cancelled leave',
       [listedMember(1, { status: 'leaving' })],
       listedMember(1),
       ['member-update web-1 alive'],
@@ -219,32 +219,32 @@ describe('changes of the catalog', () => {
       ['member-join web-1 alive'],
     ],
     [
-      'a failed one that was made to leave',
+      'a forced leave of a failed member',
       [listedMember(1, { status: 'failed' })],
       listedMember(1, { status: 'left' }),
       ['member-leave web-1 left'],
     ],
     [
-      'other tags',
+      'changed tags',
       [listedMember(1)],
       listedMember(1, { tags: { ports: '81t81' } }),
       ['member-update web-1 alive'],
     ],
   ]
   for (const [what, before, after, expected] of cases) {
-    test(`tell of ${what}`, async () => {
-      assert.deepEqual(await changesOf(before, [after]), expected)
+    test(`report ${what}`, async () => {
+      assert.deepEqual(await collectChanges(before, [after]), expected)
     })
   }
 
-  test('tell of a member that is gone', async () => {
-    assert.deepEqual(await changesOf([listedMember(1), listedMember(2)], [listedMember(2)]), [
+  test('report a member that is no longer listed', async () => {
+    assert.deepEqual(await collectChanges([listedMember(1), listedMember(2)], [listedMember(2)]), [
       'member-reap web-1 alive',
     ])
   })
 
-  test('tell to look when the catalog becomes stale and when it is fresh again', async () => {
-    const catalog = open()
+  test('report a new snapshot when the catalog becomes stale or fresh', async () => {
+    const catalog = newCatalog()
     catalog.apply([listedMember(1)])
     const changes = catalog.changes(new AbortController().signal)[Symbol.asyncIterator]()
     catalog.markStale()
@@ -253,8 +253,8 @@ describe('changes of the catalog', () => {
     assert.deepEqual((await changes.next()).value, { type: 'snapshot' })
   })
 
-  test('come after the snapshot has them', async () => {
-    const catalog = open()
+  test('are delivered after the snapshot includes them', async () => {
+    const catalog = newCatalog()
     const stop = new AbortController()
     const changes = catalog.changes(stop.signal)[Symbol.asyncIterator]()
     catalog.apply([listedMember(1)])
@@ -263,23 +263,26 @@ describe('changes of the catalog', () => {
     stop.abort()
   })
 
-  test('lead from any snapshot to the next, whatever happens', async () => {
+  test('reproduce every snapshot in a random sequence of updates', async () => {
     const { below, pick } = createRandom(5)
-    const catalog = open()
+    const catalog = newCatalog()
     catalog.apply([])
     const stop = new AbortController()
     const changes = catalog.changes(stop.signal)[Symbol.asyncIterator]()
     const view = new Map<string, unknown>()
-    let truth = new Map<number, ListedMember>()
+    let listed = new Map<number, ListedMember>()
     for (let round = 0; round < 500; round++) {
-      truth = new Map(truth)
+      listed = new Map(listed)
       const number = 1 + below(20)
       const status = pick(['alive', 'leaving', 'left', 'failed'] as const)
-      if (below(4) === 0) truth.delete(number)
+      if (below(4) === 0) listed.delete(number)
       else
-        truth.set(number, listedMember(number, { status, tags: { role: pick(['a', 'b', 'c\n']) } }))
+        listed.set(
+          number,
+          listedMember(number, { status, tags: { role: pick(['a', 'b', 'c\n']) } }),
+        )
       const before = catalog.snapshot()
-      catalog.apply([...truth.values()])
+      catalog.apply([...listed.values()])
       if (catalog.snapshot() === before) continue
       const { value } = await changes.next()
       assert.ok(value && 'member' in value)

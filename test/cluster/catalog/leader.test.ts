@@ -7,52 +7,52 @@ import {
   nextLeaderEpoch,
 } from '../../../src/cluster/catalog/leader.ts'
 
-type Given = { name: string; lead?: string; role?: string; isHidden?: boolean }
+type TestMember = { name: string; lead?: string; role?: string; isHidden?: boolean }
 
-/** Members that started one after the other. */
-const clusterOf = (...members: Given[]) => {
+/** A snapshot of members that started in this order. */
+const snapshotWith = (...members: TestMember[]) => {
   const catalog = createCatalog({ self: 'a' })
   catalog.apply(
-    members.map(({ name, lead, role = 'redis', isHidden }, at) => ({
+    members.map(({ name, lead, role = 'redis', isHidden }, index) => ({
       name,
-      addr: `10.0.0.${at + 1}`,
+      addr: `10.0.0.${index + 1}`,
       port: 7946,
       status: 'alive' as const,
       tags: {
         name,
         role,
-        timestamp: `${100 + at}`,
-        ...(isHidden ? {} : { service: `10.0.0.${at + 1}` }),
+        timestamp: `${100 + index}`,
+        ...(isHidden ? {} : { service: `10.0.0.${index + 1}` }),
         ...(lead !== undefined && { lead }),
       },
     })),
   )
   return catalog.snapshot()
 }
-const leaderOf = (...members: Given[]) => {
-  const [first] = listLeaders(clusterOf(...members))
+const findLeader = (...members: TestMember[]) => {
+  const [first] = listLeaders(snapshotWith(...members))
   return first && [first.service.name, first.epoch]
 }
 
 describe('the leader of a role', () => {
-  test('is its oldest member, as long as nobody claims to lead', () => {
-    assert.deepEqual(leaderOf({ name: 'a' }, { name: 'b' }), ['a', undefined])
+  test('is the oldest member while there is no claim', () => {
+    assert.deepEqual(findLeader({ name: 'a' }, { name: 'b' }), ['a', undefined])
   })
 
-  test('is the one with the newest claim, and of two equal ones all come to the same', () => {
-    assert.deepEqual(leaderOf({ name: 'a', lead: '5' }, { name: 'b', lead: '7' }), ['b', 7])
-    assert.deepEqual(leaderOf({ name: 'b', lead: '7' }, { name: 'a', lead: '7' }), ['b', 7])
+  test('is the member with the newest claim, and ties are broken alike on every node', () => {
+    assert.deepEqual(findLeader({ name: 'a', lead: '5' }, { name: 'b', lead: '7' }), ['b', 7])
+    assert.deepEqual(findLeader({ name: 'b', lead: '7' }, { name: 'a', lead: '7' }), ['b', 7])
   })
 
-  test('is never one without a service, or with a claim that is no number', () => {
-    assert.deepEqual(leaderOf({ name: 'a' }, { name: 'b', lead: '7', isHidden: true })?.[0], 'a')
+  test('is never a member without a service or with an invalid claim', () => {
+    assert.deepEqual(findLeader({ name: 'a' }, { name: 'b', lead: '7', isHidden: true })?.[0], 'a')
     for (const lead of ['', '-1', '1e9', '9'.repeat(16), 'x']) {
-      assert.deepEqual(leaderOf({ name: 'a' }, { name: 'b', lead })?.[0], 'a', lead)
+      assert.deepEqual(findLeader({ name: 'a' }, { name: 'b', lead })?.[0], 'a', lead)
     }
   })
 
-  test('gives way to a newer claim of its own role only', () => {
-    const { members } = clusterOf(
+  test('is superseded only by a newer claim to the same role', () => {
+    const { members } = snapshotWith(
       { name: 'a', lead: '5' },
       { name: 'b', lead: '7' },
       { name: 'c', lead: '9', role: 'web' },
@@ -62,8 +62,8 @@ describe('the leader of a role', () => {
     assert.equal(findNewerLeader({ id: 'b', role: 'redis', epoch: 7 }, members), undefined)
   })
 
-  test('has an epoch above all before it, also where a clock is behind', () => {
-    const { members } = clusterOf({ name: 'a', lead: '5000' })
+  test('gets a leader epoch above all earlier ones, even if its clock is behind', () => {
+    const { members } = snapshotWith({ name: 'a', lead: '5000' })
     assert.equal(nextLeaderEpoch(members, 1_000), 5001)
     assert.equal(nextLeaderEpoch(members, 9_000_000), 9000)
   })

@@ -3,21 +3,21 @@ import { describe, test } from 'node:test'
 import { createCatalog, type ListedMember } from '../../../src/cluster/catalog/catalog.ts'
 import { listedMember } from './random.ts'
 
-const open = (...members: ListedMember[]) => {
+const catalogWith = (...members: ListedMember[]) => {
   const catalog = createCatalog({ self: listedMember(9).name })
   catalog.apply(members)
   const alive = () => catalog.snapshot().services.map(({ name }) => name)
   return { ...catalog, alive }
 }
-const startOf = ({ tags }: ListedMember) => Number(tags['timestamp'])
+const startTime = ({ tags }: ListedMember) => Number(tags['timestamp'])
 
-describe('a member that is known to be dead before Serf finds out', () => {
+describe('a member that is marked dead before Serf detects it', () => {
   const dead = listedMember(1)
   const { addr } = dead
-  const later = startOf(dead) + 60
+  const later = startTime(dead) + 60
 
-  test('has failed at once, and stays so when Serf lists it as alive', async () => {
-    const catalog = open(dead, listedMember(2))
+  test('fails at once, and stays failed while Serf lists it as alive', async () => {
+    const catalog = catalogWith(dead, listedMember(2))
     const changes = catalog.changes(new AbortController().signal)
     catalog.markDead([addr], later)
     assert.deepEqual(catalog.alive(), ['web-2'])
@@ -30,46 +30,46 @@ describe('a member that is known to be dead before Serf finds out', () => {
     assert.deepEqual([catalog.alive(), catalog.snapshot().version], [['web-2'], version])
   })
 
-  test('is what Serf says when Serf has found out', () => {
-    const catalog = open(dead, listedMember(2))
+  test('gets its status from Serf again once Serf has detected the death', () => {
+    const catalog = catalogWith(dead, listedMember(2))
     catalog.markDead([addr], later)
     catalog.apply([{ ...dead, status: 'left' }, listedMember(2)])
     assert.equal(catalog.snapshot().counts.left, 1)
     catalog.apply([dead, listedMember(2)])
-    assert.deepEqual(catalog.alive(), ['web-1', 'web-2'], 'Serf had seen it dead, and alive again')
+    assert.deepEqual(catalog.alive(), ['web-1', 'web-2'], 'Serf saw it dead and then alive again')
   })
 
-  test('is not the one who has its address since', () => {
+  test('does not affect a newer member at the same address', () => {
     const next = { ...listedMember(2), addr }
-    const catalog = open(dead, next)
-    catalog.markDead([addr], startOf(dead) + 0.5)
+    const catalog = catalogWith(dead, next)
+    catalog.markDead([addr], startTime(dead) + 0.5)
     assert.deepEqual(catalog.alive(), ['web-2'])
   })
 
-  test('is only the one at that port, when there is one', () => {
+  test('is matched by port if one is given', () => {
     const neighbour = { ...listedMember(2), addr, port: 7948 }
-    const catalog = open({ ...dead, port: 7946 }, neighbour)
+    const catalog = catalogWith({ ...dead, port: 7946 }, neighbour)
     catalog.markDead([`${addr}:7946`, `${addr}:7950`], later)
     assert.deepEqual(catalog.alive(), ['web-2'])
   })
 
   test('is never this node itself', () => {
-    const catalog = open(listedMember(9), listedMember(2))
-    catalog.markDead([listedMember(9).addr], startOf(listedMember(9)) + 60)
+    const catalog = catalogWith(listedMember(9), listedMember(2))
+    catalog.markDead([listedMember(9).addr], startTime(listedMember(9)) + 60)
     assert.deepEqual(catalog.alive(), ['web-2', 'web-9'])
   })
 
-  test('leaves a catalog stale that was', () => {
-    const catalog = open(dead, listedMember(2))
+  test('leaves a stale catalog stale', () => {
+    const catalog = catalogWith(dead, listedMember(2))
     catalog.markStale()
     catalog.markDead([addr], later)
     assert.deepEqual([catalog.alive(), catalog.snapshot().stale], [['web-2'], true])
   })
 })
 
-describe('a member that answers nobody while Serf is not sure yet', () => {
-  test('has no service until it is doubted no more, and is a member all the time', async () => {
-    const catalog = open(listedMember(1), listedMember(2))
+describe('a suspected member', () => {
+  test('stays a member, but has no service until the suspicion ends', async () => {
+    const catalog = catalogWith(listedMember(1), listedMember(2))
     catalog.setSuspected(new Set([listedMember(1).name]))
     assert.deepEqual(catalog.alive(), ['web-2'])
     catalog.apply([listedMember(1), listedMember(2)])

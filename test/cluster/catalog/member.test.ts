@@ -5,7 +5,7 @@ import { type ListedMember, parseMember } from '../../../src/cluster/catalog/mem
 import { createRandom, HOSTILE, listedMember } from './random.ts'
 
 describe('a listed member', () => {
-  test('that is honest gives its service', () => {
+  test('has a service if it is valid', () => {
     const { member, service } = parseMember(listedMember(1))
     assert.equal(member.refused, undefined)
     assert.equal(member.id, 'web-1.000001')
@@ -14,7 +14,7 @@ describe('a listed member', () => {
   })
 
   for (const status of ['leaving', 'left', 'failed', 'none'] as const) {
-    test(`that is ${status} gives none`, () => {
+    test(`has no service if it is ${status}`, () => {
       assert.equal(parseMember(listedMember(1, { status })).service, undefined)
     })
   }
@@ -51,7 +51,7 @@ describe('a listed member', () => {
     })
   }
 
-  test('is shown without control characters, whatever it sent', () => {
+  test('has its control characters escaped', () => {
     const name = 'a\n1.2.3.4 bank.com'
     const { member } = parseMember(
       listedMember(1, { name, tags: { role: '\x1b[2J', 'x\n': '\x07' } }),
@@ -61,14 +61,14 @@ describe('a listed member', () => {
     assert.equal(member.tags['x\\n'], '\\x07')
   })
 
-  test('with a tag called __proto__ changes no object', () => {
+  test('cannot change a prototype with a tag named __proto__', () => {
     const tags = JSON.parse('{"__proto__": "x", "constructor": "y"}') as Record<string, string>
     const { member } = parseMember({ ...listedMember(1), tags })
     assert.deepEqual(Object.keys(member.tags), ['__proto__', 'constructor'])
     assert.equal(Object.getPrototypeOf(member.tags), Object.prototype)
   })
 
-  test('made of anything at all is read without an error and enters only clean', () => {
+  test('never throws on random input, and has a service only if that is valid', () => {
     const { below, pick } = createRandom(4)
     const text = (): string =>
       below(2)
@@ -84,7 +84,7 @@ describe('a listed member', () => {
       'ports',
       'timestamp',
     ]
-    let entered = 0
+    let accepted = 0
     for (let round = 0; round < 20_000; round++) {
       const honest = listedMember(round)
       const tags: Record<string, string> = { ...honest.tags, [pick(names)]: text() }
@@ -94,20 +94,20 @@ describe('a listed member', () => {
         ...(below(4) ? {} : { addr: text() }),
         tags,
       })
-      const shown = JSON.stringify([member, service])
-      assert.match(shown, /^[\x20-\x7e]*$/)
+      const json = JSON.stringify([member, service])
+      assert.match(json, /^[\x20-\x7e]*$/)
       if (!service) continue
-      entered++
+      accepted++
       assert.match(service.role, /^[!-~]([ -~]*[!-~])?$/)
       assert.match(service.service_ip, /^(?!127\.|0\.|169\.254\.|22[4-9]\.|::)[0-9a-f.:]+$/)
       assert.ok(Number(service.timestamp) > 0)
     }
-    assert.ok(entered > 100 && entered < 18_000, `${entered} entered`)
+    assert.ok(accepted > 100 && accepted < 18_000, `${accepted} accepted`)
   })
 
-  test('with types that Serf never sends is refused, not thrown', () => {
-    const odd = { name: 7, addr: null, port: '7946', tags: null, status: 'odd' }
-    const { member } = parseMember(odd as unknown as ListedMember)
+  test('is refused without throwing if its fields have unexpected types', () => {
+    const malformed = { name: 7, addr: null, port: '7946', tags: null, status: 'odd' }
+    const { member } = parseMember(malformed as unknown as ListedMember)
     assert.equal(member.refused, 'id')
     assert.equal(member.status, 'none')
     assert.equal(

@@ -20,20 +20,20 @@ describe('names', () => {
     }
   })
 
-  test('a host name is no number, no name of the world and no name of the machine', () => {
+  test('a host name is not a number, an external name or a name of the local machine', () => {
     const bad = ['', 'my role', '10', '0x7f', 'bank.com', '-a', 'a-', 'localhost', 'LOCALHOST']
     for (const name of [...bad, 'ip6-loopback', 'x'.repeat(64), 'a\nb', 'é', 'a/b', '0X1']) {
       assert.equal(isHostName(name), false, JSON.stringify(name))
     }
   })
 
-  test('a role may have spaces and dots, and be no host name', () => {
+  test('a role may contain spaces and dots, and need not be a host name', () => {
     for (const role of ['my role', 'a.b', '10', 'x'.repeat(128), 'a#b', 'C++']) {
       assert.ok(isValidRole(role), role)
     }
   })
 
-  test('a role is no path, no control text, no letter of another script, not too long', () => {
+  test('a role is not a path, has only printable ASCII and is not too long', () => {
     const bad = [
       '',
       ' ',
@@ -53,13 +53,13 @@ describe('names', () => {
     }
   })
 
-  test('the names we make ourselves are accepted', () => {
+  test('generated names are accepted', () => {
     for (const name of ['no_role-0123ab', 'mysql', 'my.host', 'a'])
       assert.ok(isValidNodeName(name), name)
     assert.ok(isMemberName('no_role-0123ab.c0ffee'))
   })
 
-  test('a name is a word with dots between parts', () => {
+  test('a node name has dots only between its labels, and a limited length', () => {
     for (const name of [
       '',
       '.',
@@ -78,7 +78,7 @@ describe('names', () => {
     assert.equal(isMemberName('x'.repeat(129)), false)
   })
 
-  test('a foreign text is shown as printable ASCII and cut', () => {
+  test('untrusted text is escaped to printable ASCII and truncated', () => {
     assert.equal(escapeText('a\nb\t\x1b[2J\\'), 'a\\nb\\t\\x1b[2J\\\\')
     assert.equal(escapeText('r\u0430bbit \u{1f600}\ud800'), 'r\\u{430}bbit \\u{1f600}\\u{d800}')
     assert.equal(escapeText('my role-1.abc'), 'my role-1.abc')

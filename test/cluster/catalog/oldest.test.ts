@@ -9,7 +9,7 @@ const service = (number: number, tags: Record<string, string>): NodeInfo =>
   parseMember(listedMember(number, { tags })).service as NodeInfo
 
 describe('the oldest service of a role', () => {
-  test('is found by number, not by text', () => {
+  test('is found by comparing timestamps as numbers', () => {
     const services = [
       service(1, { timestamp: '1000' }),
       service(2, { timestamp: '999.5' }),
@@ -24,12 +24,12 @@ describe('the oldest service of a role', () => {
     assert.equal(findOldest(pair.toReversed(), 'web')?.name, 'web-1')
   })
 
-  test('is nobody when nobody has the role', () => {
+  test('is undefined if no service has the role', () => {
     assert.equal(findOldest([service(1, {})], 'Web'), undefined)
     assert.equal(findOldest([], '__proto__'), undefined)
   })
 
-  test('stands first in its list of roles', () => {
+  test('comes first when services are grouped by role', () => {
     const services = [3, 1, 2].map((number) => service(number, { role: number === 2 ? 'a' : 'b' }))
     const roles = [...groupByRole(services)].map(([role, list]) => [
       role,
@@ -41,7 +41,7 @@ describe('the oldest service of a role', () => {
     ])
   })
 
-  test('is none that a later one of its name may have replaced: that one stands last', () => {
+  test('is never one whose name a newer service has taken, which is sorted last', () => {
     const services = [
       service(1, { name: 'db', timestamp: '10' }),
       service(2, { name: 'other', timestamp: '20' }),

@@ -13,45 +13,45 @@ import { createRandom, randomPorts } from './random.ts'
 
 const bytes = (text: string) => Buffer.from(text)
 
-/** All parts one after another, as one node reads them from another. */
+/** Reads all chunks in order, as one node does from another. */
 const readAll = (ports: Ports, digest: string): { code: string; parts: number } => {
   let code = ''
   let parts = 0
   for (let from: number | undefined = 0; from !== undefined; parts++) {
-    const asked = parseChunkRequest(JSON.parse(encodeChunkRequest({ digest, from })))
-    const answer = encodePortChunk(asked!, ports)
+    const request = parseChunkRequest(JSON.parse(encodeChunkRequest({ digest, from })))
+    const answer = encodePortChunk(request!, ports)
     assert.ok(answer && answer.length <= 844, `${answer?.length} bytes`)
-    const part = parsePortChunk(bytes(answer), from)
-    assert.ok(part, answer)
-    code += part.code
-    from = part.next
+    const chunk = parsePortChunk(bytes(answer), from)
+    assert.ok(chunk, answer)
+    code += chunk.code
+    from = chunk.next
   }
   return { code, parts }
 }
 
-describe('ports in parts', () => {
-  test('are together what they were, however many', () => {
-    const chance = createRandom(7)
-    for (const most of [0, 1, 10, 100, 500, 1_000, 5_000]) {
-      const ports = advertisablePorts(randomPorts(chance, most))
+describe('port chunks', () => {
+  test('reassemble to the original ports, however many there are', () => {
+    const random = createRandom(7)
+    for (const maxPorts of [0, 1, 10, 100, 500, 1_000, 5_000]) {
+      const ports = advertisablePorts(randomPorts(random, maxPorts))
       const { code } = readAll(ports, digestPorts(ports))
       assert.deepEqual(decodeRanges(code), ports)
     }
   })
 
-  test('are few: one for a range, five for 500 ports of which no two are neighbours', () => {
-    const each = (step: number) =>
+  test('number one for a range of 500 ports, and five for 500 scattered ones', () => {
+    const portsWithStep = (step: number) =>
       Object.fromEntries(
-        Array.from({ length: 500 }, (_, at) => {
-          const port = `${20_000 + at * step}`
-          return [`${port}/${at % 2 && step > 1 ? 'udp' : 'tcp'}`, [port]]
+        Array.from({ length: 500 }, (_, index) => {
+          const port = `${20_000 + index * step}`
+          return [`${port}/${index % 2 && step > 1 ? 'udp' : 'tcp'}`, [port]]
         }),
       )
-    assert.equal(readAll(each(1), digestPorts(each(1))).parts, 1)
-    assert.equal(readAll(each(2), digestPorts(each(2))).parts, 5)
+    assert.equal(readAll(portsWithStep(1), digestPorts(portsWithStep(1))).parts, 1)
+    assert.equal(readAll(portsWithStep(2), digestPorts(portsWithStep(2))).parts, 5)
   })
 
-  test('are not given when they are others than those asked for', () => {
+  test('are not sent if the digest does not match', () => {
     const ports = { '80/tcp': ['80'] }
     assert.equal(
       encodePortChunk({ digest: digestPorts({ '81/tcp': ['81'] }), from: 0 }, ports),
@@ -60,9 +60,9 @@ describe('ports in parts', () => {
     assert.equal(encodePortChunk({ digest: digestPorts(ports), from: 9_999 }, ports), '{"code":""}')
   })
 
-  test('are asked for by a digest and a place, and by nothing else', () => {
-    for (const wrong of [undefined, null, 7, 'x', [], {}, { digest: 'x' }, { from: 0 }]) {
-      assert.equal(parseChunkRequest(wrong), undefined)
+  test('are requested by digest and offset only', () => {
+    for (const invalid of [undefined, null, 7, 'x', [], {}, { digest: 'x' }, { from: 0 }]) {
+      assert.equal(parseChunkRequest(invalid), undefined)
     }
     for (const from of [-1, 0.5, '0', 16_385, Number.NaN, null]) {
       assert.equal(parseChunkRequest({ digest: 'x', from }), undefined)
@@ -73,13 +73,13 @@ describe('ports in parts', () => {
     })
   })
 
-  test('of a liar are refused, and lead neither back nor on for ever', () => {
-    const wrong = ['', 'null', '[]', '{}', '7', '{"code":7}', '{"code":"80t"', '"code"', '\xff']
-    for (const answer of wrong) {
+  test('are refused if they are malformed, tiny, oversized or out of sequence', () => {
+    const invalid = ['', 'null', '[]', '{}', '7', '{"code":7}', '{"code":"80t"', '"code"', '\xff']
+    for (const answer of invalid) {
       assert.equal(parsePortChunk(bytes(answer), 820), undefined, answer)
     }
     assert.equal(parsePortChunk(bytes('{"code":"","next":820}'), 820), undefined)
-    assert.equal(parsePortChunk(bytes('{"code":"80t","next":823}'), 820), undefined, 'a crumb')
+    assert.equal(parsePortChunk(bytes('{"code":"80t","next":823}'), 820), undefined, 'too short')
     assert.equal(parsePortChunk(bytes(`{"code":"${'80t|'.repeat(300)}"}`), 0), undefined)
     const code = '80t|'.repeat(200)
     for (const next of [0, 799, 801, '800', 1e9, null]) {

@@ -4,12 +4,12 @@ import { decodePorts, encodePorts } from '../../../src/cluster/catalog/ports.ts'
 import { createRandom, randomPorts } from './random.ts'
 
 describe('ports', () => {
-  test('are coded as in 2015', () => {
+  test('are encoded in the format of the 2015 version', () => {
     const ports = { '15672/tcp': ['32768', '32769'], '5672/tcp': ['5672'], '53/udp': ['53'] }
     assert.equal(encodePorts(ports), '53u53|5672t5672|15672t32768,32769')
   })
 
-  test('come back from the code as udp and tcp', () => {
+  test('are decoded with their protocol', () => {
     assert.deepEqual(decodePorts('53u53|53t5353,5354'), {
       '53/tcp': ['5353', '5354'],
       '53/udp': ['53'],
@@ -17,26 +17,26 @@ describe('ports', () => {
     assert.deepEqual(decodePorts(''), {})
   })
 
-  test('survive the way there and back, whatever they are', () => {
-    const chance = createRandom(1)
+  test('round-trip for any input', () => {
+    const random = createRandom(1)
     for (let round = 0; round < 2_000; round++) {
-      const ports = randomPorts(chance)
+      const ports = randomPorts(random)
       assert.deepEqual(decodePorts(encodePorts(ports)), ports)
     }
   })
 
-  test('give one code, in whatever order they were found', () => {
-    const chance = createRandom(2)
+  test('have the same encoding in any order', () => {
+    const random = createRandom(2)
     for (let round = 0; round < 200; round++) {
-      const ports = randomPorts(chance)
-      const turned = Object.fromEntries(Object.entries(ports).reverse())
-      assert.equal(encodePorts(turned), encodePorts(ports))
+      const ports = randomPorts(random)
+      const reversed = Object.fromEntries(Object.entries(ports).reverse())
+      assert.equal(encodePorts(reversed), encodePorts(ports))
     }
   })
 
-  test('leave out what the code cannot say', () => {
+  test('are omitted if the format cannot express them', () => {
     assert.equal(encodePorts({ '80/sctp': ['80'], '81/tcp': [], '82/tcp': ['0'] }), '')
-    // Docker lists a port twice that is published for IPv4 and IPv6.
+    // Docker lists a port twice if it is published for IPv4 and IPv6.
     assert.equal(encodePorts({ '80/tcp': ['8080', '8080'] }), '80t8080')
   })
 

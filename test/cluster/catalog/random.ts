@@ -1,7 +1,7 @@
 import type { ListedMember } from '../../../src/cluster/catalog/member.ts'
 import type { Ports } from '../../../src/cluster/catalog/node-info.ts'
 
-/** Seeded chance (mulberry32), so that a failed property fails again. */
+/** A seeded generator (mulberry32), so that a failing property test can be reproduced. */
 export const createRandom = (seed: number) => {
   let state = seed >>> 0
   const next = (): number => {
@@ -12,22 +12,21 @@ export const createRandom = (seed: number) => {
   }
   const below = (limit: number): number => Math.floor(next() * limit)
   const pick = <T>(list: readonly T[]): T => list[below(list.length)] as T
-  const times = <T>(most: number, make: () => T): T[] =>
-    Array.from({ length: below(most + 1) }, make)
+  const times = <T>(max: number, make: () => T): T[] => Array.from({ length: below(max + 1) }, make)
   return { below, pick, times }
 }
 
 export type TestRandom = ReturnType<typeof createRandom>
 
-export const randomPorts = ({ below, pick, times }: TestRandom, most = 12): Ports =>
+export const randomPorts = ({ below, pick, times }: TestRandom, max = 12): Ports =>
   Object.fromEntries(
-    times(most, () => [
+    times(max, () => [
       `${1 + below(65_535)}/${pick(['tcp', 'udp'])}`,
       [...new Set([`${1 + below(65_535)}`, ...times(2, () => `${1 + below(65_535)}`)])],
     ]),
   )
 
-/** An honest member with a service; `changes` may make it anything else. */
+/** A valid member with a service, modified by `changes`. */
 export const listedMember = (number: number, changes: Partial<ListedMember> = {}): ListedMember => {
   const { tags, ...rest } = changes
   const ip = `172.17.${number >> 8}.${number & 255 || 1}`
@@ -52,7 +51,7 @@ export const listedMember = (number: number, changes: Partial<ListedMember> = {}
   }
 }
 
-/** What an attacker puts into a field. */
+/** Hostile values for any field. */
 export const HOSTILE = [
   '',
   ' ',

@@ -10,7 +10,7 @@ import {
 } from '../../../src/cluster/catalog/tags.ts'
 import { createRandom, listedMember, randomPorts } from './random.ts'
 
-const FACTS = {
+const NODE = {
   name: 'mysql-1',
   role: 'mysql',
   serf_ip: '172.17.0.2',
@@ -28,8 +28,8 @@ const asMember = (tags: Record<string, string>) => ({
 })
 
 describe('tags', () => {
-  test('carry the facts of a node under the names of 2015', () => {
-    assert.deepEqual(encodeTags(FACTS).tags, {
+  test('use the names of the 2015 version', () => {
+    assert.deepEqual(encodeTags(NODE).tags, {
       name: 'mysql-1',
       role: 'mysql',
       ip: '172.17.0.2',
@@ -41,91 +41,96 @@ describe('tags', () => {
     })
   })
 
-  test('come back as the facts they were made from', () => {
-    const read = parseTags(asMember(encodeTags(FACTS).tags))
-    assert.deepEqual(read, {
+  test('round-trip an advertisement', () => {
+    const parsed = parseTags(asMember(encodeTags(NODE).tags))
+    assert.deepEqual(parsed, {
       name: 'mysql-1',
       role: 'mysql',
-      service: { id: 'mysql-1.abcdef', ...FACTS },
+      service: { id: 'mysql-1.abcdef', ...NODE },
     })
   })
 
-  test('say nothing of a service before there is one', () => {
-    const { service_ip: _, ...early } = FACTS
+  test('have no service fields before there is a service', () => {
+    const { service_ip: _, ...early } = NODE
     const { tags, omitted } = encodeTags(early)
     assert.deepEqual(Object.keys(tags), ['name', 'role', 'ip', 'serf_port', 'timestamp'])
     assert.deepEqual(omitted, {})
     assert.deepEqual(parseTags(asMember(tags)), { name: 'mysql-1', role: 'mysql' })
   })
 
-  test('are counted in bytes as Serf encodes them', () => {
-    // Measured: with a key of one letter Serf takes a value of 505 bytes and not of 506.
+  test('are measured in bytes as Serf encodes them', () => {
+    // Measured: with a one-letter key, Serf accepts a value of 505 bytes but not of 506.
     assert.equal(tagsSize({ k: 'x'.repeat(505) }), MAX_TAGS_BYTES)
     assert.equal(tagsSize({}), 2)
     assert.equal(tagsSize({ a: 'x'.repeat(31) }), 2 + 2 + 32)
     assert.equal(tagsSize({ a: 'x'.repeat(32) }), 2 + 2 + 35)
     assert.equal(tagsSize({ a: 'ü' }), 2 + 2 + 3)
-    const sixteen = Object.fromEntries(Array.from({ length: 16 }, (_, at) => [`${at + 10}`, '']))
+    const sixteen = Object.fromEntries(
+      Array.from({ length: 16 }, (_, index) => [`${index + 10}`, '']),
+    )
     assert.equal(tagsSize(sixteen), 1 + 3 + 16 * (3 + 1))
   })
 
-  test('leave out the ports that do not fit, say which, and that there are more', () => {
-    const chance = createRandom(3)
-    let left = 0
+  test('omit the ports that do not fit, and count them in more_ports', () => {
+    const random = createRandom(3)
+    let omittedCount = 0
     for (let round = 0; round < 300; round++) {
-      const facts = {
-        ...FACTS,
-        role: 'r'.repeat(1 + chance.below(100)),
-        ports: randomPorts(chance, 60),
+      const node = {
+        ...NODE,
+        role: 'r'.repeat(1 + random.below(100)),
+        ports: randomPorts(random, 60),
       }
-      const { tags, omitted, unadvertised } = encodeTags(facts)
+      const { tags, omitted, unadvertised } = encodeTags(node)
       assert.ok(tagsSize(tags) <= MAX_TAGS_BYTES, `${tagsSize(tags)} bytes`)
-      const read = parseTags(asMember(tags))
-      assert.ok('service' in read && read.service)
-      assert.deepEqual({ ...read.service.ports, ...omitted }, facts.ports)
+      const parsed = parseTags(asMember(tags))
+      assert.ok('service' in parsed && parsed.service)
+      assert.deepEqual({ ...parsed.service.ports, ...omitted }, node.ports)
       assert.deepEqual(unadvertised, {})
       assert.equal(countMorePorts(tags), Object.keys(omitted).length)
-      left += Object.keys(omitted).length
+      omittedCount += Object.keys(omitted).length
     }
-    assert.ok(left > 100, 'the property met long lists')
+    assert.ok(omittedCount > 100, 'the test covered long port lists')
   })
 
-  test('say nothing of more ports as long as the last byte is enough', () => {
+  test('have no more_ports if the ports fit exactly', () => {
     const ports = (count: number) =>
       Object.fromEntries(
-        Array.from({ length: count }, (_, at) => [`${10_000 + at}/tcp`, [`${10_000 + at}`]]),
+        Array.from({ length: count }, (_, index) => [
+          `${10_000 + index}/tcp`,
+          [`${10_000 + index}`],
+        ]),
       )
     const role = (count: number) =>
       'r'.repeat(
-        MAX_TAGS_BYTES - tagsSize(encodeTags({ ...FACTS, role: '', ports: ports(count) }).tags) - 2,
+        MAX_TAGS_BYTES - tagsSize(encodeTags({ ...NODE, role: '', ports: ports(count) }).tags) - 2,
       )
-    const exact = encodeTags({ ...FACTS, role: role(20), ports: ports(20) })
+    const exact = encodeTags({ ...NODE, role: role(20), ports: ports(20) })
     assert.equal(tagsSize(exact.tags), MAX_TAGS_BYTES)
     assert.deepEqual([exact.omitted, exact.tags['more_ports']], [{}, undefined])
-    const over = encodeTags({ ...FACTS, role: `${role(20)}r`, ports: ports(20) })
+    const over = encodeTags({ ...NODE, role: `${role(20)}r`, ports: ports(20) })
     assert.match(over.tags['more_ports'] ?? '', /^3\./)
     assert.ok(tagsSize(over.tags) <= MAX_TAGS_BYTES)
   })
 
-  test('change when only ports do that have no room in them', () => {
+  test('change when only omitted ports change', () => {
     const ports = randomPorts(createRandom(8), 500)
-    const before = encodeTags({ ...FACTS, ports })
+    const before = encodeTags({ ...NODE, ports })
     const [last = ''] = Object.keys(before.omitted).slice(-1)
-    const after = encodeTags({ ...FACTS, ports: { ...ports, [last]: ['1'] } })
+    const after = encodeTags({ ...NODE, ports: { ...ports, [last]: ['1'] } })
     assert.equal(after.tags['ports'], before.tags['ports'])
     assert.notEqual(after.tags['more_ports'], before.tags['more_ports'])
   })
 
-  test('do not promise ports that nobody can be told', () => {
-    const few = encodeTags({ ...FACTS, ports: { '80/sctp': ['80'], '81/tcp': ['81'] } })
+  test('do not count ports that cannot be advertised at all', () => {
+    const few = encodeTags({ ...NODE, ports: { '80/sctp': ['80'], '81/tcp': ['81'] } })
     assert.deepEqual(few.unadvertised, { '80/sctp': ['80'] })
     assert.deepEqual([few.tags['ports'], few.tags['more_ports']], ['81t81', undefined])
     const ports = Object.fromEntries(
-      Array.from({ length: 9_999 }, (_, at) => [`${50_000 + at}/udp`, [`${50_000 + at}`]]),
+      Array.from({ length: 9_999 }, (_, index) => [`${50_000 + index}/udp`, [`${50_000 + index}`]]),
     )
-    const many = encodeTags({ ...FACTS, ports })
-    const told = decodePorts(many.tags['ports'] ?? '')
-    assert.deepEqual({ ...told, ...many.omitted, ...many.unadvertised }, ports)
+    const many = encodeTags({ ...NODE, ports })
+    const inTags = decodePorts(many.tags['ports'] ?? '')
+    assert.deepEqual({ ...inTags, ...many.omitted, ...many.unadvertised }, ports)
     assert.equal(countMorePorts(many.tags), Object.keys(many.omitted).length)
     assert.ok(Object.keys(many.unadvertised).length > 8_000)
   })
@@ -134,7 +139,7 @@ describe('tags', () => {
     const ip = 'fd00:1111:2222:3333:4444:5555:6666:7777'
     const role = 'r'.repeat(128)
     const { tags } = encodeTags({
-      ...FACTS,
+      ...NODE,
       name: 'n'.repeat(63),
       role,
       serf_ip: ip,
@@ -143,30 +148,30 @@ describe('tags', () => {
     assert.ok(tagsSize(tags) <= MAX_TAGS_BYTES)
   })
 
-  test('that can never fit are an error that names the node', () => {
-    assert.throws(() => encodeTags({ ...FACTS, role: 'r'.repeat(500) }), {
+  test('that cannot fit cause an error that names the node', () => {
+    assert.throws(() => encodeTags({ ...NODE, role: 'r'.repeat(500) }), {
       name: 'CatalogError',
       code: 'tags-too-long',
-      message: /mysql-1: \d+ bytes, 512 fit/,
+      message: /mysql-1: they need \d+ bytes, the limit is 512/,
     })
   })
 
-  test('of a plain serf agent make a member without service', () => {
-    const read = parseTags({ ...asMember({}), name: 'laptop' })
-    assert.deepEqual(read, { name: 'laptop', role: 'no_role' })
+  test('of a plain Serf agent give a member without a service', () => {
+    const parsed = parseTags({ ...asMember({}), name: 'laptop' })
+    assert.deepEqual(parsed, { name: 'laptop', role: 'no_role' })
   })
 
-  test('with an empty service have none yet, and are not refused', () => {
-    const read = parseTags(listedMember(1, { tags: { service: '' } }))
-    assert.deepEqual(read, { name: 'web-1', role: 'web' })
+  test('with an empty service are accepted and give no service', () => {
+    const parsed = parseTags(listedMember(1, { tags: { service: '' } }))
+    assert.deepEqual(parsed, { name: 'web-1', role: 'web' })
   })
 
-  test('without a timestamp give no service', () => {
+  test('without a timestamp are refused', () => {
     const { timestamp: _, ...tags } = listedMember(1).tags
     assert.deepEqual(parseTags({ ...listedMember(1), tags }), { refused: 'timestamp' })
   })
 
-  test('with a wrong `more_ports` are refused for it', () => {
+  test('with an invalid `more_ports` are refused', () => {
     for (const more_ports of ['', '7', '-1.abcdefgh', '99999.abcdefgh']) {
       assert.deepEqual(parseTags(listedMember(1, { tags: { more_ports } })), {
         refused: 'more_ports',
@@ -174,11 +179,11 @@ describe('tags', () => {
     }
   })
 
-  test('of 2015, with a float and no name, still give a service', () => {
+  test('of the 2015 version, with a fractional timestamp and no name, still give a service', () => {
     const { name: _, ...tags } = listedMember(1, { tags: { timestamp: '1431907200.25' } }).tags
-    const read = parseTags({ ...listedMember(1), tags })
-    assert.ok('service' in read)
-    assert.equal(read.service?.name, listedMember(1).name)
-    assert.equal(read.service?.timestamp, '1431907200.25')
+    const parsed = parseTags({ ...listedMember(1), tags })
+    assert.ok('service' in parsed)
+    assert.equal(parsed.service?.name, listedMember(1).name)
+    assert.equal(parsed.service?.timestamp, '1431907200.25')
   })
 })

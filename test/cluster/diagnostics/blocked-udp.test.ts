@@ -10,62 +10,62 @@ const line = (id: string) =>
     `2026/01/01 00:00:00 [WARN] memberlist: Was able to connect to ${id} over TCP but UDP probes failed, network may be misconfigured`,
   )
 
-test('the fallback of Serf to TCP is said at its third time, and its end when Serf is quiet about it', async () => {
+test('blocked UDP is reported at the third failed probe, and resolved when Serf goes quiet', async () => {
   const catalog = createCatalog({ self: 'a' })
   const tags = { name: 'db-1' }
   catalog.apply([{ name: 'db-1.bbbbbb', addr: '10.0.0.6', port: 7946, status: 'alive', tags }])
-  const told: [string, string | undefined][] = []
-  const notice = createBlockedUdpDetector({
+  const reports: [string, string | undefined][] = []
+  const detector = createBlockedUdpDetector({
     members: () => catalog.snapshot().members,
-    onProblem: (id, problem) => told.push([id, problem]),
+    onProblem: (id, problem) => reports.push([id, problem]),
     quietMs: 30,
   })
-  for (const one of [
+  for (const unrelated of [
     parseLogLine('memberlist: Suspect db-1.bbbbbb has failed'),
     line('nobody.cccccc'),
     line('a b'),
   ]) {
-    notice.line(one)
+    detector.line(unrelated)
   }
-  assert.deepEqual(told, [])
-  const times = (count: number) => {
-    for (let at = 0; at < count; at++) notice.line(line('db-1.bbbbbb'))
+  assert.deepEqual(reports, [])
+  const failProbes = (count: number) => {
+    for (let index = 0; index < count; index++) detector.line(line('db-1.bbbbbb'))
   }
-  times(2)
-  assert.deepEqual(told, [])
-  times(3)
-  assert.equal(told.length, 1)
-  assert.match(told[0]?.[1] ?? '', /^UDP is blocked .* db-1 \(10\.0\.0\.6:7946\).*UDP port 7946/)
-  await eventually(() => assert.deepEqual(told[1], ['db-1.bbbbbb', undefined]))
-  times(3)
-  assert.equal(told.length, 3)
+  failProbes(2)
+  assert.deepEqual(reports, [])
+  failProbes(3)
+  assert.equal(reports.length, 1)
+  assert.match(reports[0]?.[1] ?? '', /^UDP is blocked .* db-1 \(10\.0\.0\.6:7946\).*UDP port 7946/)
+  await eventually(() => assert.deepEqual(reports[1], ['db-1.bbbbbb', undefined]))
+  failProbes(3)
+  assert.equal(reports.length, 3)
 })
 
 for (const [others, seconds] of [
   [2, 20],
   [50, 153],
 ] as const) {
-  test(`with ${others} others it is over when Serf has said nothing for ${seconds} s`, (context) => {
+  test(`with ${others} other members, it is resolved after ${seconds} s of silence`, (context) => {
     context.mock.timers.enable({ apis: ['setTimeout'] })
     const catalog = createCatalog({ self: 'a' })
     catalog.apply(
-      Array.from({ length: others + 1 }, (_, at) => {
-        const tags = { name: `db-${at}` }
-        const addr = `10.0.0.${at + 1}`
-        return { name: `db-${at}.bbbbbb`, addr, port: 7946, status: 'alive' as const, tags }
+      Array.from({ length: others + 1 }, (_, index) => {
+        const tags = { name: `db-${index}` }
+        const addr = `10.0.0.${index + 1}`
+        return { name: `db-${index}.bbbbbb`, addr, port: 7946, status: 'alive' as const, tags }
       }),
     )
-    const told: (string | undefined)[] = []
-    const notice = createBlockedUdpDetector({
+    const reports: (string | undefined)[] = []
+    const detector = createBlockedUdpDetector({
       members: () => catalog.snapshot().members,
-      onProblem: (_, problem) => told.push(problem),
+      onProblem: (_, problem) => reports.push(problem),
     })
-    for (let at = 0; at < 3; at++) notice.line(line('db-1.bbbbbb'))
-    assert.equal(told.length, 1)
+    for (let index = 0; index < 3; index++) detector.line(line('db-1.bbbbbb'))
+    assert.equal(reports.length, 1)
     context.mock.timers.tick(seconds * 1000 - 1)
-    assert.equal(told.length, 1)
+    assert.equal(reports.length, 1)
     context.mock.timers.tick(1)
-    assert.deepEqual(told[1], undefined)
-    assert.equal(told.length, 2)
+    assert.deepEqual(reports[1], undefined)
+    assert.equal(reports.length, 2)
   })
 }

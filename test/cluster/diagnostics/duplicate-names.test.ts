@@ -13,26 +13,26 @@ const member = (id: string, addr: string, status: MemberStatus = 'alive') => ({
   status,
   tags: { name: id.slice(0, id.indexOf('.')) },
 })
-const own = member('web.aaaaaa', '10.0.0.1')
+const local = member('web.aaaaaa', '10.0.0.1')
 
-/** Runs it beside the members of each step; `told` is what stands in the status. */
-const noticing = (graceMs: number) => {
-  const catalog = createCatalog({ self: own.name })
-  catalog.apply([own])
-  const told: (string | undefined)[] = []
+/** Runs the watcher on a catalog that the test fills, and collects what it reports. */
+const startWatcher = (graceMs: number) => {
+  const catalog = createCatalog({ self: local.name })
+  catalog.apply([local])
+  const reports: (string | undefined)[] = []
   const ended = new AbortController()
   const log = recordingLogger()
   const done = watchDuplicateNames({
-    self: own.name,
+    self: local.name,
     catalog,
-    onProblem: (problem) => told.push(problem),
+    onProblem: (problem) => reports.push(problem),
     log,
     signal: ended.signal,
     graceMs,
   })
   return {
     catalog,
-    told,
+    reports,
     log,
     [Symbol.asyncDispose]: async () => {
       ended.abort()
@@ -41,44 +41,44 @@ const noticing = (graceMs: number) => {
   }
 }
 
-test('another node of the same name is said, once, and when it is gone', async () => {
-  await using notice = noticing(30)
-  const { catalog, told, log } = notice
+test('a duplicate name is reported once, and again when it is resolved', async () => {
+  await using watcher = startWatcher(30)
+  const { catalog, reports, log } = watcher
   const db = member('db.bbbbbb', '10.0.0.3')
-  catalog.apply([own, db, member('web.cccccc', '10.0.0.2')])
-  await eventually(() => assert.equal(told.length, 1))
+  catalog.apply([local, db, member('web.cccccc', '10.0.0.2')])
+  await eventually(() => assert.equal(reports.length, 1))
   assert.match(
-    told[0] ?? '',
+    reports[0] ?? '',
     /^web\.cccccc \(10\.0\.0\.2:7946\) has the same name as this node, web.*NODE_NAME/,
   )
-  catalog.apply([own, member('web.cccccc', '10.0.0.2')])
-  catalog.apply([own, db, member('web.cccccc', '10.0.0.2', 'failed')])
-  await eventually(() => assert.equal(told.length, 2))
-  assert.equal(told[1], undefined)
+  catalog.apply([local, member('web.cccccc', '10.0.0.2')])
+  catalog.apply([local, db, member('web.cccccc', '10.0.0.2', 'failed')])
+  await eventually(() => assert.equal(reports.length, 2))
+  assert.equal(reports[1], undefined)
   assert.deepEqual(
     log.lines.map(({ level }) => level),
     ['warn', 'info'],
   )
 })
 
-test('a name that differs in upper and lower case only is the same one', async () => {
-  await using notice = noticing(0)
-  notice.catalog.apply([own, member('Web.dddddd', '10.0.0.4')])
-  await eventually(() => assert.equal(notice.told.length, 1))
+test('names that differ only in case are duplicates', async () => {
+  await using watcher = startWatcher(0)
+  watcher.catalog.apply([local, member('Web.dddddd', '10.0.0.4')])
+  await eventually(() => assert.equal(watcher.reports.length, 1))
   assert.match(
-    notice.told[0] ?? '',
+    watcher.reports[0] ?? '',
     /^Web\.dddddd .* has the same name except for case as this node, web:/,
   )
 })
 
-test('a node that replaces a killed one, here or elsewhere, has no twin', async () => {
-  await using notice = noticing(150)
-  const { catalog, told } = notice
+test('the killed predecessor of a node, at its address or another, is not a duplicate', async () => {
+  await using watcher = startWatcher(150)
+  const { catalog, reports } = watcher
   const before = member('web.bbbbbb', '10.0.0.1')
   const elsewhere = (status: MemberStatus) => member('web.cccccc', '10.0.0.2', status)
-  catalog.apply([own, before, elsewhere('alive')])
+  catalog.apply([local, before, elsewhere('alive')])
   await pause(50)
-  catalog.apply([own, before, elsewhere('failed')])
+  catalog.apply([local, before, elsewhere('failed')])
   await pause(200)
-  assert.deepEqual(told, [])
+  assert.deepEqual(reports, [])
 })

@@ -28,8 +28,8 @@ const MEMBERS = [member(SELF, '10.0.0.5'), member(PEER, '10.0.0.6')]
 
 type Answers = Record<string, string | undefined>
 
-/** A node whose queries get these answers, by the member that is asked; undefined: silence. */
-const node = (t: TestContext, answers: Answers) => {
+/** A node whose queries get these answers, by member. Undefined means no answer. */
+const createChecker = (t: TestContext, answers: Answers) => {
   const stop = new AbortController()
   t.after(() => stop.abort())
   const catalog = createCatalog({ self: SELF })
@@ -60,18 +60,18 @@ const node = (t: TestContext, answers: Answers) => {
       times: { settle: 1, again: 1 },
       random: () => 0,
     })
-  const said = () => log.lines.map(({ message }) => message)
-  return { run, catalog, asked, problems, said, stop }
+  const logged = () => log.lines.map(({ message }) => message)
+  return { run, catalog, asked, problems, logged, stop }
 }
 
-/** One that is asked; it reaches 10.0.0.5 only. */
-const asked = (rest: Partial<ReachabilityResponderOptions> = {}) => {
+/** A responder that can reach only 10.0.0.5. */
+const createResponder = (overrides: Partial<ReachabilityResponderOptions> = {}) => {
   const catalog = createCatalog({ self: PEER })
   catalog.apply(MEMBERS)
   const replies: string[] = []
   const tried: string[] = []
   const log = recordingLogger()
-  const take = createReachabilityResponder({
+  const handle = createReachabilityResponder({
     members: () => catalog.snapshot().members,
     respond: async (_, payload) => void replies.push(Buffer.from(payload).toString()),
     answers: async (address) => {
@@ -79,9 +79,9 @@ const asked = (rest: Partial<ReachabilityResponderOptions> = {}) => {
       return address === '10.0.0.5:7946'
     },
     log,
-    ...rest,
+    ...overrides,
   })
-  return { take, replies, tried, said: () => log.lines.map(({ message }) => message) }
+  return { handle, replies, tried, logged: () => log.lines.map(({ message }) => message) }
 }
 
 const untilAsked = (asked: readonly string[], times: number) =>
@@ -92,20 +92,20 @@ const untilAsked = (asked: readonly string[], times: number) =>
 const query = (payload: string, name = REACHABILITY_QUERY) =>
   ({ type: 'query', id: 1, name, ltime: 1, payload: Buffer.from(payload) }) as const
 
-describe('a node that has joined', () => {
-  test('asks others once whether they reach it, and says that they do', async (t) => {
-    const { run, asked, problems, said, stop } = node(t, { [PEER]: 'yes' })
+describe('the reachability check', () => {
+  test('queries the other members once, and logs that they reach this node', async (t) => {
+    const { run, asked, problems, logged, stop } = createChecker(t, { [PEER]: 'yes' })
     const running = run()
-    await eventually(() => assert.deepEqual(said(), ['10.0.0.5:7946 is reachable from db-1']))
+    await eventually(() => assert.deepEqual(logged(), ['10.0.0.5:7946 is reachable from db-1']))
     assert.deepEqual(asked, [JSON.stringify({ id: SELF })])
     stop.abort()
     await running
     assert.deepEqual([asked.length, problems], [1, []])
   })
 
-  test('says who does not reach it and what to do, once, and when that is over', async (t) => {
+  test('reports once who cannot reach this node, with a hint, and when that is resolved', async (t) => {
     const answers: Answers = { [PEER]: 'no' }
-    const { run, asked, problems, stop } = node(t, answers)
+    const { run, asked, problems, stop } = createChecker(t, answers)
     const running = run()
     const text = '10.0.0.5:7946 is not reachable from db-1: publish it or set SERFNODE_REACH=hosts'
     await untilAsked(asked, 3)
@@ -116,8 +116,8 @@ describe('a node that has joined', () => {
     await running
   })
 
-  test('says no more of it when whoever did not reach it is gone', async (t) => {
-    const { run, catalog, problems, stop } = node(t, { [PEER]: 'no' })
+  test('clears the problem when the member that could not reach this node is gone', async (t) => {
+    const { run, catalog, problems, stop } = createChecker(t, { [PEER]: 'no' })
     const running = run()
     await eventually(() => assert.match(problems[0] ?? '', /not reachable from db-1/))
     catalog.apply([MEMBERS[0] as ListedMember, { ...member(PEER, '10.0.0.6'), status: 'failed' }])
@@ -126,12 +126,12 @@ describe('a node that has joined', () => {
     await running
   })
 
-  test('asks for as long as something is wrong, also when many reach it', async (t) => {
+  test('keeps checking while there is a problem, even if many members reach this node', async (t) => {
     const others = ['c', 'd', 'e', 'f', 'g', 'h', 'i', 'j'].map((name) => `web-2.${name.repeat(6)}`)
     const answers: Answers = { [PEER]: 'no' }
     for (const id of others) answers[id] = 'yes'
-    const { run, catalog, asked, problems, stop } = node(t, answers)
-    catalog.apply([...MEMBERS, ...others.map((id, at) => member(id, `10.0.1.${at + 1}`))])
+    const { run, catalog, asked, problems, stop } = createChecker(t, answers)
+    catalog.apply([...MEMBERS, ...others.map((id, index) => member(id, `10.0.1.${index + 1}`))])
     const running = run()
     await untilAsked(asked, 6)
     answers[PEER] = 'yes'
@@ -141,31 +141,31 @@ describe('a node that has joined', () => {
     await running
   })
 
-  test('takes silence for not being reached only when it comes twice', async () => {
-    const heard = { unreached: [], silent: ['db-1'] }
-    const own = { addr: '10.0.0.5', port: 7950, reach: 'engine' as const }
-    assert.equal(describeUnreachable(own, heard, false), undefined)
+  test('treats silence as unreachable only the second time', async () => {
+    const replies = { unreached: [], silent: ['db-1'] }
+    const local = { addr: '10.0.0.5', port: 7950, reach: 'engine' as const }
+    assert.equal(describeUnreachable(local, replies, false), undefined)
     assert.match(
-      describeUnreachable(own, heard, true) ?? '',
+      describeUnreachable(local, replies, true) ?? '',
       /not reachable from db-1, which did not answer/,
     )
-    assert.equal(describeUnreachable(own, { ...heard, silent: [] }, true), undefined)
+    assert.equal(describeUnreachable(local, { ...replies, silent: [] }, true), undefined)
   })
 
-  test('is told to publish nothing more when it is to be reached from other hosts', () => {
-    const own = { addr: '10.0.0.5', port: 7950, reach: 'hosts' as const }
-    const what = 'let TCP and UDP port 7950 through to this host, or correct SERF_IP'
-    const said = (unreached: string[], silent: string[]) =>
-      describeUnreachable(own, { unreached, silent }, true)
-    assert.equal(said(['db-1'], []), `10.0.0.5:7950 is not reachable from db-1: ${what}`)
+  test('suggests opening the firewall if the node should be reachable from other hosts', () => {
+    const local = { addr: '10.0.0.5', port: 7950, reach: 'hosts' as const }
+    const hint = 'open TCP and UDP port 7950 to this host, or correct SERF_IP'
+    const describeProblem = (unreached: string[], silent: string[]) =>
+      describeUnreachable(local, { unreached, silent }, true)
+    assert.equal(describeProblem(['db-1'], []), `10.0.0.5:7950 is not reachable from db-1: ${hint}`)
     assert.equal(
-      said([], ['db-1']),
-      `10.0.0.5:7950 is not reachable from db-1, which did not answer: ${what}`,
+      describeProblem([], ['db-1']),
+      `10.0.0.5:7950 is not reachable from db-1, which did not answer: ${hint}`,
     )
   })
 
-  test('says who is silent although others answer', async (t) => {
-    const { run, catalog, problems, stop } = node(t, { [PEER]: 'yes' })
+  test('reports a silent member even if others answer', async (t) => {
+    const { run, catalog, problems, stop } = createChecker(t, { [PEER]: 'yes' })
     catalog.apply([...MEMBERS, member('far-1.cccccc', '10.0.9.9')])
     const running = run()
     await eventually(() =>
@@ -175,8 +175,8 @@ describe('a node that has joined', () => {
     await running
   })
 
-  test('asks nobody while it is alone, nor plain Serf agents', async (t) => {
-    const { run, catalog, asked, stop } = node(t, {})
+  test('waits for another Serfnode, and skips plain Serf agents', async (t) => {
+    const { run, catalog, asked, stop } = createChecker(t, {})
     catalog.apply([MEMBERS[0] as ListedMember, { ...member('plain', '10.0.0.7'), tags: {} }])
     const running = run()
     catalog.apply([...MEMBERS])
@@ -186,52 +186,52 @@ describe('a node that has joined', () => {
   })
 })
 
-describe('a node that is asked', () => {
-  test('tries the address that Serf has of the member, and says what came of it', async () => {
-    const { take, replies, said } = asked()
-    assert.equal(take(query(JSON.stringify({ id: SELF }))), true)
+describe('the reachability responder', () => {
+  test('probes the address that Serf has for the member, and logs the result once', async () => {
+    const { handle, replies, logged } = createResponder()
+    assert.equal(handle(query(JSON.stringify({ id: SELF }))), true)
     await eventually(() => assert.deepEqual(replies, ['yes']))
-    assert.equal(take(query(JSON.stringify({ id: PEER }))), true)
+    assert.equal(handle(query(JSON.stringify({ id: PEER }))), true)
     await eventually(() => assert.deepEqual(replies, ['yes', 'no']))
-    take(query(JSON.stringify({ id: PEER })))
+    handle(query(JSON.stringify({ id: PEER })))
     await eventually(() => assert.equal(replies.length, 3))
-    assert.deepEqual(said(), [
+    assert.deepEqual(logged(), [
       '10.0.0.5:7946 of web-1 is reachable from here',
       '10.0.0.6:7946 of db-1 is not reachable from here',
     ])
   })
 
-  test('calls nobody for who is no member, and answers at once', async () => {
-    const { take, replies, tried } = asked()
+  test('answers at once without a probe if the requester is not a member', async () => {
+    const { handle, replies, tried } = createResponder()
     for (const payload of ['', '{', 'null', '{"id":1}', '{"id":"x","address":"10.9.9.9:1"}']) {
-      assert.equal(take(query(payload)), true)
+      assert.equal(handle(query(payload)), true)
     }
     await eventually(() => assert.deepEqual(replies, ['', '', '', '', '']))
     assert.deepEqual(tried, [])
   })
 
-  test('tries a few at a time only', async () => {
+  test('limits the number of concurrent probes', async () => {
     const never = new Promise<boolean>(() => {})
     let tries = 0
     const answers = () => {
       tries++
       return never
     }
-    const { take, replies } = asked({ answers })
-    for (let count = 0; count < 40; count++) take(query(JSON.stringify({ id: PEER })))
+    const { handle, replies } = createResponder({ answers })
+    for (let count = 0; count < 40; count++) handle(query(JSON.stringify({ id: PEER })))
     await eventually(() => assert.equal(replies.length, 24))
     assert.equal(tries, 16)
   })
 
-  test('leaves all other messages to the others', () => {
-    const { take } = asked()
-    assert.equal(take(query('{}', 'load')), false)
+  test('ignores all other messages', () => {
+    const { handle } = createResponder()
+    assert.equal(handle(query('{}', 'load')), false)
     const event = {
       type: 'user',
       name: REACHABILITY_QUERY,
       ltime: 1,
       payload: Buffer.alloc(0),
     } as const
-    assert.equal(take(event as never), false)
+    assert.equal(handle(event as never), false)
   })
 })

@@ -4,14 +4,14 @@ import { createCachedLookup } from '../../../src/cluster/join/cached-lookup.ts'
 
 const failure = (code: string): Error => Object.assign(new Error(code), { code })
 
-describe('looking up the name of a peer', () => {
-  test('is done anew each time', async () => {
+describe('the cached lookup', () => {
+  test('resolves the name on every call', async () => {
     let n = 0
     const lookUp = createCachedLookup({ resolve: async () => [`10.0.0.${++n}`] })
     assert.deepEqual([await lookUp('db'), await lookUp('db')], [['10.0.0.1'], ['10.0.0.2']])
   })
 
-  test('gives what it gave last while DNS does not answer', async () => {
+  test('returns the last result while DNS does not answer', async () => {
     let answer: () => Promise<string[]> = async () => ['10.0.0.1']
     const lookUp = createCachedLookup({ resolve: () => answer(), timeoutMs: 20 })
     assert.deepEqual(await lookUp('db'), ['10.0.0.1'])
@@ -24,7 +24,7 @@ describe('looking up the name of a peer', () => {
     assert.deepEqual(await lookUp('other'), [])
   })
 
-  test('gives nothing for a name that is gone', async () => {
+  test('returns nothing for a name that no longer exists', async () => {
     let isGone = false
     const lookUp = createCachedLookup({
       resolve: async () => {
@@ -37,17 +37,17 @@ describe('looking up the name of a peer', () => {
     assert.deepEqual(await lookUp('db'), [])
   })
 
-  test('asks once at a time for a name, however slow the answer is', async () => {
-    let asked = 0
+  test('has one request per name in flight, however slow it is', async () => {
+    let requests = 0
     const lookUp = createCachedLookup({
       resolve: () => {
-        asked++
+        requests++
         return new Promise(() => {})
       },
       timeoutMs: 5,
     })
     await lookUp('db')
     await Promise.all([lookUp('db'), lookUp('db')])
-    assert.equal(asked, 1)
+    assert.equal(requests, 1)
   })
 })

@@ -3,11 +3,11 @@ import { describe, test } from 'node:test'
 import { rejoin } from '../../../src/cluster/join/rejoin.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-const AT = { serf_ip: '10.0.0.1', serf_port: 7946 }
+const ADVERTISED = { serf_ip: '10.0.0.1', serf_port: 7946 }
 
-/** What a node does that finds itself reached at `now`; `fails` is the step that does not work. */
-const rejoined = async (
-  now: Partial<typeof AT> | Error,
+/** Runs `rejoin` for a node whose address resolves to `now`. `fails` names a step that throws. */
+const runRejoin = async (
+  now: Partial<typeof ADVERTISED> | Error,
   { fails, hasProblem = false }: { fails?: string; hasProblem?: boolean } = {},
 ) => {
   const steps: string[] = []
@@ -19,12 +19,12 @@ const rejoined = async (
   const log = recordingLogger()
   const moved = await rejoin({
     name: 'web',
-    advertised: AT,
+    advertised: ADVERTISED,
     hasProblem,
     resolveAddress: async () => {
       steps.push('reach')
       if (now instanceof Error) throw now
-      return { ...AT, ...now }
+      return { ...ADVERTISED, ...now }
     },
     stopSerf: () => step('stop'),
     removeConfig: () => step('remove'),
@@ -44,32 +44,32 @@ const rejoined = async (
 }
 
 describe('a node whose address has changed', () => {
-  test('leaves, and comes back at the new one under a new name', async () => {
-    const { moved, steps, saved } = await rejoined({ serf_ip: '10.0.0.2' })
+  test('leaves, and rejoins at the new address under a new member name', async () => {
+    const { moved, steps, saved } = await runRejoin({ serf_ip: '10.0.0.2' })
     assert.equal(moved, true)
     assert.deepEqual(steps, ['reach', 'stop', 'remove', 'save', 'restart'])
     assert.equal(saved?.serf_ip, '10.0.0.2')
     assert.match(saved.id, /^web\.[0-9a-f]{6}$/)
   })
 
-  test('does not leave before it is reached there, nor for the address that it has', async () => {
-    const failed = await rejoined(new Error('the engine is busy'))
+  test('does not leave before it is reachable there, or if the address is the same', async () => {
+    const failed = await runRejoin(new Error('the engine is busy'))
     assert.deepEqual([failed.moved, failed.steps], ['failed', ['reach']])
-    const same = await rejoined({})
+    const same = await runRejoin({})
     assert.deepEqual([same.moved, same.steps], [false, ['reach']])
   })
 
-  test('joins again in any case once it has left', async () => {
+  test('always restarts once it has begun to leave', async () => {
     for (const fails of ['stop', 'remove', 'save']) {
-      const { steps, saved, errors } = await rejoined({ serf_port: 7948 }, { fails })
+      const { steps, saved, errors } = await runRejoin({ serf_port: 7948 }, { fails })
       assert.equal(steps.at(-1), 'restart', fails)
       assert.deepEqual([saved, errors.length], [undefined, 1], fails)
     }
   })
 
-  test('comes back at the same one when only now it is reached from other hosts', async () => {
-    const { steps, saved } = await rejoined({}, { hasProblem: true })
+  test('rejoins at the same address if it has only now become reachable there', async () => {
+    const { steps, saved } = await runRejoin({}, { hasProblem: true })
     assert.equal(steps.at(-1), 'restart')
-    assert.equal(saved?.serf_ip, AT.serf_ip)
+    assert.equal(saved?.serf_ip, ADVERTISED.serf_ip)
   })
 })

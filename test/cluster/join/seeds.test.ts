@@ -3,11 +3,11 @@ import { describe, test } from 'node:test'
 import { findSeeds } from '../../../src/cluster/join/seeds.ts'
 
 describe('seeds', () => {
-  const none = { peers: [], remembered: [], engine: undefined, lookup: async () => [] }
+  const noSources = { peers: [], remembered: [], engine: undefined, lookup: async () => [] }
 
-  test('are addresses as given, names known to the engine, then names known to DNS', async () => {
-    const found = await findSeeds({
-      ...none,
+  test('are resolved as IP addresses, then by the engine, then by DNS', async () => {
+    const seeds = await findSeeds({
+      ...noSources,
       peers: [
         { host: '10.0.0.9', port: 1 },
         { host: 'mysql', port: 7946 },
@@ -20,27 +20,27 @@ describe('seeds', () => {
       lookup: async () => ['192.0.2.1', '2001:db8::1'],
       remembered: ['10.0.0.9:1'],
     })
-    assert.deepEqual(found.addresses, [
+    assert.deepEqual(seeds.addresses, [
       '10.0.0.9:1',
       '172.17.0.5:7000',
       '192.0.2.1:2',
       '[2001:db8::1]:2',
       '172.17.0.6:7946',
     ])
-    assert.deepEqual(found.remembered, ['10.0.0.9:1'])
+    assert.deepEqual(seeds.remembered, ['10.0.0.9:1'])
   })
 
-  test('that nobody knows are named, and an engine that fails takes nothing away', async () => {
+  test('that cannot be resolved are listed as unknown, and a failing engine is ignored', async () => {
     const fail = async () => {
       throw new Error('engine is gone')
     }
-    const found = await findSeeds({
-      ...none,
+    const seeds = await findSeeds({
+      ...noSources,
       peers: [{ host: 'nobody', port: 7946 }],
       remembered: ['10.0.0.7:7946'],
       engine: { findContainerAddress: fail, neighbours: fail },
     })
-    assert.deepEqual(found, {
+    assert.deepEqual(seeds, {
       addresses: [],
       remembered: ['10.0.0.7:7946'],
       unknown: ['nobody'],

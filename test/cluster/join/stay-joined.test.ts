@@ -5,8 +5,8 @@ import { deferred } from '../../../src/lib/async.ts'
 import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-type Member = { id: string; name: string; addr: string; port: number; status: string }
-const member = (n: number, status = 'alive'): Member => ({
+type TestMember = { id: string; name: string; addr: string; port: number; status: string }
+const member = (n: number, status = 'alive'): TestMember => ({
   id: `m${n}`,
   name: `n${n}`,
   addr: `10.0.0.${n}`,
@@ -19,8 +19,8 @@ const lost =
   (n: number, ageMs = 10_000) =>
   () => [{ addr: `10.0.0.${n}`, port: 7946, lostAt: LONG_AGO - ageMs }]
 
-/** Runs the given number of rounds and tells what was joined and how long each wait would be. */
-const rounds = async (
+/** Runs `count` rounds, and returns the joined addresses and the requested waits. */
+const runRounds = async (
   count: number,
   options: Partial<StayJoinedOptions>,
   ended = new AbortController(),
@@ -60,19 +60,19 @@ const seeds = async () => ({
   unknown: [],
 })
 
-const warned = (log: ReturnType<typeof recordingLogger>): string[] =>
+const warnings = (log: ReturnType<typeof recordingLogger>): string[] =>
   log.lines.filter(({ level }) => level === 'warn').map(({ message }) => message)
 
-describe('staying joined', () => {
-  test('joins seeds and remembered peers while alone, soon again, and never itself', async () => {
-    const { joined, waits } = await rounds(2, { seeds })
+describe('stayJoined', () => {
+  test('joins seeds and remembered peers frequently while alone, but never itself', async () => {
+    const { joined, waits } = await runRounds(2, { seeds })
     const round = ['10.0.0.2:7946', '10.0.0.9:7946']
     assert.deepEqual(joined, [...round, ...round])
     assert.ok(waits.every((ms) => ms <= 1_000))
   })
 
-  test('joins any member soon after it came, and then now and then', async () => {
-    const { joined, waits } = await rounds(5, { seeds, members: () => [member(1), member(2)] })
+  test('exchanges state with a new member soon, then at growing intervals', async () => {
+    const { joined, waits } = await runRounds(5, { seeds, members: () => [member(1), member(2)] })
     assert.deepEqual(
       joined,
       Array.from({ length: 5 }, () => '10.0.0.2:7946'),
@@ -80,10 +80,10 @@ describe('staying joined', () => {
     assert.deepEqual(waits, [3_000, 5_000, 30_000, 30_000, 30_000])
   })
 
-  test('leaves a member alone that has hidden its service, since it may be leaving', async () => {
+  test('does not join a member that has hidden its service, since it may be leaving', async () => {
     let tags: Record<string, string> = { service: '10.0.0.2' }
     const hidden = deferred()
-    const { joined } = await rounds(3, {
+    const { joined } = await runRounds(3, {
       members: () => [member(1), { ...member(2), tags }],
       changes: async function* () {
         yield
@@ -95,20 +95,20 @@ describe('staying joined', () => {
     assert.deepEqual(joined, [])
   })
 
-  test('leaves a member alone that stops before it has shown a service', async () => {
+  test('does not join a member that is stopping without ever having had a service', async () => {
     const members = () => [member(1), { ...member(2), tags: { stopping: '1' } }]
-    const { joined } = await rounds(3, { members, seeds })
+    const { joined } = await runRounds(3, { members, seeds })
     assert.deepEqual(joined, [])
   })
 
   test('tries every few seconds while a member is lost, until it is back', async () => {
     const members = () => [member(1), member(2), member(3, 'failed')]
-    const { waits, joined } = await rounds(2, { seeds, members, lost: lost(3) })
+    const { waits, joined } = await runRounds(2, { seeds, members, lost: lost(3) })
     assert.ok(waits.every((ms) => ms <= 5_000))
-    // One exchange has both only deny that they are dead.
+    // A single exchange only lets both sides refute that they are dead.
     assert.equal(joined.filter((address) => address === '10.0.0.3:7946').length, 6)
     let joins = 0
-    await rounds(1, {
+    await runRounds(1, {
       seeds,
       members,
       lost: () => (joins < 2 ? lost(3)() : []),
@@ -119,29 +119,32 @@ describe('staying joined', () => {
     assert.ok(joins <= 3)
   })
 
-  test('joins five of many that are lost in a round, each in its turn', async () => {
-    const many = Array.from({ length: 12 }, (_, at) => lost(at + 10)()).flat()
-    const { joined } = await rounds(3, { members: () => [member(1), member(2)], lost: () => many })
-    const ofLost = joined.filter((address) => address !== '10.0.0.2:7946')
-    // Each is joined three times, since it is not back.
-    assert.equal(ofLost.length, 3 * 15)
-    assert.equal(new Set(ofLost).size, 12)
+  test('joins at most five lost members per round, in rotation', async () => {
+    const many = Array.from({ length: 12 }, (_, index) => lost(index + 10)()).flat()
+    const { joined } = await runRounds(3, {
+      members: () => [member(1), member(2)],
+      lost: () => many,
+    })
+    const joinedLost = joined.filter((address) => address !== '10.0.0.2:7946')
+    // Each is joined three times, because it does not come back.
+    assert.equal(joinedLost.length, 3 * 15)
+    assert.equal(new Set(joinedLost).size, 12)
   })
 
-  test('looks for a member that is lost for an hour less often, and for ever', async () => {
-    const times = async (ageMs: number): Promise<number[]> => {
-      const at: number[] = []
+  test('retries a long-lost member less often, but never stops', async () => {
+    const attemptTimes = async (ageMs: number): Promise<number[]> => {
+      const attempts: number[] = []
       let now = LONG_AGO
       let waited = 0
       const ended = new AbortController()
-      await rounds(
+      await runRounds(
         0,
         {
           members: () => [member(1), member(2)],
           lost: lost(3, ageMs),
           now: () => now,
           reachable: async (address) => {
-            if (address === '10.0.0.3:7946') at.push(now - LONG_AGO)
+            if (address === '10.0.0.3:7946') attempts.push(now - LONG_AGO)
             return false
           },
           wait: async (ms) => {
@@ -151,19 +154,20 @@ describe('staying joined', () => {
         },
         ended,
       )
-      return at
+      return attempts
     }
-    const gaps = (at: readonly number[]): number[] => at.slice(1).map((ms, n) => ms - at[n]!)
-    assert.ok(gaps(await times(2 * 3_600_000)).every((ms) => ms >= 12_000 && ms <= 15_000))
-    const seldom = gaps(await times(400 * 86_400_000))
-    assert.ok(seldom.length >= 1 && seldom.every((ms) => ms >= 300_000 && ms <= 315_000))
+    const gaps = (attempts: readonly number[]): number[] =>
+      attempts.slice(1).map((ms, n) => ms - attempts[n]!)
+    assert.ok(gaps(await attemptTimes(2 * 3_600_000)).every((ms) => ms >= 12_000 && ms <= 15_000))
+    const afterDays = gaps(await attemptTimes(400 * 86_400_000))
+    assert.ok(afterDays.length >= 1 && afterDays.every((ms) => ms >= 300_000 && ms <= 315_000))
   })
 
-  test('exchanges at once when it is woken, since serf may be new', async () => {
+  test('exchanges state at once when it is woken, since Serf may have restarted', async () => {
     let now = LONG_AGO
     let waited = 0
     const ended = new AbortController()
-    const { joined } = await rounds(
+    const { joined } = await runRounds(
       0,
       {
         members: () => [member(1), member(2)],
@@ -178,18 +182,18 @@ describe('staying joined', () => {
     assert.equal(joined.length, 3)
   })
 
-  test('does not warn of a member that was there and is dead', async () => {
+  test('does not warn about a former member that is dead', async () => {
     const members = () => [member(1), member(2)]
-    const { log } = await rounds(2, { members, lost: lost(3), reachable: async () => false })
+    const { log } = await runRounds(2, { members, lost: lost(3), reachable: async () => false })
     assert.deepEqual(
       log.lines.filter(({ level }) => level === 'warn'),
       [],
     )
   })
 
-  test('says that a peer does not answer once, and once that it does again', async () => {
+  test('logs once that a peer does not answer, and once that it does again', async () => {
     let round = 0
-    const { log, joined } = await rounds(4, {
+    const { log, joined } = await runRounds(4, {
       seeds,
       reachable: async (address) => address.includes('.9:') || ++round > 3,
     })
@@ -199,32 +203,32 @@ describe('staying joined', () => {
     )
     assert.deepEqual(
       log.lines.filter(({ level }) => level !== 'debug').map(({ message }) => message),
-      ['10.0.0.2:7946 does not answer, trying again', 'the problem with this peer is over'],
+      ['10.0.0.2:7946 does not answer, trying again', 'the problem with this peer is resolved'],
     )
   })
 
-  test('ends a problem with a peer as soon as that peer is there', async () => {
-    let isThere = false
+  test('clears the problem with a peer as soon as that peer is a member', async () => {
+    let hasJoined = false
     const changed = deferred()
     const ended = new AbortController()
     const problems: unknown[][] = []
     let waited = 0
-    await rounds(
+    await runRounds(
       1,
       {
         seeds,
         reachable: async () => false,
-        members: () => (isThere ? [member(1), member(2)] : [member(1)]),
+        members: () => (hasJoined ? [member(1), member(2)] : [member(1)]),
         changes: async function* () {
           await changed.promise
           yield
         },
-        onProblem: (...said) => {
-          problems.push(said)
-          if (said[1] === undefined) waited++
+        onProblem: (...report) => {
+          problems.push(report)
+          if (report[1] === undefined) waited++
         },
         wait: async () => {
-          isThere = true
+          hasJoined = true
           changed.resolve()
           await eventually(async () => assert.equal(waited, 1))
           ended.abort()
@@ -235,30 +239,33 @@ describe('staying joined', () => {
     assert.deepEqual(problems.at(-1), ['10.0.0.2:7946', undefined])
   })
 
-  test('says that the only peer is this node itself, at the address it tells or at another', async () => {
-    const mine = async (addresses: string[]) => ({ addresses, remembered: [], unknown: [] })
-    const told = await rounds(2, { seeds: () => mine(['10.0.0.1:7946']) })
-    assert.deepEqual(warned(told.log), [
+  test('warns if the only peer is this node itself, at any of its addresses', async () => {
+    const seedsAt = async (addresses: string[]) => ({ addresses, remembered: [], unknown: [] })
+    const advertised = await runRounds(2, { seeds: () => seedsAt(['10.0.0.1:7946']) })
+    assert.deepEqual(warnings(advertised.log), [
       '10.0.0.1:7946 is this node itself: set PEER to another node of the cluster',
     ])
-    const other = await rounds(8, { seeds: () => mine(['127.0.0.1:7946']) })
-    assert.match(warned(other.log).join(), /^127\.0\.0\.1:7946 is this node itself/)
-    // A container beside it may share its network.
-    const beside = await rounds(8, { hasPeer: false, seeds: () => mine(['10.0.0.1:7946']) })
-    assert.deepEqual(warned(beside.log), [])
-    // One of a list that all nodes are given.
-    const listed = await rounds(8, { seeds, members: () => [member(1), member(2)] })
-    assert.deepEqual(warned(listed.log), [])
+    const other = await runRounds(8, { seeds: () => seedsAt(['127.0.0.1:7946']) })
+    assert.match(warnings(other.log).join(), /^127\.0\.0\.1:7946 is this node itself/)
+    // A neighbouring container may share its network.
+    const neighbour = await runRounds(8, {
+      hasPeer: false,
+      seeds: () => seedsAt(['10.0.0.1:7946']),
+    })
+    assert.deepEqual(warnings(neighbour.log), [])
+    // Every node may be given the same list of peers.
+    const listed = await runRounds(8, { seeds, members: () => [member(1), member(2)] })
+    assert.deepEqual(warnings(listed.log), [])
   })
 
-  test('says nothing more about a peer that is not asked any more', async () => {
+  test('clears the problem with a peer that is no longer a seed', async () => {
     let round = 0
     const problems: unknown[][] = []
-    await rounds(2, {
+    await runRounds(2, {
       seeds: async () => ({ ...(await seeds()), addresses: round++ ? [] : ['10.0.0.2:7946'] }),
       reachable: async () => false,
       members: () => [member(1), member(3)],
-      onProblem: (...said) => problems.push(said),
+      onProblem: (...report) => problems.push(report),
     })
     assert.deepEqual(problems, [
       ['10.0.0.2:7946', '10.0.0.2:7946 does not answer, trying again'],
@@ -266,8 +273,8 @@ describe('staying joined', () => {
     ])
   })
 
-  test('goes on when Serf refuses a join', async () => {
-    const { waits } = await rounds(3, {
+  test('keeps running when Serf refuses a join', async () => {
+    const { waits } = await runRounds(3, {
       seeds,
       join: async () => {
         throw new Error('no installed keys could decrypt')

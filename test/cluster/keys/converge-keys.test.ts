@@ -7,12 +7,12 @@ import { eventually } from '../../support/eventually.ts'
 import { createTestKeyManager, fakeSerfs, keyForEpoch, keyringAt } from './fake-keyring.ts'
 
 const DB = { name: 'db' }
-const rounds = (kept: readonly unknown[], more: number) => {
-  const until = kept.length + more
-  return eventually(() => assert.equal(kept.length >= until, true), { every: 5 })
+const waitRounds = (warnings: readonly unknown[], more: number) => {
+  const until = warnings.length + more
+  return eventually(() => assert.equal(warnings.length >= until, true), { every: 5 })
 }
 
-describe('a rotation that was begun', () => {
+describe('an unfinished rotation', () => {
   let stop: AbortController
   let running: Promise<void> | undefined
   beforeEach(() => {
@@ -23,13 +23,16 @@ describe('a rotation that was begun', () => {
     stop.abort()
     await running
   })
-  const start = (serfs: ReturnType<typeof fakeSerfs>, given: Partial<KeyManagerOptions> = {}) => {
-    const all = createTestKeyManager(serfs, stop.signal, given)
-    running = all.keys.run()
-    return all
+  const start = (
+    serfs: ReturnType<typeof fakeSerfs>,
+    overrides: Partial<KeyManagerOptions> = {},
+  ) => {
+    const manager = createTestKeyManager(serfs, stop.signal, overrides)
+    running = manager.keys.run()
+    return manager
   }
 
-  test('is finished though an older member does not answer on its channel', async () => {
+  test('is finished even if an older member does not answer on its peer channel', async () => {
     const serfs = fakeSerfs({ a: keyringAt(1, [0]), b: keyringAt(1, [0]) })
     const members = (): KeyMember[] => [
       { id: 'a', tags: { timestamp: '5' } },
@@ -37,46 +40,46 @@ describe('a rotation that was begun', () => {
     ]
     start(serfs, { members, isReachable: () => false })
     await eventually(() =>
-      assert.deepEqual(serfs.rings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] }),
+      assert.deepEqual(serfs.keyrings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] }),
     )
   })
 
-  test('goes on to the latest key that any member holds', async () => {
+  test('advances to the newest key that any member holds', async () => {
     const serfs = fakeSerfs({ a: keyringAt(1, [0]), b: keyringAt(2, [0, 1]) })
     start(serfs)
     await eventually(() =>
-      assert.deepEqual(serfs.rings, { a: [keyForEpoch(2)], b: [keyForEpoch(2)] }),
+      assert.deepEqual(serfs.keyrings, { a: [keyForEpoch(2)], b: [keyForEpoch(2)] }),
     )
   })
 
-  test('is finished by who began it when the oldest member has not got the key', async () => {
+  test('is finished by its initiator if the oldest member lacks the key', async () => {
     const serfs = fakeSerfs({ a: keyringAt(0), b: keyringAt(0) })
     const members = (): KeyMember[] => [
       { id: 'a', tags: { timestamp: '5' } },
       { id: 'b', tags: { timestamp: '1' } },
     ]
     const { keys } = start(serfs, { members })
-    serfs.deaf.add('b')
+    serfs.unresponsive.add('b')
     await assert.rejects(keys.rotate(stop.signal), { code: 'keys' })
-    serfs.deaf.delete('b')
+    serfs.unresponsive.delete('b')
     await eventually(() =>
-      assert.deepEqual(serfs.rings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] }),
+      assert.deepEqual(serfs.keyrings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] }),
     )
   })
 
-  test('asks nobody again while somebody is away and nothing changes', async () => {
+  test('is not retried often while a member is absent and nothing changes', async () => {
     const serfs = fakeSerfs({ a: keyringAt(1, [0]), b: keyringAt(1, [0]) })
-    // Long enough for the short waits of before.
+    // Skips time ahead, first within the retry interval and then beyond it.
     const now = performance.now.bind(performance)
     let ahead = 0
     performance.now = () => now() + ahead
     try {
-      const { kept } = start(serfs, { absent: () => [DB] })
+      const { warnings } = start(serfs, { absent: () => [DB] })
       await eventually(() => assert.equal(serfs.done.includes('use 1'), true))
-      await rounds(kept, 3)
+      await waitRounds(warnings, 3)
       const before = serfs.done.length
       ahead = 120_000
-      await rounds(kept, 3)
+      await waitRounds(warnings, 3)
       assert.equal(serfs.done.length, before)
       ahead = 600_000
       await eventually(() => assert.equal(serfs.done.length > before, true))
@@ -85,21 +88,21 @@ describe('a rotation that was begun', () => {
     }
   })
 
-  test('is no matter of what members tell in their tags', async () => {
+  test('ignores key epochs that members only advertise in their tags', async () => {
     const serfs = fakeSerfs({ a: keyringAt(1), b: keyringAt(1) })
     const members = (): KeyMember[] => [
       { id: 'a', tags: { timestamp: '1' } },
       { id: 'b', tags: { timestamp: '2', epoch: '3' } },
       { id: 'desk', tags: { epoch: '999999' } },
     ]
-    const { keys, kept } = start(serfs, { members, epochs: { epoch: 1, epochs: [1] } })
-    await rounds(kept, 10)
-    assert.deepEqual(serfs.rings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] })
+    const { keys, warnings } = start(serfs, { members, epochs: { epoch: 1, epochs: [1] } })
+    await waitRounds(warnings, 10)
+    assert.deepEqual(serfs.keyrings, { a: [keyForEpoch(1)], b: [keyForEpoch(1)] })
     const { epoch } = await keys.rotate(stop.signal)
     assert.equal(epoch, 2)
   })
 
-  test('after the last epoch is refused, with what to do', async () => {
+  test('is refused with a hint after the last key epoch', async () => {
     const last = 999_999
     const serfs = fakeSerfs({ a: keyringAt(last) })
     const { keys } = createTestKeyManager(serfs, stop.signal, {
@@ -111,22 +114,23 @@ describe('a rotation that was begun', () => {
   })
 })
 
-describe('a later epoch that is learned over the channel', () => {
-  test('is not begun by all of a part: who waits finds it done', async () => {
+describe('a newer key epoch from the peer channel', () => {
+  test('is not installed again by a node that finds it done after its random delay', async () => {
     const stop = new AbortController()
     const serfs = fakeSerfs({ a: keyringAt(0), b: keyringAt(0), c: keyringAt(0) })
     const { keys, joins } = createTestKeyManager(serfs, stop.signal, {
       absent: () => [{ ...DB, address: { host: '10.0.0.9', port: 7947 } }],
       fetchEpochs: async () => ({ epoch: 40, epochs: [40] }),
       isReachable: () => true,
-      members: () => ['b', 'a', 'c'].map((id, at) => ({ id, tags: { timestamp: `${at + 1}` } })),
+      members: () =>
+        ['b', 'a', 'c'].map((id, index) => ({ id, tags: { timestamp: `${index + 1}` } })),
       random: () => 0.5,
     })
     const running = keys.run()
     try {
       await pause(100)
       assert.deepEqual(serfs.done, [])
-      for (const ring of Object.values(serfs.rings)) ring.splice(0, 1, keyForEpoch(40))
+      for (const keyring of Object.values(serfs.keyrings)) keyring.splice(0, 1, keyForEpoch(40))
       await eventually(() => assert.equal(joins() > 0, true))
       assert.equal(keys.status().epoch, 40)
       assert.deepEqual(serfs.done, [])

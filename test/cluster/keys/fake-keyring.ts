@@ -11,62 +11,64 @@ import { recordingLogger } from '../../support/recording-logger.ts'
 export const SECRET = Buffer.alloc(32, 7)
 export const keyForEpoch = (epoch: number): string => gossipKey({ secret: SECRET, epoch })
 
-/** Serfs that hold keys and answer key commands, without gossip; the first one is asked. */
-export const fakeSerfs = (rings: Record<string, string[]>) => {
+/** Fake Serfs that hold keyrings and answer key commands, without gossip. */
+export const fakeSerfs = (keyrings: Record<string, string[]>) => {
   const done: string[] = []
-  /** Who says nothing. */
-  const deaf = new Set<string>()
-  const onAll = async (deed: string, key: string, act: (ring: string[]) => void) => {
-    const all = Object.entries(rings)
-    const answering = all.filter(([name]) => !deaf.has(name))
-    for (const [, ring] of answering) act(ring)
-    done.push(`${deed} ${key}`)
-    const facts = { messages: {}, numNodes: all.length, numErr: 0, numResp: answering.length }
-    if (answering.length < all.length) {
-      throw new SerfError('refused', `${deed}: not all`, { facts, retryable: true })
+  /** Members that do not answer. */
+  const unresponsive = new Set<string>()
+  const runOnAll = async (command: string, key: string, apply: (keyring: string[]) => void) => {
+    const members = Object.entries(keyrings)
+    const answering = members.filter(([name]) => !unresponsive.has(name))
+    for (const [, keyring] of answering) apply(keyring)
+    done.push(`${command} ${key}`)
+    const facts = { messages: {}, numNodes: members.length, numErr: 0, numResp: answering.length }
+    if (answering.length < members.length) {
+      throw new SerfError('refused', `${command}: not all`, { facts, retryable: true })
     }
     return { ...facts, keys: {} }
   }
-  const nameOf = (key: string): string => {
-    const epoch = Array.from({ length: 64 }, (_, at) => at).find((at) => keyForEpoch(at) === key)
+  const keyLabel = (key: string): string => {
+    const epoch = Array.from({ length: 64 }, (_, index) => index).find(
+      (index) => keyForEpoch(index) === key,
+    )
     return epoch === undefined ? 'foreign' : `${epoch}`
   }
   return {
-    rings,
+    keyrings,
     done,
-    deaf,
+    unresponsive,
     serf: {
       listKeys: async () => {
-        const reply = await onAll('list', '', () => {})
+        const reply = await runOnAll('list', '', () => {})
         const keys: Record<string, number> = {}
-        for (const key of Object.values(rings).flat()) keys[key] = (keys[key] ?? 0) + 1
+        for (const key of Object.values(keyrings).flat()) keys[key] = (keys[key] ?? 0) + 1
         return { ...reply, keys }
       },
       installKey: (key: string) =>
-        onAll('install', nameOf(key), (ring) => {
-          if (!ring.includes(key)) ring.push(key)
+        runOnAll('install', keyLabel(key), (keyring) => {
+          if (!keyring.includes(key)) keyring.push(key)
         }),
       useKey: (key: string) =>
-        onAll('use', nameOf(key), (ring) => {
-          ring.splice(0, ring.length, key, ...ring.filter((one) => one !== key))
+        runOnAll('use', keyLabel(key), (keyring) => {
+          keyring.splice(0, keyring.length, key, ...keyring.filter((other) => other !== key))
         }),
       removeKey: (key: string) =>
-        onAll('remove', nameOf(key), (ring) => {
-          if (ring[0] === key) throw new Error('in use')
-          if (ring.includes(key)) ring.splice(ring.indexOf(key), 1)
+        runOnAll('remove', keyLabel(key), (keyring) => {
+          if (keyring[0] === key) throw new Error('in use')
+          if (keyring.includes(key)) keyring.splice(keyring.indexOf(key), 1)
         }),
     },
   }
 }
 
-/** The keys of the node `a` among fake serfs, which is their oldest one. */
+/** The key manager of node `a`, the oldest of the fake Serfs. */
 export const createTestKeyManager = (
   serfs: ReturnType<typeof fakeSerfs>,
   signal: AbortSignal,
-  given: Partial<KeyManagerOptions> = {},
+  overrides: Partial<KeyManagerOptions> = {},
 ) => {
-  const told: KeyEpochs[] = []
-  const kept: (string | undefined)[] = []
+  const savedEpochs: KeyEpochs[] = []
+  const warnings: (string | undefined)[] = []
   const log = recordingLogger()
   let joins = 0
   const keys = createKeyManager({
@@ -74,25 +76,25 @@ export const createTestKeyManager = (
     secret: SECRET,
     epochs: toKeyEpochs(0),
     serf: () => serfs.serf,
-    readKeys: async () => [...(serfs.rings['a'] ?? [])],
+    readKeys: async () => [...(serfs.keyrings['a'] ?? [])],
     members: () =>
-      Object.keys(serfs.rings).map((id, at) => ({ id, tags: { timestamp: `${at + 1}` } })),
+      Object.keys(serfs.keyrings).map((id, index) => ({ id, tags: { timestamp: `${index + 1}` } })),
     isReachable: () => true,
     absent: () => [],
     seeds: () => [],
     fetchEpochs: async () => undefined,
-    onKeyEpochs: async (epochs) => void told.push(epochs),
-    onOldKeysKept: (message) => kept.push(message),
+    onKeyEpochs: async (epochs) => void savedEpochs.push(epochs),
+    onOldKeysKept: (message) => warnings.push(message),
     joinNow: () => joins++,
     log,
     signal,
     pollMs: 5,
     rotateMs: 50,
-    ...given,
+    ...overrides,
   })
-  return { keys, told, kept, log, joins: () => joins }
+  return { keys, savedEpochs, warnings, log, joins: () => joins }
 }
 
-/** As a serf of these epochs holds them. */
+/** The keyring of a Serf with these key epochs. */
 export const keyringAt = (epoch: number, others: readonly number[] = []): string[] =>
   gossipKeys({ secret: SECRET, ...toKeyEpochs(epoch, others) })

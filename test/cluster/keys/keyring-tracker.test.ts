@@ -5,57 +5,57 @@ import { type KeyEpochs, toKeyEpochs } from '../../../src/cluster/secret/secret.
 import { recordingLogger } from '../../support/recording-logger.ts'
 import { keyringAt, SECRET } from './fake-keyring.ts'
 
-const follow = ({
+const createTracker = ({
   keys,
   fails = 0,
-  told = [],
+  advertised = [],
 }: {
   keys: string[]
   fails?: number
-  told?: string[]
+  advertised?: string[]
 }) => {
-  const done: KeyEpochs[] = []
+  const saved: KeyEpochs[] = []
   const log = recordingLogger()
-  let left = fails
-  const keyring = createKeyringTracker({
+  let failuresLeft = fails
+  const tracker = createKeyringTracker({
     secret: SECRET,
     epochs: toKeyEpochs(0),
     readKeys: async () => keys,
-    members: () => told.map((epoch, at) => ({ id: `${at}`, tags: { epoch } })),
+    members: () => advertised.map((epoch, index) => ({ id: `${index}`, tags: { epoch } })),
     onKeyEpochs: async (epochs) => {
-      if (left-- > 0) throw new Error('ENOSPC')
-      done.push(epochs)
+      if (failuresLeft-- > 0) throw new Error('ENOSPC')
+      saved.push(epochs)
     },
     log,
   })
-  const said = (): string[] => log.lines.map(({ message }) => message)
-  return { ...keyring, done, said }
+  const logged = (): string[] => log.lines.map(({ message }) => message)
+  return { ...tracker, saved, logged }
 }
 
-describe("the epochs of the node's serf", () => {
-  test('that cannot be kept are followed, said once, and tried again until they are', async () => {
-    const { refresh, keyring, done, said } = follow({ keys: keyringAt(1, [0]), fails: 2 })
+describe('the keyring tracker', () => {
+  test('follows key epochs that it cannot save, warns once and keeps retrying', async () => {
+    const { refresh, keyring, saved, logged } = createTracker({ keys: keyringAt(1, [0]), fails: 2 })
     await refresh()
-    assert.deepEqual([keyring().epoch, done, said().length], [1, [], 1])
+    assert.deepEqual([keyring().epoch, saved, logged().length], [1, [], 1])
     await refresh()
-    assert.deepEqual([done, said().length], [[], 1])
+    assert.deepEqual([saved, logged().length], [[], 1])
     for (let again = 0; again < 3; again++) await refresh()
-    assert.deepEqual(done, [{ epoch: 1, epochs: [0, 1] }])
+    assert.deepEqual(saved, [{ epoch: 1, epochs: [0, 1] }])
   })
 
-  test('are known when they were learned, however far from the own ones', async () => {
-    const { refresh, addCandidates, keyring, said } = follow({ keys: keyringAt(40) })
+  test('identifies distant key epochs that were added as candidates', async () => {
+    const { refresh, addCandidates, keyring, logged } = createTracker({ keys: keyringAt(40) })
     addCandidates([39, 40])
     await refresh()
-    assert.deepEqual([keyring().epoch, said()], [40, []])
+    assert.deepEqual([keyring().epoch, logged()], [40, []])
   })
 
-  test('are looked for where members say, when nothing else explains the key in use', async () => {
-    const { refresh, keyring } = follow({ keys: keyringAt(40), told: ['7', '40'] })
+  test('tries the advertised key epochs if no other explains the primary key', async () => {
+    const { refresh, keyring } = createTracker({ keys: keyringAt(40), advertised: ['7', '40'] })
     await refresh()
     assert.equal(keyring().epoch, 40)
-    const foreign = follow({ keys: keyringAt(40), told: ['999999'] })
+    const foreign = createTracker({ keys: keyringAt(40), advertised: ['999999'] })
     await foreign.refresh()
-    assert.match(foreign.said()[0] ?? '', /set by hand/)
+    assert.match(foreign.logged()[0] ?? '', /set manually/)
   })
 })

@@ -21,7 +21,7 @@ import { startSerf } from '../../support/serf.ts'
 
 const SECRET = Buffer.alloc(32, 7)
 
-type NodeOptions = {
+type TestNodeOptions = {
   secret?: Buffer
   epochs?: KeyEpochs
   started: number
@@ -30,8 +30,8 @@ type NodeOptions = {
   fetchEpochs?: () => Promise<KeyEpochs | undefined>
 }
 
-/** A real serf with a keyring and our keys beside it, as in a node. */
-const startNode = async (name: string, options: NodeOptions) => {
+/** A real Serf with a keyring, and a key manager next to it as in a node. */
+const startNode = async (name: string, options: TestNodeOptions) => {
   const { secret = SECRET, epochs = toKeyEpochs(0) } = options
   const folder = await mkdtemp(join(tmpdir(), 'sntest-keys-'))
   const path = join(folder, 'keyring.json')
@@ -39,16 +39,16 @@ const startNode = async (name: string, options: NodeOptions) => {
   const serf = await startSerf({
     name,
     tags: { timestamp: `${options.started}` },
-    // As in nodes: the local profile sends an event to another member only twice, and loses some.
+    // As in nodes. The local profile retransmits an event only twice, and loses some.
     profile: 'lan',
     config: { keyring_file: path },
   })
   const [rpc, blocking] = await Promise.all(
     [0, 1].map(() => connectSerf({ port: serf.rpcPort })),
-  ).then(([one, two]) => [one!, two!] as const)
+  ).then(([first, second]) => [first!, second!] as const)
   const stop = new AbortController()
   let members: SerfMember[] = []
-  const look = async (): Promise<void> => {
+  const pollMembers = async (): Promise<void> => {
     for (; !stop.signal.aborted; await pause(50, stop.signal)) {
       members = await rpc.members().catch(() => members)
     }
@@ -75,7 +75,7 @@ const startNode = async (name: string, options: NodeOptions) => {
     signal: stop.signal,
     pollMs: 100,
   })
-  const running = Promise.all([look(), keys.run()])
+  const running = Promise.all([pollMembers(), keys.run()])
   return {
     name,
     serf,
@@ -83,7 +83,7 @@ const startNode = async (name: string, options: NodeOptions) => {
     keys,
     log,
     alive: () => members.filter(({ status }) => status === 'alive').length,
-    statusOf: (other: string) => members.find((one) => one.name === other)?.status,
+    statusOf: (other: string) => members.find((node) => node.name === other)?.status,
     held: async () => parseKeyring(await readFile(path, 'utf8'))?.length,
     async [Symbol.asyncDispose]() {
       stop.abort()
@@ -96,96 +96,99 @@ const startNode = async (name: string, options: NodeOptions) => {
   }
 }
 
-const is = (expected: unknown, found: () => unknown) =>
-  eventually(async () => assert.deepEqual(await found(), expected))
+const untilEquals = (expected: unknown, read: () => unknown) =>
+  eventually(async () => assert.deepEqual(await read(), expected))
 
-describe('a cluster of real serfs', () => {
-  test('rotates its key while events pour in: nobody and nothing is lost, the old key goes', async () => {
+describe('a cluster of real Serf agents', () => {
+  test('rotates its key under a stream of events, loses no member or event, and removes the old key', async () => {
     await using a = await startNode('a', { started: 1 })
     await using b = await startNode('b', { started: 2 })
     await using c = await startNode('c', { started: 3 })
-    for (const one of [b, c]) await one.rpc.join([a.serf.address])
-    await is([3, 3, 3], () => [a, b, c].map((one) => one.alive()))
+    for (const node of [b, c]) await node.rpc.join([a.serf.address])
+    await untilEquals([3, 3, 3], () => [a, b, c].map((node) => node.alive()))
 
     const done = new AbortController()
-    const heard = new Set<string>()
+    const received = new Set<string>()
     const left: string[] = []
     using listening = await connectSerf({ port: c.serf.rpcPort })
     const events = listening.stream('*', done.signal)
     await events.ready
     const reading = (async () => {
       for await (const event of events) {
-        if (event.type === 'user') heard.add(event.name)
+        if (event.type === 'user') received.add(event.name)
         else if (event.type === 'member-failed') left.push(...event.members.map(({ name }) => name))
       }
     })()
     let sent = 0
     const enough = new AbortController()
-    const raising = (async () => {
+    const emitting = (async () => {
       for (; !enough.signal.aborted; await pause(50, enough.signal)) await a.rpc.event(`e${sent++}`)
     })()
 
-    // By one that is not the oldest: the oldest one takes the old key away.
+    // Rotated by a node that is not the oldest. The oldest then removes the old key.
     const rotated = await b.keys.rotate(AbortSignal.timeout(300_000))
     assert.equal(rotated.epoch, 1)
-    await is([1, 1, 1], () => Promise.all([a, b, c].map((one) => one.held())))
-    await is([1, 1, 1], () => [a, b, c].map((one) => one.keys.status().epoch))
+    await untilEquals([1, 1, 1], () => Promise.all([a, b, c].map((node) => node.held())))
+    await untilEquals([1, 1, 1], () => [a, b, c].map((node) => node.keys.status().epoch))
     const until = sent + 10
     await eventually(() => assert.equal(sent >= until, true))
     enough.abort()
-    await raising
-    await eventually(() => assert.equal(heard.size, sent))
+    await emitting
+    await eventually(() => assert.equal(received.size, sent))
     assert.deepEqual(left, [])
     assert.deepEqual(
-      [a, b, c].map((one) => one.alive()),
+      [a, b, c].map((node) => node.alive()),
       [3, 3, 3],
     )
     done.abort()
     await reading
   })
 
-  test('keeps the old key for a member that is away, which learns the new one and comes back', async () => {
-    let away: AbsentNode[] = []
-    const absent = () => away
+  test('keeps the old key for an absent member, which fetches the new one and rejoins', async () => {
+    let absentNodes: AbsentNode[] = []
+    const absent = () => absentNodes
     await using a = await startNode('a', { started: 1, absent })
     await using b = await startNode('b', { started: 2 })
     const gone = await startNode('gone', { started: 3 })
     try {
-      for (const one of [b, gone]) await one.rpc.join([a.serf.address])
-      await is([3, 3], () => [a, b].map((one) => one.alive()))
+      for (const node of [b, gone]) await node.rpc.join([a.serf.address])
+      await untilEquals([3, 3], () => [a, b].map((node) => node.alive()))
     } finally {
       await gone[Symbol.asyncDispose]()
     }
-    await is(['failed', 'failed'], () => [a, b].map((one) => one.statusOf('gone')))
-    away = [{ name: 'gone' }]
+    await untilEquals(['failed', 'failed'], () => [a, b].map((node) => node.statusOf('gone')))
+    absentNodes = [{ name: 'gone' }]
     const { epoch, kept_for } = await a.keys.rotate(AbortSignal.timeout(300_000))
     assert.deepEqual([epoch, kept_for], [1, ['gone']])
-    await is([1, 1], () => [a, b].map((one) => one.keys.status().epoch))
+    await untilEquals([1, 1], () => [a, b].map((node) => node.keys.status().epoch))
     assert.equal(await a.held(), 2)
 
-    // With the key that it had: it asks one that it does not see, as over the peer channel.
+    // It starts with the old key and asks a non-member, as it would over the peer channel.
     await using back = await startNode('back', {
       started: 4,
       seeds: () => [{ host: '127.0.0.1', port: 1 }],
       fetchEpochs: async () => a.keys.status(),
     })
-    await is(1, () => back.keys.status().epoch)
+    await untilEquals(1, () => back.keys.status().epoch)
     await back.rpc.join([a.serf.address])
-    await is(3, () => a.alive())
-    away = []
-    await is([1, 1, 1], () => Promise.all([a, b, back].map((one) => one.held())))
+    await untilEquals(3, () => a.alive())
+    absentNodes = []
+    await untilEquals([1, 1, 1], () => Promise.all([a, b, back].map((node) => node.held())))
   })
 })
 
 describe('a join that Serf refuses', () => {
-  const problemOf = async (from: { rpc: { join(to: string[]): Promise<number> } }, to: string) => {
+  const explainFailedJoin = async (
+    from: { rpc: { join(to: string[]): Promise<number> } },
+    to: string,
+  ) => {
     const error = await from.rpc.join([to]).then(
       () => assert.fail('it joined'),
       (reason: unknown) => reason,
     )
     return describeJoinFailure(to, error)
   }
-  const saidBy = (serf: { log(): string }): string[] => {
+  const refusalsLoggedBy = (serf: { log(): string }): string[] => {
     const refusals = createRefusalTracker(() => 0)
     return serf
       .log()
@@ -193,30 +196,32 @@ describe('a join that Serf refuses', () => {
       .flatMap((line) => refusals.line(parseLogLine(line))?.message ?? [])
   }
 
-  test('for another secret says so on both sides, on the cluster once', async () => {
+  test('for a different secret is explained on both sides, and once in the cluster', async () => {
     await using a = await startNode('a', { started: 1 })
     await using other = await startNode('other', { started: 2, secret: Buffer.alloc(32, 8) })
     for (let tries = 0; tries < 3; tries++) {
-      const problem = await problemOf(other, a.serf.address)
+      const problem = await explainFailedJoin(other, a.serf.address)
       assert.match(problem, /belongs to another cluster than this node, or has a newer gossip key/)
       assert.match(problem, /serfnode token/)
     }
-    await is(1, () => saidBy(a.serf).length)
+    await untilEquals(1, () => refusalsLoggedBy(a.serf).length)
     assert.match(
-      saidBy(a.serf)[0] ?? '',
+      refusalsLoggedBy(a.serf)[0] ?? '',
       /^127\.0\.0\.1 tried to join with the secret of another cluster/,
     )
   })
 
-  test('for a missing secret says so on both sides, in both directions', async () => {
+  test('for a missing secret is explained on both sides, in both directions', async () => {
     await using a = await startNode('a', { started: 1 })
     await using open = await startSerf({ name: 'open' })
     using rpc = await connectSerf({ port: open.rpcPort })
     assert.match(
-      await problemOf({ rpc }, a.serf.address),
+      await explainFailedJoin({ rpc }, a.serf.address),
       /belongs to an encrypted cluster.*no secret/,
     )
-    await is(['127.0.0.1 tried to join without a secret: refused'], () => saidBy(a.serf))
-    assert.match(await problemOf(a, open.address), /is not encrypted.*does not join/)
+    await untilEquals(['127.0.0.1 tried to join without a secret: refused'], () =>
+      refusalsLoggedBy(a.serf),
+    )
+    assert.match(await explainFailedJoin(a, open.address), /is not encrypted.*does not join/)
   })
 })

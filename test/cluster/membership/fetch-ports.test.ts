@@ -13,17 +13,17 @@ import { recordingLogger } from '../../support/recording-logger.ts'
 
 const ports = (count: number, step = 2): Ports =>
   Object.fromEntries(
-    Array.from({ length: count }, (_, at) => {
-      const port = `${20_000 + at * step}`
+    Array.from({ length: count }, (_, index) => {
+      const port = `${20_000 + index * step}`
       return [`${port}/udp`, [port]]
     }),
   )
-const want = (id: string, all: Ports): IncompletePorts => ({
+const incomplete = (id: string, all: Ports): IncompletePorts => ({
   id,
   count: Object.keys(all).length,
   digest: digestPorts(all),
 })
-/** What an honest member says that has these ports. */
+/** The answers of a well-behaved member with these ports. */
 const honest = (all: Ports) => (payload: string) => {
   const answer = encodePortChunk(parseChunkRequest(JSON.parse(payload))!, all)
   return answer === undefined ? undefined : Buffer.from(answer)
@@ -31,19 +31,19 @@ const honest = (all: Ports) => (payload: string) => {
 
 type Answer = (payload: string) => Uint8Array | undefined
 
-/** A fetcher whose time is a list: nothing waits longer than the test lets it. */
-const start = (members: Record<string, Answer>, part: Partial<FetchPortsOptions> = {}) => {
+/** A fetcher that records its waits instead of sleeping. */
+const start = (members: Record<string, Answer>, overrides: Partial<FetchPortsOptions> = {}) => {
   const stop = new AbortController()
   const waits: number[] = []
-  const asked: string[] = []
-  const learnt = new Map<string, Ports>()
+  const queried: string[] = []
+  const fetched = new Map<string, Ports>()
   const problems: (string | undefined)[] = []
   const log = recordingLogger()
-  let wanted: readonly IncompletePorts[] = []
+  let pending: readonly IncompletePorts[] = []
   let wake = () => {}
   const done = fetchPorts({
     self: 'self.000000',
-    listIncomplete: () => wanted,
+    listIncomplete: () => pending,
     changes: async function* (signal) {
       while (!signal.aborted) {
         await new Promise<void>((resolve) => {
@@ -54,12 +54,12 @@ const start = (members: Record<string, Answer>, part: Partial<FetchPortsOptions>
       }
     },
     query: async (id, payload) => {
-      asked.push(id)
+      queried.push(id)
       return members[id]?.(payload)
     },
-    learn: (one, all) => {
-      learnt.set(one.id, all)
-      become(wanted.filter((other) => other !== one))
+    learn: (member, all) => {
+      fetched.set(member.id, all)
+      setPending(pending.filter((other) => other !== member))
     },
     members: () => 3,
     onProblem: (problem) => problems.push(problem),
@@ -70,10 +70,10 @@ const start = (members: Record<string, Answer>, part: Partial<FetchPortsOptions>
       waits.push(ms)
       return new Promise((resolve) => setImmediate(resolve))
     },
-    ...part,
+    ...overrides,
   })
-  const become = (next: readonly IncompletePorts[]): void => {
-    wanted = next
+  const setPending = (next: readonly IncompletePorts[]): void => {
+    pending = next
     wake()
   }
   const end = async (): Promise<void> => {
@@ -81,31 +81,31 @@ const start = (members: Record<string, Answer>, part: Partial<FetchPortsOptions>
     await done
   }
   const warnings = () => log.lines.filter(({ level }) => level === 'warn')
-  return { become, end, waits, asked, learnt, problems, log, warnings }
+  return { setPending, end, waits, queried, fetched, problems, log, warnings }
 }
 
 describe('fetching ports', () => {
-  test('asks nobody while all ports fit into the tags', async () => {
+  test('sends no query while all ports fit into the tags', async () => {
     const fetcher = start({})
-    fetcher.become([])
+    fetcher.setPending([])
     await new Promise((resolve) => setTimeout(resolve, 20))
     await fetcher.end()
-    assert.deepEqual([fetcher.asked, fetcher.waits], [[], []])
+    assert.deepEqual([fetcher.queried, fetcher.waits], [[], []])
   })
 
-  test('asks each member for all of its ports, part by part, and no other', async () => {
+  test('fetches the ports of each incomplete member in chunks, and queries no other', async () => {
     const [few, many] = [ports(20), ports(500)]
     const fetcher = start({ a: honest(few), b: honest(many), c: honest(few) })
-    fetcher.become([want('a', few), want('b', many)])
-    await eventually(() => assert.equal(fetcher.learnt.size, 2))
+    fetcher.setPending([incomplete('a', few), incomplete('b', many)])
+    await eventually(() => assert.equal(fetcher.fetched.size, 2))
     await fetcher.end()
-    assert.deepEqual(fetcher.learnt.get('a'), few)
-    assert.deepEqual(fetcher.learnt.get('b'), many)
-    assert.deepEqual(fetcher.asked.sort(), ['a', 'b', 'b', 'b', 'b', 'b'])
+    assert.deepEqual(fetcher.fetched.get('a'), few)
+    assert.deepEqual(fetcher.fetched.get('b'), many)
+    assert.deepEqual(fetcher.queried.sort(), ['a', 'b', 'b', 'b', 'b', 'b'])
     assert.deepEqual(fetcher.problems, [])
   })
 
-  test('waits before each query, longer in a larger cluster and differently on each node', async () => {
+  test('waits a random time before each query, longer in a larger cluster', async () => {
     const all = ports(500)
     for (const [members, random, expected] of [
       [3, 0.5, 120],
@@ -116,32 +116,32 @@ describe('fetching ports', () => {
     ] as const) {
       const options = { members: () => members, random: () => random }
       const fetcher = start({ a: honest(all) }, options)
-      fetcher.become([want('a', all)])
-      await eventually(() => assert.equal(fetcher.learnt.size, 1))
+      fetcher.setPending([incomplete('a', all)])
+      await eventually(() => assert.equal(fetcher.fetched.size, 1))
       await fetcher.end()
       assert.deepEqual(fetcher.waits.map(Math.round), Array(5).fill(expected))
     }
   })
 
-  test("does not wait for this node's own, which cost the others nothing", async () => {
+  test('does not wait for the ports of this node, which need no gossip', async () => {
     const all = ports(500)
     const fetcher = start({ 'self.000000': honest(all) })
-    fetcher.become([want('self.000000', all)])
-    await eventually(() => assert.equal(fetcher.learnt.size, 1))
+    fetcher.setPending([incomplete('self.000000', all)])
+    await eventually(() => assert.equal(fetcher.fetched.size, 1))
     await fetcher.end()
     assert.deepEqual(fetcher.waits, [])
   })
 
-  test('asks again when an answer is lost, less and less often, and says so once', async () => {
+  test('retries lost answers with backoff, and warns once', async () => {
     let lost = 0
     const all = ports(20)
     const answer = honest(all)
     const fetcher = start({ a: (payload) => (lost++ < 9 ? undefined : answer(payload)) })
-    fetcher.become([want('a', all)])
-    await eventually(() => assert.equal(fetcher.learnt.size, 1))
+    fetcher.setPending([incomplete('a', all)])
+    await eventually(() => assert.equal(fetcher.fetched.size, 1))
     await eventually(() => assert.equal(fetcher.problems.length, 2))
     await fetcher.end()
-    const backoffs = fetcher.waits.filter((_, at) => at % 2 === 1)
+    const backoffs = fetcher.waits.filter((_, index) => index % 2 === 1)
     assert.deepEqual(
       backoffs,
       [1, 2, 4, 8, 16, 32, 60, 60, 60].map((s) => s * 1_000),
@@ -154,21 +154,21 @@ describe('fetching ports', () => {
     assert.equal(fetcher.problems[1], undefined)
   })
 
-  test('drops a wrong answer, says so once and asks again rarely', async () => {
+  test('discards a wrong answer, warns once and retries slowly', async () => {
     const all = ports(20)
-    const liars: Answer[] = [
+    const wrongAnswers: Answer[] = [
       () => Buffer.from('nonsense'),
       () => Buffer.from('{"code":"80t"}'),
       () => Buffer.from('{"code":"1-65535t"}'),
       () => Buffer.from('{"code":"","next":0}'),
       () => honest(all)(encodeChunkRequest({ digest: digestPorts(all), from: 0 })),
     ]
-    for (const liar of liars) {
+    for (const liar of wrongAnswers) {
       const fetcher = start({ liar, a: honest(all) })
-      fetcher.become([want('liar', ports(21)), want('a', all)])
-      await eventually(() => assert.equal(fetcher.asked.length > 5, true))
+      fetcher.setPending([incomplete('liar', ports(21)), incomplete('a', all)])
+      await eventually(() => assert.equal(fetcher.queried.length > 5, true))
       await fetcher.end()
-      assert.deepEqual([...fetcher.learnt.keys()], ['a'], 'the others are not kept back')
+      assert.deepEqual([...fetcher.fetched.keys()], ['a'], 'other members are not held up')
       assert.equal(fetcher.warnings().length, 1)
       assert.deepEqual(
         fetcher.waits.filter((ms) => ms > 200).slice(0, 3),
@@ -177,37 +177,37 @@ describe('fetching ports', () => {
     }
   })
 
-  test('asks again for the part that was lost, and for all after a wrong one', async () => {
+  test('resumes at a lost chunk, and starts over after a wrong one', async () => {
     const all = ports(500)
     for (const [wrong, expected] of [
       [undefined, [0, 820, 1640, 1640, 2460, 3280]],
       [Buffer.from('x'), [0, 820, 1640, 0, 820, 1640, 2460, 3280]],
     ] as const) {
-      const places: number[] = []
+      const offsets: number[] = []
       const fetcher = start({
         a: (payload) => {
-          places.push(JSON.parse(payload).from)
-          return places.length === 3 ? wrong : honest(all)(payload)
+          offsets.push(JSON.parse(payload).from)
+          return offsets.length === 3 ? wrong : honest(all)(payload)
         },
       })
-      fetcher.become([want('a', all)])
-      await eventually(() => assert.deepEqual(fetcher.learnt.get('a'), all))
+      fetcher.setPending([incomplete('a', all)])
+      await eventually(() => assert.deepEqual(fetcher.fetched.get('a'), all))
       await fetcher.end()
-      assert.deepEqual(places, expected)
+      assert.deepEqual(offsets, expected)
     }
   })
 
-  test('says nothing of two answers that are lost, which a network may lose', async () => {
+  test('does not warn about two lost answers', async () => {
     let lost = 0
     const all = ports(20)
     const fetcher = start({ a: (payload) => (lost++ < 2 ? undefined : honest(all)(payload)) })
-    fetcher.become([want('a', all)])
-    await eventually(() => assert.equal(fetcher.learnt.size, 1))
+    fetcher.setPending([incomplete('a', all)])
+    await eventually(() => assert.equal(fetcher.fetched.size, 1))
     await fetcher.end()
     assert.deepEqual([fetcher.warnings(), fetcher.problems], [[], []])
   })
 
-  test('asks anew at once when the ports change, and drops the late answer', async () => {
+  test('starts over when the ports change, and discards the late answer', async () => {
     const [before, after] = [ports(20), ports(30)]
     const answers: (() => void)[] = []
     const query = (_id: string, payload: string) =>
@@ -216,33 +216,33 @@ describe('fetching ports', () => {
         answers.push(() => resolve(honest(now)(payload)))
       })
     const fetcher = start({}, { query })
-    fetcher.become([want('a', before)])
+    fetcher.setPending([incomplete('a', before)])
     await eventually(() => assert.equal(answers.length, 1))
-    fetcher.become([want('a', after)])
+    fetcher.setPending([incomplete('a', after)])
     await eventually(() => assert.equal(answers.length, 2))
     answers[0]?.()
     await new Promise((resolve) => setTimeout(resolve, 10))
-    assert.deepEqual([...fetcher.learnt.keys()], [])
+    assert.deepEqual([...fetcher.fetched.keys()], [])
     answers[1]?.()
-    await eventually(() => assert.deepEqual(fetcher.learnt.get('a'), after))
+    await eventually(() => assert.deepEqual(fetcher.fetched.get('a'), after))
     await fetcher.end()
     assert.deepEqual(fetcher.warnings(), [])
   })
 
-  test('does not ask a member any more that is gone, and forgets its problem', async () => {
+  test('stops querying a member that is gone, and clears its problem', async () => {
     const fetcher = start({})
-    fetcher.become([want('a', ports(20)), want('b', ports(20))])
+    fetcher.setPending([incomplete('a', ports(20)), incomplete('b', ports(20))])
     await eventually(() => assert.equal(fetcher.problems.length, 2))
     assert.match(fetcher.problems[1] ?? '', /of a .*\(and of 1 more members\)/)
-    fetcher.become([])
+    fetcher.setPending([])
     await eventually(() => assert.equal(fetcher.problems.at(-1), undefined))
-    const count = fetcher.asked.length
+    const count = fetcher.queried.length
     await new Promise((resolve) => setTimeout(resolve, 20))
-    assert.equal(fetcher.asked.length, count)
+    assert.equal(fetcher.queried.length, count)
     await fetcher.end()
   })
 
-  test('goes on when Serf cannot be asked at the moment', async () => {
+  test('keeps trying while Serf is unavailable', async () => {
     const all = ports(20)
     let tries = 0
     const fetcher = start({
@@ -251,8 +251,8 @@ describe('fetching ports', () => {
         return honest(all)(payload)
       },
     })
-    fetcher.become([want('a', all)])
-    await eventually(() => assert.equal(fetcher.learnt.size, 1))
+    fetcher.setPending([incomplete('a', all)])
+    await eventually(() => assert.equal(fetcher.fetched.size, 1))
     await fetcher.end()
     assert.match(fetcher.problems[0] ?? '', /some ports of a are not known: serf is not running/)
   })

@@ -18,21 +18,21 @@ async function* nothing<T>(signal: AbortSignal): AsyncIterable<T> {
   yield* []
 }
 
-const fakeSerf = (part: Partial<FollowedSerf>) => {
+const fakeSerf = (overrides: Partial<FollowedSerf>) => {
   const serf = {
     lists: 0,
-    looks: [] as string[],
+    lookedUp: [] as string[],
     members: async (): Promise<SerfMember[]> => {
       serf.lists++
       return []
     },
     membersNamed: async (names: readonly string[]): Promise<SerfMember[]> => {
-      serf.looks.push(...names)
+      serf.lookedUp.push(...names)
       return []
     },
     events: (signal: AbortSignal) => nothing<SerfEvent>(signal),
     logLines: (signal: AbortSignal) => nothing<SerfLogLine>(signal),
-    ...part,
+    ...overrides,
   }
   return serf
 }
@@ -56,7 +56,7 @@ const run = (serf: FollowedSerf, pollMs = 1e9) => {
 }
 
 describe('following Serf', () => {
-  test('reads a list that takes long less often', async () => {
+  test('polls a slow list less often', async () => {
     const serf = fakeSerf({
       members: async () => {
         serf.lists++
@@ -68,11 +68,11 @@ describe('following Serf', () => {
     await pause(500)
     following.end()
     await following.done
-    // The first says how long it takes; the next would be due after 3 s.
+    // The first read measures the duration. The next would be due after 3 s.
     assert.equal(serf.lists, 1)
   })
 
-  test('reads the list at once, and then just those of whom its log tells', async () => {
+  test('reads the full list at once, and then only the members that the log mentions', async () => {
     const serf = fakeSerf({
       async *logLines(signal) {
         await pause(20)
@@ -85,10 +85,10 @@ describe('following Serf', () => {
     await eventually(() => assert.deepEqual(following.updated, ['db-1']))
     following.end()
     await following.done
-    assert.deepEqual([serf.lists, following.applied(), serf.looks], [1, 1, ['db-1']])
+    assert.deepEqual([serf.lists, following.applied(), serf.lookedUp], [1, 1, ['db-1']])
   })
 
-  test('reads the list again when it is told of a name that could be anything', async () => {
+  test('reads the full list again if the log mentions an unusual name', async () => {
     const serf = fakeSerf({
       async *logLines(signal) {
         await pause(20)
@@ -100,17 +100,17 @@ describe('following Serf', () => {
     await eventually(() => assert.equal(following.applied(), 2))
     following.end()
     await following.done
-    assert.deepEqual(serf.looks, [])
+    assert.deepEqual(serf.lookedUp, [])
   })
 
-  test('reads the list now and then without being told', async () => {
+  test('polls the list without any trigger', async () => {
     const following = run(fakeSerf({}), 5)
     await eventually(() => assert.equal(following.applied() > 3, true))
     following.end()
     await following.done
   })
 
-  test('hands user events and queries on and takes member events as a wake-up', async () => {
+  test('passes on user events and queries, and reads the list on a member event', async () => {
     const user: SerfEvent = {
       type: 'user',
       name: 'deploy',
@@ -149,8 +149,8 @@ describe('following Serf', () => {
   })
 })
 
-describe('a wish to look again', () => {
-  test('that came before the wait ends it at once, and many count as one', async () => {
+describe('a wake-up', () => {
+  test('before the wait ends it at once, and several count as one', async () => {
     const wake = createWaker()
     const { signal } = new AbortController()
     wake.now()

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { decideFounding, type FoundingProgress } from '../../../src/cluster/membership/founding.ts'
 
-type Node = { id: string; progress?: FoundingProgress; isUp?: boolean; lead?: string }
-type Known = { founders?: number; remembered?: readonly Node[]; hasNames?: boolean }
+type TestNode = { id: string; progress?: FoundingProgress; isUp?: boolean; lead?: string }
+type FoundingContext = { founders?: number; remembered?: readonly TestNode[]; hasNames?: boolean }
 
-const memberOf = ({ id, progress, isUp, lead }: Node) => ({
+const toMember = ({ id, progress, isUp, lead }: TestNode) => ({
   id,
   name: id,
   addr: `ip-${id}`,
@@ -16,28 +16,28 @@ const memberOf = ({ id, progress, isUp, lead }: Node) => ({
   },
 })
 
-/** What each node decides that sees all of them. */
+/** The decision of each node, if all of them see each other. */
 const decide = (
-  nodes: readonly Node[],
-  { founders = 3, remembered = [], hasNames = false }: Known = {},
+  nodes: readonly TestNode[],
+  { founders = 3, remembered = [], hasNames = false }: FoundingContext = {},
 ) =>
   nodes.map((self) => {
-    const others = nodes.filter((one) => one !== self)
+    const others = nodes.filter((node) => node !== self)
     const decision = decideFounding({
-      self: memberOf(self),
+      self: toMember(self),
       founders,
       progress: self.progress,
       hasNames,
-      remembered: remembered.map(memberOf),
-      others: others.map(memberOf),
+      remembered: remembered.map(toMember),
+      others: others.map(toMember),
       serving: new Set(others.filter(({ isUp }) => isUp).map(({ id }) => id)),
     })
     if (decision.type === 'found') return 'found'
     return decision.type === 'wait' ? `wait: ${decision.for}` : `join ${decision.join}`
   })
 
-describe('of the nodes that found together', () => {
-  test('exactly one founds, whoever of them looks', () => {
+describe('decideFounding', () => {
+  test('picks the same single founder on every node', () => {
     assert.deepEqual(decide([{ id: 'c' }, { id: 'a' }, { id: 'b' }]), [
       'wait: a, which is founding the role',
       'found',
@@ -45,7 +45,7 @@ describe('of the nodes that found together', () => {
     ])
   })
 
-  test('none does before all are there: a cut at that moment only delays it', () => {
+  test('waits for all founders, so a partition only delays the founding', () => {
     assert.deepEqual(decide([{ id: 'a' }, { id: 'b' }]), [
       'wait: 1 more founder',
       'wait: 1 more founder',
@@ -53,13 +53,13 @@ describe('of the nodes that found together', () => {
     assert.deepEqual(decide([{ id: 'c' }]), ['wait: 2 more founders'])
   })
 
-  test('the others join it once it is up, and so does whoever comes later', () => {
-    const founder: Node = { id: 'b', progress: 'begun' }
+  test('makes the others join once the founder is up, including later nodes', () => {
+    const founder: TestNode = { id: 'b', progress: 'begun' }
     assert.deepEqual(decide([founder, { id: 'a' }]), [
       'found',
       'wait: b, which is founding the role',
     ])
-    const up: Node = { id: 'b', progress: 'done', isUp: true }
+    const up: TestNode = { id: 'b', progress: 'done', isUp: true }
     assert.deepEqual(decide([up, { id: 'a' }, { id: 'c' }, { id: 'd' }]).slice(1), [
       'join service-b',
       'join service-b',
@@ -67,30 +67,30 @@ describe('of the nodes that found together', () => {
     ])
   })
 
-  test('the one that leads is named first, since some programs can join that one alone', () => {
+  test('lists the leader first, since some applications can only join the leader', () => {
     const up = { progress: 'done', isUp: true } as const
     const nodes = [{ id: 'a' }, { id: 'b', ...up }, { id: 'c', ...up, lead: '7' }]
     assert.equal(decide(nodes)[0], 'join service-c,service-b')
   })
 
-  test('none founds anew after all were off, not even the first one that is back', () => {
-    const all: Node[] = [
+  test('never founds again after a full restart, not even on the first node that is back', () => {
+    const nodes: TestNode[] = [
       { id: 'a', progress: 'done' },
       { id: 'b', progress: 'done' },
     ]
     const remembered = [{ id: 'b' }, { id: 'c' }]
     assert.deepEqual(decide([{ id: 'a', progress: 'done' }], { remembered }), ['join ip-b,ip-c'])
-    assert.deepEqual(decide(all), ['join ip-b', 'join ip-a'])
+    assert.deepEqual(decide(nodes), ['join ip-b', 'join ip-a'])
   })
 
-  test('none starts alone when it knows nobody any more: some programs would found anew', () => {
-    const alone: Node[] = [{ id: 'a', progress: 'done' }]
+  test('waits if it knows no member to join, since some applications would found again', () => {
+    const alone: TestNode[] = [{ id: 'a', progress: 'done' }]
     assert.deepEqual(decide(alone), ['wait: another member of its role'])
     assert.deepEqual(decide(alone, { founders: 1 }), ['join '])
   })
 
-  test('are called by the names of their nodes, which stay when addresses change', () => {
-    const nodes: Node[] = [
+  test('uses node DNS names, which survive a change of address', () => {
+    const nodes: TestNode[] = [
       { id: 'a', progress: 'done', isUp: true },
       { id: 'b', progress: 'done', isUp: true },
     ]
@@ -101,7 +101,7 @@ describe('of the nodes that found together', () => {
     ])
   })
 
-  test('the one that was chosen goes on with it after a crash', () => {
+  test('lets the chosen founder continue after a crash', () => {
     assert.deepEqual(decide([{ id: 'b', progress: 'begun' }, { id: 'a' }, { id: 'c' }])[0], 'found')
   })
 })

@@ -5,7 +5,7 @@ import { defaultNodeName, newMemberId } from '../../../src/cluster/membership/me
 import { swarmTaskSlot } from '../../../src/runtime/swarm-task.ts'
 import { loadSettings } from '../../../src/spec/node-file/load-settings.ts'
 
-const TRIED = [
+const CANDIDATES = [
   'web',
   'a b',
   'no_role',
@@ -44,22 +44,22 @@ const accepted = async (env: Record<string, string>) =>
     () => undefined,
   )
 
-describe('what a node may be called', () => {
-  test('a role or name that the settings take is one that the other members take', async () => {
-    let taken = 0
-    for (const text of TRIED) {
+describe('node names', () => {
+  test('every role or name that the settings accept is valid for other members', async () => {
+    let acceptedCount = 0
+    for (const text of CANDIDATES) {
       const role = (await accepted({ ROLE: text }))?.role
       const name = (await accepted({ NODE_NAME: text }))?.node_name
       if (role !== undefined) assert.ok(isValidRole(role), `role ${role}`)
       if (name !== undefined) assert.ok(isValidNodeName(name), `name ${name}`)
-      if (role !== undefined) taken++
-      if (name !== undefined) taken++
+      if (role !== undefined) acceptedCount++
+      if (name !== undefined) acceptedCount++
     }
-    assert.ok(taken > 15)
+    assert.ok(acceptedCount > 15)
   })
 
-  test('any role makes a name, and the name a member name, that the others take', async () => {
-    for (const text of TRIED) {
+  test('every accepted role gives a valid default name and member name', async () => {
+    for (const text of CANDIDATES) {
       const role = (await accepted({ ROLE: text }))?.role
       if (role === undefined) continue
       const name = defaultNodeName(role, 'abcdef0123456789')
@@ -68,13 +68,13 @@ describe('what a node may be called', () => {
     }
   })
 
-  test('a task of Docker Swarm is named by its place, which its successor has too', () => {
-    const labelsOf = (id: string, place: string) => ({
+  test('a Docker Swarm task is named after its slot, like its successor', () => {
+    const taskLabels = (id: string, slot: string) => ({
       'com.docker.swarm.task.id': id,
-      'com.docker.swarm.task.name': `${place}.${id}`,
+      'com.docker.swarm.task.name': `${slot}.${id}`,
     })
-    const named = (id: string, place: string) =>
-      defaultNodeName('x', id, swarmTaskSlot(labelsOf(id, place)))
+    const named = (id: string, slot: string) =>
+      defaultNodeName('x', id, swarmTaskSlot(taskLabels(id, slot)))
     assert.equal(named('ab1', 'shop_web.3'), 'shop_web-3')
     assert.equal(named('cd2', 'shop_web.3'), 'shop_web-3')
     assert.match(named('ab1', `${'long'.repeat(15)}.12`), /^long.{43}-12$/)

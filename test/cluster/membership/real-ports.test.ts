@@ -12,14 +12,17 @@ import { answerBuiltinQuery } from '../../../src/events/bus/queries/builtin-quer
 import { connectSerf } from '../../support/connect-serf.ts'
 import { type RunningSerf, startSerf } from '../../support/serf.ts'
 
-/** As long as a member name may be: it is carried with each answer. */
+/** The longest possible member name, which each answer has to carry. */
 const ID = 'n'.repeat(128)
 const ALL: Ports = advertisablePorts(
   Object.fromEntries(
-    Array.from({ length: 2_000 }, (_, at) => [`${10_000 + at * 7}/udp`, [`${50_000 + at * 3}`]]),
+    Array.from({ length: 2_000 }, (_, index) => [
+      `${10_000 + index * 7}/udp`,
+      [`${50_000 + index * 3}`],
+    ]),
   ),
 )
-const OWN = {
+const RESPONDER = {
   id: ID,
   name: 'db',
   role: 'db',
@@ -32,23 +35,25 @@ const OWN = {
   service_port: '0',
 }
 
-describe('three real serfs, of which one has more ports than its tags tell', () => {
+describe('fetching ports from a real Serf agent', () => {
   let serfs: RunningSerf[] = []
   let connections: SerfConnection[] = []
   const ended = new AbortController()
-  const asked = [0, 0, 0]
+  const queryCounts = [0, 0, 0]
   const refused: unknown[] = []
 
   before(async () => {
-    // As nodes have it: with the local profile gossip misses one of three now and then.
+    // As in nodes. With the local profile, gossip occasionally misses one of three members.
     const profile = 'lan'
-    serfs = await Promise.all([{}, { name: ID }, {}].map((one) => startSerf({ ...one, profile })))
+    serfs = await Promise.all(
+      [{}, { name: ID }, {}].map((options) => startSerf({ ...options, profile })),
+    )
     connections = await Promise.all(serfs.map(({ rpcPort: port }) => connectSerf({ port })))
     const [first] = connections
     await first?.join(serfs.slice(1).map(({ address }) => address))
-    for (const at of [1, 2]) {
-      const events = connections[at]!.stream('query', ended.signal)
-      void answer(at, events)
+    for (const index of [1, 2]) {
+      const events = connections[index]!.stream('query', ended.signal)
+      void answer(index, events)
       await events.ready
     }
   })
@@ -58,13 +63,13 @@ describe('three real serfs, of which one has more ports than its tags tell', () 
     for (const serf of serfs) await serf[Symbol.asyncDispose]()
   })
 
-  const answer = async (at: number, events: AsyncIterable<SerfEvent>): Promise<void> => {
-    const connection = connections[at]!
+  const answer = async (index: number, events: AsyncIterable<SerfEvent>): Promise<void> => {
+    const connection = connections[index]!
     for await (const event of events) {
       if (event.type !== 'query') continue
-      asked[at]! += 1
-      const text = answerBuiltinQuery(event.name, Buffer.from(event.payload).toString(), OWN)
-      if (at === 1 && text !== undefined) {
+      queryCounts[index]! += 1
+      const text = answerBuiltinQuery(event.name, Buffer.from(event.payload).toString(), RESPONDER)
+      if (index === 1 && text !== undefined) {
         await connection.respond(event.id, Buffer.from(text)).catch((error) => refused.push(error))
       }
     }
@@ -79,28 +84,28 @@ describe('three real serfs, of which one has more ports than its tags tell', () 
     return answer
   }
 
-  test('its answers fit, however long its name, and the third is not bothered', async () => {
+  test('fits every chunk into an answer despite a long name, and queries no other member', async () => {
     const digest = digestPorts(ALL)
     let code = ''
     for (let from: number | undefined = 0; from !== undefined; ) {
-      const part = parsePortChunk(await query(encodeChunkRequest({ digest, from })), from)
-      assert.ok(part)
-      code += part.code
-      from = part.next
+      const chunk = parsePortChunk(await query(encodeChunkRequest({ digest, from })), from)
+      assert.ok(chunk)
+      code += chunk.code
+      from = chunk.next
     }
     const count = Object.keys(ALL).length
     assert.ok(count > 1_300)
     assert.deepEqual(verifyPorts({ id: ID, count, digest }, code), ALL)
-    assert.ok(asked[1]! > 15)
-    assert.equal(asked[2], 0)
+    assert.ok(queryCounts[1]! > 15)
+    assert.equal(queryCounts[2], 0)
   })
 
-  test('its plain answers of 2015 fit too', async () => {
+  test('fits the plain answer of the 2015 version too', async () => {
     const { ports, more_ports } = JSON.parse(Buffer.from(await query('{"role":"db"}')).toString())
     assert.equal(Object.keys(ports).length + more_ports, Object.keys(ALL).length)
   })
 
-  test('it is silent when it has others than those asked for', async () => {
+  test('gets no answer for a digest that does not match', async () => {
     const payload = encodeChunkRequest({ digest: 'abcdefgh', from: 0 })
     const request = { id: ID, name: 'ports', payload }
     assert.equal(await queryMember(connections[0]!, request, ended.signal), undefined)

@@ -4,21 +4,21 @@ import { createReplayedLineFilter } from '../../../src/cluster/membership/replay
 import { parseLogLine } from '../../../src/drivers/serf/log-line.ts'
 
 const SINCE = Date.UTC(2026, 10, 23, 18, 0, 1, 500)
-const at = (time: string) => parseLogLine(`2026/11/23 ${time} [WARN] memberlist: something\n`)
+const lineAt = (time: string) => parseLogLine(`2026/11/23 ${time} [WARN] memberlist: something\n`)
 
-describe("lines of Serf's log", () => {
-  test('are old until one is of the second in which it was asked, or later', () => {
-    const isOld = createReplayedLineFilter(SINCE)
-    assert.equal(isOld(at('17:59:59')), true)
-    assert.equal(isOld(at('18:00:00')), true)
-    assert.equal(isOld(parseLogLine('without a time')), false)
-    assert.equal(isOld(at('18:00:00')), true)
-    assert.equal(isOld(at('18:00:01')), false)
-    // A clock that is set back makes nothing old.
-    assert.equal(isOld(at('17:00:00')), false)
+describe('lines of the Serf log', () => {
+  test('count as replayed until one is from the second of the connection or later', () => {
+    const isReplayed = createReplayedLineFilter(SINCE)
+    assert.equal(isReplayed(lineAt('17:59:59')), true)
+    assert.equal(isReplayed(lineAt('18:00:00')), true)
+    assert.equal(isReplayed(parseLogLine('without a time')), false)
+    assert.equal(isReplayed(lineAt('18:00:00')), true)
+    assert.equal(isReplayed(lineAt('18:00:01')), false)
+    // A clock that is set back does not make later lines count as replayed.
+    assert.equal(isReplayed(lineAt('17:00:00')), false)
   })
 
-  test('are as old in every time zone that this process may have', (t) => {
+  test('are classified alike in every time zone', (t) => {
     const { TZ } = process.env
     t.after(() => {
       if (TZ === undefined) delete process.env['TZ']
@@ -26,8 +26,12 @@ describe("lines of Serf's log", () => {
     })
     for (const zone of ['UTC', 'Asia/Tokyo', 'America/Los_Angeles']) {
       process.env['TZ'] = zone
-      const isOld = createReplayedLineFilter(SINCE)
-      assert.deepEqual([isOld(at('18:00:00')), isOld(at('18:00:02'))], [true, false], zone)
+      const isReplayed = createReplayedLineFilter(SINCE)
+      assert.deepEqual(
+        [isReplayed(lineAt('18:00:00')), isReplayed(lineAt('18:00:02'))],
+        [true, false],
+        zone,
+      )
     }
   })
 })

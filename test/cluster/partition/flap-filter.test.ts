@@ -12,8 +12,8 @@ const member = (status: MemberStatus) => ({
   status,
 })
 
-/** A member that joins and fails in turns; gives how it is shown. */
-const showing = () => {
+/** A flap filter for one member. `see` takes Serf's status and returns the filtered one. */
+const createFilter = () => {
   const probe: ProbeState = {
     channel: 'unreachable',
     reach: 'unreachable',
@@ -21,40 +21,40 @@ const showing = () => {
     hasAnswered: false,
     misses: 5,
   }
-  const world = { now: 0, shown: 'alive' as MemberStatus, probe }
-  const hold = createFlapFilter({
-    hasFailed: () => world.shown === 'failed',
-    probes: { of: () => world.probe },
-    now: () => world.now,
+  const state = { now: 0, shown: 'alive' as MemberStatus, probe }
+  const filter = createFlapFilter({
+    hasFailed: () => state.shown === 'failed',
+    probes: { of: () => state.probe },
+    now: () => state.now,
   })
   const see = (status: MemberStatus): MemberStatus => {
-    world.shown = hold(member(status)).status
-    return world.shown
+    state.shown = filter(member(status)).status
+    return state.shown
   }
-  return { world, see }
+  return { state, see }
 }
 
-test('a member that nobody here can reach comes once, fails once, and stays so', () => {
-  const { world, see } = showing()
+test('an unreachable member that keeps rejoining stays failed until it answers', () => {
+  const { state, see } = createFilter()
   const seen = (['alive', 'failed', 'alive', 'alive', 'failed', 'alive'] as const).map((status) => {
-    world.now += 15_000
+    state.now += 15_000
     return see(status)
   })
   assert.deepEqual(seen, ['alive', 'failed', 'failed', 'failed', 'failed', 'failed'])
-  world.probe = { ...world.probe, hasAnswered: true }
+  state.probe = { ...state.probe, hasAnswered: true }
   assert.equal(see('alive'), 'alive')
 })
 
-test('one that serf goes on reaching is there again after two minutes, whatever does not answer', () => {
-  const { world, see } = showing()
+test('a member that Serf keeps listing as alive is accepted after two minutes', () => {
+  const { state, see } = createFilter()
   assert.deepEqual([see('failed'), see('alive')], ['failed', 'failed'])
-  world.now += 120_000
+  state.now += 120_000
   assert.equal(see('alive'), 'alive')
   assert.equal(see('alive'), 'alive')
 })
 
-test('one that has answered before a cut is there again at once', () => {
-  const { world, see } = showing()
-  world.probe = { ...world.probe, hasAnswered: true }
+test('a member that answered before a partition is accepted at once', () => {
+  const { state, see } = createFilter()
+  state.probe = { ...state.probe, hasAnswered: true }
   assert.deepEqual([see('failed'), see('alive')], ['failed', 'alive'])
 })

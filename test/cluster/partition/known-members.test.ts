@@ -22,8 +22,8 @@ const member = (n: number, status: MemberStatus = 'alive', more: Partial<Member>
   ...more,
 })
 
-/** Looks one after the other, with the time of each. */
-const looks = (
+/** Applies member lists in order, each at its time, and returns the known members. */
+const applyLists = (
   rows: readonly (readonly [now: number, members: readonly Member[]])[],
   {
     first = NONE,
@@ -37,46 +37,46 @@ const looks = (
   return [...known.values()]
 }
 
-const inShort = (known: readonly KnownMember[]) =>
+const summarize = (known: readonly KnownMember[]) =>
   known.map(({ id, status, lostAt }) => [id, status, lostAt])
 
-describe('the members that a node knows of', () => {
-  test('are all others, and those that failed since when they did', () => {
-    const known = looks([
+describe('the known members', () => {
+  test('include all others, and record when one failed', () => {
+    const known = applyLists([
       [10, [member(1), member(2), member(3)]],
       [20, [member(1), member(2), member(3, 'failed')]],
       [30, [member(1), member(2, 'leaving'), member(3, 'failed')]],
     ])
-    assert.deepEqual(inShort(known), [
+    assert.deepEqual(summarize(known), [
       ['n2.2', 'alive', undefined],
       ['n3.3', 'failed', 20],
     ])
   })
 
-  test('are not those that left, and again those that come back', () => {
-    const left = looks([
+  test('drop members that have left, and recover those that come back', () => {
+    const left = applyLists([
       [10, [member(2), member(3)]],
       [20, [member(2, 'left'), member(3, 'failed')]],
       [30, [member(2, 'left'), member(3)]],
     ])
-    assert.deepEqual(inShort(left), [['n3.3', 'alive', undefined]])
+    assert.deepEqual(summarize(left), [['n3.3', 'alive', undefined]])
   })
 
-  test('stay when Serf forgets them, for as long as it may take', () => {
+  test('outlast the list of Serf, for up to 30 days', () => {
     const rows = [
       [10, [member(2), member(3)]],
       [20, [member(2), member(3, 'failed')]],
       [30, [member(2)]],
     ] as const
-    assert.deepEqual(inShort(looks([...rows, [20 + 20 * DAY_MS, [member(2)]]])), [
+    assert.deepEqual(summarize(applyLists([...rows, [20 + 20 * DAY_MS, [member(2)]]])), [
       ['n2.2', 'alive', undefined],
       ['n3.3', 'forgotten', 20],
     ])
-    assert.equal(looks([...rows, [21 + 30 * DAY_MS, [member(2)]]]).length, 1)
+    assert.equal(applyLists([...rows, [21 + 30 * DAY_MS, [member(2)]]]).length, 1)
   })
 
-  test('are not those that the own engine has seen die', () => {
-    const known = looks(
+  test('drop members that the local engine saw die', () => {
+    const known = applyLists(
       [
         [10, [member(2), member(3)]],
         [20, [member(2), member(3, 'failed')]],
@@ -84,65 +84,65 @@ describe('the members that a node knows of', () => {
       ],
       { isDead: ({ addr }) => addr === '10.0.0.3' },
     )
-    assert.deepEqual(inShort(known), [['n2.2', 'alive', undefined]])
+    assert.deepEqual(summarize(known), [['n2.2', 'alive', undefined]])
   })
 
-  test('are not those whose place another one has taken', () => {
-    const again = member(3, 'alive', { id: 'n3.later', addr: '10.0.0.9' })
-    const sameName = looks([
+  test('drop members whose name or address another has taken', () => {
+    const successor = member(3, 'alive', { id: 'n3.later', addr: '10.0.0.9' })
+    const sameName = applyLists([
       [10_000, [member(3)]],
-      [20_000, [member(3, 'failed'), again]],
+      [20_000, [member(3, 'failed'), successor]],
     ])
-    assert.deepEqual(inShort(sameName), [['n3.later', 'alive', undefined]])
-    const samePlace = looks([
+    assert.deepEqual(summarize(sameName), [['n3.later', 'alive', undefined]])
+    const sameAddress = applyLists([
       [10_000, [member(3)]],
       [20_000, [member(3, 'failed'), member(4, 'alive', { addr: '10.0.0.3' })]],
     ])
-    assert.deepEqual(inShort(samePlace), [['n4.4', 'alive', undefined]])
+    assert.deepEqual(summarize(sameAddress), [['n4.4', 'alive', undefined]])
   })
 
-  test('are not what the node itself was before', () => {
+  test('drop the earlier members of this node itself', () => {
     const before = member(1, 'alive', { id: 'n1.before', addr: '10.0.0.9' })
-    const known = looks([
+    const known = applyLists([
       [10, [member(1), before]],
       [7_000, [member(1), { ...before, status: 'failed' }]],
     ])
     assert.deepEqual(known, [])
   })
 
-  test('are two of one name that were there together', () => {
+  test('keep two members of one name that were alive together', () => {
     const twin = member(3, 'alive', { id: 'n3.twin', addr: '10.0.0.9' })
-    const known = looks([
+    const known = applyLists([
       [10_000, [member(3), twin]],
       [60_000, [member(3, 'failed'), twin]],
     ])
-    assert.deepEqual(inShort(known), [
+    assert.deepEqual(summarize(known), [
       ['n3.3', 'failed', 60_000],
       ['n3.twin', 'alive', undefined],
     ])
   })
 
-  test('are no refused ones, and at most 128 that are lost, the last ones', () => {
-    assert.deepEqual(looks([[10, [member(2, 'alive', { refused: 'role' })]]]), [])
-    const many = Array.from({ length: 160 }, (_, at) => member(at + 10))
-    const rows = many.map((_, at): [number, Member[]] => [
-      at,
-      many.map((one, other) => (other < at ? { ...one, status: 'failed' as const } : one)),
+  test('exclude refused members, and keep only the 128 most recently lost', () => {
+    assert.deepEqual(applyLists([[10, [member(2, 'alive', { refused: 'role' })]]]), [])
+    const many = Array.from({ length: 160 }, (_, index) => member(index + 10))
+    const rows = many.map((_, index): [number, Member[]] => [
+      index,
+      many.map((entry, other) => (other < index ? { ...entry, status: 'failed' as const } : entry)),
     ])
-    const lost = looks([...rows, [160, []]]).filter(({ status }) => status !== 'alive')
+    const lost = applyLists([...rows, [160, []]]).filter(({ status }) => status !== 'alive')
     assert.equal(lost.length, 128)
     assert.ok(lost.some(({ id }) => id === 'n169.169') && !lost.some(({ id }) => id === 'n10.10'))
   })
 })
 
-describe('remembered members', () => {
-  const [two, three] = looks([
+describe('restored members', () => {
+  const [two, three] = applyLists([
     [10, [member(2), member(3)]],
     [20, [member(2), member(3, 'failed')]],
   ])
-  const remembered = [two, three].flatMap((one) => one ?? [])
+  const remembered = [two, three].flatMap((entry) => entry ?? [])
 
-  test('are of the past, also when the clock was set back meanwhile', () => {
+  test('have no times in the future, even if the clock was set back', () => {
     for (const isAgentRestart of [true, false]) {
       const known = restoreKnownMembers(remembered, { isAgentRestart, now: 5 })
       for (const { firstSeen, lostAt = 0 } of known.values()) {
@@ -151,25 +151,25 @@ describe('remembered members', () => {
     }
   })
 
-  test('are to a restarted agent what they were', () => {
+  test('keep their state after an agent restart', () => {
     const first = restoreKnownMembers(remembered, { isAgentRestart: true, now: 50 })
-    const known = looks([[60, [member(2), member(3, 'failed')]]], { first })
-    assert.deepEqual(inShort(known), [
+    const known = applyLists([[60, [member(2), member(3, 'failed')]]], { first })
+    assert.deepEqual(summarize(known), [
       ['n2.2', 'alive', undefined],
       ['n3.3', 'failed', 20],
     ])
     assert.ok(known.every(({ isWitnessed }) => isWitnessed))
   })
 
-  test('are to a restarted node places to look at, until it sees them itself', () => {
+  test('are only addresses to try after a node restart, until they are seen', () => {
     const first = restoreKnownMembers(remembered, { isAgentRestart: false, now: 50 })
-    const alone = looks([[60, []]], { first })
-    assert.deepEqual(inShort(alone), [
+    const alone = applyLists([[60, []]], { first })
+    assert.deepEqual(summarize(alone), [
       ['n2.2', 'forgotten', 50],
       ['n3.3', 'forgotten', 20],
     ])
     assert.ok(alone.every(({ isWitnessed }) => !isWitnessed))
-    const met = looks([[60, [member(2)]]], { first })
+    const met = applyLists([[60, [member(2)]]], { first })
     assert.deepEqual(
       met.map(({ id, isWitnessed }) => [id, isWitnessed]),
       [
@@ -179,8 +179,8 @@ describe('remembered members', () => {
     )
   })
 
-  test('that failed before the first look and are unknown were not seen going', () => {
-    const [one] = looks([[60, [member(4, 'failed')]]])
-    assert.equal(one?.isWitnessed, false)
+  test('do not count a member that had already failed as seen to disappear', () => {
+    const [entry] = applyLists([[60, [member(4, 'failed')]]])
+    assert.equal(entry?.isWitnessed, false)
   })
 })

@@ -19,14 +19,14 @@ const peer = (n: number, change: Partial<KnownMember> = {}): KnownMember => ({
   ...change,
 })
 
-describe('peers that a node remembers', () => {
+describe('the peers file', () => {
   let dir: string
   before(async () => {
     dir = join(await mkdtemp(join(tmpdir(), 'sn-peers-')), 'state')
   })
   after(() => rm(join(dir, '..'), { recursive: true }))
 
-  test('are none at first, and then those that were saved, for their owner only', async () => {
+  test('is empty at first, returns what was saved, and is readable only by its owner', async () => {
     assert.deepEqual(await readPeers(dir), [])
     const peers = [peer(1), peer(2, { addr: 'fd00::1', status: 'failed', lostAt: 5 })]
     await savePeers(serializePeers(peers), dir)
@@ -34,7 +34,7 @@ describe('peers that a node remembers', () => {
     assert.equal((await stat(join(dir, 'peers.json'))).mode & 0o777, 0o600)
   })
 
-  test('are saved without tags that nobody needs, those there first, then those there last', () => {
+  test('keeps only the needed tags, and lists live members before recently lost ones', () => {
     const tags = { name: 'n1', timestamp: '1', ports: '80t80', peer_port: '7948' }
     const peers = [
       peer(3, { status: 'failed', lostAt: 5 }),
@@ -47,11 +47,11 @@ describe('peers that a node remembers', () => {
       ['n1.1', 'n2.2', 'n3.3'],
     )
     assert.deepEqual(saved[0]?.tags, { name: 'n1', timestamp: '1', peer_port: '7948' })
-    const many = Array.from({ length: 500 }, (_, at) => peer(at))
+    const many = Array.from({ length: 500 }, (_, index) => peer(index))
     assert.equal(JSON.parse(serializePeers(many)).length, 128)
   })
 
-  test('are those entries of a damaged file that are whole', async () => {
+  test('yields the valid entries of a damaged file', async () => {
     const good = peer(1)
     const bad = [
       null,
@@ -72,5 +72,13 @@ describe('peers that a node remembers', () => {
       await writeFile(join(dir, 'peers.json'), text)
       assert.deepEqual(await readPeers(dir), [])
     }
+  })
+
+  test('keeps an entry whose tags or witness flag are missing or invalid', async () => {
+    const { tags: _, isWitnessed: __, ...bare } = peer(1)
+    const entries = [bare, { ...bare, tags: 7, isWitnessed: 'yes' }, { ...bare, tags: { name: 7 } }]
+    await writeFile(join(dir, 'peers.json'), JSON.stringify(entries))
+    const expected = { ...bare, tags: {}, isWitnessed: false }
+    assert.deepEqual(await readPeers(dir), [expected, expected, expected])
   })
 })

@@ -23,7 +23,7 @@ const known = new Map(
   ]),
 )
 
-const doubted = (
+const suspected = (
   misses: Record<string, number>,
   {
     suspects = ['a', 'b', 'c'],
@@ -47,34 +47,34 @@ const doubted = (
   }),
 ]
 
-describe('a member that Serf is not sure of', () => {
-  test('is as good as dead when it answers neither Serf nor us, four times in a row', () => {
-    assert.deepEqual(doubted({ a: 4 }), ['a'])
-    assert.deepEqual(doubted({ a: 4, b: 9 }), ['a', 'b'])
-    assert.deepEqual(doubted({ a: 3 }), [])
+describe('a member that Serf has not yet declared failed', () => {
+  test('is suspected after four misses in a row if it does not answer Serf either', () => {
+    assert.deepEqual(suspected({ a: 4 }), ['a'])
+    assert.deepEqual(suspected({ a: 4, b: 9 }), ['a', 'b'])
+    assert.deepEqual(suspected({ a: 3 }), [])
   })
 
-  test('is not doubted while Serf has its answers, or had one since', () => {
-    assert.deepEqual(doubted({ a: 9 }, { suspects: ['b'] }), [])
-    assert.deepEqual(doubted({ a: 9 }, { suspectedAt: LAST_ANSWER - 1 }), [])
+  test('is not suspected if it answers Serf, or has answered since Serf suspected it', () => {
+    assert.deepEqual(suspected({ a: 9 }, { suspects: ['b'] }), [])
+    assert.deepEqual(suspected({ a: 9 }, { suspectedAt: LAST_ANSWER - 1 }), [])
   })
 
-  test('is not doubted anew in a network that loses packets, and stays doubted there', () => {
-    assert.deepEqual(doubted({ a: 4, b: 1 }), [])
-    assert.deepEqual(doubted({ a: 5, b: 1 }, { before: ['a'] }), ['a'])
-    assert.deepEqual(doubted({ b: 1 }, { before: ['a'] }), [], 'it has answered')
+  test('does not become suspected on a lossy network, but stays suspected there', () => {
+    assert.deepEqual(suspected({ a: 4, b: 1 }), [])
+    assert.deepEqual(suspected({ a: 5, b: 1 }, { before: ['a'] }), ['a'])
+    assert.deepEqual(suspected({ b: 1 }, { before: ['a'] }), [], 'it has answered')
   })
 
-  test('is doubted no more when Serf has not said so for half a minute', () => {
-    assert.deepEqual(doubted({ a: 30 }, { before: ['a'], now: LAST_ANSWER + 31_000 }), [])
+  test('is no longer suspected if Serf has not repeated its suspicion for 30 s', () => {
+    assert.deepEqual(suspected({ a: 30 }, { before: ['a'], now: LAST_ANSWER + 31_000 }), [])
   })
 
-  test('is not doubted when it never answered us: a firewall may let only Serf through', () => {
-    assert.deepEqual(doubted({ a: 9 }, { hasAnswered: false }), [])
+  test('is not suspected if it has never answered, since a firewall may allow only gossip', () => {
+    assert.deepEqual(suspected({ a: 9 }, { hasAnswered: false }), [])
   })
 
-  test('is not doubted when nobody answers: then it is this node that is cut off', () => {
-    assert.deepEqual(doubted({ a: 4, b: 4, c: 4 }), [])
-    assert.deepEqual(doubted({ a: 5, b: 4, c: 4 }, { before: ['a'] }), ['a'])
+  test('is not suspected if no member answers, since this node is then the isolated one', () => {
+    assert.deepEqual(suspected({ a: 4, b: 4, c: 4 }), [])
+    assert.deepEqual(suspected({ a: 5, b: 4, c: 4 }, { before: ['a'] }), ['a'])
   })
 })

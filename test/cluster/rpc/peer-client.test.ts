@@ -6,7 +6,7 @@ import { describe, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { createTestClient, credentials, startPeerServer } from './peer-fixtures.ts'
 
-const call = (path = '/healthz', answerMs = 60_000) => ({
+const requestOptions = (path = '/healthz', answerMs = 60_000) => ({
   path,
   answerMs,
   maxBytes: 1_000,
@@ -18,96 +18,99 @@ const listening = async (server: Server) => {
   return { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
 }
 
-describe('a call over the channel', () => {
-  test('is answered by whoever has the same key, and needs no other proof', async () => {
-    using other = await startPeerServer((request, response) => {
+describe('the peer client', () => {
+  test('gets a response from a server with the same key', async () => {
+    using server = await startPeerServer((request, response) => {
       response.statusCode = 201
       response.end(`${request.url} ${request.headers['accept']}`)
     })
-    using own = createTestClient()
-    const { status, body } = await own.read(other.place, call('/v1/node?watch=x'))
+    using client = createTestClient()
+    const { status, body } = await client.read(server.address, requestOptions('/v1/node?watch=x'))
     assert.deepEqual([status, body.toString()], [201, '/v1/node?watch=x application/json'])
   })
 
-  test('uses a connection again, and a new one where that has ended meanwhile', async () => {
-    using other = await startPeerServer()
-    using own = createTestClient()
-    for (let at = 0; at < 5; at++) await own.read(other.place, call())
-    assert.equal(other.connections(), 1)
-    other.cut()
-    assert.equal((await own.read(other.place, call())).status, 200)
-    assert.equal(other.connections(), 2)
+  test('reuses a connection, and opens a new one if it was closed', async () => {
+    using server = await startPeerServer()
+    using client = createTestClient()
+    for (let attempt = 0; attempt < 5; attempt++)
+      await client.read(server.address, requestOptions())
+    assert.equal(server.connections(), 1)
+    server.closeConnections()
+    assert.equal((await client.read(server.address, requestOptions())).status, 200)
+    assert.equal(server.connections(), 2)
   })
 
-  test('with another key, or of another cluster, reaches nobody', async () => {
-    let asked = 0
-    using other = await startPeerServer((_request, response) => {
-      asked++
+  test('is refused with another key or another cluster id', async () => {
+    let requests = 0
+    using server = await startPeerServer((_request, response) => {
+      requests++
       response.end()
     })
     using stranger = createTestClient(credentials('evil.000001', { key: randomBytes(32) }))
-    await assert.rejects(stranger.read(other.place, call()), {
+    await assert.rejects(stranger.read(server.address, requestOptions()), {
       code: 'peer-key',
       retryable: false,
       message: /db-1.00000a at 127.0.0.1:\d+: it does not have the secret/,
     })
     using foreign = createTestClient(credentials('web.000001', { cluster: 'fedcba9876543210' }))
-    await assert.rejects(foreign.read(other.place, call()), { code: 'peer-key' })
-    assert.equal(asked, 0)
+    await assert.rejects(foreign.read(server.address, requestOptions()), { code: 'peer-key' })
+    assert.equal(requests, 0)
   })
 
-  test('to an end with another key sends it nothing', async () => {
-    let asked = 0
+  test('sends no request to a server with another key', async () => {
+    let requests = 0
     const key = randomBytes(32)
-    using other = await startPeerServer(() => asked++, { key })
-    using own = createTestClient()
-    await assert.rejects(own.read(other.place, call()), { code: 'peer-key' })
-    assert.equal(asked, 0)
+    using server = await startPeerServer(() => requests++, { key })
+    using client = createTestClient()
+    await assert.rejects(client.read(server.address, requestOptions()), { code: 'peer-key' })
+    assert.equal(requests, 0)
   })
 
-  test('to a port that is closed, silent, or speaks something else says which', async () => {
-    using own = createTestClient()
+  test('distinguishes a closed port, a silent one and another protocol', async () => {
+    using client = createTestClient()
     const closed = createServer()
-    const nowhere = await listening(closed)
+    const closedAddress = await listening(closed)
     closed.close()
-    await assert.rejects(own.read(nowhere, call()), {
+    await assert.rejects(client.read(closedAddress, requestOptions()), {
       code: 'peer-unreachable',
       retryable: true,
-      message: /nobody listens there/,
+      message: /connection refused/,
     })
     const silent = createServer((socket) => void socket.on('error', () => {}))
-    await assert.rejects(own.read(await listening(silent), call('/', 100)), {
+    await assert.rejects(client.read(await listening(silent), requestOptions('/', 100)), {
       code: 'peer-timeout',
       message: /no answer within 100 ms/,
     })
     silent.close()
     const plain = createHttp((_request, response) => response.end())
-    await assert.rejects(own.read(await listening(plain), call()), { code: 'peer-key' })
+    await assert.rejects(client.read(await listening(plain), requestOptions()), {
+      code: 'peer-key',
+    })
     plain.close()
   })
 
-  test('of another member than the one asked for is refused', async () => {
-    using other = await startPeerServer()
-    using own = createTestClient()
-    await assert.rejects(own.read({ ...other.place, id: 'web-1.00000b' }, call()), {
+  test('rejects a response from a different member than expected', async () => {
+    using server = await startPeerServer()
+    using client = createTestClient()
+    await assert.rejects(client.read({ ...server.address, id: 'web-1.00000b' }, requestOptions()), {
       code: 'peer-other',
       message: /db-1.00000a is at that address now/,
     })
-    const { id: _, ...seed } = other.place
-    assert.equal((await own.read(seed, call())).status, 200)
+    const { id: _, ...seed } = server.address
+    assert.equal((await client.read(seed, requestOptions())).status, 200)
   })
 
-  test('is cut when more comes than was asked for, however much', async () => {
+  test('aborts a response that exceeds the size limit', async () => {
     let sent = 0
-    using other = await startPeerServer((_request, response) => {
+    using server = await startPeerServer((_request, response) => {
       const more = (): void => {
         while (!response.destroyed && response.write(Buffer.alloc(64 * 1024))) sent += 64 * 1024
       }
       response.on('drain', more)
       more()
     })
-    using own = createTestClient()
-    await assert.rejects(own.read(other.place, call()), {
+    using client = createTestClient()
+    await assert.rejects(client.read(server.address, requestOptions()), {
       code: 'peer-answer',
       message: /more than 1000 bytes/,
     })
@@ -116,50 +119,52 @@ describe('a call over the channel', () => {
     assert.ok(sent < 20 * 1024 * 1024, `${before} bytes, then ${sent}`)
   })
 
-  test('has its time for all of an answer that drips', async () => {
-    using other = await startPeerServer((_request, response) => {
+  test('applies its timeout to the whole of a slow response', async () => {
+    using server = await startPeerServer((_request, response) => {
       const dripping = setInterval(() => response.write('x'), 20)
       response.on('close', () => clearInterval(dripping))
     })
-    using own = createTestClient()
-    await assert.rejects(own.read(other.place, call('/', 150)), { code: 'peer-timeout' })
+    using client = createTestClient()
+    await assert.rejects(client.read(server.address, requestOptions('/', 150)), {
+      code: 'peer-timeout',
+    })
   })
 
-  test('ends with its signal, also in the middle of a stream', async () => {
+  test('stops when its signal aborts, even in the middle of a stream', async () => {
     let closed = false
-    using other = await startPeerServer((_request, response) => {
+    using server = await startPeerServer((_request, response) => {
       response.write('first')
       response.on('close', () => {
         closed = true
       })
     })
-    using own = createTestClient()
+    using client = createTestClient()
     const stop = new AbortController()
-    const { body } = await own.open(other.place, { ...call(), signal: stop.signal })
+    const { body } = await client.open(server.address, { ...requestOptions(), signal: stop.signal })
     const reading = (async () => {
-      for await (const piece of body) if (`${piece}` === 'first') stop.abort()
+      for await (const chunk of body) if (`${chunk}` === 'first') stop.abort()
     })()
     await assert.rejects(reading, { name: 'AbortError' })
     await eventually(() => assert.equal(closed, true))
   })
 
-  test('tells a connection that is lost in the middle of an answer', async () => {
-    using other = await startPeerServer((_request, response) => {
+  test('reports a connection that is lost in the middle of a response', async () => {
+    using server = await startPeerServer((_request, response) => {
       response.write('first')
     })
-    using own = createTestClient()
-    const { body } = await own.open(other.place, call())
+    using client = createTestClient()
+    const { body } = await client.open(server.address, requestOptions())
     const reading = (async () => {
-      for await (const _ of body) other.cut()
+      for await (const _ of body) server.closeConnections()
     })()
     await assert.rejects(reading, { code: 'peer-unreachable', retryable: true })
   })
 
-  test('to something that is no HTTP is no answer', async () => {
-    using other = await startPeerServer((request) => {
+  test('rejects a response that is not HTTP', async () => {
+    using server = await startPeerServer((request) => {
       request.socket.end('SSH-2.0-nothing\r\n\r\n')
     })
-    using own = createTestClient()
-    await assert.rejects(own.read(other.place, call()), { code: 'peer-answer' })
+    using client = createTestClient()
+    await assert.rejects(client.read(server.address, requestOptions()), { code: 'peer-answer' })
   })
 })

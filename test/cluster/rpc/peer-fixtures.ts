@@ -13,17 +13,17 @@ export const credentials = (member: string, { key = KEY, cluster = CLUSTER } = {
   identity: formatIdentity(cluster, member),
 })
 
-/** A caller who is closed at the end of its test. */
-export const createTestClient = (given = credentials('caller.000001')) => {
-  const dial = createPeerClient(given)
-  return { ...dial, [Symbol.dispose]: () => dial.close() }
+/** A peer client that is closed at the end of its test. */
+export const createTestClient = (clientCredentials = credentials('caller.000001')) => {
+  const client = createPeerClient(clientCredentials)
+  return { ...client, [Symbol.dispose]: () => client.close() }
 }
 
-type Handle = (request: IncomingMessage, response: ServerResponse) => void
+type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void
 
-/** The other end: a bare server with our TLS, which says that it is `id`. */
+/** A bare HTTPS server with the TLS settings of the peer channel, which answers as member `id`. */
 export const startPeerServer = async (
-  handle: Handle = (_request, response) => response.end('{}'),
+  handle: RequestHandler = (_request, response) => response.end('{}'),
   { id = 'db-1.00000a', key = KEY } = {},
 ) => {
   let connections = 0
@@ -38,17 +38,17 @@ export const startPeerServer = async (
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
-  const cut = (): void => {
+  const closeConnections = (): void => {
     for (const socket of sockets) socket.destroy()
   }
   return {
-    place: { host: '127.0.0.1', port, id },
+    address: { host: '127.0.0.1', port, id },
     connections: () => connections,
-    /** Ends all connections, as a restarted agent does. */
-    cut,
+    /** Closes all connections, as an agent restart does. */
+    closeConnections,
     [Symbol.dispose]: () => {
       server.close()
-      cut()
+      closeConnections()
     },
   }
 }

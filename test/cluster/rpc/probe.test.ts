@@ -10,8 +10,8 @@ import { createTestClient, startPeerServer } from './peer-fixtures.ts'
 const member = (tags: Record<string, string> = {}, addr = '10.0.0.5') =>
   parseMember(listedMember(1, { addr, tags })).member
 
-describe('where the channel of a member is', () => {
-  test('is at its address, at 7947 or the port that it tells', () => {
+describe('the peer address of a member', () => {
+  test('is its gossip address, with port 7947 or the advertised one', () => {
     const id = 'web-1.000001'
     assert.deepEqual(findPeerAddress(member()), { id, host: '10.0.0.5', port: 7947 })
     assert.deepEqual(findPeerAddress(member({ peer_port: '8000' })), {
@@ -21,7 +21,7 @@ describe('where the channel of a member is', () => {
     })
   })
 
-  test('is nowhere for plain Serf agents, and for members that are refused', () => {
+  test('is undefined for plain Serf agents and refused members', () => {
     const plain = parseMember({ ...listedMember(1), tags: { role: 'web' } }).member
     assert.equal(findPeerAddress(plain), undefined)
     for (const peer_port of ['0', '70000', '-1', '7947 ', 'x', '']) {
@@ -31,11 +31,11 @@ describe('where the channel of a member is', () => {
   })
 })
 
-describe('an identity', () => {
-  test('is a cluster and a member, and nothing else', () => {
+describe('a TLS identity', () => {
+  test('consists of exactly a cluster id and a member name', () => {
     const cluster = '0123456789abcdef'
     assert.deepEqual(parseIdentity(`${cluster}/web-1.00000a`), { cluster, member: 'web-1.00000a' })
-    for (const wrong of [
+    for (const invalid of [
       '',
       cluster,
       `${cluster}/`,
@@ -43,7 +43,7 @@ describe('an identity', () => {
       `${cluster}/a b`,
       `${cluster}/a\n`,
     ]) {
-      assert.equal(parseIdentity(wrong), undefined, wrong)
+      assert.equal(parseIdentity(invalid), undefined, invalid)
     }
     assert.equal(parseIdentity(`${cluster}/${'a'.repeat(129)}`), undefined)
   })
@@ -51,39 +51,43 @@ describe('an identity', () => {
 
 describe('a probe', () => {
   const signal = new AbortController().signal
-  // Loopback is no address of a member: it stands in for the other host here.
-  const at = ({ port, id }: { port: number; id: string }) => ({
+  // Members may not advertise loopback. Here it stands in for another host.
+  const memberAt = ({ port, id }: { port: number; id: string }) => ({
     id,
     addr: '127.0.0.1',
     tags: { name: 'db-1', timestamp: '1', peer_port: `${port}` },
   })
 
-  test('is true for a member whose agent answers, and no other', async () => {
-    using other = await startPeerServer((request, response) => {
+  test('succeeds only if the expected member answers with status 200', async () => {
+    using server = await startPeerServer((request, response) => {
       response.statusCode = request.url === '/healthz' ? 200 : 404
       response.end('{"status":"ok"}')
     })
-    using own = createTestClient()
-    const read: typeof own.read = (place, call) => own.read(place, { ...call, answerMs: 60_000 })
-    const probe = createProbe(() => ({ ...own, read }))
-    assert.equal(await probe(at(other.place), signal), true)
-    assert.equal(await probe(at({ ...other.place, id: 'web-1.00000b' }), signal), false)
-    using sick = await startPeerServer((_request, response) => {
+    using client = createTestClient()
+    const read: typeof client.read = (address, request) =>
+      client.read(address, { ...request, answerMs: 60_000 })
+    const probe = createProbe(() => ({ ...client, read }))
+    assert.equal(await probe(memberAt(server.address), signal), true)
+    assert.equal(await probe(memberAt({ ...server.address, id: 'web-1.00000b' }), signal), false)
+    using failing = await startPeerServer((_request, response) => {
       response.statusCode = 500
       response.end()
     })
-    assert.equal(await probe(at(sick.place), signal), false)
+    assert.equal(await probe(memberAt(failing.address), signal), false)
   })
 
-  test('is false for one that says nothing', async () => {
-    using mute = await startPeerServer(() => {})
-    using own = createTestClient()
-    assert.equal(await createProbe(() => own)(at(mute.place), signal), false)
+  test('fails for a member that does not answer', async () => {
+    using silent = await startPeerServer(() => {})
+    using client = createTestClient()
+    assert.equal(await createProbe(() => client)(memberAt(silent.address), signal), false)
   })
 
-  test('is none where there is no channel, at either end', () => {
-    using own = createTestClient()
-    assert.equal(createProbe(() => undefined)(at({ port: 1, id: 'a' }), signal), undefined)
-    assert.equal(createProbe(() => own)({ id: 'a', addr: '10.0.0.1', tags: {} }, signal), undefined)
+  test('is undefined if either node has no peer channel', () => {
+    using client = createTestClient()
+    assert.equal(createProbe(() => undefined)(memberAt({ port: 1, id: 'a' }), signal), undefined)
+    assert.equal(
+      createProbe(() => client)({ id: 'a', addr: '10.0.0.1', tags: {} }, signal),
+      undefined,
+    )
   })
 })

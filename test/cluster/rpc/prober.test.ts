@@ -2,19 +2,19 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createProber, type ProberOptions } from '../../../src/cluster/rpc/prober.ts'
 
-type Named = { id: string }
+type Target = { id: string }
 const ROUND_MS = 2_000
 
-/** Probes with a clock of their own; `before` is called at the beginning of each round. */
-const rounds = async (
+/** Runs the prober on a fake clock. `before` is called at the start of each round. */
+const runRounds = async (
   count: number,
-  options: Partial<ProberOptions<Named>> & { members(): readonly Named[] },
+  options: Partial<ProberOptions<Target>> & { members(): readonly Target[] },
   before: (round: number) => void = () => {},
 ) => {
   const ended = new AbortController()
   let now = 1_000_000
   let round = 0
-  const probes = createProber<Named>({
+  const probes = createProber<Target>({
     channel: async () => true,
     gossip: async () => false,
     signal: ended.signal,
@@ -31,19 +31,19 @@ const rounds = async (
   return { ...probes, now }
 }
 
-const named = (...ids: string[]): Named[] => ids.map((id) => ({ id }))
+const targets = (...ids: string[]): Target[] => ids.map((id) => ({ id }))
 
-describe('probes', () => {
-  test('tell who answers on its channel', async () => {
-    const probes = await rounds(1, { members: () => named('a') })
+describe('the prober', () => {
+  test('records which members answer on their peer channel', async () => {
+    const probes = await runRounds(1, { members: () => targets('a') })
     const { channel, reach, misses } = probes.of('a')
     assert.deepEqual([channel, reach, misses], ['ok', 'reachable', 0])
     assert.equal(probes.of('nobody').reach, 'unknown')
   })
 
-  test('take a member for reachable while the port of its gossip answers', async () => {
-    const probes = await rounds(3, {
-      members: () => named('a', 'plain'),
+  test('counts a member as reachable while its gossip port answers', async () => {
+    const probes = await runRounds(3, {
+      members: () => targets('a', 'plain'),
       channel: ({ id }) => (id === 'plain' ? undefined : Promise.resolve(false)),
       gossip: async () => true,
     })
@@ -51,12 +51,12 @@ describe('probes', () => {
     assert.deepEqual([probes.of('plain').channel, probes.of('plain').reach], ['none', 'reachable'])
   })
 
-  test('make nobody unreachable by one lost answer, and keep the time of the last one', async () => {
+  test('tolerates one lost answer, and keeps the time of the last answer', async () => {
     const misses = async (lost: number) => {
       let isLost = false
-      const probes = await rounds(
+      const probes = await runRounds(
         1 + lost,
-        { members: () => named('a'), channel: async () => !isLost },
+        { members: () => targets('a'), channel: async () => !isLost },
         (round) => {
           isLost = round > 0
         },
@@ -68,36 +68,36 @@ describe('probes', () => {
     assert.deepEqual([channel, reach, answeredAt], ['unreachable', 'unreachable', 1_000_000])
   })
 
-  test('take a failing question for no answer', async () => {
+  test('treats a probe that throws as a miss', async () => {
     const fail = async (): Promise<boolean> => {
       throw new Error('no way')
     }
-    const members = () => named('a')
-    const probes = await rounds(2, { members, channel: fail, gossip: fail })
+    const members = () => targets('a')
+    const probes = await runRounds(2, { members, channel: fail, gossip: fail })
     assert.equal(probes.of('a').reach, 'unreachable')
   })
 
-  test('ask five members a round, each in its turn, and forget who is gone', async () => {
-    // Each new one is put at the end.
+  test('probes five members per round in rotation, and forgets removed members', async () => {
+    // Puts each new member at the end of the rotation.
     const random = () => 0.999
-    const asked: string[][] = []
-    let all = named('a', 'b', 'c', 'd', 'e', 'f', 'g')
-    const probes = await rounds(
+    const probed: string[][] = []
+    let current = targets('a', 'b', 'c', 'd', 'e', 'f', 'g')
+    const probes = await runRounds(
       3,
       {
-        members: () => all,
+        members: () => current,
         random,
         channel: async ({ id }) => {
-          asked.at(-1)?.push(id)
+          probed.at(-1)?.push(id)
           return true
         },
       },
       (round) => {
-        asked.push([])
-        if (round === 2) all = named('b', 'g')
+        probed.push([])
+        if (round === 2) current = targets('b', 'g')
       },
     )
-    assert.deepEqual(asked, [
+    assert.deepEqual(probed, [
       ['a', 'b', 'c', 'd', 'e'],
       ['f', 'g', 'a', 'b', 'c'],
       ['g', 'b'],
@@ -105,69 +105,72 @@ describe('probes', () => {
     assert.equal(probes.of('a').reach, 'unknown')
   })
 
-  test('find out that most do not answer, from three rounds on, since the last good one', async () => {
-    const lonely = async (bad: number, silent: string[]) => {
-      let isCut = false
-      const probes = await rounds(
+  test('reports isolation after three bad rounds, dated from the last good one', async () => {
+    const isolatedSince = async (bad: number, silent: string[]) => {
+      let isPartitioned = false
+      const probes = await runRounds(
         1 + bad,
         {
-          members: () => named('a', 'b', 'c'),
-          channel: async ({ id }) => !(isCut && silent.includes(id)),
+          members: () => targets('a', 'b', 'c'),
+          channel: async ({ id }) => !(isPartitioned && silent.includes(id)),
         },
         (round) => {
-          isCut = round > 0
+          isPartitioned = round > 0
         },
       )
       return probes.isolatedSince()
     }
-    assert.equal(await lonely(2, ['a', 'b']), undefined)
-    assert.equal(await lonely(3, ['a', 'b']), 1_000_000)
-    assert.equal(await lonely(5, ['a', 'b', 'c']), 1_000_000)
-    assert.equal(await lonely(5, ['a']), undefined)
+    assert.equal(await isolatedSince(2, ['a', 'b']), undefined)
+    assert.equal(await isolatedSince(3, ['a', 'b']), 1_000_000)
+    assert.equal(await isolatedSince(5, ['a', 'b', 'c']), 1_000_000)
+    assert.equal(await isolatedSince(5, ['a']), undefined)
   })
 
-  test('judge a large cluster by 25 of its members, and not by five that stand together', async () => {
-    const ids = Array.from({ length: 40 }, (_, at) => `n${at + 10}`)
-    const lonely = async (count: number, dead: (at: number) => boolean) => {
-      let isCut = false
-      const probes = await rounds(
+  test('judges a large cluster by a sample of 25 members, not by one batch', async () => {
+    const ids = Array.from({ length: 40 }, (_, index) => `n${index + 10}`)
+    const isolatedSince = async (count: number, dead: (index: number) => boolean) => {
+      let isPartitioned = false
+      const probes = await runRounds(
         count,
         {
-          members: () => named(...ids),
-          // As they come: all of one role in a row.
+          members: () => targets(...ids),
+          // Unshuffled, so that all members of one role are adjacent.
           random: () => 0.999,
-          channel: async ({ id }) => !(isCut && dead(ids.indexOf(id))),
+          channel: async ({ id }) => !(isPartitioned && dead(ids.indexOf(id))),
         },
         (round) => {
-          isCut = round > 0
+          isPartitioned = round > 0
         },
       )
       return probes.isolatedSince()
     }
-    assert.equal(await lonely(4, (at) => at >= 5 && at < 20 && at % 5 < 3), undefined)
-    assert.equal(await lonely(9, () => true), 1_000_000)
+    assert.equal(
+      await isolatedSince(4, (index) => index >= 5 && index < 20 && index % 5 < 3),
+      undefined,
+    )
+    assert.equal(await isolatedSince(9, () => true), 1_000_000)
   })
 
-  test('ask a large cluster in no order, so that those of one role are not asked together', async () => {
-    const asked: string[] = []
-    const ids = Array.from({ length: 100 }, (_, at) => `n${at + 100}`)
-    await rounds(1, {
-      members: () => named(...ids),
+  test('shuffles a large cluster, so that members of one role are not probed together', async () => {
+    const probed: string[] = []
+    const ids = Array.from({ length: 100 }, (_, index) => `n${index + 100}`)
+    await runRounds(1, {
+      members: () => targets(...ids),
       channel: async ({ id }) => {
-        asked.push(id)
+        probed.push(id)
         return true
       },
     })
-    assert.equal(asked.length, 5)
-    assert.notDeepEqual([...asked].sort(), ids.slice(0, 5))
+    assert.equal(probed.length, 5)
+    assert.notDeepEqual([...probed].sort(), ids.slice(0, 5))
   })
 
-  test('begin a round every two seconds, however long the answers take', async () => {
+  test('starts a round every two seconds, however long the probes take', async () => {
     const waits: number[] = []
     const ended = new AbortController()
     let now = 0
-    const probes = createProber<Named>({
-      members: () => named('a'),
+    const probes = createProber<Target>({
+      members: () => targets('a'),
       channel: async () => {
         now += 700
         return false
@@ -187,13 +190,13 @@ describe('probes', () => {
     assert.deepEqual(waits, [ROUND_MS - 1_500])
   })
 
-  test('give news when somebody is found or lost, and not for each answer', async () => {
+  test('notifies when a verdict changes, not on every answer', async () => {
     const ended = new AbortController()
-    let news = 0
+    let notifications = 0
     let isLost = false
     let round = 0
-    const probes = createProber<Named>({
-      members: () => named('a'),
+    const probes = createProber<Target>({
+      members: () => targets('a'),
       channel: async () => !isLost,
       gossip: async () => false,
       signal: ended.signal,
@@ -206,11 +209,11 @@ describe('probes', () => {
       },
     })
     const counting = (async () => {
-      for await (const _ of probes.changes(ended.signal)) news++
+      for await (const _ of probes.changes(ended.signal)) notifications++
     })()
     await probes.run()
     await counting
-    // Found, lost, and that nobody is left.
-    assert.equal(news, 3)
+    // Reachable, unreachable, isolated.
+    assert.equal(notifications, 3)
   })
 })

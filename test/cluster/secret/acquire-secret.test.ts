@@ -12,7 +12,7 @@ import { pause } from '../../../src/lib/time.ts'
 import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-const kept = (cluster = 'default'): SavedSecret => ({ ...newSecret(), cluster })
+const savedSecret = (cluster = 'default'): SavedSecret => ({ ...newSecret(), cluster })
 
 const acquire = (options: Partial<AcquireSecretOptions>) => {
   const saved: SavedSecret[] = []
@@ -35,27 +35,27 @@ const acquire = (options: Partial<AcquireSecretOptions>) => {
 
 const engineWith = (secrets: SavedSecret[]): SecretEngine => ({
   readNeighbourSecrets: async () => secrets,
-  withFoundingLock: async (found) => {
-    await found()
+  withFoundingLock: async (run) => {
+    await run()
     return true
   },
 })
 
 describe('the cluster secret', () => {
-  test('is taken from a token before anything else, and kept', async () => {
-    const mine = newSecret()
+  test('is taken from a token before anything else, and saved', async () => {
+    const fromToken = newSecret()
     const { result, saved } = acquire({
-      tokens: [encodeToken({ ...mine, seeds: [] })],
-      saved: kept(),
-      engine: engineWith([kept()]),
+      tokens: [encodeToken({ ...fromToken, seeds: [] })],
+      saved: savedSecret(),
+      engine: engineWith([savedSecret()]),
     })
     const { secret, from } = await result
     assert.equal(from, 'token')
-    assert.deepEqual(secret, mine.secret)
-    assert.deepEqual(saved[0]?.secret, mine.secret)
+    assert.deepEqual(secret, fromToken.secret)
+    assert.deepEqual(saved[0]?.secret, fromToken.secret)
   })
 
-  test('that is damaged is never founded anew: it is awaited, and that is said', async () => {
+  test('is never founded again if the saved one is damaged: the node waits and says why', async () => {
     const secrets: SavedSecret[] = []
     for (const engine of [undefined, engineWith([])]) {
       const stop = new AbortController()
@@ -69,56 +69,56 @@ describe('the cluster secret', () => {
     }
     const { result, waiting } = acquire({ saved: 'damaged', engine: engineWith(secrets) })
     await eventually(() => assert.equal(waiting.length, 1))
-    secrets.push(kept())
+    secrets.push(savedSecret())
     assert.equal((await result).from, 'engine')
   })
 
-  test('of a token and of the own state is the younger one of the two, with the older keys', async () => {
-    const saved = { ...kept(), ...toKeyEpochs(2, [1]) }
-    const tokenOf = (epoch: number) => [encodeToken({ secret: saved.secret, epoch, seeds: [] })]
-    const old = acquire({ tokens: tokenOf(0), saved })
+  test('uses the newer key epoch of the token and the saved state, and keeps the older keys', async () => {
+    const saved = { ...savedSecret(), ...toKeyEpochs(2, [1]) }
+    const tokensAt = (epoch: number) => [encodeToken({ secret: saved.secret, epoch, seeds: [] })]
+    const old = acquire({ tokens: tokensAt(0), saved })
     const { epoch, epochs } = await old.result
     assert.deepEqual({ epoch, epochs }, { epoch: 2, epochs: [0, 1, 2] })
     assert.deepEqual(old.saved[0]?.epochs, [0, 1, 2])
-    const fresh = await acquire({ tokens: tokenOf(3), saved }).result
+    const fresh = await acquire({ tokens: tokensAt(3), saved }).result
     assert.equal(fresh.epoch, 3)
-    assert.deepEqual((await acquire({ tokens: tokenOf(5) }).result).epochs, [5])
+    assert.deepEqual((await acquire({ tokens: tokensAt(5) }).result).epochs, [5])
   })
 
-  test('is the kept one after a restart, unless it is of another cluster name', async () => {
-    const saved = kept()
+  test('is the saved one after a restart, unless that has another cluster name', async () => {
+    const saved = savedSecret()
     assert.deepEqual((await acquire({ saved }).result).secret, saved.secret)
-    const other = await acquire({ saved: kept('elsewhere') }).result
+    const other = await acquire({ saved: savedSecret('elsewhere') }).result
     assert.equal(other.from, 'founded')
   })
 
-  test('is read from another node of the engine, the first one when they differ', async () => {
-    const first = kept()
-    const { result, saved } = acquire({ engine: engineWith([first, kept()]) })
+  test('is read from another node on the engine, the first if they differ', async () => {
+    const first = savedSecret()
+    const { result, saved } = acquire({ engine: engineWith([first, savedSecret()]) })
     assert.deepEqual(await result, { secret: first.secret, epoch: 0, epochs: [0], from: 'engine' })
     assert.equal(saved.length, 1)
   })
 
-  test('is founded when nobody has one and no peer is named', async () => {
+  test('is created if no node has one and no peer is configured', async () => {
     const { result, saved } = acquire({ engine: engineWith([]) })
     assert.equal((await result).from, 'founded')
     assert.equal(saved.length, 1)
   })
 
-  test('is never founded when a peer is named: the node waits, says how to go on, and takes it later', async () => {
+  test('is never created if a peer is configured: the node waits with a hint and adopts it later', async () => {
     const secrets: SavedSecret[] = []
     const { result, saved, waiting } = acquire({ hasPeer: true, engine: engineWith(secrets) })
     await eventually(() => assert.equal(waiting.length, 1))
     await pause(30)
     assert.deepEqual(saved, [])
     assert.match(waiting[0] ?? '', /serfnode token/)
-    const late = kept()
+    const late = savedSecret()
     secrets.push(late)
     assert.deepEqual((await result).secret, late.secret)
     assert.equal(waiting.length, 1)
   })
 
-  test('is one for twenty nodes that start at the same moment on one engine', async () => {
+  test('is the same for twenty nodes that start at once on one engine', async () => {
     const disks: SavedSecret[] = []
     let held = false
     const engine: SecretEngine = {
@@ -126,10 +126,10 @@ describe('the cluster secret', () => {
         await pause(Math.random() * 4)
         return [...disks]
       },
-      withFoundingLock: async (found) => {
+      withFoundingLock: async (run) => {
         if (held) return false
         held = true
-        await found().finally(() => {
+        await run().finally(() => {
           held = false
         })
         return true
@@ -139,14 +139,14 @@ describe('the cluster secret', () => {
       await pause(Math.random() * 4)
       disks.push(secret)
     }
-    const all = await Promise.all(
+    const results = await Promise.all(
       Array.from({ length: 20 }, () => acquire({ engine, save }).result),
     )
-    assert.equal(new Set(all.map(({ secret }) => secret.toString('hex'))).size, 1)
-    assert.equal(all.filter(({ from }) => from === 'founded').length, 1)
+    assert.equal(new Set(results.map(({ secret }) => secret.toString('hex'))).size, 1)
+    assert.equal(results.filter(({ from }) => from === 'founded').length, 1)
   })
 
-  test('survives an engine that fails for a while', async () => {
+  test('is acquired even if the engine fails for a while', async () => {
     let calls = 0
     const engine: SecretEngine = {
       ...engineWith([]),

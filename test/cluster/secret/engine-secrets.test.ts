@@ -10,9 +10,9 @@ import { recordingLogger } from '../../support/recording-logger.ts'
 
 const SECRET = serializeSecret({ cluster: 'c', secret: Buffer.alloc(32, 7), epoch: 0, epochs: [0] })
 
-/** The secrets that are found, and in which nodes; of `files` an error is thrown. */
-const found = async (files: Record<string, string | undefined | Error>, stopped = ['']) => {
-  const looks: string[] = []
+/** Returns how many secrets were found and which nodes were read. An Error in `files` is thrown. */
+const readSecrets = async (files: Record<string, string | undefined | Error>, stopped = ['']) => {
+  const reads: string[] = []
   const options: EngineSecretsOptions = {
     cluster: 'c',
     nodes: async () =>
@@ -24,30 +24,33 @@ const found = async (files: Record<string, string | undefined | Error>, stopped 
         isRunning: !stopped.includes(id),
       })),
     readSecret: async (id) => {
-      looks.push(id)
+      reads.push(id)
       const file = files[id]
       if (file instanceof Error) throw file
       return file
     },
     log: recordingLogger(),
   }
-  return { count: (await readEngineSecrets(options)).length, looks }
+  return { count: (await readEngineSecrets(options)).length, reads }
 }
 
-describe('the secret of other nodes on the engine', () => {
-  test('is asked for until one has it: all of them only when the oldest has none', async () => {
-    assert.deepEqual(await found({ a: SECRET, b: SECRET, c: SECRET }), { count: 1, looks: ['a'] })
-    const { count, looks } = await found({ a: undefined, b: SECRET, c: SECRET })
-    assert.deepEqual([count, looks], [2, ['a', 'b', 'c']])
-    assert.deepEqual((await found({ a: SECRET, b: SECRET }, ['a'])).looks, ['b'])
+describe('readEngineSecrets', () => {
+  test('reads all nodes only if the oldest running one has no secret', async () => {
+    assert.deepEqual(await readSecrets({ a: SECRET, b: SECRET, c: SECRET }), {
+      count: 1,
+      reads: ['a'],
+    })
+    const { count, reads } = await readSecrets({ a: undefined, b: SECRET, c: SECRET })
+    assert.deepEqual([count, reads], [2, ['a', 'b', 'c']])
+    assert.deepEqual((await readSecrets({ a: SECRET, b: SECRET }, ['a'])).reads, ['b'])
   })
 
-  test('is not taken for missing while it cannot be read, unless its node may stay so', async () => {
+  test('fails on a transient error, but skips unreadable stopped nodes and damaged files', async () => {
     const busy = new DockerError('timeout', 'no answer in time', { retryable: true })
-    await assert.rejects(found({ a: busy, b: SECRET }), /no answer/)
+    await assert.rejects(readSecrets({ a: busy, b: SECRET }), /no answer/)
     const broken = new DockerError('server', 'read a file', { retryable: true })
-    await assert.rejects(found({ a: broken }), /read a file/)
-    assert.equal((await found({ a: broken }, ['a'])).count, 0)
-    assert.equal((await found({ a: '{', b: SECRET })).count, 1)
+    await assert.rejects(readSecrets({ a: broken }), /read a file/)
+    assert.equal((await readSecrets({ a: broken }, ['a'])).count, 0)
+    assert.equal((await readSecrets({ a: '{', b: SECRET })).count, 1)
   })
 })

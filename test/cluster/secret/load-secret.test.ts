@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { describeSelfPeer } from '../../../src/cluster/secret/load-secret.ts'
 
-test('a node that waits for nobody but itself says so', () => {
+test('a node whose only peer is itself gets a hint', () => {
   const own = { serf_ip: '10.0.0.5', serf_port: 7950, bind_port: 7946 }
   const message = (...hosts: string[]) =>
     describeSelfPeer({

@@ -11,14 +11,14 @@ import {
   saveSecret,
 } from '../../../src/cluster/secret/secret-file.ts'
 
-describe("a node's state", () => {
+describe('the secret file', () => {
   let dir: string
   before(async () => {
     dir = join(await mkdtemp(join(tmpdir(), 'sn-state-')), 'state')
   })
   after(() => rm(join(dir, '..'), { recursive: true }))
 
-  test('is empty at first, and then gives back the secret, readable by its owner only', async () => {
+  test('is absent at first, returns what was saved, and is readable only by its owner', async () => {
     assert.equal(await readSecret(dir), undefined)
     const secret = { ...newSecret(), cluster: 'default' }
     await saveSecret(secret, dir)
@@ -27,25 +27,25 @@ describe("a node's state", () => {
     assert.equal((await stat(dir)).mode & 0o777, 0o700)
   })
 
-  test('holds all epochs of the gossip key, and one alone when it is of before there were several', async () => {
+  test('holds all key epochs, or only one in the older format', async () => {
     const secret = { ...newSecret(), ...toKeyEpochs(4, [3]), cluster: 'default' }
     await saveSecret(secret, dir)
     assert.deepEqual(await readSecret(dir), secret)
     const { secret: bytes, cluster } = secret
     const old = JSON.stringify({ cluster, secret: bytes.toString('base64'), epoch: 4 })
     assert.deepEqual(parseSecret(old, 'here'), { cluster, secret: bytes, epoch: 4, epochs: [4] })
-    for (const wrong of [{ epoch: -1 }, { epoch: 1e9 }, { epochs: ['0'] }, { epochs: 3 }]) {
-      const text = JSON.stringify({ ...JSON.parse(old), ...wrong })
+    for (const invalid of [{ epoch: -1 }, { epoch: 1e9 }, { epochs: ['0'] }, { epochs: 3 }]) {
+      const text = JSON.stringify({ ...JSON.parse(old), ...invalid })
       assert.throws(() => parseSecret(text, 'here'), { code: 'state' })
     }
   })
 
-  test('that is damaged is an error which does not show the secret', async () => {
+  test('causes an error that does not quote the secret if it is damaged', async () => {
     await writeFile(join(dir, 'secret.json'), '{"cluster":"default","secret":"c2VjcmV0')
     await assert.rejects(readSecret(dir), (error: Error) => !error.message.includes('c2VjcmV0'))
   })
 
-  test('that is damaged can be set aside, and is not lost when another one takes its place', async () => {
+  test('is backed up if it is damaged, and a second backup does not lose the first', async () => {
     await writeFile(join(dir, 'secret.json'), 'half a sec')
     await backUpDamagedSecret(dir)
     await backUpDamagedSecret(dir)
