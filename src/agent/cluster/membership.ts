@@ -144,7 +144,7 @@ export const createMembership = (options: MembershipOptions) => {
         const answer = options.answer('ports', payload)
         return answer === undefined ? undefined : Buffer.from(answer)
       },
-      learn: catalog.learn,
+      completePorts: catalog.completePorts,
       members: () => catalog.snapshot().counts.alive,
       onProblem: options.onPortsProblem,
       log,

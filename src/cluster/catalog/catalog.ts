@@ -22,7 +22,7 @@ export type Catalog = {
   /** Replaces only the members with these names. A name that is not in `members` is removed. */
   update(names: readonly string[], members: readonly ListedMember[]): void
   /** Sets all ports of an incomplete service. Ignored if its digest has changed meanwhile. */
-  learn(incomplete: IncompletePorts, ports: Ports): void
+  completePorts(incomplete: IncompletePorts, ports: Ports): void
   /**
    * Shows the members at these addresses (IP or `ip:port`) that started before `diedAt` (unix
    * seconds) as `failed`, until Serf has detected their death too.
@@ -105,7 +105,7 @@ export const createCatalog = ({ self }: { self: string }): Catalog => {
       }
       replaceAll(members, current.stale)
     },
-    learn: ({ id, digest }, ports) => {
+    completePorts: ({ id, digest }, ports) => {
       const entry = entries.get(id)
       if (!entry || entry.parsed.incomplete?.digest !== digest) return
       entries.set(id, withFetchedPorts(entry, { digest, ports }))

@@ -13,7 +13,7 @@ export type FetchPortsOptions = {
   changes(signal: AbortSignal): AsyncIterable<unknown>
   /** Sends the query `ports` to one member. Returns undefined if it does not answer in time. */
   query(id: string, payload: string, signal: AbortSignal): Promise<Uint8Array | undefined>
-  learn(incomplete: IncompletePorts, ports: Ports): void
+  completePorts(incomplete: IncompletePorts, ports: Ports): void
   /** The number of nodes that may be querying at the same time. */
   members(): number
   /** Called when ports cannot be fetched, and with undefined once none are missing. */
@@ -82,7 +82,7 @@ export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
       })
       if (until.aborted) return
       if ('ports' in result) {
-        options.learn(incomplete, result.ports)
+        options.completePorts(incomplete, result.ports)
         const fields = { id, ports: count, ms: Math.round(performance.now() - startedAt) }
         return id === self ? undefined : log.info(fields, 'received the ports of a member')
       }

@@ -34,7 +34,7 @@ describe('a service whose ports do not fit into its tags', () => {
       [[listedMember(1).name, 3]],
     )
     const { version, services } = catalog.snapshot()
-    catalog.learn(catalog.wanted, ALL)
+    catalog.completePorts(catalog.wanted, ALL)
     assert.deepEqual(catalog.portsOf(1), ALL)
     assert.deepEqual(catalog.snapshot().incomplete, [])
     assert.equal(catalog.snapshot().version, version + 1)
@@ -46,14 +46,14 @@ describe('a service whose ports do not fit into its tags', () => {
   test('is reported as an update when it is completed', async () => {
     const catalog = catalogWith(memberWithMorePorts())
     const changes = catalog.changes(new AbortController().signal)[Symbol.asyncIterator]()
-    catalog.learn(catalog.wanted, ALL)
+    catalog.completePorts(catalog.wanted, ALL)
     const { value } = await changes.next()
     assert.equal(value?.type, 'member-update')
   })
 
   test('keeps its fetched ports while it is listed, even when hidden or failed', () => {
     const catalog = catalogWith(memberWithMorePorts())
-    catalog.learn(catalog.wanted, ALL)
+    catalog.completePorts(catalog.wanted, ALL)
     for (const interim of [
       listedMember(1, { tags: { service: '', ports: '' } }),
       memberWithMorePorts(ALL, { status: 'failed' }),
@@ -71,19 +71,19 @@ describe('a service whose ports do not fit into its tags', () => {
 
   test('is fetched again when only omitted ports change', () => {
     const catalog = catalogWith(memberWithMorePorts())
-    catalog.learn(catalog.wanted, ALL)
+    catalog.completePorts(catalog.wanted, ALL)
     catalog.apply([memberWithMorePorts(OTHERS)])
     assert.deepEqual(catalog.portsOf(1), IN_TAGS)
     const { digest } = catalog.wanted
     assert.notEqual(catalog.snapshot().incomplete[0]?.digest, digest)
     const { version } = catalog.snapshot()
-    catalog.learn(catalog.wanted, ALL)
+    catalog.completePorts(catalog.wanted, ALL)
     assert.equal(
       catalog.snapshot().version,
       version,
       'a late answer about the old ports is ignored',
     )
-    catalog.learn(catalog.snapshot().incomplete[0]!, OTHERS)
+    catalog.completePorts(catalog.snapshot().incomplete[0]!, OTHERS)
     assert.deepEqual(catalog.portsOf(1), OTHERS)
   })
 
@@ -104,7 +104,7 @@ describe('a service whose ports do not fit into its tags', () => {
     const catalog = catalogWith(memberWithMorePorts())
     catalog.apply([])
     const before = catalog.snapshot()
-    catalog.learn(catalog.wanted, ALL)
+    catalog.completePorts(catalog.wanted, ALL)
     assert.equal(catalog.snapshot(), before)
   })
 })

@@ -57,7 +57,7 @@ const start = (members: Record<string, Answer>, overrides: Partial<FetchPortsOpt
       queried.push(id)
       return members[id]?.(payload)
     },
-    learn: (member, all) => {
+    completePorts: (member, all) => {
       fetched.set(member.id, all)
       setPending(pending.filter((other) => other !== member))
     },

@@ -36,7 +36,7 @@ describe('waiting for the catalog', () => {
     assert.deepEqual(await resolved(ready), [])
     catalog.apply([memberWithMorePorts, listedMember(2)])
     assert.deepEqual(await resolved(ready), ['names'])
-    catalog.learn(catalog.snapshot().incomplete[0]!, ALL_PORTS)
+    catalog.completePorts(catalog.snapshot().incomplete[0]!, ALL_PORTS)
     assert.deepEqual(await resolved(ready), ['names', 'ports'])
     stop.abort()
   })

@@ -86,10 +86,10 @@ describe('a token', () => {
     const cases: [Record<string, string>, RegExp][] = [
       [{ SERFNODE_TOKEN: wrong }, /join token: its seeds are mistyped/],
       [{ PEER: wrong }, /join token: its seeds are mistyped/],
-      [{ PEER: token.slice(0, -3) }, /join token: it is cut short in its checksum \(5 of 8/],
+      [{ PEER: token.slice(0, -3) }, /join token: it is truncated in its checksum \(5 of 8/],
       [
         { SERFNODE_TOKEN: token.slice(0, 40) },
-        /join token: it is cut short in its secret \(19 of 43/,
+        /join token: it is truncated in its secret \(19 of 43/,
       ],
       [{ SERFNODE_TOKEN_FILE: '/no/such/file' }, /no such file/],
     ]

@@ -83,12 +83,12 @@ describe('nginx with a template', () => {
     await cluster.start('extra', { role: 'extra' })
     await untilMatch(
       () => inside(node, 'serfnode', 'status'),
-      /stays as it was: nginx exited with code 1/,
+      /was not updated: nginx exited with code 1/,
     )
     assert.equal(await read(), before)
     await docker('stop', cluster.container('extra'))
     await eventually(async () => {
-      assert.doesNotMatch(await inside(node, 'serfnode', 'status'), /stays as it was/)
+      assert.doesNotMatch(await inside(node, 'serfnode', 'status'), /was not updated/)
     })
   })
 })

@@ -211,7 +211,7 @@ describe('three hosts, one with a clock an hour ahead and one without a Docker s
     )
     assert.deepEqual(await nodeFingerprints(nodes), fingerprints)
     await h2.docker('stop', 'copy')
-    await untilLogged(nodeAt(0), /no other node has the same name/)
+    await untilLogged(nodeAt(0), /the name of this node is unique again/)
     await untilConnected(nodes)
     await untilNames(nodes, addresses())
   })
