@@ -31,7 +31,10 @@ const BARE_NUMBER = new RegExp(`^${NUMBER}$`)
 const DURATION = new RegExp(`^(?:${TERM})+$`)
 const TERMS = new RegExp(TERM, 'g')
 
-/** Converts a duration such as `1m30s` to `resultUnit`, without rounding. Undefined if it is invalid. */
+/**
+ * Converts a duration such as `1m30s` to `resultUnit`, without rounding. Undefined if it is
+ * invalid.
+ */
 export const parseDuration = (
   text: string,
   resultUnit: DurationUnit,

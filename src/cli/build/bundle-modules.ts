@@ -8,7 +8,8 @@ type Esbuild = typeof import('esbuild')
 const findEsbuild = (dir: string): Esbuild | undefined =>
   findInstalled(dir, (require) => require('esbuild'))
 
-// A bundled CommonJS dependency may `require` built-in modules, which an ES module cannot do by itself.
+// A bundled CommonJS dependency may `require` built-in modules, which an ES module cannot do by
+// itself.
 const BANNER =
   "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
 

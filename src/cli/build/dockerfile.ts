@@ -1,13 +1,16 @@
 import { posix } from 'node:path'
 
-export type DockerfileInputs = {
+type DockerfileInputs = {
   from: string
   files: readonly string[]
   /** Copied recursively. */
   folders?: readonly string[]
 }
 
-/** The default Dockerfile: copies serfnode.yml, the files it names and the handlers onto the base image. */
+/**
+ * The default Dockerfile: copies serfnode.yml, the files it names and the handlers onto the base
+ * image.
+ */
 export const generateDockerfile = ({ from, files, folders = [] }: DockerfileInputs): string =>
   `FROM ${from}\n${copyLines([...files, ...folders.map((folder) => `${folder}/`)])}\n`
 
@@ -41,6 +44,9 @@ export const findUncopiedFiles = (dockerfile: string, files: readonly string[]):
 export const appendCopy = (dockerfile: string, files: readonly string[]): string =>
   files.length === 0 ? dockerfile : `${dockerfile.trimEnd()}\n${copyLines(files)}\n`
 
-/** Appends an EXPOSE line to the last stage, so that `docker run -P` and `docker inspect` show the ports. */
+/**
+ * Appends an EXPOSE line to the last stage, so that `docker run -P` and `docker inspect` show the
+ * ports.
+ */
 export const appendExpose = (dockerfile: string, ports: readonly string[]): string =>
   ports.length === 0 ? dockerfile : `${dockerfile.trimEnd()}\nEXPOSE ${ports.join(' ')}\n`

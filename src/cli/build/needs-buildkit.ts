@@ -1,5 +1,5 @@
 /** A Dockerfile feature that the classic builder rejects or silently ignores. */
-export type BuildkitFeature = {
+type BuildkitFeature = {
   line: number
   /** `RUN --mount=type=cache,target=/c`, `COPY <<EOF`, `ARG TARGETARCH`. */
   snippet: string
@@ -36,7 +36,10 @@ export const findSyntaxDirective = (
 
 const splitLines = (text: string): string[] => text.replace(/^\uFEFF/, '').split(/\r?\n/)
 
-/** The index of the line after a heredoc. Undefined if it has no terminator, and so is not a heredoc. */
+/**
+ * The index of the line after a heredoc. Undefined if it has no terminator, and so is not a
+ * heredoc.
+ */
 const findHeredocEnd = (
   lines: readonly string[],
   from: number,
@@ -56,7 +59,10 @@ const instructionFeatures = (name: string, rest: string): string[] => {
   return flags.filter((flag) => name === 'RUN' || !CLASSIC_FLAG.test(flag))
 }
 
-/** Lists the features that need BuildKit, in file order. The standard `# syntax=` directive alone does not. */
+/**
+ * Lists the features that need BuildKit, in file order. The standard `# syntax=` directive alone
+ * does not.
+ */
 export const findBuildkitFeatures = (dockerfile: string): BuildkitFeature[] => {
   const lines = splitLines(dockerfile)
   const directives = parseDirectives(lines)
@@ -93,7 +99,10 @@ export const findBuildkitFeatures = (dockerfile: string): BuildkitFeature[] => {
   return features
 }
 
-/** Warns about secret and ssh mounts, which only `docker buildx build` can supply. The step may fail or misbehave. */
+/**
+ * Warns about secret and ssh mounts, which only `docker buildx build` can supply. The step may fail
+ * or misbehave.
+ */
 export const unsupportedMountWarnings = (features: readonly BuildkitFeature[]): string[] =>
   features
     .filter(({ snippet }) => /^RUN --mount=\S*\btype=(secret|ssh)\b/.test(snippet))

@@ -4,7 +4,7 @@ import { checkTypes } from './check-types.ts'
 import { mayCopy } from './dockerfile.ts'
 import { findProjectHandlers, HANDLERS_FOLDER, type ProjectHandlers } from './project-handlers.ts'
 
-export type PlannedHandlers = ProjectHandlers & {
+type PlannedHandlers = ProjectHandlers & {
   /** Bundles to add to the image next to the modules, by path. */
   bundles: Record<string, string>
 }
@@ -13,7 +13,9 @@ const INSTALL_COMMAND = 'npm install -D esbuild typescript @types/node'
 const NO_BUNDLER_WARNING = `esbuild is not installed: handler modules are copied unchecked and without the packages that they import; to bundle and check them: ${INSTALL_COMMAND}`
 const NO_COMPILER_WARNING = `the types of handler modules are not checked, because typescript or @types/node is missing: ${INSTALL_COMMAND}`
 
-/** Finds, bundles and type-checks a project's handlers. Throws ConfigError for errors in modules. */
+/**
+ * Finds, bundles and type-checks a project's handlers. Throws ConfigError for errors in modules.
+ */
 export const planHandlers = async (
   dir: string,
   declared: NodeProject['handlers'] | undefined,

@@ -8,7 +8,9 @@ export const HANDLERS_FOLDER = 'handlers'
 /** The handlers of a project. Paths are relative to its directory. */
 export type ProjectHandlers = {
   hasFolder: boolean
-  /** Includes handlers that will not run, because the node checks that every declared file exists. */
+  /**
+   * Includes handlers that will not run, because the node checks that every declared file exists.
+   */
   files: string[]
   /** The files that are JavaScript or TypeScript modules. */
   modules: string[]

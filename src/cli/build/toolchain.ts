@@ -24,10 +24,15 @@ export const findInstalled = <T>(
 /** In a checkout, `import ... from 'serfnode'` resolves to the TypeScript source. */
 const clientSourcePath = (): string | undefined => findInstalledFile('src/api/client/index.ts')
 
-/** The client module for the bundler. Undefined inside the image, which has neither source nor package. */
+/**
+ * The client module for the bundler. Undefined inside the image, which has neither source nor
+ * package.
+ */
 export const clientModulePath = (): string | undefined =>
   clientSourcePath() ?? findInstalledFile('dist/client/index.js')
 
-/** The client's types for the compiler, which does not find them next to a module mapped by `paths`. */
+/**
+ * The client's types for the compiler, which does not find them next to a module mapped by `paths`.
+ */
 export const clientTypesPath = (): string | undefined =>
   clientSourcePath() ?? findInstalledFile('dist/client/index.d.ts')

@@ -40,7 +40,10 @@ export const backUpNode = async (
   return () => removeNode(docker, id, { volumes: false })
 }
 
-/** The relay exits with its node, but holds the ports that the successor needs until Docker removes it. */
+/**
+ * The relay exits with its node, but holds the ports that the successor needs until Docker removes
+ * it.
+ */
 const removeRelay = async (docker: Docker, node: string): Promise<void> => {
   for (let attempt = 0; attempt < RELAY_POLL_COUNT; attempt++) {
     if ((await removeHelpers(docker, node)) === 0) return
@@ -49,8 +52,8 @@ const removeRelay = async (docker: Docker, node: string): Promise<void> => {
 }
 
 /**
- * Cleans up after an interrupted run: restores the names of a backed-up node, or removes it if it has
- * a successor. Resolves to the container that now has the name.
+ * Cleans up after an interrupted run: restores the names of a backed-up node, or removes it if it
+ * has a successor. Resolves to the container that now has the name.
  */
 export const recoverBackup = async (
   docker: Docker,

@@ -9,14 +9,17 @@ const TOKEN_PREFIX = /^SN\d-/
 /** Generous, because a host's node opens its ports before it has a token. */
 const TOKEN_TIMEOUT_MS = 120_000
 
-/** The cluster for a new node: its token, name and public id, and the peer address if the user gave one. */
+/**
+ * The cluster for a new node: its token, name and public id, and the peer address if the user gave
+ * one.
+ */
 export type ClusterToJoin = { token?: string; name?: string; id?: string; peer?: string }
 
 type JoinOptions = { peer?: string; tokenFile?: string; cluster?: string }
 
 /**
- * Uses the token in `peer` or `tokenFile`, or else asks a node on this engine for it; `peer` may then be
- * an address. Empty if there is no such node, in which case the new node starts a cluster.
+ * Uses the token in `peer` or `tokenFile`, or else asks a node on this engine for it; `peer` may
+ * then be an address. Empty if there is no such node, in which case the new node starts a cluster.
  */
 export const findClusterToJoin = async (
   docker: Docker,

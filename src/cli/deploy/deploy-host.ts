@@ -22,7 +22,10 @@ import { type DeployNodeOptions, deploy } from './deploy.ts'
 
 const JOIN_TIMEOUT_MS = 60_000
 
-/** Adds another machine as a host that runs this cluster's services. Resolves to its node's `ip:port`. */
+/**
+ * Adds another machine as a host that runs this cluster's services. Resolves to its node's
+ * `ip:port`.
+ */
 export const deployHost = async (
   target: Parameters<typeof deploy>[0],
   options: DeployNodeOptions,
@@ -64,7 +67,10 @@ export const deployHost = async (
   return address
 }
 
-/** Waits until this host sees the new one, and the new one has fetched the images it needs to take over. */
+/**
+ * Waits until this host sees the new one, and the new one has fetched the images it needs to take
+ * over.
+ */
 const waitUntilReady = async (
   localHost: HostClient,
   id: string,
@@ -107,7 +113,9 @@ const waitUntilReady = async (
   }
 }
 
-/** Drains a host and removes it from the cluster. Resolves to false if the machine is not a host. */
+/**
+ * Drains a host and removes it from the cluster. Resolves to false if the machine is not a host.
+ */
 export const removeDeployedHost = async (
   remote: Docker,
   context: CommandContext,

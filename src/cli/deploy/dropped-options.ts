@@ -26,8 +26,9 @@ const DEFAULT_NETWORKS = ['', 'default', 'bridge']
 const variableName = (variable: string): string => variable.split('=')[0] ?? ''
 
 /**
- * The `docker run` options that the old container had and its successor lacks; a forgotten `-v` would
- * start a database without its data. Variables are listed without values, which may be secrets.
+ * The `docker run` options that the old container had and its successor lacks; a forgotten `-v`
+ * would start a database without its data. Variables are listed without values, which may be
+ * secrets.
  */
 export const findDroppedOptions = (
   previous: PreviousContainer,

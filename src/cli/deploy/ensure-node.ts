@@ -11,7 +11,7 @@ import type { ClusterToJoin } from './cluster-token.ts'
 import { TOKEN_FILE } from './inherit.ts'
 import { type DeploySession, replaceNode } from './replace-node.ts'
 
-export type NodeDeployment = {
+type NodeDeployment = {
   node: NodeRunSpec & { name: string }
   settings: Settings
   /** The fingerprints of the node's image and its children's images. */
@@ -42,8 +42,8 @@ export const findDeployedNode = async (
 }
 
 /**
- * Stored in a label, so changing what is hashed redeploys every node. It covers the cluster's id rather
- * than the token, whose seeds and key epoch change over time.
+ * Stored in a label, so changing what is hashed redeploys every node. It covers the cluster's id
+ * rather than the token, whose seeds and key epoch change over time.
  */
 const hashDeployment = ({ node, images, cluster }: NodeDeployment): string =>
   createHash('sha256')
@@ -66,8 +66,8 @@ const startExisting = async (
 }
 
 /**
- * Makes the deployment run, replacing an older node of that name, and resolves to its `ip:port`. A node
- * that already matches is left alone.
+ * Makes the deployment run, replacing an older node of that name, and resolves to its `ip:port`. A
+ * node that already matches is left alone.
  */
 export const ensureNode = async (
   docker: Docker,

@@ -1,4 +1,5 @@
-// What a node inherits from the node that it replaces: its name, its token and its anonymous volumes.
+// What a node inherits from the node that it replaces: its name, its token and its anonymous
+// volumes.
 
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
@@ -9,7 +10,10 @@ import type { EngineNode } from '../engine/nodes.ts'
 import type { NodeRunSpec } from '../run/docker-run-line.ts'
 import { requestToken } from './cluster-token.ts'
 
-/** Keeps the old node's name, which programs on other nodes may use, unless the role or NODE_NAME says otherwise. */
+/**
+ * Keeps the old node's name, which programs on other nodes may use, unless the role or NODE_NAME
+ * says otherwise.
+ */
 export const inheritName = <Spec extends Pick<NodeRunSpec, 'env'>>(
   node: Spec,
   {
@@ -27,8 +31,8 @@ export const inheritName = <Spec extends Pick<NodeRunSpec, 'env'>>(
 export const TOKEN_FILE = 'run/secrets/serfnode_token'
 
 /**
- * Passes on the old node's token, unless the new one is to join another cluster. The new node could find
- * the secret on the engine, but not the addresses of the members on other hosts.
+ * Passes on the old node's token, unless the new one is to join another cluster. The new node could
+ * find the secret on the engine, but not the addresses of the members on other hosts.
  */
 export const inheritToken = async <Spec extends Pick<NodeRunSpec, 'files' | 'env' | 'volumes'>>(
   docker: Docker,
@@ -68,7 +72,8 @@ export const inheritAnonymousVolumes = <Spec extends Pick<NodeRunSpec, 'volumes'
       ...node.volumes.filter((volume) => !inheritedTargets.has(volume)),
       ...inherited.map(({ name, target }) => `${name}:${target}`),
     ],
-    // The label tells the next successor that these volumes are anonymous although they are mounted by name.
+    // The label tells the next successor that these volumes are anonymous although they are mounted
+    // by name.
     labels: [...node.labels, `${LABEL.inherited}=${inherited.map(({ name }) => name).join(',')}`],
   }
 }

@@ -15,12 +15,12 @@ const EXIT_CODES: Record<number, [what: string, hint: string]> = {
 }
 
 /**
- * Installs the distribution's Docker packages. Newer releases ship the client separately, and engine
- * access over ssh needs it. An interrupted installation is resumed by the next run. The shell reads the
- * script from stdin, so `main` gets /dev/null, or apt and dpkg would consume the rest as answers.
- * Existing configuration files are kept without prompting.
+ * Installs the distribution's Docker packages. Newer releases ship the client separately, and
+ * engine access over ssh needs it. An interrupted installation is resumed by the next run. The
+ * shell reads the script from stdin, so `main` gets /dev/null, or apt and dpkg would consume the
+ * rest as answers. Existing configuration files are kept without prompting.
  */
-export const INSTALL_SCRIPT = `
+const INSTALL_SCRIPT = `
 main() {
   if docker version >/dev/null 2>&1; then echo 'Docker is already installed'; exit 0; fi
   . /etc/os-release

@@ -4,8 +4,8 @@ const ACTION_FLAGS = ['--deploy', '--stop', '--docker']
 const OPTION_FLAGS = ['--ip', '--user', '--key', '--peer']
 
 /**
- * Translates the flags of Serfnode 2015, such as `--deploy --ip HOST`, to the `deploy` command. Other
- * command lines are unchanged. Throws CliError `usage` if the flags name no action.
+ * Translates the flags of Serfnode 2015, such as `--deploy --ip HOST`, to the `deploy` command.
+ * Other command lines are unchanged. Throws CliError `usage` if the flags name no action.
  */
 export const translateLegacyFlags = (argv: readonly string[]): readonly string[] => {
   const [first = ''] = argv

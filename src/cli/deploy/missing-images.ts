@@ -15,8 +15,9 @@ const isSameImage = (local: ImageInspect, remote: ImageInspect | undefined): boo
   remote !== undefined && imageFingerprint(local) === imageFingerprint(remote)
 
 /**
- * The images that must be transferred: those of the node and its children that exist locally and differ
- * on the remote engine. Images that are not local, or have `pull: always`, are pulled there instead.
+ * The images that must be transferred: those of the node and its children that exist locally and
+ * differ on the remote engine. Images that are not local, or have `pull: always`, are pulled there
+ * instead.
  */
 export const findMissingImages = async (
   node: LocalImage,
@@ -43,13 +44,17 @@ export const findMissingImages = async (
     const mayPull = localImage ? pull === 'always' : pull !== 'never'
     if (mayPull && (await tryPull())) continue
     signal.throwIfAborted()
-    // An image that is neither local nor pullable is left to the node, which reports it and retries.
+    // An image that is neither local nor pullable is left to the node, which reports it and
+    // retries.
     if (localImage) missing.push({ name, image: localImage })
   }
   return missing
 }
 
-/** Identifies the images of a node and its children, to detect changes: by fingerprint if local, else by name. */
+/**
+ * Identifies the images of a node and its children, to detect changes: by fingerprint if local,
+ * else by name.
+ */
 export const imageFingerprints = async (
   node: LocalImage,
   children: readonly Pick<ChildSettings, 'image'>[],

@@ -46,7 +46,9 @@ const isFullyUp = async (
 ): Promise<boolean> =>
   areChildrenUp(status) && (await inspectIfExists(docker, id))?.State.Running === true
 
-/** Warns about what the new node lacks, so that the user does not find out from an empty database. */
+/**
+ * Warns about what the new node lacks, so that the user does not find out from an empty database.
+ */
 const replacementWarnings = async (
   docker: Docker,
   { old, wasDrained }: { old: ContainerInspect; wasDrained: boolean },
@@ -64,8 +66,9 @@ const replacementWarnings = async (
 }
 
 /**
- * Starts a node in place of an old one, which is removed once the new node is up and restored by `undo`
- * otherwise. If all children of the old node were up, those of the new node must come up too.
+ * Starts a node in place of an old one, which is removed once the new node is up and restored by
+ * `undo` otherwise. If all children of the old node were up, those of the new node must come up
+ * too.
  */
 export const replaceNode = async (
   docker: Docker,

@@ -23,8 +23,11 @@ export type CollectableVolume = {
   markers: string[]
 }
 
-/** Selects the volumes that removed containers left behind. `dangling` names those that no container uses. */
-export const selectLeftovers = (
+/**
+ * Selects the volumes that removed containers left behind. `dangling` names those that no container
+ * uses.
+ */
+const selectLeftovers = (
   volumes: readonly DockerVolume[],
   dangling: ReadonlySet<string>,
   containers: readonly ContainerSummary[],

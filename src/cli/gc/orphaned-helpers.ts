@@ -4,7 +4,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { primaryContainerName } from '../engine/nodes.ts'
 
-export type OrphanedHelper = { id: string; container: string; cluster: string; state: string }
+type OrphanedHelper = { id: string; container: string; cluster: string; state: string }
 
 /** `serfnode run` keeps a `reading` helper for less than this. */
 const MAX_READER_AGE_S = 60

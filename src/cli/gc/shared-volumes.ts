@@ -16,8 +16,8 @@ const SCRIPT =
 const TIMEOUT_MS = 60_000
 
 /**
- * Finds the /serfnode volumes of nodes that no longer exist. `docker rm -f` leaves them behind, and only
- * their content shows whose they were.
+ * Finds the /serfnode volumes of nodes that no longer exist. `docker rm -f` leaves them behind, and
+ * only their content shows whose they were.
  */
 export const findLeftoverSharedVolumes = async (
   docker: VolumeInspector,

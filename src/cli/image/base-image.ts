@@ -14,7 +14,10 @@ import { type Arch, fetchNodeRuntime } from './node-runtime.ts'
 /** The image that nodes are built on. */
 export const SERFNODE_IMAGE = 'serfnode'
 
-/** The official Debian image, and the one that this project's scripts build where there is no registry. */
+/**
+ * The official Debian image, and the one that this project's scripts build where there is no
+ * registry.
+ */
 const DEBIAN_IMAGES = ['debian:trixie-slim', 'serfnode-base:trixie']
 
 const NODE_ARCH_BY_DOCKER_ARCH: Record<string, Arch> = { amd64: 'x64', arm64: 'arm64' }
@@ -25,8 +28,8 @@ export const isSerfnodeImage = (name: string): boolean =>
 type BuildEnvironment = Pick<CommandContext, 'env' | 'err' | 'signal'>
 
 /**
- * Builds the `serfnode` image from this installation's files if the engine does not have it. Does nothing
- * inside the image itself, which lacks those files.
+ * Builds the `serfnode` image from this installation's files if the engine does not have it. Does
+ * nothing inside the image itself, which lacks those files.
  */
 export const ensureSerfnodeImage = async (
   docker: Docker,

@@ -8,7 +8,7 @@ import { type Arch, readNodePin } from './node-runtime.ts'
 /** The label that holds the hash of an image's inputs. */
 export const INPUTS_LABEL = 'io.serfnode.inputs'
 
-export type BaseImageSpec = {
+type BaseImageSpec = {
   name: string
   /** A checkout with its bundles, or an installed package. */
   root: string

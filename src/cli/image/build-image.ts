@@ -3,13 +3,16 @@ import { isDockerError } from '../../drivers/docker/errors.ts'
 
 type BuildCallbacks = { onProgress: (line: BuildProgress) => void; signal: AbortSignal }
 
-/** The classic builder names BuildKit in its error, as for ONBUILD triggers; an engine without that builder answers 501. */
+/**
+ * The classic builder names BuildKit in its error, as for ONBUILD triggers; an engine without that
+ * builder answers 501.
+ */
 const requiresBuildkit = (error: unknown): boolean =>
   isDockerError(error) && (/BuildKit/i.test(error.message) || error.facts['status'] === 501)
 
 /**
- * Builds an image. If the classic builder reports that the build needs BuildKit, retries with BuildKit
- * and calls `context` a second time.
+ * Builds an image. If the classic builder reports that the build needs BuildKit, retries with
+ * BuildKit and calls `context` a second time.
  */
 export const buildImage = async (
   docker: Docker,

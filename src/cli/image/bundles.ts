@@ -1,4 +1,7 @@
-/** The bundles that the image runs (`dist/NAME.cjs`), each mapped to the folder of its main.ts under `src`. */
+/**
+ * The bundles that the image runs (`dist/NAME.cjs`), each mapped to the folder of its main.ts under
+ * `src`.
+ */
 export const BUNDLES = {
   agent: 'agent',
   cli: 'cli',

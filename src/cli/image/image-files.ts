@@ -7,7 +7,7 @@ import { addFile, addText } from '../tar-entries.ts'
 import { BUNDLES } from './bundles.ts'
 
 /** A file of the build context: its local `path`, and its `name` and `mode` in the context. */
-export type ImageFile = { path: string; name: string; mode: number }
+type ImageFile = { path: string; name: string; mode: number }
 
 const isNonExecutable = (name: string): boolean =>
   /\/down$|\.cjs$|Dockerfile$|\/(templates|page)\//.test(name)

@@ -16,7 +16,9 @@ export const LOCAL_ARCH: Arch = process.arch === 'arm64' ? 'arm64' : 'x64'
 
 type NodePin = { version: string; integrity: Record<Arch, string> }
 
-/** Reads the pinned Node.js version of the image and its package hashes from `root`/image/node.json. */
+/**
+ * Reads the pinned Node.js version of the image and its package hashes from `root`/image/node.json.
+ */
 export const readNodePin = async (root: string): Promise<NodePin> =>
   JSON.parse(await readFile(join(root, 'image/node.json'), 'utf8'))
 

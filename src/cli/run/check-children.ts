@@ -10,13 +10,16 @@ type CheckChildrenOptions = {
   /** Whether the start fails unless all children come up. */
   requireAll: boolean
   progress: Progress
-  /** The hint to show if they do not come up. `isPermanent` means that a child will not be restarted. */
+  /**
+   * The hint to show if they do not come up. `isPermanent` means that a child will not be
+   * restarted.
+   */
   hint(isPermanent: boolean): string
 }
 
 /**
- * Checks the children of a node that has just come up, and reports on stderr those that are down. If they
- * are required, waits for all of them and throws CliError on timeout.
+ * Checks the children of a node that has just come up, and reports on stderr those that are down.
+ * If they are required, waits for all of them and throws CliError on timeout.
  */
 export const checkChildren = async (
   docker: Docker,

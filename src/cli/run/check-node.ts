@@ -24,7 +24,10 @@ const parseEnvEntries = (entries: readonly string[]): Record<string, string> =>
     }),
   )
 
-/** Loads and validates the settings that `node` will start with. Throws ConfigError as the node would. */
+/**
+ * Loads and validates the settings that `node` will start with. Throws ConfigError as the node
+ * would.
+ */
 export const checkNode = async (
   docker: Docker,
   node: NodeRunSpec,

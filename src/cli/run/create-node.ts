@@ -46,8 +46,8 @@ const parseRestartPolicy = (text: string): { Name: string; MaximumRetryCount: nu
 }
 
 /**
- * Creates and starts the node's container, and removes it again if it does not start. Resolves to its id,
- * or to the host port that was already taken.
+ * Creates and starts the node's container, and removes it again if it does not start. Resolves to
+ * its id, or to the host port that was already taken.
  */
 export const createNode = async (
   docker: Docker,

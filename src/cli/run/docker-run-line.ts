@@ -1,7 +1,10 @@
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { formatPublish, type PortPublication } from './publish.ts'
 
-/** A node container in terms of `docker run`. `deploy` hashes this object: renaming a field redeploys every node. */
+/**
+ * A node container in terms of `docker run`. `deploy` hashes this object: renaming a field
+ * redeploys every node.
+ */
 export type NodeRunSpec = {
   image: string
   name?: string
@@ -48,8 +51,8 @@ const TOKEN = /SN1-[^\s"',;]*/gi
 const URL_PASSWORD = /(:\/\/[^/\s:@]*:)[^@\s/]+@/g
 
 /**
- * Masks a `NAME=value` entry for display: the whole value if the name suggests a secret, and otherwise
- * any token or URL password in it.
+ * Masks a `NAME=value` entry for display: the whole value if the name suggests a secret, and
+ * otherwise any token or URL password in it.
  */
 export const maskEnv = (entry: string): string => {
   const equals = entry.indexOf('=')

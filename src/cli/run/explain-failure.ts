@@ -21,7 +21,10 @@ const gaveUpHint = (name: string): string =>
 export const nextStepHint = (name: string, isPermanent: boolean): string =>
   isPermanent ? gaveUpHint(name) : retryingHint(name)
 
-/** Prints the log of a node that did not come up and returns the error to throw. Removes a node that has exited. */
+/**
+ * Prints the log of a node that did not come up and returns the error to throw. Removes a node that
+ * has exited.
+ */
 export const explainStartFailure = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
@@ -57,7 +60,9 @@ const CHILD_LOG_LINES = 10
 export const describeChildProblem = (child: ReportedChild): string =>
   printable(`child ${child.name}: ${formatChildReason(child, Date.now()) || child.state}`)
 
-/** Reports on stderr which children are down and why, with the last log lines of each failed one. */
+/**
+ * Reports on stderr which children are down and why, with the last log lines of each failed one.
+ */
 export const explainChildren = async (
   docker: Pick<Docker, 'logs'>,
   children: readonly ReportedChild[],

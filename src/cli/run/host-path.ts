@@ -21,8 +21,8 @@ export const toHostPath = (
 }
 
 /**
- * The host path of the Docker socket, for a new node to mount. If this command runs in a container, its
- * own socket path is only a mount target.
+ * The host path of the Docker socket, for a new node to mount. If this command runs in a container,
+ * its own socket path is only a mount target.
  */
 export const findHostSocketPath = async (
   docker: Pick<Docker, 'inspectContainer' | 'listContainers'>,

@@ -3,7 +3,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { type LoadedSettings, loadSettings } from '../../spec/node-file/load-settings.ts'
 
-export type ImageSettingsInput = {
+type ImageSettingsInput = {
   image: string
   /** The node's environment, without SERFNODE_TOKEN_FILE. */
   env: Record<string, string>
@@ -16,8 +16,8 @@ export type ImageSettingsInput = {
 const PROJECT_FILE = '/serfnode.yml'
 
 /**
- * Loads the settings that a node of `image` will start with, reading serfnode.yml from the image. Throws
- * ConfigError as the node would, but before anything starts.
+ * Loads the settings that a node of `image` will start with, reading serfnode.yml from the image.
+ * Throws ConfigError as the node would, but before anything starts.
  */
 export const loadImageSettings = async (
   docker: Docker,

@@ -4,8 +4,8 @@ import { CliError } from '../cli-error.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
 
 /**
- * A remote engine cannot mount local paths. A local serfnode.yml is copied into the container instead,
- * and a volume with a relative path is rejected.
+ * A remote engine cannot mount local paths. A local serfnode.yml is copied into the container
+ * instead, and a volume with a relative path is rejected.
  */
 export const withoutLocalPaths = async (
   node: NodeRunSpec,

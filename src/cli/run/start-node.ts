@@ -14,13 +14,17 @@ import type { PortPublication } from './publish.ts'
 
 /** Attempts with other ports, for when a host process or a concurrent start has taken one. */
 const MAX_ATTEMPTS = 20
-/** Fewer attempts if the engine does not name the port, because it may be one that cannot be changed. */
+/**
+ * Fewer attempts if the engine does not name the port, because it may be one that cannot be
+ * changed.
+ */
 const MAX_ATTEMPTS_FOR_UNKNOWN_PORT = 3
 
 /**
- * Starts a node and publishes the ports of its children, gossip, the peer channel and the proxy. If the
- * default gossip port is taken, the next free one is used in the container and on the host. The ports of
- * the stopped node `replaced` may be reused. Resolves to the container id and the spec as started.
+ * Starts a node and publishes the ports of its children, gossip, the peer channel and the proxy. If
+ * the default gossip port is taken, the next free one is used in the container and on the host. The
+ * ports of the stopped node `replaced` may be reused. Resolves to the container id and the spec as
+ * started.
  */
 export const startNode = async (
   docker: Docker,
@@ -37,7 +41,8 @@ export const startNode = async (
     serf_port !== GOSSIP_PORT || desired.env.some((entry) => entry.startsWith('SERF_PORT='))
   const taken = await findUsedHostPorts(docker, replaced)
   for (let attempt = 0; ; attempt++) {
-    // The gossip port is also used inside the container, where the peer channel has its port already.
+    // The gossip port is also used inside the container, where the peer channel has its port
+    // already.
     const gossip = isGossipFixed ? serf_port : firstFreePort(new Set([...taken, peer_port]))
     const peer = firstFreePort(new Set([...taken, gossip]), peer_port)
     const proxy = firstFreePort(new Set([...taken, gossip, peer]), forwarder_port)

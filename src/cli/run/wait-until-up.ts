@@ -38,8 +38,8 @@ export const waitUntilUp = async (
       warnings = status?.warnings ?? []
       progress.update([`node is ${status?.phase ?? 'starting'}`, ...warnings].join('; '))
     } catch (error) {
-      // Reading fails between restarts, and if the container exits meanwhile. Engines report that in many
-      // ways, so let the next poll decide.
+      // Reading fails between restarts, and if the container exits meanwhile. Engines report that
+      // in many ways, so let the next poll decide.
       if (!isDockerError(error)) throw error
       const isTransient = error.retryable || error.code === 'not-found'
       if (!isTransient && ['unreachable', 'denied'].includes(error.code)) throw error

@@ -35,8 +35,8 @@ const isDown = ({ state, health }: ReportedChild): boolean =>
 
 /**
  * Polls a node's children until all have stayed up briefly or `timeoutMs` has passed; with
- * `stopOnFailure`, also until one fails. `down` lists those that are not up, and is empty if the node's
- * status cannot be read.
+ * `stopOnFailure`, also until one fails. `down` lists those that are not up, and is empty if the
+ * node's status cannot be read.
  */
 export const watchChildren = async (
   docker: FileReader,
@@ -63,7 +63,8 @@ export const watchChildren = async (
     if (signal.aborted || now - start > timeoutMs) {
       return upSince === undefined ? { isUp: false, down } : { isUp: true, down: [] }
     }
-    // Without a terminal, showing states would log a line for each restart of a crash-looping child.
+    // Without a terminal, showing states would log a line for each restart of a crash-looping
+    // child.
     const pending = down.map(({ name, state }) => (progress.rewrites ? `${name} (${state})` : name))
     if (progress.rewrites || !stopOnFailure) progress.update(`waiting for ${pending.join(', ')}`)
     await pause(POLL_MS, signal)

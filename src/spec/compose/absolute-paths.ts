@@ -3,7 +3,10 @@ import { asList, asString, type ComposeValue, isMapping } from './compose-value.
 import { toBuildMapping } from './merge.ts'
 import { isHostPath } from './mounts.ts'
 
-/** Resolves a service's relative paths against `folder`, so that a file elsewhere can extend or include it. */
+/**
+ * Resolves a service's relative paths against `folder`, so that a file elsewhere can extend or
+ * include it.
+ */
 export const makePathsAbsolute = (service: ComposeValue, folder: string): ComposeValue => {
   if (!isMapping(service)) return service
   const { build, env_file, volumes } = service

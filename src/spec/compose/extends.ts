@@ -18,7 +18,9 @@ type ExtendsContext = ComposeLoadOptions & {
   folder: string
 }
 
-/** Merges each service of a document onto the service that it `extends`, in this file or another. */
+/**
+ * Merges each service of a document onto the service that it `extends`, in this file or another.
+ */
 export const applyExtends = async (
   document: ComposeDocument,
   context: ExtendsContext,

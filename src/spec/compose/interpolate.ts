@@ -1,9 +1,9 @@
 /** Returns the value of a variable, or undefined if it is unset. */
 export type VariableLookup = (name: string) => string | undefined
 
-export type InterpolationResult = { text: string } | { problem: string }
+type InterpolationResult = { text: string } | { problem: string }
 
-export type InterpolationOptions = {
+type InterpolationOptions = {
   lookup: VariableLookup
   /** Called for an unset variable that has no default. */
   onUnset?: (name: string) => void
@@ -12,8 +12,9 @@ export type InterpolationOptions = {
 const NAME = /[A-Za-z_][A-Za-z0-9_]*/y
 
 /**
- * Interpolates variables as Compose does: `$A`, `${A}`, `${A:-b}`, `${A-b}`, `${A:?why}`, `${A?why}`,
- * `${A:+b}` and `${A+b}`, also nested. `$$` is a literal dollar sign, as is a `$` that starts none of these.
+ * Interpolates variables as Compose does: `$A`, `${A}`, `${A:-b}`, `${A-b}`, `${A:?why}`,
+ * `${A?why}`, `${A:+b}` and `${A+b}`, also nested. `$$` is a literal dollar sign, as is a `$` that
+ * starts none of these.
  */
 export const interpolate = (text: string, options: InterpolationOptions): InterpolationResult => {
   let output = ''

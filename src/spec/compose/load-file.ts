@@ -10,7 +10,10 @@ export type ComposeLoadOptions = {
   diagnostics: Diagnostics
 }
 
-/** Reads the documents of a file (usually one) and interpolates variables. Empty after a reported problem. */
+/**
+ * Reads the documents of a file (usually one) and interpolates variables. Empty after a reported
+ * problem.
+ */
 export const loadFile = async (
   file: string,
   { lookup, readFile, diagnostics }: ComposeLoadOptions,

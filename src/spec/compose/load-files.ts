@@ -13,7 +13,7 @@ import { type ComposeLoadOptions, loadFile } from './load-file.ts'
 import { mergeValues } from './merge.ts'
 import type { LocationMap } from './parse-documents.ts'
 
-export type MergedFiles = { tree: ComposeMapping; locations: LocationMap }
+type MergedFiles = { tree: ComposeMapping; locations: LocationMap }
 
 /** Merges the files in order, with variables, `extends` and `include` resolved. */
 export const loadFiles = async (

@@ -12,8 +12,8 @@ import {
 type Merge = (base: ComposeValue, override: ComposeValue, path: KeyPath) => ComposeValue
 
 /**
- * Merges `override` onto `base` by Compose's rules: maps are merged, lists are appended, and any other
- * value is replaced. `MERGE_RULES` has the exceptions.
+ * Merges `override` onto `base` by Compose's rules: maps are merged, lists are appended, and any
+ * other value is replaced. `MERGE_RULES` has the exceptions.
  */
 export const mergeValues: Merge = (base, override, path) => {
   if (override === null) return base

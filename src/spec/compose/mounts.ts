@@ -13,7 +13,10 @@ const CONSISTENCY = new Set(['consistent', 'cached', 'delegated'])
 /** Whether the source of a short mount is a host path rather than a volume name. */
 export const isHostPath = (source: string): boolean => /^(?:[./~]|[a-z]:[\\/])/i.test(source)
 
-/** Converts a mount such as `./html:/html:ro` to the long syntax. `resolve` makes a host path absolute. */
+/**
+ * Converts a mount such as `./html:/html:ro` to the long syntax. `resolve` makes a host path
+ * absolute.
+ */
 export const normalizeMount = (
   mount: ComposeValue,
   resolve: (path: string) => string,
@@ -46,7 +49,9 @@ export const normalizeMount = (
   }
 }
 
-/** Splits at colons, except after a Windows drive letter as in `c:/data`, which Compose keeps too. */
+/**
+ * Splits at colons, except after a Windows drive letter as in `c:/data`, which Compose keeps too.
+ */
 const splitMount = (text: string): string[] => {
   const [drive = ''] = /^[a-z]:(?=[\\/])/i.exec(text) ?? []
   const [first = '', ...rest] = text.slice(drive.length).split(':')

@@ -1,5 +1,6 @@
-// Compose allows several spellings for most values. A normalizer converts one value to the canonical
-// form that `docker compose config` prints, so that the rest of the code handles one form only.
+// Compose allows several spellings for most values. A normalizer converts one value to the
+// canonical form that `docker compose config` prints, so that the rest of the code handles one form
+// only.
 
 import { splitCommand } from '../container/command.ts'
 import { formatGoDuration } from '../units.ts'

@@ -4,7 +4,7 @@ import type { VariableLookup } from './interpolate.ts'
 import { type ComposeProject, readComposeProject } from './project.ts'
 import { parseComposeEnvFile } from './service-environment.ts'
 
-export type OpenProjectOptions = {
+type OpenProjectOptions = {
   /** The directory in which the search for Compose files starts. */
   folder: string
   /** The values of `-f`, `-p`, `--env-file` and `--profile`. */
@@ -26,7 +26,10 @@ const DEFAULT_FILE_NAMES = [
   'docker-compose.yaml',
 ]
 
-/** Finds and reads the project as `docker compose` would. Undefined if there is no Compose file here or above. */
+/**
+ * Finds and reads the project as `docker compose` would. Undefined if there is no Compose file here
+ * or above.
+ */
 export const openProject = async (
   options: OpenProjectOptions,
 ): Promise<ComposeProject | undefined> => {
@@ -67,7 +70,10 @@ export const openProject = async (
 const splitList = (text: string | undefined, separator: string): string[] | undefined =>
   text ? text.split(separator).map((item) => item.trim()) : undefined
 
-/** The Compose file in this directory or its nearest ancestor, followed by its override file if there is one. */
+/**
+ * The Compose file in this directory or its nearest ancestor, followed by its override file if
+ * there is one.
+ */
 const findFiles = async ({
   folder,
   readFile,

@@ -4,7 +4,7 @@ import { parseYamlDocuments } from '../yaml/parse-yaml.ts'
 import { isNull, listItems, mapEntries, type YamlValue } from '../yaml/yaml-value.ts'
 import type { ComposeValue, KeyPath } from './compose-value.ts'
 
-export type SourceLocation = { file: string; line?: number; column?: number }
+type SourceLocation = { file: string; line?: number; column?: number }
 /** Locations by key path. The parts of a path are joined by a newline, which no key contains. */
 export type LocationMap = Map<string, SourceLocation>
 
@@ -64,7 +64,10 @@ const toDocument = (root: YamlValue, file: string): ComposeDocument => {
   return { tree: convert(root, []) ?? null, locations, resetPaths }
 }
 
-/** Reads numbers as Compose's YAML library does: `0440` is octal, and underscores in `1_000` are ignored. */
+/**
+ * Reads numbers as Compose's YAML library does: `0440` is octal, and underscores in `1_000` are
+ * ignored.
+ */
 const scalarValue = ({ value, source = '', type }: Scalar): ComposeValue => {
   if (type === Scalar.PLAIN) {
     if (/^[-+]?0[0-7]+$/.test(source)) return Number.parseInt(source, 8)

@@ -27,7 +27,9 @@ export const partitionPolicy = (
   asString(getPath(service, 'x-serfnode.on_cut') ?? getPath(project['x-serfnode'], 'on_cut')) ||
   'both'
 
-/** Host paths that exist on every host and hold no data, so mounting them does not pin a service. */
+/**
+ * Host paths that exist on every host and hold no data, so mounting them does not pin a service.
+ */
 const UNIVERSAL_PATHS = /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/
 
 type PlacementInputs = {
@@ -35,7 +37,9 @@ type PlacementInputs = {
   volumes: readonly string[]
   /** Whether the image declares a volume that the service does not mount over. */
   imageHasData: boolean
-  /** Undefined if the image comes from a registry, which may have it for other architectures too. */
+  /**
+   * Undefined if the image comes from a registry, which may have it for other architectures too.
+   */
   arch: string | undefined
   networks: readonly string[]
   hasUdp: boolean

@@ -3,7 +3,10 @@ import { asString, type ComposeMapping, type ComposeValue, isMapping } from './c
 const PORT =
   /^(?:(?:\[([0-9a-f:.%]+)\]|([^:]*)):)?(?:(\d*(?:-\d+)?):)?(\d+(?:-\d+)?)(?:\/(tcp|udp|sctp))?$/i
 
-/** Converts a port such as `127.0.0.1:8080-8081:80-81/tcp` to one long entry per port. Undefined if it is invalid. */
+/**
+ * Converts a port such as `127.0.0.1:8080-8081:80-81/tcp` to one long entry per port. Undefined if
+ * it is invalid.
+ */
 export const normalizePort = (port: ComposeValue): ComposeMapping[] | undefined => {
   if (isMapping(port)) return [normalizeLongPort(port)]
   const [, ipv6, ipv4, hostPorts = '', containerPorts = '', protocol = 'tcp'] =

@@ -22,7 +22,7 @@ import { type LocationMap, locationKey } from './parse-documents.ts'
 import { collectResources } from './resources.ts'
 import { resolveServiceEnvironment } from './service-environment.ts'
 
-export type ComposeProjectOptions = {
+type ComposeProjectOptions = {
   files: readonly string[]
   /** The project name. Defaults to `name:` in the file, then to the name of its directory. */
   name?: string

@@ -58,7 +58,10 @@ const RESOURCE_NORMALIZERS = {
 
 type ResourceKind = keyof typeof RESOURCE_NORMALIZERS
 
-/** The top-level networks, volumes, configs and secrets that the services use, each with its Docker name. */
+/**
+ * The top-level networks, volumes, configs and secrets that the services use, each with its Docker
+ * name.
+ */
 export const collectResources = (
   tree: ComposeMapping,
   services: readonly [string, ComposeMapping][],

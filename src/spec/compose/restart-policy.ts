@@ -7,7 +7,10 @@ const CONDITIONS: Record<string, RestartPolicy['policy']> = {
   any: 'always',
 }
 
-/** Converts `deploy.restart_policy` or `restart`. With neither, a service is restarted only when it fails. */
+/**
+ * Converts `deploy.restart_policy` or `restart`. With neither, a service is restarted only when it
+ * fails.
+ */
 export const toRestartPolicy = ({ restart, deploy }: ComposeMapping): RestartPolicy => {
   const deployPolicy = isMapping(deploy) ? deploy['restart_policy'] : undefined
   if (isMapping(deployPolicy)) {

@@ -55,8 +55,8 @@ const namespaceMode = (key: string, note: string, convert: KeyConverter): Compos
 })
 
 /**
- * Every key of a Compose service, in alphabetical order. The conversion to a container, the check for
- * unsupported keys and docs/reference/compose-keys.md derive from this table.
+ * Every key of a Compose service, in alphabetical order. The conversion to a container, the check
+ * for unsupported keys and docs/reference/compose-keys.md derive from this table.
  */
 export const SERVICE_KEYS: readonly ComposeKey[] = [
   supported('annotations', hostField('Annotations', asStringMap)),

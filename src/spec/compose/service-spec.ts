@@ -1,5 +1,6 @@
-// Converts a normalized Compose service to the ServiceSpec that hosts store and run. `version` hashes
-// everything that goes into a container, so any change to those fields recreates users' containers.
+// Converts a normalized Compose service to the ServiceSpec that hosts store and run. `version`
+// hashes everything that goes into a container, so any change to those fields recreates users'
+// containers.
 
 import type {
   ContainerConfig,
@@ -200,8 +201,8 @@ const toDependencies = (service: ComposeMapping): ServiceDependency[] =>
   }))
 
 /**
- * Docker creates a missing host directory only for `Binds`, so bind mounts with `create_host_path` go
- * there and the rest into `Mounts`. Each named volume carries the options needed to create it.
+ * Docker creates a missing host directory only for `Binds`, so bind mounts with `create_host_path`
+ * go there and the rest into `Mounts`. Each named volume carries the options needed to create it.
  */
 const toMounts = (
   project: ComposeProject,

@@ -14,7 +14,10 @@ export type ResolveContext = FileResolveContext & {
   readFile: (path: string) => Promise<string>
 }
 
-/** `label` replaces the name in messages, because a name in an env_file may be part of a secret value. */
+/**
+ * `label` replaces the name in messages, because a name in an env_file may be part of a secret
+ * value.
+ */
 type ChildVariable = KeyValueEntry & { label?: string }
 
 /** Merges `env_file`, `environment` and `serfnode.environment`; later ones win. */

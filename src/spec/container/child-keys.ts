@@ -72,7 +72,9 @@ export type RawChild = RawHostConfig & {
 
 export const CHILD_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/
 
-/** An entry of `volumes_from`: a sibling, or `container:NAME` for another container on the engine. */
+/**
+ * An entry of `volumes_from`: a sibling, or `container:NAME` for another container on the engine.
+ */
 export const volumesFrom = matching(
   'the name of another child, or container:NAME',
   /^(?:container:)?[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/,
@@ -112,7 +114,10 @@ const tmpfs = scalar<[string, string]>({
   },
 })
 
-/** The keys of a child. Parsing, the JSON Schema and docs/reference/serfnode-yml.md derive from this table. */
+/**
+ * The keys of a child. Parsing, the JSON Schema and docs/reference/serfnode-yml.md derive from this
+ * table.
+ */
 export const childKeys: FieldSpecs<RawChild> = {
   image: { parser: imageName, description: 'The image to run, by name or id.', required: true },
   pull: {

@@ -57,7 +57,9 @@ export const commandParser: ValueParser<string[]> = {
 const wordList = listOf(string('a word of the command'))
 const commandString = scalar({ expected: 'a command, or a list of its words', parse: splitCommand })
 
-/** YAML folds line breaks into spaces in some scalar styles, which strands a continuation backslash. */
+/**
+ * YAML folds line breaks into spaces in some scalar styles, which strands a continuation backslash.
+ */
 const withLinesJoined = (value: YamlValue): YamlValue => {
   const { node, source } = value
   if (!isScalar(node) || !node.range || !FOLDING_STYLES.has(node.type ?? '')) return value

@@ -14,7 +14,9 @@ export type DockerRunOption =
   | { type: 'value' | 'flag'; read: (value: YamlValue) => ChildFragment }
   | { type: 'refused'; hint: string }
 
-/** Looks up an option by its flag, such as `-e` or `--env`. Undefined if children do not support it. */
+/**
+ * Looks up an option by its flag, such as `-e` or `--env`. Undefined if children do not support it.
+ */
 export const findRunOption = (name: string): DockerRunOption | undefined => optionsByFlag.get(name)
 
 export const runOptionNames = (): string[] => [...optionsByFlag.keys()]

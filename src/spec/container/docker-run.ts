@@ -54,7 +54,10 @@ export const dockerRun: ValueParser<ChildFragment> = {
   },
 }
 
-/** Parses the options before the image. Stops at a rejected one, since it is unknown whether a value follows. */
+/**
+ * Parses the options before the image. Stops at a rejected one, since it is unknown whether a value
+ * follows.
+ */
 const readOptions = (
   value: YamlValue,
   words: readonly CommandToken[],

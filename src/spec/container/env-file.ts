@@ -50,7 +50,8 @@ type Statement = {
 
 const EXPORT = /^\s*(?:export\s+(?!=))?/
 const EQUALS = /^([^\s=\p{Cc}"':][^\s=\p{Cc}"']{0,254})\s*=\s*/u
-// `NAME: value` is an assignment too, but `Some:Name=value` has a colon in its name and `http://` is a URL.
+// `NAME: value` is an assignment too, but `Some:Name=value` has a colon in its name and `http://`
+// is a URL.
 const COLON = /^([\p{L}\p{N}_.[\]-]{1,255})\s*:(?!\/\/|[\p{L}\p{N}_.[\]:-]+=)\s*/u
 const BARE = /^(\S{1,255})\s*$/
 

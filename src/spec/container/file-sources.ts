@@ -8,13 +8,19 @@ import {
 } from '../yaml/value-parser.ts'
 import { mapEntries, report, reportInvalid, type YamlValue } from '../yaml/yaml-value.ts'
 
-/** Where the content of a config or secret comes from: one of `file`, `environment`, `content` and `external`. */
+/**
+ * Where the content of a config or secret comes from: one of `file`, `environment`, `content` and
+ * `external`.
+ */
 export type FileSource = {
   file: string
   /** The name of an environment variable of the node. */
   environment: string
   content: string
-  /** The file already exists in the node: a Docker Swarm config or secret, or a mount at the same path. */
+  /**
+   * The file already exists in the node: a Docker Swarm config or secret, or a mount at the same
+   * path.
+   */
   external: boolean
   /** The name of an external file in the node, if it differs from the key. */
   name: string

@@ -89,7 +89,10 @@ const DEFAULT_FOLDERS: Readonly<Record<FileKind, string>> = {
   secrets: '/run/secrets',
 }
 
-/** Reads a child's configs and secrets. Without a running node, those that only it can read are skipped. */
+/**
+ * Reads a child's configs and secrets. Without a running node, those that only it can read are
+ * skipped.
+ */
 export const resolveInjectedFiles = async (
   references: FileReferences,
   context: FileResolveContext,

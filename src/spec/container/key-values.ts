@@ -90,7 +90,10 @@ const fromMap = (value: YamlValue): KeyValueEntry[] =>
 const fromList = (value: YamlValue): KeyValueEntry[] =>
   (listItems(value) ?? []).flatMap((item) => readPair(item) ?? [])
 
-/** YAML reads `{{ x }}` and `{"a": 1}` as maps. A block map here is probably an over-indented key of the child. */
+/**
+ * YAML reads `{{ x }}` and `{"a": 1}` as maps. A block map here is probably an over-indented key of
+ * the child.
+ */
 const nonStringHint = ({ node }: YamlValue, key: string): string =>
   (node as { flow?: boolean }).flow
     ? 'if it is a string, put it in quotes'

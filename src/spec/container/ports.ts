@@ -70,7 +70,9 @@ export const exposed: ValueParser<ChildPort[]> = scalar({
 /** Formats a port as Docker does: `80/tcp`. */
 export const portKey = ({ container, protocol }: ChildPort): string => `${container}/${protocol}`
 
-/** Parses `[[ip:]host:]container[/protocol]`. Host and container ranges must have the same length. */
+/**
+ * Parses `[[ip:]host:]container[/protocol]`. Host and container ranges must have the same length.
+ */
 function parsePorts(text: string): ChildPort[] | Hint | undefined {
   const [, prefix, address, host, range, protocol = 'tcp'] =
     /^((?:(\[[^\]]*\]|[\d.]+):)?([\d-]*):)?([\d-]+)(?:\/(tcp|udp))?$/i.exec(text) ?? []

@@ -12,7 +12,9 @@ import { scalarText } from '../yaml/yaml-value.ts'
 
 const POLICY = /^(always|unless-stopped|on-failure|no|false)(?::(\d{1,4}))?$/
 
-/** Docker's restart policies. `false` is accepted because YAML 1.1 turns an unquoted `no` into it. */
+/**
+ * Docker's restart policies. `false` is accepted because YAML 1.1 turns an unquoted `no` into it.
+ */
 export const restart = scalar<RestartPolicy>({
   expected: 'always, unless-stopped, on-failure, on-failure:3 or no',
   schema: {

@@ -5,8 +5,8 @@ import { report, type YamlValue } from '../yaml/yaml-value.ts'
 import type { ResolveContext } from './child-environment.ts'
 
 /**
- * Converts `security_opt` to the form of the Engine API: `name=value`, with the content of a seccomp
- * profile in place of its path. Both `:` and `=` are accepted after the name.
+ * Converts `security_opt` to the form of the Engine API: `name=value`, with the content of a
+ * seccomp profile in place of its path. Both `:` and `=` are accepted after the name.
  */
 export const resolveSecurityOptions = async (
   raw: readonly Located<string>[],

@@ -1,7 +1,10 @@
 import { replaceVariables } from '../../lib/strings.ts'
 import { NOT_REPLACED } from '../yaml/typos.ts'
 
-/** Variables that describe a child's node. They are also expanded in `command`, `entrypoint` and `environment`. */
+/**
+ * Variables that describe a child's node. They are also expanded in `command`, `entrypoint` and
+ * `environment`.
+ */
 export const IDENTITY_VARIABLES = [
   'SERFNODE_NAME',
   'SERFNODE_ADDRESS',
@@ -15,8 +18,8 @@ const TWO_DOLLARS = '"$$" is not an escape here: both dollar signs are kept'
 
 /**
  * Returns a warning if Compose would interpolate this string, since serfnode.yml does not. `$word`
- * may be part of a password, so it only counts when it is the whole string. In a `sh -c` command the
- * shell expands variables itself and gives `$$` its own meaning.
+ * may be part of a password, so it only counts when it is the whole string. In a `sh -c` command
+ * the shell expands variables itself and gives `$$` its own meaning.
  */
 export const interpolationWarning = (raw: string, command = raw): string | undefined => {
   const text = replaceVariables(raw, EXPANDED)

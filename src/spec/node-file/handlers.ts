@@ -36,10 +36,13 @@ const timeout: ValueParser<number> = {
 const concurrency = scalar({
   expected: 'a number from 1 to 16',
   schema: { type: 'integer', minimum: 1, maximum: 16 },
-  parse: (found) => (/^([1-9]|1[0-6])$/.test(found) ? Number(found) : undefined),
+  parse: (text) => (/^([1-9]|1[0-6])$/.test(text) ? Number(text) : undefined),
 })
 
-/** The keys of a handler. Parsing, the JSON Schema and docs/reference/serfnode-yml.md derive from this table. */
+/**
+ * The keys of a handler. Parsing, the JSON Schema and docs/reference/serfnode-yml.md derive from
+ * this table.
+ */
 export const handlerKeys: FieldSpecs<HandlerKeys> = {
   file: {
     parser: located(filePath),
@@ -58,7 +61,10 @@ export const handlerKeys: FieldSpecs<HandlerKeys> = {
   },
 }
 
-/** Aliases of event names, from Serfnode 2015 and Serf. A test keeps them equal to those of the handlers. */
+/**
+ * Aliases of event names, from Serfnode 2015 and Serf. A test keeps them equal to those of the
+ * handlers.
+ */
 const EVENT_ALIASES: Readonly<Record<string, string>> = {
   join: 'member-join',
   leave: 'member-leave',

@@ -92,7 +92,10 @@ const valueIsComment: LintRule = ({ value: { path, source }, node }) => {
 
 const FOLDED = /^(?:-----BEGIN [^\n]+-----END |[\w+/]{60,}(?: [\w+/]{2,}={0,2})+$)/
 
-/** Detects a certificate or base64 value that was pasted over several lines, which YAML folds into one. */
+/**
+ * Detects a certificate or base64 value that was pasted over several lines, which YAML folds into
+ * one.
+ */
 const foldedLines: LintRule = ({ node, text }) =>
   node.type !== Scalar.BLOCK_LITERAL && FOLDED.test(text)
     ? 'YAML folds the line breaks of this value into spaces; to keep them, start the value with "|" and a new line'

@@ -20,7 +20,7 @@ import { addNodeWideOptions, resolveChild } from './resolve-child.ts'
 import { readSerfnodeYml } from './serfnode-yml.ts'
 import { applyCompletionPolicies, checkNeeds, orderChildren } from './start-order.ts'
 
-export type LoadSettingsOptions = {
+type LoadSettingsOptions = {
   /** The node's environment. If absent, no node is running and only the file is validated. */
   env?: Environment
   /** serfnode.yml, if there is one. */
@@ -36,7 +36,8 @@ export type LoadSettingsOptions = {
 export type LoadedSettings = { settings: Settings; warnings: string[] }
 
 /**
- * Loads all settings of a node. The environment overrides serfnode.yml, which overrides the defaults.
+ * Loads all settings of a node. The environment overrides serfnode.yml, which overrides the
+ * defaults.
  * @throws ConfigError with every problem found, and no other error.
  */
 export const loadSettings = async (options: LoadSettingsOptions): Promise<LoadedSettings> => {
@@ -237,7 +238,8 @@ const readToken = async (
 
 const socketCandidates = ({ docker_socket, host_prefix }: MergedValues): string[] => {
   const paths = docker_socket ? [docker_socket] : ['/var/run/docker.sock', '/run/docker.sock']
-  // The host's /var/run is often an absolute symlink that would lead back into the container, so try /run first.
+  // The host's /var/run is often an absolute symlink that would lead back into the container, so
+  // try /run first.
   const underPrefix = [...paths].reverse().map((path) => posix.join(host_prefix, path))
   return [...new Set([...paths, ...underPrefix])]
 }

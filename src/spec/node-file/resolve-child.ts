@@ -13,7 +13,7 @@ import { report, warn } from '../yaml/yaml-value.ts'
 import type { NamedChild } from './children.ts'
 
 /** The keys under `serfnode:` that apply to every child. */
-export type NodeWideOptions = Pick<NodeValues, 'ports' | 'volumes' | 'volumes_from' | 'environment'>
+type NodeWideOptions = Pick<NodeValues, 'ports' | 'volumes' | 'volumes_from' | 'environment'>
 
 /** Adds the node-wide ports, volumes and `volumes_from` to a child. */
 export const addNodeWideOptions = (
@@ -97,7 +97,10 @@ const checkedMounts = (volumes: Located<ChildMount>[], tmpfs: RawChild['tmpfs'])
   return volumes.map(({ parsed }) => parsed)
 }
 
-/** Files are copied in before the child starts, so a tmpfs would hide them and a read-only root rejects them. */
+/**
+ * Files are copied in before the child starts, so a tmpfs would hide them and a read-only root
+ * rejects them.
+ */
 const fileTargetCheck =
   ({ tmpfs = [], volumes = [], read_only = false }: NamedChild['raw']) =>
   (path: string): string | undefined => {

@@ -16,7 +16,7 @@ import { lintStrings } from './lint-strings.ts'
 import { nodeSection } from './node-section.ts'
 
 /** The sections of serfnode.yml; each may be absent. */
-export type SerfnodeYml = {
+type SerfnodeYml = {
   serfnode: Partial<NodeValues>
   children: RawChildren
   handlers: RawHandlers
@@ -24,7 +24,9 @@ export type SerfnodeYml = {
   secrets: ReadonlyMap<string, RawFileSource>
 }
 
-/** Parses serfnode.yml, which may be empty. Returns undefined after reporting an invalid top level. */
+/**
+ * Parses serfnode.yml, which may be empty. Returns undefined after reporting an invalid top level.
+ */
 export const readSerfnodeYml = (
   { path, text }: { path: string; text: string },
   diagnostics: Diagnostics,
@@ -68,7 +70,10 @@ const sections = (): FieldSpecs<SerfnodeYml> => ({
   },
 })
 
-/** A top-level key with an `image` is an under-indented child, or comes from a version 1 Compose file. */
+/**
+ * A top-level key with an `image` is an under-indented child, or comes from a version 1 Compose
+ * file.
+ */
 const misplacedChildHints = ({ node }: YamlValue): Record<string, string> => {
   const pairs = isMap(node) ? node.items : []
   const children = pairs.filter(({ value }) => isMap(value) && value.has('image'))

@@ -22,7 +22,10 @@ export const orderChildren = ({ ordered, children: raw }: RawChildren): NamedChi
 
 const CONTAINER_PREFIX = 'container:'
 
-/** In Serfnode 2015 `volumes_from` could name any container. A name close to a child's is treated as a typo. */
+/**
+ * In Serfnode 2015 `volumes_from` could name any container. A name close to a child's is treated as
+ * a typo.
+ */
 const qualifyContainerNames = (child: NamedChild, names: readonly string[]): NamedChild => {
   const { volumes_from = [] } = child.raw
   const qualified = volumes_from.map((source) => {
@@ -74,7 +77,10 @@ const checkReferences = (child: NamedChild, byName: Map<string, NamedChild>): vo
   }
 }
 
-/** A depth-first topological sort in file order. Reaching a child that is still on the stack is a cycle. */
+/**
+ * A depth-first topological sort in file order. Reaching a child that is still on the stack is a
+ * cycle.
+ */
 const sortByDependency = (
   children: readonly NamedChild[],
   byName: Map<string, NamedChild>,
@@ -141,7 +147,10 @@ export const applyCompletionPolicies = (children: readonly NamedChild[]): NamedC
   })
 }
 
-/** A role is advertised only once all children run, so a child that needs its own node's role would deadlock. */
+/**
+ * A role is advertised only once all children run, so a child that needs its own node's role would
+ * deadlock.
+ */
 export const checkNeeds = (children: readonly NamedChild[], role: string): void => {
   for (const { raw } of children) {
     for (const need of (raw.needs ?? []) as Located<string>[]) {

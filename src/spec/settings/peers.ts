@@ -12,7 +12,10 @@ export const peers: ValueParser<PeerSetting[]> = peersParser(
   (word) => ({ type: 'token', token: word }),
 )
 
-/** The `peer` key of serfnode.yml: a string or a list. Tokens are rejected, because the file ends up in images. */
+/**
+ * The `peer` key of serfnode.yml: a string or a list. Tokens are rejected, because the file ends up
+ * in images.
+ */
 export const peersWithoutTokens: ValueParser<PeerSetting[]> = peersParser(
   'host or host:port, several separated by commas or spaces',
   () =>

@@ -8,7 +8,10 @@ export type Setting<T> = {
   variables: readonly string[]
   /** Whether the variable's value is parsed as YAML. */
   yaml?: boolean
-  /** Whether the setting is also a key under `serfnode:`; a parser if the key accepts less than the variable. */
+  /**
+   * Whether the setting is also a key under `serfnode:`; a parser if the key accepts less than the
+   * variable.
+   */
   key: boolean | ValueParser<T>
   default?: T
   /** The default as documented, where `default` is absent or not readable as it is. */

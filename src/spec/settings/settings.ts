@@ -57,7 +57,10 @@ export type NodeValues = ApiValues & {
   log_level: 'debug' | 'info' | 'warn' | 'error'
 }
 
-/** Every setting of a node. Parsing, the help, the JSON Schema and docs/reference/serfnode-yml.md derive from this table. */
+/**
+ * Every setting of a node. Parsing, the help, the JSON Schema and docs/reference/serfnode-yml.md
+ * derive from this table.
+ */
 export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]> } = {
   role: {
     variables: ['ROLE'],

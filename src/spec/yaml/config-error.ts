@@ -25,7 +25,9 @@ export class ConfigError extends SerfnodeError<'config'> {
   }
 }
 
-/** Formats a problem so that editors can jump to it: `serfnode.yml:3:14: serfnode.role: found ...`. */
+/**
+ * Formats a problem so that editors can jump to it: `serfnode.yml:3:14: serfnode.role: found ...`.
+ */
 export const formatProblem = ({ file, line, column, message }: ConfigProblem): string =>
   [file, line, column, ` ${message}`].filter((part) => part !== undefined).join(':')
 

@@ -13,13 +13,15 @@ const MAX_DEPTH = 50
 const MAX_VALUES = 100_000
 const CONTROL = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]/
 
-export type YamlFile = {
+type YamlFile = {
   /** The file name to use in messages. */
   file: string
   text: string
   report: YamlSource['report']
   warn: YamlSource['warn']
-  /** For YAML in an environment variable: its name, which messages show instead of line and column. */
+  /**
+   * For YAML in an environment variable: its name, which messages show instead of line and column.
+   */
   variable?: string
   /** Custom tags to accept, such as `!reset`. */
   tags?: readonly string[]
@@ -28,11 +30,16 @@ export type YamlFile = {
 /** Parses a single document. Returns undefined after reporting a problem. */
 export const parseYaml = (yaml: YamlFile): YamlValue | undefined => parse(yaml, 1)?.[0]
 
-/** Parses any number of documents, separated by `---`. Returns undefined after reporting a problem. */
+/**
+ * Parses any number of documents, separated by `---`. Returns undefined after reporting a problem.
+ */
 export const parseYamlDocuments = (yaml: YamlFile): YamlValue[] | undefined =>
   parse(yaml, Number.POSITIVE_INFINITY)
 
-/** Checks the limits before the library builds nodes: deep nesting overflows the stack or aborts Node.js. */
+/**
+ * Checks the limits before the library builds nodes: deep nesting overflows the stack or aborts
+ * Node.js.
+ */
 const parse = (yaml: YamlFile, maxDocuments: number): YamlValue[] | undefined => {
   const lines = new LineCounter()
   const positionAt = (offset: number): YamlPosition => {

@@ -90,7 +90,8 @@ export const address: ValueParser<string> = scalar({
   },
 })
 
-// Unspecified, loopback, link-local and multicast: other nodes reject a member that advertises these.
+// Unspecified, loopback, link-local and multicast: other nodes reject a member that advertises
+// these.
 const UNROUTABLE = /^(0\.|127\.|169\.254\.|22[4-9]\.|2[3-5]\d\.|::1?$|fe[89ab]|ff|::ffff:)/i
 
 export const absolutePath: ValueParser<string> = scalar({
@@ -190,9 +191,9 @@ const IMAGE = new RegExp(
 )
 
 /**
- * Whether a name may be written to hosts files: one label (`_` is allowed, as in Docker and Serfnode
- * 2015) that is neither a number nor a name of the local machine. A test keeps this equal to the
- * catalog's rule.
+ * Whether a name may be written to hosts files: one label (`_` is allowed, as in Docker and
+ * Serfnode 2015) that is neither a number nor a name of the local machine. A test keeps this equal
+ * to the catalog's rule.
  */
 export const isHostName = (name: string): boolean =>
   /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/i.test(name) &&

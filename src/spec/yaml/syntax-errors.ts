@@ -5,7 +5,7 @@ import { type Document, isCollection, isNode, isPair, isScalar, type Node, visit
 import { COLON_INSIDE, findUnicodeSpace, NO_BREAK_SPACE } from './typos.ts'
 
 /** A message and the offset in the file that it refers to. */
-export type SyntaxProblem = { message: string; at: number }
+type SyntaxProblem = { message: string; at: number }
 
 type YamlError = { code: string; message: string; pos: readonly [number, number] }
 type SourceLine = { start: number; text: string; indent: number }

@@ -2,8 +2,8 @@ export const NOT_REPLACED = 'variables are not interpolated here: write the valu
 export const COLON_INSIDE = 'a value that has a colon and a space in it must be in quotes'
 
 /**
- * Guesses the typo in a rejected string, for parsers that have no hint of their own. `isPlain` means
- * that the string is unquoted in the YAML.
+ * Guesses the typo in a rejected string, for parsers that have no hint of their own. `isPlain`
+ * means that the string is unquoted in the YAML.
  */
 export const findTypo = (text: string, isPlain: boolean): string | undefined => {
   if (/\$(?:\{|[A-Z])/.test(text)) return NOT_REPLACED

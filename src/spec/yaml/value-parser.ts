@@ -39,7 +39,9 @@ export class Hint {
   }
 }
 
-/** A parser of scalars. `parse` returns the value, or a Hint or undefined if the text is invalid. */
+/**
+ * A parser of scalars. `parse` returns the value, or a Hint or undefined if the text is invalid.
+ */
 export const scalar = <T>(options: {
   expected: string
   parse: (text: string) => T | Hint | undefined
@@ -102,7 +104,7 @@ export const shortOrLong = <T>(short: ValueParser<T>, long: ValueParser<T>): Val
 export type FieldSpec<T> = { parser: ValueParser<T>; description: string; required?: boolean }
 export type FieldSpecs<R> = { readonly [K in keyof R]-?: FieldSpec<Exclude<R[K], undefined>> }
 
-export type ReadFieldsOptions = {
+type ReadFieldsOptions = {
   /** By unknown key: what to write instead. For keys that users know from other formats. */
   hints?: Readonly<Record<string, string>>
   /** Whether keys that start with `x-` are ignored. */

@@ -66,7 +66,7 @@ export const reportInvalid = (
   report(value, `found ${found}, expected ${expected}${explanation ? `; ${explanation}` : ''}`)
 }
 
-export const resolveAlias = (value: YamlValue): YamlValue => {
+const resolveAlias = (value: YamlValue): YamlValue => {
   const target = isAlias(value.node) ? value.source.aliases.get(value.node) : undefined
   return target === undefined ? value : { ...value, node: target }
 }

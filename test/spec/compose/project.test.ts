@@ -28,7 +28,8 @@ const read = async (folder: string) => {
 }
 
 describe('a Compose file', () => {
-  // Each answer.json is the output of `docker compose config --profile debug --format json` (2.26) for its folder.
+  // Each answer.json is the output of `docker compose config --profile debug --format json` (2.26)
+  // for its folder.
   for (const name of readdirSync(CASES)) {
     test(`is parsed as Compose parses it: ${name}`, async () => {
       const folder = join(CASES, name)
