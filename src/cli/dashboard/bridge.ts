@@ -4,8 +4,9 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { execSocket } from '../../drivers/docker/exec-socket.ts'
 
 /**
- * Runs inside the node and forwards HTTP/2 on stdin to the control socket, so that one process carries
- * all requests. The source is sent with the exec because nodes of earlier versions do not have it.
+ * Runs inside the node and forwards HTTP/2 on stdin to the control socket, so that one process
+ * carries all requests. The source is sent with the exec because nodes of earlier versions do not
+ * have it.
  */
 const BRIDGE_SCRIPT = `
 process.title = 'serfnode open'

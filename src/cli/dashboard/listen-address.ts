@@ -27,7 +27,8 @@ export const parseListenAddress = (
     )
   }
   if (isLoopback(listenAddress.host)) return { listenAddress }
-  // Browsers do not accept Ed25519, and some reject a serial number they have seen with another key.
+  // Browsers do not accept Ed25519, and some reject a serial number they have seen with another
+  // key.
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   return {
     listenAddress,

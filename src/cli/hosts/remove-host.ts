@@ -26,7 +26,9 @@ export const isHostIdle = async (host: HostClient): Promise<boolean> => {
   return hosts.length === 1 && services.length + items.length + containers.length === 0
 }
 
-/** Removes the containers of one project, or of all projects, from an engine. Their volumes stay. */
+/**
+ * Removes the containers of one project, or of all projects, from an engine. Their volumes stay.
+ */
 export const removeReplicas = async (docker: Docker, project?: string): Promise<void> => {
   const containers = (await inspectReplicas(docker)).map(toObservedContainer)
   const selected = containers.filter(

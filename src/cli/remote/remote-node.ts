@@ -8,15 +8,17 @@ import { CliError, type CliErrorCode } from '../cli-error.ts'
 import { matchesContainerId } from '../engine/nodes.ts'
 import { type AgentContext, apiErrorMessage } from '../local/agent-api.ts'
 
-/** The remote node has ten seconds to answer; the local agent needs some more to report a timeout. */
+/**
+ * The remote node has ten seconds to answer; the local agent needs some more to report a timeout.
+ */
 const RESPONSE_TIMEOUT_MS = 15_000
 /** A followed log may be idle for long; the agents notice when the other side dies. */
 const IDLE_TIMEOUT_MS = 24 * 60 * 60_000
 const ERROR_CODES: Record<string, CliErrorCode> = { 'no-route': 'no-node', conflict: 'conflict' }
 
 /**
- * Another node, queried through the local agent. Calls reject with CliError, with the code `no-node` if
- * no member has that name.
+ * Another node, queried through the local agent. Calls reject with CliError, with the code
+ * `no-node` if no member has that name.
  */
 export type RemoteNode = {
   json<T>(path: string, options?: { waitMs?: number }): Promise<T>
@@ -91,7 +93,10 @@ const WATCH_MS = 60_000
 
 type EventsResponse = { index: string; events: EventRecord[] }
 
-/** Yields batches of another node's event history and, with `follow`, of new events. Throws CliError. */
+/**
+ * Yields batches of another node's event history and, with `follow`, of new events. Throws
+ * CliError.
+ */
 export async function* readRemoteEvents(
   remote: RemoteNode,
   { follow, signal }: { follow: boolean; signal: AbortSignal },

@@ -34,8 +34,8 @@ export const fetchRemoteReport = async (remote: RemoteNode): Promise<NodeReport>
 const RELAY_SUFFIX = '_relay'
 
 /**
- * Infers the name of a node's container from the names of its children or its relay. Undefined for a
- * node that has neither.
+ * Infers the name of a node's container from the names of its children or its relay. Undefined for
+ * a node that has neither.
  */
 export const inferNodeContainer = ({
   relay,

@@ -2,12 +2,14 @@ import { joinHostPort } from '../../lib/net.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { CliError } from '../cli-error.ts'
 
-/** The reason of a service that failed only because of a dependency, in the words of any version. */
+/**
+ * The reason of a service that failed only because of a dependency, in the words of any version.
+ */
 const DEPENDENCY_FAILURE = /^(waits for|cannot start: dependency)/
 
 /**
- * An error for the services that did not reach their requested version, if any. A service that was rolled
- * back counts too, although it is running.
+ * An error for the services that did not reach their requested version, if any. A service that was
+ * rolled back counts too, although it is running.
  */
 export const findServiceFailure = (
   services: readonly ServiceView[],
@@ -37,7 +39,10 @@ const NON_WEB_PORTS = new Set([
   6379, 7687, 8883, 9042, 9092, 11_211, 27_017,
 ])
 
-/** Where a service is published on this host. Web ports become URLs, which terminals turn into links. */
+/**
+ * Where a service is published on this host. Web ports become URLs, which terminals turn into
+ * links.
+ */
 export const publishedAddresses = (
   { open_at }: Pick<ServiceView, 'open_at'>,
   host: string,

@@ -80,7 +80,7 @@ const hostStatus = (host: HostView, member: Member | undefined, data: ClusterDat
       level: 'down',
       state: 'has left',
       reason: 'its node was stopped',
-      advice: `Start its node again. If it is gone for good: serfnode forget ${host.name}`,
+      advice: `Start its node again. If it is gone for good: serfnode host rm ${host.name}`,
     }
   }
   const warnings = [...host.warnings, ...(data.nodes.get(host.member)?.status?.warnings ?? [])]

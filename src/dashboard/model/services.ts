@@ -100,7 +100,7 @@ const replicaStatus = (
       state: stuck ?? `was on ${host.name}, which is ${UNREACHABLE}`,
       since: problemStarts.get(`host/${host.id}`) ?? since,
       advice: stuck
-        ? `Bring ${host.name} back. If it is lost with its data: serfnode forget ${host.name}`
+        ? `Bring ${host.name} back. If it is lost with its data: serfnode host rm ${host.name}`
         : CHECK_MACHINE,
     }
   }

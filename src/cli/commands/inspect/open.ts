@@ -99,7 +99,10 @@ export const open = defineCommand<OpenCommandOptions>({
   },
 })
 
-/** Opens the URL in the user's browser, if there is one. A failure is ignored: the URL is printed too. */
+/**
+ * Opens the URL in the user's browser, if there is one. A failure is ignored: the URL is printed
+ * too.
+ */
 const startBrowser = (url: string, env: NodeJS.ProcessEnv): void => {
   const hasDisplay = env['DISPLAY'] || env['WAYLAND_DISPLAY']
   const program =
