@@ -34,21 +34,21 @@ const toAssignment = (
 ): ServiceAssignment => {
   const { spec } = service
   if (service.deleting) {
-    return { spec, numbers: [], ends: hasDeletingDependents(serviceKey, view) ? 'later' : 'now' }
+    return { spec, numbers: [], deletion: hasDeletingDependents(serviceKey, view) ? 'later' : 'now' }
   }
   const slots = slotsByService.get(serviceKey) ?? []
-  const waits: Record<number, string[]> = {}
+  const waitingFor: Record<number, string[]> = {}
   for (const slot of slots) {
     const blockers = findStartBlockers(slot, slotsByService, view)
-    if (blockers) waits[slot.number] = blockers
+    if (blockers) waitingFor[slot.number] = blockers
   }
-  const numbers = Object.keys(waits).map(Number)
-  const turn = numbers.length > 0 ? findRolloutTurn(slots, view) : undefined
+  const numbers = Object.keys(waitingFor).map(Number)
+  const updateUpTo = numbers.length > 0 ? findRolloutTurn(slots, view) : undefined
   return {
     spec,
     numbers,
-    waits,
-    ...(turn !== undefined && { turn }),
+    waitingFor,
+    ...(updateUpTo !== undefined && { updateUpTo }),
     isStandby: slots.length > 0 && mayFailOverHere(service, view),
   }
 }

@@ -141,7 +141,7 @@ describe('a service', () => {
     })
     sim.on('h2', (table, view) => deleteServices(table, view, 'shop'))
     const { services } = localAssignments(sim.host('h2').view!)['shop']!
-    assert.deepEqual([services['web']?.ends, services['db']?.ends], ['now', 'later'])
+    assert.deepEqual([services['web']?.deletion, services['db']?.deletion], ['now', 'later'])
     sim.run(5_000)
     assert.equal(versions(sim), '')
     assert.doesNotMatch(JSON.stringify(sim.host('h3').table.all()), /"spec"/)

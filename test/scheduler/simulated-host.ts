@@ -63,15 +63,15 @@ export const createSimulatedHost = (
     const { containers } = host
     const desired = new Set<string>()
     for (const [project, { services }] of Object.entries(localAssignments(view))) {
-      for (const [name, { spec, numbers, turn, waits, ends }] of Object.entries(services)) {
-        if (ends === 'later') desired.add(`${project}/${name}/1`)
+      for (const [name, { spec, numbers, updateUpTo, waitingFor, deletion }] of Object.entries(services)) {
+        if (deletion === 'later') desired.add(`${project}/${name}/1`)
         for (const number of numbers) {
           const key = `${project}/${name}/${number}`
           desired.add(key)
           const existing = containers.get(key)
           const isUpToDate = existing?.upAt !== undefined && existing.spec.version === spec.version
-          const awaitsTurn = existing && isUp(existing, time.now) && number > (turn ?? number)
-          if (isUpToDate || awaitsTurn || waits?.[number]?.length) continue
+          const awaitsTurn = existing && isUp(existing, time.now) && number > (updateUpTo ?? number)
+          if (isUpToDate || awaitsTurn || waitingFor?.[number]?.length) continue
           containers.set(key, { spec, createdAt: clock(), upAt: time.now + START_MS })
           for (const volume of spec.placement.volumes) host.data.add(volume)
           host.wakeAt = 0

@@ -6,11 +6,11 @@ export type ServiceAssignment = {
   /** The numbers of its replicas on this host. */
   numbers: readonly number[]
   /** Replicas up to this number may be updated. Absent: all of them. */
-  turn?: number
+  updateUpTo?: number
   /** By replica number: what it waits for before it starts. */
-  waits?: Readonly<Record<number, readonly string[]>>
+  waitingFor?: Readonly<Record<number, readonly string[]>>
   /** The service is being deleted. `later`: other services still need it. */
-  ends?: 'now' | 'later'
+  deletion?: 'now' | 'later'
   /** It may fail over to this host, so its image must be fetched in advance. */
   isStandby?: boolean
 }

@@ -82,8 +82,8 @@ const findHostPorts = (
  * Includes services without replicas: any change recreates the publisher and drops its connections.
  */
 const listPorts = (services: ProjectServices) =>
-  Object.entries(services).flatMap(([service, { spec, ends }]) =>
-    ends ? [] : spec.ports.map((port) => ({ service, ...port })),
+  Object.entries(services).flatMap(([service, { spec, deletion }]) =>
+    deletion ? [] : spec.ports.map((port) => ({ service, ...port })),
   )
 
 /**

@@ -49,7 +49,7 @@ const toDependencies = (
   { assignments, fetching }: ReplicaTaskContext,
 ): TaskDependency[] => {
   const image = fetching.get(spec.image_id)
-  const services = assignments[project]?.services[service]?.waits?.[number] ?? []
+  const services = assignments[project]?.services[service]?.waitingFor?.[number] ?? []
   return [...(image ? [image.description] : []), ...services].map((description) => ({
     type: 'external',
     description,

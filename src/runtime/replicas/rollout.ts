@@ -143,20 +143,20 @@ const updateSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
 }
 
 /** A replica that is not running has nothing to lose, so it is updated out of turn. */
-const mustWaitForTurn = ({ slot, assignment: { turn }, containers }: SlotState): boolean =>
-  slot.number > (turn ?? slot.number) && containers.some(({ status }) => status === 'running')
+const mustWaitForTurn = ({ slot, assignment: { updateUpTo }, containers }: SlotState): boolean =>
+  slot.number > (updateUpTo ?? slot.number) && containers.some(({ status }) => status === 'running')
 
 /** A slot that is no longer assigned here drains, unless other services still need it. */
 const retireSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] => {
   const { assignment, containers } = state
-  if (assignment.ends === 'later') return containers.map((container) => keep(state, container))
+  if (assignment.deletion === 'later') return containers.map((container) => keep(state, container))
   const drainMs = mustStopAtOnce(assignment) ? 0 : input.drainMs
   return containers.map((container) => drain(state, container, drainMs, input))
 }
 
 /** A deleted service has no clients to wait for, and one that must run only once may not linger. */
-const mustStopAtOnce = ({ ends, spec }: ServiceAssignment): boolean =>
-  ends !== undefined || spec.placement.is_once
+const mustStopAtOnce = ({ deletion, spec }: ServiceAssignment): boolean =>
+  deletion !== undefined || spec.placement.is_once
 
 const keep = (
   { slot, assignment: { spec } }: SlotState,

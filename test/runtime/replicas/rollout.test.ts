@@ -48,7 +48,7 @@ describe('the replicas of a service', () => {
   })
 
   test('do not wait for their turn if they are not running', () => {
-    const { summary } = decide({ spec: next, turn: 0 }, [one, { ...two, status: 'exited' }])
+    const { summary } = decide({ spec: next, updateUpTo: 0 }, [one, { ...two, status: 'exited' }])
     assert.deepEqual(summary, [
       'shop/web/1/aaaaaaaa keep',
       'shop/web/2/bbbbbbbb run',
@@ -57,14 +57,14 @@ describe('the replicas of a service', () => {
   })
 
   test('are updated one after the other, each beside the old one until it is ready', () => {
-    const first = decide({ spec: next, turn: 1 }, [one, two], { ready: [one, two] })
+    const first = decide({ spec: next, updateUpTo: 1 }, [one, two], { ready: [one, two] })
     assert.deepEqual(first.summary, [
       'shop/web/1/bbbbbbbb run',
       'shop/web/1/aaaaaaaa keep',
       'shop/web/2/aaaaaaaa keep',
     ])
     assert.ok(newOne && newTwo)
-    const second = decide({ spec: next, turn: 2 }, [one, two, newOne], {
+    const second = decide({ spec: next, updateUpTo: 2 }, [one, two, newOne], {
       ready: [one, two, newOne],
     })
     assert.deepEqual(second.summary, [
@@ -111,7 +111,7 @@ describe('the replicas of a service', () => {
 
   test('are updated in place if they have data, and the others wait for their turn', () => {
     const old = [container('shop/web/1'), container('shop/web/2')]
-    const service = { spec: { ...next, in_place: true }, turn: 1 }
+    const service = { spec: { ...next, in_place: true }, updateUpTo: 1 }
     assert.deepEqual(decide(service, old, { ready: old }).summary, [
       'shop/web/1 run',
       'shop/web/2 keep',
@@ -126,8 +126,8 @@ describe('the replicas of a service', () => {
 
 describe('a service that is deleted', () => {
   test('is removed at once, unless other services still need it', () => {
-    const remaining = (ends: 'now' | 'later') =>
-      decide({ spec: spec({ replicas: 0 }), ends }, [one]).summary
+    const remaining = (deletion: 'now' | 'later') =>
+      decide({ spec: spec({ replicas: 0 }), deletion }, [one]).summary
     assert.deepEqual([remaining('later'), remaining('now')], [['shop/web/1/aaaaaaaa keep'], []])
   })
 })
