@@ -42,18 +42,18 @@ const selectLeftovers = (
   )
   const byName = new Map<string, CollectableVolume>()
   for (const leftover of findLeftoverVolumes(volumes).sort(childrenFirst)) {
-    const { name: volume, note, home: node, child, target, cluster } = leftover
+    const { name: volume, marker, scope: node, child, target, cluster } = leftover
     const existing = byName.get(volume)
-    existing?.markers.push(note)
+    existing?.markers.push(marker)
     if (existing || !dangling.has(volume)) continue
     const isAwaited = child !== undefined && nodes.has(node) && !children.has(`${child} of ${node}`)
     const owner = { node, ...(child !== undefined && { child }) }
-    byName.set(volume, { volume, ...owner, target, cluster, isAwaited, markers: [note] })
+    byName.set(volume, { volume, ...owner, target, cluster, isAwaited, markers: [marker] })
   }
-  const foundingMarkers = findFoundingMarkers(volumes).filter(({ home }) => !nodes.has(home))
+  const foundingMarkers = findFoundingMarkers(volumes).filter(({ scope }) => !nodes.has(scope))
   return [
     ...byName.values(),
-    ...foundingMarkers.map(({ name: volume, home: node, cluster }) => {
+    ...foundingMarkers.map(({ name: volume, scope: node, cluster }) => {
       return { volume, node, target: '', cluster, isAwaited: false, markers: [] }
     }),
   ]

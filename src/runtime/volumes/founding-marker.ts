@@ -11,7 +11,7 @@ import { removeVolumeIfFree } from './remove-volume.ts'
 type FoundingKey = { cluster: string; role: string; scope: string }
 
 /** `stage` says how far the founding has come. */
-type FoundingMarker = FoundingKey & { name: string; stage: string; home: string }
+type FoundingMarker = FoundingKey & { name: string; stage: string }
 
 export const readFoundingMarker = async (
   docker: Pick<RuntimeDocker, 'listVolumes'>,
@@ -65,7 +65,6 @@ export const findFoundingMarkers = (volumes: readonly DockerVolume[]): FoundingM
       cluster,
       role,
       scope: Labels[LABEL.nodeContainer] ?? '',
-      home: Labels[LABEL.nodeContainer] ?? '',
     }
   })
 

@@ -13,8 +13,6 @@ import { removeVolumeIfFree } from './remove-volume.ts'
 export type LeftoverVolume = OwnedVolume & {
   /** The name of its marker. */
   marker: string
-  note: string
-  home: string
   /** See `nodeVolumeScope`. */
   scope: string
   /** The id of its task. Absent if the volume belonged to the node's own container. */
@@ -35,8 +33,6 @@ export const findLeftoverVolumes = (volumes: readonly DockerVolume[]): LeftoverV
       if (name === undefined || target === undefined || !existing.has(name)) return []
       return {
         marker,
-        note: marker,
-        home: Labels[LABEL.nodeContainer] ?? '',
         name,
         target,
         byImage: Labels[LABEL.byImage] !== undefined,
