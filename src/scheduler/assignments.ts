@@ -34,7 +34,11 @@ const toAssignment = (
 ): ServiceAssignment => {
   const { spec } = service
   if (service.deleting) {
-    return { spec, numbers: [], deletion: hasDeletingDependents(serviceKey, view) ? 'later' : 'now' }
+    return {
+      spec,
+      numbers: [],
+      deletion: hasDeletingDependents(serviceKey, view) ? 'later' : 'now',
+    }
   }
   const slots = slotsByService.get(serviceKey) ?? []
   const waitingFor: Record<number, string[]> = {}

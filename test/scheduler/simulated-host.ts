@@ -63,7 +63,9 @@ export const createSimulatedHost = (
     const { containers } = host
     const desired = new Set<string>()
     for (const [project, { services }] of Object.entries(localAssignments(view))) {
-      for (const [name, { spec, numbers, updateUpTo, waitingFor, deletion }] of Object.entries(services)) {
+      for (const [name, { spec, numbers, updateUpTo, waitingFor, deletion }] of Object.entries(
+        services,
+      )) {
         if (deletion === 'later') desired.add(`${project}/${name}/1`)
         for (const number of numbers) {
           const key = `${project}/${name}/${number}`
