@@ -22,7 +22,7 @@ const DEFAULT_STOP_TIMEOUT_S = 10
 /** The part of the stop timeout that is reserved for the rest of the node's shutdown. */
 const SHUTDOWN_RESERVE_MS = 3_500
 
-export type ChildSupervisionOptions = {
+type ChildSupervisionOptions = {
   engine: LocalEngine | undefined
   settings: Settings
   privatePaths: readonly string[]

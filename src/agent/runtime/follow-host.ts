@@ -15,7 +15,7 @@ import { readContainerBoot } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import { DNS_DIR, SERVICE_NAMES_FILE } from '../node/paths.ts'
 
-export type FollowHostOptions = {
+type FollowHostOptions = {
   engine: LocalEngine
   boot: BootRecord
   log: Logger

@@ -8,7 +8,7 @@ import type { StatusFile } from '../node/status.ts'
 import type { NodeRole } from '../role/role.ts'
 import type { ChildrenSummary } from './child-supervision.ts'
 
-export type NodeChildrenOptions = {
+type NodeChildrenOptions = {
   status: StatusFile
   events: Pick<AgentEvents, 'updateChildren'>
   role: Pick<NodeRole, 'founding'>

@@ -33,7 +33,7 @@ import {
 import { createServiceNetwork } from '../host/service-network.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
-export type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' | 'onView'> & {
+type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' | 'onView'> & {
   settings: Settings
   engine: LocalEngine | undefined
   onChildren(children: readonly TaskStatus[]): void

@@ -13,7 +13,7 @@ import { childDocument } from './documents.ts'
 import { isExternalContainer, type ObservedChildren } from './observe-children.ts'
 import type { ParentNode } from './parent-node.ts'
 
-export type ChildTaskContext = {
+type ChildTaskContext = {
   node: ParentNode
   /** Whether another node serves this role now. */
   hasRole(role: string): boolean

@@ -19,7 +19,7 @@ import { removeVolumeIfFree } from '../volumes/remove-volume.ts'
 import { inspectChildren } from './observe-children.ts'
 import { stopNodeContainer } from './stop-node-container.ts'
 
-export type RemoveNodeOptions = {
+type RemoveNodeOptions = {
   /** Also remove the anonymous volumes that hold data. The one at /serfnode is always removed. */
   volumes: boolean
   /** How long the node has to stop its children and leave the cluster. Default: 10. */

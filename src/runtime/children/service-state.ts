@@ -6,7 +6,7 @@ import type { PlannedTask } from '../reconciler/plan-types.ts'
 import { hasSettled } from '../reconciler/task-history.ts'
 import type { AdvertisedPorts } from './advertised-ports.ts'
 
-export type NodeServiceState = {
+type NodeServiceState = {
   /** Whether other nodes may see the service. */
   up: boolean
   ports: AdvertisedPorts

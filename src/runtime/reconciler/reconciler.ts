@@ -61,7 +61,7 @@ export type ReconcilerHandle = Pick<StepExecutor, 'refreshMeFile'> & {
   onProbeSuccess(container: ObservedContainer): void
 }
 
-export type ReconcilerOptions = {
+type ReconcilerOptions = {
   docker: RuntimeDocker
   /** The label of the tasks' containers, as `key` or `key=value`. Their events trigger a pass. */
   label: string

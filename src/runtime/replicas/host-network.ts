@@ -6,7 +6,7 @@ import { LABEL } from '../labels.ts'
 import { REPLICA_NETWORK } from './replica-container.ts'
 import { type HostSubnet, splitSubnet } from './service-addresses.ts'
 
-export class HostNetworkError extends SerfnodeError<'taken' | 'small'> {}
+class HostNetworkError extends SerfnodeError<'taken' | 'small'> {}
 
 type NetworkDocker = Pick<
   Docker,

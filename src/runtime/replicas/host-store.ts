@@ -3,7 +3,7 @@ import { SerfnodeError } from '../../lib/errors.ts'
 import { readFileIfExists, writeDurable } from '../../lib/files.ts'
 
 /** What a host saves for itself: its id in the cluster, and the virtual address of each service. */
-export type HostStoreData = {
+type HostStoreData = {
   id?: string
   addresses: Readonly<Record<string, string>>
 }

@@ -11,7 +11,7 @@ import { hasSettled } from '../reconciler/task-history.ts'
 import { REPLICA_NETWORK } from './replica-container.ts'
 import type { Replica } from './rollout.ts'
 
-export type PortProbe = {
+type PortProbe = {
   container: ObservedContainer
   /** As `host:port`. One answer is enough. */
   addresses: readonly string[]

@@ -23,7 +23,7 @@ export type Replica = ReplicaSlot & {
 }
 
 /** When each container began to drain, by container id. */
-export type DrainingContainers = ReadonlyMap<string, number>
+type DrainingContainers = ReadonlyMap<string, number>
 
 export type RolloutInput = {
   containers: readonly ObservedContainer[]

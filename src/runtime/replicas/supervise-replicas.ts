@@ -53,7 +53,7 @@ import {
   type RolloutPlan,
 } from './rollout.ts'
 
-export type SuperviseReplicasOptions = {
+type SuperviseReplicasOptions = {
   docker: RuntimeDocker & ImageFetcherOptions['docker']
   /** The engines of the other live hosts, from which images can be copied. */
   remoteEngines: ImageFetcherOptions['remoteEngines']

@@ -2,7 +2,7 @@
 // show it and as hosts send it to each other. The field names are part of those formats.
 import * as v from 'valibot'
 
-export const TASK_STATES = [
+const TASK_STATES = [
   'waiting',
   'pulling',
   'starting',
